@@ -39,24 +39,24 @@ use entry::{DeclaredLink, Entry};
 use servers::CachedServer;
 use succession::FormerFile;
 
-/// The most links that are read: five times those of Sweden's largest catalogue. Each has a
-/// file of half a kilobyte, and is asked once a day.
+/// The maximum number of links: five times as many as in Sweden's largest catalogue. Each has a
+/// file of half a kilobyte, and is checked once a day.
 const LINKS_MAX: usize = 10_000;
 
-/// How many bytes the files may take if nothing else is said: two thousand tables of official
-/// statistics with their editions, on a disk of twenty gigabytes.
+/// The default disk budget for fetched files: two thousand tables of official statistics with their
+/// editions, on a disk of twenty gigabytes.
 pub const BYTES_MAX: u64 = 4 * 1024 * 1024 * 1024;
 
-/// How often a link is asked: a node signs one edition a day at most.
+/// The interval between checks of a link. A node signs at most one edition a day from each.
 const EVERY: Duration = Duration::from_secs(24 * 60 * 60);
 
-/// What the first line of a link's file names.
+/// The format name on the first line of a link's file.
 const FORM: &str = "dela link 1";
 
-/// The file that is there while links are read.
+/// The marker file that exists while link checking is enabled.
 const ON: &str = "on";
 
-/// The links of the agency's datasets. Cloning shares them.
+/// The state of the links in the agency's datasets. Clones share it.
 #[derive(Debug, Clone)]
 pub struct Links {
     pub(crate) inner: Arc<Inner>,
@@ -67,34 +67,34 @@ pub(crate) struct Inner {
     folder: PathBuf,
     pub(crate) bytes_max: u64,
     state: Mutex<State>,
-    /// Told when there is something to do sooner than was thought.
+    /// Wakes the checker when there is work earlier than it planned.
     pub(crate) changed: Notify,
 }
 
 #[derive(Debug, Default)]
 struct State {
     is_on: bool,
-    /// Counts the events after which the links are looked up at once.
+    /// Incremented whenever the links must be listed again at once.
     turns: u64,
     entries: BTreeMap<String, Entry>,
-    /// Until when the hosts are left alone that were just asked.
+    /// The hosts that are paused, each with the end of its pause.
     resting: BTreeMap<String, Timestamp>,
     /// PxWeb servers, by the URL of their configuration.
     servers: BTreeMap<String, CachedServer>,
 }
 
-/// Of how many distributions it is known whether their addresses answer.
+/// The numbers of distributions whose URLs are known to work or to be broken.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct CheckedCounts {
-    /// Those whose access address answers, and those whose does not.
+    /// The numbers with a working and with a broken access URL.
     pub(crate) access: (u64, u64),
-    /// The same of download addresses.
+    /// The same for download URLs.
     pub(crate) download: (u64, u64),
 }
 
 impl Links {
-    /// Opens what is known of links, whose files may take so many bytes. A file that cannot be
-    /// read is told of and left out: its link is asked anew.
+    /// Loads the state of the links. `bytes_max` is the disk budget for their files. An unreadable
+    /// state file is logged and skipped, so its link is checked again.
     pub fn open(folder: &Path, bytes_max: u64) -> io::Result<Self> {
         std::fs::create_dir_all(folder)?;
         let mut state = State::default();
@@ -121,19 +121,19 @@ impl Links {
         self.inner.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Returns whether links are read.
+    /// Returns whether link checking is enabled.
     pub fn is_on(&self) -> bool {
         self.state().is_on
     }
 
-    /// The same, and how often that was said since the node started.
+    /// Returns whether link checking is enabled, and the current revision.
     pub(crate) fn turns(&self) -> (bool, u64) {
         let state = self.state();
         (state.is_on, state.turns)
     }
 
-    /// Has links read from now on, all of them at once; or no more, and what was read taken
-    /// back.
+    /// Enables link checking, which makes every link due at once, or disables it, which withdraws
+    /// the fetched files.
     pub fn turn(&self, is_on: bool, now: Timestamp) -> io::Result<()> {
         let mut state = self.state();
         let path = self.inner.folder.join(ON);
@@ -151,7 +151,7 @@ impl Links {
         Ok(())
     }
 
-    /// Returns all links, those first of which something is to be told.
+    /// Returns all links, with those that have problems first.
     pub fn list(&self) -> LinkList {
         let state = self.state();
         let mut links: Vec<_> = state.entries.values().map(Entry::view).collect();
@@ -173,26 +173,26 @@ impl Links {
         all
     }
 
-    /// Has the links looked up again at once, because a dataset with files has changed.
+    /// Makes the checker list the links again at once, because a dataset with files has changed.
     pub(crate) fn refresh(&self) {
         self.state().turns += 1;
         self.inner.changed.notify_one();
     }
 
-    /// Returns whether these bytes were read from a link, as the file `name` of a dataset.
+    /// Returns whether these bytes were fetched from a link, as the file `name` of a dataset.
     pub(crate) fn has_read(&self, dataset: &EntityId, name: &str, file: &FileId) -> bool {
         self.state().entries.values().any(|Entry { wanted, ours, .. }| {
             wanted.dataset == *dataset && wanted.file_name == name && ours.contains(file)
         })
     }
 
-    /// Returns whether an address of a dataset answers, where it was asked.
+    /// Returns whether a dataset's URL works, or `None` if that is not known.
     pub(crate) fn answers(&self, dataset: &EntityId, address: &str) -> Option<bool> {
         let state = self.state();
         state.entries.get(&entry::id_of(dataset, address)).and_then(Entry::answers)
     }
 
-    /// Returns of how many distributions it is known whether they can be had.
+    /// Counts the distributions whose URLs are known to work or to be broken.
     pub(crate) fn tested(&self) -> CheckedCounts {
         let mut tested = CheckedCounts::default();
         for entry in self.state().entries.values() {
@@ -206,8 +206,8 @@ impl Links {
         tested
     }
 
-    /// Returns how many bytes there are left for files. The tables of the last one may go beyond
-    /// them: how many they take is known once it is read.
+    /// Returns the remaining disk budget for files. The last file's tables may exceed it, because
+    /// their size is known only after parsing.
     pub(crate) fn room(&self) -> u64 {
         self.inner.bytes_max.saturating_sub(self.state().bytes())
     }
@@ -286,7 +286,7 @@ impl Links {
         for entry in gone {
             match std::fs::remove_file(self.inner.folder.join(&entry.id)) {
                 Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
-                // One that comes back after a crash is forgotten again.
+                // A file that reappears after a crash is deleted again.
                 _ => drop(state.entries.remove(&entry.id)),
             }
         }
@@ -298,7 +298,7 @@ impl Links {
         Ok(())
     }
 
-    /// Returns the link that is to be asked next, or how long none is.
+    /// Returns the next link to check, or else the time until one is due.
     pub(crate) fn due(&self, now: Timestamp) -> Result<Entry, Duration> {
         let mut state = self.state();
         let State { is_on, entries, resting, .. } = &mut *state;
@@ -319,14 +319,14 @@ impl Links {
         }
     }
 
-    /// Leaves a host alone until that time at least.
+    /// Pauses requests to a host until at least `until`.
     pub(crate) fn rest(&self, host: &str, until: Timestamp) {
         let mut state = self.state();
         let rest = state.resting.entry(host.to_owned()).or_insert(until);
         *rest = until.max(*rest);
     }
 
-    /// Changes what is known of a link, if it still is one, and writes it down.
+    /// Changes and saves the state of a link, if it still exists.
     pub(crate) fn update(&self, id: &str, update: impl FnOnce(&mut Entry)) -> io::Result<()> {
         let mut state = self.state();
         let Some(entry) = state.entries.get_mut(id) else { return Ok(()) };
@@ -354,7 +354,7 @@ impl State {
     }
 }
 
-/// Returns whether the publisher should look at a link.
+/// Returns whether a link needs the publisher's attention.
 pub fn needs_somebody(state: LinkState) -> bool {
     state <= LinkState::ByHand
 }

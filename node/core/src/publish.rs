@@ -95,113 +95,113 @@ pub use strict::refuse_errors;
 pub(crate) use transaction::PublishGuard;
 pub use trash::{RecoverRequest, TrashError};
 
-/// The most findings and changes a report lists; its counts are of all.
+/// The maximum number of findings and changes that a report lists. Its counts include all of them.
 const LISTED_MAX: usize = 1_000;
 
-/// What to do about a clock that is off.
+/// The hint for an error caused by clock skew.
 pub const HINT_CLOCK: &str = "correct the clock on the node's machine and keep it \
      synchronised (NTP); the node resumes automatically";
 
-/// What to do about a disk that is full.
+/// The hint for an error caused by a full disk.
 pub const HINT_DISK: &str = "free up space on the disk that holds the data folder, or \
      move the folder to a larger disk; the node resumes automatically";
 
-/// Why nothing was published.
+/// The reason that a publication failed.
 #[derive(Debug, thiserror::Error)]
 pub enum PublishError {
     /// The file cannot be read.
     #[error("{message}")]
     Import {
-        /// What is wrong.
+        /// The problem.
         message: String,
-        /// In which line, where known.
+        /// The line number, if known.
         line: Option<u64>,
-        /// What to do, where known.
+        /// The suggested fix, if there is one.
         hint: Option<String>,
     },
-    /// The form does not make a dataset, or a note.
+    /// A form does not describe a valid dataset or note.
     #[error("{message}")]
     Dataset {
-        /// What is wrong.
+        /// The problem.
         message: String,
-        /// What to do.
+        /// The suggested fix.
         hint: String,
     },
-    /// The catalogue would lose more than can be meant.
+    /// The import would withdraw suspiciously many datasets.
     #[error(
         "the file has {after} {}, but {before} are published: {withdrawn} would be withdrawn",
         if *after == 1 { "dataset" } else { "datasets" }
     )]
     Shrink {
-        /// How many datasets are published.
+        /// The number of published datasets.
         before: u64,
-        /// How many would be.
+        /// The number of datasets after the import.
         after: u64,
-        /// How many of those before would not be any more.
+        /// The number of datasets that would be withdrawn.
         withdrawn: u64,
     },
-    /// It has errors, and was to be published only without.
+    /// Validation found errors in strict mode.
     #[error(
         "validation found {errors} {} against {}, so nothing was published in strict mode",
         if *errors == 1 { "error" } else { "errors" },
         profile.name()
     )]
     Faulty {
-        /// How many.
+        /// The number of errors.
         errors: u64,
-        /// By whose rules.
+        /// The validation profile.
         profile: Profile,
-        /// The first of them.
+        /// The first errors.
         findings: Vec<Finding>,
     },
-    /// A file with another number of entries than one.
+    /// The file does not describe exactly one entry.
     #[error("the file describes {found} entries, but exactly one is expected")]
     NotOne {
-        /// How many there are.
+        /// The number of entries in it.
         found: usize,
     },
-    /// An entry of another agency.
+    /// The entry belongs to another agency.
     #[error("{0} was published by another agency")]
     NotOwn(EntityId),
-    /// A name that no file may have.
+    /// The file name is invalid.
     #[error("\"{0}\" is not a valid file name")]
     FileName(String),
-    /// A file has what is often shared by mistake.
+    /// The file may contain sensitive data.
     #[error("the file may contain sensitive data and must be reviewed before it is shared")]
     Sensitive {
-        /// What that is.
+        /// The privacy findings.
         findings: Vec<dela_tables::Finding>,
-        /// In which language it is told.
+        /// The language in which to report them.
         language: Language,
     },
     /// There is no file of that name.
     #[error("the dataset has no file \"{0}\"")]
     NoFile(String),
-    /// Somebody shares another file under the name of one that was read.
+    /// A file fetched from a link has the same name as an uploaded file.
     #[error("a manually uploaded file already has this name")]
     OtherFile,
-    /// Something else than a dataset was to have a file.
+    /// A file was attached to an entry that is not a dataset.
     #[error("{0} is not a dataset, and only datasets can have files")]
     NoDataset(EntityId),
-    /// More files than are told of.
+    /// The dataset already has the maximum number of files.
     #[error("a dataset can have at most {FILES_PER_DATASET_MAX} files")]
     TooManyFiles,
     /// A file cannot be written or read.
     #[error("the node cannot store the file: {0}")]
     Disk(std::io::Error),
-    /// The file that was sent before is not there, or not whole.
+    /// The resumable upload is missing or incomplete.
     #[error(transparent)]
     Upload(#[from] UploadError),
-    /// The node cannot start what reads files.
+    /// The parser sandbox cannot be started.
     #[error(transparent)]
     Reader(ReadError),
-    /// The index failed or does not know what was named.
+    /// A query failed, or the named entry does not exist.
     #[error(transparent)]
     Index(#[from] IndexError),
-    /// The driver refused.
+    /// The driver refused the publication.
     #[error(transparent)]
     Refused(#[from] PublishRefused),
-    /// The driver is gone.
+    /// The driver has stopped.
     #[error("the node is stopping")]
     Stopped,
 }
@@ -209,24 +209,23 @@ pub enum PublishError {
 /// The report of an import, with its effects on uploaded files.
 pub type ImportOutcome = Extended<ImportReport, ImportFiles>;
 
-/// How a file is to be imported.
+/// The options of an import.
 #[derive(Debug, Clone, Default)]
-#[expect(clippy::struct_excessive_bools, reason = "each is a choice of who imports")]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent options")]
 pub struct ImportRequest {
-    /// Its format; found out from its content if not given.
+    /// The file's format. It is detected from the content if `None`.
     pub format: Option<Form>,
-    /// What relative IRIs in it are relative to.
+    /// The base for relative IRIs.
     pub base: Option<String>,
-    /// Whether only to report what would change.
+    /// Whether to report the changes without publishing them.
     pub dry_run: bool,
-    /// Whether a catalogue that shrinks a lot is meant to.
+    /// Whether to accept an import that shrinks the catalogue suspiciously.
     pub allow_shrink: bool,
-    /// Whether what the file lacks stays published.
+    /// Whether entries that are missing from the file stay published.
     pub adds_only: bool,
-    /// Whether a file with errors is refused whole.
+    /// Whether a validation error rejects the whole file.
     pub strict: bool,
-    /// By whose rules they are errors, and in which language to say what is
-    /// found.
+    /// The validation profile, and the language of the findings.
     pub check: CheckOptions,
 }
 
@@ -238,7 +237,7 @@ impl ImportRequest {
     }
 }
 
-/// The write side of the node. Cloning shares it.
+/// The write side of the node. Clones share their state.
 #[derive(Debug, Clone)]
 pub struct Publisher {
     index: Index,
@@ -255,8 +254,8 @@ pub struct Publisher {
 }
 
 impl Publisher {
-    /// Publishes for the own agency of `index`, through the driver at the other
-    /// end of `commands`, what `readers` read, and keeps its `files`.
+    /// Creates a publisher for the agency of `index`. It parses input in `readers`, stores uploads
+    /// in `files`, and sends statements to the driver through `commands`.
     pub fn new(
         index: Index,
         readers: Sandbox,
@@ -286,7 +285,7 @@ impl Publisher {
         }
     }
 
-    /// Returns who reads files and addresses.
+    /// Returns the parser sandbox.
     pub fn readers(&self) -> &Sandbox {
         &self.readers
     }
@@ -296,13 +295,13 @@ impl Publisher {
         &self.tables
     }
 
-    /// Returns what the sources keep, which imports and forms leave alone.
+    /// Returns the entries that harvest sources own, which imports leave unchanged.
     pub fn shares(&self) -> &Shares {
         &self.shares
     }
 
-    /// Makes what the agency publishes by hand equal to a file: all that no
-    /// source keeps, or what the file has of that. Datasets with uploaded files stay.
+    /// Like [`Self::import_with`], but keeps datasets that have uploaded files, and omits the
+    /// report on files.
     pub async fn import(
         &self,
         bytes: impl AsRef<[u8]> + Send + 'static,
@@ -311,14 +310,16 @@ impl Publisher {
         Ok(self.import_with(bytes, request, UploadPolicy::Keep).await?.base)
     }
 
-    /// Like [`Self::import`], with a policy for datasets that have uploaded files.
+    /// Imports a catalogue file: publishes its new and changed entries and, unless the request only
+    /// adds, withdraws those that it lacks. Entries that a source owns are left unchanged.
+    /// `uploads` decides whether datasets with uploaded files are withdrawn.
     pub async fn import_with(
         &self,
         bytes: impl AsRef<[u8]> + Send + 'static,
         request: ImportRequest,
         uploads: UploadPolicy,
     ) -> Result<ImportOutcome, PublishError> {
-        // Before it reads, so that no two files are in memory.
+        // The lock is taken before parsing, so that only one file is in memory at a time.
         let turn = self.turn().await?;
         let check = Some(request.check.profile).filter(|_| request.strict);
         let task = self.task(request.place(), request.check.language, check);
@@ -327,14 +328,13 @@ impl Publisher {
         self.import_in(turn, reading.into(), &request, uploads).await
     }
 
-    /// Returns the task to read what is to be published, and to check it if a profile
-    /// is given.
+    /// Returns the sandbox task that parses a catalogue for publication, and validates it if a
+    /// profile is given.
     pub fn task(&self, place: Place, language: Language, check: Option<Profile>) -> Task {
         Task { agency: self.index.own(), place, language, check, is_wanted: true }
     }
 
-    /// Reads a file as an import would, and says what should be mended. Changes
-    /// nothing.
+    /// Parses and validates a file as an import would, without publishing anything.
     pub async fn check(
         &self,
         place: Place,
@@ -346,8 +346,8 @@ impl Publisher {
         reading.account.check.ok_or(PublishError::Stopped)
     }
 
-    /// Makes what the agency publishes by hand equal to what was read already.
-    /// Where the request is strict, what has errors was refused before.
+    /// Like [`Self::import_read_with`], but keeps datasets that have uploaded files, and omits the
+    /// report on files.
     pub async fn import_read(
         &self,
         reading: impl Into<Arc<Reading>>,
@@ -356,7 +356,7 @@ impl Publisher {
         Ok(self.import_read_with(reading, request, UploadPolicy::Keep).await?.base)
     }
 
-    /// Like [`Self::import_read`], with a policy for datasets that have uploaded files.
+    /// Like [`Self::import_with`], for a catalogue that has already been parsed.
     pub async fn import_read_with(
         &self,
         reading: impl Into<Arc<Reading>>,
@@ -399,7 +399,7 @@ impl Publisher {
         }
         match core::mem::replace(&mut planned.shrinks, Ok(())) {
             Err(_) if request.allow_shrink || request.adds_only => {}
-            // A dry run is there to show what would be refused.
+            // A dry run reports the refusal as a warning.
             Err(shrink) if request.dry_run => {
                 planned.report.warnings.extend(messages::shrink(&shrink, language));
                 planned.report.warnings.rotate_right(1);
@@ -510,7 +510,7 @@ impl Publisher {
         })
     }
 
-    /// Withdraws one entry; what is said of it is in `language`.
+    /// Withdraws one entry. Warnings are written in `language`.
     pub async fn withdraw(
         &self,
         name: DatasetName,
@@ -543,13 +543,14 @@ impl Publisher {
         })
     }
 
-    /// Withdraws all that the agency publishes and no source keeps, in one publication.
+    /// Like [`Self::withdraw_all_with_files`], without the report on files.
     pub async fn withdraw_all(&self, dry_run: bool) -> Result<ImportReport, PublishError> {
         Ok(self.withdraw_all_with_files(dry_run).await?.base)
     }
 
-    /// Like [`Self::withdraw_all`], and also reports the files that move to the trash. The
-    /// agency's specifications are withdrawn too, each with a warning.
+    /// Withdraws all of the agency's entries that no source owns, in one publication, and reports
+    /// the files that move to the trash. The agency's specifications are withdrawn too, each with a
+    /// warning.
     pub async fn withdraw_all_with_files(
         &self,
         dry_run: bool,
@@ -575,8 +576,8 @@ impl Publisher {
         Ok(named.map(|named| file_warnings::trashed(&named, false, language)))
     }
 
-    /// A plan made on a catalogue that is still coming back would withdraw or
-    /// create what is only not here yet.
+    /// Fails while the agency's catalogue is being recovered. A plan based on an incomplete
+    /// catalogue would treat entries that have yet to arrive as absent.
     pub(crate) fn refuse_while_recovering(&self) -> Result<(), PublishRefused> {
         let live = self.index.live();
         let live = live.borrow();
@@ -587,13 +588,13 @@ impl Publisher {
     }
 }
 
-/// Returns what a statement of a reading describes.
+/// Decodes the description in a statement that the sandbox has parsed.
 fn description_of(statement: &Statement) -> Description {
-    Description::decode(&statement.body).expect("a reading has only descriptions that are some")
+    Description::decode(&statement.body).expect("the descriptions in a reading have been validated")
 }
 
-/// Returns the agency as the publisher of its datasets. An agency without a profile has no name
-/// to give.
+/// Returns the agency as the default publisher of its datasets, or `None` if its profile has no
+/// name.
 fn default_publisher(index: &Index) -> Result<Option<compose::Publisher>, IndexError> {
     let own = index.own();
     let profile = index.profile(&own)?;
@@ -605,7 +606,7 @@ fn default_publisher(index: &Index) -> Result<Option<compose::Publisher>, IndexE
     Ok(Some(publisher).filter(|publisher| !publisher.name.is_empty()))
 }
 
-/// Says which field of a form cannot be used.
+/// Converts a form error to a [`PublishError`] whose hint names the invalid field.
 fn refused_form(error: &ComposeError) -> PublishError {
     PublishError::Dataset {
         hint: match error.field() {
@@ -631,16 +632,15 @@ impl From<ReadError> for PublishError {
     }
 }
 
-/// Runs what reads the disk away from the event loop.
+/// Runs blocking work on the blocking thread pool.
 pub async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, PublishError> + Send + 'static,
 ) -> Result<T, PublishError> {
-    // A task that panicked, or a runtime that is going down: either way the
-    // node ends.
+    // The task panicked or the runtime is shutting down. Either way, the node is stopping.
     tokio::task::spawn_blocking(work).await.map_err(|_| PublishError::Stopped)?
 }
 
-/// What the entries of a plan are to clients.
+/// Returns the API's kind for an entry in a plan.
 fn kind_of(kind: RecordKind) -> DatasetKind {
     crate::query::dataset_kind(kind).unwrap_or(DatasetKind::Dataset)
 }

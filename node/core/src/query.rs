@@ -70,34 +70,34 @@ pub use start_page::{AgencyNews, News, StartPage};
 pub use usage::UsageTotals;
 pub use visible::VisibleReader;
 
-/// What an [`Index`] is made of.
+/// The components of an [`Index`].
 #[derive(Debug)]
 pub struct IndexParts {
-    /// The agency the node publishes for.
+    /// The agency that this node publishes for.
     pub own: AgencyId,
-    /// The federation it belongs to.
+    /// The federation that this node belongs to.
     pub federation: Membership,
-    /// What is stored, and shown.
+    /// The store, without hidden entries.
     pub reader: VisibleReader,
-    /// What is searchable.
+    /// The search index.
     pub search: Search,
-    /// How far the search has followed the store.
+    /// The progress of the search indexer.
     pub indexer: Notifier,
-    /// What the driver is doing.
+    /// The driver's status.
     pub live: watch::Receiver<DriverStatus>,
     /// The nodes in the address book.
     pub known: watch::Receiver<Arc<Vec<KnownNode>>>,
-    /// How the catalogues were before.
+    /// The daily statistics.
     pub history: History,
-    /// What the links of the own datasets have shown.
+    /// The results of checking the links of this agency's datasets.
     pub links: Links,
     /// When the node started.
     pub started_at: Timestamp,
 }
 
-/// The read side of the node. Cloning shares it.
+/// The read side of the node. Clones share their state.
 ///
-/// Its methods may read from the disk: call them where blocking is allowed.
+/// Its methods may read from the disk, so call them only where blocking is allowed.
 #[derive(Debug, Clone)]
 pub struct Index {
     parts: Erased<IndexParts>,
@@ -111,99 +111,98 @@ pub struct Index {
     directory: Erased<specifications::Directory>,
 }
 
-/// What was seen of the search's progress.
+/// The search indexer's progress at the last readiness check.
 #[derive(Debug, Default)]
 struct IndexingProgress {
-    /// The number of the last change that the search had taken in.
+    /// The number of the last change that had been indexed.
     indexed: u64,
-    /// How far it has to be for the node to be ready: where the store was when
-    /// that was first asked, or when the search last fell back.
+    /// The change that must be indexed for the node to be ready: the store's last change at the
+    /// first check, or at the start of the latest rebuild.
     wanted: Option<u64>,
 }
 
-/// Why the index does not answer.
+/// The reason that a query failed.
 #[derive(Debug, thiserror::Error)]
 pub enum IndexError {
-    /// The search is being built anew.
+    /// The search index is being rebuilt.
     #[error("the search index is being built: {behind} changes remain")]
     Rebuilding {
         /// How many changes remain.
         behind: u64,
     },
-    /// The node has lost what it published and waits for it.
+    /// The node has lost its own catalogue and is waiting to fetch it from peers.
     #[error("the node is recovering its own catalogue and other lost data: {reason}")]
     Recovering {
-        /// For what it waits.
+        /// The condition that it is waiting for.
         reason: String,
     },
-    /// Its clock is off.
+    /// The node's clock differs too much from those of its peers.
     #[error("{0}")]
     OutOfStep(String),
-    /// An entry that is no dataset.
+    /// The entry is not a dataset, so it has no quality score.
     #[error("{0} is not a dataset, and only datasets are scored")]
     NotScored(EntityId),
-    /// No entry of that name.
+    /// No entry has that name.
     #[error("there is no dataset {0}")]
     NotFound(String),
-    /// No note of that name.
+    /// No note has that name.
     #[error("there is no note {0}")]
     NoNote(String),
-    /// No agency of that name.
+    /// No agency has that name.
     #[error("there is no agency {0}")]
     NoAgency(String),
-    /// There was an entry, and its agency has withdrawn it.
+    /// The entry's agency has withdrawn it.
     #[error("{iri} was withdrawn at {at}{}", reason_after(.reason))]
     Withdrawn {
         /// Its IRI.
         iri: String,
-        /// When.
+        /// When it was withdrawn.
         at: Timestamp,
-        /// Why, in the agency's words.
+        /// The reason that the agency gave.
         reason: String,
     },
-    /// The operator of this node hides it.
+    /// The operator of this node has hidden the entry.
     #[error("{iri} has been hidden on this node since {at}: {reason}")]
     Hidden {
         /// Its IRI.
         iri: String,
-        /// Since when.
+        /// When it was hidden.
         at: Timestamp,
-        /// Why, in the operator's words.
+        /// The reason that the operator gave.
         reason: String,
     },
-    /// An entry that is to be shown again, and is not hidden.
+    /// The entry to unhide is not hidden.
     #[error("no entry with that name is hidden on this node")]
     NotHidden,
-    /// Several entries fit a shortened id or an IRI.
+    /// Several entries match an id prefix or an IRI.
     #[error(
         "{name} is ambiguous: it matches {}",
         ids.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
     )]
     Ambiguous {
-        /// What was asked for.
+        /// The requested name.
         name: String,
-        /// What fits, the first few.
+        /// The first few matches.
         ids: Vec<EntityId>,
     },
-    /// A name that is neither an id, nor the beginning of one, nor an IRI.
+    /// The name is not an id, an id prefix or an IRI.
     #[error("{0} is not a dataset id, id prefix or IRI")]
     BadName(String),
-    /// A search nobody asks.
+    /// The search exceeds a limit on its length, words or filters.
     #[error("{0}")]
     BadSearch(String),
-    /// A cursor no page has given.
+    /// The page cursor is invalid.
     #[error("`after` is not a valid page cursor")]
     BadCursor,
-    /// A cursor of changes that are no longer in the log.
+    /// The cursor points to changes that have been pruned from the change log.
     #[error("the changes after {after} are no longer in the change log; the oldest is {oldest}")]
     CursorTooOld {
         /// The cursor.
         after: u64,
-        /// The oldest change kept.
+        /// The oldest change in the log.
         oldest: u64,
     },
-    /// A cursor of changes that have not happened: of another log, since the
-    /// store was made anew.
+    /// The cursor is ahead of the change log, for example because the store has been recreated.
     #[error("there is no change {after} yet; the newest is {newest}")]
     CursorUnknown {
         /// The cursor.
@@ -211,24 +210,24 @@ pub enum IndexError {
         /// The newest change.
         newest: u64,
     },
-    /// A record whose agency's head is not here yet.
+    /// The head that commits to the record has not arrived yet.
     #[error("the head that commits to {0} has not arrived yet")]
     Unproven(EntityId),
-    /// An agency's catalogue has never been here in full.
+    /// This node has never held the agency's complete catalogue.
     #[error("the catalogue of {0} is still being fetched")]
     Incomplete(AgencyId),
     /// A record in the store cannot be read.
     #[error("a stored record about {entity} cannot be read: {source}")]
     Unreadable {
-        /// What it is about.
+        /// The record's entity.
         entity: EntityId,
-        /// Why.
+        /// The decoding error.
         source: CodecError,
     },
     /// The store failed.
     #[error(transparent)]
     Storage(#[from] StoreError),
-    /// The search failed.
+    /// The search index failed.
     #[error(transparent)]
     Search(SearchError),
 }
@@ -238,7 +237,7 @@ fn reason_after(reason: &str) -> String {
 }
 
 impl Index {
-    /// Joins the parts.
+    /// Creates an index with empty caches.
     pub fn new(parts: IndexParts) -> Self {
         Self {
             parts: Erased::new(parts),
@@ -253,13 +252,13 @@ impl Index {
         }
     }
 
-    /// Returns the agency the node publishes for.
+    /// Returns the agency that this node publishes for.
     pub fn own(&self) -> AgencyId {
         self.parts.own
     }
 
-    /// Returns the name of an entry that is to be changed: several agencies may describe one IRI,
-    /// and only the own entry can be meant.
+    /// Resolves an IRI to this agency's entry, if it has one. Several agencies may describe one
+    /// IRI, but a change can only apply to this agency's entry.
     pub fn own_first(&self, name: DatasetName) -> Result<DatasetName, IndexError> {
         if let DatasetName::Iri(iri) = &name {
             let id = EntityId::of(&self.own(), iri);
@@ -270,7 +269,7 @@ impl Index {
         Ok(name)
     }
 
-    /// Returns what is stored, also where it is hidden: for who publishes.
+    /// Returns the store's reader, which also sees hidden entries, as publishing requires.
     pub fn reader(&self) -> &Reader {
         &self.parts.reader
     }
@@ -280,12 +279,12 @@ impl Index {
         &self.parts.links
     }
 
-    /// Returns what the operator of this node hides.
+    /// Returns the entries that the operator has hidden.
     pub fn hidden(&self) -> &Hidden {
         self.parts.reader.hidden()
     }
 
-    /// Says why there is nothing of that name, where the reason is that it is hidden.
+    /// Fails with [`IndexError::Hidden`] if the name matches a hidden entry.
     fn ensure_visible(&self, name: &DatasetName) -> Result<(), IndexError> {
         match self.hidden().named(name).into_iter().next() {
             Some(HiddenEntry { iri, at, reason, .. }) => {
@@ -295,7 +294,7 @@ impl Index {
         }
     }
 
-    /// Returns the one hidden entry of that name.
+    /// Returns the hidden entry with this name. Fails unless there is exactly one.
     pub fn hidden_as(&self, name: &DatasetName) -> Result<HiddenEntry, IndexError> {
         let mut found = self.hidden().named(name);
         match (found.pop(), found.is_empty()) {
@@ -308,28 +307,27 @@ impl Index {
         }
     }
 
-    /// Returns a view of what the driver is doing that can be waited on.
+    /// Returns a receiver of the driver's status.
     pub fn live(&self) -> watch::Receiver<DriverStatus> {
         self.parts.live.clone()
     }
 
-    /// Returns how many changes the search has yet to take in.
+    /// Returns the number of changes that have not been indexed yet.
     pub fn search_behind(&self) -> Result<u64, IndexError> {
         let last = self.parts.reader.last_change()?;
         Ok(last.saturating_sub(self.parts.indexer.indexed().change))
     }
 
-    /// Waits until the search has taken in what the store holds now, for so long
-    /// at most. Returns whether it has. Blocks.
+    /// Blocks until all changes that are now in the store have been indexed. Returns `false` on
+    /// timeout.
     pub fn wait_for_search(&self, within: Duration) -> Result<bool, IndexError> {
         let last = self.parts.reader.last_change()?;
         Ok(self.parts.indexer.wait_for(last, within))
     }
 
-    /// Returns whether the search shows what the store held when the node
-    /// started. Once ready, it stays so: what it catches up with later is new, not
-    /// missing. Only if it falls back, because it is being built anew, is it not
-    /// ready any more, until it shows what the store held then.
+    /// Returns whether the search index has caught up with the store as it was at startup. Lag
+    /// behind later changes does not count. If the index is rebuilt, this is `false` again until it
+    /// has caught up with the store as it was at the start of the rebuild.
     pub fn is_ready(&self) -> Result<bool, IndexError> {
         let mut seen = self.seen.lock().unwrap_or_else(PoisonError::into_inner);
         let indexed = self.parts.indexer.indexed().change;
@@ -343,8 +341,8 @@ impl Index {
         Ok(indexed >= wanted)
     }
 
-    /// Refuses while the index is not whole: lost and not yet back from the
-    /// peers, or the search being built anew.
+    /// Fails while the node is recovering lost data from peers, or the search index is being
+    /// rebuilt.
     pub fn demand_ready(&self) -> Result<(), IndexError> {
         self.ensure_recovered()?;
         if self.is_ready()? {
@@ -353,7 +351,7 @@ impl Index {
         Err(IndexError::Rebuilding { behind: self.search_behind()? })
     }
 
-    /// Refuses while the node and its peers do not take what the other signs.
+    /// Fails while clock skew makes this node and its peers reject each other's signed messages.
     pub fn demand_in_step(&self) -> Result<(), IndexError> {
         let live = self.parts.live.borrow();
         let clock = live.troubles.iter().find(|trouble| trouble.kind == TroubleKind::Clock);
@@ -363,8 +361,7 @@ impl Index {
         }
     }
 
-    /// Refuses while what the node lost has not come back: what is not there
-    /// may only not be there yet.
+    /// Fails while the node is recovering lost data, since a missing entry may still arrive.
     pub(crate) fn ensure_recovered(&self) -> Result<(), IndexError> {
         let live = self.parts.live.borrow();
         match live.lacks_its_own() {
@@ -373,7 +370,7 @@ impl Index {
         }
     }
 
-    /// Returns how the node is.
+    /// Returns the node's status.
     pub fn status(&self) -> Result<Status, IndexError> {
         let live = self.parts.live.borrow().clone();
         let catalogues = self.catalogues();
@@ -441,13 +438,13 @@ impl Index {
         Ok((if live.behind > 0 { NodeState::CatchingUp } else { NodeState::Ready }, None))
     }
 
-    /// Returns where the own agency's catalogue stands, if it has published.
+    /// Returns the position of this agency's head, or `None` if it has not published.
     pub fn own_position(&self) -> Result<Option<Position>, IndexError> {
         let own = self.parts.reader.catalogue(&self.parts.own);
         Ok(own.and_then(|own| own.head.as_ref().map(Head::position)))
     }
 
-    /// Returns the peers connected.
+    /// Returns the connected peers, ordered by id.
     pub fn peers(&self) -> PeerList {
         let live = self.parts.live.borrow();
         let mut peers = live.peers.clone();
@@ -455,7 +452,7 @@ impl Index {
         PeerList { peers, cut_off: live.cut_off.clone() }
     }
 
-    /// Returns what was counted over all peers since the start.
+    /// Returns the counters for all peers together, since startup.
     pub fn counts(&self) -> Counts {
         self.parts.live.borrow().counts
     }

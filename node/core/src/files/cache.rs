@@ -37,32 +37,32 @@ pub use arriving::ArrivingFile;
 use jobs::Jobs;
 use withdrawal::{WithdrawalWatch, is_shared};
 
-/// Files fetched at the same time: each has some pieces in memory.
+/// The maximum number of concurrent downloads. Each has a few pieces in memory.
 const FETCHED_AT_ONCE: usize = 4;
 
-/// Of these, files of one agency, whose own nodes may be slow on purpose.
+/// The maximum for one agency, whose own nodes may be slow on purpose.
 const FETCHED_OF_AGENCY: usize = 2;
 
 /// Files of one agency that are parsed at the same time, which leaves workers for other agencies.
 const PARSED_OF_AGENCY: usize = 2;
 
-/// How long a visitor waits for a download, which then goes on without them: a little less than
-/// an HTTP request may take, so that the response can say when to retry.
+/// How long a request waits for a download, which then continues in the background. It is a little
+/// less than the HTTP timeout, so that the response can state when to retry.
 pub const WAIT_MAX: Duration = Duration::from_secs(55);
 
 /// Why a file is not in the cache.
 #[derive(Debug, thiserror::Error)]
 pub enum CacheError {
-    /// None of so many sources delivered it.
+    /// None of this number of sources delivered it.
     #[error("no node has the file at the moment ({0} tried)")]
     Nowhere(usize),
-    /// The download takes longer than a visitor waits, and goes on.
+    /// The wait timed out, and the download continues.
     #[error("the file is still being downloaded to this node")]
     Coming,
-    /// Its agency does not share it any more.
+    /// Its agency no longer shares it.
     #[error("the agency has just removed the file")]
     TakenBack,
-    /// It cannot be kept.
+    /// It cannot be stored.
     #[error("cannot cache the file on this node: {0}")]
     Disk(#[from] std::io::Error),
     /// The node is stopping.
@@ -92,7 +92,7 @@ pub struct DatasetRef {
     pub dataset: EntityId,
 }
 
-/// The cache of one node. Cloning shares it.
+/// The cache of one node. Clones share their state.
 #[derive(Debug, Clone)]
 pub struct FileCache {
     files: Files,
@@ -183,7 +183,7 @@ impl FileCache {
 
     /// Caches an edition with its tables, or waits for the work that is in progress.
     ///
-    /// The work goes on when the caller gives up, so that a later request finds the file.
+    /// The work continues if the caller gives up, so that a later request finds the file.
     pub async fn fetch(
         &self,
         named: DatasetRef,

@@ -2,7 +2,7 @@
 //! [`dela_protocol::file_replicas::transfer`].
 //!
 //! Invariants:
-//! - A piece is hashed once, on a blocking thread, and written only if it is right.
+//! - A piece is hashed once, on a blocking thread, and written only if its hash matches.
 //! - Background downloads yield to visitors' downloads and to catalogue catch-up, but never stop.
 
 use std::collections::BTreeSet;
@@ -78,7 +78,7 @@ pub struct DownloadCounters {
     pub wrong_pieces: u64,
 }
 
-/// Downloads files from other nodes. Cloning shares it.
+/// Downloads files from other nodes. Clones share their state.
 #[derive(Debug, Clone)]
 pub struct Downloader(Erased<Shared>);
 

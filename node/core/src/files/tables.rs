@@ -50,7 +50,7 @@ pub fn instructions(
     })
 }
 
-/// Reads stored files again, one at a time. Cloning shares it.
+/// Reads stored files again, one at a time. Clones share their state.
 #[derive(Debug, Clone)]
 pub struct TableReader {
     sandbox: Sandbox,
@@ -62,8 +62,8 @@ impl TableReader {
         Self { sandbox, turn: Arc::default() }
     }
 
-    /// Reads a stored edition by `how` unless that was done meanwhile, and returns one table. The
-    /// work goes on if the caller gives up, so that a later request finds the result.
+    /// Parses a stored edition by `how` unless that was done meanwhile, and returns one table. The
+    /// work continues if the caller gives up, so that a later request finds the result.
     pub async fn read_again(
         &self,
         files: &Files,

@@ -25,76 +25,75 @@ use dela_protocol::id::FileId;
 use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
 use tokio_util::sync::CancellationToken;
 
-/// How many files wait here, and of how many bytes: some for each of the people who share an
-/// agency's data.
+/// The limit on all pending uploads. It allows several for each of the people who share an agency's
+/// data.
 const ALL: UploadQuota = UploadQuota { files: 80, bytes: 10 * SHARED_FILE_BYTES_MAX };
 
-/// How much of that programs may take: one that begins uploads without end shuts out nobody who
-/// chooses a file on the page.
+/// The share of that limit for API clients, so that one which starts uploads in a loop cannot lock
+/// out users of the web UI.
 const FOR_PROGRAMS: UploadQuota = UploadQuota { files: 64, bytes: 8 * SHARED_FILE_BYTES_MAX };
 
-/// How long one waits with which nobody goes on: whoever lost the connection in the evening
-/// goes on in the morning.
+/// How long an idle upload is kept. One that was interrupted in the evening can be resumed in the
+/// morning.
 const KEPT_FOR: Duration = Duration::from_secs(24 * 60 * 60);
 
-/// How long it waits where others need its room.
+/// How long an idle upload is kept when a new one needs its room.
 const KEPT_IF_FULL: Duration = Duration::from_secs(60 * 60);
 
-/// How often is looked whether one has waited too long.
+/// How often expired uploads are deleted.
 const TIDIED_EVERY: Duration = Duration::from_secs(60 * 60);
 
-/// The end of the name of an upload.
+/// The suffix of an upload's file.
 const UPLOAD: &str = ".upload";
 
-/// The end of the name of the file with an upload's metadata.
+/// The suffix of the file with an upload's metadata.
 const METADATA: &str = ".upload-metadata";
 
-/// How many bytes a name has that is no hash: nobody guesses it.
+/// The length of a random name, which makes it unguessable.
 const NAME_BYTES: usize = 16;
 
-/// How much may wait.
+/// A limit on the number and total size of pending uploads.
 #[derive(Debug, Clone, Copy)]
 struct UploadQuota {
     files: usize,
     bytes: u64,
 }
 
-/// By what an upload is called: the hash of its bytes, or a name that was made up, and how many
-/// they are to be.
+/// The id of an upload: the hash of its content or a random name, and its expected size.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct UploadId {
     name: String,
-    /// How many bytes it is to have.
+    /// The expected size.
     pub bytes: u64,
 }
 
-/// What is wrong with an upload.
+/// The reason that an operation on an upload failed.
 #[derive(Debug, thiserror::Error)]
 pub enum UploadError {
-    /// No node shares so much.
+    /// The file exceeds the size limit for shared files.
     #[error(
         "the file is larger than the limit of {} GiB for shared files",
         SHARED_FILE_BYTES_MAX >> 30
     )]
     TooLarge,
-    /// Others take all the room.
+    /// Other uploads have used up the quota.
     #[error("there is no room for more pending uploads")]
     Full,
-    /// There is none of that name.
+    /// No upload has that id.
     #[error("there is no such upload")]
     NotFound,
-    /// It goes on somewhere else.
+    /// The offset is wrong. The upload must resume at this one.
     #[error("{0} bytes of the upload have been received, so it must resume at that offset")]
     Elsewhere(u64),
-    /// Not all of it has come.
+    /// The upload is incomplete.
     #[error("the upload is incomplete: {arrived} of {bytes} bytes have been received")]
     NotWhole {
-        /// How many have.
+        /// The number of bytes received.
         arrived: u64,
-        /// How many there are to be.
+        /// The expected number of bytes.
         bytes: u64,
     },
-    /// Other bytes have come than were announced.
+    /// The content does not match the declared hash.
     #[error("the upload does not match its declared hash")]
     Others,
     /// The disk fails or is full.
@@ -118,20 +117,20 @@ impl FromStr for UploadId {
             name: name.to_owned(),
             bytes: bytes.parse().map_err(|_| UploadError::NotFound)?,
         };
-        // Each has one name only.
+        // Only the canonical spelling is accepted, so that each upload has one id.
         let is_one = (is_made_up || id.file().is_some()) && id.to_string() == text;
         if is_one { Ok(id) } else { Err(UploadError::NotFound) }
     }
 }
 
 impl UploadId {
-    /// Returns the hash of its bytes, if they were named by it.
+    /// Returns the declared hash, if the upload is named by one.
     fn file(&self) -> Option<FileId> {
         self.name.parse().ok().filter(|file: &FileId| file.to_string() == self.name)
     }
 }
 
-/// The uploads of one node. Cloning shares them.
+/// The uploads of one node. Clones share their state.
 #[derive(Debug, Clone)]
 pub struct Uploads {
     files: Files,
@@ -139,17 +138,19 @@ pub struct Uploads {
 }
 
 impl Uploads {
-    /// Keeps uploads among the agency's files.
+    /// Stores uploads in the folder of the agency's files.
     pub fn among(files: Files) -> Self {
         Self { files, beginning: Arc::default() }
     }
 
-    /// Begins an upload of so many bytes, or finds the one of the same file that was begun.
+    /// Starts an upload of `bytes` bytes, or returns the existing upload with the same hash and
+    /// size.
     pub fn begin(&self, file: Option<FileId>, bytes: u64) -> Result<UploadId, UploadError> {
         self.begin_within(FOR_PROGRAMS, file, bytes, false)
     }
 
-    /// `is_read` tells that the file and its tables are on the disk already.
+    /// Starts an upload within a quota. `is_read` means that the file and its tables are already on
+    /// the disk, so free space is not checked for them.
     fn begin_within(
         &self,
         room: UploadQuota,
@@ -179,14 +180,14 @@ impl Uploads {
         Err(UploadError::Full)
     }
 
-    /// Has a file wait that somebody chose on the page.
+    /// Stores a file from the web UI as a complete upload, until the user confirms it.
     pub fn hold(&self, received: &Received) -> Result<UploadId, UploadError> {
         let id = self.begin_within(ALL, Some(received.file), received.bytes, true)?;
         fs::rename(received.draft.path(), self.place(&id))?;
         Ok(id)
     }
 
-    /// Returns how much of an upload has come.
+    /// Returns the number of bytes that have been received.
     pub fn arrived(&self, id: &UploadId) -> Result<u64, UploadError> {
         match self.place(id).metadata() {
             Ok(is) => Ok(is.len().min(id.bytes)),
@@ -209,7 +210,7 @@ impl Uploads {
         }
     }
 
-    /// Opens an upload to write on after `offset`, where it must have come to.
+    /// Opens an upload for writing at `offset`, which must equal the number of bytes received.
     pub fn go_on(&self, id: &UploadId, offset: u64) -> Result<File, UploadError> {
         let arrived = self.arrived(id)?;
         if arrived != offset {
@@ -220,7 +221,7 @@ impl Uploads {
         Ok(file)
     }
 
-    /// Takes up an upload that has come whole. It waits on until it is kept or forgotten.
+    /// Verifies a complete upload and returns it. It stays pending until it is shared or deleted.
     pub fn whole(&self, id: &UploadId) -> Result<Received, UploadError> {
         let arrived = self.arrived(id)?;
         if arrived < id.bytes {
@@ -234,9 +235,9 @@ impl Uploads {
         Ok(received)
     }
 
-    /// Removes an upload, if it is there.
+    /// Deletes an upload, if it exists.
     pub fn forget(&self, id: &UploadId) {
-        // Where that fails, it is removed when it has waited long enough.
+        // If this fails, the upload is deleted when it expires.
         fs::remove_file(self.place(id)).ok();
         fs::remove_file(self.metadata_path(id)).ok();
     }
@@ -249,7 +250,8 @@ impl Uploads {
         self.files.folder().join(format!("{id}{UPLOAD}"))
     }
 
-    /// Removes what has waited longer; returns the others, and how much of each has come.
+    /// Deletes the uploads that have been idle for longer than `idle_max`. Returns the others, each
+    /// with its number of bytes received.
     fn retain(&self, idle_max: Duration) -> io::Result<Vec<(UploadId, u64)>> {
         let mut kept = Vec::new();
         for entry in fs::read_dir(self.files.folder())? {
@@ -276,7 +278,7 @@ impl Uploads {
         Ok(kept)
     }
 
-    /// Removes what has waited too long, until `stop` is cancelled.
+    /// Deletes expired uploads periodically, until `stop` is cancelled.
     pub async fn tidy(self, stop: CancellationToken) {
         let mut hours = tokio::time::interval(TIDIED_EVERY);
         while stop.run_until_cancelled(hours.tick()).await.is_some() {
@@ -289,7 +291,7 @@ impl Uploads {
     }
 }
 
-/// Makes up a name.
+/// Generates a random name.
 fn made_up() -> io::Result<String> {
     let mut bytes = [0; NAME_BYTES];
     getrandom::fill(&mut bytes).map_err(io::Error::other)?;

@@ -29,38 +29,39 @@ use crate::links::paging::is_paged;
 use crate::publish::{HeldEdition, PublishError, Publisher, blocking};
 use crate::query::{Index, IndexError};
 
-/// How often is looked which links there are: after an import the first are read within
-/// minutes, and a catalogue of thousands is gone through in a tenth of a second.
+/// The minimum time between listings of the links after a publication. New links are fetched within
+/// minutes of an import, and listing thousands takes a tenth of a second.
 const FOLLOWED_EVERY: Duration = Duration::from_secs(5 * 60);
 
-/// How long the task sleeps at most, whatever the clock does.
+/// The longest sleep, so that changes of the clock are noticed.
 const LOOK_EVERY: Duration = Duration::from_secs(60);
 
-/// Links that take longer could keep all others waiting: their server rests for as long.
+/// A link that takes longer could starve the others, so its host is then paused for as long as it
+/// took.
 const SLOW: Duration = Duration::from_secs(10);
 
-/// How long a host is left alone that cannot be reached: its other links cannot either.
+/// The pause for an unreachable host, whose other links would fail too.
 const UNREACHABLE_REST: Duration = Duration::from_secs(10 * 60);
 
-/// How long a table counts as read of which the server says the same as before. Its numbers may
-/// be others all the same: some are corrected.
+/// How long a table with unchanged metadata is assumed to be unchanged. Its numbers are then
+/// fetched anyway, since they are sometimes corrected.
 const TABLE_KNOWN_FOR: Duration = Duration::from_secs(7 * 24 * 60 * 60);
 
-/// How long a file counts as read of which the server says that it has not changed, in case it
-/// is wrong about that.
+/// How long conditional requests are used for a file. It is then downloaded anyway, in case the
+/// server's validators are wrong.
 const FILE_KNOWN_FOR: Duration = Duration::from_secs(30 * 24 * 60 * 60);
 
-/// How links are reached.
+/// The network settings for fetching links.
 #[derive(Debug, Clone)]
 pub struct LinkAccess {
-    /// Which private addresses they may be at.
+    /// The private networks that links may point to.
     pub networks: Networks,
-    /// How long the parts of an answer may take.
+    /// The timeouts of a request.
     pub limits: Limits,
-    /// How long a host is left alone between two questions: statistics are given out ten times
-    /// in ten seconds at most.
+    /// The pause between two requests to one host. Statistics servers allow at most ten requests in
+    /// ten seconds.
     pub pause: Duration,
-    /// Where those who are asked can read who asks.
+    /// The contact information that is sent to servers.
     pub contact: Option<String>,
 }
 
@@ -73,7 +74,7 @@ impl Default for LinkAccess {
     }
 }
 
-/// Reads the links of the agency's datasets. Cloning shares it.
+/// Fetches the links of the agency's datasets. Clones share their state.
 #[derive(Debug, Clone)]
 pub struct LinkChecker {
     links: Links,
@@ -86,18 +87,18 @@ pub struct LinkChecker {
     stop: CancellationToken,
 }
 
-/// When links were last looked up.
+/// The state at the last listing of the links.
 #[derive(Debug, Clone, Copy)]
 struct LastLookup {
     at: Timestamp,
-    /// Where the own catalogue stood.
+    /// The position of the agency's head.
     position: Option<Position>,
-    /// The count of events after which the links are looked up at once.
+    /// The revision of [`Links`]. A change triggers a new listing at once.
     turns: u64,
 }
 
 impl LinkChecker {
-    /// Joins what reading links needs; nothing is asked until [`start`](Self::start).
+    /// Creates a checker. It sends no requests until [`start`](Self::start) is called.
     pub fn new(
         links: Links,
         index: Index,
@@ -123,12 +124,12 @@ impl LinkChecker {
         Self { outbound, ..self }
     }
 
-    /// Returns what is known of the links.
+    /// Returns the state of the links.
     pub fn links(&self) -> &Links {
         &self.links
     }
 
-    /// Begins to ask the links when they are due, until the node stops.
+    /// Starts the task that checks links as they become due, until the node stops.
     pub fn start(&self) {
         let reader = self.clone();
         tokio::spawn(async move {
@@ -143,8 +144,8 @@ impl LinkChecker {
         });
     }
 
-    /// Does the next thing that is to be done at a time, and returns how long there is no other
-    /// once there is none.
+    /// Checks the next link that is due at `now` and returns `None`. If none can be checked,
+    /// returns how long to wait.
     pub async fn step(&self, now: Timestamp) -> Option<Duration> {
         if self.publisher.refuse_while_recovering().is_err() {
             return Some(LOOK_EVERY);
@@ -196,16 +197,16 @@ impl LinkChecker {
         Ok(())
     }
 
-    /// Asks a link, and takes in what is there.
+    /// Checks a link, pauses its host and saves the result.
     async fn visit(&self, entry: Entry, now: Timestamp) {
         let begun = Instant::now();
         let seen = self.see(&entry, now).await;
         if self.stop.is_cancelled() {
-            // Its end is no fault of the link.
+            // A check that shutdown interrupted must not count against the link.
             return;
         }
         let rest = match &seen {
-            // A rest after each of thousands of tables would delay their successors for weeks. The
+            // A pause after each of thousands of tables would delay their successors for weeks. The
             // cache of `robots.txt` limits the requests to the unreachable host instead.
             CheckOutcome::Failed(FetchError::Unreachable { .. })
                 if self.robots.note_failure(&entry.wanted.address)
@@ -214,7 +215,7 @@ impl LinkChecker {
                 UNREACHABLE_REST
             }
             CheckOutcome::NotNow(wait) => *wait,
-            // One that takes long leaves as much time to the others.
+            // A slow host leaves as much time to the others as it took.
             _ if begun.elapsed() > SLOW => begun.elapsed(),
             _ => self.reach.pause,
         };
@@ -283,7 +284,7 @@ impl LinkChecker {
         }
     }
 
-    /// Asks a link.
+    /// Fetches a link, with a conditional request if possible. The outer error is a local failure.
     async fn ask(
         &self,
         entry: &Entry,
@@ -338,7 +339,7 @@ fn wanted(index: &Index) -> Result<Vec<DeclaredLink>, PublishError> {
     Ok(all)
 }
 
-/// Adds the links of a dataset, each once.
+/// Adds the distinct links of a dataset to `all`.
 fn of_dataset(
     dataset: EntityId,
     description: &Description,
@@ -379,5 +380,5 @@ fn of_dataset(
     }
 }
 
-/// How many letters of a title are kept, to know the dataset by.
+/// How many characters of a dataset's title are stored with a link, for display.
 const TITLE_CHARS_MAX: usize = 200;

@@ -26,18 +26,18 @@ use crate::sandbox::{Sandbox, on_thread};
 /// How much of a file shows whether it describes a PxWeb table.
 const BEGINNING_BYTES: u64 = 1024;
 
-/// One visit to one link.
+/// The inputs of one link check.
 #[derive(Debug)]
 pub(crate) struct LinkRequest {
     pub(crate) web: Web,
     pub(crate) address: String,
-    /// What to recognise the last answer by.
+    /// The validators of the last response, for a conditional request.
     pub(crate) known: Option<Validators>,
     /// The most bytes that a file may have.
     pub(crate) bytes_max: u64,
-    /// How long to wait between two questions to one server.
+    /// The pause between two requests to one server.
     pub(crate) pause: Duration,
-    /// Where to put what is there.
+    /// The folder for downloads.
     pub(crate) files: Files,
     /// The link's state before this check.
     pub(crate) entry: Entry,
@@ -45,14 +45,14 @@ pub(crate) struct LinkRequest {
     pub(crate) now: Timestamp,
 }
 
-/// What is there.
+/// The content that a link returned.
 #[derive(Debug)]
 pub(crate) enum LinkContent {
-    /// What was there before.
+    /// It has not changed since the last check.
     Same,
-    /// A file, and what it is as its server says.
+    /// A file, with the media type and validators that its server sent.
     File(Received, Option<String>, Validators),
-    /// Something else, to be recognised by this.
+    /// Something other than a file, such as a web page, with its validators.
     NoFile(Validators),
     /// An error document with a successful status.
     ErrorDocument,
@@ -60,8 +60,7 @@ pub(crate) enum LinkContent {
     NoTable(&'static str),
 }
 
-/// Does what waits for a server on a thread that nobody waits for: not the end of the process
-/// either.
+/// Runs blocking network I/O on a detached thread, so that it cannot delay the end of the process.
 async fn apart<T: Send + 'static>(
     work: impl FnOnce() -> io::Result<T> + Send + 'static,
 ) -> io::Result<T> {

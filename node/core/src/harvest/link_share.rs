@@ -1,4 +1,4 @@
-//! Submits the file that a link has delivered as an edition, and turns the result into the link's.
+//! Submits a link's file as an edition, and converts the result to the outcome of the link check.
 //!
 //! Invariant: a fetched file is recorded before it is signed, so after a crash it is still known to
 //! have come from a link.

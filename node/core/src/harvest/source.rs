@@ -40,74 +40,72 @@ pub use scheduler::{READ_MAX, Scheduler, SourceAccess};
 
 use crate::fetch::backoff;
 
-/// The most sources: an agency has a handful of systems that describe data.
-/// Each costs a file, three metrics and a place in the schedule.
+/// The maximum number of sources. An agency has a handful of catalogue systems, and each source
+/// costs a file, three metrics and a place in the schedule.
 pub const SOURCES_MAX: usize = 100;
 
-/// How often a source is asked if nothing else is said: what is changed in the
-/// morning is out in the afternoon, and four questions a day, most of them
-/// answered with "not modified", are a burden to nobody.
+/// The default interval. A change in the morning is published in the afternoon, and four requests a
+/// day, mostly answered with 304, put no load on a server.
 const EVERY_MINUTES: u32 = 6 * 60;
 
-/// What can be chosen: from what a server on the same machine can bear, to once
-/// a month.
+/// The permitted intervals: from five minutes, which suits a server on the same machine, to a
+/// month.
 const EVERY_MINUTES_RANGE: core::ops::RangeInclusive<u32> = 5..=30 * 24 * 60;
 
-/// For how long what vanished stays published if nothing else is said: a source
-/// that breaks on a Friday evening is mended on Monday.
+/// The default grace period. It lets a source that breaks on a Friday evening be fixed on Monday.
 const GRACE_HOURS: u32 = 72;
 
-/// What can be chosen: from none to three months.
+/// The longest grace period: three months.
 const GRACE_HOURS_MAX: u32 = 90 * 24;
 
-/// What the first line of a source's file names.
+/// The format name on the first line of a source's file.
 const FORM: &str = "dela source 1";
 
-/// Why something cannot be done with a source.
+/// The reason that an operation on a source failed.
 #[derive(Debug, thiserror::Error)]
 pub enum SourceFault {
-    /// There is none of that id.
+    /// No source has that id or URL.
     #[error("there is no source {0}")]
     NotFound(String),
-    /// The address is a source already.
+    /// The URL is already a source.
     #[error("that URL is already registered as the source {0}")]
     Known(String),
-    /// The address is none that can be asked.
+    /// The URL is invalid or not permitted.
     #[error("{0}")]
     BadAddress(String),
-    /// A number is out of its range.
+    /// A setting is out of range.
     #[error("{name} is {found}, but must be from {least} to {most}")]
     OutOfRange {
-        /// Which.
+        /// The name of the setting.
         name: &'static str,
-        /// What was given.
+        /// The value that was given.
         found: u32,
-        /// The least it may be.
+        /// The minimum.
         least: u32,
-        /// The most.
+        /// The maximum.
         most: u32,
     },
-    /// There are as many as there may be.
+    /// The limit on sources has been reached.
     #[error("the limit of {SOURCES_MAX} sources has been reached")]
     TooMany,
-    /// It is being asked.
+    /// The source is being harvested.
     #[error("a harvest of the source {id} has been running since {since}")]
     Busy {
-        /// Which.
+        /// The id of the source.
         id: String,
-        /// Since when.
+        /// When the harvest started.
         since: Timestamp,
     },
-    /// Nothing waits for anybody's word.
+    /// The source has no pending withdrawals to accept.
     #[error("the source {0} has no pending withdrawals")]
     NothingWaits(String),
     /// The file of a source cannot be written.
     #[error("cannot save the source: {0}")]
     File(#[from] io::Error),
-    /// The node cannot start what reads it.
+    /// The parser sandbox cannot be started.
     #[error("the node cannot start a parser process: {0}")]
     Reader(#[source] io::Error),
-    /// Somebody ended the run.
+    /// The run was cancelled.
     #[error("the run was cancelled")]
     Cancelled,
     /// The node is stopping.
@@ -115,7 +113,7 @@ pub enum SourceFault {
     Stopped,
 }
 
-/// The sources of a node. Cloning shares them.
+/// The sources of a node. Clones share their state.
 #[derive(Debug, Clone)]
 pub struct Sources {
     inner: Arc<Inner>,
@@ -126,7 +124,7 @@ struct Inner {
     folder: PathBuf,
     shares: Shares,
     state: Mutex<State>,
-    /// Told when something is to be done sooner than was thought.
+    /// Wakes the scheduler when a source may be due earlier than it planned.
     pub(crate) changed: Notify,
 }
 
@@ -140,13 +138,13 @@ struct State {
 struct ActiveRun {
     since: Timestamp,
     stop: CancellationToken,
-    /// Cancelled when it has ended.
+    /// Cancelled when the run has ended.
     ended: CancellationToken,
 }
 
 impl Sources {
-    /// Opens the sources in a folder, and tells `shares` what they keep. One
-    /// that cannot be read is left out and told: what it kept stays published.
+    /// Loads the sources in a folder, and registers their entries in `shares`. An unreadable source
+    /// is logged and skipped, and its entries stay published.
     pub fn open(folder: &Path, shares: Shares) -> io::Result<Self> {
         std::fs::create_dir_all(folder)?;
         let mut entries = BTreeMap::new();
@@ -203,13 +201,13 @@ impl Sources {
         sources
     }
 
-    /// Returns one source, named by its id or its address.
+    /// Returns one source by its id or URL.
     pub fn source(&self, name: &str) -> Result<Source, SourceFault> {
         let state = self.state();
         state.find(name).map(|entry| state.view(entry))
     }
 
-    /// Returns how many there are, and how they are.
+    /// Returns the number of sources, and how many have each kind of problem.
     pub fn status(&self) -> SourcesStatus {
         let mut status = SourcesStatus::default();
         for source in self.list() {
@@ -222,7 +220,7 @@ impl Sources {
         status
     }
 
-    /// Adds a source, which is asked at once.
+    /// Adds a source, which is due at once.
     pub fn add(&self, new: &NewSource, now: Timestamp) -> Result<Source, SourceFault> {
         fetch::check_address(&new.address)
             .map_err(|error| SourceFault::BadAddress(error.to_string()))?;
@@ -234,7 +232,7 @@ impl Sources {
         if state.entries.len() >= SOURCES_MAX {
             return Err(SourceFault::TooMany);
         }
-        // Two added within a millisecond are still one after the other.
+        // `added_at` orders the sources, so it must differ even within one millisecond.
         let latest = state.entries.values().map(|entry| entry.added_at).max();
         let tick = core::time::Duration::from_millis(1);
         let added_at = latest.map_or(now, |latest| now.max(latest.after(tick)));
@@ -247,7 +245,7 @@ impl Sources {
         self.keep(&mut state, entry).map(|entry| state.view(&entry))
     }
 
-    /// Changes how a source is asked.
+    /// Changes the settings of a source.
     pub fn change(
         &self,
         name: &str,
@@ -258,12 +256,12 @@ impl Sources {
         let mut entry = state.find(name)?.clone();
         if let Some(kind) = change.kind.filter(|kind| *kind != entry.kind) {
             entry.kind = kind;
-            // What was recognised was something else.
+            // The validators belong to a response in another format.
             entry.validators = None;
         }
         if let Some(strict) = change.strict.filter(|strict| *strict != entry.strict) {
             entry.strict = strict;
-            // What is recognised would not be judged.
+            // An unchanged response must be fetched again to be validated by the new rule.
             entry.validators = None;
         }
         if let Some(minutes) = change.every_minutes {
@@ -300,8 +298,8 @@ impl Sources {
         self.keep(&mut state, entry).map(|entry| state.view(&entry))
     }
 
-    /// Takes somebody's word for it that what vanished from a source is gone: what
-    /// is still away at the next run is withdrawn.
+    /// Accepts the pending withdrawals of a source. The entries that are still missing at the next
+    /// run are withdrawn.
     pub fn agree(&self, name: &str) -> Result<Source, SourceFault> {
         let mut state = self.state();
         let mut entry = state.find(name)?.clone();
@@ -312,7 +310,7 @@ impl Sources {
         self.keep(&mut state, entry).map(|entry| state.view(&entry))
     }
 
-    /// Removes a source. What it brought stays published, as if by hand.
+    /// Removes a source. Its entries stay published, and count as published manually.
     pub fn remove(&self, name: &str) -> Result<Source, SourceFault> {
         let mut state = self.state();
         let entry = state.find(name)?.clone();
@@ -325,7 +323,7 @@ impl Sources {
         Ok(state.view(&entry))
     }
 
-    /// Ends the run that is going on, if there is one.
+    /// Cancels the source's current run, if there is one.
     pub fn cancel(&self, name: &str) -> Result<Source, SourceFault> {
         let state = self.state();
         let entry = state.find(name)?;
@@ -335,7 +333,7 @@ impl Sources {
         Ok(state.view(entry))
     }
 
-    /// Writes a source down, and then holds to it.
+    /// Saves a source to disk, and then updates the state in memory.
     fn keep(&self, state: &mut State, entry: Entry) -> Result<Entry, SourceFault> {
         state_file::write(&self.file(&entry.id), FORM, &entry)?;
         self.inner.shares.set(&entry.id, Arc::new(entry.share.clone()));
@@ -344,7 +342,7 @@ impl Sources {
         Ok(entry)
     }
 
-    /// Marks a source as being asked, until what is returned is dropped.
+    /// Marks a source as running until the returned guard is dropped.
     fn begin(
         &self,
         name: &str,
@@ -363,8 +361,7 @@ impl Sources {
         Ok(RunGuard { sources: self.clone(), entry, started_at: now, stop, ended })
     }
 
-    /// Writes down that a source is about to be read, and when to ask again should
-    /// the process not survive it.
+    /// Saves that a run is starting, with the time of the retry in case the process dies during it.
     fn will_read(&self, id: &str, now: Timestamp, chance: u64) -> Result<(), SourceFault> {
         let postpone = |entry: &mut Entry| {
             entry.unended = entry.unended.saturating_add(1);
@@ -375,7 +372,7 @@ impl Sources {
         self.update(id, postpone).map(drop)
     }
 
-    /// Waits until a source is not being asked.
+    /// Waits until the source's current run has ended, if there is one.
     async fn idle(&self, name: &str) -> Result<(), SourceFault> {
         let ended = {
             let state = self.state();
@@ -388,8 +385,8 @@ impl Sources {
         Ok(())
     }
 
-    /// Changes a source if it is still there. What was changed meanwhile by
-    /// somebody else stays changed.
+    /// Changes and saves the current state of a source, so concurrent changes are kept. Fails if it
+    /// has been removed.
     fn update(&self, id: &str, update: impl FnOnce(&mut Entry)) -> Result<Source, SourceFault> {
         let mut state = self.state();
         let mut entry = state.find(id)?.clone();
@@ -397,14 +394,14 @@ impl Sources {
         self.keep(&mut state, entry).map(|entry| state.view(&entry))
     }
 
-    /// Lets a source rest, in memory alone: where nothing can be written down.
+    /// Delays a source's next run in memory only, for when its file cannot be written.
     fn postpone(&self, id: &str, until: Timestamp) {
         if let Some(entry) = self.state().entries.get_mut(id) {
             entry.next_run_at = until;
         }
     }
 
-    /// Returns which sources it is time to ask, the longest due first.
+    /// Returns the ids of the sources that are due, the most overdue first.
     fn due(&self, now: Timestamp) -> Vec<String> {
         let state = self.state();
         let mut due: Vec<&Entry> = state
@@ -417,7 +414,7 @@ impl Sources {
         due.into_iter().map(|entry| entry.id.clone()).collect()
     }
 
-    /// Returns when the next source is to be asked.
+    /// Returns when the next source is due.
     fn next(&self) -> Option<Timestamp> {
         let state = self.state();
         let waiting = state
@@ -440,11 +437,11 @@ impl State {
     }
 }
 
-/// A source that is being asked.
+/// Marks a source as running until it is dropped.
 #[derive(Debug)]
 struct RunGuard {
     sources: Sources,
-    /// As it was when it began.
+    /// The source's state at the start of the run.
     entry: Entry,
     started_at: Timestamp,
     stop: CancellationToken,
@@ -459,7 +456,7 @@ impl Drop for RunGuard {
     }
 }
 
-/// Makes the id of a source: the same address is the same source.
+/// Derives the id of a source from its URL.
 fn id_of(address: &str) -> String {
     let hash = blake3::hash(address.as_bytes()).to_hex();
     hash.chars().take(8).collect()
@@ -481,7 +478,7 @@ fn grace(hours: u32) -> Result<u32, SourceFault> {
     Err(SourceFault::OutOfRange { name: "grace_hours", found: hours, least, most })
 }
 
-/// Returns whether somebody should look at a source.
+/// Returns whether a source needs the publisher's attention.
 pub fn needs_somebody(source: &Source) -> bool {
     matches!(source.state, SourceState::Failing | SourceState::Refused | SourceState::Suspicious)
 }

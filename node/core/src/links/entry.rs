@@ -19,22 +19,22 @@ use super::succession::FormerFile;
 use crate::fetch::backoff::RunResult;
 use crate::fetch::{backoff, has_unknown_rules};
 
-/// After how many tries without an answer a link is said to be gone.
+/// The number of consecutive failures after which a link is reported as broken.
 const GONE_TRIES: u32 = 3;
 
-/// Over how long at least: a server that fails on a Friday evening is mended on Monday, but one
-/// that nobody has mended on the third day is told.
+/// How long those failures must span. A short outage is tolerated, but one that lasts into a third
+/// day is reported.
 const GONE_AFTER: Duration = Duration::from_secs(2 * 24 * 60 * 60);
 
-/// By how much links are asked later than after a day, by chance: they spread over the hours,
-/// and no two editions come within one.
+/// The maximum random delay that is added to the daily interval. It spreads the checks over the
+/// day, and keeps a link's editions at least a day apart.
 const SPREAD_MILLIS: u64 = 2 * 60 * 60 * 1000;
 
-/// How long a link rests for which the node itself has no room or time.
+/// The minimum delay of a check that could not be made, for example because the disk is full.
 const LATER: Duration = Duration::from_secs(60 * 60);
 
-/// How many hashes are remembered of a file that is being signed: the one before, and those of
-/// which the node did not live to see the end.
+/// How many hashes of a link's file are remembered: the shared one, and those whose signing a crash
+/// interrupted.
 const OURS_MAX: usize = 4;
 
 /// How many of a dataset's identifiers are tried as its table's identifier, at one request each.
@@ -43,18 +43,18 @@ const IDENTIFIERS_MAX: usize = 2;
 /// The longest identifier that is kept. Those of tables have about ten characters.
 const IDENTIFIER_BYTES_MAX: usize = 64;
 
-/// What the description of a dataset says of a link.
+/// A link as its dataset's description declares it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct DeclaredLink {
     pub(crate) dataset: EntityId,
     pub(crate) title: String,
     pub(crate) address: String,
     pub(crate) leads_to: LeadsTo,
-    /// What the file is called that is read there.
+    /// The name under which its file is shared.
     pub(crate) file_name: String,
-    /// How many distributions give it as their access address.
+    /// The number of distributions that have it as their access URL.
     pub(crate) access: u64,
-    /// How many as their download address.
+    /// The number that have it as their download URL.
     pub(crate) download: u64,
     /// The dataset's identifiers. Statistics Sweden uses those of its tables in PxWeb version 2.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -68,7 +68,7 @@ pub(crate) struct DeclaredLink {
     pub(crate) is_beside_mark: bool,
 }
 
-/// A link, as it is written down.
+/// The stored state of a link.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Entry {
     pub(crate) id: String,
@@ -79,14 +79,15 @@ pub(crate) struct Entry {
     pub(super) next_at: Timestamp,
     failures: u32,
     failing_since: Option<Timestamp>,
-    /// Why the last answer was none.
+    /// The error of the last check, if it failed.
     error: Option<String>,
-    /// What the last answer can be recognised by, and when it came.
+    /// The validators of the last response, and when it was received.
     known: Option<(Validators, Timestamp)>,
-    /// What the file is that is shared, and what it was about to be when the node ended.
+    /// The hashes of its shared file and of any editions that were about to be signed, newest
+    /// first.
     pub(crate) ours: Vec<FileId>,
     pub(crate) shared_at: Option<Timestamp>,
-    /// How many bytes it takes on the disk.
+    /// The size of its file on the disk, with all editions.
     pub(super) bytes: u64,
     /// Present while a PxWeb version 1 link does not work.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -96,24 +97,24 @@ pub(crate) struct Entry {
     pub(crate) former: Option<FormerFile>,
 }
 
-/// What came of asking a link.
+/// The outcome of a link check.
 #[derive(Debug)]
 pub(crate) enum CheckOutcome {
-    /// What is there is as it was, to be recognised by this where that is new.
+    /// The content is unchanged. New validators are included if it was downloaded.
     Unchanged(Option<Validators>),
-    /// Something of which nothing is shared.
+    /// Content that is not shared, with the resulting state and the reason.
     Other(LinkState, Option<String>, Validators),
-    /// A file, which is shared.
+    /// A file that was shared.
     Shared(SharedLinkFile),
-    /// Another file again, less than a day after the last.
+    /// The file changed again less than a day after the last edition.
     Early,
-    /// No answer.
+    /// The request failed.
     Failed(FetchError),
     /// The server returned an error document with a successful status.
     ErrorDocument,
     /// A PxWeb server did not return a table, for this reason.
     NoTable(&'static str),
-    /// The node itself could not, or its server asks for patience.
+    /// The check is postponed, because of a local problem or the server's rate limit.
     NotNow(Duration),
 }
 
@@ -128,18 +129,18 @@ impl CheckOutcome {
     }
 }
 
-/// A file that is shared.
+/// A file that was shared from a link.
 #[derive(Debug)]
 pub(crate) struct SharedLinkFile {
     pub(crate) file: FileId,
-    /// Whether it is another than before.
+    /// Whether it is a new edition.
     pub(crate) is_new: bool,
-    /// How many bytes it takes on the disk, with its editions.
+    /// Its size on the disk, with all editions.
     pub(crate) bytes: u64,
     pub(crate) validators: Validators,
 }
 
-/// Makes the id of a link: the same address of the same dataset is the same link.
+/// Derives the id of a link from its dataset and URL.
 pub(super) fn id_of(dataset: &EntityId, address: &str) -> String {
     let hash = blake3::hash(format!("{dataset} {address}").as_bytes()).to_hex();
     hash.chars().take(16).collect()
@@ -159,7 +160,7 @@ impl DeclaredLink {
 }
 
 impl Entry {
-    /// Returns a link that is asked at once, if it is one that is asked.
+    /// Creates the state of a new link. It is due at once, unless it is a service or is held.
     pub(super) fn new(id: String, wanted: DeclaredLink, now: Timestamp) -> Self {
         let (state, reason) = match &wanted.held {
             _ if wanted.leads_to == LeadsTo::Service => (LinkState::Service, None),
@@ -185,7 +186,7 @@ impl Entry {
         }
     }
 
-    /// Has it asked at once, and whatever kept its file from being shared looked at again.
+    /// Makes the link due at once, and clears any result that kept its file from being shared.
     pub(super) fn begin_anew(&mut self, now: Timestamp) {
         self.next_at = now;
         if let Some(search) = &mut self.search {
@@ -200,29 +201,29 @@ impl Entry {
         }
     }
 
-    /// Returns whether it is asked at all.
+    /// Returns whether the link is checked. Services and held links are not.
     pub(super) fn is_asked(&self) -> bool {
         self.wanted.leads_to != LeadsTo::Service && self.wanted.held.is_none()
     }
 
-    /// Returns whose server it is at.
+    /// Returns the host of its URL, with any port.
     pub(crate) fn host(&self) -> &str {
         let place = self.wanted.address.split_once("://").map_or("", |(_, place)| place);
         place.split(['/', '?', '#']).next().unwrap_or_default()
     }
 
-    /// Returns what to recognise the last answer by, if it is no older than that.
+    /// Returns the validators of the last response, unless they are older than `for_at_most`.
     pub(crate) fn known(&self, now: Timestamp, for_at_most: Duration) -> Option<&Validators> {
         let (known, at) = self.known.as_ref()?;
         Some(known).filter(|_| now >= *at && now.since(*at) < for_at_most)
     }
 
-    /// Returns whether it is a day since a file was shared from here.
+    /// Returns whether a day has passed since its last edition was shared.
     pub(crate) fn may_share(&self, now: Timestamp) -> bool {
         self.shared_at.is_none_or(|at| at > now || now.since(at) >= EVERY)
     }
 
-    /// Notes that a file is about to be shared: who finds it after a crash knows whose it is.
+    /// Records that a file is about to be shared, so that its origin is known after a crash.
     pub(crate) fn will_share(&mut self, file: FileId) {
         self.ours.insert(0, file);
         self.ours.truncate(OURS_MAX);
@@ -276,7 +277,8 @@ impl Entry {
         self.state == LinkState::Sensitive
     }
 
-    /// Takes in what was found.
+    /// Records the outcome of a check, and schedules the next one. `chance` is a random number for
+    /// the jitter.
     pub(crate) fn see(&mut self, seen: CheckOutcome, now: Timestamp, chance: u64) {
         if let CheckOutcome::NotNow(wait) = seen {
             self.next_at = now.after(wait.max(LATER));
@@ -347,7 +349,7 @@ impl Entry {
         self.failures >= GONE_TRIES && over.is_some_and(|over| over >= GONE_AFTER)
     }
 
-    /// Returns whether it answers, where that is known.
+    /// Returns whether the link works, or `None` if that is not known.
     pub(super) fn answers(&self) -> Option<bool> {
         match self.state {
             _ if self.is_gone() => Some(false),
@@ -357,7 +359,7 @@ impl Entry {
         }
     }
 
-    /// Returns the link as it is told.
+    /// Returns the API's view of the link.
     pub(super) fn view(&self) -> Link {
         let is_shared = self.shared_at.is_some() && self.state != LinkState::ByHand;
         Link {

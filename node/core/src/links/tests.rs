@@ -24,7 +24,7 @@ fn wanted(address: &str) -> DeclaredLink {
     }
 }
 
-/// Opens the links of a folder, which are these.
+/// Opens the state in a folder, with checking enabled and these links.
 fn open(folder: &Path, addresses: &[&str]) -> Links {
     let links = Links::open(folder, 1_000).unwrap();
     links.turn(true, NOW).unwrap();

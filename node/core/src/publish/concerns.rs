@@ -38,7 +38,7 @@ pub enum ConcernKind {
     SharpChange,
 }
 
-/// A reason not to publish an edition unseen.
+/// A reason to review an edition before it is published.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Concern {
@@ -170,8 +170,8 @@ pub(super) fn failure(content: ContentKind) -> Option<Concern> {
     Some(Concern::new(ConcernKind::FailedExport, swedish, english))
 }
 
-/// Returns a concern if a file that follows a table looks like the result of a failed export.
-/// `is_replacement` is true if the publisher said that it replaces a file with another name.
+/// Returns a concern if a file that succeeds a table looks like the result of a failed export.
+/// `is_replacement` is true if the publisher stated that it replaces a file with another name.
 pub(super) fn failed_export(
     old: &Shape<'_>,
     new: &Shape<'_>,

@@ -1,4 +1,4 @@
-//! Recognises the files that a failed export leaves behind: nothing, a web page or an error.
+//! Recognises the output of a failed export: an empty file, a web page or an error message.
 //!
 //! Invariant: only the bytes count. Servers send errors with status 200 and any media type.
 
@@ -98,7 +98,7 @@ impl ContentKind {
         Ok(if ends_with_error(&String::from_utf8_lossy(&bytes)) { Self::BrokenOff } else { kind })
     }
 
-    /// Returns whether no export that succeeded gives this content.
+    /// Returns whether this content can only come from a failed export.
     pub(crate) const fn is_failure(self) -> bool {
         matches!(self, Self::Empty | Self::WebPage | Self::ErrorDocument)
     }

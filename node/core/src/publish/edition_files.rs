@@ -51,7 +51,7 @@ pub enum EditionError {
         "the file is missing or damaged on its publisher's node, and no reachable node has a copy"
     )]
     Lost,
-    /// The file is being read, which goes on.
+    /// The file is still being parsed in the background.
     #[error("this node is still reading the file")]
     Reading,
     /// The stored tables cannot be read or written.
@@ -62,7 +62,7 @@ pub enum EditionError {
     NoTable(String, Option<Box<Refusal>>),
 }
 
-/// Access to the editions of all agencies. Cloning shares it.
+/// Access to the editions of all agencies. Clones share their state.
 #[derive(Debug, Clone)]
 pub struct EditionFiles {
     pub(crate) publisher: Publisher,
@@ -163,8 +163,8 @@ impl EditionFiles {
         Ok((files, table))
     }
 
-    /// Fetches and parses another agency's edition that nobody has asked for, so that
-    /// [`Self::read`] finds its tables. Returns `false` if that exceeds the small allowance.
+    /// Fetches and parses another agency's edition in the background, so that [`Self::read`] finds
+    /// its tables. Returns `false` if parsing exceeds the allowance for background work.
     pub(crate) async fn prefetch(
         &self,
         shared: &SharedEdition,

@@ -19,12 +19,12 @@ use crate::query::DatasetName;
 pub type UploadReport = Extended<EditionReport, UploadNotices>;
 
 impl Publisher {
-    /// Returns the files that the agency shares.
+    /// Returns the storage for the agency's shared files.
     pub fn files(&self) -> &Files {
         &self.files
     }
 
-    /// Returns the files that are on their way, or wait for somebody's word.
+    /// Returns the uploads that are in progress or waiting for confirmation.
     pub fn uploads(&self) -> &Uploads {
         &self.uploads
     }
@@ -40,7 +40,7 @@ impl Publisher {
         if self.is_restricted(dataset).await? { Err(restricted()) } else { Ok(()) }
     }
 
-    /// Returns the id of a dataset of the own agency.
+    /// Resolves a name to the id of one of this agency's datasets. Fails for any other entry.
     pub async fn own_dataset(&self, name: DatasetName) -> Result<EntityId, PublishError> {
         let index = self.index.clone();
         let record = blocking(move || Ok(index.record(&index.own_first(name)?)?)).await?;
@@ -78,7 +78,7 @@ impl PublishGuard {
         .await
     }
 
-    /// Returns the editions that are published of a dataset's files.
+    /// Returns the published editions of a dataset's files.
     pub(super) async fn editions(&self, dataset: EntityId) -> Result<Editions, PublishError> {
         let own_files = self.publisher.own_files.clone();
         blocking(move || Ok(Editions { dataset, files: own_files.signed(&dataset)? })).await
@@ -106,7 +106,8 @@ pub fn earlier_with_findings(files: &Files, file: &DataFile) -> Vec<FileId> {
     earlier.into_iter().collect()
 }
 
-/// Says what is left where files were taken back.
+/// Returns the statement to sign after files were removed: the remaining editions, or a withdrawal
+/// if there are none.
 pub(super) fn without_files(editions: &Editions) -> Statement {
     if editions.files.is_empty() {
         let iri = Editions::iri(&editions.dataset);
@@ -115,7 +116,8 @@ pub(super) fn without_files(editions: &Editions) -> Statement {
     editions.statement()
 }
 
-/// Adds an edition; returns whether it is another than the newest.
+/// Adds an edition to the file `name`. Returns `false`, and changes nothing, if it has the same
+/// bytes as the newest one.
 pub(super) fn add(editions: &mut Editions, name: &str, new: Edition) -> Result<bool, PublishError> {
     let Some(file) = editions.files.iter_mut().find(|file| file.name == name) else {
         if editions.files.len() >= FILES_PER_DATASET_MAX {
@@ -135,7 +137,7 @@ pub(super) fn add(editions: &mut Editions, name: &str, new: Edition) -> Result<b
     Ok(true)
 }
 
-/// Returns a sentence in a language.
+/// Returns the text of a bilingual sentence in one language.
 pub fn in_language(sentence: &dela_tables::Sentence, language: Language) -> String {
     match language {
         Language::Swedish => sentence.swedish.clone(),

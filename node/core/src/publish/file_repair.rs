@@ -74,7 +74,7 @@ impl Publisher {
         // This removes a damaged copy, such as a hard link to the damaged file.
         blocking(move || checked.has_intact(named, &hash).map_err(PublishError::Disk)).await?;
         let mut fetched = Err(CacheError::Coming);
-        // The download goes on after a wait, within its own time limit.
+        // The download continues after a wait has timed out, within its own time limit.
         while matches!(fetched, Err(CacheError::Coming)) {
             fetched = cache.fetch(named, name, edition).await;
         }
@@ -99,7 +99,7 @@ impl Publisher {
         received: Received,
         tables: Draft,
     ) -> Result<bool, PublishError> {
-        // The lock, without a turn: this signs nothing, so it may happen during a recovery.
+        // This takes the lock directly: a repair signs nothing, so it may run during a recovery.
         let lock = Arc::clone(&self.turn).lock_owned().await;
         let (own_files, files) = (self.own_files.clone(), self.files.clone());
         blocking(move || {

@@ -43,8 +43,8 @@ impl Publisher {
         }
     }
 
-    /// Runs the upkeep at the start, whenever the agency's catalogue has come back from peers or a
-    /// backup, and every hour. Returns when the driver has stopped.
+    /// Runs the upkeep at startup, whenever the agency's catalogue has been recovered from peers or
+    /// a backup, and every hour. Returns when the driver has stopped.
     async fn run_upkeep(&self) {
         let mut live = self.index.live();
         loop {

@@ -43,7 +43,7 @@ fn kept(dataset: &DatasetFiles, language: Language) -> Finding {
     )
 }
 
-/// Says that the uploaded files of a dataset move to the trash.
+/// Returns the warning that a dataset's uploaded files move to the trash.
 pub(super) fn trashed(dataset: &DatasetFiles, dry_run: bool, language: Language) -> Finding {
     let (title, files) = (&dataset.title, dataset.files.join(", "));
     finding(
@@ -75,7 +75,7 @@ pub(super) fn trashed(dataset: &DatasetFiles, dry_run: bool, language: Language)
     )
 }
 
-/// Says that a file, or a part of it, could not be checked for personal data.
+/// Returns the warning that a file, or a part of it, could not be checked for personal data.
 pub(super) fn unchecked(name: &str, warning: &Sentence, language: Language) -> Finding {
     finding(
         "file-unchecked",
@@ -130,7 +130,7 @@ pub fn table_warning(name: &str, source: &str, warning: &Warning, language: Lang
     Finding { path: warning.column.clone(), ..finding }
 }
 
-/// Says that a file has no table, and why.
+/// Returns the warning that a file has no table, with the reason.
 pub(super) fn no_table(name: &str, refusal: &Refusal, language: Language) -> Finding {
     let reason = in_language(&refusal.message, language);
     let message = match language {
@@ -143,7 +143,7 @@ pub(super) fn no_table(name: &str, refusal: &Refusal, language: Language) -> Fin
     Finding { remedy: hint.unwrap_or(finding.remedy), ..finding }
 }
 
-/// Says that an earlier edition with privacy findings is still public.
+/// Returns the warning that an earlier edition with privacy findings is still public.
 pub(super) fn earlier_findings(
     dataset: EntityId,
     name: &str,

@@ -1,5 +1,5 @@
-//! The editions that wait for a person: those that are held, and those that a program published
-//! with a sharp change.
+//! The editions that need a person's review: held editions, and sharp changes that a program
+//! published.
 //!
 //! Invariant: accepting or undoing an edition takes the same path as an upload.
 
@@ -46,7 +46,7 @@ pub struct UnreviewedChange {
     pub since: Timestamp,
 }
 
-/// An edition that waits for a person.
+/// An edition that needs a person's review.
 #[derive(Debug, Clone)]
 pub enum PendingEdition {
     /// It is private.
@@ -56,7 +56,8 @@ pub enum PendingEdition {
 }
 
 impl PendingEdition {
-    /// Returns its id. A later edition of the file has another, so nobody accepts one unseen.
+    /// Returns its id. A later edition of the file has a different id, so it cannot be accepted by
+    /// mistake.
     pub fn id(&self) -> String {
         let (dataset, name) = self.file();
         folder::id_of(&dataset, name, &self.edition())
@@ -78,7 +79,7 @@ impl PendingEdition {
         }
     }
 
-    /// Returns since when its file has waited.
+    /// Returns the time since which its file has needed review.
     pub const fn since(&self) -> Timestamp {
         match self {
             Self::Held(HeldEdition { since, .. })
@@ -86,7 +87,7 @@ impl PendingEdition {
         }
     }
 
-    /// Returns the reasons that it waits.
+    /// Returns the reasons for the review.
     pub fn concerns(&self) -> &[Concern] {
         match self {
             Self::Held(HeldEdition { concerns, .. })

@@ -27,118 +27,118 @@ use dela_protocol::time::Timestamp;
 use serde::{Deserialize, Serialize};
 use tokio_util::sync::CancellationToken;
 
-/// How many letters wait at a time: more than anybody reads in a week.
+/// The maximum number of pending submissions: more than staff read in a week.
 const WAITING_MAX: usize = 200;
 
-/// How many of them may come from one network: a school class has one address.
+/// How many of them may come from one network. A school class shares one IP address.
 const OF_NETWORK_MAX: usize = 5;
 
-/// How many letters are remembered that were dealt with, so that who wrote them sees what
-/// became of them.
+/// How many handled submissions are kept, so that their senders can see the outcome.
 const ANSWERED_MAX: usize = 1_000;
 
-/// How long a letter waits for somebody to read it, and how long its answer is to be seen.
+/// How long a pending submission is kept, and how long its outcome stays visible.
 const WAITS_FOR: Duration = Duration::from_secs(90 * DAY);
 const ANSWERED_FOR: Duration = Duration::from_secs(365 * DAY);
 
 const DAY: u64 = 24 * 60 * 60;
 
-/// Nobody reads a form and writes a question sooner.
+/// A form that is submitted sooner than this was probably not filled in by a person.
 const WRITTEN_WITHIN_MIN: Duration = Duration::from_secs(4);
 
-/// How long a form can be sent after it was shown: a day of thinking about it.
+/// How long a form stays valid after it was served. A sender may take a day to write.
 const FORM_VALID: Duration = Duration::from_secs(DAY);
 
-/// The longest title, name and address.
+/// The maximum length of a title, name or URL.
 pub const LINE_CHARS_MAX: usize = 200;
 
-/// The longest text: a page.
+/// The maximum length of the text: about one page.
 pub const TEXT_CHARS_MAX: usize = 3_000;
 
-/// The longest file of a letter: texts of four bytes a character, escaped.
+/// The maximum size of a submission's file. It allows for escaped texts with four bytes per
+/// character.
 const FILE_BYTES_MAX: u64 = 64 * 1024;
 
-/// The file with the key that numbers networks and seals forms.
+/// The file with the secret key that hashes networks and authenticates forms.
 const KEY: &str = "key";
 
-/// What names a letter, and is the secret in the address of its answer.
+/// The id of a submission. It is also the secret in the URL of the reply.
 pub type LetterId = String;
 
-/// What somebody outside writes.
+/// The contents of a submission from the public.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Submission {
-    /// Whether it asks for data, asks a question or tells of a use.
+    /// Whether it is a request for data, a question or a reported use.
     pub kind: NoteKind,
-    /// In a line.
+    /// A one-line summary.
     pub title: String,
-    /// In full.
+    /// The full text.
     pub text: String,
-    /// By which name they want to be called, if by any.
+    /// The sender's chosen name, which may be empty.
     pub creator: String,
-    /// Where what they made can be seen.
+    /// The URL of the sender's work.
     pub page: String,
-    /// What it is about: the IRI of a dataset or of a request that others have made.
+    /// Its subjects: IRIs of datasets or of existing requests.
     pub about: Vec<String>,
-    /// In which language: `sv` or `en`.
+    /// Its language: `sv` or `en`.
     pub language: String,
 }
 
-/// What became of a letter.
+/// The agency's decision on a submission.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Outcome {
-    /// The agency has signed it as this note.
+    /// The agency published it as this note.
     Published(EntityId),
-    /// The agency has not, for this reason.
+    /// The agency declined to publish it, for this reason.
     PassedOver(String),
 }
 
-/// A letter in the inbox.
+/// A submission in the inbox.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Received {
     /// Its id.
     pub id: LetterId,
-    /// When it came.
+    /// When it was received or, once it has an outcome, when it was handled.
     pub at: Timestamp,
-    /// What it says; only its title once it has been dealt with.
+    /// Its contents. Only the kind, title and language are kept once it has been handled.
     pub letter: Submission,
-    /// What became of it; nothing while it waits.
+    /// The decision, or `None` while it is pending.
     pub outcome: Option<Outcome>,
-    /// From where it came, while it waits.
+    /// Its origin, which is cleared once it has been handled.
     from: Origin,
 }
 
-/// From where a letter came, as numbers that only this node can make.
+/// The origin of a submission, as keyed hashes that only this node can compute.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 struct Origin {
     /// The network of one household, school or office.
     network: u64,
-    /// The part of the net that it lies in, where many networks have one owner.
+    /// The wider address block, whose networks often have one owner.
     region: u64,
-    /// The form and its contents: submitted twice unchanged, it is one letter.
+    /// The hash of the form token and the contents, which detects a repeated submission.
     form: u64,
-    /// How much it looks like rubbish.
+    /// The spam score; see [`spam_score`].
     doubts: u8,
 }
 
-/// Why a letter is not taken.
+/// The reason that a submission is rejected.
 #[derive(Debug, thiserror::Error)]
 pub enum InboxError {
-    /// The form is not from this page, or too old.
+    /// The form token is invalid or has expired.
     #[error("the form has expired or was not served by this node")]
     Form,
-    /// As many wait from there as may.
+    /// The sender's network has reached its limit of pending submissions.
     #[error("{OF_NETWORK_MAX} submissions from the same network are already waiting for review")]
     TooMany,
-    /// All room is taken by letters that look better.
+    /// The inbox is full, and the new submission would be the first to be evicted.
     #[error("the inbox is full")]
     Full,
-    /// It cannot be written down.
+    /// It cannot be saved.
     #[error("cannot save the submission: {0}")]
     Disk(#[from] io::Error),
 }
 
-/// The inbox. Cloning shares it.
+/// The inbox. Clones share their state.
 #[derive(Debug, Clone)]
 pub struct Inbox {
     inner: Arc<Inner>,
@@ -148,13 +148,14 @@ pub struct Inbox {
 struct Inner {
     folder: PathBuf,
     key: [u8; 32],
-    /// How many forms were shown since the start.
+    /// The number of form tokens issued since startup.
     forms_shown: AtomicU64,
     letters: Mutex<BTreeMap<LetterId, Received>>,
 }
 
 impl Inbox {
-    /// Opens the inbox in a folder, or makes one there. What cannot be read is left out.
+    /// Opens the inbox in a folder, creating it if needed. Unreadable submissions are logged and
+    /// skipped.
     pub fn open(folder: PathBuf) -> io::Result<Self> {
         let key_file = folder.join(KEY);
         let known = fs::read(&key_file).ok().and_then(|key| <[u8; 32]>::try_from(key).ok());
@@ -185,8 +186,8 @@ impl Inbox {
         Ok(Self { inner: Arc::new(Inner { folder, key, forms_shown, letters }) })
     }
 
-    /// Returns what a form carries that is shown to somebody now: proof that it was fetched
-    /// from here, by whom, and when. No two forms carry the same.
+    /// Returns a unique token for a form. It proves that this node served the form, to which
+    /// network and when.
     pub fn form(&self, from: IpAddr, now: Timestamp) -> String {
         let seconds = now.as_millis() / 1_000;
         let count = self.inner.forms_shown.fetch_add(1, Ordering::Relaxed);
@@ -195,7 +196,7 @@ impl Inbox {
         format!("{seconds}-{nonce:016x}-{:016x}", self.seal(from, seconds, nonce))
     }
 
-    /// Takes a letter; returns the id by which who wrote it finds the answer.
+    /// Stores a submission, and returns the id with which its sender can look up the reply.
     pub fn receive(
         &self,
         letter: Submission,
@@ -204,7 +205,8 @@ impl Inbox {
         now: Timestamp,
     ) -> Result<LetterId, InboxError> {
         let age = self.age_of(form, from, now).ok_or(InboxError::Form)?;
-        // With the contents: two people at one computer may submit the same form.
+        // The hash covers the contents, because two people at one computer may submit the same
+        // form.
         let submitted = serde_json::to_vec(&(form, &letter)).map_err(io::Error::from)?;
         let form = self.number("form", &submitted);
         let (network, region) = places(from);
@@ -242,7 +244,7 @@ impl Inbox {
         Ok(id)
     }
 
-    /// Returns the letters that wait, the first first.
+    /// Returns the pending submissions, ordered by spam score and then oldest first.
     pub fn waiting(&self) -> Vec<Received> {
         let letters = self.letters();
         let mut waiting: Vec<_> =
@@ -251,12 +253,12 @@ impl Inbox {
         waiting
     }
 
-    /// Finds a letter by its id.
+    /// Finds a submission by its id.
     pub fn find(&self, id: &str) -> Option<Received> {
         self.letters().get(id).cloned()
     }
 
-    /// Notes what became of a letter, and forgets all of it but its title.
+    /// Records the outcome of a submission, and erases its text, subjects and sender.
     pub fn settle(&self, id: &str, outcome: Outcome, now: Timestamp) -> io::Result<()> {
         let mut letters = self.letters();
         let Some(received) = letters.get_mut(id) else { return Ok(()) };
@@ -274,12 +276,12 @@ impl Inbox {
         Ok(())
     }
 
-    /// Deletes a letter without a trace.
+    /// Deletes a submission from memory and from the disk.
     pub fn delete(&self, id: &str) {
         self.remove(&mut self.letters(), id);
     }
 
-    /// Forgets every day what has been here long enough, until it is told to stop.
+    /// Deletes expired submissions once a day, until `stop` is cancelled.
     pub async fn tidy(self, stop: CancellationToken) {
         let mut days = tokio::time::interval(Duration::from_secs(DAY));
         loop {
@@ -316,8 +318,8 @@ impl Inbox {
         }
     }
 
-    /// Forgets what nobody has read for months, and answers that were there to be seen long
-    /// enough.
+    /// Deletes the submissions that have expired, and the oldest handled ones in excess of
+    /// [`ANSWERED_MAX`].
     fn forget_old(&self, letters: &mut BTreeMap<LetterId, Received>, now: Timestamp) {
         let is_old = |one: &&Received| {
             let kept = if one.outcome.is_none() { WAITS_FOR } else { ANSWERED_FOR };
@@ -338,7 +340,7 @@ impl Inbox {
         }
     }
 
-    /// Returns how long ago a form was shown; `None` if it was not, or to somebody else.
+    /// Returns the age of a form token, or `None` if it is forged, expired or for another network.
     fn age_of(&self, form: &str, from: IpAddr, now: Timestamp) -> Option<Duration> {
         let (seconds, rest) = form.split_once('-')?;
         let (nonce, seal) = rest.split_once('-')?;
@@ -355,7 +357,7 @@ impl Inbox {
         self.number("seal", &sealed)
     }
 
-    /// Returns a number that stands for something, and that only this node can make.
+    /// Returns a keyed hash of `bytes`. `domain` separates hashes with different purposes.
     fn number(&self, what: &str, bytes: &[u8]) -> u64 {
         let mut hasher = blake3::Hasher::new_keyed(&self.inner.key);
         hasher.update(what.as_bytes()).update(&[0]).update(bytes);
@@ -374,7 +376,7 @@ fn read(path: &Path) -> io::Result<Received> {
     Ok(serde_json::from_slice(&fs::read(path)?)?)
 }
 
-/// Returns the network of an address, and the part of the net around it.
+/// Returns two prefixes of an IP address: its network (/24 or /48) and its region (/16 or /32).
 fn places(address: IpAddr) -> (Vec<u8>, Vec<u8>) {
     let (bytes, network, region) = match address.to_canonical() {
         IpAddr::V4(address) => (address.octets().to_vec(), 3, 2),
@@ -384,8 +386,8 @@ fn places(address: IpAddr) -> (Vec<u8>, Vec<u8>) {
     (first(network), first(region))
 }
 
-/// Counts what makes a letter look like rubbish: written faster than anybody writes, with an
-/// address in its words, or saying what another says.
+/// Counts the signs of spam: a form filled in too quickly, a URL in the text, and the same text as
+/// a pending submission.
 fn doubts<'a>(
     letter: &Submission,
     age: Duration,
@@ -400,14 +402,15 @@ fn doubts<'a>(
     signs.into_iter().map(u8::from).sum()
 }
 
-/// Returns the letters of what somebody says, without what is easily varied.
+/// Returns a submission's title and text as lower-case letters only, so that trivial variations
+/// compare equal.
 fn said(letter: &Submission) -> String {
     let text = letter.title.chars().chain(letter.text.chars());
     text.filter(|c| c.is_alphabetic()).flat_map(char::to_lowercase).collect()
 }
 
-/// Returns the letter that is missed least: the one that looks most like rubbish, from the
-/// network and the region that most of what waits comes from, the oldest of them.
+/// Returns the pending submission to evict: the one with the highest spam score, then from the
+/// region with the most submissions, then the oldest.
 fn worst<'a>(letters: impl Iterator<Item = &'a Received>) -> Option<LetterId> {
     let waiting: Vec<_> = letters.filter(|one| one.outcome.is_none()).collect();
     let mut crowds: BTreeMap<u64, usize> = BTreeMap::new();
@@ -440,7 +443,7 @@ mod tests {
         }
     }
 
-    /// Fetches a form, writes for a minute, and sends it.
+    /// Fetches a form and submits it a minute later.
     fn send(
         inbox: &Inbox,
         from: [u8; 4],
@@ -452,7 +455,7 @@ mod tests {
         inbox.receive(letter(title), &form, from, at(seconds + 60))
     }
 
-    /// Returns a title that no other number has.
+    /// Returns a title of letters that is unique to the number.
     fn title(number: u64) -> String {
         number.to_string().bytes().map(|digit| char::from(digit - b'0' + b'a')).collect()
     }
@@ -522,7 +525,7 @@ mod tests {
         assert_eq!(waiting.len(), WAITING_MAX);
         let files = fs::read_dir(folder.path().join("inbox")).unwrap().count();
         assert_eq!(files, WAITING_MAX + 1, "the letters and the key");
-        // Beside them only the first of the rubbish, which nobody could know.
+        // The third is the first spam submission, which had no sign of spam yet.
         let first: Vec<_> = waiting.iter().take(3).map(|one| &one.id).collect();
         assert!(first.contains(&&early) && first.contains(&&late), "{waiting:?}");
     }

@@ -33,8 +33,8 @@ fn entries(index: &Index) -> Result<Vec<Entry>, IndexError> {
 }
 
 impl Publisher {
-    /// Turns the rows of an inventory into datasets, by the catalogue as it is now. Returns any
-    /// other reading as it is.
+    /// Turns the rows of an inventory into datasets by merging them with the current catalogue.
+    /// Returns any other reading unchanged.
     pub async fn merge_inventory(
         &self,
         reading: Arc<Reading>,

@@ -21,7 +21,7 @@ pub(crate) struct LinkedFile {
     pub(crate) editions: Vec<FileId>,
 }
 
-/// Who supplied the newest edition of a file.
+/// The origin of a file's newest edition.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Supplier {
     /// The dataset has no such file.
@@ -31,7 +31,7 @@ pub(crate) enum Supplier {
 }
 
 impl Publisher {
-    /// Returns who supplied the newest edition under a link's file name.
+    /// Returns the origin of the newest edition under a link's file name.
     pub(crate) async fn supplier(&self, linked: LinkedFile) -> Result<Supplier, PublishError> {
         let own_files = self.own_files.clone();
         blocking(move || {

@@ -5,7 +5,8 @@ use dela_protocol::api::{Finding, Severity};
 
 use super::PublishError;
 
-/// Says in a dry run what would refuse the import; nothing of what would not.
+/// Returns a dry run's finding that the import would be refused for shrinking the catalogue, or
+/// `None` for any other error.
 pub(super) fn shrink(shrink: &PublishError, language: Language) -> Option<Finding> {
     let PublishError::Shrink { before, after, withdrawn } = shrink else { return None };
     let said = finding(
@@ -31,7 +32,7 @@ pub(super) fn shrink(shrink: &PublishError, language: Language) -> Option<Findin
     Some(Finding { severity: Severity::Error, ..said })
 }
 
-/// Says that a source will make it again what it was.
+/// Returns the warning that a source will overwrite a manual change to an entry.
 pub(super) fn kept(source: &str, iri: &str, language: Language) -> Finding {
     finding(
         "kept-by-source",
@@ -59,7 +60,7 @@ pub(super) fn kept(source: &str, iri: &str, language: Language) -> Finding {
     )
 }
 
-/// Says that a file has what sources keep.
+/// Returns the warning that some entries in a file were skipped, because sources own them.
 pub(super) fn left_to_sources(entries: u64, language: Language) -> Finding {
     finding(
         "kept-by-source",
@@ -86,7 +87,7 @@ pub(super) fn left_to_sources(entries: u64, language: Language) -> Finding {
     )
 }
 
-/// Makes a finding, which is a warning.
+/// Creates a finding with the severity of a warning.
 pub(super) fn finding(
     rule: &str,
     subject: &str,

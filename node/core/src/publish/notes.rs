@@ -21,12 +21,13 @@ use crate::query::Index;
 pub type NoteOutcome = Extended<NoteReport, NoteWarnings>;
 
 impl Publisher {
-    /// Signs a note, unless it is only to be told what would be signed.
+    /// Like [`Self::note_with_warnings`], without the warnings.
     pub async fn note(&self, new: NewNote, dry_run: bool) -> Result<NoteReport, PublishError> {
         Ok(self.note_with_warnings(new, dry_run).await?.base)
     }
 
-    /// Like [`Self::note`], and also returns the warnings about the note.
+    /// Publishes a note, or with `dry_run` only reports the result. The report lists similar notes
+    /// and datasets.
     pub async fn note_with_warnings(
         &self,
         new: NewNote,
@@ -46,7 +47,8 @@ impl Publisher {
     }
 }
 
-/// Returns what would be signed, and what there is already.
+/// Composes a note, and returns its description with a report that lists similar notes and
+/// datasets.
 fn foresee(mut new: NewNote, index: &Index) -> Result<(NoteReport, Description), PublishError> {
     new.about = index.subjects_named(&new.about, new.kind)?;
     new.dataset =

@@ -35,7 +35,7 @@ use manifest::{Manifest, Manifests};
 pub(super) use trash::create_private;
 pub(crate) use trash::{Trash, TrashEntry, TrashOrigin, TrashReason};
 
-/// What a publication means to do to files, beyond what its statements show.
+/// The intended effects of a publication on files, which its statements do not show.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct FileIntent {
     /// Editions that may be deleted once they are no longer signed.
@@ -57,7 +57,7 @@ pub(crate) enum DatasetVisibility {
     Unknown,
 }
 
-/// The agency's own files, their manifests and the trash. Cloning shares them.
+/// The agency's own files, their manifests and the trash. Clones share their state.
 #[derive(Debug, Clone)]
 pub struct OwnFiles {
     index: Index,

@@ -198,7 +198,7 @@ impl Restored {
         if !(is_empty && self.is_signed_here() && catalogue.fulfils(head)) {
             return Ok(());
         }
-        // Positions after the head may have been used since the backup: go on in a new epoch.
+        // Positions after the head may have been used since the backup, so a new epoch begins.
         let mark = store.high_water()?;
         let used = mark.reserved.max(head.position());
         let (epoch, seq) = (used.epoch.saturating_add(1), used.seq.saturating_add(EPOCH_GAP));

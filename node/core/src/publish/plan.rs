@@ -20,17 +20,15 @@ use super::transaction::ends_files;
 use super::{LISTED_MAX, PublishError, Publisher, description_of, kind_of};
 use crate::query::{Index, IndexError, dataset_kind};
 
-/// Where less than this share of the datasets published is left, in percent, a
-/// file is taken for one that is not whole, or for another. Real catalogues lose
-/// a few percent at a time.
+/// An import that keeps less than this percentage of the published datasets is probably truncated
+/// or the wrong file. Real catalogues lose a few percent at a time.
 const KEPT_PERCENT_MIN: u64 = 80;
 
 /// Fewer lost datasets are never suspicious: a small catalogue loses a large
 /// share with each.
 const LOST_MIN: u64 = 5;
 
-/// Returns whether a catalogue that loses so many of its datasets may have been
-/// read from half a file, or from the wrong one.
+/// Returns whether losing `lost` of `before` datasets suggests a truncated or wrong file.
 pub fn is_suspicious(before: u64, lost: u64) -> bool {
     let kept = before.saturating_sub(lost);
     lost >= LOST_MIN && kept.saturating_mul(100) < before.saturating_mul(KEPT_PERCENT_MIN)
@@ -39,13 +37,13 @@ pub fn is_suspicious(before: u64, lost: u64) -> bool {
 /// The reason given in withdrawals made by an import.
 const REASON: &str = "no longer in the agency's catalogue";
 
-/// What the agency now offers: for each entry its kind and the hash of its
-/// body, so that a large catalogue need not be held in memory.
+/// The agency's published entries, each as its kind and the hash of its body, so that a large
+/// catalogue need not be held in memory.
 #[derive(Debug)]
 pub struct Held(BTreeMap<EntityId, (RecordKind, blake3::Hash)>);
 
 impl Held {
-    /// Returns the kind of an entry; `None` where it is not offered.
+    /// Returns the kind of an entry, or `None` if it is not published.
     pub(crate) fn kind(&self, entity: &EntityId) -> Option<RecordKind> {
         self.0.get(entity).map(|(kind, _)| *kind)
     }
@@ -56,8 +54,8 @@ impl Held {
         datasets.map(|(id, _)| *id).collect()
     }
 
-    /// Reads what the own agency offers; its profile is not an entry, and what it knows about
-    /// data is in no file that lists them.
+    /// Reads this agency's published entries. Its profile and notes are excluded, because catalogue
+    /// files do not list them.
     pub(super) fn of(index: &Index) -> Result<Self, IndexError> {
         let mut held = BTreeMap::new();
         for record in index.reader().records(&index.own()) {
@@ -70,20 +68,20 @@ impl Held {
     }
 }
 
-/// Which part of the catalogue a plan is about.
+/// The scope of a plan: the entries that it may create, change and withdraw.
 #[derive(Debug)]
 pub struct Part {
-    /// What is left as it is, whatever was read.
+    /// The entries to leave unchanged, even if the input has them.
     pub(crate) left: SourceEntities,
-    /// What is withdrawn.
+    /// The missing entries to withdraw.
     pub(crate) withdraw: Withdraw,
-    /// Whether what is new waits.
+    /// Whether new entries are held back.
     pub(crate) hold_new: bool,
-    /// What happens to a missing dataset that has uploaded files.
+    /// The policy for a missing dataset that has uploaded files.
     pub(crate) uploads: UploadPolicy,
 }
 
-/// What an import does with a dataset that its input lacks and that has uploaded files.
+/// The policy for a dataset that is missing from an import and has uploaded files.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum UploadPolicy {
@@ -101,12 +99,12 @@ impl UploadPolicy {
     }
 }
 
-/// What of the offered is withdrawn.
+/// Selects the published entries that a plan withdraws.
 #[derive(Debug)]
 pub enum Withdraw {
-    /// All that was not read.
+    /// All entries that are missing from the input.
     Missing,
-    /// These.
+    /// These entries, if they are missing from the input.
     These(BTreeSet<EntityId>),
 }
 
@@ -114,12 +112,12 @@ fn count(kinds: impl Iterator<Item = RecordKind>) -> u64 {
     kinds.filter(|kind| *kind == RecordKind::Dataset).map(|_| 1).sum()
 }
 
-/// What is to be said so that the agency offers something else.
+/// The statements that turn the published entries into the desired ones, with their counts.
 #[derive(Debug, Default)]
 pub(super) struct Plan {
-    /// How many entries are left to those who keep them.
+    /// The number of entries that were skipped because a source owns them.
     pub(super) left: u64,
-    /// How many new entries wait.
+    /// The number of new entries that are held back.
     pub(super) held_back: u64,
     statements: Vec<Statement>,
     changes: Vec<Change>,
@@ -136,7 +134,7 @@ pub(super) struct Plan {
 }
 
 impl Plan {
-    /// Plans to offer what was read in that part of the catalogue.
+    /// Compares `reading` with the published entries, within the scope `part`.
     pub(super) fn new(
         held: &Held,
         reading: &Reading,
@@ -239,10 +237,10 @@ impl Plan {
         self.statements.push(statement);
     }
 
-    /// Refuses a plan that loses more datasets than can be meant.
+    /// Fails if the plan empties the catalogue or withdraws suspiciously many datasets.
     pub(super) fn refuse_shrink(&self) -> Result<(), PublishError> {
         let (before, after) = (self.datasets_before, self.datasets_after);
-        // Nobody means to lose the last one by importing a file.
+        // An import that leaves nothing is always treated as a mistake.
         let emptied =
             (before > 0 && after == 0) || (self.entries_before > 0 && self.entries_after == 0);
         if emptied || is_suspicious(before, self.datasets_lost) {
@@ -251,7 +249,8 @@ impl Plan {
         Ok(())
     }
 
-    /// Returns what is to be signed, and adds that to the report of what was `read`.
+    /// Returns the statements to sign, and the parser's report `read` with the plan's changes
+    /// added.
     pub(super) fn into_report(
         self,
         read: &ImportReport,
@@ -285,7 +284,7 @@ pub(crate) fn is_marked(statement: &Statement) -> bool {
         && Description::decode(&statement.body).is_ok_and(|it| access::is_marked(&it))
 }
 
-/// Returns what publishing one statement changes; `None` if it is so already.
+/// Returns the effect of publishing a statement, or `None` if it is already published.
 pub(super) fn change(
     statement: &Statement,
     index: &Index,

@@ -26,64 +26,63 @@ use tokio_util::sync::CancellationToken;
 use super::{PublishError, Publisher};
 use crate::query::{DatasetName, IndexError};
 
-/// How long a withdrawal can be undone: long enough to see that it was the
-/// wrong one, short enough that nobody closes the page before.
+/// How long a withdrawal can be undone: long enough to notice a mistake, and short enough that the
+/// user still has the page open.
 pub const UNDO_WITHIN: Duration = Duration::from_secs(30);
 
-/// How many withdrawals wait at a time: more are an import.
+/// The maximum number of pending withdrawals. Larger changes belong in an import.
 pub const POSTPONED_MAX: usize = 100;
 
 /// The name of the file in the data folder.
 pub const FILE_NAME: &str = "withdrawals";
 
-/// The longest file: a hundred titles and reasons of a thousand characters.
+/// The maximum size of the file: a hundred titles and reasons of a thousand characters.
 const FILE_BYTES_MAX: u64 = 1024 * 1024;
 
-/// How many characters of a title are kept, to show what waits.
+/// How many characters of a title are stored for display.
 const TITLE_CHARS_MAX: usize = 300;
 
-/// A withdrawal that waits.
+/// A pending withdrawal.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Postponed {
-    /// What is to be withdrawn.
+    /// The entry to withdraw.
     pub id: EntityId,
     /// Its title.
     pub title: String,
     /// The reason that is given with the withdrawal.
     pub reason: String,
-    /// When somebody asked for it.
+    /// When it was requested.
     pub asked_at: Timestamp,
-    /// What becomes of it.
+    /// Its state.
     pub state: PostponedState,
 }
 
-/// What becomes of a withdrawal.
+/// The state of a pending withdrawal.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum PostponedState {
-    /// It is signed at a moment, unless it is undone before.
+    /// It will be signed at this time, unless it is undone first.
     Due(Timestamp),
     /// It is being signed.
     Signing,
-    /// The node was started again before it was signed; it waits for somebody's
-    /// word.
+    /// The node restarted before it was signed. It must be confirmed again.
     Interrupted,
-    /// It could not be signed, for this reason; it waits for somebody's word.
+    /// Signing failed for this reason. It must be confirmed again.
     Failed(String),
 }
 
-/// Why a withdrawal cannot wait.
+/// The reason that the pending withdrawals cannot be changed.
 #[derive(Debug, thiserror::Error)]
 pub enum PostponeError {
-    /// As many wait as may.
+    /// The limit on pending withdrawals has been reached.
     #[error("{POSTPONED_MAX} withdrawals are already pending")]
     TooMany,
-    /// It cannot be written down.
+    /// The list cannot be saved.
     #[error("cannot save the pending withdrawal: {0}")]
     File(#[from] io::Error),
 }
 
-/// The withdrawals that wait. Cloning shares them.
+/// The pending withdrawals. Clones share their state.
 #[derive(Debug, Clone)]
 pub struct Withdrawals {
     inner: Arc<Inner>,
@@ -98,9 +97,8 @@ struct Inner {
 }
 
 impl Withdrawals {
-    /// Opens what waited when the node stopped. None of it is signed without
-    /// somebody's word. A file that cannot be read is told of and left out:
-    /// what was in it stays published.
+    /// Loads the withdrawals that were pending when the node stopped. Each must be confirmed again.
+    /// An unreadable file is logged and ignored, so its entries stay published.
     pub fn open(file: PathBuf, publisher: Publisher) -> Self {
         let mut waiting = read(&file).unwrap_or_else(|error| {
             tracing::error!(
@@ -123,13 +121,12 @@ impl Withdrawals {
         self.inner.waiting.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Returns what waits, in the order it was asked for.
+    /// Returns the pending withdrawals, in the order of their requests.
     pub fn list(&self) -> Vec<Postponed> {
         self.waiting().clone()
     }
 
-    /// Has an entry withdrawn when the time to undo it is over. Writes to the
-    /// disk.
+    /// Schedules the withdrawal of an entry for the end of the undo period. Writes to the disk.
     pub fn postpone(
         &self,
         id: EntityId,
@@ -156,8 +153,7 @@ impl Withdrawals {
         })
     }
 
-    /// Has what was stopped withdrawn after all, when the time to undo it is
-    /// over once more. Writes to the disk.
+    /// Reschedules an interrupted or failed withdrawal, with a new undo period. Writes to the disk.
     pub fn resume(&self, id: &EntityId, now: Timestamp) -> Result<(), PostponeError> {
         self.change(|waiting| {
             let stopped = waiting.iter_mut().find(|one| {
@@ -172,8 +168,8 @@ impl Withdrawals {
         })
     }
 
-    /// Leaves an entry published. Returns whether it was in time. Writes to the
-    /// disk.
+    /// Cancels a pending withdrawal. Returns `false` if there is none, or it is already being
+    /// signed. Writes to the disk.
     pub fn undo(&self, id: &EntityId) -> Result<bool, PostponeError> {
         let mut undone = false;
         self.change(|waiting| {
@@ -185,7 +181,7 @@ impl Withdrawals {
         Ok(undone)
     }
 
-    /// Signs what is due.
+    /// Signs the withdrawals that are due.
     pub async fn carry_out_due(&self, now: Timestamp) {
         for one in self.take_due(now) {
             let name = DatasetName::Id(one.id);
@@ -215,12 +211,12 @@ impl Withdrawals {
         due
     }
 
-    /// Notes how signing ended. That it is over is true even where it cannot be
-    /// written down: after a start somebody is asked about it again.
+    /// Records the result of signing. Memory is updated even if saving fails; the withdrawal then
+    /// shows as interrupted after a restart.
     async fn ended(&self, id: EntityId, state: Option<PostponedState>) {
         let withdrawals = self.clone();
         let written = tokio::task::spawn_blocking(move || {
-            // Held until it is written: somebody may change what waits at this moment.
+            // The lock is held during the write, to exclude concurrent changes.
             let mut waiting = withdrawals.waiting();
             match state {
                 None => waiting.retain(|one| one.id != id),
@@ -237,7 +233,7 @@ impl Withdrawals {
         }
     }
 
-    /// Signs what becomes due by a clock, until the node stops.
+    /// Signs withdrawals as they become due by `clock`, until `stop` is cancelled.
     pub async fn follow(
         self,
         stop: CancellationToken,
@@ -249,7 +245,7 @@ impl Withdrawals {
                 PostponedState::Due(at) => Some(at),
                 _ => None,
             });
-            // A clock that is set is noticed soon enough.
+            // The wait is capped, so that a change of the clock is noticed soon.
             let wait = next.min().map_or(UNDO_WITHIN, |at| at.since(clock()).min(UNDO_WITHIN));
             tokio::select! {
                 () = stop.cancelled() => {}
@@ -259,7 +255,7 @@ impl Withdrawals {
         }
     }
 
-    /// Changes what waits, and writes it down before it is so.
+    /// Changes the pending withdrawals. The change takes effect only after it has been saved.
     fn change(
         &self,
         change: impl FnOnce(&mut Vec<Postponed>) -> Result<(), PostponeError>,

@@ -1,7 +1,7 @@
 //! The first step to a signed edition: reads a file, and returns a plan with all its findings.
 //!
 //! Invariant: preparing changes nothing. Uploads, dry runs, the web UI, links and held editions
-//! differ only in their [`Submitter`], who decides what happens to a file with a finding.
+//! differ only in their [`Submitter`], which determines how findings are handled.
 
 use dela_catalogue::language::Language;
 use dela_files::Received;
@@ -25,11 +25,11 @@ pub enum EditionSource {
     Earlier(FileId),
 }
 
-/// Who submits an edition, and so how its findings are answered.
+/// The kind of submitter, which determines how an edition's findings are handled.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Submitter {
-    /// A person at the web UI or a terminal, who is asked about every finding.
+    /// A person at the web UI or a terminal, who must confirm every finding.
     Person,
     /// A person who has seen the edition's sharp changes, and accepts them.
     Reviewer,
@@ -57,7 +57,7 @@ pub struct EditionOptions {
     pub must_fit: Option<usize>,
     /// The IRIs or ids of specifications for the dataset to join.
     pub conforms_to: Vec<String>,
-    /// Who submits it.
+    /// The kind of submitter.
     pub submitter: Submitter,
     /// Whether the submitter overrides the findings that would refuse it.
     pub anyway: bool,
@@ -118,7 +118,7 @@ pub(super) struct Comparison {
     pub(super) is_same: bool,
     /// Whether the dataset's guard holds uploads.
     pub(super) holds_uploads: bool,
-    /// The state of the guard if the file is published with its concerns, and nobody sees them.
+    /// The state of the guard if the file is published without a review of its concerns.
     pub(super) doubtful: Option<DoubtfulFile>,
 }
 
@@ -126,7 +126,7 @@ impl EditionPlan {
     /// Returns the concerns other than privacy findings, which are in the file's contents.
     pub fn concerns(&self) -> Vec<Concern> {
         let mut concerns = self.comparison.concerns.clone();
-        // A failed export has also lost its rows and columns, which is no news.
+        // A failed export also lacks rows and columns, so those concerns are redundant.
         if self.has(ConcernKind::FailedExport) {
             concerns.retain(|concern| concern.kind != ConcernKind::SharpChange);
         }
@@ -190,7 +190,7 @@ impl Publisher {
                 }
             }
             if let Some(dataset) = options.dataset {
-                // Held bytes keep their origin, by whichever way they come back.
+                // Held bytes keep their origin, however they are submitted again.
                 let held = publisher.held.find(&dataset, &file.name);
                 if let Some(held) = held.filter(|held| held.edition == hash) {
                     is_linked |= held.is_linked;
@@ -306,7 +306,8 @@ impl Publisher {
     }
 }
 
-/// The warning for a table from a paged API, in a format that cannot say whether more rows follow.
+/// The warning for a table from a paged API, in a format that does not show whether more rows
+/// follow.
 fn may_be_a_page() -> dela_tables::Sentence {
     dela_tables::Sentence {
         swedish:

@@ -55,7 +55,7 @@ pub struct ReadFile {
     pub is_too_large_to_compare: bool,
     /// The name of the file that it replaces, if that is another name.
     pub(super) replaces: Option<String>,
-    /// How many editions there may be of it.
+    /// The maximum number of editions to keep.
     pub(super) editions_max: usize,
     /// Whether a person uploaded it; otherwise it was read from a link or is shared already.
     pub(super) is_uploaded: bool,
@@ -66,7 +66,7 @@ pub struct ReadFile {
 }
 
 impl ReadFile {
-    /// Stops a file with privacy findings, unless a person has said that they are meant.
+    /// Rejects a file with privacy findings, unless `anyway` overrides them.
     pub fn meant(self, anyway: bool, language: Language) -> Result<Self, PublishError> {
         if anyway || self.contents.findings.is_empty() {
             return Ok(self);
@@ -256,7 +256,7 @@ impl Publisher {
         }
     }
 
-    /// Reads the newest edition of a shared file again, by other schemas or else as it is signed.
+    /// Reads the newest edition of a shared file again, by `schemas` or else by its signed schemas.
     pub async fn read_shared(
         &self,
         dataset: EntityId,
@@ -269,7 +269,7 @@ impl Publisher {
         let received = self.stored_bytes(name, edition.file).await?;
         let how = schemas.map_or(how, Instructions::Supplied);
         let mut file = self.read_stored(received, name, edition.media_type, &how).await?;
-        // A placeholder for a signed table that is none cannot be part of a schema.
+        // An empty placeholder for a signed table cannot be part of a schema.
         if file.contents.schema.is_none() && file.edition.tables.iter().any(|it| it.rows == 0) {
             let (received, media_type) = (file.received, file.edition.media_type);
             file = self.read_stored(received, name, media_type, &Instructions::INFER).await?;
@@ -366,7 +366,7 @@ impl Publisher {
                 return Ok(None);
             };
             let how = instructions(&index, named, &name, &edition)?;
-            // An edition that did not fit is passed over, since the next one may fit again.
+            // An edition that did not fit is skipped, since the next one may fit again.
             let signed = file_schemas(&index, named, &name)?.into_iter().flat_map(|it| it.editions);
             let signed = signed.filter_map(|(_, json)| EditionSchema::decode(&json));
             let confirmed = signed.map(EditionSchema::confirmed).find(|all| !all.is_empty());
@@ -408,7 +408,8 @@ struct Previous {
     confirmed: Vec<TableSchema>,
 }
 
-/// Returns what a file is: what its sender says, or else what its name does.
+/// Returns a file's media type: the declared one unless it is generic, or else the one that its
+/// extension implies.
 fn media_type_of(name: &str, said: Option<&str>) -> String {
     const UNTOLD: [&str; 2] = ["application/octet-stream", "application/x-www-form-urlencoded"];
     let by_name = mime_guess::from_path(name).first_or_octet_stream();

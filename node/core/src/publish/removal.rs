@@ -1,8 +1,8 @@
-//! Removing the agency's files for good, and pausing the links that delivered them.
+//! Permanent removal of the agency's files, and pausing the links that delivered them.
 //!
 //! A removal takes effect in this order: the node stops serving the editions, signs and stores the
 //! removal, deletes the bytes, and publishes the catalogue without them. Only the last step needs
-//! peers and disk space. [`Publisher::settle_removals`] completes whatever is left, also for the
+//! peers and disk space. [`Publisher::settle_removals`] completes any remaining steps, also for the
 //! removals that peers return after a restore.
 //!
 //! Invariant: the publishing lock is held from choosing the editions until they are deleted.
@@ -30,7 +30,7 @@ use crate::query::{DatasetName, IndexError};
 
 mod settle;
 
-/// What to remove.
+/// The file or edition to remove.
 #[derive(Debug, Clone)]
 pub struct RemovalRequest {
     /// The dataset. It may be withdrawn, with the file in the trash.

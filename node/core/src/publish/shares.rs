@@ -11,7 +11,8 @@ use std::sync::{Arc, PoisonError, RwLock};
 
 use dela_protocol::id::EntityId;
 
-/// What the sources keep, in the order they were added. Cloning shares it.
+/// The entries that each source owns, in the order in which the sources were added. Clones share
+/// their state.
 #[derive(Debug, Clone, Default)]
 pub struct Shares {
     of: Arc<RwLock<Vec<Share>>>,
@@ -24,7 +25,7 @@ struct Share {
 }
 
 impl Shares {
-    /// Sets what a source keeps; a source not heard of is the newest.
+    /// Sets the entries that a source owns. An unknown source is added as the newest.
     pub fn set(&self, source: &str, entities: Arc<BTreeSet<EntityId>>) {
         let mut of = self.of.write().unwrap_or_else(PoisonError::into_inner);
         match of.iter_mut().find(|share| share.source == source) {
@@ -33,25 +34,25 @@ impl Shares {
         }
     }
 
-    /// Forgets a source: what it kept is as if published by hand.
+    /// Removes a source. Its entries then count as published manually.
     pub fn remove(&self, source: &str) {
         let mut of = self.of.write().unwrap_or_else(PoisonError::into_inner);
         of.retain(|share| share.source != source);
     }
 
-    /// Returns the source that describes an entity.
+    /// Returns the source that provides an entity's description: the oldest one that owns it.
     pub fn keeper(&self, entity: &EntityId) -> Option<String> {
         let of = self.of.read().unwrap_or_else(PoisonError::into_inner);
         let share = of.iter().find(|share| share.entities.contains(entity))?;
         Some(share.source.clone())
     }
 
-    /// Returns what is kept by any source.
+    /// Returns the entries that any source owns.
     pub(crate) fn all(&self) -> SourceEntities {
         SourceEntities(self.matching(|_| true))
     }
 
-    /// Returns what is kept by the sources added before this one.
+    /// Returns the entries of the sources that were added before this one.
     pub(crate) fn before(&self, source: &str) -> SourceEntities {
         let mut is_older = true;
         SourceEntities(self.matching(|share| {
@@ -60,7 +61,7 @@ impl Shares {
         }))
     }
 
-    /// Returns what is kept by any source but this one.
+    /// Returns the entries of all sources except this one.
     pub(crate) fn beside(&self, source: &str) -> SourceEntities {
         SourceEntities(self.matching(|share| share.source != source))
     }
@@ -71,12 +72,12 @@ impl Shares {
     }
 }
 
-/// What some of the sources keep.
+/// The entries of a selection of sources.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct SourceEntities(Vec<Arc<BTreeSet<EntityId>>>);
 
 impl SourceEntities {
-    /// Returns whether one of them keeps an entity.
+    /// Returns whether any of the sources owns an entity.
     pub(crate) fn contains(&self, entity: &EntityId) -> bool {
         self.0.iter().any(|entities| entities.contains(entity))
     }

@@ -219,7 +219,7 @@ fn body_of(draft: &SpecificationDraft, own: &AgencyId) -> Result<SpecificationBo
     Ok(body)
 }
 
-/// Returns an absolute IRI as it was meant: people leave out `https://`.
+/// Parses a typed IRI as an absolute one, adding `https://` if the user left it out.
 fn absolute_iri(typed: &str) -> Result<String, PublishError> {
     Iri::parse(address_meant(typed)).map(Iri::into_inner).map_err(|_| {
         let shown: String = typed.chars().filter(|c| !c.is_control()).take(200).collect();

@@ -9,11 +9,11 @@ use dela_protocol::api::{Finding, Severity};
 
 use super::PublishError;
 
-/// How many errors a refusal lists: what fits a screen and tells the pattern.
-/// Its count is of all.
+/// How many errors a rejection lists: enough to show the pattern on one screen. Its count includes
+/// all of them.
 const LISTED_MAX: usize = 10;
 
-/// Refuses findings among which there is an error.
+/// Fails with [`PublishError::Faulty`] if any finding is an error.
 pub fn refuse_errors(findings: &[Finding], profile: Profile) -> Result<(), PublishError> {
     let errors = findings.iter().filter(|finding| finding.severity == Severity::Error);
     let listed: Vec<Finding> = errors.clone().take(LISTED_MAX).cloned().collect();

@@ -18,31 +18,31 @@ use super::plan::{Held, Part, Plan, Withdraw, is_marked};
 use super::{ImportOutcome, PublishError, Publisher, blocking, schemas};
 use crate::control::command::{Command, Published};
 
-/// The right to publish, until it is dropped.
+/// Holds the publishing lock until it is dropped.
 #[derive(Debug)]
 pub(crate) struct PublishGuard {
     pub(super) publisher: Publisher,
     _turn: OwnedMutexGuard<()>,
 }
 
-/// What is to be said, and the report of it.
+/// The statements to sign, with their report.
 #[derive(Debug)]
 pub(crate) struct PlannedPublication {
     pub(super) statements: Vec<Statement>,
-    /// What was read, and what saying it changes.
+    /// The report on the input and its changes.
     pub(crate) report: ImportReport,
     /// Its effects on uploaded files.
     pub(crate) files: ImportFiles,
-    /// How many entries are left to a source that has them too.
+    /// The number of entries that were skipped because a source owns them.
     pub(crate) left: u64,
     /// How many new entries are held back.
     pub(crate) held_back: u64,
-    /// Why it may not be meant.
+    /// An error if the publication shrinks the catalogue suspiciously.
     pub(super) shrinks: Result<(), PublishError>,
 }
 
 impl Publisher {
-    /// Waits for its turn.
+    /// Takes the publishing lock. Fails while the agency's catalogue is being recovered.
     pub(crate) async fn turn(&self) -> Result<PublishGuard, PublishError> {
         let turn = self.lock().await;
         self.refuse_while_recovering()?;
@@ -56,13 +56,14 @@ impl Publisher {
 }
 
 impl PublishGuard {
-    /// Reads what the agency offers.
+    /// Reads the agency's published entries.
     pub(crate) async fn held(&self) -> Result<Held, PublishError> {
         let index = self.publisher.index.clone();
         blocking(move || Ok(Held::of(&index)?)).await
     }
 
-    /// Plans to make a part of the catalogue equal to what was read.
+    /// Plans the changes that make a part of the catalogue match `reading`. An incomplete reading
+    /// withdraws nothing.
     pub(crate) async fn plan(
         &self,
         held: Arc<Held>,
@@ -85,7 +86,7 @@ impl PublishGuard {
         .await
     }
 
-    /// Says what was planned, and returns the report of it.
+    /// Signs a planned publication, unless it is a dry run, and returns its report.
     pub(crate) async fn carry_out(
         &self,
         planned: PlannedPublication,
@@ -135,7 +136,7 @@ impl PublishGuard {
         Ok(published)
     }
 
-    /// Returns where the agency's catalogue stands, if it has published.
+    /// Returns the position of the agency's head, or `None` if it has not published.
     pub(super) async fn position(&self) -> Result<Option<Position>, PublishError> {
         let index = self.publisher.index.clone();
         blocking(move || Ok(index.own_position()?)).await
@@ -155,7 +156,7 @@ struct PreparedPublication {
 
 impl PreparedPublication {
     /// Adds a withdrawal of the editions of each dataset that is withdrawn or restricted, and of
-    /// the schemas of all editions that go.
+    /// the schemas of all editions that are dropped.
     fn new(
         publisher: &Publisher,
         mut statements: Vec<Statement>,

@@ -119,7 +119,7 @@ impl Publisher {
         Ok((view.ok_or_else(|| TrashError::Damaged(path.clone()))?, path))
     }
 
-    /// Deletes one entry, or all of them, for good. Returns the deleted entries. The files of
+    /// Permanently deletes one entry, or all of them. Returns the deleted entries. The files of
     /// withdrawn and restricted datasets get signed removals, so that other nodes erase their rows.
     pub async fn delete_trashed(&self, name: Option<&str>) -> Result<TrashList, TrashError> {
         let turn = self.lock().await;

@@ -11,16 +11,16 @@ use dela_protocol::record::{RecordKind, Statement};
 use super::{PublishError, Publisher, blocking};
 use crate::query::months::months_before;
 
-/// How many months stay published: a year, and the one before to compare it with.
+/// How many months stay published: one year, and the previous one for comparison.
 const MONTHS_PUBLISHED: usize = 24;
 
-/// How many months before those are looked through for counts that are still published: as many
-/// as wait to be signed after a long silence.
+/// How many earlier months are checked for counts to withdraw. It matches the number of months that
+/// can be waiting to be signed after a long outage.
 const MONTHS_LOOKED_THROUGH: usize = 12;
 
 impl Publisher {
-    /// Signs the counts of a month that is over, unless they are signed already or there was
-    /// nothing to count.
+    /// Signs the counts of a completed month, unless they are empty or already signed, and
+    /// withdraws the expired ones.
     pub(crate) async fn put_counts(&self, counts: Counts) -> Result<(), PublishError> {
         let nothing = counts.datasets.is_empty() && counts.searches.is_empty();
         if nothing && counts.others == Uses::default() {
@@ -54,7 +54,7 @@ impl Publisher {
     }
 }
 
-/// Returns the months whose counts are not to be published any more beside those of a month.
+/// Returns the months whose counts have expired when those of `month` are published.
 fn older(month: &str) -> impl Iterator<Item = String> {
     let begin = Day::parse(&format!("{month}-01")).into_iter();
     let older = begin.flat_map(|begin| months_before(begin).skip(MONTHS_PUBLISHED - 1));

@@ -25,53 +25,52 @@ use dela_store::Reader;
 
 use super::{DatasetName, Described, Index, IndexError, SearchRequest};
 
-/// What an agency says of itself.
+/// The name and other details from an agency's profile record.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Profile {
-    /// Its name; its shortened id where it has not said.
+    /// Its display name, or its short id if it has not published a name.
     pub name: String,
-    /// Its names as it gave them, by language.
+    /// Its names in each language.
     pub names: Vec<Text>,
-    /// What kind of organisation it is, where it has said.
+    /// The type of organisation, if stated.
     pub agent_type: Option<String>,
-    /// Its homepage, where it has said.
+    /// Its homepage, if stated.
     pub homepage: Option<String>,
 }
 
-/// Which agencies are asked for.
+/// The filter, order and page of a list of agencies.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct AgencyRequest {
-    /// Only those in one of these states; in any, where there is none.
+    /// The states to include. An empty list includes all.
     pub state: Vec<AgencyState>,
-    /// In which order.
+    /// The sort order.
     pub sort: AgencySort,
-    /// How many.
+    /// The page size.
     pub limit: usize,
-    /// Only those that follow this one.
+    /// The last agency of the previous page.
     pub after: Option<AgencyId>,
 }
 
-/// What agencies say of themselves, and as of when: one for each agency that is
-/// held, of which there are at most
-/// [`AGENCIES_MAX`](dela_protocol::limits::AGENCIES_MAX).
+/// The cached profile of each agency, with the version of the catalogue that it was read from.
+/// There are at most [`AGENCIES_MAX`](dela_protocol::limits::AGENCIES_MAX) entries.
 pub(super) type Profiles = Mutex<BTreeMap<AgencyId, (CatalogueVersion, Profile)>>;
 
-/// What says that nothing has come from an agency since.
+/// A cache key that changes whenever the node stores a change to the agency's catalogue.
 type CatalogueVersion = (Position, Position, Digest);
 
-/// What the frame around each page says of the node.
+/// The node's details for the header and footer of each web page.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Overview {
-    /// The names of the agency the node publishes for; none where it has not said.
+    /// The names of this node's agency. Empty if it has published none.
     pub agency: Vec<Text>,
-    /// How many agencies have announced more than is held.
+    /// The number of agencies that have announced records which this node lacks.
     pub behind: u64,
-    /// Whether the node waits for its own catalogue to come back.
+    /// Whether the node is recovering its own catalogue.
     pub recovering: bool,
 }
 
 impl Index {
-    /// Returns what the frame around each page says of the node.
+    /// Returns the node's details for the header and footer of each web page.
     pub fn overview(&self) -> Result<Overview, IndexError> {
         let (behind, recovering) = {
             let live = self.parts.live.borrow();
@@ -80,7 +79,7 @@ impl Index {
         Ok(Overview { agency: self.profile(&self.parts.own)?.names, behind, recovering })
     }
 
-    /// Returns what an agency says of itself.
+    /// Reads an agency's profile from the store.
     pub fn profile(&self, agency: &AgencyId) -> Result<Profile, IndexError> {
         profile_in(&self.parts.reader, agency)
     }
@@ -95,8 +94,8 @@ impl Index {
         Ok(identifiers.iter().flatten().find_map(|text| card::organisation_number(text)))
     }
 
-    /// Returns the profile of an agency of which something is held, without reading
-    /// it again as long as nothing came from the agency: lists have all of them.
+    /// Returns an agency's profile from a cache that is valid until its catalogue changes. Lists
+    /// need the profiles of all agencies.
     pub(super) fn profile_of(&self, catalogue: &Catalogue) -> Result<Profile, IndexError> {
         let agency = catalogue.id();
         let at = (catalogue.cursor, catalogue.checked, catalogue.set.digest());
@@ -114,8 +113,7 @@ impl Index {
         Ok(profile)
     }
 
-    /// Returns the agencies that are asked for, from the one that follows
-    /// `after`.
+    /// Returns a page of the agencies that match the request.
     pub fn agencies(&self, request: &AgencyRequest) -> Result<AgencyList, IndexError> {
         self.demand_ready()?;
         let mut found = Vec::new();
@@ -163,14 +161,14 @@ impl Index {
         Ok(AgencyList { agencies, next })
     }
 
-    /// Returns agencies that contradict themselves or did, by name.
+    /// Returns the agencies that have or have had a fork, ordered by name.
     pub fn forked(&self, limit: usize) -> Result<Vec<AgencySummary>, IndexError> {
         let request = AgencyRequest { limit: usize::MAX, ..AgencyRequest::default() };
         let all = self.agencies(&request)?.agencies.into_iter();
         Ok(all.filter(|agency| agency.fork.is_some()).take(limit).collect())
     }
 
-    /// Returns one agency, with what it says of itself.
+    /// Returns one agency, with its profile and keys.
     pub fn agency(&self, agency: &AgencyId) -> Result<AgencySummary, IndexError> {
         self.demand_ready()?;
         let catalogue = self.catalogue(agency)?;
@@ -183,8 +181,8 @@ impl Index {
         Ok(AgencySummary { profile: Some(about), keys, ..summary })
     }
 
-    /// Returns what else an agency says of itself, in its profile and in the
-    /// first of its catalogues.
+    /// Combines an agency's profile with the details in the first of its catalogue entries by
+    /// title.
     fn about(&self, agency: &AgencyId, profile: &Profile) -> Result<AgencyProfile, IndexError> {
         let catalogue = self.search(&SearchRequest {
             filters: Filters::default()
@@ -198,7 +196,7 @@ impl Index {
             None => Resource::default(),
             Some(found) => match self.described(&DatasetName::Id(found.id)) {
                 Ok(Described { description, .. }) => Resource::of(&description),
-                // Withdrawn a moment ago.
+                // It was withdrawn after the search.
                 Err(IndexError::Withdrawn { .. } | IndexError::NotFound(_)) => Resource::default(),
                 Err(error) => return Err(error),
             },
@@ -216,7 +214,7 @@ impl Index {
         })
     }
 
-    /// Returns the state of an agency's catalogue.
+    /// Returns an agency's catalogue. Fails if the agency is unknown or not shown on this node.
     pub(super) fn catalogue(&self, agency: &AgencyId) -> Result<Arc<Catalogue>, IndexError> {
         let found = self.shown_catalogue(agency);
         let Some(found) = found else {
@@ -261,7 +259,8 @@ impl Index {
         }
     }
 
-    /// Returns how complete and current a catalogue is.
+    /// Returns how complete and current a catalogue is, taking forks and withheld records into
+    /// account.
     pub(super) fn state_of(&self, catalogue: &Catalogue) -> AgencyState {
         if catalogue.is_conflicting() {
             return AgencyState::Conflicting;
@@ -273,8 +272,7 @@ impl Index {
         state(catalogue, now())
     }
 
-    /// Returns the state of an agency's catalogue; refused as long as it has not
-    /// been here in full.
+    /// Returns an agency's catalogue. Fails if this node has never held all of it.
     pub fn whole_catalogue(&self, agency: &AgencyId) -> Result<Arc<Catalogue>, IndexError> {
         if *agency == self.parts.own {
             self.ensure_recovered()?;
@@ -286,9 +284,8 @@ impl Index {
         Ok(catalogue)
     }
 
-    /// Returns the descriptions an agency offers, for export: all but its
-    /// profile, in the order it published them. Refused as long as the
-    /// catalogue has not been here in full.
+    /// Returns an agency's descriptions for export, without its profile, in order of publication.
+    /// Fails if this node has never held its whole catalogue.
     pub fn descriptions(&self, agency: &AgencyId) -> Result<Vec<Description>, IndexError> {
         self.whole_catalogue(agency)?;
         let mut found = Vec::new();
@@ -302,7 +299,7 @@ impl Index {
     }
 }
 
-/// Returns what an agency says of itself in its profile record.
+/// Reads an agency's profile record. Without one, the name is the agency's short id.
 pub(super) fn profile_in(reader: &Reader, agency: &AgencyId) -> Result<Profile, IndexError> {
     let unknown =
         Profile { name: agency.short(), names: Vec::new(), agent_type: None, homepage: None };
@@ -322,7 +319,7 @@ pub(super) fn profile_in(reader: &Reader, agency: &AgencyId) -> Result<Profile, 
     })
 }
 
-/// Reads the description a stored record carries.
+/// Decodes the description in a stored record.
 pub(super) fn description(record: &Record) -> Result<Option<Description>, IndexError> {
     record
         .description()
@@ -340,7 +337,7 @@ pub(super) fn state(catalogue: &Catalogue, now: Timestamp) -> AgencyState {
     }
 }
 
-/// Returns whether an agency is overdue to confirm its catalogue.
+/// Returns whether an agency's next head is overdue.
 pub(super) fn is_stale(catalogue: &Catalogue, now: Timestamp) -> bool {
     let newest = catalogue.claimed.as_ref().or(catalogue.head.as_ref());
     newest.is_some_and(|head| head.commitment().heartbeat_by < now)
@@ -352,7 +349,7 @@ fn organisation_number(iri: &str) -> Option<String> {
     card::organisation_number(iri.rsplit_once("/organisation/SE")?.1)
 }
 
-/// Returns an agency's keys, and what it has stated about them.
+/// Returns an agency's current keys and its key statements.
 fn keys_of(catalogue: &Catalogue) -> AgencyKeys {
     let agency = &catalogue.agency;
     let now = agency.current();

@@ -18,35 +18,34 @@ use super::history::{Churn, LogPosition, Today};
 use super::quality::point;
 use super::{Index, IndexError};
 
-/// How many changes are looked through at a time: each may be looked up, and
-/// what is in memory of them is 64 bytes each.
+/// The batch size for reading the change log. Each change takes 64 bytes of memory, and may need a
+/// lookup.
 const CHANGES_PER_STEP: usize = 10_000;
 
-/// What was seen in the log of one agency.
+/// The numbers of an agency's entities that changed in a range of the log.
 #[derive(Debug, Clone, Copy, Default)]
 struct AgencyChurn {
-    /// Entities of which there is a record now.
+    /// Changed entities that are now live.
     live: u64,
-    /// Entities that are withdrawn now.
+    /// Changed entities that are now withdrawn.
     withdrawn: u64,
 }
 
-/// Works out what happened to a catalogue that had `before` records and has
-/// `after`.
+/// Derives the numbers of created, changed and withdrawn records for a catalogue whose size went
+/// from `before` to `after`.
 fn churn_of(before: u64, after: u64, seen: AgencyChurn) -> Churn {
     let grown = after.saturating_sub(before);
     let shrunk = before.saturating_sub(after);
-    // Beside what grew, what was withdrawn had to be made up for. What is
-    // missing beyond that went without a withdrawal: an agency began anew.
+    // New records account for the growth and replace the withdrawn ones. Any further shrinkage had
+    // no withdrawals, which happens when an agency starts a new epoch.
     let created = grown.saturating_add(seen.withdrawn).saturating_sub(shrunk);
     let withdrawn = seen.withdrawn.max(shrunk);
     Churn { created, withdrawn, changed: seen.live.saturating_sub(created) }
 }
 
 impl Index {
-    /// Returns how the catalogues are on a day. `since` is how far the log was
-    /// counted before, and `held` how many records each catalogue then had, as
-    /// far as it was here in full.
+    /// Returns the statistics of all catalogues for `date`. `since` is the log position of the
+    /// previous count, and `held` has the size of each complete catalogue at that time.
     pub fn today(
         &self,
         date: &str,
@@ -56,8 +55,8 @@ impl Index {
         self.demand_ready()?;
         let (catalogues, through) = self.parts.reader.catalogues_through();
         let counted = LogPosition { origin: self.parts.reader.origin(), through };
-        // Of another log nothing is known, and a log that begins later has lost
-        // some; then everything begins anew.
+        // Counting restarts if the position belongs to another log, or the log has pruned changes
+        // that were not counted.
         let since = since.filter(|since| since.origin == counted.origin);
         let since = since.filter(|since| since.through <= through);
         let first = self.parts.reader.first_change()?;
@@ -91,7 +90,7 @@ impl Index {
         Ok(Today { counted, points })
     }
 
-    /// Looks through the log of changes, for the agencies that are counted.
+    /// Counts the changed entities of the agencies in `held`, in a range of the change log.
     fn seen(
         &self,
         after: u64,
@@ -122,7 +121,7 @@ impl Index {
     }
 }
 
-/// Whether a catalogue has been here in full, so that what comes now is new.
+/// Returns whether the node has held the complete catalogue, so that further records count as new.
 const fn is_whole(catalogue: &Catalogue) -> bool {
     catalogue.head.is_some()
 }
@@ -151,7 +150,7 @@ mod tests {
         assert_eq!(churn(10, 10, 0, 0), (0, 0, 0));
         assert_eq!(churn(10, 13, 5, 0), (3, 2, 0));
         assert_eq!(churn(10, 8, 1, 2), (0, 1, 2));
-        // Two came, two went.
+        // Two were created and two withdrawn.
         assert_eq!(churn(10, 10, 2, 2), (2, 0, 2));
     }
 
@@ -162,7 +161,7 @@ mod tests {
 
     #[test]
     fn what_went_without_a_withdrawal_is_withdrawn() {
-        // An agency began anew with three of its ten, and described them again.
+        // An agency started a new epoch and republished three of its ten records.
         assert_eq!(churn(10, 3, 3, 0), (0, 3, 7));
     }
 }

@@ -9,14 +9,14 @@ use tokio_util::sync::CancellationToken;
 use super::Index;
 use super::history::History;
 
-/// How often the day's line is brought up to date. What changes is a trend over
-/// months, and a node that is stopped loses no more than this.
+/// How often the day's statistics are updated. Trends span months, so it is acceptable that a
+/// stopped node loses this much.
 const PERIOD: Duration = Duration::from_secs(10 * 60);
 
-/// How soon to look again while the search is being built.
+/// The delay after a failure, such as while the search index is being built.
 const RETRY: Duration = Duration::from_secs(30);
 
-/// Keeps the history of an index until `stop` is cancelled.
+/// Records the daily statistics of an index until `stop` is cancelled.
 pub async fn follow(index: Index, history: History, stop: CancellationToken) {
     let mut seen = None;
     loop {
@@ -28,7 +28,7 @@ pub async fn follow(index: Index, history: History, stop: CancellationToken) {
                 seen = Some(now);
                 PERIOD
             }
-            // Not ready yet, or a disk that is full: both pass.
+            // The index is not ready or the disk is full. Both are temporary.
             Ok(Err(_)) | Err(_) => RETRY,
         };
         tokio::select! {
@@ -38,10 +38,10 @@ pub async fn follow(index: Index, history: History, stop: CancellationToken) {
     }
 }
 
-/// What a look was at: the day, and the last change in the index.
+/// The date and the last change at the time of an update.
 type DailyCacheKey = (String, u64);
 
-/// Keeps the state of today, unless it was seen already.
+/// Records today's statistics, unless the date and the last change are the same as in `seen`.
 fn look(
     index: &Index,
     history: &History,

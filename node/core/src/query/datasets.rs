@@ -34,7 +34,7 @@ const PREFIX_DIGITS_MIN: usize = 8;
 /// How many matches of an ambiguous id prefix the error lists.
 const AMBIGUOUS_SHOWN_MAX: usize = 5;
 
-/// How much of a description a hit shows.
+/// The maximum length of the description in a search hit.
 const DESCRIPTION_CHARS_MAX: usize = 500;
 
 /// An identifier of a dataset.
@@ -73,17 +73,17 @@ impl FromStr for DatasetName {
 /// A search request.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct SearchRequest {
-    /// Words.
+    /// The search terms.
     pub words: String,
-    /// Which of them must occur.
+    /// How many of the terms must match.
     pub matching: Matching,
-    /// What it is narrowed to; values in any spelling that [`Index::resolve_filters`] accepts.
+    /// The filters. Values may have any spelling that [`Index::resolve_filters`] accepts.
     pub filters: Filters,
-    /// In which order.
+    /// The sort order.
     pub sort: Sort,
-    /// How many hits.
+    /// The page size.
     pub limit: usize,
-    /// The cursor of the page before.
+    /// The cursor from the previous page.
     pub after: Option<String>,
 }
 
@@ -101,24 +101,24 @@ const ENTRIES: [DatasetKind; 4] = [
 
 const DAY_MILLIS: u64 = 24 * 60 * 60 * 1_000;
 
-/// How many keywords a hit shows: in two languages, fifteen each.
+/// The maximum number of keywords in a hit: fifteen in each of two languages.
 const KEYWORDS_MAX: usize = 30;
 
-/// How many columns are named with a dataset, and how long their names may be: more than
-/// honest tables have.
+/// The limits on the number and length of the column names listed with a dataset. Ordinary tables
+/// stay below them.
 const COLUMNS_MAX: usize = 100;
 const COLUMN_BYTES_MAX: usize = 100;
 
-/// An entry with what it was read from.
+/// An entry's record and its decoded description.
 #[derive(Debug, Clone)]
 pub struct Described {
     /// The signed record.
     pub record: Record,
-    /// What the record says.
+    /// The description in the record.
     pub description: Description,
 }
 
-/// What is looked up once per agency while a page of hits is made.
+/// The details of an agency that are looked up once for a page of hits.
 struct Context {
     catalogue: Arc<Catalogue>,
     name: String,
@@ -143,7 +143,7 @@ impl Index {
         let mut contexts = BTreeMap::new();
         let mut datasets = Vec::with_capacity(hits.ids.len());
         for id in &hits.ids {
-            // What was withdrawn a moment ago may still be in the search.
+            // The search index may still have an entry that was just withdrawn.
             let Some(record) = self.parts.reader.newest(id)? else { continue };
             datasets.extend(self.hit(&record, &mut contexts)?);
         }
@@ -193,14 +193,13 @@ impl Index {
         })
     }
 
-    /// Returns how many datasets there are.
+    /// Returns the total number of datasets.
     pub(super) fn dataset_count(&self) -> Result<u64, IndexError> {
         let datasets = Filters::default().with(Term::Kind, [kind_name(DatasetKind::Dataset)]);
         self.parts.search.count(&datasets).map_err(refused)
     }
 
-    /// Returns what the agencies say about one IRI: each has an entry of its
-    /// own.
+    /// Returns every agency's entry for one IRI.
     pub fn about_iri(&self, iri: &str) -> Result<SearchPage, IndexError> {
         self.ensure_recovered()?;
         let mut contexts = BTreeMap::new();
@@ -224,7 +223,7 @@ impl Index {
         self.view(name, &self.described(name)?)
     }
 
-    /// Returns what was found under a name, for clients.
+    /// Builds the API's view of an entry. `name` is only used in errors.
     pub(super) fn view(
         &self,
         name: &DatasetName,
@@ -279,7 +278,7 @@ impl Index {
         editions_in(self.reader(), agency, dataset)
     }
 
-    /// Returns the record of a live entry, with what it says.
+    /// Returns the record of a live entry and its description.
     pub fn described(&self, name: &DatasetName) -> Result<Described, IndexError> {
         let record = self.record(name)?;
         let described = description(&record)?
@@ -324,8 +323,7 @@ impl Index {
         Ok(record)
     }
 
-    /// Returns all one needs to check the signature of an entry's record
-    /// without this software.
+    /// Returns the data needed to verify the signature of an entry's record without Dela.
     pub fn proof(&self, name: &DatasetName) -> Result<Proof, IndexError> {
         let record = self.record(name)?;
         let catalogue = self.catalogue(&record.agency())?;
@@ -408,7 +406,7 @@ impl Index {
         }))
     }
 
-    /// Gives the agencies in facets their names.
+    /// Labels the values of the agency facet with the agencies' names.
     fn named_facets(&self, mut facets: Vec<Facet>) -> Result<Vec<Facet>, IndexError> {
         for facet in facets.iter_mut().filter(|facet| facet.name == "agency") {
             for value in &mut facet.values {
@@ -421,7 +419,8 @@ impl Index {
     }
 }
 
-/// Returns the one live record among `found`; if there is none, what is there.
+/// Returns the only live entry in `found`, or else one of the other records, such as a withdrawal.
+/// Fails if several are live.
 fn only(name: &DatasetName, found: Vec<Record>) -> Result<Option<Record>, IndexError> {
     let (mut live, mut withdrawn): (Vec<_>, Vec<_>) =
         found.into_iter().partition(|record| dataset_kind(record.kind()).is_some());
@@ -432,7 +431,8 @@ fn only(name: &DatasetName, found: Vec<Record>) -> Result<Option<Record>, IndexE
     Ok(live.pop().or_else(|| withdrawn.pop()))
 }
 
-/// Narrows a search to entries: to those of some kinds, unless it says itself which it means.
+/// Adds a filter on `kinds`, unless there is already a filter on kind. Filters that apply to notes
+/// select notes instead.
 fn of_a_kind(filters: Filters, kinds: &[DatasetKind]) -> Filters {
     if !filters.of(Term::Kind).is_empty() {
         return filters;
@@ -442,7 +442,7 @@ fn of_a_kind(filters: Filters, kinds: &[DatasetKind]) -> Filters {
     filters.with(Term::Kind, kinds.iter().copied().map(kind_name))
 }
 
-/// The same for harvesters.
+/// Adds a default filter on the kinds of entries that harvesters receive.
 pub(super) fn of_catalogues(filters: Filters) -> Filters {
     of_a_kind(filters, &ENTRIES)
 }
@@ -476,8 +476,8 @@ pub(crate) fn dataset_kind(kind: RecordKind) -> Option<DatasetKind> {
     }
 }
 
-/// Returns when an entry was last changed, else issued, as it says itself; empty where it
-/// does not. The first day of 1970 is what programs write for "no date".
+/// Returns an entry's `dcterms:modified`, or else its `dcterms:issued`, or an empty string. 1
+/// January 1970 is ignored, because programs write it for a missing date.
 pub(crate) fn modified(resource: &Resource) -> String {
     let said = [&resource.modified, &resource.issued].into_iter().flatten();
     let mut said = said.filter(|date| {
@@ -486,7 +486,7 @@ pub(crate) fn modified(resource: &Resource) -> String {
     said.next().cloned().unwrap_or_default()
 }
 
-/// Returns the names of who publishes an entry, where that is not the agency itself.
+/// Returns the names of an entry's publishers, other than the agency itself.
 fn other_publishers(resource: &Resource, agency_name: &str) -> Vec<String> {
     let names = publishers_of(resource).into_iter();
     names.filter(|name| !name.eq_ignore_ascii_case(agency_name)).map(str::to_owned).collect()
@@ -532,7 +532,7 @@ fn editions_in(
     Ok(Some(editions).filter(|editions| !editions.files.is_empty()))
 }
 
-/// Returns the names of the columns in files, each once.
+/// Returns the distinct column names in a dataset's files.
 fn columns_of(editions: &Editions) -> Vec<String> {
     let mut names: Vec<String> = Vec::new();
     for column in editions.tables().flat_map(|table| &table.columns) {

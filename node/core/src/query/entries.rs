@@ -19,40 +19,40 @@ use super::agencies::description;
 use super::datasets::{of_catalogues, refused};
 use super::{DatasetName, Index, IndexError, Profile, SearchRequest, dataset_kind};
 
-/// The most values of one term that are counted out: every keyword of a
-/// national catalogue.
+/// The maximum number of values returned for one term. It covers every keyword of a national
+/// catalogue.
 const VALUES_MAX: usize = 100_000;
 
-/// An entry in full.
+/// A catalogue entry with its full description.
 #[derive(Debug, Clone)]
 pub struct Entry {
     /// Its id.
     pub id: EntityId,
-    /// What it is.
+    /// Its kind.
     pub kind: DatasetKind,
-    /// The record that says so.
+    /// The id of its record.
     pub record: RecordId,
-    /// When that was signed.
+    /// When the record was signed.
     pub signed_at: Timestamp,
-    /// What DCAT says of it.
+    /// Its DCAT properties.
     pub resource: Resource,
-    /// Who publishes it.
+    /// The agency that signed it.
     pub agency: Arc<Agency>,
 }
 
-/// An agency, as its entries show it.
+/// The agency of an [`Entry`].
 #[derive(Debug, Clone)]
 pub struct Agency {
     /// Its id.
     pub id: AgencyId,
-    /// What it says of itself.
+    /// Its profile.
     pub profile: Profile,
-    /// When it said so.
+    /// When the profile was signed.
     pub signed_at: Timestamp,
 }
 
 impl Agency {
-    /// Returns what CKAN calls it.
+    /// Returns its organisation name in the CKAN API.
     pub fn package_name(&self) -> String {
         ckan::organization_name(&self.id, &self.profile.name)
     }
@@ -61,23 +61,23 @@ impl Agency {
 /// A page of entries.
 #[derive(Debug, Clone)]
 pub struct Entries {
-    /// How many there are in all.
+    /// The total number of matches.
     pub total: u64,
-    /// Those of the page.
+    /// The entries on this page.
     pub entries: Vec<Entry>,
 }
 
-/// What is known of a selection beside its entries.
+/// The totals of a selection.
 #[derive(Debug, Clone)]
 pub struct Visited {
-    /// How many entries there are in all.
+    /// The total number of matches.
     pub total: u64,
-    /// How many have which values, in the order that was asked for.
+    /// The number of matches for each value of the counted terms, in the order of the request.
     pub counts: Vec<Vec<(String, u64)>>,
 }
 
 impl Index {
-    /// Returns what is selected.
+    /// Returns the selected entries.
     pub fn entries(&self, selection: &Selection) -> Result<Entries, IndexError> {
         let mut entries = Vec::new();
         let visited = self.visit_entries(selection, |entry| {
@@ -87,8 +87,8 @@ impl Index {
         Ok(Entries { total: visited.total, entries })
     }
 
-    /// Shows what is selected, entry by entry: a page of large ones need not be
-    /// in memory at once. Ends at the first error.
+    /// Calls `visit` for each selected entry, so that a page of large entries need not be in memory
+    /// at once. Stops at the first error.
     pub fn visit_entries<E: From<IndexError>>(
         &self,
         selection: &Selection,
@@ -97,7 +97,7 @@ impl Index {
         self.visit_refined(selection, &Refinement::default(), visit)
     }
 
-    /// Does the same as [`Self::visit_entries`] for the entries that also satisfy a refinement.
+    /// Like [`Self::visit_entries`], for the entries that also satisfy a refinement.
     pub fn visit_refined<E: From<IndexError>>(
         &self,
         selection: &Selection,
@@ -109,7 +109,7 @@ impl Index {
             self.parts.search.select_refined(selection, refinement).map_err(refused)?;
         let mut agencies = BTreeMap::new();
         for id in &ids {
-            // What was withdrawn a moment ago may still be in the search.
+            // The search index may still have an entry that was just withdrawn.
             let Some(record) = self.parts.reader.newest(id).map_err(IndexError::from)? else {
                 continue;
             };
@@ -120,11 +120,10 @@ impl Index {
         Ok(Visited { total, counts })
     }
 
-    /// Returns the condition for what a search looks for; its order and page do
-    /// not count.
+    /// Converts a search's words and filters to a condition. Its order and page are ignored.
     pub fn condition(&self, request: &SearchRequest) -> Result<Condition, IndexError> {
         let mut all = vec![Condition::Everything];
-        // Without a letter nothing was asked for.
+        // A query without letters or digits matches everything.
         if request.words.contains(char::is_alphanumeric) {
             all.push(Condition::Words(request.words.clone()));
         }
@@ -142,7 +141,7 @@ impl Index {
         entry.ok_or_else(|| IndexError::NotFound(record.entity().to_string()))
     }
 
-    /// Returns what CKAN calls everything that fulfils a condition, by name.
+    /// Returns the sorted CKAN names of the entries that satisfy a condition.
     pub fn package_names(
         &self,
         condition: &Condition,
@@ -153,8 +152,8 @@ impl Index {
         self.parts.search.package_names(condition, offset, limit).map_err(refused)
     }
 
-    /// Returns the values of a term among what fulfils a condition, with how
-    /// many have them.
+    /// Returns the values of a term among the entries that satisfy a condition, each with its
+    /// number of entries.
     pub fn values(
         &self,
         condition: Condition,
@@ -198,7 +197,7 @@ impl Index {
         Ok(agencies)
     }
 
-    /// Returns an agency of which something is held.
+    /// Returns an agency's profile and the time when it was signed.
     pub fn agency_of(&self, id: &AgencyId) -> Result<Agency, IndexError> {
         let record = self.parts.reader.newest(&EntityId::of(id, &profile_iri(id)))?;
         let signed_at = record.map_or(Timestamp::default(), |record| record.issued_at());

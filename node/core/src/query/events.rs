@@ -13,23 +13,22 @@ use super::datasets::dataset_kind;
 use super::datasets::is_outside_catalogue;
 use super::{Index, IndexError};
 
-/// How far back the latest events are looked for. Further back are those of an
-/// agency that has been silent while others changed so much.
+/// How many changes are scanned for the latest events. An agency that has been inactive for this
+/// many changes by others has no recent events.
 const LOOKED_BACK_MAX: u64 = 2_000;
 
-/// How many changes are read at a time on the way back: most of what is asked for
-/// is among them.
+/// The batch size for scanning backwards. Most requests need only one batch.
 const LOOKED_BACK_PER_STEP: u64 = 100;
 
-/// Some events, and from where to go on.
+/// A batch of events, with the cursor for the next one.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Events {
     /// The events, in order.
     pub events: Vec<Event>,
-    /// The number of the last change looked at, whether or not it was one to
-    /// tell of: go on after it.
+    /// The number of the last change that was read, even if it produced no event. Continue after
+    /// it.
     pub through: u64,
-    /// Whether more may follow at once.
+    /// Whether more changes may be available already.
     pub more: bool,
 }
 
@@ -39,13 +38,13 @@ impl Index {
         Ok(self.parts.reader.last_change()?)
     }
 
-    /// Returns the number of the oldest change kept.
+    /// Returns the number of the oldest change in the log.
     pub fn first_change(&self) -> Result<u64, IndexError> {
         Ok(self.parts.reader.first_change()?)
     }
 
-    /// Returns what happened after change `after`, looking at no more than
-    /// `limit` changes. Each tells of the entry as it is now.
+    /// Returns the events for up to `limit` changes after change `after`. Each event describes the
+    /// entry's current state.
     pub fn events_after(&self, after: u64, limit: usize) -> Result<Events, IndexError> {
         let oldest = self.parts.reader.first_change()?;
         if after.saturating_add(1) < oldest {
@@ -66,9 +65,8 @@ impl Index {
         Ok(Events { events, through, more })
     }
 
-    /// Returns what happened last, the newest first: of each entry only its
-    /// newest, of one agency or of all, looking no further back than
-    /// `LOOKED_BACK_MAX`.
+    /// Returns the latest event of each entry, newest first, for one agency or for all. Scans at
+    /// most `LOOKED_BACK_MAX` changes.
     pub fn latest_events(
         &self,
         agency: Option<&AgencyId>,
@@ -118,7 +116,7 @@ impl Index {
             return Ok(None);
         }
         let (event, iri, title) = match &record {
-            // The agency began anew, or its withdrawal has been pruned since.
+            // The agency started a new epoch without it, or its withdrawal has been pruned.
             None => (EventKind::Withdrawn, String::new(), String::new()),
             Some(record) if record.kind() == RecordKind::Withdrawal => {
                 let iri = Withdrawal::decode(record.body()).map(|withdrawal| withdrawal.iri);
@@ -134,7 +132,7 @@ impl Index {
                 let title = resource.title_in(&["sv", "en"]).unwrap_or_default().to_owned();
                 (EventKind::Published, resource.iri, title)
             }
-            // A profile, or what only a later version can tell of.
+            // The record is not a catalogue entry, or is of a kind that this version does not know.
             Some(_) => return Ok(None),
         };
         Ok(Some(Event {

@@ -15,8 +15,7 @@ use super::{Index, IndexError};
 use crate::membership::Membership;
 
 impl Index {
-    /// Returns which federation the node takes part in: by the name in its
-    /// charter, where it has one that is known.
+    /// Returns the federation's id and name. The name comes from the charter, if one is known.
     pub fn federation_status(&self) -> FederationStatus {
         let council = self.live_federation();
         let charter = council.charter().or(council.first_charter());
@@ -28,19 +27,19 @@ impl Index {
         FederationStatus { id: council.id(), name }
     }
 
-    /// Returns what is known of the federation's council.
+    /// Returns this node's current view of the federation's council.
     pub fn live_federation(&self) -> Arc<Federation> {
         Arc::clone(&self.parts.live.borrow().council)
     }
 
-    /// Returns the agencies that apply, with when that was first heard of.
+    /// Returns the cards of the agencies that apply for membership, each with the time when it was
+    /// first received.
     pub fn applications(&self) -> Arc<Vec<(Card, Timestamp)>> {
         Arc::clone(&self.parts.live.borrow().applications)
     }
 
-    /// Returns the catalogues that people are shown: not those of agencies that
-    /// the council has revoked, unless their records stay, nor of those that this node
-    /// blocks.
+    /// Returns the visible catalogues. This excludes agencies that this node blocks, and those that
+    /// the council has revoked without keeping their records.
     pub(super) fn catalogues(&self) -> Vec<Arc<Catalogue>> {
         let (council, policy) = (self.live_federation(), self.policy());
         let is_shown =
@@ -48,32 +47,32 @@ impl Index {
         self.parts.reader.catalogues().into_iter().filter(is_shown).collect()
     }
 
-    /// Returns whether people are shown an agency, and what it has published.
+    /// Returns whether an agency and its records are visible on this node.
     fn is_shown(&self, agency: &AgencyId, council: &Federation, policy: &Policy) -> bool {
         let is_hidden = matches!(council.admittance(agency), Admittance::Hidden | Admittance::None);
         *agency == self.parts.own || !(is_hidden || policy.blocks(agency))
     }
 
-    /// Returns the catalogue of an agency that people are shown.
+    /// Returns an agency's catalogue if it is visible on this node.
     pub(super) fn shown_catalogue(&self, agency: &AgencyId) -> Option<Arc<Catalogue>> {
         let (council, policy) = (self.live_federation(), self.policy());
         let found = self.parts.reader.catalogue(agency)?;
         self.is_shown(agency, &council, &policy).then_some(found)
     }
 
-    /// Returns what the operator of this node lets in.
+    /// Returns the operator's policy on which agencies to accept.
     pub fn policy(&self) -> Arc<Policy> {
         Arc::clone(&self.parts.live.borrow().policy)
     }
 
-    /// Returns the head of an agency whose records are all here.
+    /// Returns the latest head of a visible agency for which this node holds all records.
     pub fn head_of(&self, agency: &AgencyId) -> Option<Head> {
         let catalogues = self.catalogues();
         let found = catalogues.iter().find(|catalogue| catalogue.id() == *agency);
         found.and_then(|catalogue| catalogue.head.clone())
     }
 
-    /// Returns how the federation is, in a few numbers.
+    /// Returns summary statistics for the federation.
     pub fn federation(&self) -> Result<FederationReport, IndexError> {
         self.demand_ready()?;
         let catalogues = self.catalogues();

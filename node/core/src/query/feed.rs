@@ -22,14 +22,14 @@ use super::datasets::dataset_kind;
 use super::datasets::is_outside_catalogue;
 use super::{Index, IndexError};
 
-/// How many changes are read at a time, to be looked through.
+/// The batch size for reading the change log.
 const CHANGES_PER_STEP: usize = 10_000;
 
-/// How many entities are looked at for a page of what the log no longer has: a
-/// page of which most are in the log is short rather than slow.
+/// How many entities are scanned for one page of entries that predate the log. If most of them are
+/// in the log, the page is short rather than slow.
 const ENTITIES_PER_PAGE_MAX: usize = 10_000;
 
-/// Which change of each entity is its newest.
+/// The latest change to each entity.
 #[derive(Debug, Default)]
 pub(super) struct LatestChanges {
     through: u64,
@@ -44,7 +44,7 @@ struct ChangeMark {
 }
 
 impl LatestChanges {
-    /// Takes in what was added to the log.
+    /// Reads the changes that were added to the log since the last call.
     fn follow(&mut self, reader: &Reader) -> Result<(), StoreError> {
         loop {
             let changes = reader.changes_after(self.through, CHANGES_PER_STEP)?;
@@ -58,62 +58,61 @@ impl LatestChanges {
     }
 }
 
-/// What an activity did.
+/// The effect of an [`Activity`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Done {
-    /// The entity is new, as far as the log reaches back.
+    /// The entity was created: the log has no earlier change to it.
     Created(Description),
-    /// It is described anew.
+    /// Its description was updated.
     Updated(Description),
-    /// It is offered no more.
+    /// It is no longer published.
     Deleted,
 }
 
-/// The newest that happened to an entity.
+/// The latest change to an entity.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Activity {
-    /// The number of the change; `None` where the log no longer has it.
+    /// The number of the change, or `None` if it has been pruned from the log.
     pub number: Option<u64>,
-    /// When, by this node's clock; such times do not go back.
+    /// The time by this node's clock. These times never decrease.
     pub at: Timestamp,
     /// The entity.
     pub entity: EntityId,
     /// Its IRI.
     pub iri: String,
-    /// What.
+    /// The kind of change.
     pub done: Done,
 }
 
-/// How far the log reaches.
+/// The range of the change log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Reach {
-    /// The number that names the log.
+    /// The log's identifier.
     pub origin: u64,
-    /// The oldest change in it; that of the next one, while it is empty.
+    /// The number of the oldest change, or that of the next change if the log is empty.
     pub first: u64,
-    /// The newest; 0 before the first.
+    /// The number of the newest change, or 0 if there has been none.
     pub last: u64,
 }
 
 impl Index {
-    /// Returns how far the log of changes reaches.
+    /// Returns the range of the change log.
     pub fn reach(&self) -> Result<Reach, IndexError> {
         self.ensure_recovered()?;
         let reader = &self.parts.reader;
-        // In this order: what is added meanwhile is no part of it.
+        // `last` is read first, so that the range excludes concurrent changes.
         let last = reader.last_change()?;
         Ok(Reach { origin: reader.origin(), first: reader.first_change()?, last })
     }
 
-    /// Returns when the change of that number was, or the first after it that is
-    /// still known; `None` if there is none.
+    /// Returns the time of the first change in the log whose number is at least `number`.
     pub fn change_at(&self, number: u64) -> Result<Option<Timestamp>, IndexError> {
         let found = self.parts.reader.changes_after(number.saturating_sub(1), 1)?;
         Ok(found.first().map(|change| change.at))
     }
 
-    /// Returns the activities among the changes from `first` to `last` that are
-    /// the newest of their entities.
+    /// Returns the activities for the changes from `first` to `last`, except those that a newer
+    /// change has superseded.
     pub fn activities(&self, first: u64, last: u64) -> Result<Vec<Activity>, IndexError> {
         self.ensure_recovered()?;
         let count = last.saturating_add(1).saturating_sub(first);
@@ -132,8 +131,8 @@ impl Index {
         Ok(activities)
     }
 
-    /// Returns what is offered and of which the log no longer tells, by id, from
-    /// the one that follows `after`; and after which to go on.
+    /// Returns a page of the published entries whose changes have been pruned from the log, in id
+    /// order starting after `after`, and the cursor for the next page.
     pub fn before_the_log(
         &self,
         after: Option<EntityId>,
@@ -169,17 +168,17 @@ impl Index {
         Ok((activities, end))
     }
 
-    /// Returns the numbers of those changes that are the only ones of their
-    /// entities in the log: what they tell of is new.
+    /// Returns the numbers of the changes that created their entities, which are those with no
+    /// other change in the log.
     pub(super) fn firsts(&self, changes: &[Change]) -> Result<BTreeSet<u64>, IndexError> {
         let marks = self.marks(changes.iter().map(|change| change.entity))?;
         let first = self.parts.reader.first_change()?;
-        // What a log that lost its beginning has first, may have been there before.
+        // If the log has been pruned, an entity may be older than its first change in it.
         let firsts = marks.values().filter(|mark| mark.is_first && first <= 1);
         Ok(firsts.map(|mark| mark.number).collect())
     }
 
-    /// Returns which change is the newest of each of these entities.
+    /// Returns the latest change to each of these entities.
     fn marks(
         &self,
         entities: impl Iterator<Item = EntityId>,
@@ -191,8 +190,8 @@ impl Index {
     }
 
     fn activity(&self, change: &Change, is_first: bool) -> Result<Option<Activity>, IndexError> {
-        // An agency that began anew without it, or a withdrawal that is no
-        // longer kept: nobody knows its IRI any more.
+        // There is no record if the entry is hidden, its withdrawal was pruned, or its agency
+        // started a new epoch without it. Only a hidden entry still has a known IRI.
         let Some(record) = self.parts.reader.newest(&change.entity)? else {
             let hidden =
                 self.hidden().of(&change.entity).filter(|it| !is_outside_catalogue(&it.iri));
@@ -214,8 +213,7 @@ impl Index {
         }))
     }
 
-    /// Returns what a record did, and to what; `None` for what is no entry of a
-    /// catalogue.
+    /// Returns a record's IRI and effect, or `None` if it is not about a catalogue entry.
     fn done(&self, record: &Record, is_first: bool) -> Result<Option<(String, Done)>, IndexError> {
         if record.kind() == RecordKind::Withdrawal {
             let Withdrawal { iri, .. } = Withdrawal::decode(record.body())
@@ -223,7 +221,7 @@ impl Index {
             if is_outside_catalogue(&iri) {
                 return Ok(None);
             }
-            // Another agency may describe the same thing, and then it is there.
+            // The IRI stays in the feed if another agency also describes it.
             let done = match self.described_by_another(&iri)? {
                 Some(description) => Done::Updated(description),
                 None => Done::Deleted,

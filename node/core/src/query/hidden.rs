@@ -19,18 +19,18 @@ use crate::policy::PolicyFileError;
 /// The file in the data folder.
 const FILE_NAME: &str = "hidden.json";
 
-/// What is hidden here. Cloning shares it.
+/// The entries that are hidden on this node. Clones share their state.
 #[derive(Debug, Clone, Default)]
 pub struct Hidden {
     entries: Arc<RwLock<BTreeMap<EntityId, HiddenEntry>>>,
 }
 
 impl Hidden {
-    /// Reads what is hidden by a data folder.
+    /// Reads the list from a data folder.
     ///
     /// # Errors
     ///
-    /// When the file holds something else.
+    /// Fails if the file exists but is unreadable or invalid.
     pub fn open(folder: &Path) -> Result<Self, PolicyFileError> {
         let list: HiddenList = policy::read_list(folder.join(FILE_NAME), "to unhide all entries")?;
         let hidden = Self::default();
@@ -38,18 +38,18 @@ impl Hidden {
         Ok(hidden)
     }
 
-    /// Keeps a list in a data folder.
+    /// Writes a list to a data folder.
     pub(crate) fn write(folder: &Path, list: &HiddenList) -> Result<(), PolicyFileError> {
         policy::write_list(folder.join(FILE_NAME), list)
     }
 
-    /// Hides what is in the list, and nothing else.
+    /// Replaces the list in memory.
     pub(crate) fn replace(&self, list: &HiddenList) {
         let entries = list.hidden.iter().map(|entry| (entry.id, entry.clone())).collect();
         *self.entries.write().unwrap_or_else(PoisonError::into_inner) = entries;
     }
 
-    /// Returns why an entry is hidden, if it is.
+    /// Returns the list's item for an entry, if it is hidden.
     pub fn of(&self, id: &EntityId) -> Option<HiddenEntry> {
         self.read().get(id).cloned()
     }
@@ -59,7 +59,7 @@ impl Hidden {
         self.read().contains_key(id)
     }
 
-    /// Returns what is hidden of that name.
+    /// Returns the hidden entries that match a name.
     pub fn named(&self, name: &DatasetName) -> Vec<HiddenEntry> {
         let entries = self.read();
         let fits = |entry: &&HiddenEntry| match name {
@@ -70,13 +70,13 @@ impl Hidden {
         entries.values().filter(fits).cloned().collect()
     }
 
-    /// Returns what is hidden of an agency.
+    /// Returns the ids of an agency's hidden entries.
     pub fn among(&self, agency: &AgencyId) -> Vec<EntityId> {
         let entries = self.read();
         entries.values().filter(|entry| entry.agency == *agency).map(|entry| entry.id).collect()
     }
 
-    /// Returns all that is hidden.
+    /// Returns all hidden entries.
     pub fn list(&self) -> HiddenList {
         HiddenList { hidden: self.read().values().cloned().collect() }
     }

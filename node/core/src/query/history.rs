@@ -22,41 +22,41 @@ use dela_protocol::api::HistoryPoint;
 use dela_protocol::id::AgencyId;
 use serde::{Deserialize, Serialize};
 
-/// The most days that are kept, of all agencies together: a hundred agencies
-/// that change daily, for three years, in some 10 MB. The oldest go first.
+/// The maximum number of daily rows for all agencies together: three years of a hundred agencies
+/// that change daily, in about 10 MB. The oldest are dropped first.
 const ROWS_MAX: usize = 100_000;
 
-/// So many replaced lines are left in any case: a small file is not written anew
-/// at every turn.
+/// This many replaced lines are always tolerated, so that a small file is not rewritten at every
+/// update.
 const REPLACED_MIN: usize = 1_000;
 
-/// How far the log of changes has been counted, and of which log.
+/// The position in a change log up to which changes have been counted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LogPosition {
-    /// The number that names the log.
+    /// The log's identifier.
     pub origin: u64,
     /// The number of the last change that was counted.
     pub through: u64,
 }
 
-/// What changed, in records.
+/// Numbers of changed records.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Churn {
-    /// How many are new.
+    /// The number of new records.
     pub created: u64,
-    /// How many are described anew.
+    /// The number of updated records.
     pub changed: u64,
-    /// How many are withdrawn.
+    /// The number of withdrawn records.
     pub withdrawn: u64,
 }
 
 impl Churn {
-    /// Returns how many changes there were, of whatever kind.
+    /// Returns the total number of changes.
     pub const fn total(self) -> u64 {
         self.created.saturating_add(self.changed).saturating_add(self.withdrawn)
     }
 
-    /// Adds what changed elsewhere or later.
+    /// Returns the sum of two counts.
     #[must_use]
     pub const fn and(self, other: Self) -> Self {
         Self {
@@ -67,17 +67,17 @@ impl Churn {
     }
 }
 
-/// How the catalogues are now, and what changed since they were last looked at.
+/// The current state of the catalogues, and their changes since the previous update.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Today {
     /// How far the log was counted.
     pub counted: LogPosition,
-    /// The state of each agency, and that of the federation, with what changed
-    /// since the last look, not since the day began.
+    /// The state of each agency and, under `None`, of the federation. Changes are counted from the
+    /// previous update, not from the start of the day.
     pub points: Vec<(Option<AgencyId>, HistoryPoint)>,
 }
 
-/// What was. Cloning shares it.
+/// The daily statistics. Clones share their state.
 #[derive(Debug, Clone, Default)]
 pub struct History {
     inner: Arc<Inner>,
@@ -85,13 +85,12 @@ pub struct History {
 
 #[derive(Debug, Default)]
 struct Inner {
-    /// Where it is kept; nowhere in tests.
+    /// The history file. Tests may have none.
     file: Option<PathBuf>,
     kept: Mutex<StoredHistory>,
 }
 
-/// What is kept, how many lines of the file it takes, and how far the log of
-/// changes was counted into it.
+/// The days in memory, the number of lines in the file, and the log position that they cover.
 #[derive(Debug, Default)]
 struct StoredHistory {
     days: Days,
@@ -99,16 +98,16 @@ struct StoredHistory {
     counted: Option<LogPosition>,
 }
 
-/// The days of each agency, in order, and those of the federation.
+/// The days of each agency and, under `None`, of the federation, in date order.
 type Days = BTreeMap<Option<AgencyId>, Vec<HistoryPoint>>;
 
 /// A line of the file.
 #[derive(Debug, Serialize, Deserialize)]
 struct Line {
-    /// Whose; absent for the federation.
+    /// The agency, or `None` for the federation.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     agency: Option<AgencyId>,
-    /// How far the log of changes was counted; only in lines of the federation.
+    /// The log position up to which changes were counted. Only the federation's lines have it.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     counted: Option<LogPosition>,
     #[serde(flatten)]
@@ -116,8 +115,7 @@ struct Line {
 }
 
 impl History {
-    /// Reads the history in `file`, where there is one. What cannot be read is
-    /// left out, and logged.
+    /// Reads the history from `file`, if it exists. Unreadable lines are logged and skipped.
     pub fn open(file: &Path) -> Self {
         let bytes = match fs::read(file) {
             Ok(bytes) => bytes,
@@ -153,8 +151,8 @@ impl History {
         kept.days.get(&agency.copied()).cloned().unwrap_or_default()
     }
 
-    /// Returns how far the log of changes was counted, and how many records each
-    /// catalogue then had, where it was here in full.
+    /// Returns the log position up to which changes were counted, and the number of records that
+    /// each complete catalogue had then.
     pub fn counted(&self) -> (Option<LogPosition>, BTreeMap<AgencyId, u64>) {
         let kept = self.inner.kept.lock().unwrap_or_else(PoisonError::into_inner);
         let held = kept.days.iter().filter_map(|(agency, own)| {
@@ -164,8 +162,7 @@ impl History {
         (kept.counted, held.collect())
     }
 
-    /// Adds up what changed on a day and later, of each agency and of the
-    /// federation.
+    /// Sums the changes on and after `date`, for each agency and for the federation.
     pub fn churn_since(&self, date: &str) -> BTreeMap<Option<AgencyId>, Churn> {
         let kept = self.inner.kept.lock().unwrap_or_else(PoisonError::into_inner);
         let sum = |own: &Vec<HistoryPoint>| {
@@ -183,8 +180,8 @@ impl History {
         own.iter().find(|point| point.records.is_some()).map(|point| point.date.clone())
     }
 
-    /// Keeps what is new today, and adds what changed to what changed earlier in
-    /// the day. After an error none of it is kept.
+    /// Saves today's statistics, adding their changes to those from earlier in the day. If
+    /// appending to the file fails, nothing is saved.
     pub fn record(&self, today: Today) -> io::Result<()> {
         let mut kept = self.inner.kept.lock().unwrap_or_else(PoisonError::into_inner);
         let Today { counted, points } = today;
@@ -225,7 +222,7 @@ impl History {
     }
 }
 
-/// Returns what a line says of changes; those that were not counted are none.
+/// Returns a day's changes. Missing counts are zero.
 fn churn_of(point: &HistoryPoint) -> Churn {
     Churn {
         created: point.created.unwrap_or_default(),
@@ -234,7 +231,7 @@ fn churn_of(point: &HistoryPoint) -> Churn {
     }
 }
 
-/// Returns a state of today with what changed earlier in the day, too.
+/// Returns `point` with the changes from earlier in the same day added.
 fn continued(last: &HistoryPoint, point: HistoryPoint) -> HistoryPoint {
     let sum = |earlier: Option<u64>, later: Option<u64>| match (earlier, later) {
         (Some(earlier), Some(later)) => Some(earlier.saturating_add(later)),
@@ -252,14 +249,14 @@ fn continued(last: &HistoryPoint, point: HistoryPoint) -> HistoryPoint {
 fn put(days: &mut Vec<HistoryPoint>, point: HistoryPoint) {
     match days.last_mut() {
         Some(last) if last.date == point.date => *last = point,
-        // A clock that was set back: what came later stays the last.
+        // The clock was set back. The later day stays last.
         Some(last) if last.date > point.date => {}
         _ => days.push(point),
     }
 }
 
-/// Whether a state needs no line: nothing but the day is other than in the last
-/// one, and on another day nothing changed.
+/// Returns whether `point` needs no line: it equals `last` on the same day, or it has the same
+/// totals and no changes on a later day.
 fn is_same(last: &HistoryPoint, point: &HistoryPoint) -> bool {
     let as_last = HistoryPoint { date: last.date.clone(), ..point.clone() };
     if last.date == point.date {
@@ -269,7 +266,7 @@ fn is_same(last: &HistoryPoint, point: &HistoryPoint) -> bool {
     churn_of(point).total() == 0 && HistoryPoint { created, changed, withdrawn, ..as_last } == *last
 }
 
-/// Drops the oldest days beyond the bound.
+/// Drops the oldest days in excess of [`ROWS_MAX`].
 fn bound(days: &mut Days) {
     let kept: usize = days.values().map(Vec::len).sum();
     if kept <= ROWS_MAX {
@@ -284,15 +281,15 @@ fn bound(days: &mut Days) {
     }
 }
 
-/// Returns the lines of the file that say this. Only the last line of the
-/// federation says how far the log was counted: it is written last.
+/// Serialises points as lines of the file. Only the federation's last line has the log position,
+/// and it is written last.
 fn text<'a>(
     points: impl Iterator<Item = (Option<AgencyId>, &'a HistoryPoint)>,
     counted: Option<LogPosition>,
 ) -> io::Result<Vec<u8>> {
     let mut points: Vec<_> = points.collect();
-    // A line that was cut off must not be the one of an agency whose changes the
-    // federation's line says were counted.
+    // The federation's line comes last, so that a truncated write cannot mark an agency's lost
+    // changes as counted.
     points.sort_by_key(|(agency, _)| agency.is_none());
     let last = points.len().saturating_sub(1);
     let mut text = Vec::new();
@@ -304,7 +301,7 @@ fn text<'a>(
     Ok(text)
 }
 
-/// Writes the file anew, whole or not at all.
+/// Rewrites the file atomically, without replaced lines.
 fn rewrite(file: &Path, days: &Days, counted: Option<LogPosition>) -> io::Result<()> {
     let points = days.iter().flat_map(|(agency, own)| own.iter().map(|point| (*agency, point)));
     atomic_file::replace(file, &text(points, counted)?)
@@ -339,7 +336,7 @@ mod tests {
         Today { counted: counted(1), points }
     }
 
-    /// A day on which so many records were new.
+    /// Returns a day on which `created` records were new.
     fn created(date: &str, records: u64, created: u64) -> HistoryPoint {
         let (records, created) = (Some(records), Some(created));
         let (changed, withdrawn) = (Some(0), Some(0));
@@ -360,7 +357,7 @@ mod tests {
         let expected = vec![point("2026-05-30", 1), point("2026-06-01", 3)];
         assert_eq!(history.of(None), expected);
         assert_eq!(history.of(Some(&agency())), [point("2026-05-30", 9)]);
-        // A crash cut the last line off.
+        // A crash truncated the last line.
         let mut text = fs::read_to_string(&file).unwrap();
         text.push_str("{\"date\":\"2026-06-");
         fs::write(&file, text).unwrap();
@@ -407,7 +404,7 @@ mod tests {
         fs::write(&file, line).unwrap();
         let history = History::open(&file);
         assert_eq!(history.of(None), [point("2026-05-30", 1)]);
-        // Nothing says how far the log was counted, so counting begins anew.
+        // The line has no log position, so counting restarts.
         assert_eq!(history.counted(), (None, BTreeMap::new()));
         assert_eq!(history.counted_since(None), None);
         history.record(today(vec![(None, created("2026-05-31", 3, 2))])).unwrap();

@@ -18,11 +18,11 @@ use super::history::Churn;
 use super::quality::{certain_points, high_value, machine_readable};
 use super::{Index, IndexError};
 
-/// How many days "lately" is.
+/// The number of days for which changes count as recent.
 const LATELY_DAYS: i32 = 30;
 
 impl Index {
-    /// Returns what there is of one agency, or of all, counted.
+    /// Returns statistics for one agency, or for all.
     pub fn insight(
         &self,
         agency: Option<&AgencyId>,
@@ -64,7 +64,7 @@ impl Index {
         })
     }
 
-    /// Returns the agencies side by side, from the one that follows `after`.
+    /// Returns a page of statistics that compare the agencies, starting after `after`.
     pub fn insight_of_agencies(
         &self,
         sort: InsightSort,
@@ -96,8 +96,8 @@ impl Index {
         Ok(AgencyInsightList { total, agencies, next })
     }
 
-    /// Returns what changed in the last 30 days, of each agency and of the
-    /// federation, as far as this node has counted.
+    /// Returns the changes that this node has counted in the last 30 days, for each agency and for
+    /// the federation.
     pub fn lately(&self) -> BTreeMap<Option<AgencyId>, Churn> {
         let first = calendar::Day::of(now()).before(LATELY_DAYS);
         self.parts.history.churn_since(&first.to_string())
@@ -109,7 +109,7 @@ impl Index {
         calendar::Day::parse(&self.parts.history.counted_since(agency)?)
     }
 
-    /// Names the licences, formats and themes of datasets.
+    /// Returns the labelled counts of datasets by licence, format and theme.
     fn breakdowns(
         &self,
         agency: Option<&AgencyId>,
@@ -155,7 +155,7 @@ fn agency_insight(id: AgencyId, name: String, tally: &Tally, churn: Churn) -> Ag
     }
 }
 
-/// Orders agencies; equal ones by name, then by id.
+/// Sorts agencies. Ties are ordered by name, then by id.
 fn order(agencies: &mut [AgencyInsight], sort: InsightSort) {
     let by_name = |agency: &AgencyInsight| (agency.name.to_lowercase(), agency.id);
     agencies.sort_by_cached_key(by_name);
@@ -169,7 +169,7 @@ fn order(agencies: &mut [AgencyInsight], sort: InsightSort) {
     }
 }
 
-/// Returns the years up to this one, without gaps.
+/// Returns the number of datasets for each year up to the current one, without gaps.
 fn years(tally: &Tally) -> Vec<YearCount> {
     let this = calendar::Day::of(now()).year();
     let Some(first) = tally.years.keys().next() else { return Vec::new() };

@@ -16,87 +16,84 @@ use super::agencies::description;
 use super::datasets::{dataset_kind, of_catalogues, refused};
 use super::{Index, IndexError, SearchRequest};
 
-/// The most changes that are looked through for what changed since a moment.
-/// Sweden has 630 a day; whoever was away longer than this reads everything,
-/// which is no more than it asked for and some of it again.
+/// The maximum number of changes that are scanned for a `since` filter. Sweden has 630 a day. A
+/// client that is further behind receives all entries, which include the changed ones.
 const CHANGES_LOOKED_THROUGH_MAX: usize = 100_000;
 
-/// How many changes are read at a time.
+/// The batch size for reading the change log.
 const CHANGES_PER_STEP: usize = 1_000;
 
-/// How many bytes of descriptions one part may have, beside the last: four
-/// parts in four requests fit the memory of a small machine, and 500 ordinary
-/// descriptions are a quarter of it.
+/// The maximum size of the descriptions in a batch, not counting the last one. Four concurrent
+/// batches fit the memory of a small machine, and 500 ordinary descriptions take a quarter of one.
 const PART_BYTES_MAX: usize = 8 * 1024 * 1024;
 
-/// What is listed.
+/// A request for one batch of a listing.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ListRequest {
-    /// What is searched for; its order and its cursor do not count.
+    /// The search to match. Its order and cursor are ignored.
     pub search: SearchRequest,
-    /// Only what changed here then or later. It may be more than that, never
-    /// less.
+    /// Selects the entries that changed on this node at or after this time. The result may include
+    /// others, but never omits one.
     pub since: Option<Timestamp>,
-    /// Only what follows this id.
+    /// The id after which the batch starts.
     pub after: Option<EntityId>,
-    /// How many of those to pass over.
+    /// The number of further entries to skip.
     pub skip: usize,
 }
 
-/// A thing that is offered, with all that is said about it.
+/// A published entry with its description.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Listed {
     /// Its id.
     pub id: EntityId,
-    /// What it is.
+    /// Its kind.
     pub kind: DatasetKind,
-    /// Who says so.
+    /// The agency that signed it.
     pub agency: AgencyId,
-    /// When that was signed.
+    /// When it was signed.
     pub signed_at: Timestamp,
-    /// What is said about it.
+    /// Its description.
     pub description: Description,
 }
 
-/// An entry by its id: what it is, and when it was signed.
+/// An entry's id, kind and signing time.
 pub type SignedEntry = (EntityId, DatasetKind, Timestamp);
 
-/// A part of the index.
+/// One batch of a listing.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Listing {
-    /// How much there is in all.
+    /// The total number of matches.
     pub total: u64,
-    /// What is in this part.
+    /// The entries in this batch.
     pub entries: Vec<Listed>,
-    /// After which id the next part begins, if there is one.
+    /// The cursor for the next batch, if there is one.
     pub next: Option<EntityId>,
 }
 
-/// What an answer made from the index depends on: as long as it is the same, so
-/// is the answer.
+/// The version of the index, for use as a cache key. Responses stay the same until it changes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct State {
-    /// The number that names the store.
+    /// The store's identifier.
     pub origin: u64,
-    /// The newest change that is stored.
+    /// The newest change in the store.
     pub stored: u64,
-    /// The newest change that can be searched.
+    /// The newest change in the search index.
     pub searchable: u64,
     /// When the newest change was stored.
     pub changed_at: Option<Timestamp>,
 }
 
 impl State {
-    /// Returns when what can be searched last changed; `None` while the search
-    /// lags behind the store, because then it will have changed since.
+    /// Returns when the search results last changed, or `None` while the search index lags behind
+    /// the store and so is about to change.
     pub fn searchable_since(&self) -> Option<Timestamp> {
         self.changed_at.filter(|_| self.searchable >= self.stored)
     }
 }
 
 impl Index {
-    /// Returns what an answer made now depends on. To be asked before the answer
-    /// is made: then a change meanwhile is noticed later, not missed.
+    /// Returns the current version of the index. Call this before building a response to cache, so
+    /// that a concurrent change invalidates it.
     pub fn now(&self) -> Result<State, IndexError> {
         let reader = &self.parts.reader;
         Ok(State {
@@ -107,8 +104,8 @@ impl Index {
         })
     }
 
-    /// Lists a part of the index. Whoever goes on after `next` sees everything
-    /// that is there throughout exactly once, whatever comes and goes meanwhile.
+    /// Returns one batch of a listing. A client that follows `next` sees every entry that exists
+    /// throughout exactly once, despite concurrent changes.
     pub fn list(&self, request: &ListRequest) -> Result<Listing, IndexError> {
         self.demand_ready()?;
         let mut query = self.query(&request.search)?;
@@ -131,7 +128,7 @@ impl Index {
                 break;
             }
             last = Some(id);
-            // What was withdrawn a moment ago may still be in the search.
+            // The search index may still have an entry that was just withdrawn.
             let Some(record) = self.parts.reader.newest(&id)? else { continue };
             let Some(kind) = dataset_kind(record.kind()) else { continue };
             let Some(description) = description(&record)? else { continue };
@@ -186,8 +183,8 @@ impl Index {
         Ok((found.total, signed))
     }
 
-    /// Returns what changed since a moment, by id; `None` where that cannot be
-    /// told or is so much that everything may be listed as well.
+    /// Returns the sorted ids of the entities that changed since a time. Returns `None` if the log
+    /// does not reach back that far, or has too many changes to scan.
     fn changed_since(&self, since: Timestamp) -> Result<Option<Vec<EntityId>>, IndexError> {
         let reader = &self.parts.reader;
         let first = reader.first_change_since(since)?;

@@ -2,7 +2,7 @@
 
 use dela_catalogue::calendar::Day;
 
-/// Returns the months before that of a day, the last first.
+/// Returns the months before that of `day`, newest first.
 pub(crate) fn months_before(day: Day) -> impl Iterator<Item = String> {
     let mut begin = day.month_begin();
     core::iter::from_fn(move || {

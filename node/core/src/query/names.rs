@@ -1,7 +1,8 @@
 //! Resolves typed names: filter values in any spelling, and agencies by name or organisation
 //! number.
 //!
-//! Invariant: agencies choose their own names, so a name or number that fits several finds none.
+//! Invariant: agencies choose their own names, so a name or number that matches several is an
+//! error.
 
 use dela_catalogue::vocabulary::names;
 use dela_protocol::id::AgencyId;

@@ -25,80 +25,80 @@ use super::agencies::description;
 use super::datasets::{refused, shorten};
 use super::{DatasetName, Index, IndexError, SearchRequest, State, dataset_kind};
 
-/// How much of what a note names is looked up: more is a list, and not what it is about.
+/// How many of a note's subjects are resolved. A note with more is just a list.
 const SUBJECTS_MAX: usize = 10;
 
-/// How many answers and voices are shown with a note, the last ones.
+/// How many of the latest answers and supporting requests are shown with a note.
 const REPLIES_MAX: usize = 100;
 
-/// How many notes are looked at for one page that is narrowed by what became of them. Each
-/// takes some lookups, together a tenth of a second.
+/// How many notes are examined for one page that is filtered by status. Each takes a few lookups,
+/// and this many take a tenth of a second.
 const LOOKED_AT_MAX: usize = 500;
 
 /// The number of requests and questions to one agency that are examined, newest first, to count
 /// the unanswered ones. Any agency can sign them, and this many take about two seconds.
 const COUNTED_MAX: usize = 10_000;
 
-/// How many notes and datasets are named to who is about to write: what is read.
+/// How many similar notes and datasets are suggested to an author. People do not read more.
 const RESEMBLING_MAX: usize = 3;
 
-/// How far a request can be that is put to everybody, the furthest first.
+/// The states of a request that is addressed to no particular agency, in order of precedence.
 const FURTHEST: [RequestState; 4] =
     [RequestState::Published, RequestState::Planned, RequestState::Declined, RequestState::Seen];
 
-/// Which notes are wanted.
+/// The filters and page of a list of notes.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct NotesRequest {
-    /// Words, filters ([`Term::Note`], [`Term::About`], [`Term::Agency`]), and which page.
-    /// Answers are only found where they are asked for.
+    /// The words, filters ([`Term::Note`], [`Term::About`], [`Term::Agency`]) and page. Answers are
+    /// included only if the filters name that kind.
     pub search: SearchRequest,
-    /// Only requests of which this was said.
+    /// Selects the requests that are in this state.
     pub state: Option<RequestState>,
-    /// Only requests and questions to which nobody who could has said anything.
+    /// Selects the requests without a status and the questions without an answer.
     pub is_unanswered: bool,
 }
 
 impl NotesRequest {
-    /// Asks for the newest notes, so many, of these kinds.
+    /// Creates a request for the newest notes of these kinds.
     pub fn newest(kinds: &[NoteKind], limit: usize) -> Self {
         let filters = Filters::default().with(Term::Note, kinds.iter().map(|kind| kind.name()));
         let search = SearchRequest { filters, limit, ..SearchRequest::default() };
         Self { search, ..Self::default() }
     }
 
-    /// Asks for all that was said about something, with the answers that name it.
+    /// Creates a request for all notes about an IRI, including answers.
     pub fn about_it(iri: &str, limit: usize) -> Self {
         Self::newest(&NoteKind::ALL, limit).about([iri])
     }
 
-    /// Whether everything is asked for, from its beginning.
+    /// Returns whether this requests the first page, without words or filters.
     pub fn is_first(&self) -> bool {
         let SearchRequest { words, filters, after, .. } = &self.search;
         let is_narrowed = self.state.is_some() || self.is_unanswered || !filters.is_empty();
         words.is_empty() && after.is_none() && !is_narrowed
     }
 
-    /// Asks for those about one of these IRIs.
+    /// Restricts the request to notes about any of these IRIs.
     #[must_use]
     pub fn about<T: Into<String>>(mut self, iris: impl IntoIterator<Item = T>) -> Self {
         self.search.filters = self.search.filters.with(Term::About, iris);
         self
     }
 
-    /// Asks for those that an agency signed.
+    /// Restricts the request to notes that an agency signed.
     #[must_use]
     pub fn signed_by(mut self, agency: &AgencyId) -> Self {
         self.search.filters = self.search.filters.with(Term::Agency, [agency.to_string()]);
         self
     }
 
-    /// Asks for those that wait for a word.
+    /// Restricts the request to unanswered notes.
     #[must_use]
     pub fn unanswered(self) -> Self {
         Self { is_unanswered: true, ..self }
     }
 
-    /// The kinds of notes that can be meant, where none is named.
+    /// Returns the kinds of notes to search if the filters name none.
     fn kinds(&self) -> &'static [NoteKind] {
         use NoteKind::{Lesson, Question, Request, Tool, Use};
         match (self.state, self.is_unanswered) {
@@ -121,29 +121,29 @@ pub(super) struct CachedUnanswered {
     by_agency: BTreeMap<AgencyId, Vec<Timestamp>>,
 }
 
-/// Whether somebody waits for a first word.
+/// Returns whether a note is a request or question that still needs an answer.
 fn is_unanswered(summary: &NoteSummary) -> bool {
     match summary.note.kind {
-        // Who waits for what another has asked for is answered there.
+        // A request that supports another is answered through that one.
         NoteKind::Request => summary.state.is_none() && !has_joined(summary),
         NoteKind::Question => summary.answer_count == 0,
         NoteKind::Use | NoteKind::Answer | NoteKind::Lesson | NoteKind::Tool => false,
     }
 }
 
-/// Whether a request says that somebody waits for the same as another.
+/// Returns whether a request supports another request.
 fn has_joined(summary: &NoteSummary) -> bool {
     summary.subjects.iter().any(|subject| subject.kind == SubjectKind::Note)
 }
 
 impl Index {
-    /// Returns notes, the last signed first, or what fits the words best.
+    /// Returns a page of notes, newest first, or by relevance if the request has words.
     pub fn notes(&self, request: &NotesRequest) -> Result<NoteList, IndexError> {
         self.demand_ready()?;
         self.notes_at_hand(request)
     }
 
-    /// The same as far as the search is built.
+    /// Like [`Self::notes`], but returns partial results while the search index is being built.
     pub fn notes_at_hand(&self, request: &NotesRequest) -> Result<NoteList, IndexError> {
         let limit = request.search.limit;
         let mut query = Query { facets: false, ..self.query(&request.search)? };
@@ -160,7 +160,7 @@ impl Index {
             total = total.or(Some(hits.total));
             looked_at += hits.ids.len();
             for id in &hits.ids {
-                // What was withdrawn a moment ago may still be in the search.
+                // The search index may still have a note that was just withdrawn.
                 let Some(record) = self.parts.reader.newest(id)? else { continue };
                 let found = self.summary(&record)?.filter(|found| request.wants(found));
                 notes.extend(found.map(shortened));
@@ -174,7 +174,7 @@ impl Index {
         Ok(NoteList { total: total.filter(|_| !is_chosen), notes, next: query.after })
     }
 
-    /// Returns the newest requests and questions that wait for the own agency's word.
+    /// Returns the newest unanswered requests and questions to this node's agency.
     pub fn asked_of_own(&self, limit: usize) -> Result<NoteList, IndexError> {
         let own = profile_iri(&self.parts.own);
         self.notes(&NotesRequest::newest(&[], limit).about([own]).unanswered())
@@ -218,7 +218,7 @@ impl Index {
         Ok(times)
     }
 
-    /// Returns one note, with what was said to it.
+    /// Returns one note with its answers and supporting requests.
     pub fn note(&self, name: &DatasetName) -> Result<NoteView, IndexError> {
         let record = self.record(name)?;
         let summary = self.summary(&record)?;
@@ -233,8 +233,8 @@ impl Index {
         Ok(NoteView { answers, joined, summary })
     }
 
-    /// Returns the IRI of what somebody names: by its IRI, by the address of its page at any
-    /// node, as a theme by its code, as an entry or an agency by its id or the beginning of one.
+    /// Resolves a note's subject to an IRI. `name` is an IRI, the URL of a page on any node, a
+    /// theme code, or the id or id prefix of an entry or agency.
     pub fn subject_named(&self, name: &str) -> Result<String, IndexError> {
         let name = name.trim();
         if name.contains(':') {
@@ -254,9 +254,9 @@ impl Index {
         }
     }
 
-    /// Returns the IRIs of what a note of a kind is about that somebody names, and beside
-    /// datasets whose they are and their themes: so it is found there too, and a request is put
-    /// to who can answer it.
+    /// Resolves the subjects of a new note to IRIs. Except for an answer, it adds the agency and
+    /// themes of each dataset, so that the note is listed under them too, and a request reaches the
+    /// agency that can answer it.
     pub fn subjects_named(
         &self,
         names: &[String],
@@ -286,8 +286,8 @@ impl Index {
         Ok(iris)
     }
 
-    /// Returns what there is already that resembles a note: notes of its kind, and datasets
-    /// that may have what it asks for.
+    /// Returns existing notes of the same kind with a similar title and, for a request or question,
+    /// datasets that may satisfy it.
     pub fn resembling(
         &self,
         note: &Note,
@@ -306,7 +306,7 @@ impl Index {
         let mut request = NotesRequest::newest(&[note.kind], 0);
         request.search = SearchRequest { filters: request.search.filters, ..search.clone() };
         let mut notes = match self.notes(&request) {
-            // More words than a search takes: what resembles them is not known.
+            // The title exceeds the limits of a search, so there are no suggestions.
             Err(IndexError::BadSearch(_)) => return Ok((Vec::new(), Vec::new())),
             found => found?.notes,
         };
@@ -318,7 +318,7 @@ impl Index {
         Ok((notes, datasets))
     }
 
-    /// Returns how many notes a query finds, and those on its page, the last signed first.
+    /// Returns the total number of notes that match a query, and those on its page, newest first.
     fn summaries(&self, query: &Query) -> Result<(u64, Vec<NoteSummary>), IndexError> {
         let hits = self.parts.search.query(query).map_err(refused)?;
         let mut found = Vec::with_capacity(hits.ids.len());
@@ -327,12 +327,12 @@ impl Index {
             let signed = (record.issued_at(), record.position());
             found.extend(self.bare(&record)?.map(|summary| (signed, summary)));
         }
-        // What an agency signed in one moment has an order all the same.
+        // The position orders the notes that an agency signed at the same time.
         found.sort_by_key(|(signed, _)| core::cmp::Reverse(*signed));
         Ok((hits.total, found.into_iter().map(|(_, summary)| summary).collect()))
     }
 
-    /// Returns a note with what became of it; `None` for what is none.
+    /// Returns a note with its status and reply counts, or `None` if the record is not a note.
     fn summary(&self, record: &Record) -> Result<Option<NoteSummary>, IndexError> {
         let Some(mut summary) = self.bare(record)? else { return Ok(None) };
         let (kind, iri) = (summary.note.kind, summary.note.iri.clone());
@@ -348,7 +348,7 @@ impl Index {
         Ok(Some(summary))
     }
 
-    /// Returns a note with what it names, and without what was said to it.
+    /// Returns a note with its subjects resolved, but without its status and reply counts.
     fn bare(&self, record: &Record) -> Result<Option<NoteSummary>, IndexError> {
         if dataset_kind(record.kind()) != Some(DatasetKind::Note) {
             return Ok(None);
@@ -360,7 +360,7 @@ impl Index {
         let named = |iris: &[String]| -> Result<Vec<Subject>, IndexError> {
             let named = iris.iter().take(SUBJECTS_MAX).map(|iri| self.subject(&agency, iri));
             let mut named: Vec<Subject> = named.collect::<Result<_, _>>()?;
-            // Whose data it is about, and their themes, follow the data.
+            // Datasets come before their agencies and themes.
             named.sort_by_key(|subject| match subject.kind {
                 SubjectKind::Dataset | SubjectKind::Note => 0,
                 SubjectKind::Agency => 1,
@@ -382,7 +382,8 @@ impl Index {
         }))
     }
 
-    /// Returns what becomes of a request.
+    /// Derives the status of a request from its answers. If it is addressed to agencies, their
+    /// latest answer decides. Otherwise [`FURTHEST`] does, and only the author can decline it.
     fn state_of_request(&self, request: &NoteSummary) -> Result<Option<RequestState>, IndexError> {
         let asked = asked(&request.subjects);
         let mut query = about(&request.note.iri, NoteKind::Answer, REPLIES_MAX);
@@ -402,12 +403,12 @@ impl Index {
         Ok(FURTHEST.into_iter().find(is_said))
     }
 
-    /// Returns what an IRI means here.
+    /// Resolves an IRI to a subject, preferring the entries of this node's agency.
     pub fn subject_of(&self, iri: &str) -> Result<Subject, IndexError> {
         self.subject(&self.parts.own, iri)
     }
 
-    /// Returns what an IRI means in what an agency signed.
+    /// Resolves an IRI in a note that the agency `by` signed, preferring that agency's entries.
     fn subject(&self, by: &AgencyId, iri: &str) -> Result<Subject, IndexError> {
         let subject =
             |kind, id, title, agency| Subject { iri: iri.to_owned(), kind, id, title, agency };
@@ -442,7 +443,7 @@ impl Index {
     }
 }
 
-/// Returns the id in the address of a page about something.
+/// Returns the id in the URL of a dataset, note or agency page.
 fn id_in_address(address: &str) -> Option<&str> {
     let pages = ["/dataset/", "/note/", "/agency/"];
     let rest = pages.iter().find_map(|page| Some(address.rsplit_once(page)?.1))?;
@@ -451,8 +452,8 @@ fn id_in_address(address: &str) -> Option<&str> {
     (lengths.contains(&id.len()) && id.bytes().all(|byte| byte.is_ascii_hexdigit())).then_some(id)
 }
 
-/// Returns the agencies that a request is put to: those it names, or else those whose data it
-/// is about.
+/// Returns the agencies that a request is addressed to: those that it names, or else those whose
+/// datasets it is about.
 fn asked(subjects: &[Subject]) -> Vec<AgencyId> {
     let of = |kind: SubjectKind| -> Vec<AgencyId> {
         let found = subjects.iter().filter(|subject| subject.kind == kind);
@@ -462,7 +463,7 @@ fn asked(subjects: &[Subject]) -> Vec<AgencyId> {
     if named.is_empty() { of(SubjectKind::Dataset) } else { named }
 }
 
-/// Asks for notes of a kind about something, the last signed first.
+/// Builds a query for the notes of one kind about an IRI, newest first.
 fn about(iri: &str, kind: NoteKind, limit: usize) -> Query {
     Query {
         filters: Filters::default()

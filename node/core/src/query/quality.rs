@@ -21,7 +21,7 @@ use super::{DatasetName, Described, Index, IndexError};
 use crate::links::CheckedCounts;
 
 impl Index {
-    /// Returns what one agency's descriptions score, or those of all.
+    /// Returns the quality report for one agency, or for all.
     pub fn quality(
         &self,
         agency: Option<&AgencyId>,
@@ -57,8 +57,7 @@ impl Index {
         })
     }
 
-    /// Returns what one dataset scores; services, series and catalogues are not
-    /// scored.
+    /// Returns the score of one dataset. Services, series and catalogues are not scored.
     pub fn dataset_quality(
         &self,
         name: &DatasetName,
@@ -73,7 +72,7 @@ impl Index {
         Ok(self.score(&record, &description, &resource, &files, language))
     }
 
-    /// Returns an entry for clients, and what it scores if it is a dataset.
+    /// Returns the API's view of an entry, with its score if it is a dataset.
     pub fn dataset_scored(
         &self,
         name: &DatasetName,
@@ -88,7 +87,7 @@ impl Index {
         Ok((view, quality))
     }
 
-    /// Returns what a dataset scores, with what its links have shown if it is an own one.
+    /// Scores a dataset. For this agency's datasets, the score includes the results of link checks.
     fn score(
         &self,
         record: &Record,
@@ -111,7 +110,7 @@ impl Index {
     }
 }
 
-/// Returns what a dataset scores, as clients are told.
+/// Converts a dataset's marks to the API's score.
 fn score(record: &Record, marks: &Marks, language: Language) -> DatasetQuality {
     let score = marks.score();
     let indicators = score.outcomes().map(|(indicator, outcome)| DatasetIndicator {
@@ -137,14 +136,15 @@ fn score(record: &Record, marks: &Marks, language: Language) -> DatasetQuality {
     }
 }
 
-/// What is said of addresses, and which they are.
+/// Selects the URLs of a distribution that a link indicator applies to.
 type Addresses = fn(&Distribution) -> &[String];
 const STATUSES: [(&str, Addresses); 2] = [
     ("access_url_status", |one| &one.access_url),
     ("download_url_status", |one| &one.download_url),
 ];
 
-/// Says of a dataset whether its addresses answer, where all of a kind were asked or one does.
+/// Applies link checks to a dataset's score. An indicator is met if any of its URLs works, missed
+/// if all its distributions have failed their checks, and otherwise stays unchecked.
 fn test_links(
     quality: &mut DatasetQuality,
     resource: &Resource,
@@ -174,12 +174,12 @@ fn test_links(
     Rating::of(quality.points).name().clone_into(&mut quality.rating);
 }
 
-/// Says of an agency's distributions how many answer, of those that were asked.
+/// Applies the totals of link checks to an agency's link indicators.
 fn tell_of_links(indicators: &mut [IndicatorShare], tested: CheckedCounts) {
     for ((name, _), (met, missed)) in STATUSES.into_iter().zip([tested.access, tested.download]) {
         let asked = indicators.iter_mut().filter(|one| one.name == name && met + missed > 0);
         for one in asked {
-            // What had an address, and could have answered.
+            // `met` has so far counted the distributions that have a URL.
             one.untested = one.met.saturating_sub(met + missed);
             (one.checked, one.met) = (true, met);
             one.points = rounded(f64::from(one.points_max) * ratio(met, one.total));
@@ -187,7 +187,7 @@ fn tell_of_links(indicators: &mut [IndicatorShare], tested: CheckedCounts) {
     }
 }
 
-/// Returns each indicator with its share.
+/// Returns each indicator with the share of datasets or distributions that meet it.
 fn shares(tally: &Tally, language: Language) -> Vec<IndicatorShare> {
     let share = |(place, indicator): (usize, &Indicator)| {
         let count = |counts: &[u64]| counts.get(place).copied().unwrap_or_default();
@@ -234,7 +234,7 @@ fn dimensions(indicators: &[IndicatorShare]) -> Vec<DimensionScore> {
     Dimension::ALL.into_iter().map(score).collect()
 }
 
-/// Returns the points that are certain, and those that may come beside.
+/// Returns the confirmed points, and the further points that unchecked indicators could add.
 fn sums(indicators: &[IndicatorShare]) -> (f64, f64) {
     let certain = indicators.iter().filter(|one| one.checked).map(|one| one.points);
     let beside =
@@ -264,12 +264,12 @@ pub(super) fn high_value(tally: &Tally, language: Language) -> HighValueReport {
     }
 }
 
-/// Returns the points that are certain.
+/// Returns the confirmed points.
 pub(super) fn certain_points(tally: &Tally) -> f64 {
     sums(&shares(tally, Language::English)).0
 }
 
-/// Returns what a day's line says of the datasets there are.
+/// Converts a tally to a day in the history, without counts of changes.
 pub(super) fn point(date: &str, tally: &Tally) -> HistoryPoint {
     HistoryPoint {
         date: date.to_owned(),
@@ -284,12 +284,12 @@ pub(super) fn point(date: &str, tally: &Tally) -> HistoryPoint {
     }
 }
 
-/// Returns how many datasets have a format that programs read.
+/// Returns the number of datasets with a machine-readable format.
 pub(super) fn machine_readable(tally: &Tally) -> u64 {
     Indicator::bit("machine_readable").map_or(0, |bit| tally.count(bit))
 }
 
-/// Returns what a number of points, which may be a fraction, is called.
+/// Returns the rating for a score, rounded to whole points.
 fn rating(points: f64) -> Rating {
     #[expect(
         clippy::cast_possible_truncation,
@@ -305,8 +305,8 @@ fn ratio(met: u64, total: u64) -> f64 {
     if total == 0 { 0.0 } else { met as f64 / total as f64 }
 }
 
-/// Rounds to a tenth of a point: what people compare.
+/// Rounds to a tenth of a point, the precision that is displayed.
 fn rounded(points: f64) -> f64 {
-    // The sum of nothing is -0.
+    // An empty sum is -0, and adding 0 removes the sign.
     (points * 10.0).round() / 10.0 + 0.0
 }

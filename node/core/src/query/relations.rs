@@ -16,12 +16,12 @@ use super::agencies::description;
 use super::datasets::{dataset_kind, refused};
 use super::{Index, IndexError};
 
-/// How many of each kind are returned: what fits on a page. A series of more has
-/// a search of its own.
+/// The maximum number of entries for each relation, which is as many as fit on a page. A longer
+/// series has its own search.
 const EACH_MAX: usize = 50;
 
 impl Index {
-    /// Returns what else in the index belongs to an entry.
+    /// Returns the entries that an entry refers to, and those that refer to it.
     pub(super) fn related(
         &self,
         record: &Record,
@@ -60,7 +60,8 @@ impl Index {
         Ok(related)
     }
 
-    /// Returns the records that an IRI means in what an agency signed: its own, or else all.
+    /// Resolves an IRI that the agency `by` refers to: to its own record if it has one, and
+    /// otherwise to those of all agencies.
     pub(super) fn meant(&self, by: &AgencyId, iri: &str) -> Result<Vec<Record>, IndexError> {
         match self.parts.reader.newest(&EntityId::of(by, iri))? {
             Some(own) => Ok(vec![own]),
@@ -68,8 +69,8 @@ impl Index {
         }
     }
 
-    /// Returns the newest records that name this IRI as their series or as what
-    /// they serve, by title. While the search is being built there are fewer.
+    /// Returns the records that name this IRI as their series or as a dataset that they serve,
+    /// ordered by title. The result is partial while the search index is being built.
     fn naming(&self, iri: &str) -> Result<Vec<Record>, IndexError> {
         let selection = Selection {
             condition: Condition::Is(Term::Refers, iri.to_owned()),
@@ -86,8 +87,7 @@ impl Index {
     }
 }
 
-/// Returns an entry as it is named on the page of another; `None` for what was
-/// withdrawn.
+/// Returns the link to a related entry, or `None` if it has been withdrawn.
 fn entry(record: &Record, relation: Relation) -> Result<Option<Related>, IndexError> {
     let Some(kind) = dataset_kind(record.kind()) else { return Ok(None) };
     let said = description(record)?;

@@ -24,15 +24,15 @@ use super::datasets::{dataset_kind, modified, public_editions};
 use super::specifications::conforms_to;
 use super::visible::VisibleReader;
 
-/// What the search follows.
+/// The search indexer's source of changes and documents.
 #[derive(Debug, Clone)]
 pub struct SearchSource {
     reader: VisibleReader,
     names: Arc<Mutex<AgencyNameCache>>,
 }
 
-/// The names of agencies, as they were after the change of that number: thousands of datasets in
-/// a row are of one agency.
+/// The names of agencies as of change `at`. They are cached because thousands of consecutive
+/// datasets belong to one agency.
 #[derive(Debug, Default)]
 struct AgencyNameCache {
     at: u64,
@@ -40,7 +40,7 @@ struct AgencyNameCache {
 }
 
 impl SearchSource {
-    /// Follows what `reader` reads.
+    /// Creates a source that reads from `reader`.
     pub fn new(reader: VisibleReader) -> Self {
         Self { reader, names: Arc::default() }
     }
@@ -59,8 +59,8 @@ impl SearchSource {
         Ok(name)
     }
 
-    /// Returns the newest record of what is found when an entity has changed: of a dataset,
-    /// where that is what was said of its files.
+    /// Returns the record to index when an entity has changed. A change to a dataset's editions
+    /// returns the dataset's record.
     fn changed(&self, entity: &EntityId) -> Result<Option<Record>, IndexError> {
         let Some(record) = self.reader.newest(entity)? else { return Ok(None) };
         let about = match record.kind() {
@@ -92,7 +92,7 @@ impl SearchSource {
         if !files.is_empty() {
             resource = with_files(&resource, files).into_owned();
         }
-        // Only its signature tells when a note came.
+        // A note's only date is its signing time.
         let modified = match note {
             Some(_) => record.issued_at().to_string(),
             None => modified(&resource),

@@ -20,64 +20,64 @@ use super::agencies::description;
 use super::datasets::refused;
 use super::{Index, IndexError, SearchRequest, State};
 
-/// How many days news are news.
+/// The number of days for which a change counts as news.
 const NEWS_DAYS: i32 = 7;
 
-/// How many datasets are looked at for news, the latest first: Sweden's agencies
-/// change some 600 a day at most, and reading a thousand takes a fraction of a
-/// second, once for each change of the index.
+/// How many of the most recently modified datasets are scanned for news. Sweden's agencies change
+/// at most about 600 a day. Reading a thousand takes a fraction of a second, once for each change
+/// to the index.
 const LOOKED_AT_MAX: usize = 1_000;
 
-/// How many are read at a time.
+/// The batch size of the scan.
 const PER_STEP: usize = 100;
 
-/// What the start page says.
+/// The contents of the start page.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct StartPage {
-    /// How many datasets there are.
+    /// The total number of datasets.
     pub datasets: u64,
-    /// How many agencies offer some.
+    /// The number of agencies that have datasets.
     pub agencies: u64,
-    /// The agency whose node this is.
+    /// This node's agency.
     pub agency: AgencyId,
-    /// How many datasets are its own.
+    /// The number of its datasets.
     pub own: u64,
-    /// The themes that there is something about, as a search counts them.
+    /// The themes that have entries, with the same counts as in a search.
     pub themes: Vec<FacetValue>,
-    /// What is new.
+    /// The recent changes.
     pub news: Arc<News>,
 }
 
-/// What agencies changed lately, as they say: in the last seven days, or else when each
-/// last changed something.
+/// The changes of the last seven days, by the dates that agencies state. If there are none, this
+/// has each agency's latest change.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct News {
-    /// Whether it is of the last seven days.
+    /// Whether the changes are from the last seven days.
     pub is_fresh: bool,
     /// One row for each agency, the latest first.
     pub agencies: Vec<AgencyNews>,
-    /// Whether more changed in the last seven days than was looked at.
+    /// Whether the last seven days had more changes than were scanned.
     pub is_cut: bool,
 }
 
-/// What one agency changed lately.
+/// The recent changes of one agency.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct AgencyNews {
     /// The agency.
     pub agency: AgencyId,
     /// Its name.
     pub name: String,
-    /// How many of its datasets, in the seven days that end with the last change.
+    /// The number of its datasets that changed in the seven days up to its latest change.
     pub datasets: u64,
-    /// The one that was changed last.
+    /// The dataset that changed last.
     pub latest: EntityId,
-    /// What that is called.
+    /// That dataset's titles.
     pub title: Vec<Text>,
-    /// When.
+    /// The day on which it changed.
     pub on: Day,
 }
 
-/// News as they were last made: of which state of the index, and on which day.
+/// The cached news, with the version of the index and the day for which they are valid.
 #[derive(Debug)]
 pub(super) struct CachedNews {
     of: (State, Day),
@@ -85,9 +85,9 @@ pub(super) struct CachedNews {
 }
 
 impl Index {
-    /// Returns what the start page says on a day.
+    /// Returns the contents of the start page for a day.
     pub fn front(&self, today: Day) -> Result<StartPage, IndexError> {
-        // The numbers beside themes are those that a search then shows.
+        // A search supplies the counts for themes, so that they match the results behind each link.
         let found = self.search(&SearchRequest { limit: 1, ..SearchRequest::default() })?;
         let themes = found.facets.into_iter().find(|facet| facet.name == Term::Theme.name());
         let themes = themes.map(|facet| facet.values).unwrap_or_default();
@@ -121,11 +121,10 @@ impl Index {
         Ok(change.is_some_and(|change| change.is_new_edition && Day::of(change.at) == news.on))
     }
 
-    /// Returns what is new on a day, without looking again as long as nothing has
-    /// changed.
+    /// Returns the news for a day. They are cached until the index changes.
     fn news(&self, today: Day) -> Result<Arc<News>, IndexError> {
         let of = (self.now()?, today);
-        // Held while looking: who asks meanwhile waits instead of looking, too.
+        // The lock is held during the scan, so that concurrent requests share its result.
         let mut kept = self.news.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(CachedNews { news, .. }) = kept.as_ref().filter(|kept| kept.of == of) {
             return Ok(Arc::clone(news));
@@ -179,13 +178,13 @@ impl Index {
     }
 }
 
-/// Returns the day on which an agency says that it last changed a dataset.
+/// Returns the day on which a dataset last changed, according to its description.
 fn changed_on(resource: &Resource) -> Option<Day> {
     let said = resource.modified.as_deref().or(resource.issued.as_deref())?;
     vocabulary::moment(said).map(Day::of)
 }
 
-/// What an agency changed: one dataset, or several of which it is the latest.
+/// The number of datasets that an agency changed, and the latest of them.
 #[derive(Debug)]
 struct AgencyChanges {
     datasets: u64,
@@ -194,7 +193,7 @@ struct AgencyChanges {
     on: Day,
 }
 
-/// Joins what each agency changed in the seven days that end with its last change.
+/// Groups changes by agency, counting those in the seven days up to each agency's latest change.
 fn by_agency(mut changes: Vec<(AgencyId, AgencyChanges)>) -> BTreeMap<AgencyId, AgencyChanges> {
     changes.sort_by_key(|(_, changed)| Reverse(changed.on));
     let mut agencies: BTreeMap<AgencyId, AgencyChanges> = BTreeMap::new();

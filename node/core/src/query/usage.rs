@@ -23,63 +23,65 @@ use dela_search::Matching;
 use super::months::months_before;
 use super::{DatasetName, Described, Index, IndexError, SearchRequest, State};
 
-/// How many months are added up.
+/// The number of months that totals cover.
 const MONTHS: usize = 12;
 
-/// How many datasets are added up by name in a month: twice as many as Sweden has.
+/// The maximum number of datasets with totals of their own in a month: twice as many as Sweden has.
 const DATASETS_MAX: usize = 50_000;
 
-/// How many searches are added up in a month: more than people read.
+/// The maximum number of distinct searches in a month's totals. People do not read more.
 const SEARCHES_MAX: usize = 5_000;
 
-/// How many of those are asked anew, to leave out what finds something today: each takes some
-/// milliseconds, once for each change of the index.
+/// How many failed searches are rerun, to drop those that now have results. Each takes a few
+/// milliseconds, once for each change to the index.
 const SEARCHES_ASKED_MAX: usize = 100;
 
-/// How many changes are looked through at a time for counts.
+/// The batch size for scanning the change log for new counts.
 const CHANGES_AT_A_TIME: usize = 10_000;
 
-/// How often something was used, and how many agencies have counted that at least.
+/// Usage counts summed over agencies.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct UsageTotals {
-    /// How often.
+    /// The number of uses.
     pub uses: Uses,
-    /// By how many, each at its own node.
+    /// A lower bound on the number of agencies whose nodes counted them.
     pub counted_by: u64,
 }
 
 impl UsageTotals {
-    /// Adds uses of something else, or in another month: the same agencies may have counted.
+    /// Adds the totals of another dataset or month. The same agencies may have counted both, so
+    /// `counted_by` is the maximum.
     fn and(mut self, other: Self) -> Self {
         self.uses.add(other.uses);
         self.counted_by = self.counted_by.max(other.counted_by);
         self
     }
 
-    /// Adds what one more agency has counted.
+    /// Adds the counts of one more agency.
     fn add(&mut self, uses: Uses) {
         self.uses.add(uses);
         self.counted_by += 1;
     }
 }
 
-/// What was added up, and up to which change.
+/// The cached monthly totals, and the last change that they reflect.
 #[derive(Debug, Default)]
 pub(super) struct CachedTotals {
     through: u64,
     months: BTreeMap<String, Arc<MonthTotals>>,
 }
 
-/// A month, added up over agencies.
+/// A month's counts, summed over agencies.
 #[derive(Debug, Default)]
 struct MonthTotals {
-    /// By whose datasets they are.
+    /// The totals of each dataset, grouped by its publishing agency.
     datasets: BTreeMap<AgencyId, BTreeMap<EntityId, UsageTotals>>,
-    /// How many of these there are.
+    /// The number of datasets in `datasets`.
     count: usize,
-    /// All uses, also those of datasets that were not counted by name.
+    /// All uses, including those that were not attributed to a dataset.
     all: UsageTotals,
-    /// On how many days something was looked for in vain, and at how many nodes.
+    /// For each failed search, the number of days on which it occurred and the number of nodes that
+    /// counted it.
     searches: BTreeMap<String, (u64, u64)>,
 }
 
@@ -98,12 +100,12 @@ impl MonthTotals {
     }
 }
 
-/// What people look for in vain, as it was last found: of which state of the index and day.
+/// The cached failed searches, with the version of the index and the day for which they are valid.
 pub(super) type CachedSearches = Option<((State, Day), Arc<Vec<Sought>>)>;
 
 impl Index {
-    /// Returns how often a dataset of an agency was used in the last twelve whole months, or all
-    /// that it offers.
+    /// Returns the usage of one dataset, or of all datasets of an agency, in the last twelve
+    /// complete months.
     pub fn used(
         &self,
         agency: &AgencyId,
@@ -115,8 +117,8 @@ impl Index {
         Ok(months.fold(UsageTotals::default(), UsageTotals::and))
     }
 
-    /// Returns how often the datasets of an agency, or of all, were used in the last twelve whole
-    /// months, with so many of them by name.
+    /// Returns the usage report of one agency, or of all, for the last twelve complete months. It
+    /// lists the `limit` most used datasets.
     pub fn uses(
         &self,
         agency: Option<&AgencyId>,
@@ -149,7 +151,7 @@ impl Index {
         Ok(CountReport { agency: agency.copied(), datasets, ..report })
     }
 
-    /// Returns the same of one dataset, with which agency has counted what.
+    /// Returns the usage report of one dataset, with the counts from each agency.
     pub fn uses_of(&self, name: &DatasetName, today: Day) -> Result<CountReport, IndexError> {
         let Described { record, .. } = self.described(name)?;
         let (agency, dataset) = (record.agency(), record.entity());
@@ -186,10 +188,10 @@ impl Index {
         })
     }
 
-    /// Returns what people look for in vain, the most frequent first.
+    /// Returns the searches that found nothing and still do, most frequent first.
     pub fn sought(&self, today: Day) -> Result<Arc<Vec<Sought>>, IndexError> {
         let of = (self.now()?, today);
-        // Held while looking: who asks meanwhile waits instead of looking, too.
+        // The lock is held during the searches, so that concurrent requests share their result.
         let mut kept = self.sought.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some((_, sought)) = kept.as_ref().filter(|(known, _)| *known == of) {
             return Ok(Arc::clone(sought));
@@ -230,7 +232,7 @@ impl Index {
     ) -> Result<Option<DatasetUses>, IndexError> {
         let Described { record, description } = match self.described(&DatasetName::Id(dataset)) {
             Ok(described) => described,
-            // Withdrawn or hidden since.
+            // The dataset has been withdrawn or hidden since it was counted.
             Err(
                 IndexError::NotFound(_) | IndexError::Withdrawn { .. } | IndexError::Hidden { .. },
             ) => {
@@ -249,11 +251,11 @@ impl Index {
         }))
     }
 
-    /// Returns the last twelve whole months, the oldest first.
+    /// Returns the totals of the last twelve complete months, oldest first.
     fn months(&self, today: Day) -> Result<Vec<(String, Arc<MonthTotals>)>, IndexError> {
         let mut names: Vec<String> = months_before(today).take(MONTHS).collect();
         names.reverse();
-        // Held while adding up, as for searches.
+        // The lock is held while summing, so that concurrent requests share the result.
         let mut added = self.added.lock().unwrap_or_else(PoisonError::into_inner);
         let (through, changed) = self.changed_months(added.through, &names)?;
         added.through = through;
@@ -270,8 +272,8 @@ impl Index {
         Ok(months)
     }
 
-    /// Returns of which months somebody's counts have changed after a change, and the last change
-    /// that was looked at.
+    /// Returns the last change that was scanned, and the months for which any agency's counts
+    /// changed after change `after`.
     fn changed_months(
         &self,
         after: u64,
@@ -297,8 +299,8 @@ impl Index {
         }
     }
 
-    /// Adds up a month. `whose` remembers whose the datasets are: most are counted by many
-    /// agencies, and in every month.
+    /// Sums a month's counts. `publishers` caches the agency of each dataset, since most are
+    /// counted by many agencies and in every month.
     fn add_up(
         &self,
         name: &str,
@@ -343,18 +345,18 @@ impl Index {
         Ok(month)
     }
 
-    /// Returns what an agency has signed of a month.
+    /// Returns the counts that an agency has signed for a month.
     fn counts_of(&self, agency: &AgencyId, month: &str) -> Result<Option<Counts>, IndexError> {
         let entity = EntityId::of(agency, &Counts::iri(month));
         let record = self.parts.reader.newest(&entity)?;
         let record = record.filter(|record| record.kind() == RecordKind::Counts);
-        // What cannot have been counted, or is of another month than it says, counts for nothing.
+        // Counts that are invalid, or for a different month than their IRI names, are ignored.
         let counts = record.and_then(|record| Counts::decode(record.body()).ok());
         Ok(counts.filter(|counts| counts.month == month))
     }
 }
 
-/// Returns the sums of months, without the datasets.
+/// Returns a report with the monthly totals and no list of datasets.
 fn report(
     months: &[(String, Arc<MonthTotals>)],
     agency: Option<&AgencyId>,

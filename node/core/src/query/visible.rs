@@ -11,8 +11,8 @@ use dela_store::{Reader, StoreError};
 
 use super::hidden::Hidden;
 
-/// Reads what is shown. All that returns records is here; the rest, of ids and numbers, is
-/// the store's own reader.
+/// A reader that omits hidden entries. It overrides the methods that return records to queries, and
+/// dereferences to the store's reader for the rest.
 #[derive(Debug, Clone)]
 pub struct VisibleReader {
     reader: Reader,
@@ -20,23 +20,23 @@ pub struct VisibleReader {
 }
 
 impl VisibleReader {
-    /// Reads what `reader` does, without what is hidden.
+    /// Wraps `reader`, omitting the entries in `hidden`.
     pub fn new(reader: Reader, hidden: Hidden) -> Self {
         Self { reader, hidden }
     }
 
-    /// Returns what is hidden.
+    /// Returns the hidden entries.
     pub(super) fn hidden(&self) -> &Hidden {
         &self.hidden
     }
 
-    /// Returns the newest record about an entity, also where it is a withdrawal.
+    /// Returns the newest record about an entity, which may be a withdrawal, or `None` if the
+    /// entity is hidden.
     pub(super) fn newest(&self, entity: &EntityId) -> Result<Option<Record>, StoreError> {
         if self.hidden.hides(entity) { Ok(None) } else { self.reader.newest(entity) }
     }
 
-    /// Returns the records held of an agency, by position. After an error there is
-    /// nothing more.
+    /// Returns an agency's visible records in order of position. The iterator ends after an error.
     pub(super) fn records(
         &self,
         agency: &AgencyId,

@@ -3,7 +3,8 @@
 //! Invariants:
 //! - The index and the folder have values only for the files that are listed here.
 //! - A file gets a fraction of the budgets that remain, so later files get less instead of nothing.
-//! - The agency that has taken the least time goes next, so a slow one cannot hold up the others.
+//! - The agency that has used the least time is served next, so a slow one cannot hold up the
+//!   others.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -233,7 +234,7 @@ impl Ledger {
         self.search.values().insert(source.named.dataset, values);
     }
 
-    /// Records the time that an attempt took, and puts the file off if it is still waiting.
+    /// Records the time that an attempt took, and schedules a retry if the file is still waiting.
     pub(super) fn finish(&mut self, source: &Source, began: Instant, now: Instant) {
         self.accounts.entry(source.named.agency).or_default().busy += now.duration_since(began);
         if let Some(State::Waiting { failures, due, is_stored, .. }) = self.state_mut(source) {

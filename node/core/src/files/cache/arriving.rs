@@ -17,7 +17,7 @@ use crate::files::blocking;
 /// The size of the reads, which each visitor holds in memory.
 const READ_BYTES: u64 = 128 * 1024;
 
-/// A file whose start has been verified, and whose download goes on.
+/// A file whose start has been verified, and which is still being downloaded.
 #[derive(Debug)]
 pub struct ArrivingFile {
     pub(super) job: Job,

@@ -1,4 +1,4 @@
-//! Work on a cached file that concurrent requests share, and that goes on when they give up.
+//! Work on a cached file that concurrent requests share, and that continues when they give up.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -23,7 +23,7 @@ pub(super) struct Jobs(Arc<Mutex<BTreeMap<Key, Job>>>);
 #[derive(Debug, Clone)]
 pub(super) struct Job(watch::Receiver<JobState>);
 
-/// How far a job has come.
+/// The progress of a job.
 #[derive(Debug, Default)]
 pub(super) struct JobState {
     /// The file that is being downloaded.

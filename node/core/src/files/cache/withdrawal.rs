@@ -39,7 +39,7 @@ impl Revision {
     }
 }
 
-/// Follows one edition.
+/// Watches whether one edition may still be served.
 #[derive(Debug)]
 pub(super) struct WithdrawalWatch {
     index: Index,

@@ -1,5 +1,6 @@
 //! Counts the responses that each peer has sent recently. A peer drops the requests beyond its rate
-//! limit, so this is the only way to stay below it, and to tell a busy peer from one that is gone.
+//! limit, so this is the only way to stay below it, and to distinguish a busy peer from one that is
+//! gone.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Mutex, MutexGuard, PoisonError};

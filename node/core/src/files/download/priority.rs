@@ -12,7 +12,7 @@ const YIELDING_BYTES_PER_SECOND: u64 = 256 * 1024;
 /// good, if an agency announces records that nobody delivers.
 const CATCH_UP_IDLE_AFTER: Duration = Duration::from_secs(3);
 
-/// Whom a download is for.
+/// The priority of a download.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Priority {
     Visitor,

@@ -30,7 +30,7 @@ const CELLS_USUAL: u64 = 100_000;
 const CELL_STEPS: [u64; 3] = [CELLS_USUAL, 10_000, 1_000];
 
 /// The longest wait between two requests for one table, during which all other links wait too. A
-/// stricter rate limit is met by leaving the host alone afterwards.
+/// stricter rate limit is met by pausing the host afterwards.
 const PAUSE_MAX: Duration = Duration::from_secs(10);
 
 /// The longest time between requests that a server can demand. More is probably a mistake.

@@ -17,15 +17,14 @@ use serde::{Deserialize, Serialize};
 
 use super::shrink_guard::GuardState;
 
-/// How many runs are remembered: five days at the usual interval.
+/// How many runs are kept in the history: five days at the default interval.
 const RUNS_MAX: usize = 20;
 
-/// How long an answer counts that was read whole. After that the source is
-/// asked without "only if it changed", in case its server is wrong about that,
-/// or somebody changed by hand what the source keeps.
+/// How long conditional requests are used after a full harvest. The source is then fetched in full,
+/// in case its validators are wrong or its entries were changed manually.
 const WHOLE_EVERY: Duration = Duration::from_secs(24 * 60 * 60);
 
-/// One source, as it is written down.
+/// The stored state of one source.
 #[expect(clippy::struct_excessive_bools, reason = "independent fields of a stored record")]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Entry {
@@ -35,7 +34,7 @@ pub(super) struct Entry {
     pub(super) kind: SourceKind,
     pub(super) every_minutes: u32,
     pub(super) grace_hours: u32,
-    /// Whether an answer with errors is refused whole.
+    /// Whether a validation error rejects the whole harvest.
     #[serde(default)]
     pub(super) strict: bool,
     /// Whether a vanished dataset is withdrawn even if it has uploaded files.
@@ -53,22 +52,22 @@ pub(super) struct Entry {
     pub(super) succeeded_at: Option<Timestamp>,
     pub(super) next_run_at: Timestamp,
     pub(super) failures: u32,
-    /// How many runs in a row have begun and not ended.
+    /// The number of consecutive runs that started but did not finish.
     #[serde(default)]
     pub(super) unended: u32,
     pub(super) error: Option<SourceError>,
-    /// What the last whole answer can be recognised by, and when it came.
+    /// The validators of the last full response, and when it was received.
     pub(super) validators: Option<(Validators, Timestamp)>,
-    /// What it brought and is not withdrawn.
+    /// The entries that it has supplied and not withdrawn.
     pub(super) share: BTreeSet<EntityId>,
     pub(super) memory: GuardState,
     pub(super) waiting: Option<Waiting>,
-    /// The newest first.
+    /// The latest runs, newest first.
     pub(super) runs: VecDeque<SourceRun>,
 }
 
 impl Entry {
-    /// Returns a source that is asked at once.
+    /// Creates a source that is due at once.
     pub(super) fn new(id: String, address: String, now: Timestamp) -> Self {
         Self {
             id,
@@ -104,21 +103,21 @@ impl Entry {
         Duration::from_secs(u64::from(self.grace_hours) * 60 * 60)
     }
 
-    /// Returns what to recognise the last answer by, where the same answer
-    /// again would change nothing.
+    /// Returns the validators for a conditional request, unless they have expired or missing
+    /// entries need another full harvest.
     pub(super) fn known(&self, now: Timestamp) -> Option<&Validators> {
         let (validators, at) = self.validators.as_ref()?;
         let counts = now >= *at && now.since(*at) < WHOLE_EVERY;
         Some(validators).filter(|_| counts && self.memory.missing.is_empty())
     }
 
-    /// Remembers a run.
+    /// Adds a run to the history.
     pub(super) fn remember(&mut self, run: SourceRun) {
         self.runs.push_front(run);
         self.runs.truncate(RUNS_MAX);
     }
 
-    /// Returns what is wrong, as far as is known of the last run.
+    /// Returns the error of the last run. A run that never finished counts as an error.
     fn error(&self, is_running: bool) -> Option<SourceError> {
         if self.unended == 0 || is_running {
             return self.error.clone();
@@ -152,7 +151,7 @@ impl Entry {
         }
     }
 
-    /// Returns the source as it is told.
+    /// Returns the API's view of the source.
     pub(super) fn view(&self, running_since: Option<Timestamp>) -> Source {
         let error = self.error(running_since.is_some());
         Source {

@@ -1,7 +1,7 @@
-//! Asks a CKAN site whether the datasets that are missing from a harvest were made private.
+//! Checks whether the datasets that are missing from the harvest of a CKAN site were made private.
 //!
-//! CKAN's search omits private packages, so only the status 403 from `package_show` tells them from
-//! packages that are missing by mistake.
+//! CKAN's search omits private packages, so only the status 403 from `package_show` distinguishes
+//! them from packages that are missing by mistake.
 //!
 //! Invariant: a 403 counts only if the same site answers another request, so that a firewall or an
 //! expired login withdraws nothing.
@@ -11,8 +11,8 @@ use core::time::Duration;
 use dela_catalogue::fetch::{Fetch, FetchError, Request};
 use dela_protocol::id::EntityId;
 
-/// How many missing datasets one harvest asks about. The others wait for their grace period, or for
-/// a later harvest.
+/// How many missing datasets one harvest checks. The others wait for their grace period, or for a
+/// later harvest.
 pub(super) const ASKED_MAX: usize = 100;
 
 /// How long these requests may take together.

@@ -43,7 +43,7 @@ struct RunFailure {
     error: SourceError,
     may_pass: bool,
     retry_after: Option<Duration>,
-    /// Whether it is the node that cannot, so that nothing is said of the source.
+    /// Whether the node is stopping, in which case the failure is not recorded against the source.
     is_stopping: bool,
 }
 
@@ -89,7 +89,7 @@ impl From<PublishError> for RunFailure {
             _ => Vec::new(),
         };
         Self {
-            // Errors stay until somebody mends them.
+            // Validation errors persist until someone fixes them.
             may_pass: findings.is_empty(),
             retry_after: None,
             is_stopping,
@@ -109,7 +109,7 @@ impl From<SourceFault> for RunFailure {
             _ => None,
         };
         Self {
-            // Who ended it does not want it again in five minutes.
+            // A cancelled run must not be retried within minutes.
             may_pass: !matches!(fault, SourceFault::Cancelled),
             retry_after: None,
             is_stopping: matches!(fault, SourceFault::Stopped),
@@ -123,7 +123,7 @@ impl From<SourceFault> for RunFailure {
     }
 }
 
-/// What a run did to a source.
+/// The effects of a successful run on its source's state.
 #[derive(Debug, Default)]
 struct AppliedRun {
     outcome: Option<Outcome>,
@@ -137,7 +137,7 @@ struct AppliedRun {
     validators: Option<Validators>,
 }
 
-/// One run, going on.
+/// A run in progress.
 #[derive(Debug)]
 pub(super) struct Attempt<'a> {
     pub(super) begun: RunGuard,
@@ -145,19 +145,19 @@ pub(super) struct Attempt<'a> {
     pub(super) own: AgencyId,
     pub(super) reach: &'a SourceAccess,
     pub(super) outbound: &'a Outbound,
-    /// Whether only to tell what would change.
+    /// Whether to report the changes without publishing them.
     pub(super) dry_run: bool,
-    /// Whether to read all of it, changed or not.
+    /// Whether to fetch the source unconditionally.
     pub(super) whole: bool,
     /// Whether this run withdraws vanished datasets that have uploaded files.
     pub(super) withdraw_files: bool,
-    /// A number by chance.
+    /// A random number, for the jitter of the next run's time.
     pub(super) chance: u64,
 }
 
 impl Attempt<'_> {
-    /// Runs to the end, and writes down how it went; not where the end is that of
-    /// the node, which is no fault of the source.
+    /// Runs the harvest and saves its result. A run that shutdown interrupts is not recorded
+    /// against the source.
     pub(super) async fn complete(
         self,
         node_stop: &CancellationToken,
@@ -173,18 +173,17 @@ impl Attempt<'_> {
         self.finish(taken, took_ms).await
     }
 
-    /// Writes down that the run begins: what is read may end the process.
+    /// Saves that the run is starting, since its input may crash the process.
     async fn begin(&self) -> Result<(), SourceFault> {
         if self.dry_run {
-            return Ok(()); // Nobody repeats it by itself.
+            return Ok(()); // A dry run is never retried automatically.
         }
         let (sources, id) = (self.begun.sources.clone(), self.begun.entry.id.clone());
         let (started_at, chance) = (self.begun.started_at, self.chance);
         apart(move || sources.will_read(&id, started_at, chance)).await
     }
 
-    /// Makes the source due again, as it was before a run that the node's own end
-    /// has cut short.
+    /// Restores the source's schedule after shutdown has interrupted the run.
     fn take_back(&self) {
         if self.dry_run {
             return;
@@ -203,7 +202,7 @@ impl Attempt<'_> {
 
     async fn attempt(&self) -> Result<AppliedRun, RunFailure> {
         let entry = &self.begun.entry;
-        // Nothing is asked for that could not be published.
+        // Nothing is fetched unless it can be published.
         self.publisher.refuse_while_recovering().map_err(PublishError::from)?;
         let known = entry.known(self.begun.started_at).filter(|_| !self.whole).cloned();
         let place = Place::Address { address: entry.address.clone(), kind: entry.kind, known };
@@ -235,7 +234,7 @@ impl Attempt<'_> {
         if missing.is_empty() {
             return Ok(reading);
         }
-        // Those that have just vanished have not been asked about yet.
+        // Entries that have just gone missing come first, since they have not been checked yet.
         missing.sort_by_key(|id| entry.memory.missing.contains_key(id));
         missing.truncate(private::ASKED_MAX);
         let (source, publisher) = (entry.address.clone(), self.publisher.clone());
@@ -345,7 +344,7 @@ impl Attempt<'_> {
             left,
             is_incomplete,
             share,
-            // An answer that is in doubt is to be heard again, not referred to.
+            // While entries are missing, the next request must be unconditional.
             validators: Some(validators).filter(|_| waiting.is_none()),
             memory: verdict.memory,
             waiting,
@@ -389,7 +388,7 @@ impl Attempt<'_> {
         verdict
     }
 
-    /// Writes down what the source is about to keep, beside what it keeps.
+    /// Saves the entries that the source is about to own, in addition to its current ones.
     async fn write_ahead(&self, share: &BTreeSet<EntityId>) -> Result<(), RunFailure> {
         if share.is_subset(&self.begun.entry.share) {
             return Ok(());
@@ -441,13 +440,13 @@ impl Attempt<'_> {
         apart(move || write_down(&sources, &id, remembered, taken, failure, chance)).await?;
         let sources = self.begun.sources.clone();
         let id = self.begun.entry.id.clone();
-        // It is no longer being asked when it is told how it went.
+        // The run must have ended before the source's state is read for the report.
         drop(self);
         Ok(Extended { base: SourceReport { run, report, source: sources.source(&id)? }, more })
     }
 }
 
-/// Writes down how a run went.
+/// Saves the result of a run, and schedules the next one.
 fn write_down(
     sources: &Sources,
     id: &str,
@@ -478,7 +477,7 @@ fn write_down(
     Ok(())
 }
 
-/// Takes over what a run that went well found.
+/// Updates a source's state with the results of a successful run.
 fn take(entry: &mut super::entry::Entry, taken: AppliedRun, run: &SourceRun) {
     if run.outcome == Outcome::NotModified {
         return;
@@ -493,7 +492,7 @@ fn take(entry: &mut super::entry::Entry, taken: AppliedRun, run: &SourceRun) {
         );
     }
     entry.kept_for_files = kept;
-    // Somebody may have agreed while it was running, to what was missing before.
+    // Someone may have accepted earlier withdrawals during the run.
     let agreed = core::mem::take(&mut entry.memory.missing);
     entry.memory = taken.memory;
     for (id, missing) in &mut entry.memory.missing {
@@ -506,7 +505,7 @@ fn take(entry: &mut super::entry::Entry, taken: AppliedRun, run: &SourceRun) {
         .map(|validators| (validators, run.started_at));
 }
 
-/// Says in the log how a run went, once.
+/// Logs the result of a run as one event.
 fn log(id: &str, run: &SourceRun, waiting: Option<&Waiting>) {
     if let Some(error) = &run.error {
         let hint = error.hint.as_deref().unwrap_or_default();

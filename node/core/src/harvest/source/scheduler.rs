@@ -25,43 +25,41 @@ use crate::fetch::{Limits, Networks, Outbound, Web};
 use crate::publish::{Publisher, UploadPolicy};
 use crate::sandbox::{ReadError, Sandbox};
 
-/// How many sources are asked at a time. Each may have a catalogue in memory,
-/// with its graph ten times the 64 MiB it may be long.
+/// The maximum number of concurrent harvests. Each may hold a catalogue of 64 MiB in memory, and a
+/// graph of ten times that size.
 const RUNS_MAX: usize = 2;
 
-/// How long a run may read: 1,000 pages of a site that takes a second for each.
+/// How long a run may spend fetching: enough for 1,000 pages at one second each.
 const READING_MAX: Duration = Duration::from_secs(30 * 60);
 
-/// How long to wait for a reading thread beyond its deadline: for what it has
-/// read to be parsed.
+/// The extra time after the fetching deadline, for parsing the responses.
 const PARSING_MAX: Duration = Duration::from_secs(10 * 60);
 
-/// How long reading an address takes at most.
+/// The timeout for fetching and parsing a source.
 pub const READ_MAX: Duration = READING_MAX.saturating_add(PARSING_MAX);
 
-/// How long the task sleeps at most.
+/// The scheduler's longest sleep.
 const LOOK_EVERY: Duration = Duration::from_secs(30);
 
-/// How soon it looks again at least: a task that has just been spawned has not
-/// begun yet.
+/// The scheduler's shortest sleep. A run that was just spawned still looks due.
 const LOOK_AGAIN_MIN: Duration = Duration::from_millis(100);
 
-/// How often it looks whether the node may publish again: a peer confirms
-/// within seconds.
+/// The polling interval while the node cannot publish. A peer confirms the catalogue within
+/// seconds.
 const RECOVERING_LOOK_EVERY: Duration = Duration::from_secs(5);
 
-/// How long a source rests of which nothing can be written down: the disk is
-/// full, and somebody has to make room.
+/// The delay for a source whose state cannot be saved. The disk is probably full, and someone must
+/// free up space.
 const UNWRITTEN_PAUSE: Duration = Duration::from_secs(5 * 60);
 
-/// How sources are reached.
+/// The network settings for fetching sources.
 #[derive(Debug, Clone, Default)]
 pub struct SourceAccess {
-    /// Which private addresses they may be at.
+    /// The private networks that sources may be in.
     pub networks: Networks,
-    /// How long the parts of an answer may take.
+    /// The timeouts of a request.
     pub limits: Limits,
-    /// Where those who are asked can read who asks.
+    /// The contact information that is sent to servers.
     pub contact: Option<String>,
 }
 
@@ -79,7 +77,8 @@ impl SourceAccess {
         web.with_outbound(outbound).for_source()
     }
 
-    /// Reads an address, until `stop` is cancelled or it has taken too long.
+    /// Fetches and parses the URL of `task`, until `stop` is cancelled or [`READ_MAX`] has passed.
+    /// Returns `None` if it has not been modified.
     pub(super) async fn read(
         &self,
         outbound: &Outbound,
@@ -106,7 +105,7 @@ impl SourceAccess {
     }
 }
 
-/// Keeps the catalogue in step with its sources. Cloning shares it.
+/// Runs the harvests that keep the catalogue in sync with its sources. Clones share their state.
 #[derive(Debug, Clone)]
 pub struct Scheduler {
     sources: Sources,
@@ -119,8 +118,7 @@ pub struct Scheduler {
 }
 
 impl Scheduler {
-    /// Joins what a keeper needs; it asks nobody by itself until
-    /// [`start`](Self::start).
+    /// Creates a scheduler. It runs no scheduled harvests until [`start`](Self::start) is called.
     pub fn new(
         sources: Sources,
         publisher: Publisher,
@@ -151,7 +149,7 @@ impl Scheduler {
         &self.sources
     }
 
-    /// Begins to ask the sources when they are due, until the node stops.
+    /// Starts the task that harvests sources as they become due, until the node stops.
     pub fn start(&self) {
         let keeper = self.clone();
         tokio::spawn(async move { keeper.keep().await });
@@ -168,11 +166,11 @@ impl Scheduler {
         }
     }
 
-    /// Begins to ask the sources that are due, as many as may be asked at a
-    /// time, and returns when to look again.
+    /// Starts harvests of the sources that are due, up to the concurrency limit. Returns the time
+    /// until the next check.
     fn ask_who_is_due(&self, now: Timestamp) -> Duration {
-        // That the node cannot publish yet, as after a start, is no fault of a
-        // source, and is not told as one.
+        // The node may be unable to publish, as just after startup. That must not count as a
+        // failure of a source.
         if self.publisher.refuse_while_recovering().is_err() {
             return RECOVERING_LOOK_EVERY;
         }
@@ -188,11 +186,11 @@ impl Scheduler {
         next.unwrap_or(LOOK_EVERY).clamp(LOOK_AGAIN_MIN, LOOK_EVERY)
     }
 
-    /// Asks a source because it is due.
+    /// Runs a scheduled harvest.
     async fn ask(&self, id: &str, slot: OwnedSemaphorePermit) {
         match self.run_in(id, false, false, UploadPolicy::Keep, slot).await {
-            // How it went is written down, and logged; or somebody was quicker, or
-            // the source is no more.
+            // The result has been saved and logged, another run started first, or the source was
+            // removed.
             Ok(_)
             | Err(SourceFault::Busy { .. } | SourceFault::NotFound(_) | SourceFault::Stopped) => {}
             Err(fault) => {
@@ -200,14 +198,13 @@ impl Scheduler {
                     source = id, error = %fault,
                     "could not save the result of a harvest"
                 );
-                // It would be due still, and asked without end while the disk is full.
+                // Otherwise it would stay due, and be harvested in a loop while the disk is full.
                 self.sources.postpone(id, moment().after(UNWRITTEN_PAUSE));
             }
         }
     }
 
-    /// Asks a source because somebody wants it, and returns how it went. A dry
-    /// run only tells what would change.
+    /// Harvests a source on demand, and returns the report. A dry run only reports the changes.
     pub async fn run(&self, name: &str, dry_run: bool) -> Result<SourceReport, SourceFault> {
         Ok(self.run_with(name, dry_run, UploadPolicy::Keep).await?.base)
     }
@@ -219,15 +216,15 @@ impl Scheduler {
         dry_run: bool,
         uploads: UploadPolicy,
     ) -> Result<RunOutcome, SourceFault> {
-        // Looked up first: who asks for what is not there need not wait.
+        // An unknown source fails at once, without waiting for a slot.
         self.sources.source(name)?;
         let slot = Arc::clone(&self.slots).acquire_owned().await;
         let slot = slot.map_err(|_| SourceFault::Stopped)?;
         self.run_in(name, dry_run, true, uploads, slot).await
     }
 
-    /// Takes somebody's word for it that what vanished is gone, and asks the
-    /// source again, after the run that may be going on.
+    /// Accepts the source's pending withdrawals, and harvests it again once any current run has
+    /// ended.
     pub async fn accept(&self, name: &str) -> Result<SourceReport, SourceFault> {
         Ok(self.accept_with(name, UploadPolicy::Keep).await?.base)
     }
@@ -239,8 +236,8 @@ impl Scheduler {
         uploads: UploadPolicy,
     ) -> Result<RunOutcome, SourceFault> {
         let (sources, agreed) = (self.sources.clone(), name.to_owned());
-        // First, so that it is about what somebody saw and not about what a run
-        // finds meanwhile.
+        // This comes first, so that it applies to the entries that the user saw, and not to those
+        // that a current run finds missing.
         apart(move || sources.agree(&agreed)).await?;
         loop {
             self.sources.idle(name).await?;
@@ -276,8 +273,7 @@ impl Scheduler {
         ended
     }
 
-    /// Reads what an address describes, for who wants it once, and checks it by the
-    /// rules given.
+    /// Fetches and parses a URL once, without adding a source. Validates it if `check` is given.
     pub async fn read_once(
         &self,
         address: &str,
@@ -293,7 +289,7 @@ impl Scheduler {
             .read(&self.outbound, self.publisher.readers(), task, self.stop.child_token())
             .await?;
         drop(slot);
-        // Nothing was known that could be as it was.
+        // The request was unconditional, so there is always a reading.
         read.transpose().ok_or(SourceFault::Stopped)
     }
 }

@@ -22,38 +22,37 @@ use serde::{Deserialize, Serialize};
 
 use crate::publish::is_suspicious;
 
-/// In how many answers in a row something must be missing: one is an accident,
-/// two can be one that lasted. It also keeps a clock that jumps from ending the
-/// time of grace.
+/// The number of consecutive responses from which an entry must be missing. One may be a glitch,
+/// and two the same glitch. This also keeps a clock jump from ending the grace period.
 const ANSWERS_MIN: u32 = 3;
 
-/// For how long a suspicious loss must stay the same: over a weekend and the
-/// days in which somebody sees it and mends the source.
+/// How long a suspicious loss must stay the same: a weekend, and a few days to notice it and fix
+/// the source.
 const SUSPICIOUS_HOLD: Duration = Duration::from_secs(7 * 24 * 60 * 60);
 
-/// Something that vanished from a source and is still published.
+/// An entry that is missing from its source but is still published.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct MissingEntry {
-    /// When it was first missed.
+    /// When it was first found missing.
     pub(super) since: Timestamp,
-    /// From how many answers in a row.
+    /// The number of consecutive responses that lacked it.
     pub(super) answers: u32,
-    /// Whether somebody agreed that it is gone.
+    /// Whether someone has accepted its withdrawal.
     pub(super) agreed: bool,
 }
 
 /// A loss that may be a mistake.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct SuspectedLoss {
-    /// The hash of what is missing: another set is another loss.
+    /// The hash of the missing ids. A different set counts as a new loss.
     pub(super) set: String,
     /// When it was first seen.
     pub(super) since: Timestamp,
-    /// In how many answers in a row.
+    /// The number of consecutive responses with this loss.
     pub(super) answers: u32,
 }
 
-/// What is remembered from one answer to the next.
+/// The guard's state between harvests.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct GuardState {
     pub(super) missing: BTreeMap<EntityId, MissingEntry>,
@@ -61,7 +60,7 @@ pub(super) struct GuardState {
 }
 
 impl GuardState {
-    /// Takes somebody's word for it that what is missing now is gone.
+    /// Accepts the withdrawal of the entries that are missing now.
     pub(super) fn agree(&mut self) {
         for missing in self.missing.values_mut() {
             missing.agreed = true;
@@ -69,31 +68,31 @@ impl GuardState {
     }
 }
 
-/// What a source answered, beside what it kept until now.
+/// The entries in a response, and those that the source owned before it.
 #[derive(Debug)]
 pub(super) struct HarvestedEntries<'a> {
-    /// What it keeps and is published, and nobody else has.
+    /// The published entries that only this source owns.
     pub(super) kept: &'a BTreeMap<EntityId, RecordKind>,
-    /// What it has now.
+    /// The entries in the response.
     pub(super) entries: &'a BTreeMap<EntityId, RecordKind>,
-    /// How many of the datasets it has now are not published.
+    /// The number of datasets in the response that are not published.
     pub(super) new_datasets: u64,
 }
 
-/// What to make of an answer.
+/// The guard's decision on a response.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Verdict {
-    /// What is withdrawn.
+    /// The entries to withdraw.
     pub(super) withdraw: BTreeSet<EntityId>,
-    /// Whether what is new waits too, since it may be another catalogue.
+    /// Whether new entries are held back, because the response may be a different catalogue.
     pub(super) hold_new: bool,
-    /// What is remembered.
+    /// The guard's new state.
     pub(super) memory: GuardState,
-    /// What is told.
+    /// The pending withdrawals, for the source's status.
     pub(super) waiting: Option<Waiting>,
 }
 
-/// Judges an answer.
+/// Decides which of the entries that are missing from a response to withdraw now.
 pub(super) fn judge(
     answer: &HarvestedEntries<'_>,
     memory: &GuardState,
@@ -137,8 +136,7 @@ pub(super) fn judge(
     }
 }
 
-/// Says why so much that is missing may be a mistake. What somebody agreed to
-/// is none.
+/// Returns the reason that the missing entries may be a mistake. Accepted withdrawals are ignored.
 fn suspicion(
     answer: &HarvestedEntries<'_>,
     missing: &BTreeMap<EntityId, MissingEntry>,
@@ -162,7 +160,7 @@ fn suspicion(
     }
 }
 
-/// Returns the loss as it is now, which may be the one known already.
+/// Returns the current loss, continuing `known` if the same entries are missing.
 fn suspect(
     missing: &BTreeMap<EntityId, MissingEntry>,
     known: Option<&SuspectedLoss>,
@@ -211,7 +209,7 @@ mod tests {
     const HOUR: Duration = Duration::from_secs(60 * 60);
     const GRACE: Duration = Duration::from_secs(72 * 60 * 60);
 
-    /// A source of the tests, which keeps what it is not said to withdraw.
+    /// A source whose entries follow the guard's verdicts.
     struct SimulatedSource {
         kept: BTreeMap<EntityId, RecordKind>,
         memory: GuardState,
@@ -232,7 +230,7 @@ mod tests {
             Self { kept: entries(numbers), memory: GuardState::default(), now }
         }
 
-        /// Answers, and lets time pass until the next answer.
+        /// Judges a response, and then advances the clock by `pass`.
         fn answer(&mut self, numbers: impl IntoIterator<Item = u16>, pass: Duration) -> Verdict {
             let entries = entries(numbers);
             let new = entries.keys().filter(|id| !self.kept.contains_key(id)).count();

@@ -36,7 +36,7 @@ fn a_source_that_ends_the_process_is_read_less_and_less() {
     let mut now = NOW;
     let mut rests = Vec::new();
     for _ in 0..4 {
-        // The process before has died in the middle of the run.
+        // The previous process died during the run.
         let (sources, _) = open(folder.path());
         assert_eq!(sources.list()[0].running_since, None);
         assert_eq!(sources.due(now), std::slice::from_ref(&id));

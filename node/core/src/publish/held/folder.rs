@@ -22,7 +22,8 @@ const LABEL: &str = "label";
 /// The length of an id, in hexadecimal digits.
 const ID_DIGITS: usize = 12;
 
-/// The most held editions. Each is a problem for a person, and the list is read for every metric.
+/// The maximum number of held editions. Each needs a person's attention, and the list is read for
+/// every metrics request.
 const HELD_MAX: usize = 1_000;
 
 /// The most bytes of held editions. Beyond it, an edition is listed but its bytes are not kept.

@@ -22,7 +22,7 @@ const REUSED_FOR: Duration = Duration::from_secs(60);
 pub enum Depth {
     /// For metrics: reuses a recent check, and hashes for half a second at most.
     Quick,
-    /// For a person who waits: hashes for up to 20 seconds, well within a request's timeout.
+    /// For an interactive request: hashes for up to 20 seconds, well within the request's timeout.
     Thorough,
     /// In the background: hashes for two seconds, so that a node that stops need not wait.
     Step,
@@ -113,7 +113,7 @@ impl OwnFiles {
                 }
             }
         }
-        // A file may have been taken back while the others were hashed.
+        // A file may have been removed while the others were hashed.
         check.bad.retain(|bad| {
             let signed = self.signed(&bad.dataset).map(|files| super::hashes(&files));
             signed.map_or(true, |signed| signed.contains(&bad.edition.file))

@@ -1,4 +1,4 @@
-//! Manifests: for each dataset with files, a note of what those files are.
+//! Manifests: for each dataset with files, a local record of their names and editions.
 //!
 //! Files are stored under their hashes, and only signed records give them names. A manifest
 //! repeats that outside the store, so that a file can still be named and recovered after its

@@ -1,7 +1,7 @@
 //! The trash folder: uploaded files that no record names any more.
 //!
-//! Each entry is a folder with the editions of one file, under their hashes, and a label that
-//! says where the file came from. Nothing here expires, and nothing is served to the public.
+//! Each entry is a folder with the editions of one file, under their hashes, and a label with the
+//! file's origin. Nothing here expires, and nothing is served to the public.
 
 use std::path::{Path, PathBuf};
 use std::{fs, io};
@@ -111,7 +111,7 @@ impl TrashEntry {
         self.folder.join(edition.to_string())
     }
 
-    /// Deletes the entry for good.
+    /// Deletes the entry permanently.
     pub(crate) fn delete(&self) -> io::Result<()> {
         fs::remove_dir_all(&self.folder)?;
         atomic_file::sync_folder(atomic_file::folder_of(&self.folder))

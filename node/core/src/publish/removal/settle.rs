@@ -59,7 +59,7 @@ impl Publisher {
     }
 
     /// Deletes the removed editions that are still on the disk. They pass through the trash, where
-    /// their labels tell them from later uploads of the same bytes.
+    /// their labels distinguish them from later uploads of the same bytes.
     fn purge(&self) -> Result<(), PublishError> {
         if let Some(set) = self.own_removals().filter(|_| !self.is_incomplete()) {
             let present = set.removals().filter(|it| self.files.find(&it.file).is_some());
