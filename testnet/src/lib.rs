@@ -7,8 +7,8 @@ use std::ffi::OsString;
 use std::process::ExitCode;
 
 use clap::{Parser, Subcommand};
+use dela_demo::{Embedded, exit_code, print, say};
 pub use dela_demo::{cluster, node, sample, up};
-use dela_demo::{print, say};
 use dela_node::subprocess::Program;
 
 pub mod attacker;
@@ -40,40 +40,18 @@ enum Command {
     Scenario(scenario::Arguments),
     /// Measure search relevance with a set of natural-language questions
     Questions(questions::Arguments),
-    /// Run one node, as `delad` does, until stdin is closed
-    #[command(hide = true, disable_help_flag = true)]
-    Node {
-        /// Arguments for `delad`
-        #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
-        arguments: Vec<OsString>,
-    },
-    /// Run the client, as `dela` does
-    #[command(hide = true, disable_help_flag = true)]
-    Client {
-        /// Arguments for `dela`
-        #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
-        arguments: Vec<OsString>,
-    },
+    #[command(flatten)]
+    Embedded(Embedded),
 }
 
 /// Runs the command and returns its exit code.
 pub fn run(program: Program, arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
-    let done = match Arguments::parse_from(arguments).command {
+    exit_code(match Arguments::parse_from(arguments).command {
         Command::Up(arguments) => up::run(&arguments),
         Command::Sim(arguments) => simulate::run(&arguments),
         Command::Bench(arguments) => bench::run(&arguments),
         Command::Scenario(arguments) => scenario::run(&arguments),
         Command::Questions(arguments) => questions::run(&arguments),
-        Command::Node { arguments } => return node::run(program, arguments),
-        Command::Client { arguments } => {
-            return dela_cli::run(std::iter::once(OsString::from("dela")).chain(arguments));
-        }
-    };
-    match done {
-        Ok(()) => ExitCode::SUCCESS,
-        Err(error) => {
-            say(&format!("error: {error:#}"));
-            ExitCode::FAILURE
-        }
-    }
+        Command::Embedded(embedded) => return embedded.run(program),
+    })
 }
