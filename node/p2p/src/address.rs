@@ -14,7 +14,7 @@ use libp2p::{Multiaddr, PeerId, identity};
 
 use crate::{NetworkError, TransportKind};
 
-/// What an address is for.
+/// The intended use of an address.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Purpose {
     Listen,
@@ -40,7 +40,7 @@ impl Purpose {
     }
 }
 
-/// Reads an address; the error says what is wrong and how one looks.
+/// Parses and validates an address. The error states the problem and gives a valid example.
 pub(crate) fn parse(
     text: &str,
     purpose: Purpose,
@@ -59,7 +59,7 @@ pub(crate) fn parse(
     if purpose == Purpose::Listen && is_web(&address) {
         return Err(wrong("WebSocket peers connect to the `http` address".to_owned()));
     }
-    if purpose != Purpose::Listen && !is_somewhere(&address) {
+    if purpose != Purpose::Listen && !is_specific(&address) {
         return Err(wrong("it is not a specific host and port".to_owned()));
     }
     if let Some(Protocol::P2p(peer)) = address.iter().last()
@@ -70,7 +70,7 @@ pub(crate) fn parse(
     Ok(address)
 }
 
-/// Returns the socket of an address to listen on.
+/// Returns the socket address of a listen address.
 pub(crate) fn socket(address: &Multiaddr) -> Option<SocketAddr> {
     let mut parts = address.iter();
     let ip = match parts.next()? {
@@ -84,7 +84,7 @@ pub(crate) fn socket(address: &Multiaddr) -> Option<SocketAddr> {
     }
 }
 
-/// Guesses what was meant by `host:port`.
+/// Suggests the multiaddr for a text in the form `host:port`.
 fn suggestion(text: &str, kind: TransportKind) -> Option<String> {
     if kind != TransportKind::Tcp {
         return None;
@@ -99,7 +99,7 @@ fn suggestion(text: &str, kind: TransportKind) -> Option<String> {
     (!host.is_empty() && host.chars().all(plain)).then(|| format!("/dns/{host}/tcp/{port}"))
 }
 
-/// Whether the address has the form the transport dials.
+/// Returns whether the transport supports an address of this form.
 pub(crate) fn has_form(address: &Multiaddr, kind: TransportKind) -> bool {
     let mut parts = address.iter();
     let fits = match (kind, parts.next()) {
@@ -121,7 +121,7 @@ pub(crate) fn has_form(address: &Multiaddr, kind: TransportKind) -> bool {
         Some((Protocol::P2p(_), rest)) => rest,
         _ => &rest,
     };
-    // No path: nobody is to have us ask a web server for something.
+    // Reject paths, so that a peer cannot make this node request arbitrary URLs.
     let is_web = match rest {
         [Protocol::Ws(path) | Protocol::Wss(path)] | [Protocol::Tls, Protocol::Ws(path)] => {
             kind == TransportKind::Tcp && path == "/"
@@ -131,13 +131,14 @@ pub(crate) fn has_form(address: &Multiaddr, kind: TransportKind) -> bool {
     fits && (rest.is_empty() || is_web)
 }
 
-/// Whether the address is that of a WebSocket.
+/// Returns whether this is a WebSocket address.
 fn is_web(address: &Multiaddr) -> bool {
     address.iter().any(|part| matches!(part, Protocol::Ws(_) | Protocol::Wss(_)))
 }
 
-/// Whether the address names one place, not any or many.
-pub(crate) fn is_somewhere(address: &Multiaddr) -> bool {
+/// Returns whether the address names one specific host and port, and is not a wildcard, multicast,
+/// broadcast or link-local address.
+pub(crate) fn is_specific(address: &Multiaddr) -> bool {
     address.iter().all(|part| match part {
         Protocol::Ip4(ip) => {
             !(ip.is_unspecified() || ip.is_multicast() || ip.is_broadcast() || ip.is_link_local())
@@ -151,30 +152,30 @@ pub(crate) fn is_somewhere(address: &Multiaddr) -> bool {
     })
 }
 
-/// Says why a text cannot be the address of a peer, where it cannot.
+/// Validates a peer address.
 ///
 /// # Errors
 ///
-/// With what is wrong and how an address looks.
+/// The error states the problem and gives a valid example.
 pub fn check_peer_address(text: &str) -> Result<(), NetworkError> {
     parse(text, Purpose::Dial, TransportKind::Tcp).map(drop)
 }
 
-/// Returns the addresses that are worth telling others, the widest reach first.
+/// Returns the addresses that other nodes can dial, the most widely reachable first.
 pub fn widest_first(addresses: Vec<String>) -> Vec<String> {
     let read = addresses.into_iter().filter_map(|text| text.parse::<Multiaddr>().ok());
-    let mut places: Vec<Multiaddr> = read.filter(is_somewhere).collect();
+    let mut places: Vec<Multiaddr> = read.filter(is_specific).collect();
     places.sort_by_key(|place| core::cmp::Reverse(reach(place)));
     places.dedup();
     places.iter().map(ToString::to_string).collect()
 }
 
-/// Returns whether an address reaches no further than this machine.
+/// Returns whether an address is reachable only from this machine.
 pub fn stays_on_this_machine(text: &str) -> bool {
     text.parse().is_ok_and(|place| reach(&place) == Reach::Machine)
 }
 
-/// From how far away an address can be reached.
+/// The scope of an address: loopback, private network or internet.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Reach {
     Machine,
@@ -182,7 +183,7 @@ pub(crate) enum Reach {
     World,
 }
 
-/// Returns from how far away an address can be reached.
+/// Returns the scope of an address.
 pub(crate) fn reach(address: &Multiaddr) -> Reach {
     match address.iter().next() {
         Some(Protocol::Ip4(ip)) => reach_of_ip(IpAddr::V4(ip)),
@@ -198,7 +199,7 @@ fn reach_of_ip(ip: IpAddr) -> Reach {
     match ip.to_canonical() {
         ip if ip.is_loopback() => Reach::Machine,
         IpAddr::V4(ip) => {
-            // 100.64.0.0/10 is the address space between carriers and their customers.
+            // 100.64.0.0/10 is the shared address space for carrier-grade NAT.
             let [first, second, ..] = ip.octets();
             let shared = first == 100 && (64..128).contains(&second);
             if ip.is_private() || ip.is_link_local() || shared { Reach::Site } else { Reach::World }
@@ -212,15 +213,15 @@ fn reach_of_name(name: &str) -> Reach {
     let name = name.to_ascii_lowercase();
     match name.rsplit_once('.').map_or(name.as_str(), |(_, top)| top) {
         "localhost" => Reach::Machine,
-        // A name of one label only means something inside one network.
+        // These suffixes, and single-label names, only resolve within one network.
         "local" | "internal" | "lan" => Reach::Site,
         top if top == name => Reach::Site,
         _ => Reach::World,
     }
 }
 
-/// A network as far as it can be had by one hand: the first half of an IPv4
-/// address, the first quarter of an IPv6 address, the last two labels of a name.
+/// A network that one operator may control: an IPv4 /16, an IPv6 /32, or the last two labels of a
+/// host name.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Group {
     V4([u8; 2]),
@@ -228,8 +229,8 @@ pub(crate) enum Group {
     Name(String),
 }
 
-/// Returns the network of a place on the internet; `None` for what is on our own
-/// machine or site, where many nodes are nothing to be wary of.
+/// Returns the network group of a public address. Loopback and private addresses have none, because
+/// many nodes there are no sign of an attack.
 pub(crate) fn group(address: &Multiaddr) -> Option<Group> {
     let of_ip = |ip: IpAddr| match ip.to_canonical() {
         IpAddr::V4(ip) => {
@@ -256,8 +257,8 @@ pub(crate) fn group(address: &Multiaddr) -> Option<Group> {
     }
 }
 
-/// Returns a number for the network that an address is in: what one subscriber has, 256
-/// addresses of IPv4 or a site of IPv6. Our own machine is one as well.
+/// Returns an id for the subnet of an address, which is an IPv4 /24 or an IPv6 /48: the size that
+/// one subscriber has. Loopback counts as a subnet too.
 pub(crate) fn network(address: &Multiaddr) -> Option<u64> {
     let ip = address.iter().find_map(|part| match part {
         Protocol::Ip4(ip) => Some(IpAddr::from(ip)),
@@ -266,25 +267,24 @@ pub(crate) fn network(address: &Multiaddr) -> Option<u64> {
     })?;
     Some(match ip.to_canonical() {
         IpAddr::V4(ip) => u64::from(ip.to_bits() >> 8),
-        // The first 48 bits, above all that IPv4 has.
+        // The top bit keeps IPv6 ids apart from IPv4 ids.
         IpAddr::V6(ip) => (1 << 63) | u64::try_from(ip.to_bits() >> 80).unwrap_or_default(),
     })
 }
 
-/// Reads the addresses of a node record. One of a kind that this version does
-/// not know is passed over.
+/// Parses the addresses of a node record, skipping those that this version cannot parse.
 pub(crate) fn read(texts: &[String]) -> Vec<Multiaddr> {
     texts.iter().filter_map(|text| text.parse().ok()).collect()
 }
 
-/// Chooses the addresses to sign: those of the widest reach, and no others. A
-/// record travels only as far as all its addresses reach, so a node that named
-/// its private places beside its public ones would either tell the world of
-/// them or be known on its own site alone; and whoever is near can use the
-/// public ones too.
+/// Chooses the addresses for this node's record: only those with the widest scope.
+///
+/// A record is shared only where all its addresses are reachable. With both private and public
+/// addresses, it would either leak the private ones or stay on the private network. Nearby peers
+/// can use the public addresses too.
 pub(crate) fn widest(own: impl Iterator<Item = Multiaddr>) -> Vec<String> {
     let mut places: Vec<Multiaddr> = Vec::new();
-    for place in own.map(|place| split(place).0).filter(is_somewhere) {
+    for place in own.map(|place| split(place).0).filter(is_specific) {
         if !places.contains(&place) && place.to_string().len() <= NODE_ADDRESS_BYTES_MAX {
             places.push(place);
         }
@@ -302,13 +302,11 @@ pub(crate) fn widest(own: impl Iterator<Item = Multiaddr>) -> Vec<String> {
         .collect()
 }
 
-/// What of a node record is not addresses: signature, ids, times and CBOR.
+/// The size of a node record without its addresses: signature, ids, times and CBOR framing.
 const ENVELOPE_BYTES: usize = 200;
 
-/// Returns from how far away all addresses of a node record can be reached. Such
-/// a record may be told to, and believed from, a peer that we see no further
-/// away: loopback stays on the machine, private addresses on their site. One
-/// without addresses may be known everywhere.
+/// Returns the narrowest scope among a node record's addresses. The record is sent to, and accepted
+/// from, only peers within that scope. A record without addresses is shared everywhere.
 pub(crate) fn reach_of_all(addresses: &[Multiaddr]) -> Reach {
     addresses.iter().map(reach).min().unwrap_or(Reach::World)
 }
@@ -324,8 +322,7 @@ pub(crate) fn split(mut address: Multiaddr) -> (Multiaddr, Option<PeerId>) {
     }
 }
 
-/// Returns the node that a peer id names: only Ed25519 keys name nodes, and
-/// their peer ids hold the key itself.
+/// Returns the node id in a peer id. Node ids are Ed25519 keys, which a peer id embeds unhashed.
 pub(crate) fn node_of(peer: &PeerId) -> Option<NodeId> {
     const IDENTITY: u64 = 0;
     let multihash = peer.as_ref();
@@ -336,7 +333,7 @@ pub(crate) fn node_of(peer: &PeerId) -> Option<NodeId> {
     Some(NodeId::from_bytes(key.try_into_ed25519().ok()?.to_bytes()))
 }
 
-/// Returns the peer id of a node; `None` if its id is no point of the curve.
+/// Returns the peer id of a node, or `None` if its id is not a valid Ed25519 key.
 pub(crate) fn peer_of(node: &NodeId) -> Option<PeerId> {
     let key = identity::ed25519::PublicKey::try_from_bytes(node.as_bytes()).ok()?;
     Some(identity::PublicKey::from(key).to_peer_id())
@@ -351,7 +348,7 @@ mod tests {
     }
 
     #[test]
-    fn a_wrong_address_is_shown_beside_a_right_one() {
+    fn an_invalid_address_is_reported_with_a_valid_example() {
         assert_eq!(
             refused("kattegatt.example:4001"),
             "kattegatt.example:4001 is not a valid peer address: invalid multiaddr; \
@@ -406,7 +403,7 @@ mod tests {
     }
 
     #[test]
-    fn addresses_are_not_believed_from_further_away_than_they_reach() {
+    fn addresses_are_accepted_only_from_peers_within_their_scope() {
         let address = |text: &str| text.parse::<Multiaddr>().unwrap();
         let suits = |address: &Multiaddr, peer: &Multiaddr| {
             reach(peer) <= reach_of_all(std::slice::from_ref(address))
@@ -428,7 +425,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_signs_the_addresses_of_its_widest_reach_alone() {
+    fn a_node_signs_only_its_addresses_of_the_widest_scope() {
         let widest_of = |texts: &[&str]| widest(texts.iter().map(|text| text.parse().unwrap()));
         let (machine, site, world) =
             ("/ip4/127.0.0.1/tcp/1", "/ip4/10.1.2.3/tcp/1", "/ip4/192.0.2.7/tcp/1");
@@ -442,7 +439,7 @@ mod tests {
     }
 
     #[test]
-    fn a_network_is_what_one_hand_can_have() {
+    fn addresses_are_grouped_by_prefix_and_domain() {
         let of = |text: &str| group(&text.parse().unwrap());
         assert_eq!(of("/ip4/192.0.2.7/tcp/1"), of("/ip4/192.0.77.1/tcp/9"));
         assert_ne!(of("/ip4/192.0.2.7/tcp/1"), of("/ip4/192.1.2.7/tcp/1"));

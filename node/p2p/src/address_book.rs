@@ -36,55 +36,56 @@ use crate::dialler::LASTING;
 use crate::rng::Rng;
 use crate::{TransportKind, address};
 
-/// Places remembered of one node beside those of its record: two families,
-/// inside and outside.
+/// How many observed addresses are kept per node, in addition to those in its record: IPv4 and
+/// IPv6, private and public.
 const PLACES_MAX: usize = 4;
 
-/// Nodes from one source that were never reached: half the book, which is the
-/// design point of 2,000 nodes, since a new node hears of all from its one seed.
+/// The maximum number of unreached nodes from one source: half the book. That is the design size of
+/// 2,000 nodes, because a new node learns all of them from a single seed.
 const NODES_PER_SOURCE_MAX: usize = NODES_MAX / 2;
 
-/// Dials without success after which a node without a record is forgotten: with
-/// the waiting times between them, after some twenty minutes.
+/// How many failed dials remove an unreached node without a valid record. With backoff, that takes
+/// about twenty minutes.
 const FAILURES_MAX: u32 = 8;
 
 const RETRY_AFTER_MIN: Duration = Duration::from_secs(5);
 
-/// The longest wait before a node that answered before is tried again.
+/// The maximum backoff for a node that has been reached before.
 const RETRY_AFTER_MAX: Duration = Duration::from_secs(10 * 60);
 
-/// The longest wait for one that never answered: made-up addresses are cheap.
-const RETRY_HEARSAY_AFTER_MAX: Duration = Duration::from_secs(60 * 60);
+/// The maximum backoff for a node that was never reached. It is longer because fake addresses are
+/// cheap.
+const RETRY_UNREACHED_AFTER_MAX: Duration = Duration::from_secs(60 * 60);
 
-/// How long a node that is none of ours is left alone.
+/// How long a node outside the federation is not dialled.
 const FOREIGN_FOR: Duration = Duration::from_secs(60 * 60);
 
-/// How long what was learnt in the past is kept without any word of the node:
-/// longer than anybody's leave, and then only while there is room.
+/// How long a silent node that was once reached is protected from eviction: longer than any staff
+/// absence. After that it is kept only while there is room.
 const KEPT_FOR: Duration = Duration::from_secs(90 * 24 * 60 * 60);
 
-/// Now, by the clock that people read and by the one that never jumps.
+/// The current time by both the wall clock and the monotonic clock.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Now {
     pub(crate) wall: Timestamp,
     pub(crate) instant: Instant,
 }
 
-/// Who told of a node. Peers of one network count as one: keys and addresses
-/// within it cost nothing.
+/// Where an entry was learnt from. Peers in one network group count as one source, because keys and
+/// addresses within a network cost nothing.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 enum Source {
-    /// We met it, or a file of ours says so.
+    /// This node reached it, or loaded it from the file.
     Ours,
-    /// A peer of the internet, by its network.
+    /// A peer on the internet, identified by its network group.
     Group(Group),
-    /// A peer on our own machine or site.
+    /// A peer on this machine or a private network.
     Peer(PeerId),
-    /// The local network, by multicast.
+    /// Multicast DNS on the local network.
     Multicast,
 }
 
-/// A record, and from how far away its node can be reached.
+/// A node record with the scope of its addresses.
 #[derive(Debug, Clone)]
 struct SignedRecord {
     record: NodeRecord,
@@ -97,15 +98,15 @@ impl SignedRecord {
     }
 }
 
-/// What is known of one node.
+/// The address book's entry for one node.
 #[derive(Debug)]
-pub(crate) struct Entry {
+pub(crate) struct BookEntry {
     record: Option<SignedRecord>,
-    /// The addresses of the record that our transport dials.
+    /// The record's addresses that the transport supports.
     claimed: Vec<Multiaddr>,
-    /// Where we met it, the last first.
+    /// The addresses at which it was seen, most recent first.
     places: Vec<Multiaddr>,
-    /// The network it is in, for the places and addresses as they are.
+    /// The network group of its current addresses.
     group: Option<Group>,
     source: Source,
     reached_at: Option<Timestamp>,
@@ -115,7 +116,7 @@ pub(crate) struct Entry {
     foreign_until: Option<Instant>,
 }
 
-impl Entry {
+impl BookEntry {
     fn new(source: Source) -> Self {
         Self {
             record: None,
@@ -131,7 +132,7 @@ impl Entry {
         }
     }
 
-    /// Where to dial it: where it answered before, then where it says it is.
+    /// Returns the addresses to dial: the observed ones first, then those in its record.
     fn addresses(&self) -> Vec<Multiaddr> {
         let claimed = self.claimed.iter().filter(|place| !self.places.contains(place));
         self.places.iter().chain(claimed).cloned().collect()
@@ -150,40 +151,41 @@ impl Entry {
         self.record.as_ref().map(|held| &held.record)
     }
 
-    /// Notes that places or addresses have changed.
-    fn relocate(&mut self) {
+    /// Recomputes `group` after the addresses have changed.
+    fn update_group(&mut self) {
         self.group = self.places.iter().chain(&self.claimed).find_map(address::group);
     }
 
-    fn meet(&mut self, place: Multiaddr) {
+    fn add_observed(&mut self, place: Multiaddr) {
         self.places.retain(|known| *known != place);
         self.places.insert(0, place);
         self.places.truncate(PLACES_MAX);
-        self.relocate();
+        self.update_group();
     }
 }
 
-/// What came of a record that was told.
+/// The result of adding a received node record.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum LearnOutcome {
-    /// A node we did not know, or that has moved.
+    /// The node is new, or its addresses have changed.
     News,
-    /// The same as before, signed again.
+    /// The record is newer, with the same addresses.
     Renewed,
-    /// Nothing we want: known, ended, none of the teller's business, no room.
+    /// The record was ignored: it is known, expired or outside the sender's scope, or the book is
+    /// full.
     Nothing,
-    /// Our own record, of this moment, that we do not know of.
+    /// It is a record of this node that is newer than the current one, issued at this time.
     Ours(Timestamp),
 }
 
-/// The nodes we know.
+/// The known nodes.
 #[derive(Debug)]
 pub(crate) struct AddressBook {
     own: PeerId,
     kind: TransportKind,
     own_record: Option<SignedRecord>,
-    entries: BTreeMap<PeerId, Entry>,
-    /// Counts the changes, so that others see that there was one.
+    entries: BTreeMap<PeerId, BookEntry>,
+    /// A change counter, by which the file and the API's view detect updates.
     revision: u64,
 }
 
@@ -197,29 +199,29 @@ impl AddressBook {
         self.revision
     }
 
-    /// Whether any other node is known.
+    /// Returns whether no other node is known.
     pub(crate) fn is_empty(&self) -> bool {
         self.entries.is_empty()
     }
 
-    /// Sets the record by which others know us.
-    pub(crate) fn introduce(&mut self, record: NodeRecord) {
+    /// Sets this node's own record.
+    pub(crate) fn set_own_record(&mut self, record: NodeRecord) {
         let addresses = address::read(record.addresses());
         self.own_record = Some(SignedRecord::new(record, &addresses));
         self.revision += 1;
     }
 
-    /// Returns the record by which others know us.
+    /// Returns this node's own record.
     pub(crate) fn own_record(&self) -> Option<&NodeRecord> {
         self.own_record.as_ref().map(|held| &held.record)
     }
 
-    /// Takes in a record, whose signature was checked, from a peer seen at
-    /// `place`. `keep` says whom nothing pushes out: seeds and the connected.
+    /// Adds a record with a verified signature, received from a peer at `place`. `keep` selects the
+    /// nodes that must not be evicted: seeds and connected peers.
     pub(crate) fn learn(
         &mut self,
         record: NodeRecord,
-        (teller, place): (PeerId, &Multiaddr),
+        (sender, place): (PeerId, &Multiaddr),
         keep: impl Fn(&PeerId) -> bool,
         now: Now,
     ) -> LearnOutcome {
@@ -238,13 +240,13 @@ impl AddressBook {
             };
         }
         if !self.entries.contains_key(&peer) {
-            let source = address::group(place).map_or(Source::Peer(teller), Source::Group);
+            let source = address::group(place).map_or(Source::Peer(sender), Source::Group);
             if !self.make_room(&source, keep, now.wall) {
                 return LearnOutcome::Nothing;
             }
-            self.entries.insert(peer, Entry::new(source));
+            self.entries.insert(peer, BookEntry::new(source));
         }
-        let held = self.entries.get(&peer).and_then(Entry::record);
+        let held = self.entries.get(&peer).and_then(BookEntry::record);
         if held.is_some_and(|held| held.rank() >= record.rank()) {
             return LearnOutcome::Nothing;
         }
@@ -258,27 +260,32 @@ impl AddressBook {
         let kind = self.kind;
         let Some(entry) = self.entries.get_mut(&peer) else { return };
         let usable =
-            |place: &Multiaddr| address::has_form(place, kind) && address::is_somewhere(place);
-        let claimed: Vec<_> =
-            addresses.iter().map(|told| address::split(told.clone()).0).filter(usable).collect();
+            |place: &Multiaddr| address::has_form(place, kind) && address::is_specific(place);
+        let claimed: Vec<_> = addresses
+            .iter()
+            .map(|learnt| address::split(learnt.clone()).0)
+            .filter(usable)
+            .collect();
         if claimed != entry.claimed {
-            // It has moved: what failed was the old place.
+            // Earlier failures were at the old addresses, so end the backoff.
             entry.not_before = None;
             entry.claimed = claimed;
-            entry.relocate();
+            entry.update_group();
         }
         entry.record = Some(SignedRecord::new(record, addresses));
     }
 
-    /// Remembers an unverified address of a node: from multicast, or where another was expected.
+    /// Records an unverified address of a node, found by multicast or by dialling another node
+    /// there.
     pub(crate) fn saw(&mut self, peer: PeerId, place: Multiaddr, now: Timestamp) {
         let known = self.entries.contains_key(&peer);
         if self.is_usable(&peer, &place)
             && (known || self.make_room(&Source::Multicast, |_| false, now))
         {
-            let entry = self.entries.entry(peer).or_insert_with(|| Entry::new(Source::Multicast));
+            let entry =
+                self.entries.entry(peer).or_insert_with(|| BookEntry::new(Source::Multicast));
             if entry.reached_at.is_none() && !entry.places.contains(&place) {
-                entry.meet(place);
+                entry.add_observed(place);
                 self.revision += 1;
             }
         }
@@ -287,11 +294,11 @@ impl AddressBook {
     fn is_usable(&self, peer: &PeerId, place: &Multiaddr) -> bool {
         *peer != self.own
             && address::has_form(place, self.kind)
-            && address::is_somewhere(place)
+            && address::is_specific(place)
             && address::node_of(peer).is_some()
     }
 
-    /// Makes room for one more that `source` tells of; returns whether there is.
+    /// Makes room for one more entry from `source`, and returns whether that succeeded.
     fn make_room(
         &mut self,
         source: &Source,
@@ -301,9 +308,10 @@ impl AddressBook {
         if self.entries.len() < NODES_PER_SOURCE_MAX {
             return true;
         }
-        let hearsay = |entry: &Entry| entry.reached_at.is_none();
-        let told = self.entries.values().filter(|entry| hearsay(entry) && entry.source == *source);
-        let by_source = told.count();
+        let unreached = |entry: &BookEntry| entry.reached_at.is_none();
+        let learnt =
+            self.entries.values().filter(|entry| unreached(entry) && entry.source == *source);
+        let by_source = learnt.count();
         if *source != Source::Ours && by_source >= NODES_PER_SOURCE_MAX {
             return false;
         }
@@ -314,9 +322,9 @@ impl AddressBook {
         victim.is_some_and(|peer| self.entries.remove(&peer).is_some())
     }
 
-    /// Chooses who makes room in a full book: nobody that is to be kept; first
-    /// who is long gone, then who fails, then one of the source that told most,
-    /// if that is another.
+    /// Chooses the entry to evict from a full book, never one that `keep` selects. The order of
+    /// preference is a long silent node, a failing one, and then one from the largest source, if
+    /// that is clearly larger than `source`.
     fn choose_victim(
         &self,
         source: &Source,
@@ -324,38 +332,37 @@ impl AddressBook {
         keep: impl Fn(&PeerId) -> bool,
         now: Timestamp,
     ) -> Option<PeerId> {
-        let hearsay = |entry: &Entry| entry.reached_at.is_none();
-        let long_gone = |entry: &Entry| {
+        let unreached = |entry: &BookEntry| entry.reached_at.is_none();
+        let long_gone = |entry: &BookEntry| {
             let seen = entry.record().map(NodeRecord::issued_at).max(entry.reached_at);
             !entry.is_current(now)
-                && (hearsay(entry) || seen.is_none_or(|seen| now.since(seen) >= KEPT_FOR))
+                && (unreached(entry) || seen.is_none_or(|seen| now.since(seen) >= KEPT_FOR))
         };
-        let spare = |(peer, _): &(&PeerId, &Entry)| !keep(peer);
+        let spare = |(peer, _): &(&PeerId, &BookEntry)| !keep(peer);
         let gone = self.entries.iter().filter(spare).filter(|(_, entry)| long_gone(entry));
         if let Some((peer, _)) = gone.max_by_key(|(_, entry)| entry.failures) {
             return Some(*peer);
         }
-        let failing = |entry: &Entry| hearsay(entry) && entry.failures >= FAILURES_MAX / 2;
+        let failing = |entry: &BookEntry| unreached(entry) && entry.failures >= FAILURES_MAX / 2;
         let failing = self.entries.iter().filter(spare).filter(|(_, entry)| failing(entry));
         if let Some((peer, _)) = failing.max_by_key(|(_, entry)| entry.failures) {
             return Some(*peer);
         }
-        let mut told: BTreeMap<&Source, usize> = BTreeMap::new();
-        for entry in self.entries.values().filter(|entry| hearsay(entry)) {
-            *told.entry(&entry.source).or_default() += 1;
+        let mut learnt: BTreeMap<&Source, usize> = BTreeMap::new();
+        for entry in self.entries.values().filter(|entry| unreached(entry)) {
+            *learnt.entry(&entry.source).or_default() += 1;
         }
-        let (most, count) = told.into_iter().max_by_key(|(_, count)| *count)?;
+        let (most, count) = learnt.into_iter().max_by_key(|(_, count)| *count)?;
         if *source != Source::Ours && (most == source || count <= by_source + 1) {
             return None;
         }
         let theirs = self.entries.iter().filter(spare);
-        let mut theirs = theirs.filter(|(_, entry)| hearsay(entry) && entry.source == *most);
+        let mut theirs = theirs.filter(|(_, entry)| unreached(entry) && entry.source == *most);
         theirs.next_back().map(|(peer, _)| *peer)
     }
 
-    /// Notes that a node answered at this place. What failed before is forgiven
-    /// only when the connection lasts: nodes that are full, or want nothing of
-    /// us, answer too.
+    /// Records a successful dial. Failures are reset only once a connection lasts, because nodes
+    /// that are full or reject this node also accept the dial.
     pub(crate) fn reached(&mut self, peer: PeerId, place: &Multiaddr, now: Timestamp) {
         let known = self.entries.contains_key(&peer);
         if !self.is_usable(&peer, place)
@@ -363,16 +370,16 @@ impl AddressBook {
         {
             return;
         }
-        let entry = self.entries.entry(peer).or_insert_with(|| Entry::new(Source::Ours));
-        entry.meet(place.clone());
+        let entry = self.entries.entry(peer).or_insert_with(|| BookEntry::new(Source::Ours));
+        entry.add_observed(place.clone());
         entry.reached_at = Some(now);
         self.revision += 1;
     }
 
-    /// Notes that the last connection to a node is gone.
-    pub(crate) fn ended(&mut self, peer: &PeerId, lasted: Duration, chance: &mut Rng, now: Now) {
+    /// Records that a node's last connection has closed. A short connection counts as a failure.
+    pub(crate) fn ended(&mut self, peer: &PeerId, lasted: Duration, rng: &mut Rng, now: Now) {
         if lasted < LASTING {
-            self.failed(peer, chance, now);
+            self.failed(peer, rng, now);
         } else if let Some(entry) = self.entries.get_mut(peer) {
             entry.failures = 0;
             entry.not_before = None;
@@ -381,23 +388,23 @@ impl AddressBook {
         self.revision += 1;
     }
 
-    /// Notes that a node did not answer.
-    pub(crate) fn failed(&mut self, peer: &PeerId, chance: &mut Rng, now: Now) {
+    /// Records a failed dial, and extends the node's backoff.
+    pub(crate) fn failed(&mut self, peer: &PeerId, rng: &mut Rng, now: Now) {
         let Some(entry) = self.entries.get_mut(peer) else { return };
         self.revision += 1;
         entry.failures = entry.failures.saturating_add(1);
         entry.failed_at = Some(now.wall);
-        let hearsay = entry.reached_at.is_none();
-        if hearsay && entry.failures >= FAILURES_MAX && !entry.is_current(now.wall) {
+        let unreached = entry.reached_at.is_none();
+        if unreached && entry.failures >= FAILURES_MAX && !entry.is_current(now.wall) {
             self.entries.remove(peer);
             return;
         }
-        let wait_max = if hearsay { RETRY_HEARSAY_AFTER_MAX } else { RETRY_AFTER_MAX };
+        let wait_max = if unreached { RETRY_UNREACHED_AFTER_MAX } else { RETRY_AFTER_MAX };
         let wait = RETRY_AFTER_MIN.saturating_mul(1 << entry.failures.min(16)).min(wait_max);
-        entry.not_before = entry.not_before.max(Some(now.instant + chance.jittered(wait)));
+        entry.not_before = entry.not_before.max(Some(now.instant + rng.jittered(wait)));
     }
 
-    /// Notes that a node is none of ours.
+    /// Records that a node does not belong to this federation.
     pub(crate) fn foreign(&mut self, peer: &PeerId, now: Instant) {
         if let Some(entry) = self.entries.get_mut(peer) {
             entry.foreign_until = Some(now + FOREIGN_FOR);
@@ -405,50 +412,49 @@ impl AddressBook {
         }
     }
 
-    /// Makes every node due that failed: what failed was our own connection to
-    /// the world.
-    pub(crate) fn forgive(&mut self) {
+    /// Ends the backoff of all nodes, for when this node's own connectivity caused the failures.
+    pub(crate) fn reset_backoff(&mut self) {
         for entry in self.entries.values_mut() {
             entry.not_before = None;
         }
         self.revision += 1;
     }
 
-    /// Chooses a node to dial, of those that are due and not `taken`: outside
-    /// the networks in `near` where that is possible, since whoever owns one
-    /// network can fill it with nodes; and as often among those that answered
-    /// before as among the others, so that no flood of names leaves us with
-    /// nothing else.
+    /// Chooses a random node to dial among those that are due and not `taken`.
+    ///
+    /// Nodes outside the network groups in `near` are preferred, because the owner of one network
+    /// can fill it with nodes. Reached and unreached nodes are chosen equally often, so that a
+    /// flood of fake records cannot crowd out the real ones.
     pub(crate) fn choose(
         &self,
         taken: impl Fn(&PeerId) -> bool,
         near: &BTreeSet<Group>,
-        chance: &mut Rng,
+        rng: &mut Rng,
         now: Instant,
     ) -> Option<(PeerId, Vec<Multiaddr>)> {
         let due = self.entries.iter().filter(|(peer, entry)| entry.is_due(now) && !taken(peer));
         let mut kinds: [Vec<_>; 4] = Default::default();
         for (peer, entry) in due {
             let far = entry.group.as_ref().is_none_or(|group| !near.contains(group));
-            let hearsay = entry.reached_at.is_none();
-            let [far_met, far_told, near_met, near_told] = &mut kinds;
-            let kind = match (far, hearsay) {
-                (true, false) => far_met,
-                (true, true) => far_told,
-                (false, false) => near_met,
-                (false, true) => near_told,
+            let unreached = entry.reached_at.is_none();
+            let [far_reached, far_unreached, near_reached, near_unreached] = &mut kinds;
+            let kind = match (far, unreached) {
+                (true, false) => far_reached,
+                (true, true) => far_unreached,
+                (false, false) => near_reached,
+                (false, true) => near_unreached,
             };
             kind.push((peer, entry));
         }
-        let [far_met, far_told, near_met, near_told] = kinds;
-        let swap = chance.below(2) == 1;
+        let [far_reached, far_unreached, near_reached, near_unreached] = kinds;
+        let swap = rng.below(2) == 1;
         let order = if swap {
-            [far_told, far_met, near_told, near_met]
+            [far_unreached, far_reached, near_unreached, near_reached]
         } else {
-            [far_met, far_told, near_met, near_told]
+            [far_reached, far_unreached, near_reached, near_unreached]
         };
         let kind = order.into_iter().find(|kind| !kind.is_empty())?;
-        let (peer, entry) = kind.get(chance.below(kind.len()))?;
+        let (peer, entry) = kind.get(rng.below(kind.len()))?;
         Some((
             **peer,
             entry.addresses().into_iter().take(PLACES_MAX + NODE_ADDRESSES_MAX).collect(),
@@ -457,31 +463,31 @@ impl AddressBook {
 
     /// Returns the addresses at which a node can be dialled, regardless of its backoff.
     pub(crate) fn places_of(&self, peer: &PeerId) -> Vec<Multiaddr> {
-        self.entries.get(peer).map(Entry::addresses).unwrap_or_default()
+        self.entries.get(peer).map(BookEntry::addresses).unwrap_or_default()
     }
 
-    /// Returns the networks in which these nodes are.
+    /// Returns the network groups of these nodes.
     pub(crate) fn groups<'a>(&self, peers: impl Iterator<Item = &'a PeerId>) -> BTreeSet<Group> {
         peers.filter_map(|peer| self.entries.get(peer)?.group.clone()).collect()
     }
 
-    /// Returns all nodes, with what is known of them.
+    /// Iterates over all entries.
     pub(crate) fn nodes(&self) -> impl Iterator<Item = BookEntryView<'_>> {
         self.entries.iter().map(|(peer, entry)| BookEntryView { peer: *peer, entry })
     }
 }
 
-/// One node of the book, to be shown.
+/// A read-only view of one entry.
 #[derive(Debug)]
 pub(crate) struct BookEntryView<'a> {
     pub(crate) peer: PeerId,
-    entry: &'a Entry,
+    entry: &'a BookEntry,
 }
 
 impl BookEntryView<'_> {
-    /// Shows it, with what the book does not know: whether it is a seed and
-    /// whether it is connected.
-    pub(crate) fn show(&self, configured: bool, connected: bool, now: Now) -> KnownNode {
+    /// Converts the entry for the API. The caller supplies whether the node is a seed and whether
+    /// it is connected.
+    pub(crate) fn to_known_node(&self, configured: bool, connected: bool, now: Now) -> KnownNode {
         let entry = self.entry;
         let record = entry.record();
         let due = entry.not_before.max(entry.foreign_until);

@@ -23,12 +23,12 @@ use crate::removals::{self, RemovalsCodec};
 use crate::replicas::{self, ReplicasCodec};
 use crate::{Limits, NetworkConfig, NetworkError, TransportKind};
 
-/// Gossip that only knows the one topic of its federation.
+/// Gossipsub, restricted to the federation's single topic.
 pub(crate) type Gossip =
     gossipsub::Behaviour<gossipsub::IdentityTransform, WhitelistSubscriptionFilter>;
 
-/// All parts; those that can refuse a connection come first, so that refusing
-/// is cheap.
+/// The combined behaviour. The parts that can reject a connection come first, so that rejection is
+/// cheap.
 #[derive(NetworkBehaviour)]
 pub(crate) struct Behaviour {
     pub(crate) limits: connection_limits::Behaviour,
@@ -45,19 +45,19 @@ pub(crate) struct Behaviour {
     pub(crate) mdns: Toggle<mdns::tokio::Behaviour>,
 }
 
-/// Streams of questions at the same time on one connection: a replica has four
-/// in flight, its peer four, and as many are in reserve.
+/// The maximum number of concurrent sync streams on a connection: four requests in flight each way,
+/// and as many in reserve.
 const SYNC_STREAMS_MAX: usize = 16;
 
-/// Messages read from one packet of gossip; as many as the sender's queue.
+/// The maximum number of messages read from one gossip RPC, which matches the sender's queue.
 const MESSAGES_PER_RPC_MAX: usize = 5_000;
 
-/// Room for the envelope around the largest announcement, and for one read of
-/// the framing: gossipsub counts what follows the message in its buffer as well,
-/// and would never hear of a peer again that sends two large ones in a row.
+/// Extra space for the envelope of the largest announcement, and for one buffered read. Gossipsub
+/// also counts the buffered bytes after a message, and would otherwise stop reading from a peer
+/// that sends two large ones in a row.
 const ENVELOPE_BYTES_MAX: usize = 4 * 1024 + 8 * 1024;
 
-/// The name of the request protocol in this federation.
+/// Returns the name of the sync protocol in this federation.
 pub(crate) fn sync_protocol(federation: &FederationId) -> Result<StreamProtocol, NetworkError> {
     protocol(format!("{PROTOCOL}/{federation}"))
 }
@@ -66,13 +66,12 @@ fn protocol(name: String) -> Result<StreamProtocol, NetworkError> {
     StreamProtocol::try_from_owned(name).map_err(|error| NetworkError::Setup(error.to_string()))
 }
 
-/// The topic of announcements in this federation.
+/// Returns the gossip topic for this federation's announcements.
 pub(crate) fn topic(federation: &FederationId) -> IdentTopic {
     IdentTopic::new(format!("{TOPIC}/{federation}"))
 }
 
 impl Behaviour {
-    /// Puts all parts together.
     pub(crate) fn new(
         config: &NetworkConfig,
         key: &identity::Keypair,
@@ -81,7 +80,7 @@ impl Behaviour {
         let sync = request_response::Config::default()
             .with_request_timeout(REQUEST_TIMEOUT)
             .with_max_concurrent_streams(SYNC_STREAMS_MAX);
-        // A round of each side at a time, one question after another.
+        // Each side runs one round at a time, with sequential requests.
         let peers = request_response::Config::default()
             .with_request_timeout(Duration::from_secs(30))
             .with_max_concurrent_streams(4);
@@ -89,7 +88,7 @@ impl Behaviour {
         let files_name = protocol(format!("{}/{federation}", pieces::PROTOCOL))?;
         let replicas_name = protocol(format!("{}/{federation}", file_replicas::wire::PROTOCOL))?;
         let removals_name = protocol(format!("{}/{federation}", removal::wire::PROTOCOL))?;
-        // Addresses are exchanged by our own protocol, which minds how far they reach.
+        // Hide addresses here. Dela's own exchange shares them, and respects their scope.
         let identify = identify::Config::new("/dela/1".to_owned(), key.public())
             .with_agent_version(format!("dela/{}", dela_os::VERSION))
             .with_hide_listen_addrs(true)
@@ -165,8 +164,8 @@ fn connection_limits(limits: &Limits) -> connection_limits::ConnectionLimits {
         .with_max_established_per_peer(Some(limits.per_peer))
 }
 
-/// Names a message by all its bytes: an id that left any out would let a peer
-/// have the true message taken for a duplicate of its own false one.
+/// Derives a message's id from all its bytes. If any were left out, a peer could get a real message
+/// dropped as a duplicate of its own forgery.
 fn message_id(message: &gossipsub::Message) -> MessageId {
     let mut hasher = blake3::Hasher::new_derive_key("dela 1 gossip message");
     hasher.update(message.topic.as_str().as_bytes());
@@ -181,9 +180,8 @@ fn gossip(federation: &FederationId) -> Result<Gossip, NetworkError> {
     let refused = |error: String| NetworkError::Setup(format!("gossip settings: {error}"));
     let topic = topic(federation);
     let config = gossipsub::ConfigBuilder::default()
-        // Records are signed by agencies and checked by the replica. The
-        // protocol ids stay the defaults: naming our own would silently turn
-        // off the newer versions of gossipsub.
+        // Messages are anonymous, because agencies sign the records and the replica verifies them.
+        // Keep the default protocol ids: custom ones silently disable the newer gossipsub versions.
         .validation_mode(gossipsub::ValidationMode::Anonymous)
         .validate_messages()
         .message_id_fn(message_id)
@@ -193,7 +191,7 @@ fn gossip(federation: &FederationId) -> Result<Gossip, NetworkError> {
         .mesh_n_low(5)
         .mesh_n_high(12)
         .heartbeat_interval(Duration::from_secs(1))
-        // Announcements wait this many heartbeats to be judged.
+        // An announcement can wait this many heartbeats for validation.
         .history_length(12)
         .history_gossip(3)
         .duplicate_cache_time(Duration::from_secs(5 * 60))
@@ -212,13 +210,12 @@ fn gossip(federation: &FederationId) -> Result<Gossip, NetworkError> {
     Ok(gossip)
 }
 
-/// Scores that blame for what is provably bad and for nothing else: the default
-/// weights of deliveries expect a busy topic and would shut out honest peers of
-/// a quiet federation.
+/// Returns peer scoring that penalises only provable misbehaviour. The default delivery weights
+/// assume a busy topic, and would exclude honest peers in a quiet federation.
 fn scores(topic: TopicHash) -> gossipsub::PeerScoreParams {
     let of_topic = gossipsub::TopicScoreParams {
         topic_weight: 1.0,
-        // At most 6 and 5 points for age and service: no credit to spend on lies.
+        // Age and deliveries earn at most 6 and 5 points, too few to offset an invalid message.
         time_in_mesh_weight: 0.01,
         time_in_mesh_quantum: Duration::from_secs(1),
         time_in_mesh_cap: 600.0,
@@ -227,21 +224,21 @@ fn scores(topic: TopicHash) -> gossipsub::PeerScoreParams {
         first_message_deliveries_cap: 50.0,
         mesh_message_deliveries_weight: 0.0,
         mesh_failure_penalty_weight: 0.0,
-        // The square of the count: one bad announcement costs the place in the
-        // mesh for minutes, two the ear of the node.
+        // The penalty is quadratic. One invalid announcement removes a peer from the mesh for
+        // minutes, and two make this node ignore its gossip.
         invalid_message_deliveries_weight: -100.0,
         invalid_message_deliveries_decay: 0.99,
         ..gossipsub::TopicScoreParams::default()
     };
     gossipsub::PeerScoreParams {
         topics: [(topic, of_topic)].into(),
-        // Agencies share hosts and gateways, and test clusters one machine.
+        // Agencies share hosts and gateways, and a test cluster runs on one machine.
         ip_colocation_factor_threshold: 64.0,
         ip_colocation_factor_whitelist: HashSet::from([
             IpAddr::V4(Ipv4Addr::LOCALHOST),
             IpAddr::V6(Ipv6Addr::LOCALHOST),
         ]),
-        // A promise now and then is broken by a message that had to rest.
+        // Tolerate a few broken gossip promises, which delayed messages cause.
         behaviour_penalty_threshold: 6.0,
         ..gossipsub::PeerScoreParams::default()
     }

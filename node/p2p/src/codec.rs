@@ -24,11 +24,11 @@ use dela_protocol::wire::{Request, Response};
 use futures::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 use libp2p::{StreamProtocol, request_response};
 
-/// The longest request: 4,096 positions take 61 KB and 256 agency ids 9 KB; the
-/// rest is for later kinds. Much less than an answer, because anyone may ask.
+/// The size limit of a request. 4,096 positions take 61 KB and 256 agency ids 9 KB; the rest is for
+/// future kinds. It is far below the limit for responses, because anyone can send requests.
 pub(crate) const REQUEST_BYTES_MAX: usize = 256 * 1024;
 
-/// Frames below this are sent as they are: they fit in one packet anyway.
+/// Smaller frames are not compressed, since they fit in one packet anyway.
 const COMPRESS_FROM: usize = 1024;
 
 /// zstd's fastest level: a page of descriptions shrinks to a quarter at
@@ -39,7 +39,7 @@ const PLAIN: u8 = 0;
 const ZSTD: u8 = 1;
 const HEADER_BYTES: usize = 9;
 
-/// What a peer must not send.
+/// A protocol violation by a peer.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum Malformed {
     #[error("a frame of {bytes} bytes exceeds the limit of {bytes_max}")]
@@ -58,7 +58,7 @@ impl From<Malformed> for io::Error {
     }
 }
 
-/// Returns what the peer did wrong, if that is why the stream failed.
+/// Returns the peer's protocol violation, if that caused the error.
 pub(crate) fn blame(error: &io::Error) -> Option<&Malformed> {
     error.get_ref()?.downcast_ref()
 }
@@ -218,18 +218,18 @@ impl OptionalFrame {
     }
 }
 
-/// What travels as one frame.
+/// A message that is sent as one frame.
 pub(crate) trait Framed: Sized + Send {
-    /// The longest there is.
+    /// The maximum encoded size.
     const BYTES_MAX: usize;
 
     fn encode(&self) -> Vec<u8>;
 
-    /// Reads it, in the federation that the connection belongs to.
+    /// Decodes a message received in this federation.
     fn decode(bytes: &[u8], federation: &FederationId) -> Result<Self, impl Display>;
 }
 
-/// Messages that are what they say, whoever sent them.
+/// Implements [`Framed`] for messages whose decoding does not depend on the federation.
 macro_rules! framed {
     ($($message:ty: $bytes_max:expr;)*) => {
         $(impl Framed for $message {
@@ -260,8 +260,8 @@ impl Framed for NodesResponse {
         self.encode()
     }
 
-    /// With the signatures of what comes, so that what is forged is blamed on who sent
-    /// it and costs the driver nothing.
+    /// Also verifies the records' signatures, so that a forgery counts against its sender and costs
+    /// the driver no time.
     fn decode(bytes: &[u8], federation: &FederationId) -> Result<Self, impl Display> {
         let response = Self::decode(bytes).map_err(|error| error.to_string())?;
         if let Self::Records { records, .. } = &response {
@@ -275,18 +275,18 @@ impl Framed for NodesResponse {
     }
 }
 
-/// The codec of questions and answers that are a frame each.
+/// The codec for protocols whose requests and responses are one frame each.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct FrameCodec<Q, A> {
     federation: FederationId,
     messages: PhantomData<fn() -> (Q, A)>,
 }
 
-/// What replicas ask each other.
+/// The codec of the sync protocol between replicas.
 pub(crate) type SyncCodec = FrameCodec<Request, Response>;
-/// The exchange of node records.
+/// The codec of the node record exchange.
 pub(crate) type PeersCodec = FrameCodec<NodesRequest, NodesResponse>;
-/// What nodes say of themselves.
+/// The codec of the presence protocol.
 pub(crate) type PresenceCodec = FrameCodec<Presence, Presence>;
 
 impl<Q, A> FrameCodec<Q, A> {
@@ -309,8 +309,8 @@ impl<Q: Framed, A: Framed> FrameCodec<Q, A> {
 
 impl<Q: Framed, A: Framed> request_response::Codec for FrameCodec<Q, A> {
     type Protocol = StreamProtocol;
-    /// What came, or what is wrong with it: libp2p drops the errors of reading requests
-    /// silently, and a value reaches the swarm.
+    /// The request or its protocol violation. libp2p silently drops errors from reading a request,
+    /// so the violation is passed to the swarm as a value.
     type Request = Result<Q, Malformed>;
     type Response = A;
 
@@ -460,7 +460,7 @@ mod tests {
     }
 
     #[test]
-    fn a_request_is_bound_more_tightly_than_an_answer() {
+    fn requests_have_a_lower_size_limit_than_responses() {
         use request_response::Codec as _;
 
         let mut codec = SyncCodec::new(FederationId::open("here"));

@@ -9,10 +9,10 @@ use dela_protocol::id::{AgencyId, FederationId};
 
 use crate::address_book::file;
 
-/// Peers to keep dialling: what an operator would write by hand.
+/// The maximum number of configured peers, more than an operator would write by hand.
 pub(crate) const TARGETS_MAX: usize = 100;
 
-/// What carries the bytes.
+/// The transport to use.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum TransportKind {
     /// TCP, with names resolved by DNS.
@@ -22,16 +22,16 @@ pub enum TransportKind {
     Memory,
 }
 
-/// Bounds on connections; libp2p refuses what is beyond them.
+/// Connection limits. libp2p rejects connections beyond them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Limits {
     /// Connections to one peer: two, because both sides may dial at once.
     pub per_peer: u32,
-    /// Connections that others made; each takes up to 250 KB of memory.
+    /// Inbound connections. Each takes up to 250 KB of memory.
     pub inbound: u32,
-    /// Connections that we made.
+    /// Outbound connections.
     pub outbound: u32,
-    /// Connections in the making, each way.
+    /// Pending connections, in each direction.
     pub pending: u32,
 }
 
@@ -41,22 +41,22 @@ impl Default for Limits {
     }
 }
 
-/// How often things are looked at. What depends on a stranger's behaviour has
-/// waits of its own; these are ours to choose.
+/// The intervals of the network's periodic tasks. Timeouts and backoff that depend on a peer's
+/// behaviour are fixed elsewhere.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Pace {
-    /// How often is looked for what is due to be dialled or asked.
+    /// How often to check for dials and requests that are due.
     pub tick: Duration,
-    /// How often a random peer is asked whether it knows the same nodes. The
-    /// question and its usual answer are 150 bytes, a renewed record 2.5 KB.
+    /// How often node records are compared with a random peer. The request and its usual response
+    /// take 150 bytes, and a renewed record 2.5 KB.
     pub exchange: Duration,
-    /// How soon after hearing of a new node or place: news doubles its hearers
-    /// that often, so 2,000 nodes have heard it after a minute.
+    /// The shorter interval after a new node or address has been learnt. The number of nodes that
+    /// know it doubles each interval, so 2,000 nodes know it within a minute.
     pub exchange_news: Duration,
-    /// How often peers are told the time, and asked what they see of us.
+    /// How often presence messages are exchanged with each peer.
     pub presence: Duration,
-    /// How often one connection that we made is given up for another, so that
-    /// the graph is mixed and no early peer keeps us for ever.
+    /// How often one outbound connection is replaced, so that the graph mixes and no early peer
+    /// keeps this node for ever.
     pub rotate: Duration,
     /// How often the address book is written while it changes.
     pub save: Duration,
@@ -75,51 +75,48 @@ impl Default for Pace {
     }
 }
 
-/// What a network is started with.
+/// The settings for starting a network.
 #[derive(Clone)]
 pub struct NetworkConfig {
     /// The node's key: an Ed25519 secret, not that of any agency.
     pub secret: [u8; 32],
-    /// The federation; nodes of others are not talked to.
+    /// The federation. Nodes of other federations are disconnected.
     pub federation: FederationId,
-    /// The agency that the node says it publishes for.
+    /// The agency that this node's record names.
     pub agency: Option<AgencyId>,
-    /// The file of the address book; without one, it is forgotten at the end.
+    /// The path of the address book file. Without one, the book is not saved.
     pub book: Option<PathBuf>,
-    /// Where to listen: multiaddrs.
+    /// The multiaddrs to listen on.
     pub listen: Vec<String>,
-    /// Peers to dial and to keep dialling: multiaddrs, best with `/p2p/<id>`.
+    /// The multiaddrs of the peers to stay connected to, preferably with `/p2p/<id>`.
     pub peers: Vec<String>,
-    /// Host and port of the proxy of HTTP through which nodes are reached that are behind a web
-    /// server.
+    /// The host and port of the HTTP proxy for reaching peers over WebSocket.
     pub proxy: Option<String>,
-    /// Where others can reach us, if that is not where we listen: multiaddrs.
+    /// The multiaddrs at which others can reach this node, if they differ from `listen`.
     pub external: Vec<String>,
     /// Whether to find nodes on the local network by multicast DNS.
     pub mdns: bool,
-    /// Whether to find nodes by asking peers, and to dial them.
+    /// Whether to discover nodes through peers, and dial them.
     pub discover: bool,
     /// The files that peers may download, until [`crate::Network::serve_files`] is called.
     pub shelves: Vec<Files>,
-    /// Bounds on connections.
+    /// The connection limits.
     pub limits: Limits,
-    /// How often things are looked at.
+    /// The intervals of periodic tasks.
     pub pace: Pace,
-    /// What carries the bytes.
+    /// The transport.
     pub transport: TransportKind,
 }
 
 impl NetworkConfig {
-    /// Returns whether this node knows any other, or where to find one: by a
-    /// configured peer, by multicast, or in its address book. A book that cannot
-    /// be read names nobody, as when the network is started with it.
+    /// Returns whether this node has any way to find another: a configured peer, multicast, or an
+    /// entry in its address book. An unreadable book counts as empty, as it does at startup.
     pub fn knows_others(&self) -> bool {
         let in_book = |path: &PathBuf| file::count(path).unwrap_or_default() > 0;
         !self.peers.is_empty() || self.mdns || self.book.as_ref().is_some_and(in_book)
     }
 
-    /// Returns the configuration of a node that listens nowhere and knows
-    /// nobody yet.
+    /// Returns a configuration without listeners or peers.
     pub fn new(secret: [u8; 32], federation: FederationId) -> Self {
         Self {
             secret,
@@ -159,19 +156,19 @@ impl fmt::Debug for NetworkConfig {
     }
 }
 
-/// Why a network cannot be started or an address not be used.
+/// A failure to start the network or to use an address.
 #[derive(Debug, thiserror::Error)]
 pub enum NetworkError {
-    /// A text that is no usable address.
+    /// An address is invalid.
     #[error("{address} is not {purpose}: {reason}; use an address like {example}")]
     Address {
         /// The text.
         address: String,
-        /// What it was to be.
+        /// The kind of address that was expected.
         purpose: &'static str,
-        /// What is wrong with it.
+        /// The problem.
         reason: String,
-        /// One that would do.
+        /// A valid example.
         example: String,
     },
     /// An address that cannot be listened on.
@@ -179,10 +176,10 @@ pub enum NetworkError {
     Listen {
         /// The address.
         address: String,
-        /// What the system said.
+        /// The operating system's error.
         reason: String,
     },
-    /// More peers than can be kept.
+    /// Too many peers are configured.
     #[error("more than {TARGETS_MAX} peers are configured")]
     TooManyPeers,
     /// A part of the network cannot be set up.

@@ -20,56 +20,54 @@ use tokio::task::JoinHandle;
 use crate::Network;
 use crate::address_book::{AddressBook, Now};
 
-/// Connections below which more are made: gossip keeps a mesh of six, and as
-/// many again can die before anyone notices.
+/// The node dials until it has this many connections: gossip needs a mesh of six, and as many again
+/// may fail unnoticed.
 const CONNECTIONS_WANTED: usize = 12;
 
-/// Connections above which no more are made, but for those of our own choice
-/// that lack.
+/// At this many connections, the node dials only if it lacks outbound ones.
 const CONNECTIONS_ENOUGH: usize = 20;
 
-/// Connections that are our own choice, a third of those: whoever connects to us
-/// cannot be all we see of the network.
+/// The number of connections that this node chooses itself, a third of [`CONNECTIONS_ENOUGH`], so
+/// that inbound peers are never its only view of the network.
 const OUTBOUND_WANTED: usize = CONNECTIONS_ENOUGH.div_ceil(3);
 
-/// Dials from the book at the same time, and within one tick: a flood of names
-/// that refuse us at once costs no more than one that lets us wait.
+/// The maximum number of dials from the address book, both at once and per tick. Fake nodes that
+/// refuse at once then cost no more than those that time out.
 const BOOK_DIALS_MAX: usize = 8;
 
-/// How long an inbound connection is kept when room is short.
+/// The minimum age at which an inbound connection is closed to make room.
 const KEPT_FOR_MIN: Duration = Duration::from_secs(30);
 
-/// A tick this late means that the machine slept, or was stopped: failures from
-/// before say nothing any more.
-const SLEPT: Duration = Duration::from_secs(30);
+/// A gap this long between ticks means that the machine slept or the process was stopped, so
+/// earlier failures no longer apply.
+const SUSPEND_GAP: Duration = Duration::from_secs(30);
 
-/// After so long the others have hung up: they ping every 15 seconds and give
-/// up after the second ping without an answer.
-const HUNG_UP: Duration = Duration::from_secs(2 * 60);
+/// After a gap this long, peers have closed their connections: they ping every 15 seconds, and give
+/// up after two missed pings.
+const DISCONNECT_GAP: Duration = Duration::from_secs(2 * 60);
 
-/// A dial of a node of the book.
+/// A dial to a node from the address book.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct BookDial {
     pub(crate) peer: PeerId,
-    /// Whose place it takes when it is connected.
+    /// The peer to disconnect once this dial succeeds.
     pub(crate) replaces: Option<PeerId>,
 }
 
-/// Notices when time jumped between two ticks.
+/// Detects jumps in time between two ticks.
 #[derive(Debug, Default)]
 pub(crate) struct ClockJumpDetector(Option<Now>);
 
 impl ClockJumpDetector {
-    /// Notes a tick and returns how long after the last it came: by the clock
-    /// on the wall where that says more, since the other one stands still while
-    /// the machine sleeps.
+    /// Records a tick and returns the time since the previous one. It takes the larger of the two
+    /// clocks' readings, because the monotonic clock stops while the machine sleeps.
     pub(crate) fn beat(&mut self, now: Now) -> Duration {
         let Some(last) = self.0.replace(now) else { return Duration::ZERO };
         now.instant.duration_since(last.instant).max(now.wall.since(last.wall))
     }
 }
 
-/// The file of the book, and what of it is written.
+/// Saves the address book to its file in the background.
 #[derive(Debug)]
 pub(crate) struct BookFile {
     path: Option<PathBuf>,
@@ -79,8 +77,8 @@ pub(crate) struct BookFile {
 }
 
 impl BookFile {
-    /// Reads the book at `path`. One that cannot be read is no reason not to
-    /// start: the others will tell again.
+    /// Loads the file at `path` into `book`. An unreadable file is only logged, since peers will
+    /// supply the records again.
     pub(crate) fn open(
         path: Option<PathBuf>,
         book: &mut AddressBook,
@@ -98,7 +96,7 @@ impl BookFile {
         Self { path, revision: book.revision(), at: Instant::now(), writing: None }
     }
 
-    /// Writes the book where it has changed and the last time is `every` ago.
+    /// Starts saving the book if it has changed and the last save was at least `every` ago.
     fn save(&mut self, book: &AddressBook, every: Duration, now: Instant) {
         let busy = self.writing.as_ref().is_some_and(|writing| !writing.is_finished());
         if busy || book.revision() == self.revision || now.duration_since(self.at) < every {
@@ -114,11 +112,11 @@ impl BookFile {
         }));
     }
 
-    /// Writes the book for the last time and waits until it is written.
+    /// Saves the book a last time, and waits for the write.
     pub(crate) async fn close(mut self, book: &AddressBook) {
         for _ in 0..2 {
             if let Some(writing) = self.writing.take() {
-                // A write that panicked has said so.
+                // The panic hook has already reported any panic.
                 writing.await.ok();
             }
             self.save(book, Duration::ZERO, Instant::now());
@@ -130,13 +128,13 @@ impl BookFile {
 }
 
 impl Network {
-    #[expect(clippy::unused_self, reason = "time is the network's, not of whoever asks")]
+    #[expect(clippy::unused_self, reason = "callers get the time from the network")]
     pub(crate) fn now(&self) -> Now {
         Now { wall: clock::now(), instant: Instant::now() }
     }
 
-    /// Whether we have all the connections that we want.
-    pub(crate) fn is_content(&self) -> bool {
+    /// Returns whether the node has all the connections that it wants.
+    pub(crate) fn has_enough_peers(&self) -> bool {
         self.ordinary() >= CONNECTIONS_WANTED && self.chosen() >= OUTBOUND_WANTED
     }
 
@@ -152,38 +150,38 @@ impl Network {
 
     pub(crate) fn on_tick(&mut self) {
         let now = self.now();
-        self.on_hush_tick();
+        self.on_mute_tick();
         self.dials_in_tick = 0;
-        let gap = self.pulse.beat(now);
-        if gap >= SLEPT {
+        let gap = self.clock_jumps.beat(now);
+        if gap >= SUSPEND_GAP {
             self.wake(gap, now.instant);
         }
         let was_known = self.book.own_record().is_some_and(|own| !own.addresses().is_empty());
-        if self.introduce() {
+        if self.renew_own_record() {
             if was_known {
                 tracing::info!("this node's addresses changed; notifying peers");
-                self.forgive(now.instant);
+                self.reset_backoff(now.instant);
             }
             self.compare_nodes_with_all();
         }
         self.dial_due();
-        self.seek();
+        self.dial_from_book();
         self.rotate(now.instant);
         self.make_room(now.instant);
         if self.ordinary() >= CONNECTIONS_WANTED {
             self.close_idle_on_demand(now.instant);
         }
         self.compare_nodes_due();
-        self.show_due();
+        self.send_due_presences();
         self.book_file.save(&self.book, self.pace.save, now.instant);
-        self.show();
+        self.publish_known_nodes();
     }
 
-    /// Comes back after a sleep.
+    /// Reconnects after a suspend.
     fn wake(&mut self, gap: Duration, now: Instant) {
         tracing::info!(seconds = gap.as_secs(), "resumed after a pause; reconnecting to peers");
-        self.forgive(now);
-        if gap >= HUNG_UP {
+        self.reset_backoff(now);
+        if gap >= DISCONNECT_GAP {
             let peers: Vec<PeerId> = self.links.keys().copied().collect();
             for peer in peers {
                 self.swarm.disconnect_peer_id(peer).ok();
@@ -191,9 +189,9 @@ impl Network {
         }
     }
 
-    fn forgive(&mut self, now: Instant) {
-        self.book.forgive();
-        self.dialler.forgive(now);
+    fn reset_backoff(&mut self, now: Instant) {
+        self.book.reset_backoff();
+        self.dialler.reset_backoff(now);
     }
 
     /// Dials the configured peers that are due.
@@ -207,12 +205,12 @@ impl Network {
         }
     }
 
-    /// Dials nodes of the book while connections are wanted.
-    pub(crate) fn seek(&mut self) {
+    /// Dials nodes from the address book while more connections are wanted.
+    pub(crate) fn dial_from_book(&mut self) {
         if !self.discover {
             return;
         }
-        while !self.is_content()
+        while !self.has_enough_peers()
             && self.book_dials.len() < BOOK_DIALS_MAX
             && self.dials_in_tick < BOOK_DIALS_MAX
         {
@@ -226,8 +224,8 @@ impl Network {
         }
     }
 
-    /// Dials a node of the book, away from the networks that we have chosen
-    /// already; returns whether there was one.
+    /// Dials a node from the address book, preferably outside the networks of the chosen peers.
+    /// Returns whether there was a candidate.
     fn dial_known(&mut self, replaces: Option<PeerId>) -> bool {
         let now = self.now();
         let dialled: Vec<PeerId> = self.book_dials.values().map(|dial| dial.peer).collect();
@@ -238,7 +236,7 @@ impl Network {
             Some(link) => link.on_demand.is_none(),
             None => dialled.contains(peer) || self.on_demand.has(peer),
         };
-        let choice = self.book.choose(taken, &near, &mut self.chance, now.instant);
+        let choice = self.book.choose(taken, &near, &mut self.rng, now.instant);
         let Some((peer, places)) = choice else { return false };
         if self.adopt_on_demand(peer) {
             if let Some(replaced) = replaces {
@@ -246,8 +244,7 @@ impl Network {
             }
             return true;
         }
-        // A port of its own: reusing the one we listen on fails for a minute
-        // after each closed connection.
+        // Reusing the listening port fails for a minute after each closed connection.
         let opts: DialOpts = DialOpts::peer_id(peer).addresses(places).allocate_new_port().build();
         let connection = opts.connection_id();
         self.dials_in_tick += 1;
@@ -255,16 +252,16 @@ impl Network {
             Ok(()) => {
                 self.book_dials.insert(connection, BookDial { peer, replaces });
             }
-            Err(_) => self.book.failed(&peer, &mut self.chance, now),
+            Err(_) => self.book.failed(&peer, &mut self.rng, now),
         }
         true
     }
 
-    /// Now and then puts another node in the place of one that we chose.
+    /// Periodically replaces one chosen peer with another node.
     fn rotate(&mut self, now: Instant) {
         let every = self.pace.rotate;
-        let at = *self.rotate_at.get_or_insert_with(|| now + self.chance.jittered(every));
-        if now < at || !self.discover || !self.is_content() {
+        let at = *self.rotate_at.get_or_insert_with(|| now + self.rng.jittered(every));
+        if now < at || !self.discover || !self.has_enough_peers() {
             return;
         }
         self.rotate_at = None;
@@ -278,17 +275,17 @@ impl Network {
             })
             .map(|(peer, _)| *peer)
             .collect();
-        let Some(old) = old.get(self.chance.below(old.len())).copied() else { return };
+        let Some(old) = old.get(self.rng.below(old.len())).copied() else { return };
         if self.ordinary() > CONNECTIONS_ENOUGH && self.chosen() > OUTBOUND_WANTED {
-            // There are more than we want: nobody need take its place.
+            // There is a surplus of connections, so no replacement is needed.
             self.swarm.disconnect_peer_id(old).ok();
         } else {
             self.dial_known(Some(old));
         }
     }
 
-    /// Keeps room for newcomers: while more than three quarters of the inbound
-    /// connections are taken, those that others made longest ago go, one a tick.
+    /// Keeps room for new peers. While more than three quarters of the inbound slots are taken,
+    /// closes the oldest inbound connection on each tick.
     fn make_room(&mut self, now: Instant) {
         let used = self.swarm.network_info().connection_counters().num_established_incoming();
         if used <= self.limits.inbound / 4 * 3 {
@@ -320,19 +317,19 @@ mod tests {
             instant: start.instant + Duration::from_secs(instant),
         };
         let gap = |now: Now| {
-            let mut pulse = ClockJumpDetector::default();
-            assert_eq!(pulse.beat(start), Duration::ZERO, "the first tick is never late");
-            pulse.beat(now)
+            let mut clock_jumps = ClockJumpDetector::default();
+            assert_eq!(clock_jumps.beat(start), Duration::ZERO, "the first tick is never late");
+            clock_jumps.beat(now)
         };
-        assert!(gap(later(1, 1)) < SLEPT);
-        assert!(gap(later(3_600, 1)) >= HUNG_UP, "asleep: the steady clock stood still");
-        assert!(gap(later(60, 60)) >= SLEPT, "stopped: both went on");
+        assert!(gap(later(1, 1)) < SUSPEND_GAP);
+        assert!(gap(later(3_600, 1)) >= DISCONNECT_GAP, "asleep: the steady clock stood still");
+        assert!(gap(later(60, 60)) >= SUSPEND_GAP, "stopped: both went on");
         let back = Now { wall: Timestamp::from_millis(1), ..later(0, 1) };
-        assert!(gap(back) < SLEPT);
+        assert!(gap(back) < SUSPEND_GAP);
     }
 
     #[tokio::test]
-    async fn after_a_long_sleep_connections_are_made_anew_and_at_once() {
+    async fn connections_are_reopened_at_once_after_a_long_sleep() {
         use crate::{NetworkConfig, NetworkEvent, TransportKind};
 
         let config = |number: u8| NetworkConfig {
@@ -359,7 +356,7 @@ mod tests {
                     connected += 1;
                     assert_eq!(connected, parted + 1);
                     if connected == 1 {
-                        network.wake(HUNG_UP, Instant::now());
+                        network.wake(DISCONNECT_GAP, Instant::now());
                     }
                 }
                 NetworkEvent::Disconnected { .. } => parted += 1,

@@ -10,18 +10,18 @@ use libp2p::{Multiaddr, PeerId};
 
 use crate::rng::Rng;
 
-/// The first wait: longer than a restart of the process, not of the patience of
-/// whoever watches it.
+/// The initial backoff: long enough for a process to restart, and short enough not to keep an
+/// operator waiting.
 const RETRY_AFTER_MIN: Duration = Duration::from_secs(1);
 
-/// The longest wait while connections are wanted.
+/// The maximum backoff while more connections are wanted.
 const RETRY_AFTER_MAX: Duration = Duration::from_secs(60);
 
-/// The longest wait while there are enough others: often enough to heal a
-/// split, seldom enough that a whole federation can name the same peer.
-const RETRY_AFTER_MAX_CONTENT: Duration = Duration::from_secs(10 * 60);
+/// The maximum backoff while there are enough other connections: short enough to heal a partition,
+/// and long enough that a whole federation can configure the same peer.
+const RETRY_AFTER_MAX_WITH_PEERS: Duration = Duration::from_secs(10 * 60);
 
-/// A connection that ended sooner was no success: the peer had no use for us.
+/// A connection that closes sooner than this counts as a failure, since the peer rejected it.
 pub(crate) const LASTING: Duration = Duration::from_secs(60);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -35,9 +35,9 @@ enum State {
 #[derive(Debug)]
 struct Target {
     place: Multiaddr,
-    /// Who must answer; `None` if the address does not say.
+    /// The peer id in the address, if it has one.
     expected: Option<PeerId>,
-    /// Who answered last.
+    /// The peer that last responded at the address.
     known: Option<PeerId>,
     state: State,
     failures: u32,
@@ -58,8 +58,8 @@ impl Dialler {
         }
     }
 
-    /// Returns the next dial that is due. A target that is connected anyway,
-    /// because the peer dialled us, is not dialled.
+    /// Returns the next dial that is due. A target that has already connected to this node is not
+    /// dialled.
     pub(crate) fn due(
         &mut self,
         connected: impl Fn(&PeerId) -> bool,
@@ -73,8 +73,7 @@ impl Dialler {
                 target.state = State::Connected(peer, now);
                 continue;
             }
-            // A port of its own: reusing the one we listen on fails for a
-            // minute after each closed connection.
+            // Reusing the listening port fails for a minute after each closed connection.
             let opts: DialOpts = match target.expected {
                 Some(peer) => DialOpts::peer_id(peer)
                     .addresses(vec![target.place.clone()])
@@ -91,7 +90,7 @@ impl Dialler {
         None
     }
 
-    /// Notes a connection; returns whether it is to a peer that was asked for.
+    /// Records a new connection, and returns whether it is to a configured peer.
     pub(crate) fn connected(
         &mut self,
         connection: ConnectionId,
@@ -107,13 +106,13 @@ impl Dialler {
         self.wants(&peer)
     }
 
-    /// Notes that the last connection of a peer is gone. `content` is whether
-    /// there are enough others.
+    /// Records that a peer's last connection has closed. `has_enough_peers` is whether the node has enough
+    /// other connections.
     pub(crate) fn disconnected(
         &mut self,
         peer: &PeerId,
-        content: bool,
-        chance: &mut Rng,
+        has_enough_peers: bool,
+        rng: &mut Rng,
         now: Instant,
     ) {
         for target in &mut self.targets {
@@ -123,33 +122,32 @@ impl Dialler {
                 if now.duration_since(since) >= LASTING {
                     target.failures = 0;
                 }
-                target.wait(content, chance, now);
+                target.wait(has_enough_peers, rng, now);
             }
         }
     }
 
-    /// Notes that a dial failed; returns the address if it was one of ours.
+    /// Records a failed dial. Returns the address if it belongs to a configured peer.
     pub(crate) fn failed(
         &mut self,
         connection: ConnectionId,
-        content: bool,
-        chance: &mut Rng,
+        has_enough_peers: bool,
+        rng: &mut Rng,
         now: Instant,
     ) -> Option<Multiaddr> {
         let dialled = State::Dialling(connection);
         let target = self.targets.iter_mut().find(|target| target.state == dialled)?;
-        target.wait(content, chance, now);
+        target.wait(has_enough_peers, rng, now);
         Some(target.place.clone())
     }
 
-    /// Gives up an address: it is our own.
+    /// Stops dialling an address that has turned out to be this node's own.
     pub(crate) fn give_up(&mut self, place: &Multiaddr) {
         self.targets.retain(|target| target.place != *place);
     }
 
-    /// Makes every peer due that is waited for: what failed was our own
-    /// connection to the world.
-    pub(crate) fn forgive(&mut self, now: Instant) {
+    /// Ends the backoff of all peers, for when this node's own connectivity caused the failures.
+    pub(crate) fn reset_backoff(&mut self, now: Instant) {
         for target in &mut self.targets {
             if let State::Waiting(at) = target.state {
                 target.failures = 0;
@@ -176,18 +174,18 @@ impl Dialler {
         })
     }
 
-    /// Whether the operator asked for this peer.
+    /// Returns whether this peer is configured.
     pub(crate) fn wants(&self, peer: &PeerId) -> bool {
         self.targets.iter().any(|target| target.known.as_ref() == Some(peer))
     }
 }
 
 impl Target {
-    fn wait(&mut self, content: bool, chance: &mut Rng, now: Instant) {
-        let wait_max = if content { RETRY_AFTER_MAX_CONTENT } else { RETRY_AFTER_MAX };
+    fn wait(&mut self, has_enough_peers: bool, rng: &mut Rng, now: Instant) {
+        let wait_max = if has_enough_peers { RETRY_AFTER_MAX_WITH_PEERS } else { RETRY_AFTER_MAX };
         let wait = RETRY_AFTER_MIN.saturating_mul(1 << self.failures.min(16)).min(wait_max);
         self.failures = self.failures.saturating_add(1);
-        self.state = State::Waiting(now + chance.jittered(wait));
+        self.state = State::Waiting(now + rng.jittered(wait));
     }
 }
 
@@ -200,8 +198,8 @@ mod tests {
     }
 
     /// Fails every dial and returns the waits between them.
-    fn waits(content: bool, count: usize) -> Vec<Duration> {
-        let mut chance = Rng::seeded(7);
+    fn waits(has_enough_peers: bool, count: usize) -> Vec<Duration> {
+        let mut rng = Rng::seeded(7);
         let (mut dialler, mut now) = (Dialler::default(), Instant::now());
         dialler.add(place(), None, now);
         let (mut waits, mut last) = (Vec::new(), now);
@@ -209,7 +207,7 @@ mod tests {
             if let Some((opts, _)) = dialler.due(|_| false, now) {
                 waits.push(now - last);
                 last = now;
-                dialler.failed(opts.connection_id(), content, &mut chance, now);
+                dialler.failed(opts.connection_id(), has_enough_peers, &mut rng, now);
             }
             now += Duration::from_millis(100);
         }
@@ -217,7 +215,7 @@ mod tests {
     }
 
     #[test]
-    fn a_peer_that_is_down_is_dialled_at_once_then_ever_more_patiently() {
+    fn a_peer_that_is_down_is_dialled_at_once_and_then_with_backoff() {
         let waits = waits(false, 20);
         assert_eq!(waits[0], Duration::ZERO);
         assert!(waits[1] <= Duration::from_millis(1_600));
@@ -227,13 +225,13 @@ mod tests {
     }
 
     #[test]
-    fn with_enough_connections_patience_grows_longer() {
-        assert!(waits(true, 20)[15] >= RETRY_AFTER_MAX_CONTENT / 2);
+    fn the_backoff_is_longer_with_enough_connections() {
+        assert!(waits(true, 20)[15] >= RETRY_AFTER_MAX_WITH_PEERS / 2);
     }
 
     #[test]
     fn a_connection_that_ends_is_made_again_and_short_ones_count_as_failures() {
-        let mut chance = Rng::seeded(7);
+        let mut rng = Rng::seeded(7);
         let mut now = Instant::now();
         let mut dialler = Dialler::default();
         dialler.add(place(), None, now);
@@ -243,30 +241,30 @@ mod tests {
             dialler.connected(opts.connection_id(), peer, now);
             assert!(dialler.due(|_| false, now).is_none());
             now += Duration::from_secs(1);
-            dialler.disconnected(&peer, false, &mut chance, now);
+            dialler.disconnected(&peer, false, &mut rng, now);
             assert_eq!(dialler.targets[0].failures, round + 1);
             now += RETRY_AFTER_MAX;
         }
         assert!(dialler.wants(&peer));
         assert!(dialler.due(|_| true, now).is_none(), "it dialled us in the meantime");
         now += LASTING;
-        dialler.disconnected(&peer, false, &mut chance, now);
+        dialler.disconnected(&peer, false, &mut rng, now);
         assert_eq!(dialler.targets[0].failures, 1);
     }
 
     #[test]
-    fn a_peer_is_dialled_at_once_when_we_are_back_ourselves() {
-        let mut chance = Rng::seeded(7);
+    fn a_peer_is_dialled_at_once_after_a_backoff_reset() {
+        let mut rng = Rng::seeded(7);
         let (mut dialler, now) = (Dialler::default(), Instant::now());
         dialler.add(place(), None, now);
         for round in 0..10 {
             let later = now + 2 * RETRY_AFTER_MAX * round;
             let (opts, _) = dialler.due(|_| false, later).expect("a dial is due");
-            dialler.failed(opts.connection_id(), false, &mut chance, later);
+            dialler.failed(opts.connection_id(), false, &mut rng, later);
         }
         let now = now + 2 * RETRY_AFTER_MAX * 9;
         assert!(dialler.due(|_| false, now).is_none());
-        dialler.forgive(now);
+        dialler.reset_backoff(now);
         assert!(dialler.due(|_| false, now).is_some());
     }
 

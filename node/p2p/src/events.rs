@@ -19,10 +19,10 @@ use crate::connection_manager::BookDial;
 use crate::pending::{PendingAnnouncement, PushOutcome};
 use crate::{Link, Network, NetworkEvent, address, codec};
 
-/// Why an address of our own is not dialled.
+/// The reason reported for a peer address that is this node's own.
 pub(crate) const OURSELVES: &str = "it is this node's own address and will not be dialled again";
 
-/// The longest name of a software that is passed on.
+/// The length to which a peer's software name is truncated.
 const SOFTWARE_CHARS_MAX: usize = 64;
 
 impl Network {
@@ -74,8 +74,8 @@ impl Network {
                 result: Err(ping::Failure::Timeout | ping::Failure::Other { .. }),
                 ..
             }) => {
-                // Reported from the second failure in a row: the other end is
-                // gone, whatever the system believes.
+                // This is reported from the second failure in a row. The peer is gone, even if the
+                // socket is still open.
                 self.swarm.close_connection(connection);
             }
             BehaviourEvent::Mdns(mdns::Event::Discovered(found)) => {
@@ -83,7 +83,7 @@ impl Network {
                 for (peer, place) in found {
                     self.book.saw(peer, address::split(place).0, now);
                 }
-                self.seek();
+                self.dial_from_book();
             }
             _ => {}
         }
@@ -102,7 +102,7 @@ impl Network {
         };
         let replaced = self.book_dials.remove(&connection).and_then(|dial| dial.replaces);
         if let Some(replaced) = replaced {
-            // Fails where it has gone already.
+            // This fails if the peer has already disconnected.
             self.swarm.disconnect_peer_id(replaced).ok();
         }
         let is_wanted = self.dialler.connected(connection, peer, now.instant);
@@ -136,10 +136,10 @@ impl Network {
             software: None,
         };
         self.links.insert(peer, link);
-        if self.hush.is_hushed(&peer) {
+        if self.mutes.is_muted(&peer) {
             self.swarm.behaviour_mut().gossip.set_application_score(&peer, crate::mute::SCORE);
         }
-        self.show_to(peer);
+        self.send_presence_to(peer);
         self.compare_nodes(peer);
     }
 
@@ -159,17 +159,17 @@ impl Network {
 
     fn on_disconnected(&mut self, peer: PeerId) {
         let Some(link) = self.links.remove(&peer) else { return };
-        let (content, now) = (self.is_content(), self.now());
-        self.dialler.disconnected(&peer, content, &mut self.chance, now.instant);
+        let (content, now) = (self.has_enough_peers(), self.now());
+        self.dialler.disconnected(&peer, content, &mut self.rng, now.instant);
         if link.on_demand.is_none() {
             let lasted = now.instant.duration_since(link.since);
-            self.book.ended(&peer, lasted, &mut self.chance, now);
+            self.book.ended(&peer, lasted, &mut self.rng, now);
         }
         self.outbox.disconnected(&peer, now.instant);
         self.end_rounds(&peer);
         self.presences.forget(&peer);
         self.events.push_back(NetworkEvent::Disconnected { node: link.node });
-        self.seek();
+        self.dial_from_book();
     }
 
     pub(crate) fn on_dial_failed(&mut self, connection: ConnectionId, error: &DialError) {
@@ -180,23 +180,23 @@ impl Network {
         }
         if let Some(BookDial { peer, .. }) = self.book_dials.remove(&connection) {
             tracing::debug!(%peer, %error, "cannot reach a node in the address book");
-            self.book.failed(&peer, &mut self.chance, now);
+            self.book.failed(&peer, &mut self.rng, now);
             if let DialError::WrongPeerId { obtained, address: place } = error {
                 // The node may have lost its data folder, and with it its key and its peers.
                 self.book.saw(*obtained, address::split(place.clone()).0, now.wall);
             }
-            self.seek();
+            self.dial_from_book();
             return;
         }
-        let content = self.is_content();
-        let failed = self.dialler.failed(connection, content, &mut self.chance, now.instant);
+        let content = self.has_enough_peers();
+        let failed = self.dialler.failed(connection, content, &mut self.rng, now.instant);
         let Some(place) = failed else { return };
         let reason = match error {
             DialError::LocalPeerId { .. } | DialError::NoAddresses => {
                 self.dialler.give_up(&place);
                 OURSELVES.to_owned()
             }
-            // Connected by another way: the dialler will see it.
+            // The peer is already connected another way, which the dialler will notice.
             DialError::DialPeerConditionFalse(_) => return,
             _ => dial_reason(error),
         };
@@ -227,7 +227,8 @@ impl Network {
         }
     }
 
-    /// Returns which node a peer is. To read that from its id takes a square root on the curve.
+    /// Returns a peer's node id, from its link if possible, because decoding a peer id takes a
+    /// square root on the curve.
     fn node_of(&self, peer: &PeerId) -> Option<NodeId> {
         self.links.get(peer).map(|link| link.node).or_else(|| address::node_of(peer))
     }
@@ -326,14 +327,13 @@ impl Network {
     }
 }
 
-/// What libp2p reports of a protocol of questions and answers.
+/// The libp2p event type of a request-response protocol.
 pub(crate) type EventOf<C> = request_response::Event<
     <C as request_response::Codec>::Request,
     <C as request_response::Codec>::Response,
 >;
 
-/// Returns whether the peer is to blame for a failed question, and what
-/// happened.
+/// Returns whether a failed request is the peer's fault, and the reason.
 fn failure(error: &OutboundFailure) -> (bool, String) {
     match error {
         OutboundFailure::Io(error) => match codec::blame(error) {
@@ -370,7 +370,7 @@ fn dial_reason(error: &DialError) -> String {
     }
 }
 
-/// Says what a transport said, without the layers of wrapping around it.
+/// Returns the message of a transport error's root cause.
 pub(crate) fn transport_reason(error: &TransportError<io::Error>) -> String {
     match error {
         TransportError::MultiaddrNotSupported(_) => "no transport for this address".to_owned(),

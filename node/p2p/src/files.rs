@@ -61,7 +61,7 @@ impl Default for Compression {
 }
 
 impl Compression {
-    /// Returns whether to compress the next response, which has so many bytes.
+    /// Returns whether to compress the next response, whose size is `bytes`.
     fn applies_to(&self, bytes: usize) -> bool {
         let count_down = |left: u32| left.checked_sub(1);
         bytes < FULL_PIECE_BYTES

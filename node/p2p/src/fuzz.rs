@@ -20,23 +20,23 @@ const HEADER_BYTES: usize = 9;
 const PLAIN: u8 = 0;
 const ZSTD: u8 = 1;
 
-/// Waits for what only waits for memory.
+/// Runs a future that only does in-memory I/O.
 fn now<T>(future: impl Future<Output = T>) -> T {
-    future.now_or_never().expect("bytes in memory are there at once")
+    future.now_or_never().expect("in-memory I/O is always ready")
 }
 
 fn protocol() -> StreamProtocol {
     StreamProtocol::new("/fuzz")
 }
 
-/// Returns a frame of that kind that promises to unpack to so many bytes.
+/// Builds a frame whose header declares a decompressed size of `promised`.
 fn framed(kind: u8, promised: u32, body: &[u8]) -> Vec<u8> {
     let length = u32::try_from(body.len()).unwrap_or(u32::MAX);
     [&[kind], &length.to_be_bytes()[..], &promised.to_be_bytes(), body].concat()
 }
 
-/// A frame: the bytes as such, as what is packed in one after the length it
-/// promises, and as the message in one.
+/// Decodes the input as a raw frame, as a declared length followed by a compressed body, and as the
+/// payload of a frame.
 pub fn frame(data: &[u8]) {
     frame_as_sent(data);
     if let Some((promised, packed)) = data.split_first_chunk() {
@@ -57,9 +57,9 @@ fn frame_as_sent(bytes: &[u8]) {
             let read = now(codec.read_request(&protocol, &mut Cursor::new(io.into_inner())));
             assert!(matches!(read, Ok(Ok(ref again)) if *again == request), "{read:?}");
         }
-        // The peer is to blame.
+        // A protocol violation, which is a valid outcome.
         Ok(Err(_)) => {}
-        Err(error) => excused(bytes, &error),
+        Err(error) => assert_truncated(bytes, &error),
     }
     match now(codec.read_response(&protocol, &mut Cursor::new(bytes))) {
         Ok(response) => {
@@ -71,12 +71,12 @@ fn frame_as_sent(bytes: &[u8]) {
             assert!(matches!(read, Ok(ref again) if *again == response), "{read:?}");
         }
         Err(error) if blame(&error).is_some() => {}
-        Err(error) => excused(bytes, &error),
+        Err(error) => assert_truncated(bytes, &error),
     }
 }
 
-/// Checks that nobody is to blame: the frame was cut short.
-fn excused(bytes: &[u8], error: &io::Error) {
+/// Checks that an error which blames no peer was caused by a truncated frame.
+fn assert_truncated(bytes: &[u8], error: &io::Error) {
     assert_eq!(error.kind(), io::ErrorKind::UnexpectedEof, "{error}");
     let Some((header, body)) = bytes.split_at_checked(HEADER_BYTES) else { return };
     let promised = header.get(1..).and_then(|lengths| lengths.first_chunk());
@@ -85,8 +85,8 @@ fn excused(bytes: &[u8], error: &io::Error) {
     assert!(came < promised, "a whole frame called cut short");
 }
 
-/// What nodes tell each other of nodes, as a frame and as the message in one;
-/// and an address, as text.
+/// Decodes the input as a node record exchange, both as a raw frame and as a payload, and parses it
+/// as an address.
 pub fn addresses(data: &[u8]) {
     nodes_as_sent(data);
     let length = u32::try_from(data.len()).unwrap_or(u32::MAX);
@@ -97,7 +97,7 @@ pub fn addresses(data: &[u8]) {
             match address::parse(text, purpose, kind) {
                 Ok(address) => {
                     assert!(address::has_form(&address, kind));
-                    divided(address);
+                    check_address(address);
                 }
                 Err(error) => assert!(error.to_string().len() < 4096, "{error}"),
             }
@@ -126,7 +126,7 @@ fn nodes_as_sent(bytes: &[u8]) {
     }
 }
 
-fn divided(address: Multiaddr) {
+fn check_address(address: Multiaddr) {
     let whole = address.clone();
     address::reach(&address);
     address::group(&address);

@@ -17,13 +17,13 @@ use libp2p::{Multiaddr, Transport};
 
 use crate::address;
 
-/// A transport whose incoming connections are bounded while they are made.
+/// A transport wrapper that limits the number of pending inbound handshakes.
 pub(crate) struct Handshakes<T> {
     inner: Boxed<T>,
-    making: PendingHandshakes,
+    pending: PendingHandshakes,
 }
 
-/// The connections in the making, the oldest first.
+/// The pending handshakes, oldest first.
 struct PendingHandshakes {
     all: VecDeque<Handshake>,
     count_max: usize,
@@ -32,20 +32,19 @@ struct PendingHandshakes {
 struct Handshake {
     network: Option<u64>,
     abort: AbortHandle,
-    /// Gone with the handshake.
+    /// Expires when the handshake's future is dropped.
     alive: Weak<()>,
 }
 
 impl<T> Handshakes<T> {
-    /// Bounds the connections that are made through a transport.
+    /// Wraps a transport, allowing at most `count_max` pending handshakes.
     pub(crate) fn bounded(inner: Boxed<T>, count_max: usize) -> Self {
-        Self { inner, making: PendingHandshakes { all: VecDeque::new(), count_max } }
+        Self { inner, pending: PendingHandshakes { all: VecDeque::new(), count_max } }
     }
 }
 
 impl PendingHandshakes {
-    /// Takes one in that comes from a network, and has another give way if there are
-    /// too many.
+    /// Registers a handshake from a subnet, and aborts another if the limit is reached.
     fn begin<F: Future>(
         &mut self,
         network: Option<u64>,
@@ -53,7 +52,7 @@ impl PendingHandshakes {
     ) -> Abortable<HandshakeGuard<F>> {
         self.all.retain(|one| one.alive.strong_count() > 0);
         if self.all.len() >= self.count_max {
-            self.give_way();
+            self.abort_oldest();
         }
         let alive = Arc::new(());
         let (abort, registration) = AbortHandle::new_pair();
@@ -64,7 +63,7 @@ impl PendingHandshakes {
         )
     }
 
-    fn give_way(&mut self) {
+    fn abort_oldest(&mut self) {
         let mut counts: BTreeMap<Option<u64>, usize> = BTreeMap::new();
         for one in &self.all {
             *counts.entry(one.network).or_default() += 1;
@@ -77,7 +76,7 @@ impl PendingHandshakes {
     }
 }
 
-/// A handshake that is known to go on as long as this is there.
+/// A handshake that counts as pending until it is dropped.
 struct HandshakeGuard<F> {
     handshake: Pin<Box<F>>,
     _alive: Arc<()>,
@@ -121,20 +120,20 @@ impl<T: Send + 'static> Transport for Handshakes<T> {
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
     ) -> Poll<TransportEvent<Self::ListenerUpgrade, io::Error>> {
-        let Self { inner, making } = &mut *self;
+        let Self { inner, pending } = &mut *self;
         Pin::new(inner).poll(context).map(|event| {
             let network = match &event {
                 TransportEvent::Incoming { send_back_addr, .. } => address::network(send_back_addr),
                 _ => None,
             };
             event.map_upgrade(|upgrade| {
-                making.begin(network, upgrade).map(|made| made.unwrap_or_else(gave_way)).boxed()
+                pending.begin(network, upgrade).map(|made| made.unwrap_or_else(aborted)).boxed()
             })
         })
     }
 }
 
-fn gave_way<T>(_: Aborted) -> io::Result<T> {
+fn aborted<T>(_: Aborted) -> io::Result<T> {
     Err(io::Error::new(io::ErrorKind::TimedOut, "too many pending handshakes"))
 }
 
@@ -143,21 +142,21 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_oldest_of_the_largest_network_gives_way() {
-        let mut making = PendingHandshakes { all: VecDeque::new(), count_max: 3 };
-        let begin = |making: &mut PendingHandshakes, network| {
-            making.begin(Some(network), futures::future::pending::<()>())
+    fn the_oldest_handshake_of_the_busiest_network_is_aborted() {
+        let mut pending = PendingHandshakes { all: VecDeque::new(), count_max: 3 };
+        let begin = |pending: &mut PendingHandshakes, network| {
+            pending.begin(Some(network), futures::future::pending::<()>())
         };
-        let alone = begin(&mut making, 1);
-        let first = begin(&mut making, 2);
-        let second = begin(&mut making, 2);
-        let third = begin(&mut making, 2);
-        let gave_way = [&alone, &first, &second, &third].map(Abortable::is_aborted);
-        assert_eq!(gave_way, [false, true, false, false]);
-        // One that was made makes room without anybody having to go.
+        let alone = begin(&mut pending, 1);
+        let first = begin(&mut pending, 2);
+        let second = begin(&mut pending, 2);
+        let third = begin(&mut pending, 2);
+        let aborted = [&alone, &first, &second, &third].map(Abortable::is_aborted);
+        assert_eq!(aborted, [false, true, false, false]);
+        // A finished handshake frees its slot, so none is aborted.
         drop(third);
-        let fourth = begin(&mut making, 3);
-        let gave_way = [&alone, &second, &fourth].map(Abortable::is_aborted);
-        assert_eq!(gave_way, [false; 3]);
+        let fourth = begin(&mut pending, 3);
+        let aborted = [&alone, &second, &fourth].map(Abortable::is_aborted);
+        assert_eq!(aborted, [false; 3]);
     }
 }

@@ -18,23 +18,22 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 use tokio_util::compat::{Compat, TokioAsyncReadCompatExt as _};
 
-/// The longest answer of a proxy: a status, and some headers about itself.
+/// The size limit for the proxy's response, which is a status line and a few headers.
 const ANSWER_BYTES_MAX: usize = 16 * 1024;
 
-/// The transport.
+/// A dial-only transport that tunnels through an HTTP proxy.
 #[derive(Debug, Clone)]
 pub(crate) struct Tunnel {
     proxy: Proxy,
 }
 
 impl Tunnel {
-    /// Goes through the proxy there.
     pub(crate) fn through(proxy: &Proxy) -> Self {
         Self { proxy: proxy.clone() }
     }
 }
 
-/// Returns host and port of an address, as they are asked for.
+/// Returns an address as `host:port`, for the `CONNECT` request.
 fn place(address: &Multiaddr) -> Option<String> {
     let mut parts = address.iter();
     let host = match parts.next()? {
@@ -61,7 +60,7 @@ async fn connect(proxy: Proxy, place: String) -> io::Result<Compat<TcpStream>> {
     let mut stream = TcpStream::connect(authority).await.map_err(|error| failed(&error))?;
     stream.set_nodelay(true)?;
     stream.write_all(proxy.connect_request(&place).as_bytes()).await?;
-    // One by one: what follows is the other node's.
+    // Read one byte at a time, because the bytes after the header belong to the peer.
     let mut answer = Vec::new();
     while !answer.ends_with(b"\r\n\r\n") {
         if answer.len() >= ANSWER_BYTES_MAX {
@@ -120,16 +119,17 @@ mod tests {
 
     use super::*;
 
-    /// Asks a proxy that gives this answer; returns what it was asked, and what comes of it.
-    async fn asked(answer: &'static str) -> (String, io::Result<String>) {
+    /// Connects through a mock proxy that sends this response. Returns the request that the proxy
+    /// received, and the bytes read from the tunnel.
+    async fn connect_through_mock(answer: &'static str) -> (String, io::Result<String>) {
         let proxy = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let place = Proxy::parse(&format!("a:b@{}", proxy.local_addr().unwrap())).unwrap();
         let answering = async {
             let (mut stream, _) = proxy.accept().await.unwrap();
-            let mut asked = vec![0; 1_000];
-            let length = stream.read(&mut asked).await.unwrap();
+            let mut request = vec![0; 1_000];
+            let length = stream.read(&mut request).await.unwrap();
             stream.write_all(answer.as_bytes()).await.unwrap();
-            String::from_utf8(asked[..length].to_vec()).unwrap()
+            String::from_utf8(request[..length].to_vec()).unwrap()
         };
         let connecting = async {
             let stream = connect(place, "data.havsvik.example:443".to_owned()).await?;
@@ -141,12 +141,12 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_proxy_is_asked_for_the_node_and_nothing_of_what_follows_is_lost() {
+    async fn the_tunnel_sends_connect_and_keeps_the_bytes_after_the_header() {
         let answer = "HTTP/1.1 200 Connection established\r\nVia: x\r\n\r\nfrom the node";
-        let (asked, came) = asked(answer).await;
+        let (request, received) = connect_through_mock(answer).await;
         let wanted = "CONNECT data.havsvik.example:443 HTTP/1.1\r\n\
                       Host: data.havsvik.example:443\r\nProxy-Authorization: Basic YTpi\r\n\r\n";
-        assert_eq!((&*asked, &*came.unwrap()), (wanted, "from the node"));
+        assert_eq!((&*request, &*received.unwrap()), (wanted, "from the node"));
     }
 
     #[tokio::test]
@@ -156,13 +156,13 @@ mod tests {
             ("SSH-2.0-OpenSSH\r\n\r\n", "SSH-2.0"),
             ("HTTP/1.1 200", "end of file"),
         ] {
-            let error = asked(answer).await.1.unwrap_err().to_string();
+            let error = connect_through_mock(answer).await.1.unwrap_err().to_string();
             assert!(error.contains(why) && error.contains("data.havsvik.example"), "{error}");
         }
     }
 
     #[test]
-    fn only_hosts_with_a_port_are_asked_for() {
+    fn only_tcp_addresses_are_tunnelled() {
         for (address, wanted) in [
             ("/dns4/data.havsvik.example/tcp/443", Some("data.havsvik.example:443")),
             ("/ip4/192.0.2.1/tcp/80", Some("192.0.2.1:80")),

@@ -12,7 +12,7 @@ use tokio::sync::watch;
 
 use crate::Network;
 
-/// What was shown last.
+/// Publishes the view, and remembers the state that it was built from.
 #[derive(Debug, Default)]
 pub(crate) struct KnownNodesPublisher {
     sender: watch::Sender<Arc<Vec<KnownNode>>>,
@@ -20,31 +20,31 @@ pub(crate) struct KnownNodesPublisher {
 }
 
 impl Network {
-    /// Returns the nodes that are known, by id, as that changes.
+    /// Returns a watch channel with the known nodes, sorted by id.
     pub fn known(&self) -> watch::Receiver<Arc<Vec<KnownNode>>> {
-        self.shown.sender.subscribe()
+        self.known_nodes.sender.subscribe()
     }
 
-    /// Returns whether any other node is known: configured, or in the book.
+    /// Returns whether any other node is configured or in the address book.
     pub fn knows_others(&self) -> bool {
         self.dialler.count() > 0 || !self.book.is_empty()
     }
 
-    /// Shows what has changed.
-    pub(crate) fn show(&mut self) {
+    /// Rebuilds the view if the address book or the connections have changed.
+    pub(crate) fn publish_known_nodes(&mut self) {
         let connected: BTreeSet<PeerId> = self.links.keys().copied().collect();
         let seen = (self.book.revision(), connected);
-        if self.shown.seen.as_ref() == Some(&seen) {
+        if self.known_nodes.seen.as_ref() == Some(&seen) {
             return;
         }
         let now = self.now();
         let nodes = self.book.nodes().map(|known| {
             let configured = self.dialler.wants(&known.peer);
-            known.show(configured, seen.1.contains(&known.peer), now)
+            known.to_known_node(configured, seen.1.contains(&known.peer), now)
         });
         let mut nodes: Vec<_> = nodes.collect();
         nodes.sort_by_key(|known| known.node);
-        self.shown.sender.send_replace(Arc::new(nodes));
-        self.shown.seen = Some(seen);
+        self.known_nodes.sender.send_replace(Arc::new(nodes));
+        self.known_nodes.seen = Some(seen);
     }
 }

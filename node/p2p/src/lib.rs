@@ -93,108 +93,105 @@ use crate::ws_inbound::Call;
 /// How long [`Network::shutdown`] waits for connections to close.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// The capacity of the channel for questions about replicas: twice what a node asks at once.
+/// The capacity of the channel for requests about replicas: twice as many as a node sends at once.
 const REPLICA_REQUESTS_MAX: usize = 16;
 
-/// What happened on the network.
+/// An event from the network.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum NetworkEvent {
-    /// We can be reached here now.
+    /// This node is listening on a new address.
     Listening {
         /// The address, with our `/p2p/<id>`.
         address: String,
     },
-    /// A listener ended by itself.
+    /// A listener has failed and closed.
     ListenFailed {
-        /// What the system said.
+        /// The operating system's error.
         reason: String,
     },
     /// A node is now connected.
     Connected {
         /// The node.
         node: NodeId,
-        /// The node as libp2p writes it.
+        /// Its libp2p peer id.
         peer_id: String,
-        /// Where it is, without `/p2p/<id>`.
+        /// Its address, without `/p2p/<id>`.
         address: String,
         /// Whether we dialled it.
         outbound: bool,
-        /// A number for the network it is in; none for a peer that the operator told
-        /// us of.
+        /// The id of its subnet. Configured peers have none.
         network: Option<u64>,
     },
-    /// The last connection to a node is gone. The questions that it had not
-    /// answered fail, shortly before or after this.
+    /// The last connection to a node has closed. Its outstanding requests fail shortly before or
+    /// after this event.
     Disconnected {
         /// The node.
         node: NodeId,
     },
-    /// A peer said how it sees us; see [`Network::reflection`].
+    /// A peer has sent a presence response; see [`Network::reflection`].
     Reflected,
-    /// A node said which software it runs.
+    /// A node has reported its software version.
     Identified {
         /// The node.
         node: NodeId,
         /// The software and its version, at most 64 characters.
         software: String,
     },
-    /// A node is of no use to us, being of another federation or none; it is
-    /// being disconnected.
+    /// A node belongs to another federation or is not a Dela node, and is being disconnected.
     Foreign {
         /// The node.
         node: NodeId,
-        /// Why.
+        /// The reason.
         reason: String,
-        /// Whether it is one that the operator told us of.
+        /// Whether it is a configured peer.
         is_configured: bool,
     },
-    /// An announcement came; it goes on once it is judged.
+    /// An announcement has arrived. It is forwarded only after [`Network::judge`] accepts it.
     Announced {
         /// The node that passed it to us.
         from: NodeId,
-        /// Names it in [`Network::judge`].
+        /// The token for [`Network::judge`].
         token: u64,
         /// The announcement.
         bytes: Vec<u8>,
     },
-    /// A node asks.
+    /// A node has sent a request.
     Requested {
         /// The node.
         from: NodeId,
-        /// Names the question in [`Network::respond`].
+        /// The token for [`Network::respond`].
         token: u64,
-        /// What it asks.
+        /// The request.
         request: Request,
     },
-    /// A question of ours was answered.
+    /// A response to one of this node's requests has arrived.
     Answered {
-        /// The question, as named in [`Network::request`].
+        /// The id that was passed to [`Network::request`].
         id: u64,
-        /// The answer.
+        /// The response.
         response: Response,
     },
-    /// A question of ours will not be answered.
+    /// One of this node's requests has failed.
     Failed {
-        /// The question, as named in [`Network::request`].
+        /// The id that was passed to [`Network::request`].
         id: u64,
-        /// Whether the peer sent what it must not.
+        /// Whether the peer violated the protocol.
         malformed: bool,
-        /// What happened.
+        /// The reason.
         reason: String,
     },
-    /// A node sent a request that it must not.
+    /// A node has violated the protocol.
     Misbehaved {
         /// The node.
         node: NodeId,
-        /// What it did.
+        /// The violation.
         reason: String,
     },
-    /// A node does not take announcements as fast as they come; some were not
-    /// sent to it.
+    /// A node reads announcements too slowly, so some were not sent to it.
     SlowPeer {
         /// The node.
         node: NodeId,
-        /// How many.
+        /// The number of dropped announcements.
         dropped: usize,
     },
     /// A configured peer could not be reached; it will be tried again, unless
@@ -202,7 +199,7 @@ pub enum NetworkEvent {
     DialFailed {
         /// The address.
         address: String,
-        /// Why.
+        /// The reason.
         reason: String,
     },
 }
@@ -212,31 +209,30 @@ pub enum NetworkEvent {
 pub struct Peer {
     /// The node.
     pub node: NodeId,
-    /// The node as libp2p writes it.
+    /// Its libp2p peer id.
     pub peer_id: String,
-    /// Where it is.
+    /// Its address.
     pub address: String,
     /// Whether we dialled it.
     pub outbound: bool,
-    /// The software it runs, once it has said so.
+    /// Its software version, once it has reported it.
     pub software: Option<String>,
 }
 
-/// What was let go or refused since the start, by whomever it came.
+/// Counts of dropped and rejected messages from all peers since the start.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Dropped {
-    /// Questions that found their table full.
+    /// Requests dropped because their table was full.
     pub questions: u64,
-    /// Announcements that had to make room unjudged.
+    /// Announcements evicted before they were validated.
     pub announcements: u64,
-    /// Messages refused while they were read: too long, not unpacking to what
-    /// they promise, or in no form that is known.
+    /// Messages rejected as too long, wrongly compressed or undecodable.
     pub malformed: u64,
-    /// Times that a peer's gossip was not listened to any more.
+    /// How many times a peer's gossip was muted.
     pub hushed: u64,
 }
 
-/// What is known of a connected peer.
+/// The state of a connected peer.
 #[derive(Debug)]
 struct Link {
     node: NodeId,
@@ -280,7 +276,7 @@ pub struct Network {
     announcements: Announcements,
     questions: PendingRequests,
     traffic: Traffic,
-    hush: MutedPeers,
+    mutes: MutedPeers,
     dropped: Dropped,
     requests: HashMap<libp2p::request_response::OutboundRequestId, u64>,
     blocked: BlockList,
@@ -296,14 +292,14 @@ pub struct Network {
     on_demand: OnDemand,
     replica_requests: (mpsc::Sender<ReplicaRequest>, mpsc::Receiver<ReplicaRequest>),
     removal_requests: (mpsc::Sender<RemovalRequest>, mpsc::Receiver<RemovalRequest>),
-    shown: KnownNodesPublisher,
-    pulse: ClockJumpDetector,
+    known_nodes: KnownNodesPublisher,
+    clock_jumps: ClockJumpDetector,
     rotate_at: Option<Instant>,
-    chance: Rng,
+    rng: Rng,
     tick: Interval,
 }
 
-/// Returns a tick that is late rather than hurried.
+/// Creates an interval that delays missed ticks instead of firing them in a burst.
 fn ticking(every: Duration) -> Interval {
     let mut tick = interval(every);
     tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -319,7 +315,7 @@ impl fmt::Debug for Network {
     }
 }
 
-/// The addresses that settings name.
+/// The parsed addresses from the settings.
 #[derive(Debug)]
 pub struct Places {
     listen: Vec<Multiaddr>,
@@ -328,7 +324,7 @@ pub struct Places {
 }
 
 impl Places {
-    /// Reads them as a start does.
+    /// Parses and validates the addresses, as at startup.
     pub fn read(
         listen: &[String],
         peers: &[String],
@@ -350,14 +346,14 @@ impl Places {
 }
 
 impl Network {
-    /// Starts to listen and, with the first [`Network::next`], to dial. Must be
-    /// called within a tokio runtime.
+    /// Starts listening. Dialling begins with the first [`Network::next`]. Must be called within a
+    /// tokio runtime.
     pub fn start(config: NetworkConfig) -> Result<Self, NetworkError> {
         Self::start_with_calls(config).map(|(network, _)| network)
     }
 
-    /// Starts as [`Network::start`] does, and returns where peers are passed on that come
-    /// by HTTP.
+    /// Like [`Network::start`], and also returns the channel through which the HTTP server hands
+    /// over inbound WebSocket connections.
     pub fn start_with_calls(
         config: NetworkConfig,
     ) -> Result<(Self, mpsc::Sender<Call>), NetworkError> {
@@ -413,7 +409,7 @@ impl Network {
             announcements: Announcements::default(),
             questions: PendingRequests::default(),
             traffic,
-            hush: MutedPeers::default(),
+            mutes: MutedPeers::default(),
             dropped: Dropped::default(),
             requests: HashMap::new(),
             blocked: BlockList::default(),
@@ -429,21 +425,21 @@ impl Network {
             on_demand: OnDemand::default(),
             replica_requests: mpsc::channel(REPLICA_REQUESTS_MAX),
             removal_requests: mpsc::channel(REPLICA_REQUESTS_MAX),
-            shown: KnownNodesPublisher::default(),
-            pulse: ClockJumpDetector::default(),
+            known_nodes: KnownNodesPublisher::default(),
+            clock_jumps: ClockJumpDetector::default(),
             rotate_at: None,
-            chance: Rng::new(),
+            rng: Rng::new(),
             tick: ticking(config.pace.tick),
         };
         for place in peers {
             network.keep(place);
         }
-        network.introduce();
-        network.show();
+        network.renew_own_record();
+        network.publish_known_nodes();
         Ok((network, caller))
     }
 
-    /// Waits for what happens next. Nothing is lost when the wait is cancelled.
+    /// Waits for the next event. This method is cancel safe.
     ///
     /// Every peer may download the files of [`NetworkConfig::shelves`] meanwhile; see
     /// [`Network::next_gated`].
@@ -451,7 +447,7 @@ impl Network {
         self.next_gated(|_| true).await
     }
 
-    /// Waits as [`Network::next`] does, and serves files only to the peers that `may_read` accepts.
+    /// Like [`Network::next`], but serves files only to the peers that `may_read` accepts.
     pub async fn next_gated(&mut self, may_read: impl Fn(&NodeId) -> bool) -> NetworkEvent {
         loop {
             if let Some(event) = self.events.pop_front() {
@@ -468,8 +464,8 @@ impl Network {
         }
     }
 
-    /// Tells all nodes. Returns whether anybody was told: nobody is where
-    /// nobody is connected, or when the announcement was made before.
+    /// Publishes an announcement by gossip. Returns false if it was sent to no peer, for example
+    /// because none is connected or it is a duplicate.
     pub fn announce(&mut self, bytes: Vec<u8>) -> bool {
         let length = bytes.len();
         match self.swarm.behaviour_mut().gossip.publish(self.topic.hash(), bytes) {
@@ -481,8 +477,8 @@ impl Network {
         }
     }
 
-    /// Passes an announcement on, or not. A token that is not known any more is
-    /// ignored.
+    /// Reports the result of validating an announcement, which is forwarded if accepted. An expired
+    /// token is ignored.
     pub fn judge(&mut self, token: u64, verdict: Verdict) {
         let acceptance = match verdict {
             Verdict::Accept => MessageAcceptance::Accept,
@@ -499,8 +495,8 @@ impl Network {
         gossip.report_message_validation_result(&waiting.message, &waiting.from, acceptance);
     }
 
-    /// Asks a connected node. [`NetworkEvent::Answered`] or
-    /// [`NetworkEvent::Failed`] follows, with this `id`.
+    /// Sends a request to a connected node. [`NetworkEvent::Answered`] or [`NetworkEvent::Failed`]
+    /// follows, with this `id`.
     pub fn request(&mut self, to: NodeId, id: u64, request: Request) {
         let peer = address::peer_of(&to).filter(|peer| self.links.contains_key(peer));
         if let Some(peer) = peer {
@@ -517,8 +513,7 @@ impl Network {
         }
     }
 
-    /// Answers a node. The answer is dropped if the node does not wait for it
-    /// any more.
+    /// Responds to a request. The response is dropped if the peer has stopped waiting.
     pub fn respond(&mut self, token: u64, response: Response) {
         if let Some(channel) = self.questions.take(token) {
             let late = self.swarm.behaviour_mut().sync.send_response(channel, response).is_err();
@@ -528,64 +523,63 @@ impl Network {
         }
     }
 
-    /// Ends all connections to a node. It may connect again.
+    /// Closes all connections to a node. It may connect again.
     pub fn disconnect(&mut self, node: NodeId) {
         if let Some(peer) = address::peer_of(&node) {
-            // Fails where the node is not connected: then it is as wished.
+            // This fails if the node is already disconnected.
             self.swarm.disconnect_peer_id(peer).ok();
         }
     }
 
-    /// Ends all connections to a node and lets it make no more, until a
-    /// thousand others are blocked or the node restarts.
+    /// Closes all connections to a node and rejects new ones, until a thousand others have been
+    /// blocked or this node restarts.
     pub fn block(&mut self, node: NodeId) {
         let Some(peer) = address::peer_of(&node) else { return };
         let behaviour = self.swarm.behaviour_mut();
         behaviour.blocked.block_peer(peer);
-        if let Some(pardoned) = self.blocked.push(peer) {
-            behaviour.blocked.unblock_peer(pardoned);
+        if let Some(unblocked) = self.blocked.push(peer) {
+            behaviour.blocked.unblock_peer(unblocked);
         }
     }
 
-    /// Does not listen to a node's gossip for a while; it stays connected.
+    /// Mutes a node's gossip for a while, without disconnecting it.
     pub fn hush(&mut self, node: NodeId, time: Duration) {
         let Some(peer) = address::peer_of(&node) else { return };
         let received = self.traffic.of(&peer).received;
-        if self.hush.begin(peer, time, received, Instant::now()) {
+        if self.mutes.begin(peer, time, received, Instant::now()) {
             self.dropped.hushed += 1;
         }
         self.swarm.behaviour_mut().gossip.set_application_score(&peer, mute::SCORE);
     }
 
-    /// Listens again to whom it is time to, and closes the connections of those
-    /// that go on sending meanwhile.
-    fn on_hush_tick(&mut self) {
-        for peer in self.hush.ended(Instant::now()) {
+    /// Ends the mutes that have expired, and disconnects muted peers that keep flooding.
+    fn on_mute_tick(&mut self) {
+        for peer in self.mutes.ended(Instant::now()) {
             self.swarm.behaviour_mut().gossip.set_application_score(&peer, 0.0);
         }
         let traffic = self.traffic.clone();
-        for peer in self.hush.stubborn(|peer| traffic.of(peer).received) {
+        for peer in self.mutes.flooding(|peer| traffic.of(peer).received) {
             tracing::info!(%peer, "disconnecting a peer that keeps flooding this node");
             self.swarm.disconnect_peer_id(peer).ok();
         }
     }
 
-    /// Returns how many bytes passed between us and a node since it connected.
+    /// Returns the traffic with a node since it connected.
     pub fn bytes(&self, node: &NodeId) -> Bytes {
         address::peer_of(node).map(|peer| self.traffic.of(&peer)).unwrap_or_default()
     }
 
-    /// Returns how many bytes passed between us and all nodes since the start.
+    /// Returns the traffic with all nodes since the start.
     pub fn bytes_total(&self) -> Bytes {
         self.traffic.total()
     }
 
-    /// Returns what was let go or refused since the start.
+    /// Returns the counts of dropped and rejected messages since the start.
     pub fn dropped(&self) -> Dropped {
         self.dropped
     }
 
-    /// Adds a peer to dial and to keep dialling.
+    /// Adds a peer to stay connected to, and dials it.
     pub fn dial(&mut self, address: &str) -> Result<(), NetworkError> {
         let place = address::parse(address, Purpose::Dial, self.transport)?;
         if self.dialler.count() >= config::TARGETS_MAX {
@@ -605,7 +599,7 @@ impl Network {
             });
         } else {
             if let Some(peer) = &expected {
-                // A seed is let in however many others are here.
+                // Configured peers are exempt from the connection limits.
                 self.swarm.behaviour_mut().limits.bypass_peer_id(peer);
             }
             self.dialler.add(place, expected, Instant::now());
@@ -617,7 +611,7 @@ impl Network {
         self.own
     }
 
-    /// Returns our node id as libp2p writes it.
+    /// Returns this node's libp2p peer id.
     pub fn peer_id(&self) -> String {
         self.swarm.local_peer_id().to_string()
     }
@@ -646,8 +640,8 @@ impl Network {
         peers.collect()
     }
 
-    /// Leaves: tells the peers, closes listeners and connections, and waits
-    /// until they are closed, but no longer than three seconds.
+    /// Unsubscribes from gossip, closes all listeners and connections, and saves the address book.
+    /// Waits at most three seconds for the connections to close.
     pub async fn shutdown(mut self) {
         self.swarm.behaviour_mut().gossip.unsubscribe(&self.topic);
         for listener in std::mem::take(&mut self.listeners) {
@@ -655,7 +649,7 @@ impl Network {
         }
         let peers: Vec<_> = self.swarm.connected_peers().copied().collect();
         for peer in peers {
-            // Fails where the peer has gone already.
+            // This fails if the peer has already disconnected.
             self.swarm.disconnect_peer_id(peer).ok();
         }
         let closed = timeout(SHUTDOWN_TIMEOUT, async {

@@ -10,16 +10,15 @@ use std::time::{Duration, Instant};
 
 use libp2p::PeerId;
 
-/// Peers hushed at the same time: more than there can be connections.
-const HUSHED_MAX: usize = 1_000;
+/// The maximum number of muted peers, which exceeds the number of connections.
+const MUTED_MAX: usize = 1_000;
 
-/// Bytes that a hushed peer may go on sending before its connections are
-/// closed: more than four pages a second that it may owe us, and no honest
-/// node is hushed.
-const STUBBORN_BYTES: u64 = 128 * 1024 * 1024;
+/// How many bytes a muted peer may still send before it is disconnected. It may owe this node four
+/// pages a second, which is less, and honest nodes are never muted.
+const FLOOD_BYTES: u64 = 128 * 1024 * 1024;
 
-/// The application score of a hushed peer: with the weight of ten far below
-/// what the rest of its score can make up for.
+/// The application score of a muted peer. Gossipsub weights it by ten, so the rest of the score
+/// cannot make up for it.
 pub(crate) const SCORE: f64 = -1_000.0;
 
 #[derive(Debug, Clone, Copy)]
@@ -28,13 +27,13 @@ struct MutedPeer {
     bytes_before: u64,
 }
 
-/// Peers that are hushed.
+/// The muted peers.
 #[derive(Debug, Default)]
 pub(crate) struct MutedPeers(BTreeMap<PeerId, MutedPeer>);
 
 impl MutedPeers {
-    /// Hushes a peer that has sent so many bytes up to now. Returns whether it
-    /// was not hushed before, and is now.
+    /// Mutes a peer that has sent `bytes_before` bytes so far, or extends its mute. Returns whether
+    /// it is newly muted.
     pub(crate) fn begin(
         &mut self,
         peer: PeerId,
@@ -43,43 +42,43 @@ impl MutedPeers {
         now: Instant,
     ) -> bool {
         let until = now + time;
-        if let Some(hushed) = self.0.get_mut(&peer) {
-            hushed.until = hushed.until.max(until);
+        if let Some(muted) = self.0.get_mut(&peer) {
+            muted.until = muted.until.max(until);
             return false;
         }
-        if self.0.len() >= HUSHED_MAX {
+        if self.0.len() >= MUTED_MAX {
             return false;
         }
         self.0.insert(peer, MutedPeer { until, bytes_before });
         true
     }
 
-    /// Returns whether a peer is hushed.
-    pub(crate) fn is_hushed(&self, peer: &PeerId) -> bool {
+    pub(crate) fn is_muted(&self, peer: &PeerId) -> bool {
         self.0.contains_key(peer)
     }
 
-    /// Takes out whose time is over, and returns them.
+    /// Removes and returns the peers whose mute has expired.
     pub(crate) fn ended(&mut self, now: Instant) -> Vec<PeerId> {
-        let (ended, hushed): (Vec<_>, Vec<_>) =
+        let (ended, muted): (Vec<_>, Vec<_>) =
             self.0.iter().map(|(peer, it)| (*peer, *it)).partition(|(_, it)| it.until <= now);
-        self.0 = hushed.into_iter().collect();
+        self.0 = muted.into_iter().collect();
         ended.into_iter().map(|(peer, _)| peer).collect()
     }
 
-    /// Returns who goes on sending, by what each has sent up to now.
-    pub(crate) fn stubborn(&mut self, received: impl Fn(&PeerId) -> u64) -> Vec<PeerId> {
-        let mut stubborn = Vec::new();
-        for (peer, hushed) in &mut self.0 {
+    /// Returns the muted peers that have exceeded [`FLOOD_BYTES`]. `received` returns a peer's byte
+    /// counter.
+    pub(crate) fn flooding(&mut self, received: impl Fn(&PeerId) -> u64) -> Vec<PeerId> {
+        let mut flooding = Vec::new();
+        for (peer, muted) in &mut self.0 {
             let bytes = received(peer);
-            // It has connected anew since.
-            hushed.bytes_before = hushed.bytes_before.min(bytes);
-            if bytes - hushed.bytes_before > STUBBORN_BYTES {
-                hushed.bytes_before = bytes;
-                stubborn.push(*peer);
+            // The counter restarts when the peer reconnects.
+            muted.bytes_before = muted.bytes_before.min(bytes);
+            if bytes - muted.bytes_before > FLOOD_BYTES {
+                muted.bytes_before = bytes;
+                flooding.push(*peer);
             }
         }
-        stubborn
+        flooding
     }
 }
 
@@ -88,31 +87,31 @@ mod tests {
     use super::*;
 
     #[test]
-    fn hushing_is_bounded_and_ends() {
-        let mut hush = MutedPeers::default();
+    fn mutes_are_limited_and_expire() {
+        let mut mutes = MutedPeers::default();
         let (now, second) = (Instant::now(), Duration::from_secs(1));
         let peer = PeerId::random();
-        assert!(hush.begin(peer, second, 0, now));
-        assert!(!hush.begin(peer, second * 3, 0, now), "it is already");
-        for _ in 0..2 * HUSHED_MAX {
-            hush.begin(PeerId::random(), second * 9, 0, now);
+        assert!(mutes.begin(peer, second, 0, now));
+        assert!(!mutes.begin(peer, second * 3, 0, now), "it is already");
+        for _ in 0..2 * MUTED_MAX {
+            mutes.begin(PeerId::random(), second * 9, 0, now);
         }
-        assert_eq!(hush.0.len(), HUSHED_MAX);
-        assert!(hush.ended(now + second * 2).is_empty());
-        assert!(hush.is_hushed(&peer));
-        assert_eq!(hush.ended(now + second * 3), [peer]);
-        assert!(!hush.is_hushed(&peer));
+        assert_eq!(mutes.0.len(), MUTED_MAX);
+        assert!(mutes.ended(now + second * 2).is_empty());
+        assert!(mutes.is_muted(&peer));
+        assert_eq!(mutes.ended(now + second * 3), [peer]);
+        assert!(!mutes.is_muted(&peer));
     }
 
     #[test]
-    fn only_who_goes_on_sending_is_stubborn() {
-        let mut hush = MutedPeers::default();
+    fn only_peers_that_keep_sending_count_as_flooding() {
+        let mut mutes = MutedPeers::default();
         let (quiet, loud) = (PeerId::random(), PeerId::random());
         let now = Instant::now();
-        hush.begin(quiet, Duration::from_secs(1), 5_000, now);
-        hush.begin(loud, Duration::from_secs(1), 5_000, now);
-        let received = |peer: &PeerId| if *peer == loud { 5_001 + STUBBORN_BYTES } else { 6_000 };
-        assert_eq!(hush.stubborn(received), [loud]);
-        assert_eq!(hush.stubborn(received), [], "closed once for the same bytes");
+        mutes.begin(quiet, Duration::from_secs(1), 5_000, now);
+        mutes.begin(loud, Duration::from_secs(1), 5_000, now);
+        let received = |peer: &PeerId| if *peer == loud { 5_001 + FLOOD_BYTES } else { 6_000 };
+        assert_eq!(mutes.flooding(received), [loud]);
+        assert_eq!(mutes.flooding(received), [], "closed once for the same bytes");
     }
 }

@@ -5,7 +5,8 @@
 //!
 //! Invariants:
 //! - An on-demand connection does not count towards the connections that the node wants, and does
-//!   not change the address book. It becomes an ordinary one only if the random choice falls on it.
+//!   not change the address book. It becomes an ordinary one only if the random peer selection
+//!   picks it.
 //! - They leave room for the ordinary connections within the node's limits.
 //! - Without `discover`, only configured peers are dialled.
 

@@ -81,14 +81,14 @@ impl Outgoing {
 }
 
 #[derive(Debug)]
-struct Entry {
+struct QueuedRequest {
     peer: PeerId,
     request: Outgoing,
     since: Instant,
     has_lost_connection: bool,
 }
 
-impl Entry {
+impl QueuedRequest {
     /// Restarts the wait after a lost connection. Returns false if that has happened before.
     fn retry(&mut self, now: Instant) -> bool {
         self.since = now;
@@ -99,8 +99,8 @@ impl Entry {
 /// The requests that wait or are in flight.
 #[derive(Debug, Default)]
 pub(crate) struct Outbox {
-    waiting: VecDeque<Entry>,
-    sent: HashMap<(Lane, OutboundRequestId), Entry>,
+    waiting: VecDeque<QueuedRequest>,
+    sent: HashMap<(Lane, OutboundRequestId), QueuedRequest>,
     in_flight: BTreeMap<(PeerId, Lane), usize>,
 }
 
@@ -109,10 +109,15 @@ impl Outbox {
     pub(crate) fn push(&mut self, node: &NodeId, request: Outgoing, now: Instant) {
         let Some(peer) = address::peer_of(node) else { return };
         let is_alike =
-            |entry: &&Entry| entry.peer == peer && entry.request.lane() == request.lane();
+            |entry: &&QueuedRequest| entry.peer == peer && entry.request.lane() == request.lane();
         let alike = self.waiting.iter().filter(is_alike).count();
         if alike < WAITING_PER_PEER_MAX && self.waiting.len() < WAITING_MAX {
-            self.waiting.push_back(Entry { peer, request, since: now, has_lost_connection: false });
+            self.waiting.push_back(QueuedRequest {
+                peer,
+                request,
+                since: now,
+                has_lost_connection: false,
+            });
         }
     }
 
@@ -153,7 +158,7 @@ impl Outbox {
         self.in_flight.get(&(peer, lane)).is_none_or(|count| *count < lane.in_flight_max())
     }
 
-    fn take_sent(&mut self, lane: Lane, id: OutboundRequestId) -> Option<Entry> {
+    fn take_sent(&mut self, lane: Lane, id: OutboundRequestId) -> Option<QueuedRequest> {
         let entry = self.sent.remove(&(lane, id))?;
         let key = (entry.peer, lane);
         if let Some(count) = self.in_flight.remove(&key).filter(|count| *count > 1) {
@@ -189,7 +194,7 @@ impl Network {
         }
     }
 
-    fn send(&mut self, entry: Entry) {
+    fn send(&mut self, entry: QueuedRequest) {
         let (peer, lane) = (entry.peer, entry.request.lane());
         let behaviour = self.swarm.behaviour_mut();
         let id = match &entry.request {

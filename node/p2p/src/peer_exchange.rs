@@ -23,45 +23,45 @@ use crate::codec::{Malformed, PeersCodec};
 use crate::events::EventOf;
 use crate::{Network, address, codec};
 
-/// The shortest time between two rounds that a peer's differing root makes us
-/// begin: longer than a round takes, so that two nodes that will never agree do
-/// not keep each other busy.
+/// The minimum time between two rounds that a peer's differing root triggers. It is longer than a
+/// round, so that two nodes that never converge do not keep each other busy.
 const ROUND_INTERVAL_MIN: Duration = Duration::from_secs(10);
 
-/// Questions answered to one peer within [`SERVED_WITHIN`]: a new node asks 18
-/// in its first round with us.
+/// The maximum number of requests from one peer within a rate limit window. A new node sends 18 in
+/// its first round.
 const SERVED_MAX: u32 = 64;
 
-/// See [`SERVED_MAX`].
+/// The window of the rate limit.
 const SERVED_WITHIN: Duration = Duration::from_secs(60);
 
-/// Pages of one round: all nodes there can be, of 256 a page.
+/// The maximum number of pages in a round: enough for a full address book, at 256 records a page.
 const PAGES_MAX: u32 = 16;
 
-/// A question that waits for its answer.
+/// A request that awaits its response.
 #[derive(Debug)]
 struct PendingExchange {
-    /// The buckets asked for; none where the question is whether they differ.
+    /// The requested buckets. Empty for the initial comparison of roots.
     buckets: Vec<u8>,
     pages: u32,
 }
 
-/// What is going on with the peers.
+/// The state of the node record exchange.
 #[derive(Debug, Default)]
 pub(crate) struct Exchange {
-    asked: HashMap<OutboundRequestId, PendingExchange>,
+    pending: HashMap<OutboundRequestId, PendingExchange>,
     begun: BTreeMap<PeerId, Instant>,
     served: BTreeMap<PeerId, (Instant, u32)>,
-    /// When a round was last begun with anybody.
+    /// When a round with any peer last started.
     last: Option<Instant>,
-    /// Whether something was learnt that the peers should hear of soon.
+    /// Whether there are new records that should spread quickly.
     has_news: bool,
-    /// What our record must be newer than: one of ours that is about.
+    /// The issue time of the newest record of this node seen at a peer. The next own record must be
+    /// newer.
     newer_than: Timestamp,
 }
 
 impl Exchange {
-    /// Whether a peer may be answered once more.
+    /// Counts a request, and returns whether it is within the peer's rate limit.
     fn serves(&mut self, peer: PeerId, now: Instant) -> bool {
         let (since, count) = self.served.entry(peer).or_insert((now, 0));
         if now.duration_since(*since) >= SERVED_WITHIN {
@@ -71,8 +71,8 @@ impl Exchange {
         *count <= SERVED_MAX
     }
 
-    /// Forgets a peer that is gone, except that it was answered: coming back
-    /// does not buy more.
+    /// Forgets a disconnected peer. Its request count is kept, so that reconnecting does not reset
+    /// the rate limit.
     fn forget(&mut self, peer: &PeerId, now: Instant) {
         self.begun.remove(peer);
         self.served.retain(|_, (since, _)| now.duration_since(*since) < SERVED_WITHIN);
@@ -80,7 +80,7 @@ impl Exchange {
 }
 
 impl Network {
-    /// Begins a round with a peer, unless one was begun just now.
+    /// Starts a round with a peer, unless one was started recently.
     pub(crate) fn compare_nodes(&mut self, peer: PeerId) {
         let now = self.now();
         let Some(link) = self.links.get(&peer).filter(|_| self.discover) else { return };
@@ -91,16 +91,16 @@ impl Network {
         self.exchange.begun.insert(peer, now.instant);
         self.exchange.last = Some(now.instant);
         let request = self.book.compare(&link.place, now.wall);
-        self.ask_nodes(peer, request, PendingExchange { buckets: Vec::new(), pages: 0 });
+        self.request_nodes(peer, request, PendingExchange { buckets: Vec::new(), pages: 0 });
     }
 
-    /// Begins a round with a random peer when it is time.
+    /// Starts a round with a random peer if one is due.
     pub(crate) fn compare_nodes_due(&mut self) {
         let now = self.now().instant;
         let pace = &self.pace;
         let every = if self.exchange.has_news { pace.exchange_news } else { pace.exchange };
         let due = self.exchange.last.is_none_or(|at| now.duration_since(at) >= every);
-        let choice = self.chance.below(self.links.len());
+        let choice = self.rng.below(self.links.len());
         if due && let Some(peer) = self.links.keys().nth(choice).copied() {
             self.exchange.has_news = false;
             self.exchange.begun.remove(&peer);
@@ -108,7 +108,7 @@ impl Network {
         }
     }
 
-    /// Begins a round with everybody: our own record has changed.
+    /// Starts a round with every peer, after this node's own record has changed.
     pub(crate) fn compare_nodes_with_all(&mut self) {
         let peers: Vec<PeerId> = self.links.keys().copied().collect();
         for peer in peers {
@@ -117,15 +117,15 @@ impl Network {
         }
     }
 
-    /// Forgets the rounds with a peer that is gone.
+    /// Forgets the rounds with a disconnected peer.
     pub(crate) fn end_rounds(&mut self, peer: &PeerId) {
         let now = self.now().instant;
         self.exchange.forget(peer, now);
     }
 
-    fn ask_nodes(&mut self, peer: PeerId, request: NodesRequest, asked: PendingExchange) {
+    fn request_nodes(&mut self, peer: PeerId, request: NodesRequest, pending: PendingExchange) {
         let id = self.swarm.behaviour_mut().peers.send_request(&peer, Ok(request));
-        self.exchange.asked.insert(id, asked);
+        self.exchange.pending.insert(id, pending);
     }
 
     pub(crate) fn on_peers(&mut self, event: EventOf<PeersCodec>) {
@@ -138,13 +138,13 @@ impl Network {
                     self.misbehaved(&peer, &malformed);
                 }
                 Message::Response { request_id, response } => {
-                    if let Some(asked) = self.exchange.asked.remove(&request_id) {
-                        self.take_nodes(peer, asked, response);
+                    if let Some(pending) = self.exchange.pending.remove(&request_id) {
+                        self.on_nodes_response(peer, pending, response);
                     }
                 }
             },
             request_response::Event::OutboundFailure { peer, request_id, error, .. } => {
-                self.exchange.asked.remove(&request_id);
+                self.exchange.pending.remove(&request_id);
                 if let OutboundFailure::Io(error) = error
                     && let Some(malformed) = codec::blame(&error)
                 {
@@ -164,39 +164,44 @@ impl Network {
         let now = self.now();
         let Some(place) = self.links.get(&peer).map(|link| link.place.clone()) else { return };
         if !self.exchange.serves(peer, now.instant) {
-            // Without an answer, and without blame: it may ask again later.
+            // Drop the request without a penalty. The peer may retry later.
             tracing::debug!(%peer, "peer exceeded the rate limit for node record requests");
             return;
         }
         let answer = self.book.answer(request, &place, now.wall);
         let differs = matches!(answer, NodesResponse::Buckets(_));
-        // Fails where the peer has gone already.
+        // This fails if the peer has already disconnected.
         self.swarm.behaviour_mut().peers.send_response(channel, answer).ok();
         if differs {
             self.compare_nodes(peer);
         }
     }
 
-    fn take_nodes(&mut self, peer: PeerId, asked: PendingExchange, response: NodesResponse) {
+    fn on_nodes_response(
+        &mut self,
+        peer: PeerId,
+        pending: PendingExchange,
+        response: NodesResponse,
+    ) {
         let now = self.now();
         let Some(place) = self.links.get(&peer).map(|link| link.place.clone()) else { return };
-        match (response, asked.pages) {
+        match (response, pending.pages) {
             (NodesResponse::Same, 0) => {}
             (NodesResponse::Buckets(theirs), 0) => {
                 let buckets = self.book.differing(&theirs, &place, now.wall);
                 if !buckets.is_empty() {
-                    let request = self.book.ask_newer(buckets.clone());
-                    self.ask_nodes(peer, request, PendingExchange { buckets, pages: 1 });
+                    let request = self.book.request_newer(buckets.clone());
+                    self.request_nodes(peer, request, PendingExchange { buckets, pages: 1 });
                 }
             }
             (NodesResponse::Records { records, more }, 1..) => {
                 let learnt = self.learn_nodes(peer, records);
-                if learnt && more && asked.pages < PAGES_MAX {
-                    let request = self.book.ask_newer(asked.buckets.clone());
-                    self.ask_nodes(
+                if learnt && more && pending.pages < PAGES_MAX {
+                    let request = self.book.request_newer(pending.buckets.clone());
+                    self.request_nodes(
                         peer,
                         request,
-                        PendingExchange { pages: asked.pages + 1, ..asked },
+                        PendingExchange { pages: pending.pages + 1, ..pending },
                     );
                 }
             }
@@ -210,16 +215,15 @@ impl Network {
         }
     }
 
-    /// Takes in records whose form and signature were checked on arrival;
-    /// returns whether anything was new.
-    fn learn_nodes(&mut self, teller: PeerId, records: Vec<Vec<u8>>) -> bool {
+    /// Adds records that the codec has already validated. Returns whether any was new.
+    fn learn_nodes(&mut self, sender: PeerId, records: Vec<Vec<u8>>) -> bool {
         let now = self.now();
-        let Some(link) = self.links.get(&teller) else { return false };
+        let Some(link) = self.links.get(&sender) else { return false };
         let mut new = false;
         for bytes in records {
             let Ok(record) = NodeRecord::decode(bytes) else { continue };
             let keep = |peer: &PeerId| self.links.contains_key(peer) || self.dialler.wants(peer);
-            match self.book.learn(record, (teller, &link.place), keep, now) {
+            match self.book.learn(record, (sender, &link.place), keep, now) {
                 LearnOutcome::News => {
                     self.exchange.has_news = true;
                     new = true;
@@ -231,13 +235,13 @@ impl Network {
                 LearnOutcome::Nothing => {}
             }
         }
-        self.seek();
+        self.dial_from_book();
         new
     }
 
-    /// Signs our record where it is time or our addresses have changed; returns
-    /// whether they have.
-    pub(crate) fn introduce(&mut self) -> bool {
+    /// Signs a new record for this node if a renewal is due or its addresses have changed. Returns
+    /// whether they have changed.
+    pub(crate) fn renew_own_record(&mut self) -> bool {
         let now = self.now().wall;
         let addresses = address::widest(self.own_addresses());
         let held = self.book.own_record();
@@ -259,7 +263,7 @@ impl Network {
             expires_at: issued_at.after(NODE_RECORD_LIFETIME_MAX),
         };
         match NodeRecord::sign(&self.key, &self.federation, &statement) {
-            Ok(record) => self.book.introduce(record),
+            Ok(record) => self.book.set_own_record(record),
             Err(error) => tracing::error!(%error, "cannot sign this node's node record"),
         }
         moved
@@ -271,7 +275,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_peer_is_answered_so_often_a_minute_and_coming_back_buys_no_more() {
+    fn reconnecting_does_not_reset_the_rate_limit() {
         let mut exchange = Exchange::default();
         let (peer, now) = (PeerId::random(), Instant::now());
         for _ in 0..SERVED_MAX {

@@ -12,42 +12,39 @@ use libp2p::PeerId;
 use libp2p::gossipsub::MessageId;
 use libp2p::request_response::{InboundRequestId, ResponseChannel};
 
-/// Announcements that wait to be judged. Gossip forgets them after 12 seconds,
-/// so more would only be reached by 340 new ones a second.
+/// The maximum number of announcements that await validation. Gossip forgets them after 12 seconds,
+/// so it takes 340 a second to reach this.
 const ANNOUNCEMENTS_MAX: usize = 4_096;
 
-/// Announcements of one peer that wait to be judged: twenty a second for as
-/// long as gossip remembers them. The driver judges thousands a second.
+/// The same limit for one peer: twenty a second for as long as gossip remembers them. The driver
+/// validates thousands a second.
 const ANNOUNCEMENTS_PER_PEER_MAX: usize = 256;
 
-/// Questions that wait to be answered: sixteen from each of 256 peers.
+/// The maximum number of requests that await a response: sixteen from each of 256 peers.
 const QUESTIONS_MAX: usize = 4_096;
 
-/// Questions of one peer that wait to be answered: four times what a replica
-/// has in flight.
+/// The same limit for one peer: four times as many as a replica has in flight.
 const QUESTIONS_PER_PEER_MAX: usize = 16;
 
-/// Pages on their way to one peer: one is written while the next is read. More
-/// would only wait in memory, where a peer that reads slowly could pile them
-/// up.
+/// The maximum number of pages in flight to one peer: one is sent while the next is read. More
+/// would only pile up in memory if the peer reads slowly.
 const PAGES_PER_PEER_MAX: usize = 2;
 
-/// Pages on their way to all peers: 128 MiB of memory at most, should all of
-/// them read slowly.
+/// The maximum number of pages in flight to all peers, which take at most 128 MiB of memory.
 const PAGES_MAX: usize = 128;
 
-/// Blocked nodes. Node ids cost nothing, so this only keeps out who keeps
-/// coming back under the same one.
+/// The maximum number of blocked nodes. Node ids cost nothing, so blocking only stops a peer that
+/// reuses its id.
 const BLOCKED_MAX: usize = 1_000;
 
-/// An announcement as gossip knows it.
+/// An announcement's gossip id, and the peer that forwarded it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct PendingAnnouncement {
     pub(crate) message: MessageId,
     pub(crate) from: PeerId,
 }
 
-/// Announcements that wait to be judged.
+/// The announcements that await validation.
 #[derive(Debug, Default)]
 pub(crate) struct Announcements {
     token_last: u64,
@@ -56,9 +53,9 @@ pub(crate) struct Announcements {
 }
 
 impl Announcements {
-    /// Takes one in and returns its token, and the one that had to make room:
-    /// the oldest of its peer, or of the peer that has most of them. It is to
-    /// be ignored, not rejected.
+    /// Adds an announcement and returns its token. If a limit is exceeded, also returns an evicted
+    /// one: the oldest from the same peer, or from the peer that has the most. The caller must
+    /// report that one as ignored, not rejected.
     pub(crate) fn push(
         &mut self,
         waiting: PendingAnnouncement,
@@ -79,7 +76,7 @@ impl Announcements {
         (self.token_last, oldest.and_then(|token| self.take(token)))
     }
 
-    /// Takes one out.
+    /// Removes and returns the announcement with this token.
     pub(crate) fn take(&mut self, token: u64) -> Option<PendingAnnouncement> {
         let waiting = self.waiting.remove(&token)?;
         if let Some(tokens) = self.by_peer.get_mut(&waiting.from) {
@@ -92,14 +89,14 @@ impl Announcements {
     }
 }
 
-/// What becomes of a question.
+/// The result of adding a request.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum PushOutcome {
-    /// The driver is to answer it, under this token.
+    /// The driver must respond to it, using this token.
     Ask(u64, Request),
-    /// It waits until pages of its peer are sent.
+    /// It is held until earlier pages have been sent.
     Held,
-    /// There is no room for it; the peer is told so at once.
+    /// The table is full. The peer's request fails at once.
     Dropped,
 }
 
@@ -110,17 +107,16 @@ struct PendingRequest<I, C> {
     channel: C,
 }
 
-/// Questions that wait to be answered. Dropping one's channel tells the peer at
-/// once that there will be no answer.
+/// The requests that await a response. Dropping a request's channel makes it fail at the peer at
+/// once.
 ///
-/// Questions for pages are passed to the driver only while few pages are on
-/// their way to the peer.
+/// A request for a page reaches the driver only while the pages in flight are within their limits.
 #[derive(Debug)]
 pub(crate) struct PendingRequests<I = InboundRequestId, C = ResponseChannel<Response>> {
     token_last: u64,
     waiting: BTreeMap<u64, PendingRequest<I, C>>,
     held: VecDeque<(PendingRequest<I, C>, Request)>,
-    /// Pages that are made or written.
+    /// The pages that are being built or sent.
     pages: HashMap<I, PeerId>,
 }
 
@@ -132,7 +128,7 @@ impl<I, C> Default for PendingRequests<I, C> {
 }
 
 impl<I: Copy + Eq + Hash, C> PendingRequests<I, C> {
-    /// Takes one in.
+    /// Adds a request.
     pub(crate) fn push(
         &mut self,
         id: I,
@@ -159,20 +155,19 @@ impl<I: Copy + Eq + Hash, C> PendingRequests<I, C> {
         PushOutcome::Ask(self.wait(question), request)
     }
 
-    /// Takes one out, to be answered.
+    /// Removes a request and returns its response channel.
     pub(crate) fn take(&mut self, token: u64) -> Option<C> {
         self.waiting.remove(&token).map(|question| question.channel)
     }
 
-    /// Forgets one that was answered, or whose peer is gone or has waited too
-    /// long.
+    /// Forgets a request that was answered, has timed out or has lost its peer.
     pub(crate) fn ended(&mut self, id: I) {
         self.pages.remove(&id);
         self.waiting.retain(|_, question| question.id != id);
         self.held.retain(|(question, _)| question.id != id);
     }
 
-    /// Returns the next question whose turn has come after it was held.
+    /// Releases the next held request for which there is room.
     pub(crate) fn next_held(&mut self) -> Option<(PeerId, u64, Request)> {
         let index =
             self.held.iter().position(|(question, _)| self.has_room_for_page(&question.peer))?;
@@ -194,7 +189,7 @@ impl<I: Copy + Eq + Hash, C> PendingRequests<I, C> {
     }
 }
 
-/// Returns whether the answer may be a whole page.
+/// Returns whether the response may be a full page.
 fn is_for_page(request: &Request) -> bool {
     match request {
         Request::Since { .. } | Request::Map { .. } | Request::Records { .. } => true,
@@ -210,7 +205,7 @@ fn is_for_page(request: &Request) -> bool {
 pub(crate) struct BlockList(VecDeque<PeerId>);
 
 impl BlockList {
-    /// Takes one in and returns whom that pardons.
+    /// Adds a peer. If the list overflows, returns the oldest one, which must be unblocked.
     pub(crate) fn push(&mut self, peer: PeerId) -> Option<PeerId> {
         if !self.0.contains(&peer) {
             self.0.push_back(peer);
@@ -247,7 +242,7 @@ mod tests {
     }
 
     #[test]
-    fn a_full_table_of_announcements_lets_go_of_who_has_most() {
+    fn a_full_table_evicts_from_the_peer_with_most_announcements() {
         let mut table = Announcements::default();
         let loud: Vec<PeerId> = (0..16).map(|_| PeerId::random()).collect();
         for n in 0..ANNOUNCEMENTS_MAX {

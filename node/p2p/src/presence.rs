@@ -22,8 +22,8 @@ use crate::codec::PresenceCodec;
 use crate::events::EventOf;
 use crate::{Link, Network, NetworkEvent, address};
 
-/// So many of those that connected to us are heard together, and no fewer.
-const HEARD_MIN: usize = 3;
+/// The minimum number of reports that are needed if none comes from a chosen peer.
+const REPORTS_MIN: usize = 3;
 
 /// Connections to one peer. Consecutive requests take turns on them, so this many reach all.
 const CONNECTIONS: usize = 2;
@@ -35,19 +35,19 @@ const OPEN_MAX: usize = 1 + 2 * CONNECTIONS;
 /// How peers see this node.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Reflection {
-    /// How its clock stands beside theirs, by most of them.
+    /// The offset of its clock from theirs, as the median of their reports.
     pub clock: Option<Clock>,
     /// Whether one of them sees two nodes with its identity.
     pub is_double: bool,
 }
 
-/// What was said, and is being asked.
+/// The state of the presence protocol.
 #[derive(Debug)]
 pub(crate) struct Presences {
     life: u64,
     lives: Lives,
-    asked: HashMap<OutboundRequestId, OpenRequest>,
-    said: BTreeMap<PeerId, LastPresence>,
+    open: HashMap<OutboundRequestId, OpenRequest>,
+    last: BTreeMap<PeerId, LastPresence>,
 }
 
 /// A request that has no response yet.
@@ -60,48 +60,49 @@ struct OpenRequest {
     is_probe: bool,
 }
 
-/// What a peer said last.
+/// The state of the last presence exchange with a peer.
 #[derive(Debug)]
 struct LastPresence {
-    asked_at: Instant,
-    of_us: Reflection,
+    sent_at: Instant,
+    reflection: Reflection,
     /// The life in its last request.
     life: Option<u64>,
 }
 
 impl Presences {
-    /// Begins a life.
+    /// Creates the state, with a random id for this life.
     pub(crate) fn begin() -> Self {
-        // Where the system has no chance to give, a second node goes unnoticed.
+        // Without a random number, a duplicate node goes undetected.
         let life = getrandom::u64().unwrap_or_default();
-        Self { life, lives: Lives::default(), asked: HashMap::new(), said: BTreeMap::new() }
+        Self { life, lives: Lives::default(), open: HashMap::new(), last: BTreeMap::new() }
     }
 
-    /// Forgets what a peer said that is gone.
+    /// Forgets the report of a disconnected peer.
     pub(crate) fn forget(&mut self, peer: &PeerId) {
-        self.said.remove(peer);
+        self.last.remove(peer);
     }
 }
 
 impl Network {
     /// Returns how peers see this node.
     pub fn reflection(&self) -> Reflection {
-        let said = self.presences.said.iter().filter(|(_, said)| said.of_us.clock.is_some());
+        let last = self.presences.last.iter().filter(|(_, last)| last.reflection.clock.is_some());
         let is_chosen = |peer| self.links.get(peer).is_some_and(Link::is_chosen);
-        let (chosen, others): (Vec<_>, Vec<_>) =
-            said.map(|(peer, said)| (is_chosen(peer), said.of_us)).partition(|(chosen, _)| *chosen);
-        let heard = match (chosen.len(), others.len()) {
-            (0, HEARD_MIN..) => others,
+        let (chosen, others): (Vec<_>, Vec<_>) = last
+            .map(|(peer, last)| (is_chosen(peer), last.reflection))
+            .partition(|(chosen, _)| *chosen);
+        let reports = match (chosen.len(), others.len()) {
+            (0, REPORTS_MIN..) => others,
             _ => chosen,
         };
         Reflection {
-            clock: Clock::median(heard.iter().filter_map(|(_, said)| said.clock)),
-            is_double: heard.iter().any(|(_, said)| said.is_double),
+            clock: Clock::median(reports.iter().filter_map(|(_, last)| last.clock)),
+            is_double: reports.iter().any(|(_, last)| last.is_double),
         }
     }
 
-    /// Shows this node to a peer, and asks what it sees.
-    pub(crate) fn show_to(&mut self, peer: PeerId) {
+    /// Sends a presence request to a peer.
+    pub(crate) fn send_presence_to(&mut self, peer: PeerId) {
         self.send_presence(peer, false);
     }
 
@@ -112,16 +113,16 @@ impl Network {
             address::node_of(&peer).is_some_and(|node| lives.is_double(&node, now.wall));
         let own = Presence { at: now.wall, life: self.presences.life, is_double };
         let id = self.swarm.behaviour_mut().presence.send_request(&peer, Ok(own));
-        self.presences.asked.insert(id, OpenRequest { peer, sent_at: now, is_probe });
-        let said = self.presences.said.entry(peer);
+        self.presences.open.insert(id, OpenRequest { peer, sent_at: now, is_probe });
+        let last = self.presences.last.entry(peer);
         let unknown =
-            LastPresence { asked_at: now.instant, of_us: Reflection::default(), life: None };
-        said.or_insert(unknown).asked_at = now.instant;
+            LastPresence { sent_at: now.instant, reflection: Reflection::default(), life: None };
+        last.or_insert(unknown).sent_at = now.instant;
     }
 
     /// Sends requests that a peer has triggered, unless too many to it are open.
     fn send_triggered(&mut self, peer: PeerId, count: usize, is_probe: bool) {
-        let open = self.presences.asked.values().filter(|open| open.peer == peer).count();
+        let open = self.presences.open.values().filter(|open| open.peer == peer).count();
         if open + count <= OPEN_MAX && self.links.contains_key(&peer) {
             for _ in 0..count {
                 self.send_presence(peer, is_probe);
@@ -141,11 +142,11 @@ impl Network {
 
     /// Follows up on a peer's request: probes a new life, and refreshes a changed verdict on us.
     fn follow_up(&mut self, peer: PeerId, request: &Presence, is_double: bool) {
-        let Some(said) = self.presences.said.get_mut(&peer) else { return };
-        let has_new_life = said.life.replace(request.life).is_some_and(|life| life != request.life);
+        let Some(last) = self.presences.last.get_mut(&peer) else { return };
+        let has_new_life = last.life.replace(request.life).is_some_and(|life| life != request.life);
         if has_new_life && !is_double {
             self.send_triggered(peer, CONNECTIONS, true);
-        } else if request.is_double != said.of_us.is_double {
+        } else if request.is_double != last.reflection.is_double {
             self.send_triggered(peer, 1, false);
         }
     }
@@ -159,16 +160,16 @@ impl Network {
         }
     }
 
-    /// Shows this node to those that have not seen it for a while.
-    pub(crate) fn show_due(&mut self) {
+    /// Sends presence requests to the peers for which one is due.
+    pub(crate) fn send_due_presences(&mut self) {
         let (now, every) = (Instant::now(), self.pace.presence);
         let is_due = |peer: &&PeerId| {
-            let said = self.presences.said.get(peer);
-            said.is_none_or(|said| now.duration_since(said.asked_at) >= every)
+            let last = self.presences.last.get(peer);
+            last.is_none_or(|last| now.duration_since(last.sent_at) >= every)
         };
         let due: Vec<PeerId> = self.links.keys().filter(is_due).copied().collect();
         for peer in due {
-            self.show_to(peer);
+            self.send_presence_to(peer);
         }
     }
 
@@ -184,27 +185,27 @@ impl Network {
                 let now = self.now().wall;
                 let is_double = self.presences.lives.see(node, request.life, now);
                 let own = Presence { at: now, life: self.presences.life, is_double };
-                // Fails where the peer has gone already.
+                // This fails if the peer has already disconnected.
                 self.swarm.behaviour_mut().presence.send_response(channel, own).ok();
                 self.follow_up(peer, &request, is_double);
             }
             Event::Message { message: Message::Response { request_id, response }, .. } => {
-                let Some(open) = self.presences.asked.remove(&request_id) else { return };
-                let OpenRequest { peer, sent_at: asked, is_probe } = open;
+                let Some(open) = self.presences.open.remove(&request_id) else { return };
+                let OpenRequest { peer, sent_at, is_probe } = open;
                 if let Some(node) = address::node_of(&peer).filter(|_| is_probe) {
                     self.on_probed(peer, node, response.life);
                 }
-                // It was said about halfway between question and answer.
-                let at = asked.wall.after(asked.instant.elapsed() / 2);
+                // Assume that the peer read its clock halfway through the round trip.
+                let at = sent_at.wall.after(sent_at.instant.elapsed() / 2);
                 let clock = Some(Clock::beside(at, response.at));
-                if let Some(said) = self.presences.said.get_mut(&peer) {
-                    said.of_us = Reflection { clock, is_double: response.is_double };
+                if let Some(last) = self.presences.last.get_mut(&peer) {
+                    last.reflection = Reflection { clock, is_double: response.is_double };
                     self.events.push_back(NetworkEvent::Reflected);
                 }
             }
             Event::OutboundFailure { request_id, .. } => {
-                // An older version does not know the question.
-                self.presences.asked.remove(&request_id);
+                // Older versions do not support the protocol.
+                self.presences.open.remove(&request_id);
             }
             Event::InboundFailure { .. } | Event::ResponseSent { .. } => {}
         }

@@ -9,8 +9,8 @@ use oorandom::Rand64;
 pub(crate) struct Rng(Rand64);
 
 impl Rng {
-    /// Seeded by the operating system; should that fail, by a constant, which
-    /// only costs nodes that start together their spread.
+    /// Seeds the generator from the operating system. If that fails, it uses a constant, and nodes
+    /// that start together merely get the same jitter.
     pub(crate) fn new() -> Self {
         Self::seeded(getrandom::u64().unwrap_or(0x5eed))
     }
@@ -19,13 +19,13 @@ impl Rng {
         Self(Rand64::new(seed.into()))
     }
 
-    /// A number below `count`; 0 where there is none.
+    /// Returns a number below `count`, or 0 if `count` is 0.
     pub(crate) fn below(&mut self, count: usize) -> usize {
         let count = u64::try_from(count).unwrap_or(u64::MAX).max(1);
         usize::try_from(self.0.rand_range(0..count)).unwrap_or(0)
     }
 
-    /// A time between half of `around` and one and a half of it.
+    /// Returns a duration between 0.5 and 1.5 times `around`.
     pub(crate) fn jittered(&mut self, around: Duration) -> Duration {
         let thousandths = u32::try_from(self.0.rand_range(500..1_501)).unwrap_or(1_000);
         around.saturating_mul(thousandths) / 1_000

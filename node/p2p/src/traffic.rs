@@ -18,7 +18,7 @@ use futures::{AsyncRead, AsyncWrite};
 use libp2p::PeerId;
 use libp2p::core::muxing::{StreamMuxer, StreamMuxerEvent};
 
-/// Bytes that passed.
+/// Byte counts in both directions.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Bytes {
     /// From the peer.
@@ -50,7 +50,7 @@ pub(crate) struct Traffic {
 }
 
 impl Traffic {
-    /// Counts what passes through a connection with `peer`.
+    /// Wraps a connection with `peer`, so that its traffic is counted.
     pub(crate) fn count<M>(&self, peer: PeerId, inner: M) -> MeteredIo<M> {
         let mut peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
         peers.retain(|_, counters| counters.strong_count() > 0);
@@ -63,13 +63,13 @@ impl Traffic {
         }
     }
 
-    /// Returns what passed between us and a peer since it connected.
+    /// Returns the traffic with a peer since it connected.
     pub(crate) fn of(&self, peer: &PeerId) -> Bytes {
         let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
         peers.get(peer).and_then(Weak::upgrade).map(|it| it.read()).unwrap_or_default()
     }
 
-    /// Returns what passed between us and all peers, also those that left.
+    /// Returns the traffic with all peers, including disconnected ones.
     pub(crate) fn total(&self) -> Bytes {
         self.total.read()
     }

@@ -19,19 +19,19 @@ use crate::ws_inbound::{Call, MESSAGE_BYTES_MAX};
 use crate::ws_transport::InboundWsTransport;
 use crate::{NetworkConfig, NetworkError, TransportKind, tls, ws_inbound};
 
-/// How long a connection may take to be encrypted and multiplexed.
+/// The timeout for negotiating encryption and multiplexing.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The maximum number of streams on one connection: 16 for sync, 16 for files, 8 for replicas, and
 /// room for the smaller protocols. Each may fill a window of 256 KiB.
 const STREAMS_MAX: usize = 64;
 
-/// How long a connection that no part uses is kept. Which connections to keep is
-/// decided in `connection_manager`, and dead ones are found by pings; in an hour each peer
-/// is asked something with a probability of 95 %, so an hour would be too short.
+/// The timeout for an unused connection. It is long because `connection_manager` decides which
+/// connections to keep, and pings detect dead ones. An hour would be too short: a peer gets a
+/// request within that time with a probability of only 95 %.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(24 * 60 * 60);
 
-/// Builds the swarm of a node, and returns where peers are passed on that come by HTTP.
+/// Builds a node's swarm. Also returns the channel for inbound WebSocket connections.
 pub(crate) fn swarm(
     config: &NetworkConfig,
     policy: &Policy,
@@ -43,27 +43,27 @@ pub(crate) fn swarm(
     let transport = match config.transport {
         TransportKind::Tcp => {
             let called = secured(InboundWsTransport::by(calls), key, traffic)?;
-            // Plain TCP would take the address of a WebSocket for one of its own.
+            // WebSocket comes first, because plain TCP would also accept its addresses.
             either(either(over_websocket(policy, key, traffic)?, over_tcp(key, traffic)?), called)
         }
         TransportKind::Memory => secured(MemoryTransport::new(), key, traffic)?,
     };
-    let making_max = usize::try_from(config.limits.pending).unwrap_or(usize::MAX);
-    let transport = Handshakes::bounded(transport, making_max).boxed();
+    let pending_max = usize::try_from(config.limits.pending).unwrap_or(usize::MAX);
+    let transport = Handshakes::bounded(transport, pending_max).boxed();
     let config = swarm::Config::with_tokio_executor().with_idle_connection_timeout(IDLE_TIMEOUT);
     Ok((Swarm::new(transport, behaviour, key.public().to_peer_id(), config), caller))
 }
 
 type Connections = Boxed<(PeerId, StreamMuxerBox)>;
 
-/// Joins two ways, of which the first is tried first.
+/// Combines two transports, of which `one` is tried first.
 fn either(one: Connections, other: Connections) -> Connections {
     one.or_transport(other).map(|made, _| made.into_inner()).boxed()
 }
 
-/// The way to a node that is behind a web server. The certificate there says nothing of
-/// who the node is, which Noise finds out inside; it lets the bytes pass for HTTPS, also
-/// through the proxy of a firewall.
+/// Builds the transport for dialling a node behind a web server. Noise authenticates the node
+/// inside the connection. TLS only makes the traffic look like HTTPS, so that it passes firewalls
+/// and their proxies.
 fn over_websocket(
     policy: &Policy,
     key: &identity::Keypair,
@@ -73,7 +73,7 @@ fn over_websocket(
         return in_websocket(Tunnel::through(proxy), policy, key, traffic);
     }
     let tcp = || tcp::tokio::Transport::new(tcp::Config::default().nodelay(true));
-    // Without a resolver `over_tcp` warns, and no name would lead anywhere.
+    // Without a resolver no host name works, and `over_tcp` logs the warning.
     let Ok(named) = dns::tokio::Transport::system(tcp()) else { return over_tcp(key, traffic) };
     in_websocket(named, policy, key, traffic)
 }

@@ -9,23 +9,23 @@ use std::net::IpAddr;
 use tokio::io::DuplexStream;
 use tokio::sync::mpsc;
 
-/// A peer that has opened a WebSocket.
+/// An inbound WebSocket connection from a peer.
 #[derive(Debug)]
 pub struct Call {
-    /// Where it is; `None` if the proxy in front of the node does not say.
+    /// The peer's IP address, or `None` if the reverse proxy does not provide it.
     pub from: Option<IpAddr>,
-    /// What it sends, and what it is sent.
+    /// The byte stream to and from the peer.
     pub stream: DuplexStream,
 }
 
-/// The longest message of a WebSocket: a node sends one packet of Noise at a time, of 64
-/// KiB, and other libraries put some together.
+/// The size limit of a WebSocket message. A node sends one Noise packet of 64 KiB at a time, but
+/// other libraries batch several.
 pub const MESSAGE_BYTES_MAX: usize = 1024 * 1024;
 
-/// Calls that wait for the network, which takes them as fast as it turns.
+/// The capacity of the channel, which the network drains whenever it is polled.
 const CALLS_MAX: usize = 16;
 
-/// Returns where calls are passed on, and where they are taken.
+/// Creates the channel from the HTTP server to the network layer.
 pub fn channel() -> (mpsc::Sender<Call>, mpsc::Receiver<Call>) {
     mpsc::channel(CALLS_MAX)
 }

@@ -19,20 +19,19 @@ use tokio_util::compat::{Compat, TokioAsyncReadCompatExt as _};
 
 use crate::ws_inbound::Call;
 
-/// The transport.
+/// A transport that only accepts the connections that the HTTP server hands over.
 pub(crate) struct InboundWsTransport {
     calls: mpsc::Receiver<Call>,
     listener: ListenerId,
 }
 
 impl InboundWsTransport {
-    /// Takes the calls that come there.
     pub(crate) fn by(calls: mpsc::Receiver<Call>) -> Self {
         Self { calls, listener: ListenerId::next() }
     }
 }
 
-/// Returns what stands for the place of a caller, of which nobody knows the port.
+/// Returns the multiaddr for an inbound peer, whose port is unknown.
 fn place(ip: IpAddr) -> Multiaddr {
     Multiaddr::from(ip).with(Protocol::Ws("/".into()))
 }
@@ -74,7 +73,7 @@ impl Transport for InboundWsTransport {
                 local_addr: place(Ipv4Addr::UNSPECIFIED.into()),
                 send_back_addr: place(from.unwrap_or(Ipv4Addr::UNSPECIFIED.into())),
             }),
-            // The HTTP side has ended.
+            // A closed channel means that the HTTP server has stopped.
             Poll::Ready(None) | Poll::Pending => Poll::Pending,
         }
     }

@@ -18,16 +18,16 @@ use dela_protocol::node_record::NodeRecord;
 use dela_protocol::time::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::{AddressBook, Entry, PLACES_MAX, Source, address};
+use super::{AddressBook, BookEntry, PLACES_MAX, Source, address};
 
-/// What the first line begins with.
-const FORM: &str = "dela address book 1 ";
+/// The prefix of the first line, with the format version.
+const FORMAT_PREFIX: &str = "dela address book 1 ";
 
-/// The longest file: as many nodes as are kept, each with the longest record in
-/// hexadecimal and room for the rest.
+/// The size limit of the file: a full book, in which each node has the largest record in
+/// hexadecimal and 2 KiB of other fields.
 const BYTES_MAX: usize = NODES_MAX * (2 * NODE_RECORD_BYTES_MAX + 2048);
 
-/// Why a book cannot be used.
+/// A failure to read the address book file.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum FileError {
     #[error(transparent)]
@@ -35,7 +35,7 @@ pub(crate) enum FileError {
     #[error("it is larger than {BYTES_MAX} bytes")]
     TooLong,
     #[error("its format is unknown to this version")]
-    OtherForm,
+    UnknownFormat,
     #[error("it is damaged: its checksum does not match")]
     Damaged,
     #[error("it cannot be parsed: {0}")]
@@ -44,12 +44,12 @@ pub(crate) enum FileError {
     TooMany,
 }
 
-/// One node as it is written down.
+/// One node's entry in the file.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Line {
+struct SavedNode {
     node: NodeId,
-    /// The signed record in hexadecimal; empty where there is none.
+    /// The signed record in hexadecimal, or empty if there is none.
     record: String,
     places: Vec<String>,
     reached_at: Option<Timestamp>,
@@ -57,12 +57,12 @@ struct Line {
     failures: u32,
 }
 
-/// Returns how many nodes a book names; none where there is no book.
+/// Returns the number of nodes in the file, or 0 if it is missing.
 pub(crate) fn count(path: &Path) -> Result<usize, FileError> {
     Ok(read(path)?.len())
 }
 
-fn read(path: &Path) -> Result<Vec<Line>, FileError> {
+fn read(path: &Path) -> Result<Vec<SavedNode>, FileError> {
     let file = match File::open(path) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
         opened => opened?,
@@ -73,12 +73,12 @@ fn read(path: &Path) -> Result<Vec<Line>, FileError> {
     if text.len() > BYTES_MAX {
         return Err(FileError::TooLong);
     }
-    let (first, rest) = text.split_once('\n').ok_or(FileError::OtherForm)?;
-    let hash = first.strip_prefix(FORM).ok_or(FileError::OtherForm)?;
+    let (first, rest) = text.split_once('\n').ok_or(FileError::UnknownFormat)?;
+    let hash = first.strip_prefix(FORMAT_PREFIX).ok_or(FileError::UnknownFormat)?;
     if hash != blake3::hash(rest.as_bytes()).to_hex().as_str() {
         return Err(FileError::Damaged);
     }
-    let lines: Vec<Line> = serde_json::from_str(rest)?;
+    let lines: Vec<SavedNode> = serde_json::from_str(rest)?;
     if lines.len() > NODES_MAX {
         return Err(FileError::TooMany);
     }
@@ -86,8 +86,8 @@ fn read(path: &Path) -> Result<Vec<Line>, FileError> {
 }
 
 impl AddressBook {
-    /// Takes in what the file at `path` has. Nobody is left out for having
-    /// ended or failed: a node that was away long has nothing better.
+    /// Loads the file at `path`. Expired and failing entries are loaded too, because a node that
+    /// has been offline for long has no better ones.
     pub(crate) fn load(&mut self, path: &Path, federation: &FederationId) -> Result<(), FileError> {
         for line in read(path)? {
             let Some(peer) = address::peer_of(&line.node) else { continue };
@@ -100,14 +100,14 @@ impl AddressBook {
                 .filter(|record| record.node() == line.node && record.verify(federation).is_ok());
             let places = address::read(&line.places).into_iter();
             let places = places.filter(|place| self.is_usable(&peer, place)).take(PLACES_MAX);
-            let entry = Entry {
+            let entry = BookEntry {
                 places: places.collect(),
                 reached_at: line.reached_at,
                 failed_at: line.failed_at,
                 failures: line.failures,
-                ..Entry::new(Source::Ours)
+                ..BookEntry::new(Source::Ours)
             };
-            self.entries.entry(peer).or_insert(entry).relocate();
+            self.entries.entry(peer).or_insert(entry).update_group();
             if let Some(record) = record {
                 let addresses = address::read(record.addresses());
                 self.set_record(peer, record, &addresses);
@@ -117,14 +117,14 @@ impl AddressBook {
         Ok(())
     }
 
-    /// Returns the text to write.
+    /// Serialises the book for its file.
     pub(crate) fn text(&self) -> String {
-        let lines: Vec<Line> = self
+        let lines: Vec<SavedNode> = self
             .entries
             .iter()
             .filter_map(|(peer, entry)| {
                 let record = entry.record().map(|record| HEXLOWER.encode(record.bytes()));
-                Some(Line {
+                Some(SavedNode {
                     node: address::node_of(peer)?,
                     record: record.unwrap_or_default(),
                     places: entry.places.iter().map(ToString::to_string).collect(),
@@ -135,6 +135,6 @@ impl AddressBook {
             })
             .collect();
         let json = serde_json::to_string(&lines).unwrap_or_default();
-        format!("{FORM}{}\n{json}", blake3::hash(json.as_bytes()).to_hex())
+        format!("{FORMAT_PREFIX}{}\n{json}", blake3::hash(json.as_bytes()).to_hex())
     }
 }

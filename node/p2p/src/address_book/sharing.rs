@@ -14,35 +14,34 @@ use dela_protocol::node_wire::{self, Known, NodesRequest, NodesResponse};
 use dela_protocol::time::Timestamp;
 use libp2p::Multiaddr;
 
-use super::{AddressBook, Entry, address};
+use super::{AddressBook, BookEntry, address};
 
 impl AddressBook {
-    /// Returns the records to tell a peer seen at `listener`, in the order of
-    /// the nodes' ids.
-    fn told(&self, listener: &Multiaddr, now: Timestamp) -> Vec<&NodeRecord> {
+    /// Returns the records that may be shared with a peer at `listener`, sorted by node id.
+    fn shareable(&self, listener: &Multiaddr, now: Timestamp) -> Vec<&NodeRecord> {
         let near = address::reach(listener);
         let held = self.entries.values().filter_map(|entry| entry.record.as_ref());
-        let mut told: Vec<_> = held
+        let mut shareable: Vec<_> = held
             .chain(&self.own_record)
             .filter(|held| near <= held.reach && held.record.check_time(now).is_ok())
             .map(|held| &held.record)
             .collect();
-        told.sort_by_key(|record| record.node());
-        told
+        shareable.sort_by_key(|record| record.node());
+        shareable
     }
 
     fn digests(&self, listener: &Multiaddr, now: Timestamp) -> Vec<[u8; 8]> {
-        let told = self.told(listener, now);
-        let ids: Vec<_> = told.iter().map(|record| (record.node(), record.id())).collect();
+        let shareable = self.shareable(listener, now);
+        let ids: Vec<_> = shareable.iter().map(|record| (record.node(), record.id())).collect();
         node_wire::bucket_digests(ids.iter().map(|(node, id)| (node, id)))
     }
 
-    /// Asks a peer seen at `listener` whether it knows the same.
+    /// Builds the request that compares root hashes with a peer at `listener`.
     pub(crate) fn compare(&self, listener: &Multiaddr, now: Timestamp) -> NodesRequest {
         NodesRequest::Compare { root: node_wire::root(&self.digests(listener, now)) }
     }
 
-    /// Answers a peer seen at `listener`.
+    /// Builds the response to a request from a peer at `listener`.
     pub(crate) fn answer(
         &self,
         request: &NodesRequest,
@@ -69,7 +68,7 @@ impl AddressBook {
                             .get(name.as_slice())
                             .is_none_or(|known| known.is_older_than(record))
                 };
-                let mut lacked = self.told(listener, now).into_iter().filter(lacks);
+                let mut lacked = self.shareable(listener, now).into_iter().filter(lacks);
                 let records: Vec<_> = lacked
                     .by_ref()
                     .take(NODE_RECORDS_PER_MESSAGE_MAX)
@@ -80,8 +79,7 @@ impl AddressBook {
         }
     }
 
-    /// Returns the buckets in which a peer seen at `listener` has something
-    /// else.
+    /// Returns the buckets whose digests differ from those of a peer at `listener`.
     pub(crate) fn differing(
         &self,
         theirs: &[[u8; 8]],
@@ -90,18 +88,18 @@ impl AddressBook {
     ) -> Vec<u8> {
         let ours = self.digests(listener, now);
         let differ = theirs.iter().zip(&ours).zip(0..=u8::MAX);
-        // What the peer has nothing of has nothing to give.
+        // Skip the buckets that are empty at the peer.
         differ
             .filter(|((theirs, ours), _)| theirs != ours && **theirs != [0; 8])
             .map(|(_, bucket)| bucket)
             .collect()
     }
 
-    /// Asks for what is newer in these buckets than what is held. What is held
-    /// and has ended is named too: the peer may have nothing newer either.
-    pub(crate) fn ask_newer(&self, buckets: Vec<u8>) -> NodesRequest {
+    /// Builds the request for newer records in these buckets. Expired records are listed as known
+    /// too, because the peer may have no newer version.
+    pub(crate) fn request_newer(&self, buckets: Vec<u8>) -> NodesRequest {
         let within = |node: &NodeId| buckets.contains(&node_wire::bucket(node));
-        let held = self.entries.values().filter_map(Entry::record);
+        let held = self.entries.values().filter_map(BookEntry::record);
         let held = held.chain(self.own_record()).filter(|record| within(&record.node()));
         let known = held.map(Known::of).take(dela_protocol::limits::NODES_MAX).collect();
         NodesRequest::Newer { buckets, known }

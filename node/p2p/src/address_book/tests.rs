@@ -29,7 +29,7 @@ fn place(text: &str) -> Multiaddr {
     text.parse().unwrap()
 }
 
-/// A record of a node, signed some seconds after the beginning.
+/// A node's record, issued `seconds` after [`WALL`].
 fn record(number: u16, seconds: u64, addresses: &[&str]) -> NodeRecord {
     let issued_at = WALL.after(Duration::from_secs(seconds));
     let statement = NodeStatement {
@@ -59,15 +59,15 @@ fn now() -> Now {
     Now { wall: WALL, instant: Instant::now() }
 }
 
-/// Takes in a record told by a peer at that place, which is that number.
-fn learn(book: &mut AddressBook, record: NodeRecord, teller: u16, from: &str) -> LearnOutcome {
-    book.learn(record, (peer(teller), &place(from)), |_| false, now())
+/// Adds a record sent by peer number `sender` from the address `from`.
+fn learn(book: &mut AddressBook, record: NodeRecord, sender: u16, from: &str) -> LearnOutcome {
+    book.learn(record, (peer(sender), &place(from)), |_| false, now())
 }
 
 const FAR: &str = "/ip4/192.0.2.9/tcp/1";
 
 #[test]
-fn a_record_is_taken_in_where_it_is_new_holds_and_reaches_us() {
+fn a_record_is_accepted_if_it_is_new_valid_and_in_scope() {
     let mut book = book();
     assert_eq!(learn(&mut book, ordinary(1), 9, FAR), LearnOutcome::News);
     assert_eq!(learn(&mut book, ordinary(1), 9, FAR), LearnOutcome::Nothing, "told before");
@@ -94,7 +94,7 @@ fn a_record_is_taken_in_where_it_is_new_holds_and_reaches_us() {
 
     let own = record(0, 5, &[]);
     assert_eq!(learn(&mut book, own.clone(), 9, FAR), LearnOutcome::Ours(own.issued_at()));
-    book.introduce(own.clone());
+    book.set_own_record(own.clone());
     assert_eq!(learn(&mut book, own, 9, FAR), LearnOutcome::Nothing);
     assert_eq!(book.entries.len(), 2);
 }
@@ -106,8 +106,8 @@ fn addresses_that_cannot_be_dialled_are_kept_for_others_and_not_dialled() {
     assert_eq!(learn(&mut book, odd.clone(), 9, FAR), LearnOutcome::News);
     let chosen = book.choose(|_| false, &BTreeSet::new(), &mut Rng::seeded(1), Instant::now());
     assert_eq!(chosen, None);
-    let told = book.answer(&everything(), &place(FAR), WALL);
-    assert_eq!(told, NodesResponse::Records { records: vec![odd.bytes().to_vec()], more: false });
+    let result = book.answer(&everything(), &place(FAR), WALL);
+    assert_eq!(result, NodesResponse::Records { records: vec![odd.bytes().to_vec()], more: false });
 }
 
 fn everything() -> NodesRequest {
@@ -119,7 +119,7 @@ fn a_flood_from_one_network_takes_half_the_book_and_gives_way_to_others() {
     let mut book = book();
     let half = u16::try_from(NODES_PER_SOURCE_MAX).unwrap();
     book.reached(peer(1), &place(&at(1)), WALL);
-    // From many peers of one network: keys cost nothing.
+    // Many peers in one network count as one source, since keys cost nothing.
     for number in 2..half + 100 {
         let from = format!("/ip4/192.0.{}.1/tcp/1", number % 250);
         learn(&mut book, ordinary(number), number, &from);
@@ -130,7 +130,7 @@ fn a_flood_from_one_network_takes_half_the_book_and_gives_way_to_others() {
         learn(&mut book, ordinary(number), 9, "/ip4/203.0.113.1/tcp/1");
     }
     assert_eq!(book.entries.len(), NODES_MAX);
-    // Others are heard all the same, and the one that was reached stays.
+    // A third source still gets entries, and the reached node stays.
     for number in 20_000..20_100 {
         assert_eq!(
             learn(&mut book, ordinary(number), 8, "/ip4/198.51.100.1/tcp/1"),
@@ -140,36 +140,36 @@ fn a_flood_from_one_network_takes_half_the_book_and_gives_way_to_others() {
     assert_eq!(book.entries.len(), NODES_MAX);
     assert!(book.entries.contains_key(&peer(1)), "reached");
     assert_eq!((20_000..20_100).filter(|n| book.entries.contains_key(&peer(*n))).count(), 100);
-    // Whom we connect to finds room too.
+    // A node that this node reaches also gets an entry.
     book.reached(peer(30_000), &place(&at(30_000)), WALL);
     assert!(book.entries.contains_key(&peer(30_000)));
 }
 
 #[test]
-fn what_fails_goes_first_and_seeds_never() {
+fn failing_nodes_are_evicted_first_and_seeds_never() {
     let mut book = book();
-    let mut chance = Rng::seeded(1);
+    let mut rng = Rng::seeded(1);
     for number in 1..=u16::try_from(NODES_MAX).unwrap() {
-        // All from peers of our own site, which count one by one.
+        // Peers on the private network count as separate sources.
         let learnt = learn(&mut book, ordinary(number), number, "/ip4/10.0.0.7/tcp/1");
         assert_eq!(learnt, LearnOutcome::News);
     }
     for failing in [17, 18] {
         for _ in 0..FAILURES_MAX {
-            book.failed(&peer(failing), &mut chance, now());
+            book.failed(&peer(failing), &mut rng, now());
         }
     }
     let seed = |it: &PeerId| *it == peer(17);
-    let teller = (peer(60_000), &place("/ip4/10.0.0.7/tcp/1"));
-    assert_eq!(book.learn(ordinary(50_000), teller, seed, now()), LearnOutcome::News);
+    let sender = (peer(60_000), &place("/ip4/10.0.0.7/tcp/1"));
+    assert_eq!(book.learn(ordinary(50_000), sender, seed, now()), LearnOutcome::News);
     assert!(book.entries.contains_key(&peer(17)) && !book.entries.contains_key(&peer(18)));
-    // Nobody fails any more, and nobody has told more than one: no room.
-    let teller = (peer(60_000), &place("/ip4/10.0.0.7/tcp/1"));
-    assert_eq!(book.learn(ordinary(50_001), teller, seed, now()), LearnOutcome::Nothing);
+    // No evictable node is failing and no source has more than one entry, so there is no room.
+    let sender = (peer(60_000), &place("/ip4/10.0.0.7/tcp/1"));
+    assert_eq!(book.learn(ordinary(50_001), sender, seed, now()), LearnOutcome::Nothing);
 }
 
 #[test]
-fn the_place_where_a_node_answered_is_not_replaced_by_hearsay() {
+fn a_reached_address_is_not_replaced_by_unverified_ones() {
     let mut book = book();
     let good = place("/ip4/192.0.2.1/tcp/4001");
     book.reached(peer(1), &good, WALL);
@@ -185,17 +185,17 @@ fn the_place_where_a_node_answered_is_not_replaced_by_hearsay() {
     assert_eq!(book.entries[&peer(1)].places.len(), PLACES_MAX);
 }
 
-/// Counts the tries until a node is forgotten, or for two days.
+/// Counts the dials until a node is forgotten, for at most two days.
 fn tries(book: &mut AddressBook) -> (u32, Duration) {
-    let mut chance = Rng::seeded(1);
+    let mut rng = Rng::seeded(1);
     let start = now();
     let mut tries = 0;
     let mut after = Duration::ZERO;
     while !book.entries.is_empty() && after < Duration::from_secs(2 * 24 * 60 * 60) {
         let then = Now { wall: start.wall.after(after), instant: start.instant + after };
-        if book.choose(|_| false, &BTreeSet::new(), &mut chance, then.instant).is_some() {
+        if book.choose(|_| false, &BTreeSet::new(), &mut rng, then.instant).is_some() {
             tries += 1;
-            book.failed(&peer(1), &mut chance, then);
+            book.failed(&peer(1), &mut rng, then);
         }
         after += Duration::from_secs(1);
     }
@@ -211,90 +211,89 @@ fn a_node_that_never_answers_is_tried_less_and_less() {
     assert!(after > Duration::from_secs(10 * 60), "{after:?}");
 
     learn(&mut book, ordinary(1), 9, FAR);
-    let (told, _) = tries(&mut book);
-    assert!((40..80).contains(&told), "{told} tries in two days");
+    let (result, _) = tries(&mut book);
+    assert!((40..80).contains(&result), "{result} tries in two days");
     let mut met = AddressBook::new(peer(0), TransportKind::Tcp);
     met.reached(peer(1), &place(&at(1)), WALL);
     assert!(tries(&mut met).0 > 200, "who answered before is tried more often");
 }
 
 #[test]
-fn a_new_place_of_our_own_or_of_theirs_forgives_what_failed() {
+fn an_address_change_on_either_side_ends_the_backoff() {
     let mut book = book();
-    let mut chance = Rng::seeded(1);
+    let mut rng = Rng::seeded(1);
     learn(&mut book, ordinary(1), 9, FAR);
     book.foreign(&peer(2), Instant::now());
     let due = |book: &AddressBook| {
         book.choose(|_| false, &BTreeSet::new(), &mut Rng::seeded(1), Instant::now()).is_some()
     };
-    book.failed(&peer(1), &mut chance, now());
+    book.failed(&peer(1), &mut rng, now());
     assert!(!due(&book));
-    book.forgive();
+    book.reset_backoff();
     assert!(due(&book));
-    book.failed(&peer(1), &mut chance, now());
+    book.failed(&peer(1), &mut rng, now());
     learn(&mut book, record(1, 60, &[&at(1)]), 9, FAR);
     assert!(!due(&book), "signed again and no other place");
     learn(&mut book, record(1, 90, &["/ip4/192.0.2.1/tcp/1"]), 9, FAR);
     assert!(due(&book));
     book.foreign(&peer(1), Instant::now());
-    book.forgive();
+    book.reset_backoff();
     assert!(!due(&book), "none of ours wherever we are");
 }
 
 #[test]
 fn a_node_that_hangs_up_at_once_is_not_dialled_at_once_again() {
     let mut book = book();
-    let mut chance = Rng::seeded(1);
+    let mut rng = Rng::seeded(1);
     let due = |book: &AddressBook, now: Now| {
-        let mut chance = Rng::seeded(1);
-        book.choose(|_| false, &BTreeSet::new(), &mut chance, now.instant).is_some()
+        let mut rng = Rng::seeded(1);
+        book.choose(|_| false, &BTreeSet::new(), &mut rng, now.instant).is_some()
     };
     let start = now();
     book.reached(peer(1), &place(&at(1)), WALL);
-    book.ended(&peer(1), Duration::from_secs(1), &mut chance, start);
+    book.ended(&peer(1), Duration::from_secs(1), &mut rng, start);
     assert!(!due(&book, start));
     let later = Now { instant: start.instant + 2 * RETRY_AFTER_MAX, ..start };
     book.reached(peer(1), &place(&at(1)), WALL);
-    book.ended(&peer(1), LASTING, &mut chance, later);
+    book.ended(&peer(1), LASTING, &mut rng, later);
     assert!(due(&book, later));
 }
 
 #[test]
-fn dials_are_spread_over_networks_and_half_of_them_go_to_who_answered() {
+fn dials_are_spread_over_networks_and_half_go_to_reached_nodes() {
     let mut book = book();
-    let mut chance = Rng::seeded(3);
+    let mut rng = Rng::seeded(3);
     book.reached(peer(1), &place(&at(1)), WALL);
-    // A flood of names in one network.
+    // A flood of fake nodes in one network.
     for number in 2..1_000 {
         learn(&mut book, record(number, 0, &["/ip4/203.0.113.5/tcp/1"]), 9, FAR);
     }
     let mut met = 0;
     for _ in 0..1_000 {
-        let choice = book.choose(|_| false, &BTreeSet::new(), &mut chance, Instant::now());
+        let choice = book.choose(|_| false, &BTreeSet::new(), &mut rng, Instant::now());
         met += usize::from(choice.unwrap().0 == peer(1));
     }
     assert!((400..600).contains(&met), "{met} of 1000");
-    // One of them is connected: then another network is preferred.
+    // Once one of them is connected, other networks are preferred.
     let near = book.groups([peer(2)].iter());
     for _ in 0..100 {
-        let choice = book.choose(|_| false, &near, &mut chance, Instant::now());
+        let choice = book.choose(|_| false, &near, &mut rng, Instant::now());
         assert_eq!(choice.unwrap().0, peer(1));
     }
-    // Where there is no other network, one makes do.
-    let choice = book.choose(|it| *it == peer(1), &near, &mut chance, Instant::now());
+    // If no other network is available, the same one is used.
+    let choice = book.choose(|it| *it == peer(1), &near, &mut rng, Instant::now());
     assert!(choice.is_some());
 }
 
-/// Lets one book fetch from another until it has all that it can get; returns
-/// the number of questions.
+/// Copies all available records from one book to another, and returns the number of requests.
 fn fetch(to: &mut AddressBook, from: &AddressBook, see: &str) -> usize {
     let see = place(see);
     let NodesResponse::Buckets(theirs) = from.answer(&to.compare(&see, WALL), &see, WALL) else {
         return 1;
     };
     let buckets = to.differing(&theirs, &see, WALL);
-    for asked in 2.. {
-        let request = to.ask_newer(buckets.clone());
+    for requests in 2.. {
+        let request = to.request_newer(buckets.clone());
         let NodesResponse::Records { records, more } = from.answer(&request, &see, WALL) else {
             panic!("another answer");
         };
@@ -303,14 +302,14 @@ fn fetch(to: &mut AddressBook, from: &AddressBook, see: &str) -> usize {
             to.learn(record, (peer(9), &see), |_| false, now());
         }
         if !more {
-            return asked;
+            return requests;
         }
     }
     unreachable!()
 }
 
 #[test]
-fn two_books_become_one_and_then_nothing_is_sent() {
+fn two_books_converge_and_then_nothing_is_sent() {
     let (mut one, mut other) = (book(), AddressBook::new(peer(1), TransportKind::Tcp));
     for number in 2..600 {
         learn(&mut one, ordinary(number), 9, FAR);
@@ -320,34 +319,34 @@ fn two_books_become_one_and_then_nothing_is_sent() {
         learn(&mut other, record, 9, FAR);
     }
     learn(&mut one, record(901, 0, &["/ip4/10.0.0.1/tcp/1"]), 9, "/ip4/10.0.0.2/tcp/1");
-    one.introduce(record(0, 0, &[]));
-    other.introduce(record(1, 0, &[]));
+    one.set_own_record(record(0, 0, &[]));
+    other.set_own_record(record(1, 0, &[]));
     assert_eq!(fetch(&mut other, &one, FAR), 3, "499 records are two pages");
     assert!(fetch(&mut one, &other, FAR) > 1);
     assert_eq!(fetch(&mut one, &other, FAR), 1, "the same");
     assert_eq!(fetch(&mut other, &one, FAR), 1, "the same");
-    let told = one.answer(&everything(), &place(FAR), WALL);
-    assert!(matches!(told, NodesResponse::Records { more: true, .. }));
+    let result = one.answer(&everything(), &place(FAR), WALL);
+    assert!(matches!(result, NodesResponse::Records { more: true, .. }));
     assert_eq!(one.entries.len(), 899 + 1);
     assert_eq!(other.entries.len(), 899, "all but the private one");
-    // After a week nothing of it is told any more.
+    // After a week all records have expired, and none is shared.
     let late = WALL.after(Duration::from_secs(8 * 24 * 60 * 60));
-    let told = one.answer(&everything(), &place(FAR), late);
-    assert_eq!(told, NodesResponse::Records { records: Vec::new(), more: false });
+    let result = one.answer(&everything(), &place(FAR), late);
+    assert_eq!(result, NodesResponse::Records { records: Vec::new(), more: false });
 }
 
 fn saved() -> AddressBook {
     let mut book = book();
-    let mut chance = Rng::seeded(1);
+    let mut rng = Rng::seeded(1);
     book.reached(peer(1), &place(&at(1)), WALL);
     learn(&mut book, ordinary(2), 9, FAR);
-    book.failed(&peer(2), &mut chance, now());
+    book.failed(&peer(2), &mut rng, now());
     learn(&mut book, record(3, 0, &[]), 9, FAR);
     book
 }
 
 #[test]
-fn a_book_comes_back_from_the_disk_and_its_nodes_are_due_however_long_ago() {
+fn a_book_round_trips_through_its_file_without_its_backoff() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("address-book");
     let saved = saved();
@@ -362,7 +361,7 @@ fn a_book_comes_back_from_the_disk_and_its_nodes_are_due_however_long_ago() {
         let chosen = loaded.choose(taken, &near, &mut Rng::seeded(1), Instant::now());
         assert_eq!(chosen.unwrap().1, [place(&at(number))]);
     }
-    // In another federation the records are worth nothing; the places are.
+    // Records signed for another federation are dropped on loading.
     let mut elsewhere = book();
     elsewhere.load(&path, &FederationId::open("other")).unwrap();
     assert!(elsewhere.entries.values().all(|entry| entry.record.is_none()));
@@ -398,7 +397,7 @@ fn a_book_that_is_missing_is_empty_and_a_damaged_one_is_refused() {
 }
 
 #[test]
-fn the_file_keeps_its_form() {
+fn the_file_format_is_stable() {
     let mut book = book();
     book.reached(peer(1), &place("/ip4/192.0.2.1/tcp/4801"), WALL);
     assert_eq!(

@@ -57,7 +57,7 @@ impl FileService for Holder {
 
     fn answer(&self, from: NodeId, question: Question) -> Answer {
         let Question::Audit(challenges) = question else { panic!("only audits are sent") };
-        // The agency shows who the service was told had asked.
+        // Echo the requester's id as the agency, so that tests can check it.
         let agency = AgencyId::from_bytes(*from.as_bytes());
         Answer { agency, replies: challenges.iter().map(|_| Reply::Absent).collect() }
     }
@@ -96,7 +96,7 @@ fn peer_id(network: &Network) -> PeerId {
     *network.swarm.local_peer_id()
 }
 
-/// Adds a node to the address book, but keeps the random choice from falling on it.
+/// Adds a node to the address book, but excludes it from the random peer selection.
 fn introduce(network: &mut Network, peer: PeerId, place: &Multiaddr) {
     let now = network.now();
     network.book.saw(peer, place.clone(), now.wall);
@@ -305,13 +305,13 @@ async fn an_on_demand_connection_counts_only_once_the_random_choice_falls_on_it(
     let (mut a, b, place) = connected_on_demand().await;
     assert_eq!((a.links.len(), a.ordinary(), a.chosen()), (1, 0, 0));
     assert_eq!(a.reflection().clock, None, "its clock is not trusted");
-    a.show();
+    a.publish_known_nodes();
     assert_eq!(a.known().borrow()[0].reached_at, None);
 
     let now = a.now();
     a.book = crate::AddressBook::new(peer_id(&a), TransportKind::Memory);
     a.book.saw(peer_id(&b), place, now.wall);
-    a.seek();
+    a.dial_from_book();
     assert_eq!((a.links.len(), a.ordinary(), a.chosen()), (1, 1, 1));
     assert!(a.book_dials.is_empty() && !a.on_demand.has(&peer_id(&b)));
 }
