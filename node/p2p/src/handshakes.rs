@@ -142,7 +142,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_oldest_handshake_of_the_busiest_network_is_aborted() {
+    fn the_oldest_of_the_largest_network_gives_way() {
         let mut pending = PendingHandshakes { all: VecDeque::new(), count_max: 3 };
         let begin = |pending: &mut PendingHandshakes, network| {
             pending.begin(Some(network), futures::future::pending::<()>())
