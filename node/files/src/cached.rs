@@ -8,7 +8,7 @@ use dela_os::atomic_file;
 use dela_protocol::id::FileId;
 use dela_protocol::pieces::Leaves;
 
-use crate::{Files, PIECES, link_or_copy, with_end};
+use crate::{Files, PIECES, link_or_copy, with_suffix};
 
 impl Files {
     /// Stores a hard link to the file at `path`, which the caller has verified.
@@ -18,7 +18,7 @@ impl Files {
         let (linked, pieces, place) = (self.draft(), self.draft(), self.place(file));
         link_or_copy(path, linked.path())?;
         fs::write(pieces.path(), leaves.bytes())?;
-        fs::rename(pieces.path(), with_end(&place, PIECES))?;
+        fs::rename(pieces.path(), with_suffix(&place, PIECES))?;
         fs::rename(linked.path(), &place)?;
         self.verdicts.forget(file);
         atomic_file::sync_folder(&self.folder)

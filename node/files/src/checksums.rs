@@ -23,13 +23,14 @@ const BLOCK: u64 = BLOCK_BYTES as u64;
 /// The most bytes that are verified at a time. They stay in the processor's cache.
 const CHUNK_BYTES: usize = 256 * 1024;
 
-/// The last bytes of a file. Another format gets another signature.
+/// The magic number at the end of a file. A new format needs a new one.
 const SIGNATURE: [u8; 8] = *b"dela crc";
 
 /// The length of the content, and the signature.
 const FOOTER_BYTES: u64 = 16;
 
-/// Passes content on, and adds its checksums when it is [finished](Self::finish).
+/// A writer that passes content through, and appends its checksums when it is
+/// [finished](Self::finish).
 #[derive(Debug)]
 pub struct ChecksumWriter<W> {
     out: W,
@@ -89,7 +90,7 @@ impl<W: Write> Write for ChecksumWriter<W> {
 /// Reads bytes at a position, without verifying them.
 type RawRead<'a> = &'a dyn Fn(u64, &mut [u8]) -> io::Result<()>;
 
-/// Returns the length of the content of a file of so many bytes.
+/// Validates the footer of a file of `file_bytes` bytes, and returns the length of its content.
 fn content_bytes(raw: RawRead<'_>, file_bytes: u64) -> io::Result<u64> {
     let footer_at = file_bytes.checked_sub(FOOTER_BYTES).ok_or(Damaged::Form)?;
     let mut footer = [[0; 8]; 2];
@@ -146,12 +147,12 @@ pub struct CheckedFile {
 }
 
 impl CheckedFile {
-    /// Opens a file. One without checksums is an error of the kind `InvalidData`.
+    /// Opens a file. A file without checksums causes an `InvalidData` error.
     pub fn open(path: &Path) -> io::Result<Self> {
         Self::new(File::open(path)?, path)
     }
 
-    /// Takes an open file that is at `path`, or is about to be moved there.
+    /// Wraps an open file that is at `path`, or is about to be moved there.
     pub(crate) fn new(file: File, path: &Path) -> io::Result<Self> {
         let raw = |offset, buffer: &mut [u8]| file.read_exact_at(buffer, offset);
         let content_bytes = content_bytes(&raw, file.metadata()?.len())?;

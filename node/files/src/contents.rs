@@ -9,23 +9,24 @@ use serde::{Deserialize, Serialize};
 
 use crate::{ChecksumWriter, EditionSchema};
 
-/// The longest beginning of what a reader writes: what is said of 400 tables.
+/// The size limit of the header, enough for the metadata of 400 tables.
 const HEAD_BYTES_MAX: u32 = 16 * 1024 * 1024;
 
 /// The result of parsing a data file.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct Contents {
-    /// Its tables, in short.
+    /// The outlines of its tables.
     pub tables: Vec<TableOutline>,
     /// The reasons to hold the file until a person confirms that it may be shared.
     pub findings: Vec<Finding>,
-    /// The parts of the file that the privacy check cannot read. They do not hold the file.
+    /// Warnings about the parts of the file that the privacy check cannot read. They do not cause
+    /// the file to be held.
     #[serde(default)]
     pub warnings: Vec<Sentence>,
-    /// What the file says of itself, for whoever describes it.
+    /// The file's embedded metadata, which helps in describing its dataset.
     #[serde(default)]
     pub about: About,
-    /// Why it has no tables, where it has none.
+    /// The reason why it has no tables, if it has none.
     pub refusal: Option<Refusal>,
     /// Whether the refusal is due to the state of the machine rather than the file. The file is
     /// then read again after [`Self::RETRY_AFTER`].
@@ -34,10 +35,10 @@ pub struct Contents {
     /// How its tables were read. `None` for an edition that was signed without a schema.
     #[serde(default)]
     pub schema: Option<EditionSchema>,
-    /// The [key](crate::Instructions::key) of the instructions that give these tables.
+    /// The [key](crate::Instructions::key) of the instructions that produced these tables.
     #[serde(default)]
     pub key: String,
-    /// How many bytes each table takes after this.
+    /// The encoded size of each table that follows the header.
     pub lengths: Vec<u64>,
 }
 
@@ -45,7 +46,7 @@ impl Contents {
     /// How long an interrupted result is used, so that visitors cannot keep the memory full.
     pub const RETRY_AFTER: Duration = Duration::from_secs(10 * 60);
 
-    /// Reads what is said before the tables.
+    /// Reads the header that precedes the tables.
     pub fn read(from: &mut impl Read) -> io::Result<Self> {
         let mut length = [0; 4];
         from.read_exact(&mut length)?;
@@ -61,7 +62,7 @@ impl Contents {
         Ok(serde_json::from_slice(&head)?)
     }
 
-    /// Writes this, the tables after it, and the checksums of both.
+    /// Writes this header, the tables, and the checksums of both.
     pub fn write(&self, tables: &[Vec<u8>], to: &mut impl Write) -> io::Result<()> {
         let head = serde_json::to_vec(self)?;
         let length = u32::try_from(head.len()).map_err(io::Error::other)?;

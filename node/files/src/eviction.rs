@@ -11,11 +11,11 @@ use std::time::SystemTime;
 use dela_os::disk;
 use dela_protocol::id::FileId;
 
-use crate::{Files, NOTE, with_end};
+use crate::{Files, NOTE, with_suffix};
 
 const GIB: u64 = 1024 * 1024 * 1024;
 
-/// The smallest budget: some hundred ordinary tables, which a small server can spare.
+/// The smallest budget. It holds a few hundred ordinary tables, and a small server can spare it.
 const BUDGET_BYTES_MIN: u64 = 2 * GIB;
 
 /// The largest budget: four files of the maximum size with the largest possible tables.
@@ -25,12 +25,12 @@ impl Files {
     /// Records that a cached file was used. The time is kept on its note, because a change to the
     /// file's own metadata would cause it to be hashed again.
     pub fn mark_used(&self, file: &FileId) {
-        let note = File::options().write(true).open(with_end(&self.place(file), NOTE));
+        let note = File::options().write(true).open(with_suffix(&self.place(file), NOTE));
         // If this fails, the file is only evicted sooner.
         note.and_then(|note| note.set_modified(SystemTime::now())).ok();
     }
 
-    /// Evicts files until the others take at most so many bytes.
+    /// Evicts files until the rest take at most `bytes_max` bytes.
     pub fn shrink(&self, bytes_max: u64) -> io::Result<()> {
         self.evict(bytes_max, None)
     }
@@ -48,7 +48,7 @@ impl Files {
         self.make_room_sparing(bytes, None)
     }
 
-    /// Like [`Self::make_room`], for the tables of a cached file of so many bytes.
+    /// Like [`Self::make_room`], for the tables of a cached file whose size is `bytes`.
     pub fn make_room_for_tables(&self, file: &FileId, bytes: u64) -> io::Result<()> {
         self.make_room_sparing(bytes - bytes / 4, Some(file))
     }
@@ -77,7 +77,7 @@ impl Files {
     fn evict(&self, bytes_max: u64, spared: Option<&FileId>) -> io::Result<()> {
         let used_at = |file: &FileId| {
             let path = self.place(file);
-            with_end(&path, NOTE).metadata().or_else(|_| path.metadata()).ok()?.modified().ok()
+            with_suffix(&path, NOTE).metadata().or_else(|_| path.metadata()).ok()?.modified().ok()
         };
         let files = self.all()?.into_iter();
         let mut files: Vec<_> =
@@ -105,7 +105,7 @@ mod tests {
     fn cached(files: &Files, number: u8, bytes: u64) -> FileId {
         let file = FileId::from_bytes([number; 32]);
         File::create(files.place(&file)).unwrap().set_len(bytes).unwrap();
-        let note = File::create(with_end(&files.place(&file), NOTE)).unwrap();
+        let note = File::create(with_suffix(&files.place(&file), NOTE)).unwrap();
         note.set_modified(SystemTime::UNIX_EPOCH + Duration::from_secs(number.into())).unwrap();
         file
     }

@@ -48,8 +48,8 @@ impl Files {
         folder(self.folder()).join(format!("{file}.{key}.{EXTENSION}"))
     }
 
-    /// Returns the path of an export of a file, if it is there, and marks it as used. `key` is the
-    /// hash of everything else that determines its bytes.
+    /// Returns the path of a file's export if it exists, and marks it as used. `key` is the hash of
+    /// everything else that determines its bytes.
     pub fn export(&self, file: &FileId, key: &blake3::Hash) -> Option<PathBuf> {
         let path = self.export_path(file, key);
         let opened = File::open(&path).ok()?;
@@ -59,7 +59,7 @@ impl Files {
         Some(path)
     }
 
-    /// Returns the place to write an export to. It must have only one writer at a time.
+    /// Returns the draft to write an export to. It must have only one writer at a time.
     pub fn export_draft(&self, file: &FileId, key: &blake3::Hash) -> io::Result<Draft> {
         fs::create_dir_all(folder(self.folder()))?;
         Draft::beside(&self.export_path(file, key))
@@ -75,7 +75,7 @@ impl Files {
         let path = self.export_path(file, key);
         self.shrink_exports(EXPORTS_BYTES_MAX.saturating_sub(draft.path().metadata()?.len()))?;
         fs::rename(draft.path(), &path)?;
-        // The file may have been taken back while the export was written.
+        // The file may have been removed while the export was written.
         if self.find(file).is_none() {
             unless_missing(fs::remove_file(&path))?;
             return Err(io::ErrorKind::NotFound.into());

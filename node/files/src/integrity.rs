@@ -14,17 +14,17 @@ use std::time::{Duration, Instant, SystemTime};
 use dela_protocol::id::FileId;
 
 use crate::repair::FaultObserver;
-use crate::{CheckedFile, Contents, Files, PIECES, Parsing, TABLES, with_end};
+use crate::{CheckedFile, Contents, Files, PIECES, Parsing, TABLES, with_suffix};
 
-/// How long a result is used for serving. This bounds how long corruption that leaves the
+/// How long a result is trusted when serving. This bounds how long corruption that leaves the
 /// metadata unchanged goes unnoticed, and how often a visitor can cause a file to be hashed.
 const SERVED_FOR: Duration = Duration::from_secs(60);
 
-/// A result is used one second longer for so many bytes of its file. Hashing then takes about 1 %
-/// of the time of even a slow disk, and rarely delays a query of a large table.
+/// A result is trusted one second longer for each this many bytes of its file. Hashing then takes
+/// about 1 % of the time of even a slow disk, and rarely delays a query of a large table.
 const BYTES_PER_SECOND_SERVED: u64 = 1024 * 1024;
 
-/// The largest file that is hashed without a noticeable delay for those that wait behind it.
+/// The largest file that can be hashed without noticeably delaying other requests.
 const SMALL_FILE_BYTES_MAX: u64 = 32 * 1024 * 1024;
 
 /// A result for a file that changed this recently is not cached: file times are coarse, so a
@@ -171,7 +171,8 @@ impl Files {
 
     fn stamps(&self, file: &FileId) -> [Option<Stamp>; 3] {
         let path = self.place(file);
-        ["", TABLES, PIECES].map(|end| with_end(&path, end).metadata().ok().as_ref().map(Stamp::of))
+        ["", TABLES, PIECES]
+            .map(|end| with_suffix(&path, end).metadata().ok().as_ref().map(Stamp::of))
     }
 }
 
@@ -182,14 +183,14 @@ pub fn has_hash(path: &Path, file: &FileId) -> bool {
     read.is_ok() && FileId::from_bytes(*hasher.finalize().as_bytes()) == *file
 }
 
-/// Returns whether the tables beside a file are whole. Reads all of them.
+/// Returns whether the tables next to a file are complete. Reads all of them.
 fn has_tables(path: &Path) -> io::Result<bool> {
-    let path = with_end(path, TABLES);
+    let path = with_suffix(path, TABLES);
     if let Ok(tables) = CheckedFile::open(&path) {
         return Ok(tables.verify().is_ok());
     }
-    // Releases up to 0.2.0 wrote no checksums. Such tables are no fault: they are never queried,
-    // but rebuilt at their first use.
+    // Releases up to 0.2.0 wrote no checksums. Such tables do not count as damaged, because they
+    // are rebuilt before their first query.
     let mut tables = File::open(path)?;
     let contents = Contents::read(&mut tables)?;
     let end = contents

@@ -41,27 +41,27 @@ pub use schema::{Changes, EditionSchema, Instructions};
 use tables::TableCache;
 pub use tables::{StoredTable, table_in};
 
-/// The end of the name of the hashes of a file's pieces.
+/// The suffix of the file with the piece hashes.
 const PIECES: &str = ".pieces";
 
-/// The end of the name of what is noted beside a file.
+/// The suffix of a file's note.
 const NOTE: &str = ".of";
 
-/// All that lies beside a file.
-const BESIDE: [&str; 3] = [TABLES, PIECES, NOTE];
+/// The suffixes of all sidecar files.
+const SIDECARS: [&str; 3] = [TABLES, PIECES, NOTE];
 
-/// The end of the name of what is not whole yet.
+/// The suffix of an incomplete file.
 const DRAFT: &str = ".draft";
 
-/// The end of the name of what a reader made of a file.
+/// The suffix of the file with the parsed tables.
 const TABLES: &str = ".tables";
 
-/// The files of one node. Cloning shares them.
+/// A folder of content-addressed files. Clones share its caches.
 #[derive(Debug, Clone)]
 pub struct Files {
     folder: Arc<PathBuf>,
     drafts: Arc<AtomicU64>,
-    ready: Arc<TableCache>,
+    table_cache: Arc<TableCache>,
     verdicts: Arc<Verdicts>,
     parsing: Parsing,
 }
@@ -69,15 +69,14 @@ pub struct Files {
 /// When the files of a folder are parsed into tables.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Parsing {
-    /// Before they are stored. A file without whole tables is incomplete.
+    /// Before they are stored. A file whose tables are missing or damaged is incomplete.
     Always,
     /// At their first query.
     OnDemand,
     Never,
 }
 
-/// A file that is not whole, or not kept yet: it goes when this is dropped, unless it waits
-/// for somebody's word.
+/// A temporary file. It is deleted on drop, unless it is [waiting](Self::waiting) for a decision.
 #[derive(Debug)]
 pub struct Draft {
     path: PathBuf,
@@ -85,22 +84,22 @@ pub struct Draft {
 }
 
 impl Draft {
-    /// Takes up a file that waits.
+    /// Wraps a file that is waiting for a decision, and so is not deleted on drop.
     pub const fn waiting(path: PathBuf) -> Self {
         Self { path, waits: true }
     }
 
-    /// Returns a place for a temporary file that goes with another one.
+    /// Returns a draft whose name is derived from `path`.
     pub fn beside(path: &Path) -> io::Result<Self> {
-        Ok(Self { path: std::path::absolute(with_end(path, DRAFT))?, waits: false })
+        Ok(Self { path: std::path::absolute(with_suffix(path, DRAFT))?, waits: false })
     }
 
-    /// Has it wait no longer.
+    /// Deletes the file, even if it is waiting.
     pub fn forget(mut self) {
         self.waits = false;
     }
 
-    /// Returns where it lies.
+    /// Returns its path.
     pub fn path(&self) -> &Path {
         &self.path
     }
@@ -109,13 +108,13 @@ impl Draft {
 impl Drop for Draft {
     fn drop(&mut self) {
         if !self.waits {
-            // It was kept, or the next start removes it.
+            // On failure, the file has already been moved, or the next start removes it.
             fs::remove_file(&self.path).ok();
         }
     }
 }
 
-/// A whole file, and what its bytes are called.
+/// A completely received file, with its hashes.
 #[derive(Debug)]
 pub struct Received {
     /// The temporary file that holds the bytes.
@@ -125,7 +124,7 @@ pub struct Received {
     pub file: FileId,
     /// Their SHA-256 hash.
     pub sha256: Sha256,
-    /// How many they are.
+    /// The size of the file.
     pub bytes: u64,
 }
 
@@ -142,7 +141,7 @@ impl Files {
         Self::open(data.join(data_folder::FILES), Parsing::Always)
     }
 
-    /// Opens the copies of others' files within a data folder.
+    /// Opens the cache of other agencies' files within a data folder.
     pub fn copies(data: &Path) -> io::Result<Self> {
         Self::open(data.join(data_folder::COPIES), Parsing::OnDemand)
     }
@@ -154,22 +153,22 @@ impl Files {
 
     fn open(folder: PathBuf, parsing: Parsing) -> io::Result<Self> {
         fs::create_dir_all(&folder)?;
-        // What was on its way when the node ended: drafts, and what was to lie beside them.
+        // Delete the leftovers of interrupted writes: drafts, and sidecars without their file.
         for entry in fs::read_dir(&folder)? {
             let entry = entry?;
             let name = entry.file_name().to_string_lossy().into_owned();
-            let beside = BESIDE.iter().find_map(|end| name.strip_suffix(end));
-            let is_alone = beside.is_some_and(|file| !folder.join(file).is_file());
-            if is_alone || name.ends_with(DRAFT) || name.ends_with(atomic_file::DRAFT) {
+            let beside = SIDECARS.iter().find_map(|end| name.strip_suffix(end));
+            let is_orphan = beside.is_some_and(|file| !folder.join(file).is_file());
+            if is_orphan || name.ends_with(DRAFT) || name.ends_with(atomic_file::DRAFT) {
                 fs::remove_file(entry.path())?;
             }
         }
-        let (drafts, ready, verdicts) = Default::default();
+        let (drafts, table_cache, verdicts) = Default::default();
         exports::clear(&folder)?;
-        Ok(Self { folder: Arc::new(folder), drafts, ready, verdicts, parsing })
+        Ok(Self { folder: Arc::new(folder), drafts, table_cache, verdicts, parsing })
     }
 
-    /// Returns the folder in which they lie.
+    /// Returns the folder that holds the files.
     pub fn folder(&self) -> &Path {
         &self.folder
     }
@@ -180,13 +179,13 @@ impl Files {
         if has_room { Ok(()) } else { Err(io::ErrorKind::StorageFull.into()) }
     }
 
-    /// Returns a place for a file that is on its way.
+    /// Returns a draft with a new name in this folder.
     pub fn draft(&self) -> Draft {
         let number = self.drafts.fetch_add(1, Ordering::Relaxed);
         Draft { path: self.folder.join(format!("{number}{DRAFT}")), waits: false }
     }
 
-    /// Finds out what a file is called that has come whole.
+    /// Hashes and syncs a completely written draft.
     pub fn received(draft: Draft) -> io::Result<Received> {
         let mut file = File::open(draft.path())?;
         let (mut blake3, mut sha256) = (blake3::Hasher::new(), sha2::Sha256::new());
@@ -215,25 +214,25 @@ impl Files {
     pub fn keep(&self, received: &Received, tables: &Draft) -> io::Result<()> {
         let path = self.place(&received.file);
         File::open(tables.path())?.sync_all()?;
-        // What is beside it first: where the file is, they are.
-        fs::rename(tables.path(), with_end(&path, TABLES))?;
-        atomic_file::replace(&with_end(&path, PIECES), &received.leaves.bytes())?;
+        // Write the sidecars first, so that a stored file always has them.
+        fs::rename(tables.path(), with_suffix(&path, TABLES))?;
+        atomic_file::replace(&with_suffix(&path, PIECES), &received.leaves.bytes())?;
         // A hard link leaves the upload in place until its edition is signed.
         let linked = self.draft();
         link_or_copy(received.draft.path(), linked.path())?;
         fs::rename(linked.path(), &path)?;
-        self.ready.forget(&received.file);
+        self.table_cache.forget(&received.file);
         self.verdicts.forget(&received.file);
         atomic_file::sync_folder(&self.folder)
     }
 
-    /// Puts a stored file and its tables into another folder as well. Returns whether the file
-    /// was there to be put.
+    /// Links or copies a stored file and its tables into another folder. Returns false if the file
+    /// is missing.
     pub fn link_into(&self, file: &FileId, folder: &Path) -> io::Result<bool> {
         let Some(path) = self.find(file) else { return Ok(false) };
         for end in ["", TABLES] {
-            let (from, to) = (with_end(&path, end), folder.join(format!("{file}{end}")));
-            let draft = with_end(&to, DRAFT);
+            let (from, to) = (with_suffix(&path, end), folder.join(format!("{file}{end}")));
+            let draft = with_suffix(&to, DRAFT);
             // An intact copy from an earlier move must not be replaced by a damaged one.
             let is_there = if end.is_empty() { has_hash(&to, file) } else { to.exists() };
             if from.exists() && !is_there {
@@ -245,7 +244,7 @@ impl Files {
         Ok(true)
     }
 
-    /// Takes in the file at `path` as if it had been uploaded, and leaves it where it is.
+    /// Receives the file at `path` as if it had been uploaded, and leaves the original in place.
     pub fn receive_from(&self, path: &Path) -> io::Result<Received> {
         let draft = self.draft();
         link_or_copy(path, draft.path())?;
@@ -261,25 +260,25 @@ impl Files {
         self.folder.join(file.to_string())
     }
 
-    /// Returns where a file lies; `None` where it is not here.
+    /// Returns the path of a file, or `None` if it is not stored here.
     pub fn find(&self, file: &FileId) -> Option<PathBuf> {
         Some(self.place(file)).filter(|path| path.is_file())
     }
 
-    /// Returns how many bytes a file takes on the disk, with what lies beside it.
+    /// Returns the total size of a file and its sidecars.
     pub fn bytes_of(&self, file: &FileId) -> u64 {
         let path = self.place(file);
-        let beside = BESIDE.iter().map(|end| with_end(&path, end));
+        let beside = SIDECARS.iter().map(|end| with_suffix(&path, end));
         let all = beside.chain([path.clone()]);
         all.map(|path| path.metadata().map_or(0, |is| is.len())).sum()
     }
 
-    /// Notes something beside a file.
+    /// Writes a file's note, replacing any earlier one.
     pub fn note(&self, file: &FileId, text: &str) -> io::Result<()> {
-        atomic_file::replace(&with_end(&self.place(file), NOTE), text.as_bytes())
+        atomic_file::replace(&with_suffix(&self.place(file), NOTE), text.as_bytes())
     }
 
-    /// Returns what is noted beside files.
+    /// Returns the notes of all files.
     pub fn notes(&self) -> io::Result<Vec<(FileId, String)>> {
         let mut notes = Vec::new();
         for entry in fs::read_dir(&*self.folder)? {
@@ -296,7 +295,7 @@ impl Files {
         Ok(notes)
     }
 
-    /// Returns all files that are here.
+    /// Returns the ids of all stored files.
     pub fn all(&self) -> io::Result<BTreeSet<FileId>> {
         let mut all = BTreeSet::new();
         for entry in fs::read_dir(&*self.folder)? {
@@ -305,14 +304,14 @@ impl Files {
         Ok(all)
     }
 
-    /// Removes files. Those that come meanwhile stay.
+    /// Deletes these files, with their sidecars and exports.
     pub fn remove(&self, gone: &BTreeSet<FileId>) -> io::Result<()> {
         for file in gone {
-            self.ready.forget(file);
+            self.table_cache.forget(file);
             self.verdicts.forget(file);
             let path = self.place(file);
-            // The file first: what is beside it is nothing without it.
-            let beside = BESIDE.iter().map(|end| with_end(&path, end));
+            // Delete the file first. Sidecars that a crash leaves are removed at the next start.
+            let beside = SIDECARS.iter().map(|end| with_suffix(&path, end));
             for path in core::iter::once(path.clone()).chain(beside) {
                 match fs::remove_file(path) {
                     Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
@@ -323,7 +322,8 @@ impl Files {
         if self.parsing == Parsing::Never { Ok(()) } else { self.remove_exports(gone) }
     }
 
-    /// Answers another node; `None` if the file is missing or damaged, or has no such piece.
+    /// Returns the data that a peer requests, or `None` if the file is missing or damaged, or has
+    /// no such piece.
     pub fn answer(&self, question: &PieceQuestion) -> Option<Vec<u8>> {
         let (PieceQuestion::Leaves(file) | PieceQuestion::Piece(file, _)) = question;
         if self.condition(file) != Condition::Intact {
@@ -333,9 +333,9 @@ impl Files {
     }
 }
 
-/// Returns the result of reading the file at `path`, which is stored beside it.
+/// Reads the parser's result for the file at `path` from its sidecar.
 pub fn contents_beside(path: &Path) -> io::Result<Contents> {
-    let path = with_end(path, TABLES);
+    let path = with_suffix(path, TABLES);
     match CheckedFile::open(&path) {
         Ok(tables) => Contents::read(&mut tables.reader()),
         // Releases up to 0.2.0 wrote no checksums.
@@ -354,7 +354,7 @@ fn link_or_copy(from: &Path, to: &Path) -> io::Result<()> {
     })
 }
 
-fn with_end(path: &Path, end: &str) -> PathBuf {
+fn with_suffix(path: &Path, end: &str) -> PathBuf {
     let mut name = path.as_os_str().to_owned();
     name.push(end);
     name.into()
@@ -371,7 +371,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_kept_goes_and_what_is_kept_is_under_its_hash() {
+    fn drafts_are_deleted_and_kept_files_are_stored_under_their_hash() {
         let folder = tempfile::tempdir().unwrap();
         let files = Files::own(folder.path()).unwrap();
         let one = received(&files, "abc");
@@ -401,12 +401,12 @@ mod tests {
         let files = Files::copies(folder.path()).unwrap();
         let (good, damaged) = (FileId::from_bytes([1; 32]), FileId::from_bytes([2; 32]));
         files.note(&good, "text").unwrap();
-        fs::write(with_end(&files.place(&damaged), NOTE), [0xff]).unwrap();
+        fs::write(with_suffix(&files.place(&damaged), NOTE), [0xff]).unwrap();
         assert!(files.notes().unwrap().contains(&(good, "text".to_owned())));
     }
 
     #[test]
-    fn what_was_on_its_way_when_the_node_ended_is_removed() {
+    fn leftovers_of_interrupted_writes_are_removed_at_startup() {
         let folder = tempfile::tempdir().unwrap();
         let files = Files::own(folder.path()).unwrap();
         let file = FileId::from_bytes([7; 32]);

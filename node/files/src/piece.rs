@@ -10,7 +10,7 @@ use std::time::Duration;
 use dela_protocol::id::FileId;
 use dela_protocol::pieces::{self, Leaves, PIECE_BYTES, PIECES_MAX, PieceQuestion};
 
-use crate::{Condition, Files, PIECES, with_end};
+use crate::{Condition, Files, PIECES, with_suffix};
 
 /// The size of one piece hash.
 const LEAF_BYTES: u64 = 32;
@@ -40,7 +40,7 @@ impl Files {
     pub(crate) fn leaves(&self, file: &FileId) -> io::Result<Leaves> {
         let (path, mut stored) = (self.place(file), Vec::new());
         let length = path.metadata()?.len();
-        let hashes = File::open(with_end(&path, PIECES))?;
+        let hashes = File::open(with_suffix(&path, PIECES))?;
         hashes.take(PIECES_MAX * LEAF_BYTES + 1).read_to_end(&mut stored)?;
         Leaves::read(&stored, file, length).ok_or_else(|| self.mismatch(file))
     }

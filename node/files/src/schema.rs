@@ -1,4 +1,4 @@
-//! What a publisher signs about the tables of one edition, and the instructions for reading a file.
+//! The signed schema of an edition's tables, and the instructions for reading a file.
 
 use dela_protocol::edition::TableOutline;
 use dela_protocol::id::FileId;
@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 /// whenever the reader gives another result for the same file and instructions.
 const READER_VERSION: u32 = 5;
 
-/// What a publisher signs about the tables of one edition.
+/// The description of one edition's tables that its publisher signs.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]
@@ -53,7 +53,8 @@ impl EditionSchema {
         serde_json::to_string(self).expect("a schema has only texts, numbers and lists")
     }
 
-    /// Reads what any agency has signed, within the limits of the reader's own output.
+    /// Parses a signed schema from any agency, and truncates it to the limits of the reader's own
+    /// output.
     pub fn decode(json: &str) -> Option<Self> {
         let mut schema: Self = serde_json::from_str(json).ok()?;
         schema.tables.truncate(TABLES_MAX);
@@ -86,7 +87,7 @@ impl Instructions {
     /// Everything is left to inference.
     pub const INFER: Self = Self::Supplied(Vec::new());
 
-    /// Returns the key of the tables that are read by these instructions.
+    /// Returns the cache key for tables that are read with these instructions.
     pub fn key(&self) -> String {
         let json = serde_json::to_vec(&(READER_VERSION, self));
         blake3::hash(&json.expect("instructions have only texts, numbers and lists")).to_string()

@@ -1,8 +1,8 @@
 //! The parsed tables beside a stored file, and a cache of the handles of those queried recently.
 //!
 //! Invariants:
-//! - A table is returned only for the key of the instructions that it was read by. Two datasets may
-//!   name the same bytes with different schemas, and neither gets the other's rows.
+//! - A table is returned only for the key of the instructions that it was read with. Two datasets
+//!   may name the same bytes with different schemas, and neither gets the other's rows.
 //! - Every read of a table is verified against its checksums.
 
 use std::fs::{self, File};
@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 use dela_protocol::id::FileId;
 use dela_tables::{Damaged, Refusal, TableFile};
 
-use crate::{CheckedFile, Contents, Draft, Files, TABLES, with_end};
+use crate::{CheckedFile, Contents, Draft, Files, TABLES, with_suffix};
 
 /// The memory of the cached handles: that of one table with the most columns.
 const CACHE_BYTES_MAX: usize = 24 * 1024 * 1024;
@@ -76,32 +76,32 @@ impl TableCache {
 impl Files {
     /// Returns a table if it is in the cache.
     pub fn cached_table(&self, file: &FileId, key: &str, index: usize) -> Option<TableFile> {
-        let entries = self.ready.entries();
-        let is_it = |one: &&CachedTable| (one.file, &*one.key, one.index) == (*file, key, index);
-        let one = entries.iter().find(is_it)?;
+        let entries = self.table_cache.entries();
+        let matches = |one: &&CachedTable| (one.file, &*one.key, one.index) == (*file, key, index);
+        let one = entries.iter().find(matches)?;
         Some(one.table.clone())
     }
 
     /// Returns the size of the stored tables of a file, if it is here.
     pub fn table_bytes(&self, file: &FileId) -> Option<u64> {
-        with_end(&self.place(file), TABLES).metadata().ok().map(|metadata| metadata.len())
+        with_suffix(&self.place(file), TABLES).metadata().ok().map(|metadata| metadata.len())
     }
 
     /// Verifies and opens all stored tables of a file, as the table reader wrote them.
     pub fn open_tables(&self, file: &FileId) -> io::Result<File> {
-        let tables = CheckedFile::open(&with_end(&self.place(file), TABLES))?;
+        let tables = CheckedFile::open(&with_suffix(&self.place(file), TABLES))?;
         tables.verify()?;
         Ok(tables.into_file())
     }
 
     /// Opens a table of a stored file.
     pub fn table(&self, file: &FileId, key: &str, index: usize) -> io::Result<StoredTable> {
-        self.open_table(&with_end(&self.place(file), TABLES), file, key, index)
+        self.open_table(&with_suffix(&self.place(file), TABLES), file, key, index)
     }
 
-    /// Like [`Self::table`], but leaves the cache to visitors' queries.
+    /// Like [`Self::table`], but bypasses the cache, which is reserved for visitors' queries.
     pub fn peek_table(&self, file: &FileId, key: &str, index: usize) -> io::Result<StoredTable> {
-        open(&with_end(&self.place(file), TABLES), key, index)
+        open(&with_suffix(&self.place(file), TABLES), key, index)
     }
 
     /// Replaces the stored tables of a file with newly read ones, and returns one of those.
@@ -112,12 +112,12 @@ impl Files {
         key: &str,
         index: usize,
     ) -> io::Result<StoredTable> {
-        self.ready.forget(file);
+        self.table_cache.forget(file);
         let table = self.open_table(tables.path(), file, key, index);
-        let stored = with_end(&self.place(file), TABLES);
+        let stored = with_suffix(&self.place(file), TABLES);
         File::open(tables.path())?.sync_all()?;
         fs::rename(tables.path(), &stored)?;
-        // The file may have been taken back while it was read.
+        // The file may have been removed while it was parsed.
         if self.find(file).is_none() {
             self.remove(&[*file].into())?;
             return Err(io::ErrorKind::NotFound.into());
@@ -133,7 +133,7 @@ impl Files {
         key: &str,
         index: usize,
     ) -> io::Result<StoredTable> {
-        let place = with_end(&self.place(file), TABLES);
+        let place = with_suffix(&self.place(file), TABLES);
         let opened = File::open(path).and_then(|opened| CheckedFile::new(opened, &place));
         let storage = match opened {
             Ok(storage) => Arc::new(storage),
@@ -141,7 +141,7 @@ impl Files {
         };
         let stored = find(&storage, key, index).or_else(outdated)?;
         if let StoredTable::Found(table) = &stored {
-            self.ready.insert(CachedTable {
+            self.table_cache.insert(CachedTable {
                 file: *file,
                 key: key.to_owned(),
                 index,

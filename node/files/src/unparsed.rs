@@ -12,13 +12,13 @@ use dela_os::atomic_file;
 use dela_protocol::id::FileId;
 use dela_protocol::pieces::{self, Leaves, PIECE_BYTES};
 
-use crate::{Files, NOTE, PIECES, is_damage, with_end};
+use crate::{Files, NOTE, PIECES, is_damage, with_suffix};
 
 impl Files {
     /// Moves a verified and synced file from `source` into the folder, durably.
     pub fn keep_unparsed(&self, file: &FileId, source: &Path, leaves: &Leaves) -> io::Result<()> {
         let path = self.place(file);
-        atomic_file::replace(&with_end(&path, PIECES), &leaves.bytes())?;
+        atomic_file::replace(&with_suffix(&path, PIECES), &leaves.bytes())?;
         fs::rename(source, &path)?;
         self.verdicts.forget(file);
         atomic_file::sync_folder(&self.folder)
@@ -26,7 +26,7 @@ impl Files {
 
     /// Returns the note of a file. It is empty if there is none.
     pub fn note_of(&self, file: &FileId) -> io::Result<String> {
-        match fs::read(with_end(&self.place(file), NOTE)) {
+        match fs::read(with_suffix(&self.place(file), NOTE)) {
             Err(error) if is_damage(&error) => Ok(String::new()),
             read => Ok(String::from_utf8_lossy(&read?).into_owned()),
         }
@@ -34,7 +34,7 @@ impl Files {
 
     /// Returns when a file was stored or last scrubbed.
     pub fn verified_at(&self, file: &FileId) -> Option<SystemTime> {
-        with_end(&self.place(file), PIECES).metadata().and_then(|it| it.modified()).ok()
+        with_suffix(&self.place(file), PIECES).metadata().and_then(|it| it.modified()).ok()
     }
 
     /// Hashes a whole file, and returns whether it is intact. If it is, its piece hashes are
@@ -46,7 +46,7 @@ impl Files {
             Err(error) if !is_damage(&error) => return Err(error),
             Ok(_) | Err(_) => return Ok(false),
         };
-        let hashes = with_end(&path, PIECES);
+        let hashes = with_suffix(&path, PIECES);
         if self.leaves(file).is_ok() {
             File::options().write(true).open(hashes)?.set_modified(SystemTime::now())?;
         } else if path.is_file() {
@@ -111,7 +111,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let files = Files::replicas(folder.path()).unwrap();
         let (file, _) = stored(&files);
-        let hashes = with_end(&files.place(&file), PIECES);
+        let hashes = with_suffix(&files.place(&file), PIECES);
         fs::write(&hashes, [7; 96]).unwrap();
         assert!(is_damage(&files.piece(&file, 0).unwrap_err()));
         assert!(files.scrub(&file).unwrap());
