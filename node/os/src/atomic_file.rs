@@ -5,7 +5,7 @@ use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write as _};
 use std::path::Path;
 
-/// The end of the name of what is not written whole yet.
+/// The suffix of a temporary file that is still being written.
 pub const DRAFT: &str = ".new";
 
 /// Replaces a file that others on this machine may read.
@@ -18,8 +18,7 @@ pub fn replace_private(path: &Path, content: &[u8]) -> io::Result<()> {
     replace_as(path, content, 0o600)
 }
 
-/// Replaces a file, which gets the permissions `mode` less what the process's mask
-/// takes away.
+/// Replaces a file. It gets the permissions `mode`, restricted by the umask.
 pub fn replace_as(path: &Path, content: &[u8], mode: u32) -> io::Result<()> {
     let folder = folder_of(path);
     fs::create_dir_all(folder)?;
@@ -30,7 +29,7 @@ pub fn replace_as(path: &Path, content: &[u8], mode: u32) -> io::Result<()> {
     sync_folder(folder)
 }
 
-/// Writes a file in its place; it is durable when its folder is ([`sync_folder`]).
+/// Writes and syncs a file in place. A new file is durable only after [`sync_folder`].
 pub fn write(path: &Path, content: &[u8], mode: u32) -> io::Result<()> {
     let mut options = OpenOptions::new();
     options.write(true).create(true).truncate(true);
@@ -40,7 +39,7 @@ pub fn write(path: &Path, content: &[u8], mode: u32) -> io::Result<()> {
     file.sync_all()
 }
 
-/// Has a file made with these permissions, where the system knows them.
+/// Sets the permissions for a new file, on Unix.
 pub fn set_mode(options: &mut OpenOptions, mode: u32) {
     #[cfg(unix)]
     std::os::unix::fs::OpenOptionsExt::mode(options, mode);
@@ -48,13 +47,13 @@ pub fn set_mode(options: &mut OpenOptions, mode: u32) {
     let _ = (options, mode);
 }
 
-/// Makes the names in a folder durable.
+/// Syncs a folder, which makes its entries durable.
 pub fn sync_folder(folder: &Path) -> io::Result<()> {
-    // Only Unix has folders that can be opened and synced.
+    // Folders can only be opened and synced on Unix.
     if cfg!(unix) { File::open(folder)?.sync_all() } else { Ok(()) }
 }
 
-/// Makes a folder durable with all that is in it.
+/// Syncs a folder and everything in it, recursively.
 pub fn sync_all(folder: &Path) -> io::Result<()> {
     for entry in fs::read_dir(folder)? {
         let entry = entry?;
@@ -67,7 +66,7 @@ pub fn sync_all(folder: &Path) -> io::Result<()> {
     sync_folder(folder)
 }
 
-/// Returns the folder a path lies in.
+/// Returns a path's parent folder, or `.` if it has none.
 pub fn folder_of(path: &Path) -> &Path {
     let parent = path.parent().filter(|parent| !parent.as_os_str().is_empty());
     parent.unwrap_or_else(|| Path::new("."))

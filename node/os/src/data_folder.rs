@@ -7,17 +7,17 @@ pub const STORE: &str = "store";
 pub const SEARCH: &str = "search";
 /// The searchable cell values of shared files.
 pub const VALUES: &str = "values";
-/// How far the agency's sequence is used.
+/// The high-water mark of the agency's sequence.
 pub const HIGH_WATER: &str = "high-water";
 /// The acts of the federation's council.
 pub const COUNCIL_ACTS: &str = "council-acts";
-/// The other nodes that are known.
+/// The address book of known nodes.
 pub const ADDRESS_BOOK: &str = "address-book";
-/// How the catalogues were, day by day.
+/// Daily statistics of the catalogues.
 pub const HISTORY: &str = "history";
-/// How data were used.
+/// Usage counts.
 pub const COUNTS: &str = "counts";
-/// The sources.
+/// The state of harvest sources.
 pub const SOURCES: &str = "sources";
 /// The files that the agency shares.
 pub const FILES: &str = "files";
@@ -33,7 +33,7 @@ pub const GUARDS: &str = "guards";
 pub const RESTORED_RECORDS: &str = "restored-records";
 /// The address at which the running node serves HTTP.
 pub const HTTP_ADDRESS: &str = "http-address";
-/// Copies of files that others share.
+/// The cache of other agencies' files.
 pub const COPIES: &str = "copies";
 /// Replicas of other agencies' files, which this node has offered to keep.
 pub const REPLICAS: &str = "replicas";
@@ -47,25 +47,25 @@ pub const REMOVALS: &str = "removals";
 pub const EXPORTS: &str = "exports";
 /// Combined tables and their parts, in one folder for each specification.
 pub const COMBINED: &str = "combined";
-/// What belongs to federations that the node has left.
+/// The state from federations that the node has left.
 pub const ELSEWHERE: &str = "elsewhere";
-/// Room that is kept for the next start.
+/// Disk space reserved for the next start.
 pub const RESERVE: &str = "reserve";
-/// What opens writing.
+/// The node's own API token, which grants write access.
 pub const TOKEN: &str = "token";
-/// What others may do who hold a token with a name.
+/// The named API tokens and their roles.
 pub const TOKENS: &str = "tokens";
-/// What the webhook was told.
+/// The webhook's delivery state.
 pub const TOLD: &str = "told";
-/// Who did what.
+/// The audit log.
 pub const TRACE: &str = "trace";
 /// When the folder was last backed up.
 pub const BACKED_UP: &str = "backed-up";
 /// Present while the node runs with old settings because a reload failed.
 pub const RELOAD_FAILED: &str = "reload-failed";
-/// What is known of links.
+/// The results of link checks.
 pub const LINKS: &str = "links";
-/// Letters from the public.
+/// Submissions from the public.
 pub const INBOX: &str = "inbox";
 /// The agency's name and other details, as saved in the web UI.
 pub const AGENCY_DETAILS: &str = "agency-details";

@@ -13,47 +13,48 @@ use std::{fs, io};
 
 use crate::data_folder::RESERVE;
 
-/// Room that is left for whatever else is on the disk: the day's log of a busy server.
+/// The space that is left free for other programs: a day's logs on a busy server.
 const SPARE_BYTES: u64 = 512 * 1024 * 1024;
 
 /// The space that replicas leave free, or a third of a small disk. It is enough to publish a file
 /// of the maximum size, which needs four times that, and to go on replicating records.
 const PUBLISHING_BYTES: u64 = 5 * 1024 * 1024 * 1024;
 
-/// What the reserve holds: what the store and the search write when they are opened.
+/// The size of the reserve file, which covers the writes of opening the store and the search index.
 const RESERVE_BYTES: u64 = 16 * 1024 * 1024;
 
-/// How often is looked: the store writes some megabytes in that time.
-const LOOK_EVERY: Duration = Duration::from_millis(100);
+/// How long a measurement of the free space is cached. The store writes a few megabytes in that
+/// time.
+const MEASURE_EVERY: Duration = Duration::from_millis(100);
 
-/// How much room there is.
+/// Whether the disk has enough free space.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum DiskSpace {
-    /// Enough for everybody.
+    /// There is enough for replication.
     Ample,
-    /// Enough for this node, and not for what others publish.
+    /// The remaining space is kept for this node's own agency, and replication pauses.
     Short {
-        /// Bytes that are free.
+        /// The free bytes.
         free: u64,
-        /// Bytes that must be, before others' records are taken in again.
+        /// The free bytes needed to resume replication.
         wanted: u64,
     },
 }
 
-/// The disk of the data folder.
+/// Monitors the disk that holds the data folder.
 #[derive(Debug)]
 pub struct Disk {
     folder: PathBuf,
-    looked: Option<(Instant, DiskSpace)>,
+    measured: Option<(Instant, DiskSpace)>,
 }
 
 impl Disk {
-    /// Looks after the disk of a data folder.
+    /// Creates a monitor for the disk of a folder.
     pub fn of(folder: &Path) -> Self {
-        Self { folder: folder.to_owned(), looked: None }
+        Self { folder: folder.to_owned(), measured: None }
     }
 
-    /// Gives up the reserve where there is no other room to start.
+    /// Deletes the reserve file if the disk has too little space to start.
     pub fn make_room(&self) {
         let Ok((free, total)) = space(&self.folder) else { return };
         let path = self.folder.join(RESERVE);
@@ -62,63 +63,65 @@ impl Disk {
         }
     }
 
-    /// Keeps as much for the next start as there is, up to what it takes.
+    /// Grows the reserve file to its full size, or as far as the free space allows.
     pub fn keep_reserve(&self) {
         let Ok((free, total)) = space(&self.folder) else { return };
         let path = self.folder.join(RESERVE);
         let kept = fs::metadata(&path).map_or(0, |kept| kept.len());
         let wanted = reserve_of(total).min(kept.saturating_add(free));
         if kept < wanted
-            && let Err(error) = keep(&path, wanted)
+            && let Err(error) = allocate(&path, wanted)
         {
             tracing::debug!(%error, "cannot reserve disk space for the next start");
         }
     }
 
-    /// Returns how much room there is.
+    /// Returns whether there is enough free space, and restores the reserve after a shortage.
     pub fn room(&mut self) -> DiskSpace {
-        if let Some((at, room)) = self.looked
-            && at.elapsed() < LOOK_EVERY
+        if let Some((at, room)) = self.measured
+            && at.elapsed() < MEASURE_EVERY
         {
             return room;
         }
-        // Where the system does not say, writing will.
-        let room = self.look().unwrap_or(DiskSpace::Ample);
-        if room == DiskSpace::Ample && self.looked.is_some_and(|(_, before)| before != room) {
+        // If the space cannot be measured, a failing write will reveal a full disk.
+        let room = self.measure().unwrap_or(DiskSpace::Ample);
+        if room == DiskSpace::Ample && self.measured.is_some_and(|(_, before)| before != room) {
             self.keep_reserve();
         }
-        self.looked = Some((Instant::now(), room));
+        self.measured = Some((Instant::now(), room));
         room
     }
 
-    fn look(&self) -> io::Result<DiskSpace> {
+    fn measure(&self) -> io::Result<DiskSpace> {
         let (free, total) = space(&self.folder)?;
         let wanted = SPARE_BYTES.min(total / 4);
         Ok(if free < wanted { DiskSpace::Short { free, wanted } } else { DiskSpace::Ample })
     }
 
-    /// Returns whether so many bytes of replicas would leave enough space for the node's own work.
+    /// Returns whether storing `bytes` of replicas would leave enough space for the node's own
+    /// work.
     pub fn takes_replicas(&self, bytes: u64) -> bool {
         space(&self.folder).map_or(true, |(free, total)| {
             free.saturating_sub(bytes) >= PUBLISHING_BYTES.min(total / 3)
         })
     }
 
-    /// Returns whether there is room to publish so many bytes.
+    /// Returns whether there is space to publish `bytes` of data.
     pub fn takes(&self, bytes: u64) -> bool {
-        // Written with what it replaces, and again when the store tidies up.
+        // The data coexists with the version that it replaces, and is copied when the store
+        // compacts.
         let wanted = bytes.saturating_mul(3);
         space(&self.folder)
             .map_or(true, |(free, total)| free >= wanted.saturating_add(reserve_of(total)))
     }
 }
 
-/// Returns how large the reserve is on a disk of this size.
+/// Returns the size of the reserve on a disk of `total` bytes.
 fn reserve_of(total: u64) -> u64 {
     RESERVE_BYTES.min(total / 20)
 }
 
-/// Returns how many bytes are free for us, and how many there are.
+/// Returns the bytes available to this user, and the size of the disk.
 #[cfg(unix)]
 pub fn space(folder: &Path) -> io::Result<(u64, u64)> {
     let disk = rustix::fs::statvfs(folder)?;
@@ -131,20 +134,20 @@ pub fn space(_: &Path) -> io::Result<(u64, u64)> {
     Err(io::ErrorKind::Unsupported.into())
 }
 
-/// Takes room for the reserve; where that fails, there is none.
+/// Allocates the reserve file, or deletes it if that fails.
 #[cfg(unix)]
-fn keep(path: &Path, bytes: u64) -> io::Result<()> {
+fn allocate(path: &Path, bytes: u64) -> io::Result<()> {
     let file = fs::OpenOptions::new().write(true).create(true).truncate(false).open(path)?;
     let taken = rustix::fs::fallocate(&file, rustix::fs::FallocateFlags::empty(), 0, bytes);
     if taken.is_err() {
-        // Not every file system can, and an empty file would keep nothing.
+        // Not every file system supports `fallocate`, and an empty file reserves nothing.
         fs::remove_file(path)?;
     }
     Ok(())
 }
 
 #[cfg(not(unix))]
-fn keep(_: &Path, _: u64) -> io::Result<()> {
+fn allocate(_: &Path, _: u64) -> io::Result<()> {
     Ok(())
 }
 
@@ -162,7 +165,7 @@ mod tests {
         let kept = size();
         assert!(kept <= reserve_of(total));
         if kept > 1 {
-            // What was kept on a disk that was nearly full is not enough for ever.
+            // A small reserve from a nearly full disk grows once there is space.
             let reserve = fs::File::options().write(true).open(folder.path().join(RESERVE));
             reserve.unwrap().set_len(1).unwrap();
             disk.keep_reserve();

@@ -17,11 +17,10 @@ use serde::de::DeserializeOwned;
 
 use crate::atomic_file;
 
-/// The longest file: ids of half a million records in hexadecimal, all of them
-/// missing.
+/// The size limit of a file. It fits the hexadecimal ids of half a million missing records.
 const BYTES_MAX: u64 = 128 * 1024 * 1024;
 
-/// Why a file cannot be read.
+/// A failure to read a state file.
 #[derive(Debug, thiserror::Error)]
 pub enum StateFileError {
     /// The operating system reported an error.
@@ -41,7 +40,7 @@ pub enum StateFileError {
     Content(#[from] serde_json::Error),
 }
 
-/// Reads a file of a form: `dela source 1`.
+/// Reads a file whose format name is `form`, such as `dela source 1`.
 pub fn read<T: DeserializeOwned>(path: &Path, form: &str) -> Result<T, StateFileError> {
     let mut text = String::new();
     File::open(path)?.take(BYTES_MAX + 1).read_to_string(&mut text)?;
@@ -56,12 +55,12 @@ pub fn read<T: DeserializeOwned>(path: &Path, form: &str) -> Result<T, StateFile
     Ok(serde_json::from_str(rest)?)
 }
 
-/// Writes a file, whole or not at all, and durably.
+/// Writes a file atomically and durably.
 pub fn write(path: &Path, form: &str, content: &impl Serialize) -> io::Result<()> {
     atomic_file::replace_private(path, &seal(form, content)?)
 }
 
-/// Returns what such a file holds.
+/// Returns the bytes of a file with this content: the header line and the JSON.
 pub fn seal(form: &str, content: &impl Serialize) -> io::Result<Vec<u8>> {
     let json = serde_json::to_string(content)?;
     Ok(format!("{form} {}\n{json}", blake3::hash(json.as_bytes()).to_hex()).into_bytes())

@@ -18,22 +18,22 @@ pub use seccomp::{Limits, confine, limit_output};
 /// The exit code of a process that ended by a panic, which is a bug.
 pub const EXIT_PANICKED: u8 = 70;
 
-/// What a process is started for.
+/// The task that a subprocess is started for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Role {
-    /// To read a stranger's document.
+    /// To parse an untrusted document.
     Reader,
-    /// To read the tables of a stranger's file.
+    /// To read the tables of an untrusted file.
     TableReader,
-    /// To read what a server of statistics says.
+    /// To parse the response of a statistics server.
     StatisticsReader,
     /// To evaluate a `robots.txt` file.
     RobotsReader,
     /// To conform the tables of a file to a specification.
     Conformer,
-    /// To look whether a store can be opened.
+    /// To check whether a store can be opened.
     Examiner,
-    /// To write a store anew.
+    /// To compact a store.
     Compactor,
 }
 
@@ -48,7 +48,7 @@ impl Role {
         Self::Compactor,
     ];
 
-    /// Returns the argument that says so.
+    /// Returns the command-line argument that selects this role.
     const fn argument(self) -> &'static str {
         match self {
             Self::Reader => "read-document",
@@ -62,9 +62,8 @@ impl Role {
     }
 }
 
-/// This program, which does what it is started for before anything else. Only
-/// [`begin`] makes one, so a program that does not call it cannot start itself
-/// without end.
+/// Proof that this program dispatches on its role at startup. Only [`begin`] creates one, so a
+/// program that does not call it cannot spawn itself in an endless loop.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Program(());
 
@@ -73,7 +72,7 @@ pub struct Program(());
 ///
 /// The caller must carry out the role and exit.
 pub fn begin() -> Result<Program, (Role, Skip<ArgsOs>)> {
-    seccomp::leave_no_core();
+    seccomp::disable_core_dumps();
     let mut arguments = std::env::args_os().skip(1);
     let first = arguments.next();
     let is_first = |role: &Role| first.as_deref() == Some(OsStr::new(role.argument()));
@@ -81,46 +80,46 @@ pub fn begin() -> Result<Program, (Role, Skip<ArgsOs>)> {
 }
 
 impl Program {
-    /// Returns the command that starts this program in a role. It inherits nothing
-    /// of the environment, which may hold secrets.
+    /// Returns the command that starts this program in a role. The environment is cleared, because
+    /// it may hold secrets.
     pub fn command(self, role: Role) -> std::io::Result<Command> {
         let mut command = if cfg!(target_os = "linux") {
-            // Also where an upgrade has replaced the file: the two sides are always of
-            // one version.
+            // This works even after an upgrade has replaced the file, so both sides have one
+            // version.
             Command::new("/proc/self/exe")
         } else {
             Command::new(std::env::current_exe()?)
         };
         command.arg(role.argument()).env_clear();
-        // The allocator would take a gigabyte before there is a limit to it.
+        // The allocator would otherwise commit a gigabyte before the memory limit is set.
         command.env("MIMALLOC_ARENA_EAGER_COMMIT", "0");
         Ok(command)
     }
 }
 
-/// How a process ended that did not do what it was started for.
+/// The cause of a subprocess's failure.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum WorkerExit {
-    /// It wanted more memory than it may have, or more room for what it writes.
+    /// It exceeded its limit on memory or on output size.
     Memory,
-    /// Its stack was full.
+    /// Its stack overflowed.
     Depth,
-    /// It used more of the processor than it may.
+    /// It exceeded its CPU time limit.
     Work,
-    /// The system ended it: the machine's memory is full, or somebody did.
+    /// It was killed, by the system's out-of-memory killer or by a user.
     Killed,
     /// A bug.
     Bug,
 }
 
 impl WorkerExit {
-    /// Finds out how a process ended, by its status and by what it said last.
-    pub fn of(status: ExitStatus, said: &str) -> Self {
-        // The words are those of Rust's runtime; the tests die in each of these ways.
-        if said.contains("memory allocation of") {
+    /// Classifies a failure by the exit status and the text on stderr.
+    pub fn of(status: ExitStatus, stderr: &str) -> Self {
+        // These messages come from Rust's runtime. The tests trigger each case.
+        if stderr.contains("memory allocation of") {
             return Self::Memory;
         }
-        if said.contains("has overflowed its stack") {
+        if stderr.contains("has overflowed its stack") {
             return Self::Depth;
         }
         #[cfg(unix)]

@@ -5,20 +5,18 @@
 
 use std::io;
 
-/// What a process may take.
+/// The resource limits of a sandboxed process.
 #[derive(Debug, Clone, Copy)]
 pub struct Limits {
     /// Bytes of memory.
     pub memory_bytes: u64,
-    /// Seconds of a processor's time.
+    /// Seconds of CPU time.
     pub processor_seconds: u64,
 }
 
-/// Keeps what the process has in memory, keys among it, out of files that the system
-/// would write when it dies.
-pub(super) fn leave_no_core() {
-    // Where the system refuses one of them there is the other, and the unit's own
-    // limit.
+/// Disables core dumps, which would write the process's memory, including keys, to a file.
+pub(super) fn disable_core_dumps() {
+    // If one call fails, the other and the systemd unit's limit still apply.
     #[cfg(target_os = "linux")]
     rustix::process::set_dumpable_behavior(rustix::process::DumpableBehavior::NotDumpable).ok();
     #[cfg(target_os = "linux")]
@@ -29,24 +27,24 @@ pub(super) fn leave_no_core() {
 const NOTHING: rustix::process::Rlimit =
     rustix::process::Rlimit { current: Some(0), maximum: Some(0) };
 
-/// Gives up all that reading does not need: files, sockets, other processes, and
-/// more memory and time than `limits` has.
+/// Sandboxes this process. It can then not open files or sockets, start processes, or use more
+/// memory and CPU time than `limits` allows.
 #[cfg(target_os = "linux")]
 pub fn confine(limits: Limits) -> io::Result<()> {
     use rustix::process::Resource;
-    // On a full machine the system is to end this process, and not the node.
+    // Make the out-of-memory killer choose this process before the node.
     drop(std::fs::write("/proc/self/oom_score_adj", "1000"));
-    // It works when nobody else wants to: searches go before.
+    // Lower the priority, so that searches come first.
     rustix::process::nice(10).ok();
     let Limits { memory_bytes, processor_seconds } = limits;
-    for (what, soft, hard) in [
+    for (resource, soft, hard) in [
         (Resource::Data, memory_bytes, memory_bytes),
-        // A second more, or it ends as on a machine whose memory is full.
+        // The hard limit is a second later, because its SIGKILL looks like running out of memory.
         (Resource::Cpu, processor_seconds, processor_seconds + 1),
-        // None beyond those that are open: no file, and no socket.
+        // No new file descriptors, so no files or sockets.
         (Resource::Nofile, 0, 0),
     ] {
-        lower_limit(what, soft, hard)?;
+        lower_limit(resource, soft, hard)?;
     }
     if let Err(error) = filter() {
         use std::io::Write as _;
@@ -55,13 +53,14 @@ pub fn confine(limits: Limits) -> io::Result<()> {
     Ok(())
 }
 
-/// Lets the process write no more than so many bytes into a file.
+/// Limits the size of the files that this process writes.
 #[cfg(target_os = "linux")]
 pub fn limit_output(bytes: u64) -> io::Result<()> {
     lower_limit(rustix::process::Resource::Fsize, bytes, bytes)
 }
 
-/// Sets a resource limit. A lower one that the operator has set stays, since it cannot be raised.
+/// Sets a resource limit. A lower limit that the operator has set is kept, since it cannot be
+/// raised.
 #[cfg(target_os = "linux")]
 fn lower_limit(resource: rustix::process::Resource, soft: u64, hard: u64) -> io::Result<()> {
     let inherited = rustix::process::getrlimit(resource).maximum.unwrap_or(u64::MAX);
@@ -69,21 +68,21 @@ fn lower_limit(resource: rustix::process::Resource, soft: u64, hard: u64) -> io:
     Ok(rustix::process::setrlimit(resource, rustix::process::Rlimit { current, maximum })?)
 }
 
-/// Elsewhere a process of its own is all there is.
+/// Does nothing. Outside Linux, the separate process is the only isolation.
 #[cfg(not(target_os = "linux"))]
 pub fn limit_output(_: u64) -> io::Result<()> {
     Ok(())
 }
 
-/// Elsewhere a process of its own is all there is.
+/// Does nothing. Outside Linux, the separate process is the only isolation.
 #[cfg(not(target_os = "linux"))]
 pub fn confine(_: Limits) -> io::Result<()> {
     Ok(())
 }
 
-/// Lets the process make those system calls alone with which it reads what it was
-/// given, takes memory and ends. Others are refused and not punished: the next C
-/// library makes others.
+/// Installs a seccomp filter that allows only the system calls for I/O on open descriptors, memory
+/// management and exiting. Other calls fail with `EPERM` instead of killing the process, because a
+/// future C library may make new ones.
 #[cfg(target_os = "linux")]
 fn filter() -> Result<(), Box<dyn std::error::Error>> {
     use seccompiler::{BpfProgram, SeccompAction, SeccompFilter};
@@ -104,7 +103,7 @@ fn filter() -> Result<(), Box<dyn std::error::Error>> {
         libc::SYS_exit,
         libc::SYS_exit_group,
         libc::SYS_sigaltstack,
-        // To end by a signal, which tells how.
+        // For aborting with a signal, which shows the parent the cause.
         libc::SYS_rt_sigaction,
         libc::SYS_rt_sigprocmask,
         libc::SYS_rt_sigreturn,

@@ -6,11 +6,11 @@ use std::process::Stdio;
 
 use super::*;
 
-/// Names the way to die for the process that is to.
+/// The environment variable that selects how the child process crashes.
 const WAY: &str = "DELA_TEST_WAY_TO_DIE";
 
-/// Dies in a way, within limits.
-#[expect(clippy::exit, reason = "this is one of the ways")]
+/// Enters the sandbox, and crashes in the given way.
+#[expect(clippy::exit, reason = "exiting is one of the tested failures")]
 fn die(way: &str) {
     let mut output = tempfile::tempfile().unwrap();
     limit_output(1_000).unwrap();
@@ -27,18 +27,18 @@ fn die(way: &str) {
             assert!(Command::new("/bin/true").status().is_err(), "a program was started");
             std::process::exit(0);
         }
-        // To be ended by the test.
+        // Block until the test kills the process.
         _ => drop(std::io::stdin().read(&mut [0])),
     }
 }
 
-#[expect(unconditional_recursion, reason = "the stack is to be filled")]
+#[expect(unconditional_recursion, reason = "the test overflows the stack")]
 fn deeper(depth: u64) -> u64 {
     let room = std::hint::black_box([depth; 512]);
     deeper(depth + 1) + room.iter().sum::<u64>()
 }
 
-/// Has this test die in a way, and returns how that looks from outside.
+/// Runs a child that crashes in the given way, and returns the classification of its exit.
 fn death(way: &str) -> Option<WorkerExit> {
     let mut command = Command::new(std::env::current_exe().unwrap());
     command.args(["--exact", "subprocess::tests::each_way_to_die_is_told_from_the_others"]);
@@ -49,8 +49,8 @@ fn death(way: &str) -> Option<WorkerExit> {
         child.kill().unwrap();
     }
     let ended = child.wait_with_output().unwrap();
-    let said = String::from_utf8_lossy(&ended.stderr);
-    (!ended.status.success()).then(|| WorkerExit::of(ended.status, &said))
+    let stderr = String::from_utf8_lossy(&ended.stderr);
+    (!ended.status.success()).then(|| WorkerExit::of(ended.status, &stderr))
 }
 
 #[cfg(target_os = "linux")]
