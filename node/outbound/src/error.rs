@@ -2,7 +2,7 @@
 
 use ureq::http::{HeaderMap, StatusCode};
 
-/// The reason why the policy gave no connection.
+/// The reason why a connection failed under the policy.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum ConnectError {
@@ -15,7 +15,7 @@ pub enum ConnectError {
     /// The connection to the proxy itself failed.
     #[error("the proxy cannot be reached: {0}")]
     ProxyUnreachable(String),
-    /// The proxy wants credentials, or other ones.
+    /// The proxy requires credentials, or has rejected them.
     #[error("the proxy requires a valid user name and password (HTTP 407)")]
     ProxyAuthentication,
     /// The proxy's rules forbid the request.
@@ -41,8 +41,9 @@ impl ConnectError {
         }
     }
 
-    /// Returns the failure that a response reports, if the proxy wrote it instead of the server.
-    /// Only a 407 and Squid's error pages can be told from the server's own errors.
+    /// Returns the failure that a response reports, if it comes from the proxy instead of the
+    /// server. Only a 407 and Squid's error pages can be distinguished from the server's own
+    /// errors.
     pub fn of_response(status: StatusCode, headers: &HeaderMap) -> Option<Self> {
         let is_error = status.is_client_error() || status.is_server_error();
         let is_from_proxy = status == StatusCode::PROXY_AUTHENTICATION_REQUIRED

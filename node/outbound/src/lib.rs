@@ -33,7 +33,7 @@ pub use proxy::{Proxy, ProxyError, without_password};
 pub use resolver::Guard;
 pub use roots::{CaFileError, Roots};
 
-/// The route to other machines. The default connects directly, and trusts the system's and
+/// The policy for outbound connections. The default connects directly, and trusts the system's and
 /// Mozilla's certificate authorities.
 #[derive(Debug, Clone, Default)]
 #[non_exhaustive]

@@ -20,8 +20,8 @@ use crate::{ConnectError, Policy};
 /// drop the query, and every request would wait for the full timeout.
 const DELEGATED_LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Decides whether a host, in lower case, may be reached at an address. An error is the reason why
-/// not.
+/// Decides whether a host, in lower case, may be reached at an address. An error holds the reason
+/// for refusing.
 pub type Guard = Box<dyn Fn(&str, IpAddr) -> Result<(), String> + Send + Sync>;
 
 /// A resolver that applies the guard. It returns no addresses for a name that is left to the proxy.

@@ -88,7 +88,7 @@ fn parse(bytes: &[u8]) -> Option<Vec<Certificate<'static>>> {
     (!certificates.is_empty()).then_some(certificates)
 }
 
-/// Returns whether bytes are a complete DER sequence that begins with another. That tells a
+/// Returns whether bytes are a complete DER sequence that begins with another. This distinguishes a
 /// certificate from a truncated one, a key, and a PKCS #7 or #12 bundle.
 fn is_certificate(der: &[u8]) -> bool {
     match der {
