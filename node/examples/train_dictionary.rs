@@ -14,7 +14,7 @@ use dela_protocol::store::conformance::Publisher;
 #[path = "../tests/sample.rs"]
 mod sample;
 
-/// Training stops to pay beyond some hundred times the dictionary's size.
+/// More samples than a few hundred times the dictionary's size bring no gain.
 const SAMPLES: u64 = 6_000;
 
 /// Larger ones gain less than they cost in memory and in the binary.

@@ -179,18 +179,18 @@ struct FoundArgs {
     amend: Option<u16>,
 }
 
-/// The command line or the settings cannot be used.
+/// The exit code for an invalid command line or invalid settings.
 const EXIT_USAGE: u8 = 2;
 
 const HINT_OWNER: &str = "run delad as its owner: `sudo -u dela delad …`, or `sudo dela-agency NAME \
                           delad …` on a host with several agencies";
 
-/// Runs the daemon until it is told to stop.
+/// Runs `delad` with these arguments. A node runs until it receives a signal to stop.
 pub fn main(program: Program, arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
     main_until(program, arguments, &CancellationToken::new())
 }
 
-/// Runs the daemon until it is told to stop, or `stop` is cancelled.
+/// Like [`main`], but the node also stops when `stop` is cancelled.
 pub fn main_until(
     program: Program,
     arguments: impl IntoIterator<Item = OsString>,
@@ -199,7 +199,7 @@ pub fn main_until(
     let arguments = match Arguments::try_parse_from(arguments) {
         Ok(arguments) => arguments,
         Err(error) => {
-            // Help and version are asked for, and go to stdout.
+            // Clap returns `--help` and `--version` as errors, which print to stdout.
             drop(error.print());
             return ExitCode::from(if error.use_stderr() { EXIT_USAGE } else { 0 });
         }
@@ -264,18 +264,18 @@ pub fn main_until(
     }
 }
 
-/// Where the settings come from, to be read anew while the node runs.
+/// The sources of the settings, for reloading them while the node runs.
 struct Settings {
     file: Option<PathBuf>,
     flags: Flags,
 }
 
 impl Settings {
-    /// Reads them anew. Nothing changes where they cannot be used.
+    /// Reloads the settings. Logs an error and returns `None` if they cannot be applied.
     fn reload(&self, present: &FullConfig) -> Option<FullConfig> {
         let new = FullConfig::load(self.file.as_deref(), &self.flags).map_err(StartError::from);
         match new.and_then(|new| node::check_full(&new).map(|()| new)) {
-            // Two agencies are two nodes.
+            // Another data folder is another agency, and so another node.
             Ok(new) if new.base.data != present.base.data => {
                 tracing::error!("the data folder cannot be changed by a reload; restart delad");
                 None
@@ -289,8 +289,8 @@ impl Settings {
     }
 }
 
-/// Returns whether root would leave files of its own in the data folder of a node that
-/// runs as another user, and could not read them.
+/// Returns whether this process runs as root on another user's data folder. It would leave files
+/// there that the node cannot read.
 fn is_of_another_user(data: &Path) -> bool {
     #[cfg(unix)]
     {
@@ -312,7 +312,7 @@ fn print_config(config: &FullConfig) -> ExitCode {
     }
 }
 
-/// Prints what was made, or why it was not.
+/// Prints a subcommand's output or error, and returns the exit code.
 fn print(made: Result<String, impl core::fmt::Display>) -> ExitCode {
     match made {
         Ok(text) => write_out(&text),
@@ -356,12 +356,12 @@ fn run(
     }
 }
 
-/// Files that may be open at a time: two hundred peers, as many clients as are served,
-/// the store and the search. Most systems begin with 1,024 and allow much more.
+/// The open-file limit that the node needs: for two hundred peers, the HTTP clients, the store and
+/// the search index. Most systems default to 1,024 and allow much more.
 #[cfg(unix)]
 const OPEN_FILES: u64 = 8_192;
 
-/// Lets the process open as many files as it needs, where the system allows it.
+/// Raises the open-file limit to [`OPEN_FILES`], or as far as the system allows.
 fn allow_files() {
     #[cfg(unix)]
     {
@@ -377,9 +377,8 @@ fn allow_files() {
     }
 }
 
-/// Runs the node until it is to stop. It starts anew where it is to move to another
-/// federation, where its settings were read anew, where the clock was set back, and where
-/// its disk was full.
+/// Runs the node until it is stopped. Restarts it for a move to another federation, after a reload
+/// of the settings, after the clock was set back, and after the disk was full.
 async fn run_and_move(
     program: Program,
     mut config: FullConfig,
@@ -427,7 +426,7 @@ async fn run_and_move(
             }
         };
         if config.base.http.port() == 0 {
-            // Where the system chose a port, clients find the node there again.
+            // Keep the port that the system chose, so that clients find the restarted node.
             config.base.http = node.http();
         }
         tracing::info!(begins_anew, "stopping");
@@ -472,7 +471,7 @@ fn offer_sign_in(node: &Node, config: &FullConfig) {
     }
 }
 
-/// What asks for the settings to be read anew: SIGHUP, where the system has it.
+/// The signal to reload the settings: SIGHUP, on systems that have it.
 struct Reloads {
     #[cfg(unix)]
     hangup: Option<tokio::signal::unix::Signal>,
@@ -499,8 +498,8 @@ impl Reloads {
     }
 }
 
-/// Starts the node again, as soon as what still holds its store has let go (a request
-/// that was being answered when it stopped) and there is room on the disk.
+/// Restarts the node. Retries while a request from before the stop still holds the store, and while
+/// the disk is full.
 async fn again(
     program: Program,
     config: &FullConfig,
@@ -516,7 +515,8 @@ async fn again(
             }
             Err(error) if error.is_full_disk() => {
                 tracing::error!("{error}");
-                // Clients should be refused, and not kept waiting until there is room.
+                // Close the socket, so that clients are refused instead of waiting until there is
+                // room.
                 handover = None;
                 supervisor.say("waiting for free disk space");
                 tokio::time::sleep(ROOM_POLL).await;
@@ -526,17 +526,17 @@ async fn again(
     }
 }
 
-/// How long a store may stay held after its node has stopped: as long as a request
-/// may take.
+/// How long the store may stay locked after its node has stopped: the duration of the longest
+/// request.
 const LET_GO_WITHIN: Duration = Duration::from_secs(60);
 
-/// How often to look whether somebody has made room on the disk.
+/// How often to retry while the disk is full.
 const ROOM_POLL: Duration = Duration::from_secs(10);
 
-/// How often to look.
+/// How often to retry while the store is locked.
 const LET_GO_POLL: Duration = Duration::from_millis(50);
 
-/// Waits until the process is asked to stop.
+/// Waits for SIGTERM or Ctrl-C.
 async fn stop_asked() {
     #[cfg(unix)]
     {
@@ -549,11 +549,11 @@ async fn stop_asked() {
             return;
         }
     }
-    // Without signal handlers the process ends as the system sees fit.
+    // If no handler can be installed, this returns at once.
     drop(tokio::signal::ctrl_c().await);
 }
 
-#[expect(clippy::print_stderr, reason = "the person at the keyboard reads it here")]
+#[expect(clippy::print_stderr, reason = "command-line errors go to stderr")]
 fn fail(code: u8, error: &impl core::fmt::Display, hints: &[&str]) -> ExitCode {
     eprintln!("error: {error}");
     for hint in hints {
@@ -562,7 +562,7 @@ fn fail(code: u8, error: &impl core::fmt::Display, hints: &[&str]) -> ExitCode {
     ExitCode::from(code)
 }
 
-#[expect(clippy::print_stderr, reason = "a panic is reported where the operator looks")]
+#[expect(clippy::print_stderr, reason = "panics are reported on stderr")]
 fn report_bug(panic: &std::panic::PanicHookInfo<'_>) {
     let version = dela_os::VERSION;
     eprintln!("delad {version} crashed because of a bug: {panic}");

@@ -66,18 +66,18 @@ pub use error::StartError;
 use error::system;
 pub(crate) use handover::Handover;
 
-/// Commands that wait for the loop; each is one request of a client who waits,
-/// and publishing takes them one at a time.
+/// The capacity of the driver's command queue. Each command is the request of a waiting client, and
+/// publications are handled one at a time.
 const COMMANDS_MAX: usize = 16;
 
-/// How a node begins that holds less than its agency has published.
+/// How a node starts if it holds fewer records than its agency has published.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum Beginning {
-    /// It waits for the agency's catalogue to come back from its peers.
+    /// It waits until its peers have returned the agency's catalogue.
     #[default]
     Usual,
-    /// It goes on without: what was published before and is nowhere any more is
-    /// given up, and what other nodes still hold of it is replaced.
+    /// It continues without them. The missing records are given up, and the catalogue on other
+    /// nodes is replaced.
     Anew,
 }
 
@@ -130,7 +130,7 @@ impl Node {
         let (outbound, room) = (config.outbound()?, (config.replicas()?, config.search));
         let (site, oidc) = (config.site()?, config.oidc()?);
         let (combined, config) = (config.combined, config.base);
-        // First, since it fails most often: a start that fails makes no agency.
+        // Bind first: this fails most often, and a failed start should not create an agency.
         let (listener, address) = before.map_or_else(|| listen(config.http), Handover::resume)?;
         let beginner = begin(&config)?;
         let mut store = open_store(program, &config, beginner.home.federation.id())?;
@@ -204,7 +204,8 @@ impl Node {
         self.handover.take()
     }
 
-    /// Says on stderr what was made and where to find it; in the log, where that is for programs.
+    /// Prints the node's URL, and announces a newly created agency. With JSON logging, both go to
+    /// the log instead of plain stderr.
     pub fn greet(&self, format: LogFormat) {
         if format == LogFormat::Json {
             if self.is_new {
@@ -219,11 +220,11 @@ impl Node {
         }
         let made = if self.is_new { made(&self.agency, &self.data) } else { String::new() };
         let text = format!("{made}serving http://{}\n", self.http);
-        // Without a stderr there is nobody to greet.
+        // A closed stderr is not an error.
         drop(io::stderr().write_all(text.as_bytes()));
     }
 
-    /// Returns the address of the HTTP side.
+    /// Returns the address of the HTTP server.
     pub fn http(&self) -> SocketAddr {
         self.http
     }
@@ -233,12 +234,12 @@ impl Node {
         self.agency
     }
 
-    /// Returns what the node is doing, as it changes.
+    /// Returns a channel with the driver's latest status.
     pub fn live(&self) -> watch::Receiver<DriverStatus> {
         self.live.clone()
     }
 
-    /// Returns where the loop is asked for something.
+    /// Returns the channel for commands to the driver.
     pub(crate) fn commands(&self) -> mpsc::Sender<Command> {
         self.commands.clone()
     }
@@ -251,8 +252,7 @@ impl Node {
         }
     }
 
-    /// Waits until somebody has said that the node is to move to another
-    /// federation: it does when it is started again.
+    /// Waits until a move to another federation is requested. The move happens at the next start.
     pub fn moves(&self) -> impl Future<Output = ()> + use<> {
         let place = self.place.clone();
         async move { place.left().await }
@@ -275,7 +275,7 @@ impl Node {
     }
 }
 
-/// Tells of an agency that was made in a data folder.
+/// Returns the message that announces a new agency.
 pub(crate) fn made(agency: &AgencyId, data: &Path) -> String {
     format!(
         "created a new agency {agency}\n\
@@ -284,11 +284,11 @@ pub(crate) fn made(agency: &AgencyId, data: &Path) -> String {
     )
 }
 
-/// Connections that may wait to be taken: who floods the node fills a shorter queue, and
-/// the system has everybody else try again a second later.
+/// The listen backlog. A flood would fill a shorter one, and other clients would then have to retry
+/// a second later.
 const BACKLOG: u32 = 4_096;
 
-/// Finds what a start would refuse in the settings, without starting.
+/// Validates the settings as a start would, without starting.
 pub fn check(config: &Config) -> Result<(), StartError> {
     let Config { listen, peers, external_addresses, .. } = config;
     Places::read(listen, peers, external_addresses, TransportKind::Tcp)?;
@@ -307,7 +307,7 @@ pub fn check_full(config: &FullConfig) -> Result<(), StartError> {
     check(&config.base)
 }
 
-/// Binds the address of the HTTP side, and returns which it is.
+/// Binds the HTTP listener, and returns it with its actual address.
 fn listen(address: SocketAddr) -> Result<(TcpListener, SocketAddr), StartError> {
     let bind = || {
         let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
@@ -342,7 +342,7 @@ fn domains(
     Ok(Domains::open(&config.data, networks, contact, stop.clone()).with_outbound(outbound.clone()))
 }
 
-/// Returns who may ask what over HTTP.
+/// Builds the access control for the HTTP server.
 fn access(config: &Config, identity: &Identity, address: SocketAddr) -> Result<Access, StartError> {
     let hosts = hosts(config, address);
     let access = Access::new(&identity.token, identity.token_file.clone(), hosts);
@@ -387,15 +387,15 @@ fn tell(
     Ok(())
 }
 
-/// Who starts, and where.
+/// The identity and the federation with which a node starts.
 struct Beginner {
     identity: Identity,
     home: CurrentFederation,
     has_published: bool,
 }
 
-/// Moves the node, where it is to, and makes what is missing of an identity and a
-/// home.
+/// Carries out a scheduled move, and loads the identity and the federation, creating any that is
+/// missing.
 fn begin(config: &Config) -> Result<Beginner, StartError> {
     Disk::of(&config.data).make_room();
     moving::carry_out(&config.data)?;
@@ -408,15 +408,15 @@ fn begin(config: &Config) -> Result<Beginner, StartError> {
     Ok(Beginner { identity, home, has_published })
 }
 
-/// Founds a federation of this agency alone: a node that was told of no other
-/// begins in its own, and can join another later.
+/// Founds a federation of this agency alone. A node with no configured federation starts in its
+/// own, and can join another later.
 fn found_alone(config: &Config, identity: &Identity) -> Result<CurrentFederation, MembershipError> {
     let home = council_keys(config, identity).found_alone(now())?;
     home.note(&config.data)?;
     Ok(home)
 }
 
-/// Opens who the node is, with the passphrase that the settings name.
+/// Loads or creates the identity, with the configured passphrase file.
 pub(crate) fn open_identity(
     config: &Config,
     has_published: bool,
@@ -424,12 +424,12 @@ pub(crate) fn open_identity(
     Identity::open(&config.data, has_published, config.passphrase_file.as_deref(), now())
 }
 
-/// Returns the file that says how far the agency has published.
+/// Returns the path of the high-water mark, which records how far the agency has published.
 pub(crate) fn high_water(config: &Config) -> PathBuf {
     config.data.join(data_folder::HIGH_WATER)
 }
 
-/// What answers questions, and follows the store for that.
+/// The services that answer queries, and keep their data current with the store.
 struct ReadSide {
     index: Index,
     indexer: Indexer,
@@ -476,7 +476,7 @@ fn open_inbox(config: &Config, stop: &CancellationToken) -> Result<Inbox, StartE
     Ok(inbox)
 }
 
-/// Opens the withdrawals that wait, and begins to sign what becomes due.
+/// Opens the postponed withdrawals, and starts the task that signs them when they are due.
 fn withdrawals(config: &Config, publisher: Publisher, stop: CancellationToken) -> Withdrawals {
     let file = config.data.join(publish::postponed::FILE_NAME);
     let withdrawals = Withdrawals::open(file, publisher);
@@ -484,7 +484,7 @@ fn withdrawals(config: &Config, publisher: Publisher, stop: CancellationToken) -
     withdrawals
 }
 
-/// Begins to read the links of the agency's datasets, if its publisher wants that.
+/// Starts the link checker, which is idle unless the publisher has turned it on.
 fn read_links(
     config: &Config,
     outbound: &Outbound,
@@ -502,7 +502,7 @@ fn read_links(
     Ok(())
 }
 
-/// Opens the sources, and begins to ask them.
+/// Opens the harvest sources, and starts their scheduler.
 fn keeper(
     config: &Config,
     outbound: &Outbound,
@@ -563,7 +563,7 @@ fn network_config(
     })
 }
 
-/// Returns how things are before the loop has turned once.
+/// Returns the status before the driver's first step.
 fn first_look(
     replica: &Replica<SledStore>,
     reader: &Reader,
@@ -593,7 +593,7 @@ fn first_look(
     })
 }
 
-/// Runs the loop on a thread of its own; see [`dela_core::driver`].
+/// Runs the driver on a thread of its own; see [`dela_core::driver`].
 fn start_driver(
     details: &OwnDetails,
     stop: &CancellationToken,
@@ -608,7 +608,7 @@ fn start_driver(
         .spawn(move || {
             let ended = runtime.block_on(driver.run());
             stop.cancel();
-            // Whoever started the node may have gone.
+            // The `Node` may have been dropped.
             drop(sender.send(ended));
         })
         .map_err(system("starting the driver thread"))?;
@@ -627,11 +627,11 @@ fn open_replica(
         Replica::open(store, home.federation.federation(), Some(own), seed()?, now())?;
     let mut policy = policy::of_replica(&policy::read(&config.data)?);
     if !replica.federation().is_open() && policy.allowed.take().is_some() {
-        // A list for the open federation that the node has left.
+        // The allowlist is left over from an open federation.
         tracing::warn!("ignoring the list of allowed agencies: the council decides membership");
     }
     match replica.set_policy(policy, now()) {
-        // There is nobody yet to be told anything.
+        // There are no peers yet, so the outputs can be dropped.
         Ok(_) => {}
         Err(PolicyError::Store(error)) => return Err(error.into()),
         Err(error) => tracing::warn!(%error, "cannot apply this node's policy"),
@@ -646,35 +646,35 @@ fn open_replica(
     Ok(replica)
 }
 
-/// Whether a peer has to confirm the agency's catalogue before it may publish.
+/// The facts that decide whether a peer must confirm the agency's catalogue before it may publish.
 #[derive(Debug, Clone, Copy)]
 struct Confirming {
     must_confirm: bool,
-    /// Whether the node has just come to its federation, without having been told of
-    /// anybody there, and nothing was published from this folder there.
+    /// Whether the node has just moved to a federation without bootstrap peers, in which this
+    /// folder has published nothing.
     has_founded: bool,
 }
 
 impl Confirming {
     fn of(beginner: &Beginner, opening: &StartupPublication, settings: &NetworkConfig) -> Self {
         let (has_published, has_moved) = (beginner.has_published, opening.has_moved());
-        // Where there is anybody who could know more of our own catalogue. Keys
-        // that moved may have been here before, with another folder.
+        // Another node may have more of the agency's catalogue. After a move, these keys may have
+        // published here before, from another folder.
         let must_confirm = (has_published || has_moved) && settings.knows_others();
         let has_founded = has_moved && !has_published && beginner.home.peers.is_empty();
         Self { must_confirm, has_founded }
     }
 }
 
-/// Returns whether nobody else can know anything that the agency has published in a
-/// federation: it founded it, and has no other members yet.
+/// Returns whether the agency founded the federation and is its only member, so that no other node
+/// can have its records.
 fn is_alone(federation: &Federation, own: &AgencyId) -> bool {
     let has_signed =
         federation.founding_votes().iter().any(|(seat, vote)| seat.agency == *own && vote.is_for());
     has_signed && federation.members().all(|(member, _)| member == own)
 }
 
-/// Returns with what the agency signs for itself.
+/// Returns the keys and details with which the agency signs cards and council acts.
 pub(crate) fn council_keys(config: &Config, identity: &Identity) -> council::Keys {
     council::Keys {
         folder: config.data.clone(),
@@ -686,8 +686,8 @@ pub(crate) fn council_keys(config: &Config, identity: &Identity) -> council::Key
     }
 }
 
-/// Applies to the federation, where it has a council and that has not admitted
-/// the agency. Returns the keys with which it does.
+/// Applies for membership, if the federation has a council that has not admitted the agency.
+/// Returns `keys`, with the published name if they had none.
 fn apply(
     replica: &mut Replica<SledStore>,
     mut keys: council::Keys,
@@ -705,7 +705,7 @@ fn apply(
     Ok(keys)
 }
 
-/// Returns the host names by which clients may address the HTTP side.
+/// Returns the host names that clients may use for the HTTP server.
 fn hosts(config: &Config, address: SocketAddr) -> Vec<String> {
     let mut hosts = config.hosts.clone();
     hosts.push(address.ip().to_string());

@@ -18,21 +18,19 @@ use tokio::sync::{oneshot, watch};
 
 use crate::node::Node;
 
-/// How often the manager is told how the node is, where it does not want to hear of it
-/// more often.
+/// The longest time between two status notifications. A watchdog can require a shorter one.
 const TELL_INTERVAL: Duration = Duration::from_secs(60);
 
-/// Whoever has started this process, and wants to hear of it.
+/// The service manager that started this process, if any.
 #[derive(Debug, Default)]
 pub(crate) struct Supervisor {
     socket: Option<OsString>,
-    /// After how long a silence it takes the process for dead.
+    /// The watchdog timeout, after which it considers the process dead.
     patience: Option<Duration>,
 }
 
 impl Supervisor {
-    /// Returns the one that the environment names, as `sd_notify(3)` and
-    /// `sd_watchdog_enabled(3)` have it.
+    /// Reads the environment, as described in `sd_notify(3)` and `sd_watchdog_enabled(3)`.
     pub(crate) fn of_environment() -> Self {
         let number = |name| env::var(name).ok().and_then(|text| text.parse::<u64>().ok());
         let own = u64::from(std::process::id());
@@ -41,23 +39,23 @@ impl Supervisor {
         Self { socket: env::var_os("NOTIFY_SOCKET"), patience }
     }
 
-    /// Says that the process is alive, and what it does.
+    /// Sends a watchdog ping with a status text.
     pub(crate) fn say(&self, what: &str) {
         self.tell(&format!("WATCHDOG=1\nSTATUS={what}"));
     }
 
-    /// Says that the node serves.
+    /// Reports that the node is ready.
     pub(crate) fn ready(&self, node: &Node) {
         self.tell(&format!("READY=1\nSTATUS={}", in_words(node.http(), &node.live())));
     }
 
-    /// Says that the process is about to end.
+    /// Reports that the process is stopping.
     pub(crate) fn stopping(&self) {
         self.tell("STOPPING=1");
     }
 
-    /// Says how the node is from time to time, as long as its loop turns. Does not end:
-    /// why a loop has ended, the node itself tells.
+    /// Periodically sends the status and a watchdog ping, for as long as the driver loop responds.
+    /// Never completes, because the node itself reports why its loop ended.
     pub(crate) fn follow<'a>(&'a self, node: &Node) -> impl Future<Output = Infallible> + use<'a> {
         let every = self.patience.map_or(TELL_INTERVAL, |patience| patience / 3);
         let (commands, http, live) = (node.commands(), node.http(), node.live());
@@ -83,7 +81,7 @@ impl Supervisor {
     }
 }
 
-/// Says in one line how a node is.
+/// Returns the node's status in one line.
 fn in_words(http: SocketAddr, live: &watch::Receiver<DriverStatus>) -> String {
     match live.borrow().troubles.first() {
         Some(trouble) => format!("serving http://{http}; {}", trouble.message),
@@ -91,7 +89,7 @@ fn in_words(http: SocketAddr, live: &watch::Receiver<DriverStatus>) -> String {
     }
 }
 
-/// Sends lines to a socket: a path, or with an `@` a name of the kernel's.
+/// Sends lines to a socket, which is a path, or an abstract name if it begins with `@`.
 #[cfg(target_os = "linux")]
 fn send(socket: &OsStr, lines: &[u8]) -> io::Result<()> {
     use std::os::linux::net::SocketAddrExt as _;
@@ -104,7 +102,7 @@ fn send(socket: &OsStr, lines: &[u8]) -> io::Result<()> {
     UnixDatagram::unbound()?.send_to_addr(lines, &address).map(drop)
 }
 
-/// Elsewhere no manager listens in this way.
+/// Only Linux has this protocol.
 #[cfg(not(target_os = "linux"))]
 fn send(_: &OsStr, _: &[u8]) -> io::Result<()> {
     Ok(())

@@ -241,7 +241,7 @@ impl Combiner {
         .await
     }
 
-    /// Returns the state in numbers.
+    /// Returns the figures for the metrics.
     pub fn figures(&self) -> CombinedFigures {
         let (services, bytes) = (&self.0, self.0.bytes());
         let entries = services.entries();

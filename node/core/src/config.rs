@@ -32,7 +32,7 @@ use crate::values::SearchSettings;
 /// The name of the settings file in the data folder.
 pub const FILE_NAME: &str = "delad.toml";
 
-/// The settings file that comes with a package. It says where the data folder is.
+/// The settings file that a package installs. It names the data folder.
 const OF_PACKAGE: &str = "/etc/dela/delad.toml";
 
 /// The settings of a node.
@@ -41,38 +41,35 @@ const OF_PACKAGE: &str = "/etc/dela/delad.toml";
 pub struct Config {
     /// The data folder: keys, token, store and search index.
     pub data: PathBuf,
-    /// A file with the passphrase of the agency's keys, which are encrypted where it
-    /// is set. Only this user may be able to read it.
+    /// A file with the passphrase that encrypts the agency's keys. It must be readable only by this
+    /// user.
     pub passphrase_file: Option<PathBuf>,
-    /// Where the HTTP API and the page are served.
+    /// The address on which the HTTP API and the web UI are served.
     pub http: SocketAddr,
-    /// Further host names by which clients may address the HTTP side, as they
-    /// write them: `dela.example.org`. Loopback names and the address itself
-    /// are always allowed.
+    /// Additional host names that clients may use in the `Host` header, such as `dela.example.org`.
+    /// Loopback names and the listening address are always allowed.
     pub hosts: Vec<String>,
-    /// Addresses of proxies in front of the HTTP side, whose `X-Forwarded-For` says who
-    /// asks: each client has a share of the node. Those on this machine by default.
+    /// The trusted reverse proxies, whose `X-Forwarded-For` identifies the client for rate limits.
+    /// The default is loopback.
     pub proxies: Vec<String>,
-    /// The address by which clients outside reach the HTTP side, where a proxy
-    /// stands before it: `https://data.example.org`. Links in feeds and
-    /// catalogues begin with it; its host is allowed as those of `hosts` are.
+    /// The node's public URL behind a reverse proxy, such as `https://data.example.org`. Links in
+    /// feeds and catalogues begin with it, and its host is allowed like those in `hosts`.
     pub public_url: Option<String>,
-    /// Where peers reach this node: multiaddresses.
+    /// The multiaddresses on which the node listens for peers.
     pub listen: Vec<String>,
-    /// Peers to connect to and to stay connected with: multiaddresses, best
-    /// with `/p2p/` and the peer id at the end.
+    /// The multiaddresses of peers to stay connected to, preferably ending in `/p2p/` and the peer
+    /// id.
     pub peers: Vec<String>,
     /// An HTTP proxy for peers only, such as `http://proxy.example:3128`. For them, it replaces
     /// `outbound.proxy`.
     pub proxy: Option<String>,
-    /// Where others reach this node, if that is not where it listens:
-    /// multiaddresses.
+    /// The multiaddresses at which peers reach this node, if they differ from `listen`.
     pub external_addresses: Vec<String>,
     /// The name of the agency, for its profile.
     pub agency: Option<String>,
-    /// The federation to take part in: the id of one with a charter, or the name
-    /// of an open one. All signatures are bound to it: a data folder belongs to
-    /// the federation it began in, and goes on in that where this is not set.
+    /// The federation to take part in: the id of one with a charter, or the name of an open one.
+    /// All signatures are bound to it. Without this setting, a data folder stays in its current
+    /// federation.
     pub federation: Option<String>,
     /// The organisation number of the agency, for its application.
     #[serde(deserialize_with = "text_or_number")]
@@ -81,27 +78,27 @@ pub struct Config {
     pub domain: Option<String>,
     /// Whether to find nodes on the local network by multicast DNS.
     pub mdns: bool,
-    /// Whether to find further nodes by asking peers.
+    /// Whether to discover more nodes through peers.
     pub discover: bool,
-    /// Networks and addresses beside the public ones that sources may be at:
-    /// `10.20.0.0/16`. They are reached only by naming their host as a source.
+    /// The private networks and addresses that sources may be in, such as `10.20.0.0/16`. A host
+    /// there is reached only if it is the one in a source's own URL.
     pub source_networks: Vec<String>,
-    /// Networks and addresses beside the public ones at which the links of the own datasets
-    /// are read. What is there becomes public.
+    /// The private networks and addresses from which the links in the agency's datasets may be
+    /// fetched. Files fetched from there become public.
     pub link_networks: Vec<String>,
-    /// How many bytes on the disk the files may take that are read from links.
+    /// The disk space for files that are fetched from links.
     pub link_bytes: u64,
-    /// Whether to count how data are used here, and to have the agency sign the sums.
+    /// Whether to count the use of datasets on this node, and publish the signed totals.
     pub count_uses: bool,
-    /// How many bytes of the store are kept in memory.
+    /// The size of the store's memory cache.
     pub cache_bytes: u64,
     /// The log level or filter, such as `info` or `info,dela_p2p=debug`.
     pub log: String,
     /// The log format: `text` or `json`.
     pub log_format: LogFormat,
-    /// What the agency's site is called, its logo and colour, whom to ask.
+    /// The site's name, logo, colour and contact details.
     pub site: SiteSettings,
-    /// Where votes, applications and what cannot wait are told.
+    /// The webhook for notifications of motions, applications and problems.
     pub webhook: WebhookSettings,
 }
 
@@ -323,57 +320,57 @@ pub struct Flags {
     pub log: Option<String>,
 }
 
-/// Why the settings cannot be used.
+/// Why the settings are invalid.
 #[derive(Debug, thiserror::Error)]
 pub enum ConfigError {
-    /// A file or variable that cannot be read or holds something else.
+    /// A file or variable cannot be parsed, or has an invalid value.
     #[error("invalid settings: {0}")]
     Invalid(#[from] Box<figment::Error>),
-    /// A file that was named and is not there.
+    /// The given settings file does not exist.
     #[error("the settings file {0} does not exist")]
     NoFile(PathBuf),
-    /// A file, or a folder, that this user may not look into.
+    /// This user has no permission to read the settings file or its folder.
     #[error("{path}: {source}; run delad as the node's user")]
     Unreadable {
         /// The file.
         path: PathBuf,
-        /// What the system said.
+        /// The underlying error.
         source: std::io::Error,
     },
-    /// Nobody has said where the data are to lie, and the user has no home.
+    /// No data folder was given, and the user has no home folder for the default.
     #[error("there is no default data folder because HOME is not set: choose one with --data")]
     NoHome,
-    /// A federation without a name.
+    /// The `federation` setting is empty.
     #[error("`federation` is empty: set it to a federation's id or name, or remove the setting")]
     NoFederation,
-    /// An address that is none of the web.
+    /// The `public_url` setting is not a usable HTTP or HTTPS URL.
     #[error(
         "`public_url` must be an HTTP or HTTPS URL without a query or fragment, such as \
          https://data.example.org, but is {0}"
     )]
     BadPublicUrl(String),
-    /// A proxy that cannot be asked.
+    /// The `proxy` setting is invalid.
     #[error(
         "`proxy` must be the URL of an HTTP proxy with a port and no password, such as \
          http://proxy.example:3128, but is {0}; put a password in \
          `outbound.proxy_credentials_file`"
     )]
     BadProxy(String),
-    /// A network that is none.
+    /// A list of networks has an invalid entry.
     #[error("`{setting}`: {error}")]
     BadNetwork {
         /// The setting.
         setting: &'static str,
-        /// What is wrong.
+        /// The parse error.
         error: ParseNetworkError,
     },
-    /// A setting of the site that cannot be used.
+    /// A `site` setting is invalid.
     #[error(transparent)]
     Site(#[from] SiteError),
-    /// A setting of the webhook that cannot be used.
+    /// A `webhook` setting is invalid.
     #[error(transparent)]
     Webhook(#[from] WebhookError),
-    /// A name longer than anybody reads.
+    /// A name is too long.
     #[error("`{setting}` is longer than {NAME_CHARS_MAX} characters")]
     LongName {
         /// The setting.
@@ -381,18 +378,18 @@ pub enum ConfigError {
     },
 }
 
-/// The longest name of an agency or a federation: every hit of every search on
-/// every node shows the agency's. Real ones stay below a hundred.
+/// The longest name of an agency or a federation. The agency's name appears in every search hit on
+/// every node. Real names have fewer than a hundred characters.
 const NAME_CHARS_MAX: usize = 200;
 
 impl Config {
-    /// Joins file, environment and flags.
+    /// Loads the settings from the file, the environment and the flags, and validates them.
     ///
-    /// The file is `file` if given, else `delad.toml` in the data folder if
-    /// there is one; where no data folder is named, that of a package goes before.
+    /// The file is `file` if given, and otherwise `delad.toml` in the data folder, if it exists. If
+    /// no data folder is given either, a package's file takes precedence.
     pub fn load(file: Option<&Path>, flags: &Flags) -> Result<Self, ConfigError> {
         let (data, path) = places(file, flags)?;
-        // What cannot be looked at is not the same as nothing.
+        // A file that cannot be accessed must not be treated as absent.
         match std::fs::metadata(&path) {
             Err(source) if source.kind() == std::io::ErrorKind::PermissionDenied => {
                 return Err(ConfigError::Unreadable { path, source });
@@ -435,17 +432,17 @@ impl Config {
 }
 
 impl Config {
-    /// Returns the networks beside the public one that sources may be in.
+    /// Returns the private networks that sources may be in.
     pub fn source_networks(&self) -> Result<Networks, ConfigError> {
         networks("source_networks", &self.source_networks)
     }
 
-    /// Returns the networks beside the public one in which links are read.
+    /// Returns the private networks from which links may be fetched.
     pub fn link_networks(&self) -> Result<Networks, ConfigError> {
         networks("link_networks", &self.link_networks)
     }
 
-    /// Returns host and port of the proxy through which others are reached.
+    /// Returns the host and port of the proxy for peers.
     pub fn proxy(&self) -> Result<Option<String>, ConfigError> {
         let Some(url) = &self.proxy else { return Ok(None) };
         let place = url.strip_prefix("http://").map(|rest| rest.trim_end_matches('/'));
@@ -460,22 +457,22 @@ impl Config {
         Ok(Some(place.to_owned()))
     }
 
-    /// Returns whose word it is that counts for who asks over HTTP.
+    /// Returns the trusted reverse proxies.
     pub fn proxies(&self) -> Result<Networks, ConfigError> {
         networks("proxies", &self.proxies)
     }
 
-    /// Reads the face of the agency's site: its logo and its texts, too.
+    /// Validates the `site` settings, and reads the logo and the texts.
     pub fn site(&self) -> Result<Site, ConfigError> {
         Ok(Site::read(&self.site, self.agency.as_deref(), &self.data)?)
     }
 
-    /// Reads where the operator is told of what waits.
+    /// Validates the `webhook` settings, and returns the webhook if there is one.
     pub fn webhook(&self) -> Result<Option<Webhook>, ConfigError> {
         Ok(Webhook::read(&self.webhook, &self.data)?)
     }
 
-    /// Returns what the agency says on its card.
+    /// Returns the details for the agency's card.
     pub fn card(&self) -> CardTexts {
         CardTexts {
             name: self.agency.clone(),
@@ -521,7 +518,7 @@ fn text_or_number<'de, D: serde::Deserializer<'de>>(from: D) -> Result<Option<St
     }))
 }
 
-/// Returns the data folder, and where the settings file is, if it is there.
+/// Returns the data folder and the path of the settings file, which need not exist.
 pub fn places(file: Option<&Path>, flags: &Flags) -> Result<(PathBuf, PathBuf), ConfigError> {
     let given = Figment::new()
         .merge(Env::prefixed("DELA_").only(&["data"]))
@@ -545,7 +542,7 @@ fn networks(setting: &'static str, texts: &[String]) -> Result<Networks, ConfigE
         .map_err(|error| ConfigError::BadNetwork { setting, error })
 }
 
-/// Returns whether this is an address of the web to which a path can be added.
+/// Returns whether `url` is an HTTP or HTTPS URL to which a path can be appended.
 fn is_web_address(url: &str) -> bool {
     let rest = url.strip_prefix("https://").or_else(|| url.strip_prefix("http://"));
     let host = rest.and_then(|rest| rest.split('/').next()).unwrap_or_default();
@@ -577,12 +574,11 @@ pub fn unknown_variables() -> Option<String> {
     })
 }
 
-/// Variables that are the client's or the tests', not the node's.
+/// The `DELA_*` variables that belong to the client or the tests.
 const OTHER_VARIABLES: [&str; 6] =
     ["node", "ca_file", "token", "token_file", "corpus", "update_docs"];
 
-/// Returns the folder where the platform keeps a program's data; an empty path where the user has
-/// no home.
+/// Returns the platform's default data folder, or an empty path if the user has no home folder.
 fn platform_data_folder() -> PathBuf {
     let home = env::var_os("HOME").filter(|home| !home.is_empty()).map(PathBuf::from);
     let under_home = |folder| home.map(|home| home.join(folder)).unwrap_or_default();

@@ -42,54 +42,54 @@ use crate::telemetry::Counts;
 mod erasure;
 pub mod startup_publish;
 
-/// How old what the read side is told of peers may become while there is
-/// traffic: counting every byte is no news.
+/// The longest time between two status snapshots. Changes in traffic counters alone do not trigger
+/// an earlier one.
 const TELL_INTERVAL: Duration = Duration::from_secs(1);
 
-/// How long news wait for more at least: to tell takes a look at every
-/// agency, and a busy node has thousands of news a second.
+/// The shortest time between two snapshots that changes trigger. A snapshot visits every agency,
+/// and a busy node has thousands of changes a second.
 const TELL_NEWS_INTERVAL: Duration = Duration::from_millis(20);
 
-/// To tell of news takes one part in so many of the loop's time.
+/// Snapshots that changes trigger take at most one part in this many of the loop's time.
 const TELL_NEWS_SHARE: u32 = 50;
 
-/// How many changes the search may be behind while more is checked: with what is being checked,
-/// as much as the store remembers of what was read last.
+/// How many changes the search index may lag before signature checks wait for it. Together with the
+/// records being checked, that many fit in the store's cache of recently read records.
 const CHECKED_AHEAD_MAX: u64 = 500;
 
-/// How long is waited for the search, which may be busy with being built anew.
+/// The longest such wait, because the search index may be rebuilding.
 const AHEAD_WITHIN: Duration = Duration::from_secs(1);
 
-/// What the loop is made of.
+/// The components of the driver.
 #[derive(Debug)]
 pub struct DriverParts {
     /// The state machine.
     pub replica: Replica<SledStore>,
-    /// What is stored, to be asked how far it is.
+    /// Read access to the store.
     pub reader: Reader,
     /// The network.
     pub network: Network,
-    /// What the HTTP side asks for.
+    /// The commands from the node's services.
     pub commands: mpsc::Receiver<Command>,
-    /// Where the read side looks how things are.
+    /// The channel for status snapshots.
     pub live: watch::Sender<DriverStatus>,
-    /// What follows the store.
+    /// Notifies the search indexer of changes in the store.
     pub search: Notifier,
-    /// What could not be published yet.
+    /// The startup publication, which may still be pending.
     pub opening: StartupPublication,
-    /// The disk on which it is all kept.
+    /// The disk that holds the data folder.
     pub disk: Disk,
-    /// Ends the loop.
+    /// Stops the loop when cancelled.
     pub stop: CancellationToken,
 }
 
-/// Why the loop has ended, where nothing failed.
+/// Why the loop ended without an error.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ExitReason {
-    /// It was told to.
+    /// The stop token was cancelled.
     Stopped,
-    /// The system's clock was set back: a replica's time never goes back, so the node
-    /// has to start anew to live by it.
+    /// The system clock was set back. A replica's time never decreases, so the node must restart to
+    /// follow the clock.
     SetBack,
 }
 
@@ -97,7 +97,7 @@ pub enum ExitReason {
 enum CommandFailure {
     /// It was refused, and nothing changed.
     Refused(CommandRefused),
-    /// The store failed, and with it the node.
+    /// The store failed, which stops the node.
     Store(StoreError),
 }
 
@@ -107,7 +107,7 @@ impl CommandFailure {
     }
 }
 
-/// The loop.
+/// The node's main event loop.
 #[derive(Debug)]
 pub struct Driver {
     replica: Replica<SledStore>,
@@ -118,29 +118,29 @@ pub struct Driver {
     search: Notifier,
     stop: CancellationToken,
     peers: BTreeMap<NodeId, api::Peer>,
-    /// Where signatures that were checked on other threads come back.
+    /// The channel for results of signature checks from blocking threads.
     verified: (mpsc::Sender<Input>, mpsc::Receiver<Input>),
-    /// What is to be published once the agency may.
+    /// The records to publish as soon as the agency may publish.
     opening: StartupPublication,
-    /// The agency's details, when they change.
+    /// Changes of the agency's details.
     introductions: watch::Receiver<Option<Introduction>>,
     disk: Disk,
     eraser: erasure::Eraser,
     troubles: Alerts,
-    /// What the read side was told of the council, and of the operator's policy.
+    /// The council and the operator's policy, shared with the status snapshots.
     council: Arc<Federation>,
     policy: Arc<Policy>,
-    /// Whether something happened that [`DriverStatus`] tells of.
+    /// Whether [`DriverStatus`] has changed since the last snapshot.
     is_news: bool,
-    /// A time the replica was told, and when that was.
+    /// The last time given to the replica, and the instant at which it was taken.
     told: (Timestamp, Instant),
-    /// When the read side was last told, and how long that took.
+    /// When the last snapshot was made, and how long that took.
     shown_at: Instant,
     telling_took: Duration,
 }
 
 impl Driver {
-    /// Joins the parts.
+    /// Creates a driver, which does nothing until [`Self::run`].
     pub fn new(parts: DriverParts) -> Self {
         let DriverParts { replica, reader, network, commands, live, search, opening, disk, stop } =
             parts;
@@ -174,12 +174,12 @@ impl Driver {
         Self { introductions, ..self }
     }
 
-    /// Runs until told to stop.
+    /// Runs the loop until it is stopped, then shuts down the network and flushes the store.
     ///
     /// # Errors
     ///
-    /// When the store fails. Nothing is lost by that: what was acknowledged is
-    /// on disk, and the next start finds out what is wrong with it.
+    /// Fails if the store does. Acknowledged writes are already on disk, and the next start
+    /// examines the store.
     pub async fn run(mut self) -> Result<ExitReason, StoreError> {
         self.disk.keep_reserve();
         let ended = self.turn().await;
@@ -205,8 +205,8 @@ impl Driver {
                 return Ok(ExitReason::SetBack);
             }
             let wait = self.replica.wake_at().since(self.now());
-            // Peers that send without pause must not keep the replica asleep;
-            // nor may its waking keep them from being heard.
+            // Alternate with the other inputs, so that busy peers cannot starve the replica's
+            // timers, and timers cannot starve the peers.
             if wait.is_zero() && !has_woken {
                 has_woken = true;
                 self.handle(Input::Wake)?;
@@ -214,7 +214,7 @@ impl Driver {
             }
             has_woken = false;
             let input = tokio::select! {
-                biased; // stopping first, then local work, then what comes from outside
+                biased; // Stopping comes first, then local work, then network events.
                 () = self.stop.cancelled() => return Ok(ExitReason::Stopped),
                 Ok(()) = self.introductions.changed() => {
                     self.introduce();
@@ -242,7 +242,7 @@ impl Driver {
         }
     }
 
-    /// Returns how long the read side is not told of what has happened.
+    /// Returns the time until the next status snapshot is due.
     fn tells_in(&self) -> Duration {
         let waits = (self.telling_took * TELL_NEWS_SHARE).max(TELL_NEWS_INTERVAL);
         let every = if self.is_news { waits.min(TELL_INTERVAL) } else { TELL_INTERVAL };
@@ -257,9 +257,8 @@ impl Driver {
         Ok(())
     }
 
-    /// Returns the time for the replica, which never goes back: where the
-    /// system's clock is set back, it goes on at its own pace until that has
-    /// caught up.
+    /// Returns a monotonic time for the replica. If the system clock is set back, this keeps
+    /// advancing until the clock has caught up.
     fn now(&mut self) -> Timestamp {
         let (time, at) = self.told;
         let now = now().max(time.after(at.elapsed()));
@@ -281,7 +280,7 @@ impl Driver {
         }
     }
 
-    /// Publishes what the agency has to say at a start, as soon as it may.
+    /// Makes the startup publication, if it is pending and the agency may publish.
     fn publish_opening(&mut self) -> Result<(), StoreError> {
         if self.opening.is_said() || self.replica.recovery().is_some() {
             return Ok(());
@@ -294,9 +293,8 @@ impl Driver {
         Ok(())
     }
 
-    /// Has signatures checked where it keeps nobody waiting. Where that is faster than what was
-    /// checked is made searchable, it waits for that: what was read for the one is still there for
-    /// the other then.
+    /// Checks signatures on a blocking thread. It first waits briefly for a lagging search indexer,
+    /// so that the indexer finds the checked records still in the store's cache.
     fn verify(&self, id: u64, checks: Vec<Check>) {
         let verified = self.verified.0.clone();
         let (reader, search) = (self.reader.clone(), self.search.clone());
@@ -305,13 +303,12 @@ impl Driver {
                 search.wait_for_reading(last.saturating_sub(CHECKED_AHEAD_MAX), AHEAD_WITHIN);
             }
             let holds = checks.iter().map(Check::holds).collect();
-            // The loop has ended, and with it the question.
+            // This fails only if the loop has ended.
             drop(verified.blocking_send(Input::Verified { id, holds }));
         });
     }
 
-    /// Does what the HTTP side asks for. Who asked may have given up, and then is
-    /// told nothing.
+    /// Carries out a command. The reply is dropped if the caller has stopped waiting.
     fn command(&mut self, command: Command) -> Result<(), StoreError> {
         let now = self.now();
         match command {
@@ -323,8 +320,8 @@ impl Driver {
             Command::Publish { statements, reply } => self.publish(statements, reply),
             Command::ChangeKey { statement, key, reply } => {
                 let done = match self.replica.change_key(statement, key, now) {
-                    // Whether the new key has spoken is not known: nobody is told that
-                    // it has not, and the next start finishes what is on the disk.
+                    // The new key may or may not have signed, so send no refusal. The next start
+                    // completes the change from the files on disk.
                     Err(ChangeKeyError::Store(error)) => return Err(error),
                     Err(error @ (ChangeKeyError::Recovering | ChangeKeyError::Unconfirmed)) => {
                         Err(CommandFailure::Refused(CommandRefused::NotYet(error.to_string())))
@@ -352,15 +349,15 @@ impl Driver {
             Command::Act { acts, reply } => {
                 let (taken, outputs) = self.replica.take_acts(&acts, now)?;
                 let refused = taken.err().map(CommandFailure::refused);
-                // What stood before the act that is none was taken.
+                // The acts before the invalid one were accepted.
                 self.carry_out(outputs);
                 self.answer(refused.map_or(Ok(Vec::new()), Err), reply)
             }
         }
     }
 
-    /// Carries out what follows from a command, and answers once the read side
-    /// shows it: who has voted looks next how the motion stands.
+    /// Carries out a command's outputs, and replies after a new status snapshot, so that a client
+    /// that has just voted sees its vote.
     fn answer(
         &mut self,
         done: Result<Vec<Output>, CommandFailure>,
@@ -430,7 +427,7 @@ impl Driver {
         Ok(())
     }
 
-    /// Turns an event of the network into an input of the replica, if it is one.
+    /// Handles a network event, and returns the corresponding replica input, if there is one.
     fn translate(&mut self, event: NetworkEvent) -> Option<Input> {
         match event {
             NetworkEvent::Connected { node, peer_id, address, outbound, network } => {
@@ -474,7 +471,7 @@ impl Driver {
                 self.is_news = true;
             }
             NetworkEvent::Foreign { node, reason, is_configured: true } => {
-                // Somebody meant it to be of use.
+                // The operator configured this peer, so this deserves a warning.
                 tracing::warn!(
                     peer.id = %node.short(), reason,
                     "disconnecting from a configured peer"
@@ -540,7 +537,7 @@ impl Driver {
         }
     }
 
-    /// Logs and accounts for what happened in the replica.
+    /// Logs a replica event, and updates the driver's state.
     fn note(&mut self, event: Event) {
         self.is_news = true;
         match event {
@@ -595,8 +592,7 @@ impl Driver {
         }
     }
 
-    /// Logs what happened to catalogues that are not as they were signed, ours
-    /// first of all.
+    /// Logs forks of any catalogue, and the recovery of the agency's own.
     fn note_own(&self, event: &Event) {
         match event {
             Event::Forked { agency, position, heads: [one, other] } => {
@@ -651,7 +647,7 @@ impl Driver {
         }
     }
 
-    /// Returns a peer with what was counted of it up to now.
+    /// Returns a copy of a peer with its current traffic counters and strikes.
     fn with_account(&self, peer: &api::Peer) -> api::Peer {
         let mut peer = peer.clone();
         let bytes = self.network.bytes(&peer.node);
@@ -705,7 +701,7 @@ impl Driver {
         }
     }
 
-    /// Tells the read side how things are.
+    /// Updates the alerts, and sends a new status snapshot.
     fn tell(&mut self) -> Result<(), StoreError> {
         self.is_news = false;
         let begun = Instant::now();

@@ -8,7 +8,8 @@ use core::fmt;
 use core::ops::Deref;
 use std::sync::Arc;
 
-/// Like `Arc<T>`, but `Send` and `Sync` without a look at `T`. Each access is a virtual call.
+/// Like `Arc<T>`, but the compiler need not inspect `T` to prove `Send` and `Sync`. Each access is
+/// a virtual call.
 pub struct Erased<T>(Arc<dyn AsRef<T> + Send + Sync>);
 
 struct Value<T>(T);

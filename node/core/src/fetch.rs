@@ -20,8 +20,8 @@ pub use outbound::{CredentialSettings, Outbound, OutboundSettings, ProxyUrl};
 pub(crate) use robots::{Robots, RobotsCache, has_unknown_rules};
 pub use web::{Limits, Web};
 
-/// Refuses an address that is none of the web's, or has a secret in it; whether
-/// it leads inside is known when it is asked.
+/// Rejects a URL that is not HTTP or HTTPS, or that contains credentials. Private addresses are
+/// detected only when a request is made.
 pub fn check_address(address: &str) -> Result<(), FetchError> {
     url_check::CheckedUrl::read(address).map(drop)
 }

@@ -45,52 +45,52 @@ const COUNCIL_KEY: &str = "council.key";
 /// The file with the agency's first key statement.
 pub const INCEPTION: &str = "inception.cose";
 
-/// Who this node is.
+/// The keys and credentials of this node and its agency.
 #[derive(Debug)]
 pub struct Identity {
-    /// The secret that names the node on the network.
+    /// The node's transport key.
     pub node: SecretKey,
     /// The agency it publishes for.
     pub agency: Agency,
-    /// The right to publish for it.
+    /// The signer for the agency's records.
     pub signer: Signer,
-    /// The key it publishes with.
+    /// The agency's publishing key.
     pub key: SecretKey,
-    /// The key that votes for it on a council.
+    /// The key that signs the agency's council votes.
     pub council: SecretKey,
-    /// What its keys are encrypted with, where they are to be.
+    /// The passphrase that encrypts the keys, if any.
     pub passphrase: Option<Passphrase>,
-    /// Where the token for writing lies.
+    /// The absolute path of the file with the operator's token.
     pub token_file: PathBuf,
-    /// The token for writing.
+    /// The operator's API token.
     pub token: String,
-    /// Whether all this was made just now.
+    /// Whether the identity was just created.
     pub is_new: bool,
 }
 
-/// Why there is no identity to start with.
+/// Why the identity cannot be loaded or changed.
 #[derive(Debug, thiserror::Error)]
 pub enum IdentityError {
-    /// A file that cannot be read or written.
+    /// A file cannot be read or written.
     #[error("{path}: {source}")]
     File {
         /// The file.
         path: PathBuf,
-        /// What the system said.
+        /// The underlying error.
         source: io::Error,
     },
-    /// A file that holds something else.
+    /// A file has unexpected content.
     #[error("{path} does not contain {what}; restore it from a backup")]
     Content {
         /// The file.
         path: PathBuf,
-        /// What it should hold.
+        /// The expected content.
         what: &'static str,
     },
-    /// A key, or what opens it.
+    /// A key file or the passphrase is unusable.
     #[error(transparent)]
     Key(#[from] KeyFileError),
-    /// Recovery keys that the agency cannot name.
+    /// The recovery keys are invalid.
     #[error(transparent)]
     Recovery(#[from] RecoveryKeysError),
     /// Part of the identity is missing.
@@ -102,7 +102,7 @@ pub enum IdentityError {
         /// The missing file.
         missing: PathBuf,
     },
-    /// A statement about the agency's keys that does not hold.
+    /// A key statement is invalid.
     #[error(
         "{path} is invalid: {source}; restore it from a backup, or use a new data folder if an \
          earlier version of Dela created it"
@@ -110,10 +110,10 @@ pub enum IdentityError {
     Statement {
         /// The file.
         path: PathBuf,
-        /// What is wrong with it.
+        /// The validation error.
         source: AgencyError,
     },
-    /// The key is not the one the agency signs with.
+    /// The key is not the agency's current signing key.
     #[error("{path} is not the agency's signing key; restore it from a backup")]
     OtherKey {
         /// The file.
@@ -127,10 +127,11 @@ impl Identity {
         folder.join(INCEPTION).exists() || folder.join(key_file::COMING).join(INCEPTION).exists()
     }
 
-    /// Loads the identity in `folder`, or makes one if there is none at all.
-    /// `has_published` says that there was one, whatever is missing now. Keys that
-    /// are encrypted are opened with the passphrase in `passphrase_file`, or one that
-    /// is asked for; with such a file, keys that are made are encrypted.
+    /// Loads the identity in `folder`, or creates one if there is none. With `has_published`, an
+    /// identity must already exist, so a missing one is an error.
+    ///
+    /// Encrypted keys are opened with the passphrase in `passphrase_file`, or else with a prompt.
+    /// If that file is given, new keys are encrypted.
     pub fn open(
         folder: &Path,
         has_published: bool,
@@ -144,8 +145,8 @@ impl Identity {
         let inception = folder.join(INCEPTION);
         let is_new = !Self::exists(folder);
         if is_new {
-            // Keys without a statement are a first start that was cut short,
-            // unless the agency has published.
+            // Keys without a statement come from an interrupted first start, unless the agency has
+            // published.
             if has_published {
                 return Err(IdentityError::Incomplete { missing: inception });
             }
@@ -164,7 +165,7 @@ impl Identity {
         let signer = signer.ok_or(IdentityError::OtherKey { path })?;
         let node = key(&folder.join(NODE_KEY), None)?;
         let council = key(&folder.join(COUNCIL_KEY), opens)?;
-        // Clients are told it, who stand in other folders.
+        // Clients receive this path, and have other working directories.
         let token_file = folder.join(TOKEN);
         let token_file = std::path::absolute(&token_file).unwrap_or(token_file);
         if !token_file.exists() {
@@ -186,7 +187,7 @@ pub fn stated(folder: &Path) -> Result<Agency, IdentityError> {
     Agency::open(statements(folder)?).map_err(|source| IdentityError::Statement { path, source })
 }
 
-/// Returns what the agency has stated about its keys.
+/// Reads the agency's key statements, in order.
 fn statements(folder: &Path) -> Result<Vec<Vec<u8>>, IdentityError> {
     let inception = folder.join(INCEPTION);
     let mut statements = vec![fs::read(&inception).map_err(at(&inception))?];
@@ -208,8 +209,7 @@ pub fn rotation_name(number: usize) -> String {
     format!("rotation-{number}.cose")
 }
 
-/// Completes a rotation that was stated and whose keys are not in their places
-/// yet.
+/// Completes a rotation whose statement is written, but whose key files are not renamed yet.
 fn finish_rotation(
     folder: &Path,
     agency: &Agency,
@@ -221,7 +221,7 @@ fn finish_rotation(
         Ok(path.exists() && public(key_file::read(path, opens)?))
     };
     let rename = |from: &Path, to: &Path| fs::rename(from, to).map_err(at(from));
-    // Each step may be the one before which the power went.
+    // A power cut may have come before either step.
     if is_stated(&next)? {
         rename(&next, &present)?;
         dela_os::atomic_file::sync_folder(folder).map_err(at(folder))?;
@@ -233,25 +233,23 @@ fn finish_rotation(
     Ok(())
 }
 
-/// A change of the agency's key that is stated on the disk, and in force when
-/// the replica has taken it in.
+/// A key rotation whose statement is on disk. It takes effect when the replica accepts it.
 #[derive(Debug)]
 pub struct Rotation {
     folder: PathBuf,
     path: PathBuf,
     agency: Agency,
     passphrase: Option<Passphrase>,
-    /// The statement.
+    /// The signed rotation statement.
     pub statement: Vec<u8>,
-    /// The key it names.
+    /// The new publishing key.
     pub key: SecretKey,
 }
 
 impl Rotation {
-    /// States that the key which the agency committed to is its key now, and
-    /// commits to a new one. From here on the old key is worth nothing as soon
-    /// as anybody hears of it. Where `recovery` is given, those are the keys that
-    /// can recover the agency from then on; else they stay.
+    /// Signs and stores a statement that rotates to the committed next key, and commits to a new
+    /// one. The old key is void as soon as any node sees the statement. `recovery`, if given,
+    /// replaces the recovery keys.
     pub fn state(
         folder: &Path,
         passphrase: Option<&Passphrase>,
@@ -259,7 +257,7 @@ impl Rotation {
         now: Timestamp,
     ) -> Result<Self, IdentityError> {
         let mut agency = stated(folder)?;
-        // One that was cut short has its next key in the place of this one's.
+        // After an interrupted rotation, the current key is still in the next key's file.
         finish_rotation(folder, &agency, passphrase)?;
         let present = key_file::read(&folder.join(AGENCY_KEY), passphrase)?;
         let key = key_file::read(&folder.join(NEXT_KEY), passphrase)?;
@@ -288,14 +286,14 @@ impl Rotation {
         Ok(Self { folder, path, agency, passphrase, statement, key })
     }
 
-    /// Puts the keys in their places, and returns the agency with its new key.
+    /// Moves the keys into place, and returns the agency with its new key.
     pub fn complete(self) -> Result<(Agency, SecretKey), IdentityError> {
         finish_rotation(&self.folder, &self.agency, self.passphrase.as_ref())?;
         Ok((self.agency, self.key))
     }
 
-    /// Takes back what nobody has heard of. The statement goes first: without it
-    /// the key after it is worth nothing, and is drawn anew.
+    /// Cancels a rotation that was never announced. The statement is deleted first: without it, the
+    /// leftover key is harmless and is generated again.
     pub fn undo(self) -> Result<(), IdentityError> {
         fs::remove_file(&self.path).map_err(at(&self.path))?;
         dela_os::atomic_file::sync_folder(&self.folder).map_err(at(&self.folder))?;
@@ -304,8 +302,8 @@ impl Rotation {
     }
 }
 
-/// Makes keys and the inception statement. The statement comes last: while it
-/// is missing the agency does not exist, and the keys can still be used for it.
+/// Creates the keys and the inception statement. The statement is written last: until then the
+/// agency does not exist, and a retry can reuse the keys.
 fn create(
     folder: &Path,
     passphrase: Option<&Passphrase>,
@@ -324,7 +322,7 @@ fn create(
     Ok(key_file::write(&folder.join(INCEPTION), &statement, 0o644)?)
 }
 
-/// Reads a key, or makes it if there is none.
+/// Reads a key, generating it first if the file is missing.
 fn key(path: &Path, passphrase: Option<&Passphrase>) -> Result<SecretKey, IdentityError> {
     if !path.exists() {
         write_key(path, &key_file::draw()?, passphrase)?;
@@ -383,11 +381,11 @@ mod tests {
         let first = open(folder.path()).unwrap();
         let rotation = state(folder.path()).unwrap();
         let key = rotation.key.public();
-        drop(rotation); // Before the keys were put in their places.
+        drop(rotation); // A crash before the keys are moved into place.
         let after = open(folder.path()).unwrap();
         assert_eq!(after.agency.id(), first.agency.id());
         assert_eq!((after.agency.key_index(), after.key.public()), (1, key));
-        drop(state(folder.path()).unwrap()); // And again, without a start.
+        drop(state(folder.path()).unwrap()); // Another, with no restart after it.
         let (agency, _) = state(folder.path()).unwrap().complete().unwrap();
         assert_eq!(agency.key_index(), 3);
         assert_eq!(open(folder.path()).unwrap().agency, agency);
@@ -424,7 +422,7 @@ mod tests {
         assert!(matches!(exposed, IdentityError::Key(KeyFileError::Exposed { .. })));
     }
 
-    /// A folder whose passphrase file says `text`, which is outside of it.
+    /// Writes a passphrase file with `text` in a folder of its own.
     fn passphrase_file(text: &str) -> (tempfile::TempDir, PathBuf) {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("passphrase");

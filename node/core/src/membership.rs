@@ -25,14 +25,14 @@ pub use card::{CardTexts, card_from_text, card_to_text};
 pub use founding::{Founding, REVIEWED_AFTER};
 pub use invitation::{Invitation, InvitationError, PEERS_MAX as INVITED_TO_MAX, Reach};
 
-/// The file that says where a folder is at home: the federation, and in the lines
-/// after it nodes by which it was entered.
+/// The file that names a data folder's federation on its first line, and bootstrap peers on the
+/// others.
 const FILE_NAME: &str = "federation";
 
-/// Why a folder does not belong where it is to, or a federation was not founded.
+/// Why a data folder cannot join, found or start in a federation.
 #[derive(Debug, thiserror::Error)]
 pub enum MembershipError {
-    /// The folder belongs elsewhere.
+    /// The `federation` setting differs from the data folder's federation.
     #[error(
         "the data folder {folder} belongs to the federation {begun}, but `federation` is set to \
          {asked}: remove the setting, or use another folder"
@@ -40,26 +40,26 @@ pub enum MembershipError {
     Elsewhere {
         /// The folder.
         folder: PathBuf,
-        /// Where it belongs.
+        /// Its federation.
         begun: String,
-        /// What was asked for.
+        /// The federation in the setting.
         asked: String,
     },
-    /// A file that cannot be read or written.
+    /// A file cannot be read or written.
     #[error("{path}: {source}")]
     File {
         /// The file.
         path: PathBuf,
-        /// What the system said.
+        /// The underlying error.
         source: io::Error,
     },
-    /// Peers, and nobody has said of what.
+    /// Peers are configured, but no federation is.
     #[error(
         "peers are configured, but their federation is not: run `delad join INVITATION` with an \
          invitation from `dela federation invite` on one of them, or pass --federation"
     )]
     PeersOfWhat,
-    /// A text that is no card.
+    /// A text is not an agency card.
     #[error(
         "{found} is not an agency card: a card begins with dela-card:, and `delad card` prints one"
     )]
@@ -67,10 +67,10 @@ pub enum MembershipError {
         /// The beginning of the text.
         found: String,
     },
-    /// A card that does not hold.
+    /// A card is invalid.
     #[error("{0}")]
     Card(#[from] CardError),
-    /// A text that is no invitation.
+    /// A text is not an invitation.
     #[error(
         "{found} is not an invitation: an invitation begins with dela:, and `dela federation \
          invite` prints one"
@@ -79,34 +79,34 @@ pub enum MembershipError {
         /// The beginning of the text.
         found: String,
     },
-    /// An address in an invitation that cannot be dialled.
+    /// An address in an invitation cannot be dialled.
     #[error("invalid invitation: {0}")]
     Address(#[from] NetworkError),
-    /// The charter of a federation that is founded.
+    /// The first charter is invalid.
     #[error(transparent)]
     Charter(#[from] CharterError),
-    /// The folder's data.
+    /// The store failed.
     #[error(transparent)]
     Store(#[from] StoreError),
-    /// A part of an invitation.
+    /// The invitation is truncated.
     #[error(
         "the federation id in this invitation has {digits} digits instead of 64: the invitation \
          was truncated, so ask the sender for the whole line"
     )]
     CutInvitation {
-        /// How many are left.
+        /// The number of digits that remain of the id.
         digits: usize,
     },
-    /// The folder is there already.
+    /// The data folder already belongs to that federation.
     #[error("this node already belongs to {0}")]
     There(Membership),
-    /// It has still to publish here what it brought.
+    /// The agency's records from this earlier federation have not been republished yet.
     #[error(
         "the agency's records from {0} have not been republished here yet and would be left \
          behind: run `dela status` to see why, or return to {0}"
     )]
     Carrying(Membership),
-    /// A setting says that it stays.
+    /// The `federation` setting prevents the move.
     #[error(
         "the setting `federation` is {0}, which would prevent the node from starting in another \
          federation: remove it from delad.toml, the environment and the delad command line"
@@ -138,7 +138,7 @@ impl Membership {
         }
     }
 
-    /// Returns it as the replica knows it at first.
+    /// Returns the federation's initial state, before any acts are known.
     pub fn federation(&self) -> Federation {
         match self {
             Self::Open(_) => Federation::open(self.id()),
@@ -156,24 +156,23 @@ impl core::fmt::Display for Membership {
     }
 }
 
-/// Where a data folder is at home.
+/// The federation that a data folder belongs to.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CurrentFederation {
     /// The federation.
     pub federation: Membership,
-    /// Nodes by which it was entered: multiaddresses that are dialled beside the
-    /// configured ones.
+    /// The multiaddresses from invitations, which are dialled in addition to the configured peers.
     pub peers: Vec<String>,
 }
 
 impl CurrentFederation {
-    /// A home that nobody told the way to.
+    /// Returns a federation without bootstrap peers.
     pub fn new(federation: Membership) -> Self {
         Self { federation, peers: Vec::new() }
     }
 
-    /// Returns where the node of a folder is at home, and notes it at its first
-    /// start; `None` where that is for it to found.
+    /// Returns a data folder's federation, and records the one in `setting` at the first start.
+    /// Returns `None` if there is neither, so that the node founds its own.
     pub fn settled(
         folder: &Path,
         setting: Option<&str>,
@@ -197,12 +196,12 @@ impl CurrentFederation {
         }
     }
 
-    /// Returns where a folder is at home, if it is.
+    /// Reads a data folder's federation, if it has one.
     pub fn of(folder: &Path) -> Result<Option<Self>, MembershipError> {
         Self::read(&folder.join(FILE_NAME))
     }
 
-    /// Notes that a folder is at home here.
+    /// Records this as a data folder's federation.
     pub fn note(&self, folder: &Path) -> Result<(), MembershipError> {
         self.write(&folder.join(FILE_NAME))
     }

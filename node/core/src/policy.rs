@@ -14,33 +14,32 @@ use serde::de::DeserializeOwned;
 /// The file in the data folder.
 const FILE_NAME: &str = "policy.json";
 
-/// Why the policy cannot be read or kept.
+/// Why one of the operator's lists cannot be read or saved.
 #[derive(Debug, thiserror::Error)]
 #[error("{path}: {reason}")]
 pub struct PolicyFileError {
     /// The file.
     path: PathBuf,
-    /// What is wrong.
+    /// The reason.
     reason: String,
 }
 
-/// Returns the policy of a data folder; that takes everybody, where there is none.
+/// Reads the policy of a data folder. Without a file, it accepts every agency.
 ///
 /// # Errors
 ///
-/// When the file holds something else: whom an operator has blocked must not come
-/// back by a mistake in a file.
+/// Fails if the file is malformed, so that a mistake in it cannot unblock an agency.
 pub fn read(folder: &Path) -> Result<NodePolicy, PolicyFileError> {
     read_list(folder.join(FILE_NAME), "to accept all agencies again")
 }
 
-/// Keeps the policy of a data folder.
+/// Saves the policy in a data folder.
 pub fn write(folder: &Path, policy: &NodePolicy) -> Result<(), PolicyFileError> {
     write_list(folder.join(FILE_NAME), policy)
 }
 
-/// Reads a list of the operator's; the empty one, where there is no file. `remedy` says
-/// for what one would remove it.
+/// Reads one of the operator's lists, which is empty if there is no file. `remedy` completes the
+/// hint "remove it …" in the error.
 pub(crate) fn read_list<T: Default + DeserializeOwned>(
     path: PathBuf,
     remedy: &str,
@@ -56,7 +55,7 @@ pub(crate) fn read_list<T: Default + DeserializeOwned>(
     })
 }
 
-/// Keeps a list of the operator's.
+/// Saves one of the operator's lists.
 pub(crate) fn write_list(path: PathBuf, list: &impl Serialize) -> Result<(), PolicyFileError> {
     let bytes = serde_json::to_vec_pretty(list).map_err(io::Error::from);
     bytes
@@ -64,7 +63,7 @@ pub(crate) fn write_list(path: PathBuf, list: &impl Serialize) -> Result<(), Pol
         .map_err(|error| PolicyFileError { path, reason: error.to_string() })
 }
 
-/// Returns a policy as the replica has it.
+/// Converts a policy from the API's form to the replica's.
 pub fn of_replica(policy: &NodePolicy) -> Policy {
     Policy {
         blocked: policy.blocked.iter().copied().collect(),
@@ -72,7 +71,7 @@ pub fn of_replica(policy: &NodePolicy) -> Policy {
     }
 }
 
-/// Returns the replica's policy as the API has it.
+/// Converts a policy from the replica's form to the API's.
 pub fn of_node(policy: &Policy) -> NodePolicy {
     NodePolicy {
         blocked: policy.blocked.iter().copied().collect(),

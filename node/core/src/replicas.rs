@@ -90,9 +90,9 @@ pub struct OwnFile {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Counters {
-    /// The right proofs from other nodes.
+    /// The valid proofs from other nodes.
     pub audits_passed: u64,
-    /// The wrong proofs from other nodes.
+    /// The invalid proofs from other nodes.
     pub audits_failed: u64,
     /// The replicas that were stored.
     pub stored_files: u64,
@@ -292,7 +292,7 @@ impl Replicas {
         Arc::new(PeerService(Arc::clone(&self.shared)))
     }
 
-    /// Returns what is known about the holders of a file, or `None` if it is not listed.
+    /// Returns the status of a file's holders, or `None` if the file is not listed.
     pub fn status(&self, key: &FileKey) -> Option<FileStatus> {
         self.shared.state().planner.status(key)
     }
@@ -350,7 +350,7 @@ impl Replicas {
         self.shared.state().planner.copies().collect()
     }
 
-    /// Returns the use of the room.
+    /// Returns how much of the offered disk space is used.
     pub fn usage(&self) -> Usage {
         self.shared.state().planner.usage()
     }

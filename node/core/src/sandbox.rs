@@ -46,28 +46,26 @@ pub use statistics::serve_statistics;
 pub(crate) use statistics::{StatisticsTask, TableHints, TableSelection};
 pub use worker::serve;
 
-/// The memory of a reader. A catalogue of 60 MB takes 300 to 750 MB, by its form,
-/// and the worst file within the bounds of [`dela_catalogue::rdf`] 900 MB.
+/// A worker's memory limit. A catalogue of 60 MB takes 300 to 750 MB depending on its format, and
+/// the worst file within the limits of [`dela_catalogue::rdf`] takes 900 MB.
 const MEMORY_BYTES: u64 = 1024 * 1024 * 1024;
 
-/// What a reader may take of a processor for one file: ten times what the worst
-/// takes.
+/// A worker's CPU time limit for one file: ten times the worst case.
 const FILE_SECONDS: u64 = 60;
 
-/// What it may take for an address, which may have eight times the longest file.
+/// The CPU time limit for a URL, whose documents may total eight times the largest file.
 const ADDRESS_SECONDS: u64 = 8 * FILE_SECONDS;
 
-/// The most bytes of statements that one reading brings: as many as are read of an
-/// address.
+/// The most bytes of statements from one task, which equals the download limit for a URL.
 const STATEMENT_BYTES_MAX: usize = 512 * 1024 * 1024;
 
-/// As much as a pipe holds is written and read at a time: twenty statements.
+/// The size of reads and writes: the capacity of a pipe, or about twenty statements.
 const PIPE_BYTES: usize = 64 * 1024;
 
-/// How much is kept of what a reader says to its operator.
+/// The most bytes kept of a worker's stderr.
 const SAID_BYTES_MAX: u64 = 4 * 1024;
 
-/// Returns what a reader may take for a task.
+/// Returns a worker's resource limits for a task.
 fn limits(task: &Task) -> Limits {
     let processor_seconds = match task.place {
         Place::File { .. } => FILE_SECONDS,
@@ -76,17 +74,17 @@ fn limits(task: &Task) -> Limits {
     Limits { memory_bytes: MEMORY_BYTES, processor_seconds }
 }
 
-/// What to do where the node cannot start a reader.
+/// The hint for [`ReadError::NotStarted`].
 pub const NOT_STARTED_HINT: &str =
     "try again; if the error persists, the node's machine is out of memory or processes";
 
-/// Why nothing was read.
+/// Why a document or file was not parsed.
 #[derive(Debug, thiserror::Error)]
 pub enum ReadError {
-    /// It cannot be read.
+    /// The input is unreadable.
     #[error(transparent)]
     Unreadable(#[from] Unreadable),
-    /// The node cannot start a reader.
+    /// The node cannot start a worker.
     #[error("the node cannot start a parser process: {0}")]
     NotStarted(#[source] io::Error),
     /// The node is stopping.
@@ -94,40 +92,40 @@ pub enum ReadError {
     Stopped,
 }
 
-/// Who reads. Cloning shares it.
+/// Runs parsers in worker processes. Clones share the limits on concurrency.
 #[derive(Debug, Clone)]
 pub struct Sandbox {
     program: Option<Program>,
     turns: Arc<allowance::Turns>,
 }
 
-/// Documents of the web, for a reader that has none.
+/// The HTTP client that fetches documents on behalf of a worker, which has no network access.
 pub type Web = Arc<dyn Fetch + Send + Sync>;
 
 impl Sandbox {
-    /// Reads in processes that are this program started anew.
+    /// Creates a sandbox whose workers are new processes of `program`.
     pub fn new(program: Program) -> Self {
         Self { program: Some(program), turns: Arc::default() }
     }
 
-    /// Reads in this process, on a thread: for tests, whose program is another, and
-    /// for catalogues of one's own.
+    /// Parses on a thread of this process, without isolation. This is for tests, whose executable
+    /// cannot act as a worker, and for trusted catalogues.
     pub fn in_this_process() -> Self {
         Self { program: None, turns: Arc::default() }
     }
 
-    /// Reads a file.
+    /// Parses a catalogue file.
     pub async fn file(
         &self,
         task: Task,
         file: impl AsRef<[u8]> + Send + 'static,
     ) -> Result<Reading, ReadError> {
         let read = self.read(task, file, Arc::new(NoWeb)).await?;
-        // Nothing was known of a file that could be as before.
+        // Only a URL can be reported as unchanged.
         read.ok_or(ReadError::Stopped)
     }
 
-    /// Reads what is at an address; returns nothing where that is as it was.
+    /// Fetches and parses the catalogue at a URL. Returns `None` if it is unchanged.
     pub async fn address(&self, task: Task, web: Web) -> Result<Option<Reading>, ReadError> {
         self.read(task, [], web).await
     }
@@ -152,7 +150,7 @@ impl Sandbox {
         let (heard, said) = tokio::join!(
             async {
                 let heard = talk.all(&task, file.as_ref()).await;
-                // It reads until nobody speaks any more.
+                // Close the pipes, so that the worker stops waiting for input.
                 drop(talk);
                 heard
             },
@@ -171,8 +169,7 @@ impl Sandbox {
     }
 }
 
-/// Reads the beginning of what a reader says to its operator, and lets it say the
-/// rest to nobody.
+/// Returns the beginning of a worker's stderr, and discards the rest.
 async fn said(child: &mut Child) -> String {
     let Some(mut stderr) = child.stderr.take() else { return String::new() };
     let mut said = Vec::new();
@@ -181,7 +178,7 @@ async fn said(child: &mut Child) -> String {
     String::from_utf8_lossy(&said).trim().to_owned()
 }
 
-/// Says why a reader has died.
+/// Logs a worker's crash, and explains it to the user.
 fn died(death: WorkerExit, said: &str, task: &Task) -> Unreadable {
     tracing::warn!(?death, said, "a parser process died on a document; the node is unaffected");
     let Limits { memory_bytes, processor_seconds } = limits(task);
@@ -239,8 +236,8 @@ impl WorkerPipe {
         Ok(Self { to, from, web, statements: Vec::new(), statement_bytes: 0 })
     }
 
-    /// Says what is to be read, and hears what comes of it. An error is one of the
-    /// pipes, or of what the reader says: how it ended tells why.
+    /// Sends the task, and serves the worker until its final frame. The outer error is a broken
+    /// pipe or a protocol violation, which the worker's exit status explains.
     async fn all(
         &mut self,
         task: &Task,
@@ -282,7 +279,8 @@ impl WorkerPipe {
         Ok((kind, body))
     }
 
-    /// Takes a statement, which must be one: it is going to be signed.
+    /// Validates and collects a statement. The worker is not trusted, and the statement will be
+    /// signed.
     fn take(&mut self, frame: &[u8]) -> io::Result<()> {
         let (kind, body) = frame.split_first().ok_or_else(unexpected)?;
         self.statement_bytes += body.len();
@@ -302,7 +300,7 @@ impl WorkerPipe {
         Ok(())
     }
 
-    /// Gets a document for the reader.
+    /// Fetches a document for the worker.
     async fn answer(&mut self, wanted: FetchRequest) -> io::Result<()> {
         let web = Arc::clone(&self.web);
         let answer = on_thread(move || {
@@ -335,14 +333,14 @@ fn unexpected() -> io::Error {
     io::Error::new(io::ErrorKind::InvalidData, "unexpected message from the parser process")
 }
 
-/// Does what waits for a server, or for a document, on a thread that nobody waits
-/// for: not the end of the process either. Returns nothing where the thread died.
+/// Runs blocking work on a detached thread, which does not delay the exit of the process. Returns
+/// `None` if the thread cannot start or panics.
 pub(crate) async fn on_thread<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> Option<T> {
     let (sender, receiver) = oneshot::channel();
     let begun = std::thread::Builder::new().name("reader".to_owned()).spawn(move || {
-        // Whoever asked may have given up.
+        // The caller may have stopped waiting.
         drop(sender.send(work()));
     });
     begun.ok()?;

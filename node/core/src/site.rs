@@ -27,53 +27,51 @@ pub use self::tiles::{MapSettings, Tiles};
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct SiteSettings {
-    /// What the site is called; `Öppna data från` and the agency's name without it.
+    /// The site's name. The default is `Öppna data från` followed by the agency's name.
     pub name: Option<String>,
-    /// A picture of the agency's logo: PNG, JPEG, GIF, SVG or WebP.
+    /// The file with the agency's logo: PNG, JPEG, GIF, SVG or WebP.
     pub logo: Option<PathBuf>,
-    /// The colour of links and buttons, as `#0b5563`.
+    /// The colour of links and buttons, such as `#0b5563`.
     pub accent: Option<String>,
     /// The e-mail address for questions about the site.
     pub email: Option<String>,
-    /// The address of a page on which to ask.
+    /// The URL of a contact page.
     pub contact: Option<String>,
-    /// A folder with what the agency adds to the pages about the site:
-    /// `about.sv.txt` and the like.
+    /// A folder with the agency's additions to the pages about the site, such as `about.sv.txt`.
     pub texts: Option<PathBuf>,
-    /// The day on which somebody last reviewed how accessible the site is.
+    /// The date of the latest accessibility review.
     pub reviewed: Option<String>,
-    /// Who did; the agency itself where it is not said.
+    /// The reviewer. The default is the agency itself.
     pub reviewer: Option<String>,
 }
 
-/// The longest of these settings: each is shown on one line, or is an address.
+/// The length limit of these settings, each of which is one line of text or an address.
 const SETTING_CHARS_MAX: usize = 200;
 
 /// The largest logo. A vector image has about 10 kB and a bitmap of 600 pixels about 50 kB, and
 /// every first visit waits for it.
 pub const LOGO_BYTES_MAX: u64 = 200 * 1024;
 
-/// The longest text that is added to a page: some ten screens, while a page stays
-/// below 100 kB.
+/// The size limit of an added text: about ten screens, which keeps the page below 100 kB.
 const TEXT_BYTES_MAX: u64 = 32 * 1024;
 
-/// Why a setting of the site cannot be used.
+/// Why a `site` setting is invalid.
 #[derive(Debug, thiserror::Error)]
 pub enum SiteError {
-    /// Longer than anybody reads.
+    /// A setting is too long.
     #[error("`site.{0}` is longer than {SETTING_CHARS_MAX} characters")]
     Long(&'static str),
-    /// Something else than what is needed.
+    /// A setting has an invalid value.
     #[error("`site.{setting}` is {found}, but must be {wanted}")]
     Other {
         /// The setting.
         setting: &'static str,
-        /// What it says.
+        /// Its value.
         found: String,
-        /// What it should be.
+        /// The expected form.
         wanted: &'static str,
     },
-    /// A colour in which text cannot be read.
+    /// The accent colour has too little contrast.
     #[error(
         "`site.accent` is {colour}, which has a contrast ratio of {contrast:.1} to 1 against the \
          page, but text needs {CONTRAST_MIN} to 1 (WCAG 2.1): choose a darker colour"
@@ -81,20 +79,20 @@ pub enum SiteError {
     Pale {
         /// The colour.
         colour: Colour,
-        /// How it stands out.
+        /// Its contrast ratio against the page.
         contrast: f64,
     },
-    /// A file that cannot be read.
+    /// A file cannot be read.
     #[error("`site.{setting}`: cannot read {}: {source}", path.display())]
     Unreadable {
         /// The setting.
         setting: &'static str,
         /// The file or folder.
         path: PathBuf,
-        /// Why.
+        /// The underlying error.
         source: io::Error,
     },
-    /// A file that is too large.
+    /// A file is too large.
     #[error(
         "`site.{setting}`: {} is larger than {} kB: use a smaller file",
         path.display(), bytes_max / 1024
@@ -104,10 +102,10 @@ pub enum SiteError {
         setting: &'static str,
         /// The file.
         path: PathBuf,
-        /// How large it may be.
+        /// The size limit.
         bytes_max: u64,
     },
-    /// A folder without any text that is looked for.
+    /// The folder of texts has no file with a recognised name.
     #[error(
         "`site.texts`: {} contains no recognised text files: name them about.sv.txt, \
          accessibility.sv.txt or privacy.sv.txt, with en instead of sv for English",
@@ -116,21 +114,21 @@ pub enum SiteError {
     NoTexts(PathBuf),
 }
 
-/// A page about the site, to which the agency may add.
+/// A page about the site, to which the agency can add its own text.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum OwnPage {
-    /// What the site is.
+    /// The description of the site.
     About,
-    /// How accessible it is.
+    /// The accessibility statement.
     Accessibility,
-    /// What it knows of those who read it.
+    /// The privacy notice.
     Privacy,
 }
 
 impl OwnPage {
     const ALL: [Self; 3] = [Self::About, Self::Accessibility, Self::Privacy];
 
-    /// Returns its name in addresses and names of files.
+    /// Returns its name in URLs and file names.
     pub const fn name(self) -> &'static str {
         match self {
             Self::About => "about",
@@ -140,7 +138,7 @@ impl OwnPage {
     }
 }
 
-/// What the agency adds to a page, in one language.
+/// The agency's addition to a page, in one language.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct OwnText {
     page: OwnPage,
@@ -148,39 +146,39 @@ struct OwnText {
     text: String,
 }
 
-/// A logo, whole.
+/// A logo image, in memory.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Logo {
-    /// What its bytes are.
+    /// Its media type, detected from its content.
     pub media_type: &'static str,
-    /// The picture.
+    /// The image file.
     pub bytes: Vec<u8>,
 }
 
-/// When somebody last reviewed how accessible the site is.
+/// The latest accessibility review.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Review {
-    /// The day.
+    /// Its date.
     pub day: Day,
-    /// Who, if not the agency itself.
+    /// The reviewer, unless it was the agency itself.
     pub by: Option<String>,
 }
 
-/// The face of a site, ready to be shown.
+/// The validated branding of a site.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Site {
     name: Option<String>,
-    /// The agency by its settings, for pages that are made without the index.
+    /// The agency's configured name, for pages that are rendered without the index.
     pub agency: Option<String>,
     /// Its logo.
     pub logo: Option<Logo>,
-    /// Its colour.
+    /// Its accent colour.
     pub accent: Option<Accent>,
-    /// Where to ask by e-mail.
+    /// The email address for questions.
     pub email: Option<String>,
-    /// A page on which to ask.
+    /// The URL of a contact page.
     pub contact: Option<String>,
-    /// The last review.
+    /// The latest accessibility review.
     pub review: Option<Review>,
     texts: Vec<OwnText>,
     tiles: Option<Tiles>,
@@ -190,8 +188,8 @@ pub struct Site {
 }
 
 impl Site {
-    /// Reads what the settings name, and checks them. `folder` is where relative
-    /// paths begin.
+    /// Validates the settings, and reads the files that they name. Relative paths are resolved
+    /// against `folder`.
     pub fn read(
         settings: &SiteSettings,
         agency: Option<&str>,
@@ -270,7 +268,7 @@ impl Site {
         self.logo_version.as_ref().map_or_else(|| "/logo".to_owned(), versioned)
     }
 
-    /// Returns what the site is called, where it belongs to `agency`.
+    /// Returns the site's name: the configured one, or else one derived from the agency's.
     pub fn name(&self, language: Language, agency: Option<&str>) -> String {
         if let Some(name) = &self.name {
             return name.clone();
@@ -283,8 +281,8 @@ impl Site {
         }
     }
 
-    /// Returns what the agency adds to a page, and in which language: in another
-    /// where there is none in the one that is asked for.
+    /// Returns the agency's addition to a page, with its language. Falls back to the other
+    /// language.
     pub fn text(&self, page: OwnPage, language: Language) -> Option<(&str, Language)> {
         let mut all = self.texts.iter().filter(|own| own.page == page);
         let found = all.clone().find(|own| own.language == language).or_else(|| all.next())?;
@@ -292,7 +290,7 @@ impl Site {
     }
 }
 
-/// Reads a setting where there is one.
+/// Parses an optional setting. `wanted` describes a valid value, for the error.
 fn parsed<T>(
     setting: &'static str,
     text: Option<&String>,
@@ -318,7 +316,7 @@ fn is_page(text: &str) -> bool {
     rest.is_some_and(|rest| !rest.is_empty() && !rest.contains(char::is_whitespace))
 }
 
-/// Reads a file of a bounded size.
+/// Reads a file, and fails if it exceeds `bytes_max`.
 fn read_file(setting: &'static str, path: &Path, bytes_max: u64) -> Result<Vec<u8>, SiteError> {
     let unreadable = |source| SiteError::Unreadable { setting, path: path.to_owned(), source };
     let mut bytes = Vec::new();
@@ -340,7 +338,7 @@ fn read_logo(path: &Path) -> Result<Logo, SiteError> {
     Ok(Logo { media_type, bytes })
 }
 
-/// Says what a picture is by how it begins: its name may say something else.
+/// Detects an image's media type from its first bytes, because its name may be wrong.
 fn picture(bytes: &[u8]) -> Option<&'static str> {
     if bytes.starts_with(b"\x89PNG\r\n\x1a\n") {
         return Some("image/png");
@@ -384,20 +382,20 @@ fn read_texts(folder: &Path) -> Result<Vec<OwnText>, SiteError> {
     if texts.is_empty() { Err(SiteError::NoTexts(folder.to_owned())) } else { Ok(texts) }
 }
 
-/// The contrast between text and its ground that WCAG 2.1 demands on level AA.
+/// The contrast ratio between text and background that WCAG 2.1 requires at level AA.
 const CONTRAST_MIN: f64 = 4.5;
 
-/// The contrast that links have in the dark, where they are made from the colour:
-/// more than the least, because thin letters on black are harder to read.
+/// The contrast ratio of links in dark mode. It exceeds the minimum, because thin letters on black
+/// are harder to read.
 const CONTRAST_IN_THE_DARK: f64 = 7.0;
 
-/// The grounds on which links stand: the darkest of the light ones, and the lightest
-/// of the dark ones. The style sheet names them `--sunk`.
+/// The worst-case backgrounds for links: the darkest in light mode, and the lightest in dark mode.
+/// The style sheet calls them `--sunk`.
 pub const GROUNDS: [Colour; 2] = [Colour([0xf0, 0xee, 0xe8]), Colour([0x24, 0x2d, 0x30])];
 
 const WHITE: Colour = Colour([0xff; 3]);
 
-/// A colour, in red, green and blue.
+/// An RGB colour.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Colour([u8; 3]);
 
@@ -415,7 +413,7 @@ impl Colour {
         Some(Self([channel(0)?, channel(2)?, channel(4)?]))
     }
 
-    /// Returns how bright it is, as WCAG counts.
+    /// Returns its relative luminance, as WCAG defines it.
     fn luminance(self) -> f64 {
         let [red, green, blue] = self.0.map(|channel| {
             let channel = f64::from(channel) / 255.0;
@@ -429,7 +427,7 @@ impl Colour {
         one.max(two) / one.min(two)
     }
 
-    /// Mixes it with white, in hundredths.
+    /// Mixes it with `percent` per cent of white.
     fn lighter(self, percent: u8) -> Self {
         Self(self.0.map(|channel| {
             let more = u16::from(u8::MAX - channel) * u16::from(percent) / 100;
@@ -438,7 +436,7 @@ impl Colour {
     }
 }
 
-/// The colour of links and buttons, by day and in the dark.
+/// The colour of links and buttons, in light and dark mode.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Accent {
     light: Colour,
@@ -447,14 +445,15 @@ pub struct Accent {
 }
 
 impl Accent {
-    /// Finds what a colour is in the dark; refuses one in which links cannot be read.
+    /// Derives the dark-mode shades of a colour. Fails if links in that colour would be unreadable
+    /// in light mode.
     fn of(colour: Colour) -> Result<Self, SiteError> {
         let [light, dark] = GROUNDS;
         let contrast = colour.contrast(light);
         if contrast < CONTRAST_MIN {
             return Err(SiteError::Pale { colour, contrast });
         }
-        // Buttons carry white text: as light as that allows.
+        // Buttons have white text, so use the lightest shade that keeps it readable.
         let shades = || (0..=100).map(|percent| colour.lighter(percent));
         let button = shades().rev().find(|shade| shade.contrast(WHITE) >= CONTRAST_MIN);
         let link = shades().find(|shade| shade.contrast(dark) >= CONTRAST_IN_THE_DARK);
@@ -465,12 +464,12 @@ impl Accent {
         })
     }
 
-    /// Returns the colour as it is by day.
+    /// Returns the colour for light mode.
     pub const fn colour(self) -> Colour {
         self.light
     }
 
-    /// Returns what the style sheet needs to know.
+    /// Returns the CSS that sets the colour variables for both modes.
     pub fn style(self) -> String {
         let Self { light, dark_button, dark_link } = self;
         format!(

@@ -38,28 +38,28 @@ use replicas::{ReplicaFigures, ReplicaMetrics};
 /// The media type of [`Metrics::encode`].
 pub const METRICS_MEDIA_TYPE: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 
-/// How log lines are written.
+/// The format of log lines.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum LogFormat {
-    /// For people.
+    /// Human-readable text.
     #[default]
     Text,
-    /// For machines: one JSON object per line.
+    /// One JSON object per line.
     Json,
 }
 
-/// Why logging could not begin.
+/// Why logging could not be started.
 #[derive(Debug, thiserror::Error)]
 pub enum LogError {
-    /// The filter is not one.
+    /// The filter is invalid.
     #[error("{filter} is not a valid log filter: {source}")]
     Filter {
-        /// What was given.
+        /// The filter.
         filter: String,
-        /// What is wrong with it.
+        /// The parse error.
         source: ParseError,
     },
-    /// Logging has begun already.
+    /// Logging has already been started.
     #[error("cannot start logging: {0}")]
     Begun(#[from] TryInitError),
 }
@@ -82,7 +82,7 @@ pub fn start_logging(filter: &str, format: LogFormat) -> Result<(), LogError> {
         .with_ansi(colours)
         .with_writer(io::stderr);
     match format {
-        // Colours are for people: in a file or a journal they are noise.
+        // Colours would be noise in a file or a journal.
         LogFormat::Text => {
             log.with_ansi(io::stderr().is_terminal()).with_target(false).finish().try_init()?;
         }
@@ -98,13 +98,13 @@ struct Request {
     status: u16,
 }
 
-/// What a trouble is about; see [`TroubleKind::ALL`].
+/// The label of an alert; see [`TroubleKind::ALL`].
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
 struct About {
     kind: &'static str,
 }
 
-/// What somebody has to look after; see [`HealthPart::ALL`](dela_protocol::api::HealthPart::ALL).
+/// The label of a health check; see [`HealthPart::ALL`](dela_protocol::api::HealthPart::ALL).
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
 struct Part {
     part: String,
@@ -115,7 +115,7 @@ struct Path {
     path: String,
 }
 
-/// In what way data were used; see [`UsageKind`](crate::usage::UsageKind).
+/// The label of a kind of use; see [`UsageKind`](crate::usage::UsageKind).
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
 struct Used {
     way: &'static str,
@@ -123,25 +123,25 @@ struct Used {
 
 type Seconds = Family<Path, Histogram, fn() -> Histogram>;
 
-/// From a millisecond to a minute: what a request may take.
+/// Returns a histogram of response times, with buckets from a millisecond to a minute.
 fn histogram() -> Histogram {
     Histogram::new(exponential_buckets(0.001, 4.0, 9))
 }
 
-/// What was counted over all peers since the start. Never by peer: strangers
-/// could make as many labels as they like.
+/// The traffic totals over all peers since the start. They are never labelled by peer, because
+/// strangers could then create any number of labels.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Counts {
-    /// By the replica.
+    /// The replica's counters.
     pub replica: dela_protocol::replica::Totals,
-    /// Bytes that passed.
+    /// The bytes sent and received.
     pub bytes: dela_p2p::Bytes,
-    /// What the network let go or refused.
+    /// The messages that the network dropped or rejected.
     pub dropped: dela_p2p::Dropped,
 }
 
 impl Counts {
-    /// Returns each with its name and what it says.
+    /// Returns each counter's name, help text and value.
     fn all(&self) -> [(&'static str, &'static str, u64); 13] {
         let Self { replica, bytes, dropped } = self;
         [
@@ -197,13 +197,13 @@ pub struct Metrics {
     problems: ProblemMetrics,
 }
 
-/// Which source; there are at most [`crate::harvest::source::SOURCES_MAX`].
+/// The label of a source; there are at most [`crate::harvest::source::SOURCES_MAX`].
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
 struct OfSource {
     source: String,
 }
 
-/// What is read from the sources when the metrics are asked for.
+/// The gauges of the harvest sources, which are set at each scrape.
 #[derive(Debug, Clone, Default)]
 struct SourceGauges {
     age: Family<OfSource, Gauge>,
@@ -240,7 +240,7 @@ impl SourceGauges {
 
     fn set(&self, sources: &[Source], now: Timestamp) {
         for family in [&self.age, &self.failures, &self.missing, &self.suspicious] {
-            // A source that was removed is not shown any more.
+            // This removes the series of deleted sources.
             family.clear();
         }
         for source in sources {
@@ -259,7 +259,7 @@ impl SourceGauges {
     }
 }
 
-/// What is read from the node's status when the metrics are asked for.
+/// The gauges of the node's status, which are set at each scrape.
 #[derive(Debug, Clone, Default)]
 struct Gauges {
     ready: Gauge,
@@ -308,7 +308,7 @@ impl Default for Metrics {
 }
 
 impl Metrics {
-    /// Returns metrics that have counted nothing yet.
+    /// Registers all metrics, at zero.
     pub fn new() -> Self {
         let mut registry = Registry::with_prefix("dela");
         let requests = Family::default();
@@ -394,7 +394,7 @@ impl Metrics {
         register(&mut self.registry.lock().unwrap_or_else(PoisonError::into_inner));
     }
 
-    /// Counts an answer.
+    /// Counts an HTTP response, and records its duration.
     pub fn answered(&self, method: &str, path: &str, status: u16, took: Duration) {
         let path = path.to_owned();
         let request = Request { method: method.to_owned(), path: path.clone(), status };
@@ -407,8 +407,7 @@ impl Metrics {
         self.uses.get_or_create(&Used { way }).inc();
     }
 
-    /// Returns all metrics as text, with the node's status, counts and sources as
-    /// they are now.
+    /// Updates the metrics from the node's current state, and encodes them as OpenMetrics text.
     pub fn encode(
         &self,
         status: &Status,

@@ -41,43 +41,43 @@ mod visitors;
 use failed_searches::FailedSearches;
 use visitors::Visitors;
 
-/// What the file begins with.
+/// The header of the state file.
 const FORM: &str = "dela counts 1";
 
-/// How often the file is written, and months that are over are signed.
+/// How often the file is written and the counts of finished months are signed.
 const PERIOD: Duration = Duration::from_secs(2 * 60);
 
-/// How many days are kept: a year, and the month in which one looks back at it.
+/// The number of daily totals kept: a year, plus a month in which to report on it.
 const DAYS_KEPT: usize = 400;
 
-/// How many months wait to be signed: an agency that could sign nothing for a year has lost more
-/// than its counts.
+/// The most months that wait to be signed. An agency that cannot sign for a year has larger
+/// problems than lost counts.
 const MONTHS_KEPT: usize = 12;
 
-/// How many datasets are counted by name in a month: more than are signed, so that one that is
-/// new late in the month can still be among those.
+/// The most datasets counted individually in a month. It exceeds the number that is signed, so that
+/// a dataset that is new late in the month can still be among the most used.
 const DATASETS_KEPT: usize = 4 * COUNTED_DATASETS_MAX;
 
-/// How many uses of one visitor count in a day: nobody reads about more datasets, and who does is
-/// a program that calls itself a browser.
+/// The most uses counted per visitor and day. A client that exceeds this is a program posing as a
+/// browser.
 const USES_EACH_MAX: u16 = 100;
 
-/// How many searches in vain of one visitor count in a day.
+/// The most failed searches counted per visitor and day.
 const SEARCHES_EACH_MAX: u16 = 20;
 
-/// In what way data are used.
+/// A kind of use of a dataset.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum UsageKind {
     /// The page of a dataset was opened.
     Opened,
-    /// A file was fetched.
+    /// A file was downloaded.
     File,
-    /// A table was asked.
+    /// A table was queried.
     Table,
 }
 
 impl UsageKind {
-    /// Returns its name, as the API has it.
+    /// Returns its name in the API.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Opened => "opened",
@@ -96,7 +96,7 @@ impl UsageKind {
     }
 }
 
-/// What is counted at this node. Cloning shares it.
+/// The usage counts of this node. Clones share their state.
 #[derive(Debug, Clone, Default)]
 pub struct UsageCounter {
     inner: Arc<Inner>,
@@ -104,10 +104,10 @@ pub struct UsageCounter {
 
 #[derive(Debug, Default)]
 struct Inner {
-    /// Where it is kept; nowhere in tests.
+    /// The state file, or `None` to keep the counts in memory only.
     file: Option<PathBuf>,
     state: Mutex<State>,
-    /// Held by who writes the file: counting goes on meanwhile.
+    /// Held while the file is written, so that `state` stays free for counting.
     writing: Mutex<()>,
 }
 
@@ -115,11 +115,11 @@ struct Inner {
 struct State {
     kept: StoredUsage,
     today: Option<DailyVisitors>,
-    /// Whether the file has to be written.
+    /// Whether there are unsaved changes.
     is_changed: bool,
 }
 
-/// Who was counted today.
+/// The visitors that have been counted today.
 #[derive(Debug)]
 struct DailyVisitors {
     day: Day,
@@ -127,26 +127,25 @@ struct DailyVisitors {
     searchers: Visitors,
 }
 
-/// All that is written.
+/// The contents of the state file.
 #[derive(Debug, Default, Serialize, Deserialize)]
 struct StoredUsage {
-    /// All uses, by day.
+    /// The node's totals, by day.
     days: Vec<DayUses>,
-    /// What is not signed yet, by month.
+    /// The counts that are not signed yet, by month.
     months: BTreeMap<String, MonthUsage>,
 }
 
 #[derive(Debug, Default, Serialize, Deserialize)]
 struct MonthUsage {
     datasets: BTreeMap<EntityId, Uses>,
-    /// Uses of datasets beyond those that are counted by name.
+    /// The uses of datasets beyond [`DATASETS_KEPT`].
     others: Uses,
     searches: FailedSearches,
 }
 
 impl UsageCounter {
-    /// Takes up what was counted before. A file that cannot be read is told of, and counting
-    /// begins anew.
+    /// Loads the counts from `file`. If it is unreadable, logs a warning and starts from zero.
     pub fn open(file: PathBuf) -> Self {
         let kept = match state_file::read(&file, FORM) {
             Ok(kept) => kept,
@@ -162,7 +161,7 @@ impl UsageCounter {
         Self { inner: Arc::new(Inner { file: Some(file), state, writing: Mutex::default() }) }
     }
 
-    /// Begins to count, to keep the counts and to have them signed, unless that is not wanted.
+    /// Opens the counts and spawns [`Self::follow`]. Returns `None` if `count_uses` is off.
     pub fn start(config: &Config, publisher: Publisher, stop: CancellationToken) -> Option<Self> {
         let counting =
             config.count_uses.then(|| Self::open(config.data.join(data_folder::COUNTS)))?;
@@ -174,7 +173,8 @@ impl UsageCounter {
         self.inner.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Counts a use, unless this visitor's counts already; returns whether it did.
+    /// Counts a use, unless it is a repeat or the visitor has reached the daily limit. Returns
+    /// whether it was counted.
     pub fn used(&self, dataset: EntityId, way: UsageKind, visitor: IpAddr, now: Timestamp) -> bool {
         let mut state = self.state();
         let Some(today) = state.today(now) else { return false };
@@ -194,7 +194,8 @@ impl UsageCounter {
         true
     }
 
-    /// Counts a search that found nothing. Its words are kept where they are nobody's own.
+    /// Counts a search that had no results. Its terms are stored only once several people have used
+    /// them.
     pub fn searched_in_vain(&self, words: &str, visitor: IpAddr, now: Timestamp) {
         let Some(words) = failed_searches::countable(words) else { return };
         let mut state = self.state();
@@ -208,12 +209,12 @@ impl UsageCounter {
         state.kept.month(day).searches.ask(&words, day);
     }
 
-    /// Returns what was counted on each day, the oldest first.
+    /// Returns the daily totals, oldest first.
     pub fn days(&self) -> Vec<DayUses> {
         self.state().kept.days.clone()
     }
 
-    /// Returns what was counted in the months that are over and not signed, the oldest first.
+    /// Returns the counts of finished months that are not signed yet, oldest first.
     pub fn due(&self, now: Timestamp) -> Vec<Counts> {
         let this = month_of(Day::of(now));
         let mut state = self.state();
@@ -226,13 +227,13 @@ impl UsageCounter {
         .collect()
     }
 
-    /// Forgets a month, which was signed.
+    /// Discards the counts of a month once they are signed.
     pub fn forget(&self, month: &str) {
         let mut state = self.state();
         state.is_changed |= state.kept.months.remove(month).is_some();
     }
 
-    /// Writes what has changed. Blocks.
+    /// Saves the counts if they have changed. Blocks.
     pub fn keep(&self) {
         let Some(file) = &self.inner.file else { return };
         let _writing = self.inner.writing.lock().unwrap_or_else(PoisonError::into_inner);
@@ -249,7 +250,8 @@ impl UsageCounter {
         }
     }
 
-    /// Keeps what is counted and has it signed, until `stop` is cancelled.
+    /// Periodically signs the counts of finished months and saves the rest, until `stop` is
+    /// cancelled.
     pub async fn follow(
         self,
         publisher: Publisher,
@@ -262,14 +264,14 @@ impl UsageCounter {
                 match publisher.put_counts(counts).await {
                     Ok(()) => self.forget(&month),
                     Err(error) => {
-                        // The agency waits for its own catalogue, or to be admitted.
+                        // The agency may be recovering its catalogue, or waiting to be admitted.
                         tracing::debug!(%error, month, "could not sign usage counts; will retry");
                         break;
                     }
                 }
             }
             let kept = self.clone();
-            // Only a runtime that ends does not run it, and who stops the node keeps it.
+            // This fails only if the runtime is shutting down, and `Node::stop` saves once more.
             drop(tokio::task::spawn_blocking(move || kept.keep()).await);
             tokio::select! {
                 () = stop.cancelled() => return,
@@ -280,7 +282,7 @@ impl UsageCounter {
 }
 
 impl State {
-    /// Returns who was counted today; `None` where the system gives no chance for a new key.
+    /// Returns today's visitors, or `None` if the system has no randomness for a new key.
     fn today(&mut self, now: Timestamp) -> Option<&mut DailyVisitors> {
         let day = Day::of(now);
         if self.today.as_ref().is_none_or(|today| today.day != day) {
@@ -293,7 +295,7 @@ impl State {
 }
 
 impl StoredUsage {
-    /// Returns the counts of a day.
+    /// Returns the totals of a day, adding the day if it is new.
     fn of(&mut self, day: Day) -> &mut DayUses {
         let date = day.to_string();
         let place = self.days.binary_search_by(|known| known.date.cmp(&date));
@@ -306,7 +308,7 @@ impl StoredUsage {
         &mut self.days[place]
     }
 
-    /// Returns the counts of the month of a day.
+    /// Returns the counts of the month that contains `day`, adding the month if it is new.
     fn month(&mut self, day: Day) -> &mut MonthUsage {
         let name = month_of(day);
         if self.months.len() >= MONTHS_KEPT && !self.months.contains_key(&name) {
@@ -317,7 +319,7 @@ impl StoredUsage {
 }
 
 impl MonthUsage {
-    /// Returns what is signed of it: the datasets used most by name.
+    /// Returns the counts to sign: the most used datasets individually, and the rest as one total.
     fn counts(&self, month: &str) -> Counts {
         let used = self.datasets.iter().map(|(dataset, uses)| (*dataset, *uses));
         let mut used: Vec<(EntityId, Uses)> = used.collect();

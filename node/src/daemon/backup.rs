@@ -37,10 +37,10 @@ use earlier::RescuedEdition;
 pub(super) use records::address_of;
 pub(super) use restore::{RestoreArgs, restore};
 
-/// What a backup begins with: what it is, and of whom.
+/// The first entry of a backup, with its [`BackupMetadata`].
 const LABEL: &str = "dela-backup.json";
 
-/// What a backup ends with: one that was cut short lacks it.
+/// The last entry of a backup, which a truncated one lacks.
 const END: &str = "dela-backup.end";
 
 /// The backup format. Release 0.1.0 restores these backups too, without using their records.
@@ -49,7 +49,7 @@ const VERSION: u32 = 1;
 /// The agency's catalogue as RDF, for other tools. It is included when the node runs.
 const CATALOGUE: &str = "catalogue.ttl";
 
-/// Where what is restored lies until it is whole.
+/// The staging folder of a restore.
 const RESTORING: &str = "restoring";
 
 /// Data that peers return, that is rebuilt, or that would be outdated after a restore.
@@ -67,20 +67,20 @@ const LEFT_OUT: [&str; 19] = [
     data_folder::ELSEWHERE,
     data_folder::RESERVE,
     data_folder::TOKEN,
-    // One that was revoked since would open everything again.
+    // Restoring these could bring back a revoked token.
     data_folder::TOKENS,
     identity::sign_in_links::FOLDER,
     data_folder::BACKED_UP,
     receipts::FAILURE,
     RESTORING,
-    // What a restore has left is older than what the node tells.
+    // A copy left by a restore is older than the node's own export.
     CATALOGUE,
 ];
 
-/// The ends of names of what is being written, or was set aside.
+/// The extensions of temporary and unfinished files.
 const UNFINISHED: [&str; 4] = ["new", "draft", "partial", "upload"];
 
-/// How often keys are read again that change meanwhile: to replace them takes milliseconds.
+/// How often the keys are read again if they change during a backup. A rotation takes milliseconds.
 const TRIES_MAX: usize = 100;
 
 /// Back up the agency's keys, records, files and settings to a tar archive
@@ -101,28 +101,28 @@ pub(super) struct BackupArgs {
     new_passphrase_file: Option<PathBuf>,
 }
 
-/// Why there is no backup, or nothing was restored.
+/// Why a backup or a restore failed.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum BackupError {
-    /// The agency's identity.
+    /// The agency's identity cannot be read.
     #[error(transparent)]
     Identity(#[from] IdentityError),
-    /// A key.
+    /// A key file or a passphrase is unusable.
     #[error(transparent)]
     Key(#[from] KeyFileError),
-    /// Keys that never stand still.
+    /// The keys changed during every attempt to read them.
     #[error("the agency's keys are being replaced: try again in a moment")]
     Changing,
-    /// A folder without an agency.
+    /// The data folder has no agency to back up.
     #[error("there is no agency in {0}: specify the node's data folder with --data")]
     NoAgency(PathBuf),
-    /// A folder with one.
+    /// The data folder to restore into already has an agency.
     #[error(
         "cannot restore into {0}, which already contains an agency: choose an empty folder with \
          --data, or move this one away"
     )]
     Occupied(PathBuf),
-    /// A file that would be lost.
+    /// The target exists and is not a backup.
     #[error("{0} already exists and is not a Dela backup: choose another name")]
     Taken(PathBuf),
     /// The file is a backup of another agency.
@@ -159,7 +159,7 @@ pub(super) enum BackupError {
     WouldLoseKeys {
         /// The earlier backup.
         path: PathBuf,
-        /// The fault of the keys.
+        /// The problem with the keys.
         why: String,
     },
     /// The backup was written with unusable keys.
@@ -179,25 +179,25 @@ pub(super) enum BackupError {
     /// The backup was written without the records.
     #[error("the backup contains the keys and files, but not the agency's records: {0}")]
     WithoutRecords(String),
-    /// A file that is no backup.
+    /// The file is not a backup that can be restored.
     #[error("{path} is not a backup that this version can restore: {why}; nothing was restored")]
     Unreadable {
         /// The file.
         path: PathBuf,
-        /// What is wrong with it.
+        /// The reason.
         why: String,
     },
-    /// A file that cannot be read or written.
+    /// A file cannot be read or written.
     #[error("{path}: {source}")]
     File {
         /// The file.
         path: PathBuf,
-        /// What the system said.
+        /// The underlying error.
         source: io::Error,
     },
 }
 
-/// What a backup says of itself.
+/// The label of a backup.
 #[derive(Debug, Serialize, Deserialize)]
 struct BackupMetadata {
     version: u32,
@@ -206,8 +206,8 @@ struct BackupMetadata {
     software: String,
 }
 
-/// Backs up a data folder, with the settings in `settings` where those lie elsewhere, and
-/// returns what to tell.
+/// Backs up a data folder, and returns the text to print. `settings` is the settings file, which
+/// may be outside the folder.
 pub(super) fn backup(
     program: Option<Program>,
     config: &Config,
@@ -284,7 +284,7 @@ fn make(
             data.display()
         );
     }
-    // Without a stderr there is nobody to warn; `dela doctor` reports the same files.
+    // If stderr is closed, `dela doctor` still reports the same files.
     drop(io::stderr().write_all(warnings.as_bytes()));
     Ok(target.map(|file| summary(file, &keys)).unwrap_or_default())
 }
@@ -336,20 +336,21 @@ fn unusable_editions(data: &Path, records: &BackupRecords) -> BTreeMap<FileId, S
     editions
 }
 
-/// Files by name.
+/// File names with their contents.
 type Files = Vec<(String, Zeroizing<Vec<u8>>)>;
 
-/// The files that say who the agency is, as they were at one moment.
+/// A consistent snapshot of the agency's keys and key statements.
 struct Keys {
     agency: Agency,
     files: Files,
     are_plain: bool,
-    /// Why a node could not start with them, if that is so.
+    /// The reason why a node could not start with them, if there is one.
     fault: Option<String>,
 }
 
 impl Keys {
-    /// Reads them, checks them with `current`, and encrypts with `new` those that are not yet.
+    /// Reads the keys, verifies them with the passphrase `current`, and encrypts the unencrypted
+    /// ones with `new`.
     fn read(
         data: &Path,
         current: Option<&Passphrase>,
@@ -358,7 +359,7 @@ impl Keys {
         for _ in 0..TRIES_MAX {
             let files = read_identity(data)?;
             let keys = Self::protected(data, files.clone(), current, new);
-            // What went wrong while they were being replaced did not go wrong.
+            // The result, or error, counts only if no rotation happened meanwhile.
             if read_identity(data)? == files {
                 return keys;
             }
@@ -379,7 +380,7 @@ impl Keys {
                 (Some(key), Some(new)) => {
                     *content = key_file::to_text(&key, Some(new))?.as_bytes().to_vec().into();
                 }
-                // A damaged key may be readable for the most part.
+                // A damaged file may still reveal most of an unencrypted key.
                 (None, Some(_)) if !key_file::is_locked(&path) => {
                     return Err(KeyFileError::Content { path, what: "a key" }.into());
                 }
@@ -414,7 +415,7 @@ fn read_identity(data: &Path) -> Result<Files, BackupError> {
         let path = data.join(&name);
         match fs::read(&path) {
             Ok(content) => files.push((name, content.into())),
-            // It was renamed: the next look finds it.
+            // A rotation has renamed it, and the next attempt finds it.
             Err(error) if error.kind() == io::ErrorKind::NotFound => {}
             Err(source) => return Err(BackupError::File { path, source }),
         }
@@ -422,7 +423,7 @@ fn read_identity(data: &Path) -> Result<Files, BackupError> {
     Ok(files)
 }
 
-/// Returns the names in a folder that are text, in order.
+/// Returns the sorted names in a folder, leaving out any that are not UTF-8.
 fn names(folder: &Path) -> io::Result<Vec<String>> {
     let names = fs::read_dir(folder)?.map(|entry| Ok(entry?.file_name().into_string().ok()));
     let mut names: Vec<String> = names.filter_map(Result::transpose).collect::<io::Result<_>>()?;
@@ -430,7 +431,7 @@ fn names(folder: &Path) -> io::Result<Vec<String>> {
     Ok(names)
 }
 
-/// What goes into a backup.
+/// The contents of a backup.
 struct BackupContents<'a> {
     data: &'a Path,
     settings: Option<&'a Path>,
@@ -443,7 +444,7 @@ struct BackupContents<'a> {
 }
 
 impl BackupContents<'_> {
-    /// Writes a file that only its owner can read, whole or not at all.
+    /// Writes the backup atomically to a file that only its owner can read.
     fn write_file(&self, file: &Path) -> Result<(), BackupError> {
         let mut draft = file.as_os_str().to_owned();
         // Another agency may be writing to the same name, or have a backup called `FILE.new`.
@@ -460,7 +461,7 @@ impl BackupContents<'_> {
             fs::rename(&draft, file).map_err(at(file))?;
             atomic_file::sync_folder(atomic_file::folder_of(file)).map_err(at(file))
         };
-        // Half of it is nothing to keep, and may have keys in it.
+        // Delete a partial file, which may contain keys.
         write().inspect_err(|_| drop(fs::remove_file(&draft)))
     }
 
@@ -479,7 +480,7 @@ impl BackupContents<'_> {
         }
         add(&mut archive, receipts::RECEIPT, &serde_json::to_vec(self.receipt)?, 0o644)?;
         if let Some(settings) = self.settings {
-            // Wherever it is: a restored folder has it where it is looked for first.
+            // The settings file is restored to the data folder, wherever it was.
             add(&mut archive, config::FILE_NAME, &fs::read(settings)?, 0o644)?;
         }
         for (name, file) in
@@ -494,7 +495,8 @@ impl BackupContents<'_> {
             let has_other = name == receipts::RECEIPT
                 || self.settings.is_some() && name == config::FILE_NAME
                 || self.records.is_some() && name == data_folder::RESTORED_RECORDS;
-            // Backups that were put here would be in each other, twice as long every night.
+            // Skip backups that are stored here, or each would contain the last and double every
+            // night.
             let is_older = is_backup(&self.data.join(&name));
             if !(is_of_identity(&name) || has_other || is_left_out(&name) || is_older) {
                 append(&mut archive, self.data, self.keys, Path::new(&name))?;
@@ -549,14 +551,14 @@ fn append<W: Write>(
         }
     } else if kind.is_file() {
         match File::open(&path) {
-            // It is gone since it was listed.
+            // It was deleted after the folder was listed.
             Err(error) if error.kind() == io::ErrorKind::NotFound => {}
             file => {
                 let file = file?;
                 let found = file.metadata()?;
                 let mut header = Header::new_gnu();
                 header.set_metadata(&found);
-                // What is added to it meanwhile is for the next backup.
+                // Anything appended meanwhile is left for the next backup.
                 archive.append_data(&mut header, name, file.take(found.len()))?;
             }
         }
@@ -564,7 +566,7 @@ fn append<W: Write>(
     Ok(())
 }
 
-/// Returns whether a file is a backup, by how it begins.
+/// Returns whether a file is a backup, judging by its first bytes.
 fn is_backup(file: &Path) -> bool {
     let mut begin = vec![0; LABEL.len()];
     let read = File::open(file).and_then(|mut file| file.read_exact(&mut begin));
@@ -609,7 +611,7 @@ mod tests {
         }
 
         fn config(&self, data: &str) -> Config {
-            // Nobody answers at the port that stands for any.
+            // Nothing listens on port 0.
             let http = ([127, 0, 0, 1], 0).into();
             Config { data: self.path(data), http, ..Config::default() }
         }

@@ -16,7 +16,7 @@ use dela_os::data_folder;
 use dela_protocol::agency::{Agency, Change};
 use dela_store::StoreError;
 
-/// What is done to the keys.
+/// The subcommands of `delad keys`.
 #[derive(Debug, Subcommand)]
 pub(super) enum KeysCommand {
     /// Encrypt the agency's key files with a passphrase, or change the passphrase
@@ -35,24 +35,24 @@ pub(super) enum KeysCommand {
     Decrypt,
 }
 
-/// Why nothing was shown or changed.
+/// Why `delad keys` failed.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum KeysError {
-    /// The agency's identity.
+    /// The agency's identity cannot be read.
     #[error(transparent)]
     Identity(#[from] IdentityError),
-    /// A key.
+    /// A key file or a passphrase is unusable.
     #[error(transparent)]
     Key(#[from] KeyFileError),
-    /// The data folder.
+    /// The data folder cannot be locked.
     #[error(transparent)]
     Store(#[from] StoreError),
-    /// A folder without an agency.
+    /// The data folder has no agency.
     #[error("there is no agency in {0} yet: start delad or run `delad init` to create one")]
     None(PathBuf),
 }
 
-/// Does it, and returns what to tell.
+/// Runs the subcommand, and returns the text to print.
 pub(super) fn run(config: &Config, what: Option<&KeysCommand>) -> Result<String, KeysError> {
     if !Identity::exists(&config.data) {
         return Err(KeysError::None(config.data.clone()));
@@ -66,7 +66,7 @@ pub(super) fn run(config: &Config, what: Option<&KeysCommand>) -> Result<String,
     }
 }
 
-/// Lists the keys; those that are encrypted are opened where that takes no asking.
+/// Lists the keys. Encrypted ones are opened only if that needs no prompt.
 fn show(config: &Config) -> Result<String, KeysError> {
     let folder = &config.data;
     let passphrase = config.passphrase_file.as_deref().map(Passphrase::read).transpose()?;
@@ -91,7 +91,7 @@ fn show(config: &Config) -> Result<String, KeysError> {
     Ok(text)
 }
 
-/// Tells what the agency has stated, and who can recover it.
+/// Describes the agency's key history and its recovery keys.
 pub(super) fn statements(agency: &Agency) -> String {
     let mut text = String::new();
     for (number, (keys, change)) in agency.history().enumerate() {

@@ -21,49 +21,49 @@ use super::FoundArgs;
 use crate::node;
 use crate::node::{council_keys, high_water, open_identity};
 
-/// Why a card or a federation was not made.
+/// Why an offline subcommand failed.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum OfflineCommandError {
-    /// The agency's keys.
+    /// The agency's identity cannot be loaded.
     #[error(transparent)]
     Identity(#[from] IdentityError),
-    /// The data folder.
+    /// The store failed.
     #[error(transparent)]
     Store(#[from] StoreError),
-    /// What was to be founded.
+    /// The federation cannot be founded or joined.
     #[error(transparent)]
     Belonging(#[from] MembershipError),
-    /// A node runs on the folder.
+    /// A node is running on the data folder.
     #[error(
         "a node is running on this data folder: stop it, or use `dela federation join` or `dela \
          federation found`"
     )]
     Running,
-    /// The card.
+    /// The agency's card cannot be signed.
     #[error(transparent)]
     Card(#[from] CardError),
-    /// A card that is not its file's.
+    /// A file does not contain a valid card.
     #[error("{path}: {source}")]
     CardFile {
         /// The file.
         path: PathBuf,
-        /// What is wrong with it.
+        /// The reason.
         source: MembershipError,
     },
-    /// A file that cannot be read.
+    /// A file cannot be read or written.
     #[error("{path}: {source}")]
     File {
         /// The file.
         path: PathBuf,
-        /// What the system said.
+        /// The underlying error.
         source: io::Error,
     },
-    /// An agency without a name, which nobody would found anything with.
+    /// The agency has no name, which a card needs.
     #[error("the agency has no name: set it in the web UI, with --agency, or in delad.toml")]
     NoName,
 }
 
-/// Makes the agency, and returns what to tell of it.
+/// Creates the agency unless it exists, and returns the text to print.
 pub(super) fn init(config: &Config) -> Result<String, OfflineCommandError> {
     let _held = hold(config)?;
     let identity = identity(config)?;
@@ -75,7 +75,7 @@ pub(super) fn init(config: &Config) -> Result<String, OfflineCommandError> {
     })
 }
 
-/// Writes the manual pages of a command and its verbs, and says where.
+/// Writes the man pages of a command and its subcommands, and returns the text to print.
 pub(super) fn manual(command: clap::Command, folder: &Path) -> Result<String, OfflineCommandError> {
     clap_mangen::generate_to(command, folder)
         .map_err(|source| OfflineCommandError::File { path: folder.to_owned(), source })?;
@@ -88,7 +88,7 @@ pub(super) fn card(config: &Config) -> Result<String, OfflineCommandError> {
     Ok(format!("{}\n", membership::card_to_text(&card)))
 }
 
-/// Founds a federation, and returns what to tell the other founders.
+/// Founds a federation, and returns its id with instructions for the other founders.
 pub(super) fn found(config: &Config, args: &FoundArgs) -> Result<String, OfflineCommandError> {
     moving::demand_unset(config.federation.as_deref(), None)?;
     let _held = hold(config)?;
@@ -113,8 +113,7 @@ pub(super) fn found(config: &Config, args: &FoundArgs) -> Result<String, Offline
     Ok(format!("{federation}\n{sign}"))
 }
 
-/// Makes a node begin in the federation it is invited to, or move there at its
-/// next start, and returns what to tell.
+/// Schedules a move to the federation in an invitation, and returns the text to print.
 pub(super) fn join(config: &Config, invitation: &str) -> Result<String, OfflineCommandError> {
     let text = match invitation {
         "-" => io::read_to_string(io::stdin())
@@ -142,7 +141,7 @@ pub(super) fn join(config: &Config, invitation: &str) -> Result<String, OfflineC
     ))
 }
 
-/// Writes the store anew, and tells what that gave back.
+/// Compacts the store, and reports how much space that freed.
 pub(super) fn compact(config: &Config) -> Result<String, OfflineCommandError> {
     const MEGABYTE: u64 = 1_000_000;
     let compacted = dela_store::compact(&config.data.join(data_folder::STORE)).map_err(of_store)?;
@@ -160,7 +159,7 @@ fn of_store(error: StoreError) -> OfflineCommandError {
     }
 }
 
-/// Takes the data folder; while a node runs on it, that node is to be told.
+/// Locks the data folder. Fails if a node is running on it.
 fn hold(config: &Config) -> Result<dela_store::Hold, OfflineCommandError> {
     fs::create_dir_all(&config.data)
         .map_err(|source| OfflineCommandError::File { path: config.data.clone(), source })?;
@@ -189,7 +188,7 @@ fn identity(config: &Config) -> Result<Identity, OfflineCommandError> {
     Ok(open_identity(config, has_published)?)
 }
 
-/// Returns the text of a card, which is read once to say in which file one is not.
+/// Reads a card as text. It is validated here, so that an error can name its file.
 fn read_card(path: &Path) -> Result<String, OfflineCommandError> {
     let text = fs::read_to_string(path)
         .map_err(|source| OfflineCommandError::File { path: path.to_owned(), source })?;

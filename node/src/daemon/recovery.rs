@@ -88,58 +88,58 @@ pub(super) enum RecoveryCommand {
     },
 }
 
-/// Why a step was not done.
+/// Why a step of a recovery failed.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum RecoverError {
-    /// The agency's identity.
+    /// The agency's identity cannot be read.
     #[error(transparent)]
     Identity(#[from] IdentityError),
-    /// A key.
+    /// A key file or a passphrase is unusable.
     #[error(transparent)]
     Key(#[from] KeyFileError),
-    /// The data folder.
+    /// The data folder cannot be locked.
     #[error(transparent)]
     Store(#[from] StoreError),
-    /// A file that cannot be read or written.
+    /// A file cannot be read or written.
     #[error("{path}: {source}")]
     File {
         /// The file.
         path: PathBuf,
-        /// What the system said.
+        /// The underlying error.
         source: io::Error,
     },
-    /// The recovery itself.
+    /// The recovery is invalid or incomplete.
     #[error("{0}; nothing was changed")]
     Recovery(#[from] RecoveryError),
-    /// A draft that is none, or does not hold.
+    /// A file is not a valid draft.
     #[error("{path} is not a valid recovery draft: {what}")]
     Draft {
         /// The file.
         path: PathBuf,
-        /// What is wrong with it.
+        /// The reason.
         what: String,
     },
-    /// No statements to go on from.
+    /// There are no key statements to continue from.
     #[error(
         "there are no key statements in {0}: pass them with --statements; `dela agencies AGENCY \
          --json` prints them on any node"
     )]
     NoStatements(PathBuf),
-    /// Statements that are none of one agency, in order.
+    /// The key statements do not form one agency's history.
     #[error("the key statements must belong to one agency and include its inception: {0}")]
     Statements(AgencyError),
-    /// A number of a statement that is not there, or is the first.
+    /// The number in `--before` is 0, or beyond the last statement.
     #[error(
         "--before {number} is out of range: there are {count} statements, and the first, number \
          0, cannot be discarded"
     )]
     Before {
-        /// What was asked for.
+        /// The given number.
         number: usize,
-        /// How many there are.
+        /// The number of statements.
         count: usize,
     },
-    /// A folder with another agency.
+    /// The data folder belongs to another agency.
     #[error(
         "the data folder {folder} belongs to another agency, {agency}: choose another with --data"
     )]
@@ -149,39 +149,39 @@ pub(super) enum RecoverError {
         /// The agency that is in it.
         agency: dela_protocol::id::AgencyId,
     },
-    /// A draft that was begun elsewhere.
+    /// The draft was begun with another data folder.
     #[error(
         "{0} does not contain the new keys for this draft: use the data folder in which `delad \
          recovery begin` was run"
     )]
     OtherKeys(PathBuf),
-    /// A folder that knows better statements.
+    /// The data folder has key statements that take precedence over this recovery.
     #[error(
         "{0} already contains key statements that take precedence over this recovery on all \
          nodes; nothing was changed. Run `delad keys` to see them"
     )]
     NotPreferred(PathBuf),
-    /// Nobody said yes.
+    /// The key holder did not confirm.
     #[error("the draft was not signed: type yes at the prompt, or pass --yes")]
     NotAgreed,
 }
 
-/// How a draft begins as text.
+/// The prefix of a draft in text form.
 const PREFIX: &str = "dela-recovery:";
 
-/// How many characters of a draft stand in one line.
+/// The line width of a draft in text form.
 const LINE: usize = 76;
 
 /// The longest file that is read as a draft or as statements.
 const FILE_BYTES_MAX: u64 = 4 * 1024 * 1024;
 
-/// Does it, and returns what to tell.
+/// Runs the subcommand, and returns the text to print.
 pub(super) fn run(
     config: &Config,
     flags: &Flags,
     what: &RecoveryCommand,
 ) -> Result<String, RecoverError> {
-    // The passphrase of a recovery key is its holder's, not that of a node here.
+    // A recovery key's passphrase comes only from the flag, never from a local node's settings.
     let of_the_holder = flags.passphrase_file.as_deref();
     match what {
         RecoveryCommand::Key { file } => make(file, of_the_holder),
@@ -316,7 +316,7 @@ fn finish(config: &Config, files: &[PathBuf]) -> Result<String, RecoverError> {
     ))
 }
 
-/// Puts keys and statements into the data folder, in one step.
+/// Installs the new keys and statements in the data folder, atomically.
 fn install(config: &Config, draft: &RecoveryDraft, agency: &Agency) -> Result<(), RecoverError> {
     let folder = &config.data;
     let coming = folder.join(FOLDER);
@@ -348,16 +348,16 @@ fn install(config: &Config, draft: &RecoveryDraft, agency: &Agency) -> Result<()
         files.remove(identity::COMING_KEY);
     }
     files.keeping_what_they_replace(folder)?.put(folder)?;
-    // The same keys lie in their places now.
+    // The keys are installed, so these copies are no longer needed.
     fs::remove_dir_all(&coming).map_err(at(&coming))
 }
 
-/// Returns what a draft says, for who is to sign it.
+/// Describes a draft for the key holders who are to sign it.
 fn told(draft: &RecoveryDraft) -> String {
     let (agency, keys) = (draft.agency(), draft.keys());
     let mut text = format!("Recovery of agency {}\n", agency.id());
     if !draft.name().is_empty() {
-        // Written by who began the draft, and shown at a terminal.
+        // The name is untrusted, and is printed to a terminal.
         let name: String = draft.name().chars().filter(|it| !it.is_control()).take(200).collect();
         let _ = writeln!(text, "name, according to the draft: \"{name}\"");
     }
@@ -384,8 +384,8 @@ fn told(draft: &RecoveryDraft) -> String {
     text
 }
 
-/// Shows what is to be signed, and asks.
-#[expect(clippy::print_stderr, reason = "a question to the person at the keyboard")]
+/// Shows the draft's description, and prompts for confirmation.
+#[expect(clippy::print_stderr, reason = "the prompt goes to stderr without a terminal")]
 fn agrees(text: &str) -> bool {
     let question = format!(
         "{text}\nIs this the right agency, and have its staff confirmed to you that this is their \
@@ -398,8 +398,8 @@ fn agrees(text: &str) -> bool {
     reply.trim() == "yes"
 }
 
-/// Returns the agency whose statements are in these files, or in the folder, and its
-/// name, where they say it.
+/// Reads the agency from the key statements in `files`, or else in the data folder. Also returns
+/// its name, if a file has it.
 fn stated(folder: &Path, files: &[PathBuf]) -> Result<(Agency, Option<String>), RecoverError> {
     if files.is_empty() {
         if !Identity::exists(folder) {
@@ -423,7 +423,7 @@ fn stated(folder: &Path, files: &[PathBuf]) -> Result<(Agency, Option<String>), 
     Ok((in_order(all)?, name))
 }
 
-/// What a node tells of an agency, as far as it matters here.
+/// The fields of `dela agencies AGENCY --json` that a recovery needs.
 #[derive(Debug, Deserialize)]
 struct AgencyResponse {
     name: String,
@@ -439,7 +439,7 @@ fn as_told_by_a_node(bytes: &[u8]) -> Option<AgencyResponse> {
     serde_json::from_slice(bytes).ok()
 }
 
-/// Puts statements, of which nobody knows the order, into it.
+/// Builds the agency from key statements in any order.
 fn in_order(mut all: Vec<Vec<u8>>) -> Result<Agency, RecoverError> {
     all.sort();
     all.dedup();
@@ -479,8 +479,8 @@ fn ensure_same_agency(folder: &Path, agency: &Agency) -> Result<(), RecoverError
     Err(RecoverError::OtherAgency { folder: folder.to_owned(), agency: there })
 }
 
-/// Returns the key in a file, which is made if it is not there: whoever begins again
-/// goes on with the same keys, so that a draft from before can still be finished.
+/// Reads a key, generating it first if the file is missing. A second `begin` thus reuses the keys,
+/// and an earlier draft can still be finished.
 fn new_key(path: &Path, passphrase: Option<&Passphrase>) -> Result<SecretKey, RecoverError> {
     if !path.exists() {
         let text = key_file::to_text(&key_file::draw()?, passphrase)?;

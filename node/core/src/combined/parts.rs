@@ -213,11 +213,11 @@ struct Job {
     entry: Arc<Entry>,
     definition: Arc<Definition>,
     file: PlannedFile,
-    /// Its part from before.
+    /// The path of its part, if one was already on the disk.
     stored: Option<PathBuf>,
 }
 
-/// The result of looking for a file on this node.
+/// The result of searching for a file on this node.
 enum Found {
     /// Its part was on the disk, and is recorded.
     Part,

@@ -132,7 +132,7 @@ impl Absence {
         !matches!(self, Self::NoFile | Self::NotPublic)
     }
 
-    /// Returns the reason for people.
+    /// Returns the reason as a sentence for display.
     pub fn message(self) -> Sentence {
         let (swedish, english) = match self {
             Self::NoFile => (

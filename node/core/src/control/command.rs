@@ -10,44 +10,44 @@ use dela_protocol::record::{Position, Statement};
 use dela_protocol::replica::Policy;
 use tokio::sync::oneshot;
 
-/// What the driver is asked to do.
+/// A command for the driver loop.
 #[derive(Debug)]
 pub enum Command {
     /// Confirm that the loop runs, after signing and storing any new removals.
     Turn {
-        /// Where to answer.
+        /// Receives the confirmation.
         reply: oneshot::Sender<()>,
     },
     /// Sign these statements, in this order, and one head after them.
     Publish {
-        /// What is to be said; never empty.
+        /// The statements; never empty.
         statements: Vec<Statement>,
-        /// Where to answer. The answer comes when it is durable.
+        /// Receives the result once the records are durable.
         reply: oneshot::Sender<Result<Published, PublishRefused>>,
     },
-    /// Replace the agency's key, by a statement that is on the disk.
+    /// Replace the agency's key, using a key statement that is already on disk.
     ChangeKey {
-        /// The statement.
+        /// The key statement.
         statement: Vec<u8>,
-        /// The key it names.
+        /// The new publishing key.
         key: SecretKey,
-        /// Where to answer: that the new key has spoken, or why it was refused.
+        /// Receives the result once the new key has signed a head, or the refusal.
         reply: oneshot::Sender<Result<(), CommandRefused>>,
     },
-    /// Take what the operator wants to be taken, and drop the rest.
+    /// Apply the operator's policy, and drop the catalogues that it excludes.
     Policy {
         /// The policy.
         policy: Policy,
-        /// Where to answer: that it is in force, or why it was refused.
+        /// Receives the result once the policy is in force, or the refusal.
         reply: oneshot::Sender<Result<(), CommandRefused>>,
     },
-    /// Tell of an entry again, which is shown now or no longer is.
+    /// Add an entry to the change log, because it has been hidden or made visible again.
     Shown {
-        /// Whose it is.
+        /// The entry's agency.
         agency: AgencyId,
         /// The entry.
         entity: EntityId,
-        /// Where to answer: that whoever follows the changes will look.
+        /// Receives the result once the change is logged.
         reply: oneshot::Sender<Result<(), CommandRefused>>,
     },
     /// Request a piece or the piece hashes from a node, which is dialled if it is not connected.
@@ -55,68 +55,68 @@ pub enum Command {
     Piece {
         /// The node.
         node: NodeId,
-        /// What is asked.
+        /// The requested piece or hashes.
         question: PieceQuestion,
         /// Receives `None` if the node does not have the file. It is dropped if the node cannot be
         /// reached or does not respond.
         reply: oneshot::Sender<Option<Vec<u8>>>,
     },
-    /// Take in acts of the council that were signed here, and tell others.
+    /// Apply council acts that were signed on this node, and announce them to peers.
     Act {
         /// The acts ([`dela_protocol::federation::Act`]).
         acts: Vec<Vec<u8>>,
-        /// Where to answer: that they are durable, or why they are none.
+        /// Receives the result once the acts are durable, or the reason why one is invalid.
         reply: oneshot::Sender<Result<(), CommandRefused>>,
     },
 }
 
-/// Why the driver did not do what the council's side asked for.
+/// Why the driver refused a command.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum CommandRefused {
-    /// Not before the agency's own catalogue is known to be whole.
+    /// The agency's own catalogue is not yet known to be complete.
     #[error("not possible yet: {0}")]
     NotYet(String),
-    /// It may not be, or makes no sense.
+    /// The command is invalid or not permitted.
     #[error("the request was refused: {0}")]
     Refused(String),
 }
 
-/// What the driver has done.
+/// The result of a publication.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Published {
-    /// Where the agency's catalogue stands now.
+    /// The new position of the agency's catalogue.
     pub position: Position,
 }
 
 /// Why the driver did not publish.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum PublishRefused {
-    /// The node waits for its own catalogue to come back.
+    /// The node is recovering its own catalogue.
     #[error("the node cannot publish until it has recovered its own catalogue: {reason}")]
     Recovering {
-        /// For what it waits.
+        /// The condition that it is waiting for.
         reason: String,
     },
-    /// More records than an agency may have.
+    /// The agency's limit on records would be exceeded.
     #[error("{records} records would exceed the agency's limit of {records_max}")]
     TooMany {
-        /// How many there would be.
+        /// The resulting number of records.
         records: u64,
-        /// How many there may be.
+        /// The limit.
         records_max: u64,
     },
-    /// More bytes than an agency may have.
+    /// The agency's limit on bytes would be exceeded.
     #[error("{bytes} bytes of descriptions would exceed the agency's limit of {bytes_max}")]
     TooMuch {
-        /// How many there would be.
+        /// The resulting number of bytes.
         bytes: u64,
-        /// How many there may be.
+        /// The limit.
         bytes_max: u64,
     },
-    /// Others would not take it.
+    /// The clock is so far ahead that peers would reject the records.
     #[error("nothing was published: {0}")]
     Clock(String),
-    /// The disk has no room for it.
+    /// The disk is too full.
     #[error("nothing was published: the node does not have enough disk space")]
     NoRoom,
     /// The store failed; nothing was published.

@@ -15,54 +15,52 @@ use dela_protocol::time::Timestamp;
 
 use crate::telemetry::Counts;
 
-/// What the driver is doing, as of its last step.
+/// A snapshot of the driver's state.
 #[derive(Debug, Clone)]
 pub struct DriverStatus {
     /// The digest of all heads.
     pub root: Digest,
-    /// The node's name on the network.
+    /// The node's network identity.
     pub node: NodeId,
     /// The addresses at which peers reach it, each with its peer id.
     pub addresses: Vec<String>,
-    /// The peers connected.
+    /// The connected peers.
     pub peers: Vec<Peer>,
     /// Nodes cut off since the start, the newest first.
     pub cut_off: Vec<CutOff>,
     /// Agencies over a quota.
     pub throttled: BTreeMap<AgencyId, AgencyThrottled>,
-    /// What was counted over all peers.
+    /// The traffic totals over all peers.
     pub counts: Counts,
-    /// How many agencies have announced more than is held yet.
+    /// The number of agencies whose announced records have not all arrived.
     pub behind: u64,
-    /// Agencies that have announced more than anyone delivers.
+    /// The agencies that have announced records that no peer delivers.
     pub withheld: Vec<AgencyId>,
-    /// How far the way back to the own catalogue is; `None` where the node may
-    /// publish.
+    /// The progress of recovering the agency's own catalogue, or `None` if the node may publish.
     pub recovery: Option<Recovery>,
-    /// What keeps the node from doing all that it should.
+    /// The active alerts.
     pub troubles: Vec<Trouble>,
-    /// Whether its clock is so far off that it and its peers do not take what the other
-    /// signs.
+    /// Whether clock skew prevents the exchange of signed records with peers.
     pub is_out_of_step: bool,
-    /// How it is with what the agency published in a federation it has left.
+    /// The state of the agency's records from a former federation.
     pub arrival: Arrival,
     /// Whether the agency is a member, or the federation is open.
     pub is_member: bool,
-    /// What is known of the federation's council.
+    /// The state of the federation's council.
     pub council: Arc<Federation>,
-    /// The agencies that apply, with when that was first heard of.
+    /// The membership applications, with the time each was first seen.
     pub applications: Arc<Vec<(Card, Timestamp)>>,
-    /// What the operator of this node lets in.
+    /// The operator's policy on which agencies to replicate.
     pub policy: Arc<Policy>,
-    /// How many agencies are known.
+    /// The number of known agencies.
     pub catalogues: u64,
     /// The number of the newest change in the store's change log.
     pub last_change: u64,
 }
 
 impl DriverStatus {
-    /// Returns why not all that its own agency offers is here, where that is so:
-    /// what is not there may only not be there yet.
+    /// Returns the reason why the agency's own catalogue is missing from this node, if it is. An
+    /// absent record may then simply not have arrived yet.
     pub fn lacks_its_own(&self) -> Option<String> {
         if self.has_lost_its_own() {
             return self.reason();
@@ -78,7 +76,7 @@ impl DriverStatus {
         }
     }
 
-    /// Returns why the node may not publish, where it may not.
+    /// Returns the reason why the node cannot publish, if it cannot.
     pub fn reason(&self) -> Option<String> {
         let recovery = self.recovery?;
         Some(match recovery.state {
@@ -133,7 +131,7 @@ impl DriverStatus {
         self.recovery.is_some_and(|recovery| recovery.state == GateState::Recovering)
     }
 
-    /// Returns whether the own catalogue is lost and has not come back.
+    /// Returns whether the agency's own catalogue is lost and not yet recovered.
     fn has_lost_its_own(&self) -> bool {
         self.recovery.is_some_and(|recovery| {
             recovery.state == GateState::Recovering && recovery.held == Position::START
@@ -141,14 +139,14 @@ impl DriverStatus {
     }
 }
 
-/// How it is with what the agency published in a federation it has left.
+/// The state of the agency's records from a former federation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Arrival {
-    /// All of it is published here, or there was none.
+    /// All are republished here, or there were none.
     Complete,
-    /// It is published as soon as the agency may.
+    /// They will be republished as soon as the agency may publish.
     Waiting,
-    /// It was refused, and why. It is tried again when the council has decided
-    /// something, or the agency has published.
+    /// They were refused for this reason. The node retries after the next council decision or
+    /// publication.
     Refused(String),
 }

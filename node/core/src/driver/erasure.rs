@@ -25,7 +25,7 @@ use super::Driver;
 use crate::membership::moving::former::LeftFederation;
 use crate::publish::removal::superseding;
 
-/// How often the driver looks for work.
+/// How often the driver checks for pending removals.
 const CHECK_EVERY: Duration = Duration::from_millis(500);
 
 /// How long an erasure waits after a removal. The record that replaces the covered one normally

@@ -16,23 +16,22 @@ use crate::control::status::Arrival;
 use crate::membership::moving::Carry;
 use crate::publish::own_records::Restored;
 
-/// What is to be published at a start.
+/// The records to publish at startup.
 #[derive(Debug)]
 pub struct StartupPublication {
     agency: AgencyId,
     profile: Option<Statement>,
-    /// Whether the profile has a name that somebody chose.
+    /// Whether the profile's name was chosen, rather than a placeholder.
     is_named: bool,
     carry: Option<Carry>,
     restored: Option<Restored>,
-    /// Why it was refused, what the council had decided by then, and how far the
-    /// agency had published.
+    /// The last refusal, with the council's digest and the agency's position at that time.
     refused: Option<(String, (Digest, Position))>,
 }
 
 impl StartupPublication {
-    /// Who the agency is, where that is not published as it is now, whether that has
-    /// a name that somebody chose, and what is to be carried here.
+    /// Creates the publication. `profile` is set if it differs from the published one, `is_named`
+    /// if its name is not a placeholder, and `carry` after a move from another federation.
     pub fn new(
         agency: AgencyId,
         profile: Option<Statement>,
@@ -53,17 +52,17 @@ impl StartupPublication {
         (self.profile, self.is_named) = (Some(profile), true);
     }
 
-    /// Returns whether there is nothing left to be said.
+    /// Returns whether nothing is left to publish.
     pub fn is_said(&self) -> bool {
         self.profile.is_none() && self.carry.is_none() && self.restored.is_none()
     }
 
-    /// Returns whether the node has come here from another federation.
+    /// Returns whether records from a former federation are still to be published.
     pub fn has_moved(&self) -> bool {
         self.carry.is_some()
     }
 
-    /// Returns how it is with what the node has brought along.
+    /// Returns the state of the records from a former federation.
     pub fn arrival(&self) -> Arrival {
         match (&self.carry, &self.refused) {
             (None, _) => Arrival::Complete,
@@ -76,8 +75,8 @@ impl StartupPublication {
         }
     }
 
-    /// Publishes it, unless the agency has to wait or it was refused and nothing was
-    /// decided or published since; returns what is to be done for others to hear of it.
+    /// Publishes the pending records, and returns the replica's outputs. Does nothing while the
+    /// agency may not publish, or after a refusal until the council or the catalogue changes.
     pub fn publish(
         &mut self,
         replica: &mut Replica<SledStore>,
@@ -95,13 +94,13 @@ impl StartupPublication {
         }
         let profile = EntityId::of(&self.agency, &profile_iri(&self.agency));
         if !self.is_named && here.newest(&profile)?.is_some() {
-            self.profile = None; // It has come back meanwhile, with the name it had.
+            self.profile = None; // The named profile has been recovered meanwhile.
         }
         let mut statements = match &self.restored {
             Some(restored) => restored.statements(here)?,
             None => Vec::new(),
         };
-        // A name from the settings wins over the backup's, and that over a made-up one.
+        // A name from the settings takes precedence over the backup's, and that over a placeholder.
         let has_name = statements.iter().any(|one| one.kind == RecordKind::Profile);
         statements.extend(self.profile.clone().filter(|_| self.is_named || !has_name));
         if let Some(carry) = &self.carry {

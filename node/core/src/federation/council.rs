@@ -47,131 +47,131 @@ mod switch;
 
 pub use switch::SwitchSettings;
 
-/// Why a motion or a vote was not made.
+/// Why a council operation failed.
 #[derive(Debug, thiserror::Error)]
 pub enum CouncilError {
-    /// An open federation.
+    /// The federation is open, and has no council.
     #[error("this federation is open: it has no council, and every agency belongs to it")]
     Open,
-    /// A charter that is not known or not in force yet.
+    /// The first charter is not in force yet.
     #[error("the federation is not founded yet: {missing} of its founders have not signed")]
     NotFounded {
-        /// How many.
+        /// The number of founders that have not signed.
         missing: usize,
     },
-    /// Nothing is known of the federation but its id.
+    /// Only the federation's id is known; its charter has not arrived.
     #[error("the federation's charter has not arrived yet: no node that has it could be reached")]
     Unknown,
     /// The agency has no seat.
     #[error("this node's agency has no seat on the council")]
     NoSeat,
-    /// A name or beginning of an id that fits nothing, or several.
+    /// An id prefix matches nothing, or more than one id.
     #[error(
         "{} {what} has an id that begins with \"{found}\"{}",
         if *matches == 0 { "no".to_owned() } else { format!("more than one ({matches})") },
         if *matches == 0 { "" } else { ": give a longer prefix" }
     )]
     Ambiguous {
-        /// What was looked for.
+        /// The kind of item that was searched for.
         what: &'static str,
-        /// What was given.
+        /// The prefix.
         found: String,
-        /// How many there are.
+        /// The number of matches.
         matches: usize,
     },
-    /// An amendment that leaves out what holds.
+    /// An amendment omits decisions that are in force.
     #[error(
         "the amendment would undo decisions that it omits or that were made after it was written: \
          {0}; propose it again to keep them"
     )]
     Ends(String),
-    /// Two votes of one seat for different charters in one place.
+    /// The seat has already voted for a competing amendment of the same charter.
     #[error(
         "this seat has already voted for the amendment {0}, which can still pass: if both pass, \
          nodes could follow different charters, which must be resolved manually"
     )]
     VotedOther(String),
-    /// A vote against what the seat is for.
+    /// The seat has already voted for the motion, so it cannot vote against it.
     #[error("this seat has already voted for the motion, and that vote cannot be retracted")]
     VotedFor,
-    /// A vote against the charter by which a federation is founded.
+    /// The first charter cannot be voted against.
     #[error("the first charter cannot be voted against: a founder either signs it or does not")]
     OnlySigned,
-    /// A motion for what is so already.
+    /// The motion would change nothing.
     #[error("{0} is already {1}")]
     SoAlready(String, &'static str),
-    /// An agency that is to go on with its own work.
+    /// An agency is named as its own successor.
     #[error("{0} cannot be its own successor")]
     OwnSuccessor(AgencyId),
     /// The agency was never admitted.
     #[error("{0} is not a member")]
     NotMember(String),
-    /// Records that are to be kept, of an agency that has none here.
+    /// The motion would keep an agency's records, but this node has none of them.
     #[error("this node holds no records from {0}, so there is nothing to keep")]
     NothingToKeep(AgencyId),
-    /// Who is to be a member again and founded the federation, or has resigned.
+    /// A founder or a resigned member cannot be readmitted with its old card.
     #[error(
         "{0} was a founder or has resigned, and needs a new agency card to be admitted: run `dela \
          federation card` on its node, and pass the result to `admit --card FILE`"
     )]
     NewCardNeeded(String),
-    /// The agency is no member, or alone.
+    /// The agency cannot resign: it is not a member, or is the only one.
     #[error("cannot resign: {0}")]
     NothingToLeave(&'static str),
-    /// Nobody else sits on the council.
+    /// The agency holds the council's only seat.
     #[error(
         "this agency has the only council seat, and without it no agency could be admitted or \
          expelled: first amend the charter to give another agency a seat"
     )]
     LastSeat,
-    /// The council key is not the one by which the agency was admitted.
+    /// The council key differs from the one on the agency's admitted card.
     #[error(
         "this node's council key does not match the card with which its agency was admitted: ask \
          a council member to revoke the membership"
     )]
     OtherKey,
-    /// A card that cannot be used.
+    /// A card is invalid.
     #[error(transparent)]
     Card(#[from] CardError),
-    /// A domain that cannot be asked.
+    /// A domain cannot be checked.
     #[error(transparent)]
     Domain(#[from] DomainError),
-    /// A text that is no card.
+    /// A card or an invitation is invalid, or the node cannot change federation.
     #[error(transparent)]
     Belonging(#[from] MembershipError),
-    /// A charter that could not be in force.
+    /// The charter is invalid.
     #[error(transparent)]
     Charter(#[from] CharterError),
-    /// A text that is no public key.
+    /// A text is not a public key.
     #[error(
         "\"{0}\" is not a public key: expected 64 hexadecimal digits from `delad recovery key`"
     )]
     NotAKey(String),
-    /// A threshold for keys that are not given.
+    /// A recovery threshold was given without recovery keys.
     #[error("a recovery threshold needs recovery keys: give all the keys again with it")]
     ThresholdAlone,
-    /// A motion that nobody would read.
+    /// The motion is invalid, and other nodes would reject it.
     #[error(transparent)]
     Decision(#[from] DecisionError),
-    /// The files of keys.
+    /// The key files cannot be read or written.
     #[error(transparent)]
     Identity(#[from] IdentityError),
-    /// The file of the policy.
+    /// The policy or the list of hidden entries cannot be saved.
     #[error("the change applies until the node stops, but could not be saved: {0}")]
     Policy(#[from] PolicyFileError),
-    /// An entry that is to be hidden without saying why.
+    /// The reason for hiding an entry is missing, too long or unreadable.
     #[error("give a reason of at most {REASON_BYTES_MAX} bytes: it is shown in place of the entry")]
     NoReason,
-    /// More entries than anybody has judged.
+    /// The limit on hidden entries is reached.
     #[error("{HIDDEN_MAX} entries are already hidden: unhide some, or block their agency")]
     HidesTooMany,
-    /// The entry that is to be hidden or shown.
+    /// The entry to hide or unhide cannot be found or read.
     #[error(transparent)]
     Index(#[from] IndexError),
-    /// The agency's own catalogue is not all here.
+    /// The agency's own catalogue is incomplete on this node.
     #[error("the node cannot leave: {0}")]
     NotWhole(String),
-    /// It was not taken in.
+    /// The driver refused the command.
     #[error(transparent)]
     Refused(#[from] CommandRefused),
     /// The node is stopping.
@@ -179,32 +179,32 @@ pub enum CouncilError {
     Stopped,
 }
 
-/// What a node's people know and may do about the council. Cloning shares it.
+/// The service for a node's council operations. Clones share their state.
 #[derive(Debug, Clone)]
 pub struct Council {
     index: Index,
     commands: Erased<mpsc::Sender<Command>>,
     keys: Arc<Mutex<Keys>>,
-    /// Held while the agency's key or the node's policy is replaced: one at a time.
+    /// Serialises changes to the agency's key, the node's policy and the hidden entries.
     rotating: Arc<tokio::sync::Mutex<()>>,
     place: SwitchSettings,
     domains: Domains,
 }
 
-/// With what the agency signs for itself.
+/// The agency's signing keys, and the details for its card.
 #[derive(Debug)]
 pub struct Keys {
-    /// The data folder, where new keys are put.
+    /// The data folder, where new keys are stored.
     pub folder: PathBuf,
     /// The agency.
     pub agency: Agency,
-    /// Its present key.
+    /// Its current publishing key.
     pub publishing: SecretKey,
-    /// The key that votes for it.
+    /// The key that signs its motions and votes.
     pub council: SecretKey,
-    /// What keys that are made are encrypted with, where they are to be.
+    /// The passphrase for encrypting new keys, if any.
     pub passphrase: Option<Passphrase>,
-    /// What it says on its card, beside its keys.
+    /// The details on its card.
     pub card: CardTexts,
 }
 
@@ -225,8 +225,8 @@ impl Keys {
 }
 
 impl Keys {
-    /// Founds a federation by signing its first charter, and returns the home that
-    /// the node then has; whether it moves there is for the caller.
+    /// Founds a federation by signing its first charter, and stores the charter. The caller decides
+    /// whether the node moves to the returned federation.
     pub fn found(
         &self,
         new: &NewFederation,
@@ -252,8 +252,8 @@ impl Keys {
             cards,
         };
         let (federation, acts) = founding.acts(&self.council, now)?;
-        // Whoever belongs to a federation whose charter is nowhere is stuck: so the
-        // charter comes first.
+        // Store the charter first: a node that belongs to a federation with no stored charter would
+        // be stuck.
         moving::prepare(&self.folder, Membership::Chartered(federation), &acts)
     }
 
@@ -262,7 +262,7 @@ impl Keys {
         self.found(&NewFederation::named(&self.name()), now)
     }
 
-    /// Returns what the agency is called, or what to call one without a name.
+    /// Returns the agency's name, or a placeholder if it has none.
     fn name(&self) -> String {
         let unnamed = || crate::site::profile::placeholder_name(&self.agency.id());
         self.card.name.clone().unwrap_or_else(unnamed)
@@ -270,7 +270,7 @@ impl Keys {
 }
 
 impl Council {
-    /// Joins what is known with who may sign and who takes it in.
+    /// Creates the service, which sends its signed acts to the driver through `commands`.
     pub fn new(
         index: Index,
         commands: mpsc::Sender<Command>,
@@ -283,15 +283,15 @@ impl Council {
         Self { index, commands, keys, rotating: Arc::default(), place, domains }
     }
 
-    /// Returns the card by which the agency applies here, or the one by which it
-    /// founds another federation with others.
+    /// Returns the agency's card as text: for applying to this federation, or with `to_found` for
+    /// founding a new one with others.
     pub fn card(&self, to_found: bool, now: Timestamp) -> Result<String, CouncilError> {
         let here = self.index.live_federation().id();
         let federation = if to_found { FederationId::ANY } else { here };
         Ok(membership::card_to_text(&self.keys().card(federation, now)?))
     }
 
-    /// Moves something, and returns how the motion stands.
+    /// Proposes a motion, and returns its state.
     pub async fn move_motion(&self, new: NewMotion, now: Timestamp) -> Result<Voted, CouncilError> {
         let (motion, acts) = self.sign_motion(new, now)?;
         self.take(&acts).await?;
@@ -305,7 +305,7 @@ impl Council {
         Ok(self.voted(motion))
     }
 
-    /// Signs what is moved; the acts are nothing to anybody until they are handed on.
+    /// Signs a motion. The acts have no effect until they are submitted.
     fn sign_motion(
         &self,
         new: NewMotion,
@@ -325,15 +325,15 @@ impl Council {
         if let Decision::Amend(next) = &motion.statement().decision
             && next.seat(&key.public()).is_some()
         {
-            // Who moves has voted by that with the old council; with a vote of
-            // its own it is plain that the new seat agrees too.
+            // The motion counts as the mover's vote on the current council. A separate vote shows
+            // that its seat on the new council agrees too.
             let vote = Vote::sign(&key, &federation.id(), id, true, now);
             acts.push(Act::Vote(vote));
         }
         Ok((id, acts))
     }
 
-    /// Signs a vote, and returns on what; `None` for the first charter.
+    /// Signs a vote, and returns it with its motion, which is `None` for the first charter.
     fn sign_vote(
         &self,
         new: &NewVote,
@@ -366,12 +366,12 @@ impl Council {
         Ok((Some(id), sign(id)))
     }
 
-    /// Replaces the agency's key by the one it committed to, and commits to a new
-    /// one. Where `new` says who can recover the agency, those can from then on.
+    /// Rotates the agency's key to the one that it committed to, and commits to a new one. Recovery
+    /// keys in `new` replace the current ones.
     pub async fn rotate(&self, new: NewKey, now: Timestamp) -> Result<KeyChange, CouncilError> {
         let recovery = recovery_keys(new)?;
         let council = self.clone();
-        // To its end, also where the client has gone meanwhile.
+        // The task runs to completion even if the client disconnects.
         let rotated = tokio::spawn(async move { council.rotate_now(recovery, now).await });
         rotated.await.map_err(|_| CouncilError::Stopped)?
     }
@@ -422,8 +422,8 @@ impl Council {
         self.named(report::voted(&self.index.live_federation(), motion))
     }
 
-    /// Asks the domain of a member, or of an agency that applies, whether it is
-    /// its own. Blocks for up to half a minute.
+    /// Checks whether the domain on a member's or applicant's card confirms the agency. Blocks for
+    /// up to half a minute.
     pub fn check_domain(&self, whose: &str, now: Timestamp) -> Result<DomainCheck, CouncilError> {
         let federation = self.index.live_federation();
         let card = self.card_of(&federation, whose, |_| true)?;
@@ -434,19 +434,20 @@ impl Council {
         Ok(self.domains.check(card.id(), &said.domain, now)?)
     }
 
-    /// Returns what this node takes, whatever the federation would have it take.
+    /// Returns this node's own policy on which agencies it replicates.
     pub fn policy(&self) -> NodePolicy {
         policy::of_node(&self.index.policy())
     }
 
-    /// Takes what the policy lets in, from now on, and drops the rest.
+    /// Applies and saves a policy, and drops the catalogues that it excludes.
     ///
     /// # Errors
     ///
-    /// When it is refused; the one before stays in force.
+    /// Fails if the driver refuses it, which leaves the previous policy in force, or if it cannot
+    /// be saved.
     pub async fn set_policy(&self, new: NodePolicy) -> Result<NodePolicy, CouncilError> {
         let council = self.clone();
-        // To its end, also where the client has gone meanwhile.
+        // The task runs to completion even if the client disconnects.
         let set = tokio::spawn(async move { council.set_policy_now(new).await });
         set.await.map_err(|_| CouncilError::Stopped)?
     }
@@ -464,7 +465,7 @@ impl Council {
         Ok(self.policy())
     }
 
-    /// Hands acts to the driver.
+    /// Submits acts to the driver.
     async fn take(&self, acts: &[Act]) -> Result<(), CouncilError> {
         let acts = acts.iter().map(Act::encode).collect();
         let (reply, answer) = oneshot::channel();
@@ -532,7 +533,8 @@ impl Council {
         })
     }
 
-    /// Refuses who applies: in words that earlier versions know too.
+    /// Returns the decision that refuses an applicant. It is a revocation of generation 0, so that
+    /// earlier releases can decode it.
     fn refusal(&self, federation: &Federation, text: &str) -> Result<Decision, CouncilError> {
         let card = self.card_of(federation, text, |_| true)?;
         let (agency, name) = (card.id(), card.statement().name.clone());
@@ -552,7 +554,8 @@ impl Council {
         })
     }
 
-    /// The head to which a member's records are pinned: the one that is held.
+    /// Returns the head at which a revoked member's kept records are frozen: the one that this node
+    /// has.
     fn last_head(
         &self,
         agency: AgencyId,
@@ -564,8 +567,8 @@ impl Council {
         self.index.head_of(&agency).map(Some).ok_or(CouncilError::NothingToKeep(agency))
     }
 
-    /// The card of an agency that applies, or that was a member; of a founder and of who
-    /// has resigned none that it could be admitted by again.
+    /// Finds the card of an applicant or a former member that can be admitted. A founder's card
+    /// cannot, and neither can one with which an agency resigned.
     fn applicant(&self, federation: &Federation, text: &str) -> Result<Card, CouncilError> {
         let has_resigned = |card: &Card| {
             let member = federation.member(&card.id()).filter(|member| member.card == *card);
@@ -579,7 +582,7 @@ impl Council {
         })
     }
 
-    /// The card of an agency that applies, or that is or was a member.
+    /// Finds the card of an applicant, member or former member by an id prefix.
     fn card_of(
         &self,
         federation: &Federation,
@@ -596,7 +599,7 @@ impl Council {
     }
 }
 
-/// Reads who is to be able to recover the agency; `None` where that stays.
+/// Parses the new recovery keys. Returns `None` if they are to stay unchanged.
 fn recovery_keys(new: NewKey) -> Result<Option<RecoveryKeys>, CouncilError> {
     let Some(keys) = new.recovery_keys else {
         return match new.recovery_threshold {
@@ -620,7 +623,7 @@ fn recovery_keys(new: NewKey) -> Result<Option<RecoveryKeys>, CouncilError> {
     Ok(Some(recovery))
 }
 
-/// Does what waits for the disk where it keeps nobody waiting.
+/// Runs disk work on a blocking thread.
 async fn on_disk<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, IdentityError> + Send + 'static,
 ) -> Result<T, CouncilError> {
@@ -628,7 +631,7 @@ async fn on_disk<T: Send + 'static>(
     Ok(done.map_err(|_| CouncilError::Stopped)??)
 }
 
-/// Returns the charter in force, if the key has a seat by it.
+/// Returns the charter in force, if it gives `key` a seat.
 fn seated<'a>(federation: &'a Federation, key: &SecretKey) -> Result<&'a Charter, CouncilError> {
     if federation.is_open() {
         return Err(CouncilError::Open);
@@ -643,12 +646,13 @@ fn seated<'a>(federation: &'a Federation, key: &SecretKey) -> Result<&'a Charter
     Ok(charter)
 }
 
-/// Returns whether a seat, of the council there is or of the one to be, is for a motion.
+/// Returns whether a seat, on the current or the proposed council, has voted for a motion.
 fn is_for(state: &MotionState<'_>, key: &PublicKey) -> bool {
     state.seats_for.iter().chain(&state.next_for).any(|(seat, _)| seat.key == *key)
 }
 
-/// Refuses a vote that its seat may not mean.
+/// Refuses a vote that is probably a mistake: against a motion that the seat supports, or for an
+/// amendment that undoes decisions or competes with another.
 fn consider(
     federation: &Federation,
     state: &MotionState<'_>,
@@ -659,7 +663,7 @@ fn consider(
         return if is_for(state, key) { Err(CouncilError::VotedFor) } else { Ok(()) };
     }
     let Decision::Amend(next) = &state.motion.statement().decision else { return Ok(()) };
-    // One that was refused passes yet, where seats change their minds.
+    // A refused motion can still pass if seats change their votes.
     if new.anyway || state.progress == Progress::Passed {
         return Ok(());
     }
@@ -672,8 +676,7 @@ fn consider(
     voted_for_no_other(federation, state.council, key, Some(state.motion.id()))
 }
 
-/// Refuses where a seat has voted for another charter that may yet follow on the
-/// same one.
+/// Fails if the seat has voted for another amendment of the same charter that has not passed.
 fn voted_for_no_other(
     federation: &Federation,
     council: &Charter,
@@ -721,8 +724,8 @@ fn member<'a>(
     Ok((id, member))
 }
 
-/// Returns how many seats it takes where there are `after` instead of `before`: what
-/// somebody chose stays where it can, and what is usual stays usual.
+/// Adapts thresholds to a council of `after` seats instead of `before`. A custom threshold stays if
+/// it is still possible, and a default one becomes the new default.
 fn thresholds(chosen: Thresholds, before: usize, after: usize) -> Thresholds {
     let (then, now) = (Thresholds::usual(before), Thresholds::usual(after));
     let pick = |chosen: u16, then: u16, now: u16, least: usize| {
@@ -732,13 +735,13 @@ fn thresholds(chosen: Thresholds, before: usize, after: usize) -> Thresholds {
     Thresholds {
         admit: pick(chosen.admit, then.admit, now.admit, 1),
         revoke: pick(chosen.revoke, then.revoke, now.revoke, 1),
-        // Of two charters in one place only one can have more than half.
+        // A majority ensures that only one of two competing amendments can pass.
         amend: pick(chosen.amend, then.amend, now.amend, after / 2 + 1),
     }
 }
 
-/// Writes the next charter: what is not given stays, and all that has an effect is
-/// carried on.
+/// Builds an amendment. Omitted fields keep their values, and all decisions in force are carried
+/// over.
 fn amend(
     federation: &Federation,
     now_in_force: &Charter,
@@ -756,8 +759,8 @@ fn amend(
         None => before.seats.clone(),
         Some(members) => {
             let seat = |text: &String| -> Result<Seat, CouncilError> {
-                // By the newest card: who lost its council key is admitted with
-                // another, and sits with that.
+                // Use the newest card: an agency that lost its council key is readmitted with a new
+                // one.
                 Ok(Seat::of(&member(federation, text)?.1.card))
             };
             members.iter().map(seat).collect::<Result<_, _>>()?

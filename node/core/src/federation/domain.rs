@@ -30,34 +30,34 @@ pub use dns::{Dns, TxtResolver};
 /// The file in the data folder with the last check of each agency.
 const FILE_NAME: &str = "domains";
 
-/// The longest document that is read: a thousand ids.
+/// The size limit of the document, which is enough for a thousand ids.
 const BYTES_MAX: usize = 80 * 1024;
 
-/// How many checks are kept: as many agencies as a federation is meant for, twice.
+/// The most stored checks: twice the number of agencies that a federation is designed for.
 const KEPT_MAX: usize = 4_000;
 
-/// How long the web may take to answer; somebody waits.
+/// The timeouts for the document, which are short because a person is waiting.
 const LIMITS: Limits = Limits {
     connect: Duration::from_secs(10),
     pause: Duration::from_secs(10),
     document: Duration::from_secs(20),
 };
 
-/// What a text in the DNS begins with.
+/// The prefix of the TXT record.
 const TEXT_PREFIX: &str = "dela-agency=";
 
-/// Why a domain was not asked.
+/// Why a domain was not checked.
 #[derive(Debug, thiserror::Error)]
 pub enum DomainError {
-    /// An agency whose card names none.
+    /// The agency's card has no domain.
     #[error("{0} has no domain on its agency card")]
     None(String),
-    /// Something that is no domain.
+    /// The text is not a domain name.
     #[error("{0} is not a domain name: expected a name like exempelby.example")]
     Malformed(String),
 }
 
-/// What this node has found out about domains. Cloning shares it.
+/// The results of this node's domain checks. Clones share them.
 #[derive(Debug, Clone)]
 pub struct Domains {
     file: Option<PathBuf>,
@@ -69,8 +69,8 @@ pub struct Domains {
 }
 
 impl Domains {
-    /// What was found out before, in a data folder. A file that cannot be read
-    /// says nothing: everything can be asked again.
+    /// Loads earlier results from a data folder. An unreadable file is ignored, because every check
+    /// can be repeated.
     pub fn open(
         folder: &Path,
         networks: Networks,
@@ -90,18 +90,18 @@ impl Domains {
         Self { outbound, ..self }
     }
 
-    /// Returns what was last found out about the domain that an agency names now.
+    /// Returns an agency's latest check, if it was of this domain.
     pub fn last(&self, agency: &AgencyId, domain: &str) -> Option<DomainCheck> {
         let checks = self.checks.lock().unwrap_or_else(PoisonError::into_inner);
         checks.get(agency).filter(|check| check.domain == domain).cloned()
     }
 
-    /// Asks a domain whether an agency is its own, by web and DNS. Blocks for up
-    /// to half a minute.
+    /// Checks over HTTPS and DNS whether a domain confirms an agency, and stores the result. Blocks
+    /// for up to half a minute.
     ///
     /// # Errors
     ///
-    /// When there is no domain to ask. One that does not answer is an answer too.
+    /// Fails only if `domain` is malformed. An unreachable domain is reported in the result.
     pub fn check(
         &self,
         agency: AgencyId,
@@ -143,17 +143,17 @@ impl Domains {
     }
 }
 
-/// Returns the document by which a domain says that an agency is its own.
+/// Returns the document and the TXT record with which a domain confirms an agency.
 pub fn proof(agency: AgencyId) -> DomainProof {
     DomainProof { agencies: vec![agency.to_string()], text: format!("{TEXT_PREFIX}{agency}") }
 }
 
-/// Returns the address of the document at a domain.
+/// Returns the URL of a domain's proof document.
 fn well_known(host: &str) -> String {
     format!("https://{host}/.well-known/dela.json")
 }
 
-/// Returns a domain as the DNS has it.
+/// Validates a domain name, and converts it to ASCII.
 fn host(domain: &str) -> Result<String, DomainError> {
     let malformed = || DomainError::Malformed(domain.to_owned());
     let host = idna::domain_to_ascii_strict(domain.trim()).map_err(|_| malformed())?;

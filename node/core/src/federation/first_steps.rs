@@ -1,8 +1,8 @@
 //! The first steps of a new node, and whether the web UI still shows them.
 //!
-//! Invariants: a step is done if the node's state says so, however that came about. The steps
-//! appear only on a node that is unused when its overview is first opened, and never return once
-//! they are finished or dismissed.
+//! Invariants: a step is done if the node's state shows that it is, however that came about. The
+//! steps appear only on a node that is unused when its overview is first opened, and never return
+//! once they are finished or dismissed.
 
 use std::{fs, io};
 

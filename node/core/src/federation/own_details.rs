@@ -155,7 +155,7 @@ impl OwnDetails {
         now: Timestamp,
     ) -> Result<(), SaveError> {
         let own = self.clone();
-        // The task runs to its end even if the client has gone.
+        // The task runs to completion even if the client disconnects.
         let saving = tokio::spawn(async move { own.save_now(&typed, logo, now).await });
         saving.await.map_err(io::Error::other)?
     }

@@ -9,35 +9,34 @@ use core::time::Duration;
 
 use dela_protocol::time::Timestamp;
 
-/// How long after a first failure that may pass a source is asked again; it
-/// doubles with each. A server that restarts is back by then.
+/// The wait after the first transient failure, which is enough for a server to restart. It doubles
+/// with each failure.
 const RETRY_FIRST: Duration = Duration::from_secs(5 * 60);
 
-/// The longest wait there is beside a source's own interval: what a server can
-/// ask for.
+/// The longest wait that a server can request with `Retry-After`.
 const WAIT_MAX: Duration = Duration::from_secs(24 * 60 * 60);
 
-/// How a run ended, as far as the next is concerned.
+/// The outcome of a run, for scheduling the next.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum RunResult {
-    /// It was read.
+    /// It succeeded.
     Well,
-    /// It failed, for the `failures`th time in a row.
+    /// It failed.
     Badly {
-        /// How many times in a row.
+        /// The number of consecutive failures.
         failures: u32,
-        /// Whether it may pass by itself.
+        /// Whether the failure may be transient.
         may_pass: bool,
-        /// How long the server wants to be left alone.
+        /// The server's `Retry-After`.
         retry_after: Option<Duration>,
     },
 }
 
-/// Returns when to ask next. `chance` spreads nodes that began together, so
-/// that they do not all ask one server at the same minute.
+/// Returns the time of the next run. `chance` is a random number for jitter, so that nodes that
+/// started together do not all contact one server at once.
 pub(crate) fn next(now: Timestamp, every: Duration, ended: RunResult, chance: u64) -> Timestamp {
     let wait = match ended {
-        // A tenth sooner or later.
+        // Up to a tenth earlier or later.
         RunResult::Well | RunResult::Badly { may_pass: false, .. } => spread(every, 90, 20, chance),
         RunResult::Badly { failures, retry_after, .. } => {
             let doubled = 2_u32.saturating_pow(failures.saturating_sub(1).min(16));
@@ -49,15 +48,15 @@ pub(crate) fn next(now: Timestamp, every: Duration, ended: RunResult, chance: u6
     now.after(wait)
 }
 
-/// Returns `percent` of a time, and up to `width` percent more by chance.
+/// Returns `percent` of a duration, plus a random share of up to `width` percent.
 fn spread(time: Duration, percent: u64, width: u64, chance: u64) -> Duration {
     let steps = percent * 100 + chance % (width * 100 + 1);
     let millis = u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
     Duration::from_millis(millis / 10_000 * steps + millis % 10_000 * steps / 10_000)
 }
 
-/// Returns whether it is time. A time that lies further ahead than any is set
-/// was set before the clock was put back.
+/// Returns whether a run is due. A time further ahead than [`next`] ever returns was set before the
+/// clock was put back, so it counts as due.
 pub(crate) fn is_due(now: Timestamp, next: Timestamp, every: Duration) -> bool {
     let longest = spread(every, 110, 0, 0).max(WAIT_MAX);
     next <= now || next > now.after(longest)

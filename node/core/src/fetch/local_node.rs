@@ -6,10 +6,11 @@ use std::net::SocketAddr;
 
 use dela_protocol::api::Problem;
 
-/// How long it may take to begin its answer.
+/// The timeout for the response headers.
 const ANSWER_WITHIN: Duration = Duration::from_secs(60);
 
-/// Returns what it answers at a path, as it comes, and no more than so many bytes.
+/// Sends a GET request to the local node, and returns a reader of at most `bytes_max` bytes of the
+/// response body.
 pub fn ask_own(
     http: SocketAddr,
     path: &str,

@@ -15,7 +15,7 @@ use core::str::FromStr;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Network(ipnet::IpNet);
 
-/// Why a text is no range of addresses.
+/// A text is not an IP address or a CIDR range.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error(
     "{found} is not a network: expected an IP address like 10.20.0.7, or a CIDR range like \
@@ -66,14 +66,14 @@ impl Network {
     }
 }
 
-/// What of IPv4 is not the public Internet: the registry of special-purpose
-/// addresses (RFC 6890), multicast, and what is reserved.
+/// The IPv4 ranges outside the public Internet: special-purpose addresses (RFC 6890), multicast and
+/// reserved ranges.
 const NOT_PUBLIC_V4: [Network; 15] = [
     Network::v4(0, 0, 0, 8),       // this host
     Network::v4(10, 0, 0, 8),      // private
-    Network::v4(100, 64, 0, 10),   // behind a carrier's translation
+    Network::v4(100, 64, 0, 10),   // carrier-grade NAT
     Network::v4(127, 0, 0, 8),     // loopback
-    Network::v4(169, 254, 0, 16),  // link-local; metadata of clouds
+    Network::v4(169, 254, 0, 16),  // link-local, cloud metadata
     Network::v4(172, 16, 0, 12),   // private
     Network::v4(192, 0, 0, 24),    // protocol assignments
     Network::v4(192, 0, 2, 24),    // documentation
@@ -86,11 +86,11 @@ const NOT_PUBLIC_V4: [Network; 15] = [
     Network::v4(240, 0, 0, 4),     // reserved, broadcast
 ];
 
-/// What of IPv6 is handed out to the public Internet.
+/// The IPv6 range of global unicast addresses.
 const GLOBAL_V6: Network = Network::v6(0x2000, 0, 3);
 
-/// What of that is not: tunnels that hide another address, identifiers that
-/// are no addresses, documentation.
+/// The non-public ranges within it: tunnels that embed another address, non-routable identifiers,
+/// and documentation.
 const NOT_PUBLIC_V6: [Network; 4] = [
     Network::v6(0x2001, 0, 23),
     Network::v6(0x2001, 0x0db8, 32),
@@ -98,11 +98,12 @@ const NOT_PUBLIC_V6: [Network; 4] = [
     Network::v6(0x3fff, 0, 20),
 ];
 
-/// How networks with IPv6 alone reach IPv4 (NAT64): the last 32 bits are the
-/// real address.
+/// The NAT64 prefix, through which IPv6-only networks reach IPv4. The last 32 bits are the IPv4
+/// address.
 const NAT64: Network = Network::v6(0x0064, 0xff9b, 96);
 
-/// Returns the address that is really meant: the IPv4 address in an IPv6 one.
+/// Returns the IPv4 address that an IPv4-mapped or NAT64 address embeds, or else the address
+/// itself.
 fn meant(address: IpAddr) -> IpAddr {
     let IpAddr::V6(v6) = address else { return address };
     if let Some(v4) = v6.to_ipv4_mapped() {
@@ -115,7 +116,7 @@ fn meant(address: IpAddr) -> IpAddr {
     address
 }
 
-/// Returns whether an address is one of the public Internet.
+/// Returns whether an address is on the public Internet.
 pub fn is_public(address: IpAddr) -> bool {
     let address = meant(address);
     let within = |networks: &[Network]| networks.iter().any(|network| network.contains(address));
@@ -125,7 +126,7 @@ pub fn is_public(address: IpAddr) -> bool {
     }
 }
 
-/// The addresses beside the public ones that may be asked.
+/// The allowlist of non-public networks that the node may connect to.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Networks {
     listed: Vec<Network>,
@@ -138,16 +139,16 @@ impl Default for Networks {
     }
 }
 
-/// The setting that lists where sources may be.
+/// The name of the allowlist setting for sources.
 const SOURCE_NETWORKS: &str = "source_networks";
 
 impl Networks {
-    /// Reads them as the settings list them, for sources.
+    /// Parses the `source_networks` setting.
     pub fn read(texts: &[String]) -> Result<Self, ParseNetworkError> {
         Self::read_setting(SOURCE_NETWORKS, texts)
     }
 
-    /// Reads them from the setting of that name, which is told where an address is refused.
+    /// Parses an allowlist. `setting` is its name, for the message when an address is refused.
     pub fn read_setting(
         setting: &'static str,
         texts: &[String],
@@ -156,7 +157,7 @@ impl Networks {
         Ok(Self { listed, setting })
     }
 
-    /// Returns which setting lists them.
+    /// Returns the name of the allowlist's setting.
     pub(super) const fn setting(&self) -> &'static str {
         self.setting
     }

@@ -186,7 +186,8 @@ pub(super) fn fetch_error(address: String, error: &ConnectError) -> FetchError {
     }
 }
 
-/// Returns whether a request failed before it reached the proxy, which says nothing about its URL.
+/// Returns whether a request failed before it reached the proxy, which reveals nothing about its
+/// URL.
 pub(crate) fn is_proxy_down(error: &FetchError) -> bool {
     matches!(error, FetchError::Unreachable { reason, .. } if reason.ends_with(CHECK_PROXY))
 }

@@ -186,7 +186,7 @@ impl Robots {
                 return Err(FetchError::Unreachable { address: url.shown(), reason });
             }
             Err(error @ FetchError::Status { status: 429, .. }) => return Err(error),
-            // The proxy's refusal says nothing about the rules, so it is not cached.
+            // The proxy's refusal reveals nothing about the rules, so it is not cached.
             Err(FetchError::Refused { reason, .. }) if reason.contains("`outbound.") => {
                 return Err(refuse(reason));
             }

@@ -8,15 +8,15 @@ use dela_outbound::{resolve_reference, to_uri};
 use oxiri::Iri;
 use ureq::http::Uri;
 
-/// The longest address: what servers and browsers take.
+/// The longest URL, which is the usual limit in servers and browsers.
 const BYTES_MAX: usize = 8 * 1024;
 
-/// From this port on they are nobody's in particular, and catalogues are served
-/// at many: 5000, 8080, 8443. Below, 80 and 443 are the web's; behind the
-/// others are mail, files and control, which a request could be smuggled to.
+/// The lowest port that is not reserved. Catalogues are served on many above it, such as 5000, 8080
+/// and 8443. Below it, only 80 and 443 are allowed, so that a request cannot be smuggled to a mail,
+/// file or control service.
 const FREE_PORT_MIN: u16 = 1024;
 
-/// An address that may be asked.
+/// A URL that has passed validation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct CheckedUrl {
     /// The IRI as it was given. It is the base of relative IRIs in the document, which identify
@@ -27,7 +27,7 @@ pub(super) struct CheckedUrl {
 }
 
 impl CheckedUrl {
-    /// Reads an absolute address.
+    /// Parses and validates an absolute URL.
     pub(super) fn read(text: &str) -> Result<Self, FetchError> {
         let refuse =
             |reason: &str| FetchError::Refused { address: shown(text), reason: reason.to_owned() };
@@ -63,7 +63,7 @@ impl CheckedUrl {
         Ok(Self { text, uri })
     }
 
-    /// Reads where an answer at this address leads.
+    /// Resolves and validates a redirect from this URL. A redirect from HTTPS to HTTP is refused.
     pub(super) fn onward(&self, location: &[u8]) -> Result<Self, FetchError> {
         let refuse = |reason: String| FetchError::Refused { address: shown(&self.text), reason };
         let as_iri = Iri::parse(self.text.as_str()).ok().zip(str::from_utf8(location).ok());
@@ -92,7 +92,7 @@ impl CheckedUrl {
         self.uri.scheme_str() == Some("https")
     }
 
-    /// Returns the whole address.
+    /// Returns the whole URL.
     pub(super) fn as_str(&self) -> &str {
         &self.text
     }
@@ -117,7 +117,7 @@ impl CheckedUrl {
         format!("{}://{authority}/robots.txt", self.uri.scheme_str().unwrap_or_default())
     }
 
-    /// Returns the address for people and logs.
+    /// Returns the URL with its secrets redacted, for messages and logs.
     pub(super) fn shown(&self) -> String {
         shown(&self.text)
     }
@@ -129,8 +129,8 @@ fn escaped(text: &str) -> String {
     text.replace(' ', "%20").replace('"', "%22").replace('<', "%3C").replace('>', "%3E")
 }
 
-/// Returns an address as it may be shown: without its query, where keys are
-/// passed, and without what stands before an `@`.
+/// Redacts a URL for display: removes the query, which may hold API keys, and anything before an
+/// `@`.
 pub(super) fn shown(text: &str) -> String {
     let clean: String = text.chars().filter(|c| !c.is_control()).take(300).collect();
     let (before, query) = match clean.split_once('?') {

@@ -30,21 +30,20 @@ use super::robots::Robots;
 use super::url_check::CheckedUrl;
 use super::{Networks, Outbound, is_public, outbound, rate_limit, robots};
 
-/// How often an address may lead on; browsers follow 20, catalogues need 2: to
-/// https, and to where they have moved.
+/// The most redirects. Browsers follow 20, but catalogues need 2: to HTTPS, and to a new location.
 const REDIRECTS_MAX: usize = 5;
 
-/// The most bytes before the body: sites with many cookies send 16 KB.
+/// The size limit of the response headers. Sites with many cookies send 16 KB.
 const HEADER_BYTES_MAX: usize = 64 * 1024;
 
 /// The longest validator kept: an `ETag` is a hash, a few are two.
 const VALIDATOR_BYTES_MAX: usize = 1024;
 
-/// The longest that a server can ask to be left alone: what is longer is a
-/// mistake, and would make the source forgotten.
+/// The longest `Retry-After` that is honoured. A longer one is a mistake, and would suspend the
+/// source indefinitely.
 const RETRY_AFTER_MAX: Duration = Duration::from_secs(24 * 60 * 60);
 
-/// How many bytes are read between two looks at the clock.
+/// The bytes read between two checks of the deadline.
 const CHUNK_BYTES: usize = 64 * 1024;
 
 /// How often a pause checks whether the run was cancelled.
@@ -55,15 +54,15 @@ const CANCEL_POLL: Duration = Duration::from_millis(100);
 const CODINGS: [&str; 9] =
     ["aes128gcm", "br", "bzip2", "compress", "deflate", "gzip", "x-compress", "x-gzip", "zstd"];
 
-/// How long the parts of an answer may take.
+/// The timeouts of a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Limits {
-    /// To find the host and connect, TLS included.
+    /// For the DNS lookup, and for connecting, including TLS.
     pub connect: Duration,
-    /// Before the first bytes of an answer, and between any two pieces of it.
-    /// Portals that make a whole catalogue on demand take a minute or two.
+    /// For the first bytes of the response, and for each later read. Portals that generate a whole
+    /// catalogue on demand take a minute or two.
     pub pause: Duration,
-    /// One document, with its redirects: 64 MiB over 2 Mbit/s.
+    /// For a whole document, including redirects. The default allows 64 MiB at 2 Mbit/s.
     pub document: Duration,
 }
 
@@ -77,7 +76,7 @@ impl Default for Limits {
     }
 }
 
-/// The web, as one run of one source sees it.
+/// An HTTP client for one run of one source.
 #[derive(Debug)]
 pub struct Web {
     /// Built for the first request, on the thread that may block.
@@ -104,10 +103,9 @@ enum Purpose {
 }
 
 impl Web {
-    /// Opens the web for the source at `address`, the host of which may be
-    /// private if it is in `networks`. Nothing is asked after `deadline`, or
-    /// when `stop` is cancelled. `contact` is where those who are asked can
-    /// read who asks.
+    /// Creates a client for the source at `address`, whose host may be private if it is in
+    /// `networks`. Requests fail after `deadline`, or once `stop` is cancelled. `contact` is a URL
+    /// for the `User-Agent` header, which identifies this node to servers.
     pub fn new(
         address: &str,
         networks: Networks,
@@ -165,8 +163,8 @@ impl Web {
         })
     }
 
-    /// Gets a document into a file, or puts a question to a service, in JSON, and gets its answer:
-    /// the body may be longer than there is memory, and the document that is returned has none.
+    /// Streams a response body to a file, because it may not fit in memory. Sends `question` as a
+    /// JSON POST if it is given, and otherwise a GET. The returned document has an empty body.
     pub(crate) fn save(
         &self,
         request: &Request<'_>,
@@ -176,7 +174,7 @@ impl Web {
         Ok(self.follow(request, question, self.robots(), to)?.0)
     }
 
-    /// Hands over a message in JSON, and follows nowhere: it is for this address alone.
+    /// Posts a JSON message. Redirects are not followed, because the message is for this URL alone.
     pub(crate) fn hand_over(
         &self,
         address: &str,
@@ -235,7 +233,7 @@ impl Web {
         FetchError::Status { address: address.shown(), status: status.as_u16(), retry_after }
     }
 
-    /// Asks, also where the first address leads, and writes the body to `to`. Returns the answer
+    /// Sends a request, follows its redirects, and writes the body to `to`. Returns the response
     /// and its `Link` headers.
     fn follow(
         &self,
@@ -262,7 +260,7 @@ impl Web {
         })
     }
 
-    /// Sends one question, and returns what comes before the body.
+    /// Sends one request, and returns the response with its body unread.
     fn send(
         &self,
         address: &CheckedUrl,
@@ -297,7 +295,7 @@ impl Web {
         asked.config().timeout_global(Some(left)).build().call()
     }
 
-    /// Asks one address, without following where it leads.
+    /// Fetches one URL, without following a redirect.
     fn ask(
         &self,
         address: &CheckedUrl,
@@ -337,7 +335,7 @@ impl Web {
         let links = headers.get_all(header::LINK).iter();
         let links =
             links.map(|link| String::from_utf8_lossy(link.as_bytes()).into_owned()).collect();
-        // What ureq has unpacked, it no longer mentions.
+        // ureq removes the header for a coding that it has decoded.
         if let Some(coding) = text(headers, header::CONTENT_ENCODING)
             && coding
                 .split(',')
@@ -352,7 +350,7 @@ impl Web {
         Ok(RequestOutcome::Answered(Answer::Found(document), links))
     }
 
-    /// Reads a body to its end, which must come in time.
+    /// Copies a response body to `to`, within the size limit and the deadline.
     fn body(
         &self,
         address: &CheckedUrl,
@@ -388,7 +386,7 @@ impl Web {
         }
     }
 
-    /// Returns how much time is left.
+    /// Returns the time until the deadline. Fails if it has passed or the run is cancelled.
     fn left(&self, address: &CheckedUrl, deadline: Instant) -> Result<Duration, FetchError> {
         if self.stop.is_cancelled() {
             return Err(unreachable(address, "the run was cancelled"));
@@ -433,15 +431,14 @@ impl Fetch for Web {
     }
 }
 
-/// What one question led to.
+/// The result of one request: a response or a redirect.
 enum RequestOutcome {
     Answered(Answer, Vec<String>),
     Elsewhere(CheckedUrl),
 }
 
-/// Returns whether a status leads to another address. The national portal does
-/// not follow 302; much of the web sends it and means 307, and following it
-/// harms nobody.
+/// Returns whether a status is a redirect. The national portal does not follow 302, but many
+/// servers send it in place of 307, and following it is harmless.
 fn is_redirect(status: StatusCode) -> bool {
     matches!(status.as_u16(), 301 | 302 | 303 | 307 | 308)
 }
@@ -454,7 +451,7 @@ fn text(headers: &HeaderMap, name: header::HeaderName) -> Option<String> {
     headers.get(name)?.to_str().ok().map(str::to_owned)
 }
 
-/// Reads how long to wait: a number of seconds, or a date.
+/// Parses `Retry-After`, which is a number of seconds or a date.
 fn seconds(text: &str) -> Option<u64> {
     let text = text.trim();
     let wait = if let Ok(seconds) = text.parse() {
@@ -470,7 +467,7 @@ fn unreachable(address: &CheckedUrl, reason: impl Into<String>) -> FetchError {
     FetchError::Unreachable { address: address.shown(), reason: reason.into() }
 }
 
-/// Says in words of people why there is no answer.
+/// Converts a client error to one with a readable message.
 pub(super) fn failure(address: &CheckedUrl, bytes_max: usize, error: ureq::Error) -> FetchError {
     let said = |text: &str| unreachable(address, text);
     if let Some(error) = ConnectError::of(&error) {

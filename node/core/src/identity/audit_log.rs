@@ -18,18 +18,18 @@ use dela_protocol::api::{Deed, Extended, Trace as Answer};
 use dela_protocol::bucket::Bucket;
 use serde::{Deserialize, Serialize};
 
-/// How long each of the two files may be: some 10,000 entries, which is years of what people do,
-/// or a month of a program that publishes every few minutes.
+/// The size limit of each of the two files: about 10,000 entries. That is years of manual work, or
+/// a month of a program that publishes every few minutes.
 const HALF_BYTES_MAX: u64 = 2 * 1024 * 1024;
 
-/// How much of what somebody is refused is noted in an hour: whoever looks for what a token opens
-/// is seen by less. All of it is in the log.
+/// The most rejected requests recorded per user and hour, which is enough to reveal someone probing
+/// a token. The node's log has all of them.
 const REFUSED_AN_HOUR: u64 = 100;
 
-/// The end of the name of the older half.
+/// The extension of the older file.
 const BEFORE: &str = "before";
 
-/// The longest name that is noted of what something was done to: as long as most IRIs.
+/// The longest recorded name of an action's target, which fits most IRIs.
 pub const ABOUT_CHARS_MAX: usize = 200;
 
 /// The facts about an action that its route and target do not show. Entries that were written by
@@ -58,7 +58,7 @@ pub struct AuditDetails {
 /// An entry as it is stored.
 pub type AuditEntry = Extended<Deed, AuditDetails>;
 
-/// What was done. Cloning shares it.
+/// The audit log of a node. Clones share their state.
 #[derive(Debug, Clone, Default)]
 pub struct AuditLog {
     notes: Arc<Mutex<LogState>>,
@@ -66,15 +66,16 @@ pub struct AuditLog {
 
 #[derive(Debug, Default)]
 struct LogState {
-    /// None where nothing is kept, as in tests.
+    /// The current file, or `None` if nothing is stored, as in tests.
     open: Option<LogSegment>,
     last: u64,
-    /// What each may still be refused and have noted.
+    /// Each user's remaining budget for recorded rejections.
     refused: BTreeMap<String, Bucket>,
 }
 
 impl LogState {
-    /// Returns whether there is room for what was refused, or for what was done.
+    /// Returns whether an entry is recorded: always for a success, and within the rate limit for a
+    /// rejection.
     fn has_room_for(&mut self, deed: &Deed) -> bool {
         if deed.status.is_none_or(|status| status < 400) {
             return true;
@@ -85,7 +86,7 @@ impl LogState {
     }
 }
 
-/// The newer half.
+/// The newer of the two files.
 #[derive(Debug)]
 struct LogSegment {
     path: PathBuf,
@@ -94,11 +95,11 @@ struct LogSegment {
 }
 
 impl AuditLog {
-    /// Opens the trace of a data folder.
+    /// Opens the audit log in a data folder.
     ///
     /// # Errors
     ///
-    /// When a file cannot be read or written.
+    /// Fails if its files cannot be read or written.
     pub fn open(data: &Path) -> io::Result<Self> {
         let path = data.join(data_folder::TRACE);
         let half = LogSegment::open(path)?;
@@ -108,8 +109,7 @@ impl AuditLog {
         })
     }
 
-    /// Notes what was done. It is in the node's log too, which others
-    /// may keep.
+    /// Records an action. It is also written to the node's log, which can be archived elsewhere.
     pub fn note(&self, deed: Deed) {
         self.note_with(deed, AuditDetails::default());
     }
@@ -130,11 +130,11 @@ impl AuditLog {
         }
     }
 
-    /// Returns what was done before a number, or last, the last first.
+    /// Returns up to `limit` entries, newest first. With `before`, only those with lower numbers.
     ///
     /// # Errors
     ///
-    /// When a file cannot be read.
+    /// Fails if a file cannot be read.
     pub fn read(&self, before: Option<u64>, limit: usize) -> io::Result<Answer> {
         let (entries, next) = self.read_entries(before, limit)?;
         Ok(Answer { deeds: entries.into_iter().map(|entry| entry.base).collect(), next })
@@ -151,7 +151,7 @@ impl AuditLog {
             let Some(half) = &notes.open else { return Ok((Vec::new(), None)) };
             [half.before(), half.path.clone()].map(File::open)
         };
-        // One more, to know whether there are more.
+        // Keep one extra entry, to detect a next page.
         let mut found = VecDeque::with_capacity(limit.saturating_add(1));
         for half in halves {
             let half = match half {
@@ -180,7 +180,7 @@ impl AuditLog {
     }
 }
 
-/// Reads what a file has. A line that is none, as a crash leaves it, is passed over.
+/// Reads the entries in a file. Malformed lines, which a crash can leave, are skipped.
 fn deeds(file: File) -> impl Iterator<Item = io::Result<AuditEntry>> {
     let lines = BufReader::new(file).split(b'\n');
     lines.filter_map(|line| line.map(|line| serde_json::from_slice(&line).ok()).transpose())
@@ -200,7 +200,7 @@ impl LogSegment {
         self.path.with_extension(BEFORE)
     }
 
-    /// Returns the last number there is.
+    /// Returns the number of the last entry, or 0.
     fn last(&self) -> io::Result<u64> {
         for path in [self.path.clone(), self.before()] {
             match File::open(path) {
@@ -220,7 +220,7 @@ impl LogSegment {
             fs::rename(&self.path, self.before())?;
             *self = Self::open(self.path.clone())?;
         }
-        // The end of a line first: what a crash has cut off stands alone.
+        // Start with a newline, so that a line truncated by a crash does not corrupt this one.
         let mut line = b"\n".to_vec();
         serde_json::to_writer(&mut line, deed)?;
         self.file.write_all(&line)?;
@@ -258,7 +258,7 @@ mod tests {
         let trace = AuditLog::open(folder.path()).unwrap();
         assert_eq!(trace.read(None, 10).unwrap(), Answer::default());
         (1..=4).for_each(|number| trace.note(deed(number.to_string())));
-        // Half a line is all that was written of the fifth.
+        // Simulate a crash halfway through the fifth entry.
         let mut file = OpenOptions::new().append(true).open(folder.path().join("trace")).unwrap();
         file.write_all(b"\n{\"number\":5,\"at").unwrap();
         let trace = AuditLog::open(folder.path()).unwrap();

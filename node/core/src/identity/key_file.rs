@@ -35,29 +35,29 @@ pub use replacing::{COMING, FileSet, finish, is_replaced_key};
 /// Why a key cannot be read or written.
 #[derive(Debug, thiserror::Error)]
 pub enum KeyFileError {
-    /// A file that cannot be read or written.
+    /// A file cannot be read or written.
     #[error("{path}: {source}")]
     File {
         /// The file.
         path: PathBuf,
-        /// What the system said.
+        /// The underlying error.
         source: io::Error,
     },
-    /// A file that holds something else.
+    /// A file has unexpected content.
     #[error("{path} does not contain {what}; restore it from a backup")]
     Content {
         /// The file.
         path: PathBuf,
-        /// What it should hold.
+        /// The expected content.
         what: &'static str,
     },
-    /// A secret that others on this machine can read.
+    /// Other users of this machine can read a secret.
     #[error("{path} is readable by other users; run: chmod 600 {path}")]
     Exposed {
         /// The file.
         path: PathBuf,
     },
-    /// An encrypted key, and nothing to open it with.
+    /// A key is encrypted, and no passphrase was given.
     #[error(
         "{path} is encrypted, and no passphrase was given: put the passphrase in a file that only \
          this user can read and pass it with --passphrase-file, or run the command in a terminal \
@@ -67,7 +67,7 @@ pub enum KeyFileError {
         /// The file.
         path: PathBuf,
     },
-    /// A passphrase that is another one's.
+    /// The passphrase is wrong.
     #[error(
         "wrong passphrase for {path}; nothing was changed: use the passphrase that the file was \
          encrypted with"
@@ -76,7 +76,7 @@ pub enum KeyFileError {
         /// The file.
         path: PathBuf,
     },
-    /// A file whose passphrase would take more to try than any needs.
+    /// A file's key derivation parameters are unreasonably expensive.
     #[error(
         "{path} was not opened, because its key derivation parameters need too much CPU time or \
          memory; encrypt it again with the defaults: openssl pkcs8 -topk8 -scrypt"
@@ -85,21 +85,21 @@ pub enum KeyFileError {
         /// The file.
         path: PathBuf,
     },
-    /// A passphrase file that cannot be read.
+    /// The passphrase file cannot be read.
     #[error("cannot read the passphrase from {path}: {source}")]
     PassphraseFile {
         /// The file.
         path: PathBuf,
-        /// What the system said.
+        /// The underlying error.
         source: io::Error,
     },
-    /// A passphrase file with nothing in it.
+    /// The passphrase file is empty.
     #[error("the passphrase file {path} is empty")]
     NoPassphrase {
         /// The file.
         path: PathBuf,
     },
-    /// Nobody can be asked for a passphrase.
+    /// There is no terminal to prompt for a passphrase.
     #[error(
         "no passphrase was given, and there is no terminal to prompt on: pass a file that \
          contains it with --passphrase-file, or with --new-passphrase-file for a new passphrase"
@@ -108,10 +108,10 @@ pub enum KeyFileError {
     /// Nothing was typed.
     #[error("no passphrase was entered; nothing was changed")]
     Empty,
-    /// Two different ones were typed.
+    /// The repeated passphrase differs from the first.
     #[error("the passphrases do not match; nothing was changed")]
     Different,
-    /// A file that is there already.
+    /// The file already exists.
     #[error("{path} already exists, and keys are never overwritten: choose another name")]
     Exists {
         /// The file.
@@ -120,7 +120,7 @@ pub enum KeyFileError {
     /// The system gave no random bytes.
     #[error("the operating system did not provide random bytes for a key")]
     NoRandomness,
-    /// The key could not be put into its form: a bug.
+    /// The key could not be encoded, which is a bug.
     #[error("the key could not be encoded: {0}")]
     Encoding(#[from] pkcs8::Error),
 }
@@ -128,24 +128,24 @@ pub enum KeyFileError {
 /// Ed25519 (RFC 8410).
 const ED25519: ObjectIdentifier = ObjectIdentifier::new_unwrap("1.3.101.112");
 
-/// What scrypt is asked for: one of the settings that OWASP gives as equally strong,
-/// and the one that stays below the 32 MiB which OpenSSL allows a file to ask for.
+/// The scrypt parameters: of the settings that OWASP lists as equally strong, the one that stays
+/// below OpenSSL's memory limit of 32 MiB.
 const SCRYPT_N: u64 = 1 << 14;
 const SCRYPT_R: u16 = 8;
 const SCRYPT_P: u16 = 5;
 
-/// The most blocks a file may have scrypt keep in memory, at 128 bytes each: 256 MiB,
-/// twice what the strongest recommended setting asks for.
+/// The most 128-byte blocks that a file may make scrypt hold in memory: 256 MiB, twice the
+/// strongest recommended setting.
 const SCRYPT_BLOCKS_MAX: u64 = 1 << 21;
 
-/// The most blocks it may have it work on: sixteen times as many as recommended, some
+/// The most blocks that a file may make scrypt process: sixteen times the recommendation, or a few
 /// seconds of work.
 const SCRYPT_WORK_MAX: u64 = 1 << 24;
 
 /// The most rounds of PBKDF2: sixteen times as many as recommended.
 const PBKDF2_ROUNDS_MAX: u32 = 10_000_000;
 
-/// The longest file that is read for a secret: an encrypted key takes 400 bytes.
+/// The most bytes read from a file with a secret. An encrypted key takes 400.
 const FILE_BYTES_MAX: u64 = 16 * 1024;
 
 const WHAT: &str = "an Ed25519 key (64 hexadecimal digits, or PKCS#8 in PEM)";
@@ -153,7 +153,7 @@ const BEGIN_ENCRYPTED: &str = "-----BEGIN ENCRYPTED PRIVATE KEY-----";
 const LABEL_ENCRYPTED: &str = "ENCRYPTED PRIVATE KEY";
 const LABEL_PLAIN: &str = "PRIVATE KEY";
 
-/// Reads a key; `passphrase` is used where it is encrypted.
+/// Reads a key, and decrypts it with `passphrase` if it is encrypted.
 pub fn read(path: &Path, passphrase: Option<&Passphrase>) -> Result<SecretKey, KeyFileError> {
     parse(&read_secret(path)?, path, passphrase)
 }
@@ -190,14 +190,14 @@ fn parse(
                 passphrase.ok_or_else(|| KeyFileError::Locked { path: path.to_owned() })?;
             let wrong = || KeyFileError::WrongPassphrase { path: path.to_owned() };
             let opened = info.decrypt(passphrase.as_bytes()).map_err(|_| wrong())?;
-            // One of 256 wrong passphrases gives what looks like a document.
+            // One wrong passphrase in 256 yields valid padding.
             from_pkcs8(opened.as_bytes()).ok_or_else(wrong)
         }
         _ => Err(no_key()),
     }
 }
 
-/// Refuses what would keep the machine busy, or is not understood.
+/// Rejects encryption parameters that are too expensive or unsupported.
 fn ensure_moderate_cost(scheme: &EncryptionScheme, path: &Path) -> Result<(), KeyFileError> {
     let parameters = scheme.pbes2().ok_or_else(|| KeyFileError::Content {
         path: path.to_owned(),
@@ -230,7 +230,7 @@ fn from_pkcs8(der: &[u8]) -> Option<SecretKey> {
     Some(SecretKey::from_bytes(&bytes))
 }
 
-/// Returns a key as it is written into a file of a data folder.
+/// Encodes a key for the data folder: encrypted PEM with a passphrase, and otherwise hexadecimal.
 pub fn to_text(
     key: &SecretKey,
     passphrase: Option<&Passphrase>,
@@ -241,7 +241,7 @@ pub fn to_text(
     }
 }
 
-/// Returns a key as PKCS#8 in PEM, encrypted where there is a passphrase.
+/// Encodes a key as PKCS#8 in PEM, encrypted if there is a passphrase.
 pub fn to_pem(
     key: &SecretKey,
     passphrase: Option<&Passphrase>,
@@ -262,7 +262,7 @@ pub fn to_pem(
     Ok(document.to_pem(label, LineEnding::LF).map_err(pkcs8::Error::from)?)
 }
 
-/// Returns how a key is encrypted: never twice with the same salt.
+/// Returns encryption parameters with a fresh salt and IV.
 fn parameters() -> Result<Parameters, KeyFileError> {
     let salt: [u8; 16] = random()?;
     let kdf = ScryptParams {
@@ -275,12 +275,12 @@ fn parameters() -> Result<Parameters, KeyFileError> {
     Ok(Parameters { kdf: Kdf::Scrypt(kdf), encryption: Cipher::Aes256Cbc { iv: random()? } })
 }
 
-/// Draws a new key.
+/// Generates a new key.
 pub fn draw() -> Result<SecretKey, KeyFileError> {
     Ok(SecretKey::from_bytes(&Zeroizing::new(random()?)))
 }
 
-/// Returns random bytes of the system.
+/// Returns random bytes from the operating system.
 pub(crate) fn random<const N: usize>() -> Result<[u8; N], KeyFileError> {
     let mut bytes = [0; N];
     getrandom::fill(&mut bytes).map_err(|_| KeyFileError::NoRandomness)?;
@@ -292,7 +292,7 @@ pub fn is_encrypted(path: &Path) -> Result<bool, KeyFileError> {
     Ok(read_secret(path)?.contains(BEGIN_ENCRYPTED))
 }
 
-/// Returns the names of the files of keys in a folder, in order.
+/// Returns the sorted names of the `.key` files in a folder.
 pub fn names(folder: &Path) -> Result<Vec<String>, KeyFileError> {
     let entries = match fs::read_dir(folder) {
         Ok(entries) => entries,
@@ -306,7 +306,7 @@ pub fn names(folder: &Path) -> Result<Vec<String>, KeyFileError> {
     Ok(names)
 }
 
-/// Reads a file that nobody else may read, without the white space around it.
+/// Reads and trims a secret. Fails if other users can read the file.
 pub fn read_secret(path: &Path) -> Result<Zeroizing<String>, KeyFileError> {
     let text = read_text(path, is_exposed)?;
     Ok(Zeroizing::new(text.trim().to_owned()))
@@ -336,12 +336,12 @@ fn is_exposed(_metadata: &fs::Metadata) -> bool {
     false
 }
 
-/// Writes a file that was not there before, whole or not at all, and durably.
+/// Writes a file atomically and durably.
 pub fn write(path: &Path, bytes: &[u8], mode: u32) -> Result<(), KeyFileError> {
     atomic_file::replace_as(path, bytes, mode).map_err(at(path))
 }
 
-/// Writes a key to a file that is not there, for who keeps it elsewhere.
+/// Writes a key to a new file, for storage outside the data folder. Never overwrites.
 pub fn write_new(path: &Path, text: &str) -> Result<(), KeyFileError> {
     let mut options = OpenOptions::new();
     options.write(true).create_new(true);

@@ -26,30 +26,30 @@ use super::sign_in_links::SignInLinks;
 use crate::policy;
 use crate::policy::PolicyFileError;
 
-/// How many tokens with a name there can be: the people who publish for an agency, and the
-/// programs, are a handful; each is compared at every request.
+/// The most named tokens. An agency has a handful of people and programs that publish, and every
+/// request is compared with every token.
 pub const TOKENS_MAX: usize = 64;
 
-/// The longest name: it stands in a column of a table.
+/// The longest name, which must fit in a table column.
 pub const NAME_CHARS_MAX: usize = 64;
 
-/// How the operator's own token, the one in the data folder, is called in the trace.
+/// The audit log's name for the operator's own token, the one in the data folder.
 pub const OPERATOR: &str = "operator";
 
 /// The longest life of a token from a work account. The node does not learn that an account is
 /// closed, and a year lets an agency renew its programs' tokens in an annual review.
 const ACCOUNT_TOKEN_LIFETIME_MAX: Duration = Duration::from_secs(365 * 24 * 60 * 60);
 
-/// Who holds a token.
+/// The holder of a token.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TokenHolder {
     /// The name of the token.
     pub name: String,
-    /// What it lets do.
+    /// The token's role.
     pub role: Role,
 }
 
-/// The tokens with a name. Cloning shares them.
+/// The named tokens. Clones share them.
 #[derive(Debug, Clone, Default)]
 pub struct Tokens {
     inner: Arc<Inner>,
@@ -57,14 +57,14 @@ pub struct Tokens {
 
 #[derive(Debug, Default)]
 struct Inner {
-    /// None where nothing is kept, as in tests.
+    /// The file, or `None` if nothing is stored, as in tests.
     file: Option<PathBuf>,
     kept: RwLock<Vec<StoredToken>>,
-    /// Held by who changes them: they are asked for meanwhile.
+    /// Held during a change, so that lookups need not wait for the disk.
     changing: Mutex<()>,
 }
 
-/// A token as it is kept.
+/// A token as it is stored.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct StoredToken {
@@ -94,25 +94,25 @@ mod as_text {
     }
 }
 
-/// Why there is no new token, or none less.
+/// Why a token was not created or revoked.
 #[derive(Debug, thiserror::Error)]
 pub enum TokenFault {
-    /// A name that cannot be shown, or is the operator's.
+    /// The name is invalid, or is reserved for the operator.
     #[error(
         "a token name must have 1 to {NAME_CHARS_MAX} letters, digits, spaces or the characters - \
          _ . @, and cannot be `{OPERATOR}`"
     )]
     BadName,
-    /// An end that is no day to come.
+    /// The expiry date is invalid or in the past.
     #[error("expiry date {0} must be a valid date in the future")]
     BadEnd(String),
-    /// A name that is taken.
+    /// The name is already in use.
     #[error("a token named {0} already exists")]
     Known(String),
-    /// More than there can be.
+    /// The limit on tokens is reached.
     #[error("the limit of {TOKENS_MAX} tokens has been reached")]
     TooMany,
-    /// A name that no token has.
+    /// No token has this name.
     #[error("there is no token named {0}")]
     NotFound(String),
     /// The system gave no random bytes, or the file cannot be written.
@@ -125,7 +125,7 @@ impl Tokens {
     ///
     /// # Errors
     ///
-    /// When the file holds something else.
+    /// Fails if the file is unreadable or malformed.
     pub fn open(data: &Path) -> Result<Self, PolicyFileError> {
         let file = data.join(data_folder::TOKENS);
         let kept = policy::read_list(file.clone(), "to revoke all tokens except the operator's")?;
@@ -171,25 +171,25 @@ impl Tokens {
         })
     }
 
-    /// Returns who holds the token with that hash, as long as it opens anything.
+    /// Returns the holder of the token with this hash, unless it is unknown or expired.
     pub fn holder(&self, hash: &blake3::Hash, now: Timestamp) -> Option<TokenHolder> {
         let kept = self.inner.kept.read().unwrap_or_else(PoisonError::into_inner);
         let found = kept.iter().find(|one| one.hash == *hash && !one.has_ended(now))?;
         Some(TokenHolder { name: found.name.clone(), role: found.role })
     }
 
-    /// Returns all, also those that have ended.
+    /// Lists all tokens by name, including expired ones.
     pub fn list(&self, now: Timestamp) -> TokenList {
         let mut tokens: Vec<_> = self.read().iter().map(|one| one.named(now)).collect();
         tokens.sort_by(|a, b| a.name.cmp(&b.name));
         TokenList { tokens }
     }
 
-    /// Makes a token.
+    /// Creates a token on behalf of the operator.
     ///
     /// # Errors
     ///
-    /// When it cannot be as it is wanted, or not be kept. Nothing is changed then.
+    /// Fails, and changes nothing, if the request is invalid or the file cannot be written.
     pub fn add(&self, new: NewToken, now: Timestamp) -> Result<MadeToken, TokenFault> {
         self.add_by(new, Actor::Operator, now)
     }
@@ -241,11 +241,11 @@ impl Tokens {
         Ok(MadeToken { token, named })
     }
 
-    /// Ends a token at once.
+    /// Revokes a token with immediate effect.
     ///
     /// # Errors
     ///
-    /// When there is none of that name, or the file cannot be written: it goes on then.
+    /// Fails if no token has that name. If the file cannot be written, the token stays valid.
     pub fn revoke(&self, name: &str, now: Timestamp) -> Result<NamedToken, TokenFault> {
         self.change(|kept| {
             let found = kept.iter().position(|one| one.name == name);
@@ -263,7 +263,7 @@ impl Tokens {
         self.inner.kept.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Changes the tokens, first in the file and then here.
+    /// Applies a change to the file first, and then to memory.
     fn change<T>(
         &self,
         change: impl FnOnce(&mut Vec<StoredToken>) -> Result<T, TokenFault>,
@@ -328,7 +328,7 @@ fn names_of_user(tokens: &[StoredToken], user: Actor<'_>) -> Vec<String> {
     names
 }
 
-/// Returns whether a day is over. Days are in the order of their text.
+/// Returns whether the date `last` has passed. ISO dates sort correctly as text.
 fn is_over(last: &str, now: Timestamp) -> bool {
     now.to_string().get(..last.len()).is_none_or(|today| today > last)
 }
@@ -359,7 +359,7 @@ mod tests {
         let import = tokens.add(new("import", Role::Read, None), today()).unwrap();
         let text = std::fs::read_to_string(folder.path().join(data_folder::TOKENS)).unwrap();
         assert!(text.contains("Åsa") && !text.contains(&made.token), "{text}");
-        // As after a restart.
+        // Reopen, as after a restart.
         let tokens = Tokens::open(folder.path()).unwrap();
         let after = |hours: u64| today().after(Duration::from_secs(hours * 60 * 60));
         let publishes = Some(("Åsa".to_owned(), Role::Publish));

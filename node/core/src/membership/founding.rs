@@ -10,22 +10,22 @@ use dela_protocol::id::{FederationId, MotionId};
 use dela_protocol::key::SecretKey;
 use dela_protocol::time::Timestamp;
 
-/// What founders agree on.
+/// The terms of a new federation.
 #[derive(Debug, Clone)]
 pub struct Founding {
     /// The name of the federation.
     pub name: String,
-    /// What it is for.
+    /// Its purpose.
     pub purpose: String,
     /// The cards of the founders, who are its first council.
     pub cards: Vec<Card>,
-    /// How many of them decide.
+    /// The votes needed for each kind of decision.
     pub thresholds: Thresholds,
-    /// What strangers get.
+    /// The access that non-members get.
     pub guests: Guests,
 }
 
-/// How long a charter holds before it is to be looked at again: two years.
+/// The time until a charter is due for review: two years.
 pub const REVIEWED_AFTER: core::time::Duration = core::time::Duration::from_secs(2 * 365 * 86_400);
 
 impl Founding {
@@ -59,6 +59,5 @@ impl Founding {
     }
 }
 
-/// The records a member may publish where its charter's founders do not say
-/// otherwise: seventeen times the largest Swedish catalogue.
+/// The default limit on a member's records: seventeen times the largest Swedish catalogue.
 const RECORDS_MAX: u64 = 50_000;

@@ -14,32 +14,32 @@ use form_urlencoded::{Serializer, byte_serialize, parse};
 use super::{CurrentFederation, Membership, MembershipError, pasted};
 use crate::fetch::is_public;
 
-/// What an invitation begins with.
+/// The prefix of an invitation.
 pub(super) const SCHEME: &str = "dela:";
 
 /// The most addresses in one: a phone can still scan a QR code with four.
 pub const PEERS_MAX: usize = 4;
 
-/// The longest that is read: a name and a few addresses take some hundred bytes.
+/// The size limit of an invitation. A name and a few addresses take a few hundred bytes.
 pub(super) const BYTES_MAX: usize = 4_096;
 
 /// The hexadecimal digits of a federation's id.
 pub(super) const ID_DIGITS: usize = 64;
 
-/// What has so many hexadecimal digits, and fewer than an id, is one that was cut, and
-/// no name that anybody gave to a federation.
+/// A name with at least this many hexadecimal digits, but fewer than an id, is taken to be a
+/// truncated id.
 const CUT_ID_MIN: usize = 16;
 
 /// An invitation to a federation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Invitation {
-    /// Where one is at home then.
+    /// The federation and its bootstrap peers.
     pub home: CurrentFederation,
-    /// The name of the federation, as who invites calls it.
+    /// The federation's name, according to the sender.
     pub name: String,
 }
 
-/// Why a text gives no invitation.
+/// Why no invitation was found in a text.
 #[derive(Debug, thiserror::Error)]
 pub enum InvitationError {
     /// The text contains none.
@@ -137,7 +137,7 @@ impl Invitation {
                     dela_p2p::check_peer_address(&value)?;
                     invitation.home.peers.push(value.into_owned());
                 }
-                // A later version may say more.
+                // A later release may add parameters.
                 _ => {}
             }
         }

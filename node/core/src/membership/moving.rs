@@ -37,7 +37,7 @@ pub(crate) mod former;
 const MOVING: &str = "moving";
 const CARRY: &str = "carry";
 
-/// What belongs to a federation, and not to the agency.
+/// The files and folders that belong to a federation rather than to the agency.
 const PARTS: [&str; 7] = [
     data_folder::STORE,
     data_folder::SEARCH,
@@ -48,15 +48,16 @@ const PARTS: [&str; 7] = [
     data_folder::REMOVALS,
 ];
 
-/// How many nodes by which it was entered a folder keeps; those told last go first.
+/// The most bootstrap peers that a data folder keeps, newest first.
 const PEERS_KEPT_MAX: usize = 8;
 
-/// Says that the node of a folder is to move at its next start; where the folder
-/// is at home nowhere yet, it is at home there at once.
+/// Schedules a move for the node's next start. A data folder without a federation joins
+/// immediately.
 ///
 /// # Errors
 ///
-/// When it is there already, or a setting would keep it where it is.
+/// Fails if the folder is already there, if the `federation` setting prevents the move, or if an
+/// earlier move is incomplete.
 pub fn ask(
     folder: &Path,
     setting: Option<&str>,
@@ -66,7 +67,7 @@ pub fn ask(
     match CurrentFederation::of(folder)? {
         None => to.note(folder),
         Some(home) if home.federation == to.federation => {
-            // It is there; by nodes that it was not told of yet it may find others.
+            // The folder is already there, but new bootstrap peers may help it find other nodes.
             if to.peers.iter().all(|peer| home.peers.contains(peer)) {
                 return Err(MembershipError::There(home.federation));
             }
@@ -84,7 +85,7 @@ pub fn ask(
     }
 }
 
-/// Refuses where a setting would keep the node from starting there.
+/// Fails if the `federation` setting would prevent the node from starting in `to`.
 pub fn demand_unset(setting: Option<&str>, to: Option<&Membership>) -> Result<(), MembershipError> {
     match setting {
         Some(setting) if to != Some(&Membership::parse(setting)) => {
@@ -94,8 +95,8 @@ pub fn demand_unset(setting: Option<&str>, to: Option<&Membership>) -> Result<()
     }
 }
 
-/// Keeps the acts by which a federation is founded where the node of a folder
-/// finds them when it gets there, and returns the home it then has.
+/// Stores a new federation's founding acts where the node will find them after its move, and
+/// returns that federation.
 pub fn prepare(
     folder: &Path,
     federation: Membership,
@@ -112,7 +113,7 @@ pub fn prepare(
     Ok(CurrentFederation::new(federation))
 }
 
-/// Moves, where the node of a folder is to. Nobody may have its store open.
+/// Carries out a scheduled move, if there is one. The store must not be open.
 pub fn carry_out(folder: &Path) -> Result<(), MembershipError> {
     let mark = folder.join(MOVING);
     let Some(to) = CurrentFederation::read(&mark)? else { return Ok(()) };
@@ -120,7 +121,7 @@ pub fn carry_out(folder: &Path) -> Result<(), MembershipError> {
     if let Some(from) =
         CurrentFederation::of(folder)?.filter(|from| from.federation != to.federation)
     {
-        // Who goes back before anything was carried has nothing to carry back.
+        // If an earlier move is still pending, its source remains the one to carry records from.
         if Carry::pending(folder)?.is_none() {
             CurrentFederation::new(from.federation.clone()).write(&folder.join(CARRY))?;
         }
@@ -136,10 +137,10 @@ pub fn carry_out(folder: &Path) -> Result<(), MembershipError> {
     let back_from = elsewhere(folder, &to.federation);
     put(&back_from, folder)?;
     drop(fs::remove_file(back_from.join(former::FILE_NAME)));
-    // Where something else was left in it, it stays.
+    // This fails, as intended, if other files are left in it.
     drop(fs::remove_dir(back_from));
-    // A mark that says nothing was published: whether that is so, its peers are
-    // asked before anything is signed.
+    // A new mark records that nothing was published. Peers must confirm that before anything is
+    // signed.
     SledStore::begin(&folder.join(HIGH_WATER), false)?;
     if let Some(back) = Carry::pending(folder)?.filter(|carry| carry.from == to.federation) {
         back.done();
@@ -168,7 +169,7 @@ fn put(from: &Path, to: &Path) -> Result<(), MembershipError> {
     fs::create_dir_all(to).map_err(at(to))?;
     for part in PARTS {
         let (here, there) = (from.join(part), to.join(part));
-        // The folder of the store is made when it is held.
+        // Locking the store creates its folder, so an empty one may be in the way.
         let is_empty = |path: &Path| path.is_dir() && fs::remove_dir(path).is_ok();
         if here.exists() && (!there.exists() || is_empty(&there)) {
             fs::rename(&here, &there).map_err(at(&here))?;
@@ -177,19 +178,18 @@ fn put(from: &Path, to: &Path) -> Result<(), MembershipError> {
     Ok(())
 }
 
-/// What an agency takes with it from another federation.
+/// The agency's records that remain to be republished from a former federation.
 #[derive(Debug)]
 pub struct Carry {
     mark: PathBuf,
     store: PathBuf,
     from: Membership,
-    /// How far the agency's catalogue reached here when the node came, once that has
-    /// been noted.
+    /// The position of the agency's catalogue in this federation on arrival, once it is recorded.
     since: Option<Position>,
 }
 
 impl Carry {
-    /// Returns what is left to be carried to where the node of a folder is.
+    /// Returns a data folder's pending carry-over, if it has one.
     pub fn pending(folder: &Path) -> Result<Option<Self>, MembershipError> {
         let mark = folder.join(CARRY);
         Ok(CurrentFederation::read(&mark)?.map(|home| Self {
@@ -200,8 +200,8 @@ impl Carry {
         }))
     }
 
-    /// Notes how far the agency's catalogue reaches here, where the node has just
-    /// come.
+    /// Records the position of the agency's catalogue in this federation, unless that is already
+    /// done.
     pub fn arrive(&mut self, here: &Reader, agency: AgencyId) -> Result<(), MembershipError> {
         if self.since.is_some() {
             return Ok(());
@@ -215,14 +215,14 @@ impl Carry {
         Ok(())
     }
 
-    /// Returns where from.
+    /// Returns the former federation.
     pub fn from(&self) -> &Membership {
         &self.from
     }
 
-    /// Returns what has to be stated for the agency to offer here what it offered
-    /// there: all of that, and withdrawals of what it offered here, when the node
-    /// came, and has withdrawn there. Who it is it says for itself.
+    /// Returns the statements that make the agency's catalogue here match the former one: its live
+    /// records, and withdrawals of records that were here on arrival and are withdrawn there. The
+    /// profile is published separately.
     pub fn statements(
         &self,
         agency: AgencyId,
@@ -265,7 +265,7 @@ impl Carry {
             let record = record?;
             let Some(statement) = stated(&record).filter(|it| it.iri != profile) else { continue };
             let there = there.newest(&EntityId::of(&agency, &statement.iri))?;
-            // That it is not there proves nothing: it may never have come there.
+            // Absence there proves nothing, because the record may never have been carried there.
             if record.position() <= since && there.is_some_and(|newest| !is_live(&newest)) {
                 statements.push(Statement::withdraw(&statement.iri, ""));
             }
@@ -273,10 +273,10 @@ impl Carry {
         Ok(statements)
     }
 
-    /// Notes that it was carried.
+    /// Records that the carry-over is complete.
     pub fn done(self) {
         if let Err(error) = fs::remove_file(&self.mark) {
-            // Then it is compared once more at the next start, and found to be here.
+            // The next start then compares again, and finds the records here.
             tracing::warn!(path = %self.mark.display(), %error, "could not remove the file");
         }
     }
@@ -379,7 +379,7 @@ mod tests {
             let folder = folder();
             let path = folder.path();
             ask(path, None, &open("två")).unwrap();
-            // As far as a first attempt came: some of the parts are there.
+            // Simulate an interrupted attempt that moved some of the parts.
             open("ett").write(&path.join(CARRY)).unwrap();
             let there = elsewhere(path, &open("ett").federation);
             fs::create_dir_all(&there).unwrap();
@@ -389,7 +389,7 @@ mod tests {
             carry_out(path).unwrap();
             assert_eq!(content(&folder), "", "{moved}");
             assert_eq!(fs::read_to_string(there.join("store/db")).unwrap(), "ett", "{moved}");
-            // And after it was noted where it is.
+            // Simulate an interruption after the new federation was recorded.
             open("två").write(&path.join(MOVING)).unwrap();
             carry_out(path).unwrap();
             assert_eq!(CurrentFederation::of(path).unwrap(), Some(open("två")), "{moved}");

@@ -10,7 +10,7 @@ use super::invitation::{BYTES_MAX, ID_DIGITS, Invitation, InvitationError, SCHEM
 /// The longest text that is searched: a long email thread.
 const TEXT_BYTES_MAX: usize = 64 * 1024;
 
-/// The most places at which an invitation is looked for. A thread quotes one a few times.
+/// The most candidate positions that are examined. A thread quotes an invitation a few times.
 const CANDIDATES_MAX: usize = 64;
 
 /// How far the last address may extend: a host name of 253 bytes, a port and a peer id.

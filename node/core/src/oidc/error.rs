@@ -12,7 +12,7 @@ pub enum OidcError {
     Setting {
         /// The setting's name.
         name: &'static str,
-        /// The fault and its remedy.
+        /// The problem and its remedy.
         reason: String,
     },
     /// An `outbound` setting is invalid; the message names it.

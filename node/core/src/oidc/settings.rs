@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::OidcError;
 
-/// The longest session, in hours. The provider is asked only at sign-in, so this is how long a
+/// The longest session, in hours. The provider is consulted only at sign-in, so this is how long a
 /// person whose account was closed can keep access.
 const SESSION_HOURS_MAX: u32 = 24;
 

@@ -15,30 +15,30 @@ use dela_protocol::time::Timestamp;
 
 use crate::publish::{HINT_CLOCK, HINT_DISK};
 
-/// How long after the last agency was turned away there is said to be no room.
+/// How long the alert about the agency limit lasts after the last rejected agency.
 const TURNED_AWAY_FOR: Duration = Duration::from_secs(60 * 60);
 
-/// Before a clock is so far ahead that others do not take what is signed by it, nothing
-/// more is signed: what is published takes its time to reach them all.
+/// The clock skew at which the node stops signing. It is an hour below the skew that peers accept,
+/// because a publication takes time to reach them all.
 const SIGNED_AHEAD_MAX: Duration = Duration::from_secs(CLOCK_SKEW_MAX.as_secs() - 60 * 60);
 
-/// What a node finds when it looks at itself.
+/// The observations from which alerts are derived.
 #[derive(Debug, Clone, Copy)]
 pub struct Findings {
-    /// How peers see it.
+    /// The node's clock and identity as its peers see them.
     pub reflection: Reflection,
-    /// How much room is on its disk.
+    /// The free disk space.
     pub room: DiskSpace,
-    /// The agencies that it had no room for.
+    /// The agencies that were rejected because of the agency limit.
     pub turned_away: TurnedAway,
 }
 
-/// The troubles there are.
+/// The active alerts.
 #[derive(Debug, Default)]
 pub struct Alerts(Vec<Trouble>);
 
 impl Alerts {
-    /// Takes what was found now.
+    /// Recomputes the alerts, and logs those that start or end.
     pub fn update(&mut self, found: &Findings, now: Timestamp) {
         let current = [clock(found), disk(found), identity(found), agencies(found, now)];
         let current: Vec<Trouble> = current
@@ -61,7 +61,7 @@ impl Alerts {
         self.0 = current;
     }
 
-    /// Returns them.
+    /// Returns the active alerts.
     pub fn list(&self) -> &[Trouble] {
         &self.0
     }
@@ -80,18 +80,19 @@ fn clock(found: &Findings) -> Option<DetectedAlert> {
     Some((TroubleKind::Clock, message, HINT_CLOCK.to_owned()))
 }
 
-/// Returns whether a clock is so far off that a node and its peers do not take what the
-/// other signs.
+/// Returns whether the clock skew is so large that the node and its peers cannot exchange signed
+/// records in both directions.
 fn is_cut_off(clock: Clock) -> bool {
     clock.off() >= SIGNED_AHEAD_MAX
 }
 
-/// Returns whether this node and its peers do not take what the other signs.
+/// Returns whether clock skew prevents the exchange of signed records with peers.
 pub fn is_out_of_step(reflection: &Reflection) -> bool {
     reflection.clock.is_some_and(is_cut_off)
 }
 
-/// Returns why nothing can be published by this clock, if that is so.
+/// Returns the reason to refuse publications, if the clock is so far ahead that peers would reject
+/// them.
 pub fn refusal(reflection: &Reflection) -> Option<String> {
     let clock = reflection.clock.filter(|clock| is_cut_off(*clock))?;
     matches!(clock, Clock::Ahead(_)).then(|| {
@@ -165,7 +166,8 @@ mod tests {
         assert!(
             refusal(&ill.reflection).is_some_and(|why| why.contains("26 hours ahead of those"))
         );
-        // What others do not see of ours, and we of theirs, are two things.
+        // A clock that is behind makes this node reject its peers' records, but does not stop it
+        // from publishing.
         assert_eq!(refusal(&reflection(Clock::Behind(hours(26)))), None);
         assert_eq!(refusal(&reflection(Clock::Ahead(hours(20)))), None);
     }

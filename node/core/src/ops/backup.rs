@@ -21,7 +21,7 @@ pub const RECEIPT: &str = "backup-receipt";
 /// The file that exists while the latest attempt has failed, with its time and its error.
 pub const FAILURE: &str = "backup-failed";
 
-/// The facts by which the node can see that a backup has become useless.
+/// A record of a backup, with which the node detects that the backup is out of date.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct BackupReceipt {
     pub(crate) made_at: Timestamp,

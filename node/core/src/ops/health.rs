@@ -26,26 +26,27 @@ pub mod replicas;
 
 const DAY: u64 = 24 * 60 * 60;
 
-/// Who has waited so long for a first word thinks that there is none.
+/// How long a question may wait for a first reply. After a week, the sender assumes that none is
+/// coming.
 const ANSWERED_WITHIN_DAYS: u64 = 7;
 
-/// How much of a disk should be free: below that it is worth a look before it is full.
+/// The share of free disk space below which the check warns, well before the disk is full.
 const FREE_PERCENT_MIN: u64 = 10;
 
-/// How long others may take to confirm what was published: some rounds of comparing.
+/// How long peers may take to confirm a publication: a few rounds of reconciliation.
 const CONFIRMED_WITHIN: Duration = Duration::from_secs(10 * 60);
 
-/// What a data folder tells of itself.
+/// A data folder, as the health checks inspect it.
 #[derive(Debug, Clone, Default)]
 pub struct DataFolder(PathBuf);
 
 impl DataFolder {
-    /// Looks at this folder.
+    /// Wraps the path of a data folder.
     pub fn new(folder: &Path) -> Self {
         Self(folder.to_owned())
     }
 
-    /// Returns when it was last backed up, if it was.
+    /// Returns the time of the latest backup, if there is one.
     pub fn backed_up_at(&self) -> Option<Timestamp> {
         backup::made_at(self.path()?)
     }
@@ -83,7 +84,7 @@ impl DataFolder {
         }
     }
 
-    /// Returns free and all bytes of its disk, where the system tells.
+    /// Returns the free and total bytes of its disk, if the system reports them.
     fn space(&self) -> Option<(u64, u64)> {
         disk::space(&self.0).ok()
     }
@@ -100,30 +101,30 @@ impl DataFolder {
     }
 }
 
-/// What is looked at.
+/// The inputs of the health checks.
 #[derive(Debug)]
 pub struct Examined<'a> {
     /// The data folder.
     pub folder: &'a DataFolder,
-    /// How the node is.
+    /// The node's status.
     pub status: &'a Status,
-    /// The nodes it is connected to.
+    /// The connected peers.
     pub peers: &'a [Peer],
-    /// When its agency last published or confirmed something, if it ever did.
+    /// When the agency last published or confirmed its catalogue, if ever.
     pub published_at: Option<Timestamp>,
-    /// How many motions wait for its vote.
+    /// The number of motions that wait for the agency's vote.
     pub awaiting: usize,
-    /// How many agencies apply to the council.
+    /// The number of pending membership applications.
     pub applications: usize,
-    /// Since when people wait for the agency's word, one for each, the first first.
+    /// The arrival time of each unanswered question, oldest first.
     pub asked: Vec<Timestamp>,
 }
 
-/// What was found of a part: how it is, what there is to say, and what to do.
+/// The result of one check: its state, message and hint.
 type PartStatus = (HealthState, String, Option<String>);
 
 impl Examined<'_> {
-    /// Returns how all parts are, in a language.
+    /// Runs all checks, and returns the report in `language`.
     pub fn report(&self, now: Timestamp, language: Language) -> HealthReport {
         let say = Localiser(language);
         self.report_with(&self.folder.problems(None, now, say), now, say)
@@ -227,7 +228,8 @@ impl Examined<'_> {
         (HealthState::Good, text, None)
     }
 
-    /// Returns a trouble that the node knows of, which it tells in English.
+    /// Returns the active alert of this kind as a result. Alerts are in English, so `swedish`
+    /// supplies the translated message and hint.
     fn trouble(&self, say: Localiser, kind: TroubleKind, swedish: [&str; 2]) -> Option<PartStatus> {
         let trouble = self.status.troubles.iter().find(|trouble| trouble.kind == kind)?;
         let [message, hint] = swedish;
@@ -324,7 +326,7 @@ impl Examined<'_> {
         (HealthState::Unknown, text, Some(hint))
     }
 
-    /// Tells who is known to hold the agency's catalogue.
+    /// Checks how many peers have confirmed the agency's latest records.
     fn copies(&self, say: Localiser, now: Timestamp) -> PartStatus {
         let Some(published) = self.published_at else {
             let text = say.of(
@@ -537,7 +539,7 @@ fn summary(found: &[Problem], kind: &str) -> Option<PartStatus> {
     found.first().map(|worst| (worst.state, causes.join(" "), Some(worst.remedy.clone())))
 }
 
-/// Returns the numbers of a version, to be compared: `0.2.0 (…)` comes after `0.1.9`.
+/// Parses the numeric components of a version for comparison: `0.2.0 (…)` sorts after `0.1.9`.
 fn number(version: &str) -> Vec<u64> {
     let numbers = version.split(|c: char| !c.is_ascii_digit() && c != '.').next();
     numbers.unwrap_or_default().split('.').filter_map(|number| number.parse().ok()).collect()
@@ -555,7 +557,7 @@ impl Localiser {
         }
     }
 
-    /// Says how long something took, in its largest unit.
+    /// Formats a duration in its largest unit.
     pub(crate) fn ago(self, time: Duration) -> String {
         let seconds = time.as_secs();
         let (count, swedish, english) = match seconds {

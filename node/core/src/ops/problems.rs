@@ -65,7 +65,7 @@ const QUOTED_CHARS_MAX: usize = 200;
 /// duplicate node are detected only once peers have connected.
 const CHECK_PASSES_FOR: Duration = Duration::from_secs(5 * 60);
 
-/// How often a node without a webhook looks for problems, so that it knows when they began.
+/// How often a node without a webhook checks for problems, so that it records when they began.
 const POLL_INTERVAL: Duration = Duration::from_secs(5 * 60);
 
 /// A problem as its source reports it, in one language.

@@ -45,63 +45,63 @@ const RESOLVED: &str = "resolved";
 
 const IS_OVER: Words = words("Inte längre ett problem", "No longer a problem");
 
-/// How often it is looked whether there is something new: people vote in days.
+/// How often the node checks for new notices. Votes take days, so a minute is soon enough.
 const LOOK_EVERY: Duration = Duration::from_secs(60);
 
-/// The longest pause after a failure; the first is [`LOOK_EVERY`], and each is twice as long.
+/// The longest backoff after failed deliveries. It starts at [`LOOK_EVERY`] and doubles.
 const PAUSE_MAX: Duration = Duration::from_secs(4 * 60 * 60);
 
-/// After so long something that is over and comes again is news: a disk that is full every few
-/// minutes is one thing.
+/// How long a notice must be gone before its return counts as new. A disk that fills up every few
+/// minutes is one problem.
 const NEWS_AFTER: Duration = Duration::from_secs(60 * 60);
 
-/// How many messages an hour has room for: more than a council moves in a month.
+/// The hourly limit on messages, which is more than a council's motions in a month.
 const MESSAGES_AN_HOUR: u64 = 30;
 
-/// How many things are remembered, beyond those that are there still: what is over the longest is
-/// forgotten first.
+/// The most delivery states kept beyond those of pending notices. Those that ended first are
+/// evicted first.
 const REMEMBERED_MAX: usize = 1_024;
 
-/// How long a program may take to take a message.
+/// The timeouts for one delivery.
 const LIMITS: Limits = Limits {
     connect: Duration::from_secs(10),
     pause: Duration::from_secs(15),
     document: Duration::from_secs(30),
 };
 
-/// The shortest secret, in bytes, as the standard has it.
+/// The minimum length of the secret, from Standard Webhooks.
 const SECRET_BYTES_MIN: usize = 24;
 
 /// The settings of the webhook.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct WebhookSettings {
-    /// The address that messages are sent to; without it nothing is sent.
+    /// The URL that messages are posted to. Without it, nothing is sent.
     pub url: Option<String>,
-    /// A file with the secret by which they are signed.
+    /// A file with the secret that signs the messages.
     pub secret_file: Option<PathBuf>,
-    /// Networks and addresses beside the public ones that the address may be at.
+    /// The private networks and addresses that the URL may resolve to, besides public ones.
     pub networks: Vec<String>,
-    /// The language of what they say, `sv` or `en`; Swedish without it.
+    /// The language of the messages: `sv`, the default, or `en`.
     pub language: Option<String>,
 }
 
 /// Why the webhook cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum WebhookError {
-    /// An address that cannot be asked.
+    /// The URL is invalid.
     #[error("`webhook.url`: {0}")]
     Address(FetchError),
-    /// A network that is none.
+    /// A network is invalid.
     #[error("`webhook.networks`: {0}")]
     Network(#[from] ParseNetworkError),
-    /// A language that nothing is told in.
+    /// The language is not supported.
     #[error("`webhook.language` is {0}, but must be sv or en")]
     Language(String),
-    /// The secret.
+    /// The secret file cannot be read.
     #[error("`webhook.secret_file`: {0}")]
     Secret(#[from] KeyFileError),
-    /// A secret that is none.
+    /// The secret is too short, or is not base64.
     #[error(
         "`webhook.secret_file`: {0} does not contain a valid secret: expected at least \
          {SECRET_BYTES_MIN} bytes in base64, such as the output of `openssl rand -base64 32`"
@@ -109,7 +109,7 @@ pub enum WebhookError {
     NoSecret(PathBuf),
 }
 
-/// Where messages go, and how.
+/// A validated webhook configuration.
 #[derive(Debug, Clone)]
 pub struct Webhook {
     address: String,
@@ -119,20 +119,20 @@ pub struct Webhook {
     outbound: Outbound,
 }
 
-/// Something that waits for people.
+/// A motion, application or problem that needs a person's attention.
 #[derive(Debug, Clone)]
 pub struct Notice {
-    /// Names it, as long as it waits.
+    /// Its id, which is stable for as long as it is pending.
     pub id: String,
-    /// What it is: `motion`, `application`, `health` or `problem`.
+    /// Its type: `motion`, `application`, `health` or `problem`.
     pub kind: &'static str,
-    /// What it is, in a line.
+    /// A one-line summary.
     pub title: String,
-    /// More about it; may be empty.
+    /// The details, which may be empty.
     pub text: String,
-    /// Since when it waits.
+    /// When it became pending.
     pub since: Timestamp,
-    /// What the API tells of it.
+    /// Its representation in the API.
     pub data: Value,
 }
 
@@ -147,11 +147,12 @@ pub struct Notifications {
 }
 
 impl Webhook {
-    /// Reads the settings; there is none without an address. Relative paths begin in `data`.
+    /// Validates the settings. Returns `None` if they have no URL. Relative paths are resolved
+    /// against `data`.
     ///
     /// # Errors
     ///
-    /// When one of the settings cannot be used.
+    /// Fails if a setting is invalid.
     pub fn read(settings: &WebhookSettings, data: &Path) -> Result<Option<Self>, WebhookError> {
         let Some(address) = settings.url.clone() else { return Ok(None) };
         check_address(&address).map_err(WebhookError::Address)?;
@@ -179,7 +180,7 @@ impl Webhook {
         Self { outbound, ..self }
     }
 
-    /// Returns the language to tell in.
+    /// Returns the language of the messages.
     pub fn language(&self) -> Language {
         self.language
     }
@@ -207,7 +208,7 @@ impl Webhook {
     }
 }
 
-/// Reads a secret in base64, with or without what the standard has in front.
+/// Reads a base64 secret, with or without the standard's `whsec_` prefix.
 fn read_secret(file: &Path) -> Result<Zeroizing<Vec<u8>>, WebhookError> {
     let text = key_file::read_secret(file)?;
     let secret = BASE64.decode(text.strip_prefix("whsec_").unwrap_or(&text).as_bytes());
@@ -215,7 +216,7 @@ fn read_secret(file: &Path) -> Result<Zeroizing<Vec<u8>>, WebhookError> {
     secret.map(Zeroizing::new).ok_or_else(|| WebhookError::NoSecret(file.to_owned()))
 }
 
-/// Puts others in the place of the signs by which chats call people and hide where links lead.
+/// Replaces the characters that chat services use for mentions and for disguised links.
 fn for_chat(text: &str) -> String {
     let plain = |sign| match sign {
         '@' => '＠',
@@ -227,18 +228,18 @@ fn for_chat(text: &str) -> String {
 }
 
 fn signature(secret: &[u8], id: &str, seconds: u64, body: &str) -> String {
-    let mut mac = Hmac::<Sha256>::new_from_slice(secret).expect("a key of HMAC has any length");
+    let mut mac = Hmac::<Sha256>::new_from_slice(secret).expect("HMAC accepts keys of any length");
     mac.update(format!("{id}.{seconds}.{body}").as_bytes());
     format!("v1,{}", BASE64.encode(&mac.finalize().into_bytes()))
 }
 
-/// What is remembered of something that waits, or did.
+/// The delivery state of a pending or recently ended notice.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 struct DeliveryState {
-    /// When it was first seen: with its id this names the message.
+    /// When it was first seen. This and the notice's id form the message id.
     at: Timestamp,
     is_sent: bool,
-    /// Since when it does not wait any more.
+    /// When it stopped being pending.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     gone_at: Option<Timestamp>,
     /// The data of the message that announced a problem, until its end is announced too.
@@ -282,7 +283,7 @@ impl DeliveryState {
     }
 }
 
-/// Tells what is new.
+/// Sends each new notice to the webhook once.
 #[derive(Debug)]
 pub struct Dispatcher {
     webhook: Webhook,
@@ -295,8 +296,8 @@ pub struct Dispatcher {
 }
 
 impl Dispatcher {
-    /// Goes on from what was told before, by a data folder. A file that cannot be read says
-    /// nothing: what waits is told once more.
+    /// Loads the delivery state from a data folder. If it is unreadable, all pending notices are
+    /// sent again.
     pub fn open(webhook: Webhook, data: &Path, stop: CancellationToken) -> Self {
         let file = data.join(data_folder::TOLD);
         let read = std::fs::read(&file).ok();
@@ -305,11 +306,11 @@ impl Dispatcher {
         Self { webhook, file, known, budget, failures: 0, next_try: Timestamp::default(), stop }
     }
 
-    /// Tells what of this is new. Blocks while it is sent.
+    /// Sends the notices that are not delivered yet. Blocks during delivery.
     ///
     /// # Errors
     ///
-    /// When it cannot be kept what was told: nothing more is sent then.
+    /// Fails if the delivery state cannot be saved. Nothing more is sent in that call.
     pub fn tell(&mut self, notices: &[Notice], now: Timestamp) -> io::Result<()> {
         self.dispatch(&Notifications { notices: notices.to_vec(), unconfirmed: Vec::new() }, now)
     }
@@ -392,7 +393,7 @@ impl Dispatcher {
     }
 }
 
-/// Says why a message was not taken, without the address.
+/// Describes a failed delivery without revealing the URL.
 fn why(error: &FetchError) -> String {
     match error {
         FetchError::Status { status, .. } => format!("the server returned status {status}"),
@@ -403,7 +404,8 @@ fn why(error: &FetchError) -> String {
     }
 }
 
-/// Tells what is new until the node stops. `look` says what waits, where that can be known.
+/// Sends new notices until the node stops. `look` returns the pending notices, or `None` if they
+/// cannot be determined now.
 pub async fn follow(
     teller: Dispatcher,
     look: impl Fn() -> Option<Vec<Notice>> + Clone + Send + 'static,

@@ -21,7 +21,7 @@ use crate::fetch::Outbound;
 use crate::membership::moving::former::LeftFederation;
 use crate::query::Index;
 
-/// How often the courier looks for new removals.
+/// How often the courier checks for new removals.
 const CHECK_EVERY: Duration = Duration::from_secs(1);
 
 /// How long one attempt may take.

@@ -21,7 +21,7 @@ use super::listings::signed_offer;
 use super::runner::connected;
 use crate::query::Index;
 
-/// How often the node looks for new peers and changes, and the shortest time between two
+/// How often the node checks for new peers and changes, and the shortest time between two
 /// comparisons with one peer.
 const CHECK_EVERY: Duration = Duration::from_millis(500);
 

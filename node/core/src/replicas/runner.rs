@@ -86,7 +86,7 @@ pub(super) async fn run(shared: Arc<Shared>) {
     }
 }
 
-/// Returns the connected nodes. The time reveals a reconnection between two looks.
+/// Returns the connected nodes. The connection time reveals a reconnection between two calls.
 pub(super) fn connected(live: &DriverStatus) -> BTreeMap<NodeId, Timestamp> {
     live.peers.iter().map(|peer| (peer.node, peer.connected_at)).collect()
 }

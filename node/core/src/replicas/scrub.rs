@@ -25,7 +25,7 @@ const BYTES_PER_MILLISECOND: u64 = 12 * 1024;
 /// The pause after each file in addition, for the seeks.
 const PAUSE_PER_FILE: Duration = Duration::from_millis(20);
 
-/// Has a replica scrubbed at once if a visitor's request finds it damaged.
+/// Schedules an immediate scrub of any replica that a visitor's request finds damaged.
 pub(super) fn watch_for_damage(shared: &Arc<Shared>) {
     let weak = Arc::downgrade(shared);
     shared.storage.files().on_fault(move |file| {
@@ -77,7 +77,8 @@ fn age(verified_at: Option<SystemTime>) -> Duration {
     verified_at.and_then(|at| at.elapsed().ok()).unwrap_or(Duration::MAX)
 }
 
-/// Verifies a replica, and has it fetched again if it is damaged. Returns the bytes that were read.
+/// Verifies a replica, and schedules a new download if it is damaged. Returns the number of bytes
+/// read.
 fn scrub(shared: &Shared, file: &FileId) -> u64 {
     let files = shared.storage.files();
     let bytes = files.length(file);

@@ -92,7 +92,7 @@ impl HealthReporter<'_> {
         inbox.map(Inbox::waiting).unwrap_or_default()
     }
 
-    /// Examines the node for the holder of a token. Below [`SEES_SUBMISSIONS`], the report says
+    /// Examines the node for the holder of a token. Below [`SEES_SUBMISSIONS`], the report shows
     /// only whether an answer is overdue, as `/metrics` does, and counts no submissions.
     pub fn health_for(&self, role: Role, language: Language) -> Result<FullHealth, IndexError> {
         let mut report = self.health(language)?;

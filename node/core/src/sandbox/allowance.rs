@@ -41,8 +41,8 @@ impl Allowance {
         Ok(Self { file_bytes, unpacked_bytes: unpacked_bytes_max(&beginning, file_bytes) })
     }
 
-    /// Returns the allowance for the same file if nobody has asked for it: that of the smallest
-    /// file, since any member can make every node parse its files.
+    /// Returns the allowance for the same file when no user has requested it. That is the smallest
+    /// allowance, since any member can make every node parse its files.
     pub(super) const fn unasked(self) -> Self {
         Self { file_bytes: self.file_bytes, ..Self::SMALL }
     }

@@ -62,7 +62,7 @@ fn read(
     contents.write(&packed, to)
 }
 
-/// Does what a reader of tables is started for.
+/// Runs the worker that parses tables.
 pub fn serve_contents(mut arguments: impl Iterator<Item = std::ffi::OsString>) -> ExitCode {
     let mut argument = || arguments.next().unwrap_or_default().to_string_lossy().into_owned();
     let (name, media_type) = (argument(), argument());
@@ -111,8 +111,7 @@ pub(super) fn serve_owned(
     work().map_or(ExitCode::FAILURE, |()| ExitCode::SUCCESS)
 }
 
-/// Lets this program, started anew, read a file and write what it makes of it. Returns how it
-/// died, if it did.
+/// Runs a worker process from `input` to `output`. Returns how it died, if it did.
 pub(super) async fn made_by(
     program: Program,
     role: Role,
@@ -136,12 +135,11 @@ pub(super) async fn made_by(
 }
 
 impl Sandbox {
-    /// Reads what stands in a file of that name, and writes its tables to `to`.
+    /// Parses a data file, and writes its tables to `to`. `kind` is its name and media type.
     ///
     /// # Errors
     ///
-    /// When no reader can be started. A file that cannot be read is told of in what is
-    /// returned.
+    /// Fails if no worker can be started. An unreadable file is reported in the result.
     pub async fn contents(
         &self,
         file: &Path,
@@ -162,9 +160,9 @@ impl Sandbox {
         Ok(self.parse(file, kind, how, to, |full| full).await?.0)
     }
 
-    /// Like [`Self::contents_by`], with the small allowance for a file that nobody has asked for.
-    /// Returns `None` if the worker died within it. That says nothing about the file's tables, so
-    /// `to` must then be discarded.
+    /// Like [`Self::contents_by`], with the small allowance for a file that no user has requested.
+    /// Returns `None` if the worker died within it. That reveals nothing about the file's tables,
+    /// so `to` must then be discarded.
     pub(crate) async fn contents_unasked(
         &self,
         file: &Path,
@@ -217,7 +215,7 @@ impl Sandbox {
         tracing::debug!(name, memory_mib, "parsing a data file");
         let made = made_by(program, Role::TableReader, &arguments, (input, output)).await?;
         let Some(death) = made else { return Ok((written(to).map_err(not_started)?, None)) };
-        // A worker that cannot write fails too, and that says nothing about the file.
+        // A worker also fails if it cannot write, which is not the file's fault.
         if death == WorkerExit::Bug && !Disk::of(to).takes(0) {
             return Err(not_started(io::ErrorKind::StorageFull.into()));
         }
@@ -239,7 +237,7 @@ fn after_death(
     name: &str,
     how: &Instructions,
 ) -> Contents {
-    // The result for an upload is what its publisher reviews and signs, so that one must stay.
+    // The publisher reviews and signs the result for an upload, so that result must stay.
     let is_signed = matches!(how, Instructions::Signed(_) | Instructions::Outlined(_));
     let is_interrupted = is_signed && death == WorkerExit::Killed;
     let mut refusal = too_much(death, allowance);

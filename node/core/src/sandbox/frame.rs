@@ -8,7 +8,7 @@ use dela_catalogue::rdf::FILE_BYTES_MAX;
 use dela_protocol::limits::RECORD_BYTES_MAX;
 use serde::{Deserialize, Serialize};
 
-/// A document that a reader wants.
+/// A worker's request for a document.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) struct FetchRequest {
     pub(crate) address: String,
@@ -17,7 +17,7 @@ pub(super) struct FetchRequest {
     pub(super) known: Option<Validators>,
 }
 
-/// How it was answered.
+/// The node's response to a [`FetchRequest`].
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) enum FetchResponse {
     NotModified,
@@ -26,24 +26,24 @@ pub(super) enum FetchResponse {
     Failed(FetchError),
 }
 
-/// What a frame is.
+/// The type of a frame.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum FrameKind {
-    /// To the reader: what is to be read (JSON).
+    /// To the worker: the task (JSON).
     Task,
-    /// To the reader: a file, or the body of a document.
+    /// To the worker: a file, or the body of a document.
     Body,
-    /// To the reader: how a document was answered (JSON).
+    /// To the worker: a [`FetchResponse`] (JSON).
     Answer,
-    /// To the node: a document that is wanted (JSON).
+    /// To the node: a [`FetchRequest`] (JSON).
     Want,
-    /// To the node: what an entity's record is to say: its kind, and a description.
+    /// To the node: one entity's record kind and description.
     Statement,
-    /// To the node, last: all was read, and this is said of it (JSON).
+    /// To the node, final: parsing succeeded, with this report (JSON).
     Done,
-    /// To the node, last: nothing has changed since the last time.
+    /// To the node, final: the source is unchanged.
     Unchanged,
-    /// To the node, last: it cannot be read (JSON).
+    /// To the node, final: the input is unreadable (JSON).
     Unreadable,
 }
 
@@ -72,21 +72,21 @@ impl FrameKind {
         }
     }
 
-    /// Returns the longest body.
+    /// Returns the size limit of the body.
     const fn bytes_max(self) -> usize {
         match self {
-            // Nobody in between makes it longer.
+            // These carry only short metadata.
             Self::Task | Self::Answer | Self::Want | Self::Unreadable => 1024 * 1024,
             Self::Body => FILE_BYTES_MAX,
             Self::Statement => RECORD_BYTES_MAX,
-            // A thousand findings, thrice, with their texts.
+            // Room for three lists of a thousand findings, with their texts.
             Self::Done => 64 * 1024 * 1024,
             Self::Unchanged => 0,
         }
     }
 }
 
-/// The bytes before a body.
+/// The size of a frame's header.
 pub(super) const HEADER_BYTES: usize = 5;
 
 /// Returns the header of a frame.
@@ -96,7 +96,8 @@ pub(super) fn header(kind: FrameKind, body: &[u8]) -> [u8; HEADER_BYTES] {
     [kind.letter(), a, b, c, d]
 }
 
-/// Reads a header: what follows and how long it is; `None` for what is none.
+/// Parses a header into the kind and the body's length. Returns `None` if the kind is unknown or
+/// the length exceeds its limit.
 pub(super) fn read_header([letter, a, b, c, d]: [u8; HEADER_BYTES]) -> Option<(FrameKind, usize)> {
     let kind = FrameKind::ALL.into_iter().find(|kind| kind.letter() == letter)?;
     let length = usize::try_from(u32::from_be_bytes([a, b, c, d])).ok()?;

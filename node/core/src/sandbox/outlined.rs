@@ -51,8 +51,8 @@ pub(super) fn read(
     Ok(tables)
 }
 
-/// Returns a table without rows, in the place of a signed one that is no table, such as a readme
-/// file in an archive. The tables after it keep their indexes.
+/// Returns a table without rows, in place of a signed one that is not really a table, such as a
+/// readme file in an archive. The tables after it keep their indexes.
 fn placeholder(outline: &TableOutline) -> Result<Table, Unreadable> {
     let mut schema = TableSchema::default();
     (schema.dialect.delimiter, schema.dialect.header_rows) = (Some(';'), Some(vec![1]));
@@ -109,7 +109,7 @@ fn signed_schema(
     if is_same_row(table.row(0), first) {
         return renamed(table, outline);
     }
-    // The first rows of the file may have empty columns that the table has not.
+    // The first rows of the file may have empty columns that the table lacks.
     let filled = |cells: &[String]| -> Vec<String> {
         cells.iter().filter(|cell| !cell.trim().is_empty()).cloned().collect()
     };

@@ -62,7 +62,7 @@ fn carried(file: &[u8], hint: Hint<'_>, old: &[TableSchema]) -> Result<Vec<Table
         if misfits.is_empty() {
             return schema;
         }
-        // With most columns gone, the old layout says nothing about this file either.
+        // With most columns gone, the old layout does not apply to this file either.
         if old.get(index).is_none_or(|old| !has_most_columns(table, old)) {
             schema = TableSchema::default();
             table.source().clone_into(&mut schema.source);
@@ -129,7 +129,7 @@ fn no_longer_fits() -> Warning {
     Warning::new(MISFIT, message)
 }
 
-/// Returns what is signed about these tables, and whether that has room for all of them.
+/// Returns the schema to sign for these tables, and whether all of them fit in it.
 pub(super) fn describe(tables: &[Table]) -> (EditionSchema, bool) {
     let (mut schema, mut room) = (EditionSchema::default(), SCHEMA_BYTES_MAX);
     let chart = tables.first().and_then(Table::default_chart);

@@ -15,22 +15,22 @@ use dela_os::subprocess::{EXIT_PANICKED, confine};
 use super::frame;
 use super::frame::{FetchRequest, FetchResponse, FrameKind};
 
-/// Does what a reader is started for.
+/// Runs the worker that parses catalogues.
 pub fn serve() -> ExitCode {
     std::panic::set_hook(Box::new(end));
-    // Whoever asked is gone, or says what makes no sense: there is nobody to tell.
+    // An error means that the node is gone or broke the protocol, so it cannot be reported.
     Pipes::new().serve().map_or(ExitCode::FAILURE, |()| ExitCode::SUCCESS)
 }
 
-/// Ends the process before a panic aborts it, so that a bug is told from a stack
-/// that is full.
-#[expect(clippy::exit, reason = "a panic must not look like another death")]
+/// The panic hook. Exits with its own code before the panic aborts, so that the node can
+/// distinguish a bug from a stack overflow.
+#[expect(clippy::exit, reason = "a panic needs its own exit code")]
 pub(super) fn end(panic: &std::panic::PanicHookInfo<'_>) {
     drop(writeln!(io::stderr(), "{panic}"));
     std::process::exit(i32::from(EXIT_PANICKED));
 }
 
-/// The reader's end of the pipes.
+/// The worker's end of the pipes.
 struct Pipes {
     from: StdinLock<'static>,
     to: BufWriter<StdoutLock<'static>>,
@@ -45,7 +45,7 @@ impl Pipes {
     }
 
     fn serve(mut self) -> io::Result<()> {
-        // The node's own words.
+        // The task comes from the node, so it is safe to parse before confinement.
         let task: Task = serde_json::from_slice(&self.hear(FrameKind::Task)?)?;
         confine(super::limits(&task))?;
         let file = match task.place {
@@ -111,7 +111,7 @@ impl Pipes {
     }
 }
 
-/// The web, as the node lets a reader see it.
+/// An HTTP client that forwards the worker's requests to the node.
 struct ProxiedWeb(RefCell<Pipes>);
 
 impl Fetch for ProxiedWeb {

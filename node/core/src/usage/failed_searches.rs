@@ -16,39 +16,39 @@ use dela_protocol::counts::SearchCount;
 use dela_protocol::limits::{COUNTED_SEARCHES_MAX, SEARCH_WORDS_BYTES_MAX};
 use serde::{Deserialize, Serialize};
 
-/// On how many days words are asked for before they are kept.
+/// The number of days on which search terms must be used before they are stored.
 const DAYS_MIN: u32 = 5;
 
-/// How many searches wait: some thousand different ones are made in vain in a month at a
-/// national portal.
+/// The most pending searches. A national portal sees a few thousand distinct failed searches a
+/// month.
 const WAITING_MAX: usize = 5_000;
 
-/// How many digits words may have: those of a year. Telephone numbers have more.
+/// The most digits in a query: enough for a year, but not for a phone number.
 const DIGITS_MAX: usize = 4;
 
-/// What was searched for in vain.
+/// The failed searches of one month.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(super) struct FailedSearches {
-    /// Makes the hashes by which searches are known until they may be kept.
+    /// The key for hashing pending searches.
     key: Option<[u8; 32]>,
     waiting: BTreeMap<u64, PendingSearch>,
-    /// The words that are kept, and their days.
+    /// The stored search terms, with the days on which they were used.
     named: BTreeMap<String, DayMask>,
 }
 
-/// Days of a month, a bit for each.
+/// A set of days of a month, with one bit per day.
 type DayMask = u32;
 
-/// A search whose words are not kept yet.
+/// A search whose terms are not stored yet.
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
 struct PendingSearch {
     days: DayMask,
-    /// Whether several visitors asked on one day.
+    /// Whether several visitors made the search on the same day.
     is_of_several: bool,
 }
 
-/// Returns words as they are counted, in lower case; `None` for what cannot be words of a
-/// language, or may be the number or the address of a person.
+/// Normalises a query to lower case and single spaces. Returns `None` if it is not plain words, or
+/// may be a person's number or address.
 pub(super) fn countable(typed: &str) -> Option<String> {
     let words: Vec<&str> = typed.split_whitespace().collect();
     let words = words.join(" ").to_lowercase();
@@ -59,7 +59,7 @@ pub(super) fn countable(typed: &str) -> Option<String> {
 }
 
 impl FailedSearches {
-    /// Counts words that a visitor asks for, for the first time that day.
+    /// Records a visitor's first search for `words` on that day.
     pub(super) fn ask(&mut self, words: &str, day: Day) {
         let today: DayMask = 1 << day.number().saturating_sub(day.month_begin().number());
         if let Some(days) = self.named.get_mut(words) {
@@ -90,7 +90,7 @@ impl FailedSearches {
         hash.as_bytes().first_chunk().copied().map(u64::from_le_bytes)
     }
 
-    /// Forgets the search that was asked for on the fewest days, longest ago.
+    /// Evicts the pending search that was made on the fewest days, and of those the least recent.
     fn give_room(&mut self) {
         let least = self.waiting.iter().min_by_key(|(_, one)| (one.days.count_ones(), one.days));
         if let Some(id) = least.map(|(id, _)| *id) {
@@ -98,13 +98,13 @@ impl FailedSearches {
         }
     }
 
-    /// Forgets what waits, with the key; returns whether there was anything.
+    /// Discards the pending searches and the key. Returns whether there was a key.
     pub(super) fn forget_waiting(&mut self) -> bool {
         self.waiting.clear();
         self.key.take().is_some()
     }
 
-    /// Returns the words that are kept.
+    /// Returns the stored search terms.
     pub(super) fn named(&self) -> Vec<SearchCount> {
         let days = |days: &DayMask| u8::try_from(days.count_ones()).unwrap_or(31);
         let named = self.named.iter();

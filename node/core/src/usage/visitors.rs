@@ -9,7 +9,7 @@
 use core::net::IpAddr;
 use std::collections::{HashMap, HashSet};
 
-/// How many visits are told apart in a day: what a few megabytes hold.
+/// The most distinct visits recorded in a day, which take a few megabytes.
 const VISITS_MAX: usize = 200_000;
 
 /// The visitors of a day.
@@ -17,21 +17,22 @@ const VISITS_MAX: usize = 200_000;
 pub(super) struct Visitors {
     key: [u8; 32],
     each_max: u16,
-    /// How much was counted of each.
+    /// The number of counted visits of each visitor.
     counted: HashMap<u64, u16>,
-    /// What each was counted for.
+    /// The hashes of the counted pairs of visitor and subject.
     visits: HashSet<u64>,
 }
 
 impl Visitors {
-    /// Begins a day, on which each visitor counts for so much.
+    /// Starts a day with a new key. Each visitor counts at most `each_max` times.
     pub(super) fn new(each_max: u16) -> Result<Self, getrandom::Error> {
         let mut key = [0; 32];
         getrandom::fill(&mut key)?;
         Ok(Self { key, each_max, counted: HashMap::new(), visits: HashSet::new() })
     }
 
-    /// Returns whether a visitor is to be counted for something: the first time that day.
+    /// Records a visit, and returns whether it counts: it is the visitor's first for this subject
+    /// today, and no limit is reached.
     pub(super) fn is_new(&mut self, visitor: IpAddr, what: &[u8]) -> bool {
         let network = network(visitor).to_be_bytes();
         let (who, visit) = (self.number(&network, &[]), self.number(&network, what));
@@ -53,8 +54,8 @@ impl Visitors {
     }
 }
 
-/// Returns what counts as one visitor: an address of version 4; of version 6 the largest network
-/// that one customer is given, which has 48 bits.
+/// Returns the network that counts as one visitor: an IPv4 address, or an IPv6 /48, which is the
+/// largest prefix that a single customer gets.
 fn network(address: IpAddr) -> u128 {
     match address.to_canonical() {
         IpAddr::V4(address) => u32::from(address).into(),

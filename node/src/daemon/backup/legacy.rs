@@ -28,7 +28,8 @@ pub(super) fn convert(turtle: &Path, agency: AgencyId, to: &Path) -> Result<(), 
             let entries = imported.entries.iter();
             statements.extend(entries.map(|it| Statement::describe(it.kind, &it.description)));
         }
-        // An agency may have notes and no datasets, which is no catalogue to the importer.
+        // An agency may have notes and no datasets, which the importer does not accept as a
+        // catalogue.
         Err(ImportError::NoDatasets { .. }) if !statements.is_empty() => {}
         Err(error) => return Err(error.into()),
     }

@@ -36,7 +36,7 @@ pub(crate) struct RestoreArgs {
     pub(super) file: PathBuf,
 }
 
-/// Restores a backup, and returns what to tell.
+/// Restores a backup, and returns the text to print.
 pub(crate) fn restore(config: &Config, args: &RestoreArgs) -> Result<String, BackupError> {
     let data = &config.data;
     if Identity::exists(data) {
@@ -123,7 +123,7 @@ fn prepare(draft: &Path, label: &BackupMetadata, agency: &Agency) -> io::Result<
     Ok(text)
 }
 
-/// Unpacks a backup into a folder; says why where it is none.
+/// Unpacks a backup into a folder. The error is the reason why it is not a valid backup.
 fn unpack(input: impl Read, draft: &Path) -> Result<BackupMetadata, String> {
     let mut archive = Archive::new(input);
     let mut entries = archive.entries().map_err(|error| error.to_string())?;
@@ -164,15 +164,15 @@ fn read_label(first: Entry<'_, impl Read>) -> Result<BackupMetadata, String> {
     Ok(label)
 }
 
-/// Puts what was unpacked in its place, the statement that makes it an agency last; returns
-/// what stands beside something that was there.
+/// Moves the unpacked files into the data folder. The inception statement comes last, because it
+/// makes the folder an agency. Returns the names given to files whose own names were taken.
 fn place(draft: &Path, data: &Path) -> io::Result<Vec<String>> {
     let mut kept = Vec::new();
     let mut all = names(draft)?;
     all.sort_by_key(|name| name == identity::INCEPTION);
     for name in all {
         let mut target = data.join(&name);
-        // A folder that is there already, such as a mounted disk, takes the backup's files in.
+        // An existing folder, such as a mounted disk, receives the backup's files.
         if target.is_dir() && draft.join(&name).is_dir() && merge(&draft.join(&name), &target)? {
             continue;
         }

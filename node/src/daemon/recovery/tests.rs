@@ -7,8 +7,7 @@ use dela_protocol::time::Timestamp;
 
 use super::*;
 
-/// An agency with its folder, and three who hold recovery keys, of whom two must
-/// agree.
+/// An agency's data folder, and three holders of recovery keys, of whom two must sign.
 struct Scene {
     folder: tempfile::TempDir,
 }
@@ -48,7 +47,7 @@ impl Scene {
         Config { data: self.path(folder), ..Config::default() }
     }
 
-    /// The files with what the agency has stated.
+    /// Returns the paths of these key statements.
     fn statements(&self, names: &[&str]) -> Vec<PathBuf> {
         names.iter().map(|name| self.path("data").join(name)).collect()
     }
@@ -85,7 +84,7 @@ fn an_agency_whose_keys_are_lost_is_recovered_by_two_of_three() {
     assert!(!config.data.join(FOLDER).exists());
     let again = finish(&config, &[one, other]).unwrap_err();
     assert!(matches!(again, RecoverError::NotPreferred(_)), "{again}");
-    // And it goes on as any other.
+    // The recovered agency can rotate its key as usual.
     let rotation = Rotation::state(&config.data, None, None, Timestamp::from_millis(3)).unwrap();
     assert_eq!(rotation.complete().unwrap().0.key_index(), 3);
 }

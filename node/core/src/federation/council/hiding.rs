@@ -16,11 +16,11 @@ use crate::query::DatasetName;
 use crate::query::hidden::Hidden;
 
 impl Council {
-    /// Returns what an entry would be hidden as.
+    /// Builds the record for hiding an entry, without hiding it.
     ///
     /// # Errors
     ///
-    /// When there is no such entry, or no reason that people can read.
+    /// Fails if there is no such entry, or the reason is empty, too long or has control characters.
     pub fn to_hide(
         &self,
         name: &DatasetName,
@@ -53,14 +53,14 @@ impl Council {
         })
     }
 
-    /// Hides an entry at this node. It is held and passed on as before.
+    /// Hides an entry on this node. It is still stored and replicated.
     ///
     /// # Errors
     ///
-    /// When so many are hidden already, or the list cannot be kept.
+    /// Fails if the limit on hidden entries is reached, or the list cannot be saved.
     pub async fn hide(&self, entry: HiddenEntry) -> Result<HiddenEntry, CouncilError> {
         let council = self.clone();
-        // To its end, also where the client has gone meanwhile.
+        // The task runs to completion even if the client disconnects.
         let hidden = tokio::spawn(async move {
             let _turn = council.rotating.lock().await;
             let mut list = council.index.hidden().list();
@@ -77,11 +77,11 @@ impl Council {
         hidden.await.map_err(|_| CouncilError::Stopped)?
     }
 
-    /// Shows an entry again, and returns what it was hidden as.
+    /// Unhides an entry, and returns its record from the list.
     ///
     /// # Errors
     ///
-    /// When no one entry of that name is hidden.
+    /// Fails unless exactly one hidden entry has that name.
     pub async fn show_again(&self, name: &DatasetName) -> Result<HiddenEntry, CouncilError> {
         let entry = self.index.hidden_as(name)?;
         let council = self.clone();
@@ -108,7 +108,8 @@ impl Council {
         Ok(kept.map_err(|_| CouncilError::Stopped)??)
     }
 
-    /// Has the search, and whoever follows the changes, look at an entry again.
+    /// Adds an entry to the change log, so that the search index and other followers process it
+    /// again.
     async fn look_again(&self, entry: &HiddenEntry) -> Result<(), CouncilError> {
         let (reply, answer) = oneshot::channel();
         let command = Command::Shown { agency: entry.agency, entity: entry.id, reply };
@@ -117,5 +118,5 @@ impl Council {
     }
 }
 
-/// How much of a title is kept, to know the entry by: two lines.
+/// The most characters of a title kept to identify a hidden entry: two lines.
 const TITLE_CHARS_MAX: usize = 200;

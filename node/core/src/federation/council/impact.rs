@@ -13,21 +13,21 @@ use crate::control::command::CommandRefused;
 use crate::query::IndexError;
 
 impl Council {
-    /// Returns how a motion would stand, had this node's seat moved it.
+    /// Previews the state of a motion if this node's seat proposed it.
     ///
     /// # Errors
     ///
-    /// As [`Self::move_motion`]: what would be refused is refused here.
+    /// Fails in the same cases as [`Self::move_motion`].
     pub fn foresee_motion(&self, new: NewMotion, now: Timestamp) -> Result<Voted, CouncilError> {
         let (motion, acts) = self.sign_motion(new, now)?;
         self.foresee(Some(motion), &acts)
     }
 
-    /// Returns how a motion would stand, had this node's seat voted so.
+    /// Previews the state of a motion after this vote.
     ///
     /// # Errors
     ///
-    /// As [`Self::vote`].
+    /// Fails in the same cases as [`Self::vote`].
     pub fn foresee_vote(&self, new: &NewVote, now: Timestamp) -> Result<Voted, CouncilError> {
         let (motion, act) = self.sign_vote(new, now)?;
         let mut voted = self.foresee(motion, &[act])?;
@@ -37,12 +37,12 @@ impl Council {
         Ok(voted)
     }
 
-    /// Returns what this node's agency is called.
+    /// Returns the name of this node's agency.
     pub fn own_name(&self) -> String {
         self.keys().name()
     }
 
-    /// Returns how many datasets its agency has; `None` while that cannot be told.
+    /// Returns the number of its agency's datasets, or `None` while that is unknown.
     pub fn datasets_of_own(&self) -> Option<u64> {
         self.datasets_of(self.index.own())
     }
@@ -68,8 +68,7 @@ impl Council {
         Ok(Voted { foresight: Some(foresight), ..voted })
     }
 
-    /// Returns how many datasets this node shows of an agency; `None` while it cannot
-    /// tell.
+    /// Returns the number of an agency's datasets on this node, or `None` while that is unknown.
     fn datasets_of(&self, agency: AgencyId) -> Option<u64> {
         match self.index.agency(&agency) {
             Ok(agency) => Some(agency.datasets),
@@ -78,7 +77,8 @@ impl Council {
         }
     }
 
-    /// Returns the name of who loses by a motion what it cannot take back by itself.
+    /// Returns the name of the agency that a motion would cost its membership, or this agency's
+    /// name if it would lose its seat. Neither can undo that alone.
     fn loses(&self, present: &Federation, motion: &MotionView) -> Option<String> {
         match (motion.kind, &motion.charter) {
             (MotionKind::Revoke, _) => Some(motion.name.clone()),

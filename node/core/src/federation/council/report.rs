@@ -18,7 +18,7 @@ use dela_protocol::time::Timestamp;
 use super::Council;
 
 impl Council {
-    /// Returns the charter, the members, and what is decided and to be decided.
+    /// Returns the charter, the members, the applications and all motions.
     pub fn report(&self) -> CouncilReport {
         let federation = self.index.live_federation();
         let (own, key) = {
@@ -76,7 +76,7 @@ impl Council {
 }
 
 impl Council {
-    /// Calls who is refused by the name it applies with: the council has no card of it.
+    /// Names a refused agency after its application, because the council has no card for it.
     fn name(&self, motion: &mut MotionView) {
         let applications = self.index.applications();
         let card = applications.iter().find(|(card, _)| Some(card.id()) == motion.agency);
@@ -85,7 +85,7 @@ impl Council {
         }
     }
 
-    /// Does so for who has voted.
+    /// Applies [`Self::name`] to the result of a vote.
     pub(super) fn named(&self, mut voted: Voted) -> Voted {
         if let Some(motion) = &mut voted.motion {
             self.name(motion);
@@ -93,7 +93,7 @@ impl Council {
         voted
     }
 
-    /// Returns all that the council has signed and that still has an effect.
+    /// Returns the council's signed acts that still have an effect.
     pub fn acts(&self) -> ActList {
         let federation = self.index.live_federation();
         let signed = |act: &Act| {
@@ -175,21 +175,21 @@ fn member(
     }
 }
 
-/// Returns how a motion stands, for who has voted on it; `None` is the first charter.
+/// Returns the result of a vote on a motion, or on the first charter if `motion` is `None`.
 pub(super) fn voted(federation: &Federation, motion: Option<MotionId>) -> Voted {
     let state = motion.and_then(|motion| federation.motion(&motion));
     let view = state.and_then(|state| motions(federation, &[state]).pop());
     Voted { motion: view, is_founded: federation.charter().is_some(), foresight: None }
 }
 
-/// Returns how motions stand. What has an effect is counted once for all of them: it
-/// takes going through all decisions.
+/// Converts motions to their API form. The decisions in force are computed once, because that scans
+/// all decisions.
 pub(super) fn motions(federation: &Federation, states: &[MotionState<'_>]) -> Vec<MotionView> {
     let present = federation.charter();
     let effective = present.map(|charter| federation.effective(charter)).unwrap_or_default();
     let view = |state: &MotionState<'_>| {
         let ends = match &state.motion.statement().decision {
-            // One that was refused can pass yet; one before another council cannot.
+            // A refused amendment can still pass, but one proposed under an earlier charter cannot.
             Decision::Amend(next)
                 if state.progress != Progress::Passed && Some(state.council) == present =>
             {
@@ -202,7 +202,7 @@ pub(super) fn motions(federation: &Federation, states: &[MotionState<'_>]) -> Ve
     states.iter().map(view).collect()
 }
 
-/// Returns what an amendment would end of the decisions that have an effect.
+/// Returns the decisions in force that an amendment would end.
 pub(super) fn ends(
     federation: &Federation,
     effective: &[MotionId],
@@ -215,7 +215,7 @@ pub(super) fn ends(
     federation.ended_by(effective, next).into_iter().map(view).collect()
 }
 
-/// Returns what a decision is about: of which kind, and whom.
+/// Returns a decision's kind and the name of its subject.
 fn about(federation: &Federation, decision: &Decision) -> (MotionKind, String) {
     let name_of = |agency: &AgencyId| {
         let member = federation.member(agency);
@@ -233,7 +233,7 @@ fn about(federation: &Federation, decision: &Decision) -> (MotionKind, String) {
     }
 }
 
-/// Returns how a motion stands.
+/// Converts a motion to its API form.
 fn motion(federation: &Federation, state: &MotionState<'_>, ends: Vec<EndedView>) -> MotionView {
     let statement = state.motion.statement();
     let decision = &statement.decision;

@@ -15,11 +15,11 @@ use super::{Council, CouncilError, report};
 use crate::control::command::CommandRefused;
 
 impl Council {
-    /// Returns what would follow, had the agency resigned.
+    /// Previews the agency's resignation.
     ///
     /// # Errors
     ///
-    /// As [`Self::resign`]: what would be refused is refused here.
+    /// Fails in the same cases as [`Self::resign`].
     pub fn foresee_resignation(
         &self,
         new: NewResignation,
@@ -29,12 +29,12 @@ impl Council {
         self.resigned(amendment, &acts)
     }
 
-    /// Ends the agency's membership, at once and without anybody's vote.
+    /// Ends the agency's membership immediately, without a vote.
     ///
     /// # Errors
     ///
-    /// When there is nothing to resign from, or nobody could decide anything afterwards
-    /// and that is not meant.
+    /// Fails if the agency is not a member or is the only one, or if it holds the only seat and
+    /// `anyway` is not set.
     pub async fn resign(
         &self,
         new: NewResignation,
@@ -46,7 +46,7 @@ impl Council {
         Ok(resigned)
     }
 
-    /// Signs that the agency resigns, after a charter without its seat if it has one.
+    /// Signs the resignation. If the agency has a seat, first signs an amendment that removes it.
     fn sign_resignation(
         &self,
         new: NewResignation,
@@ -85,7 +85,7 @@ impl Council {
         Ok((amendment, acts))
     }
 
-    /// Tells what these acts make of the agency, and of the council it sat on.
+    /// Describes the result of a resignation, by applying its acts to a copy of the federation.
     fn resigned(
         &self,
         amendment: Option<MotionId>,
@@ -104,7 +104,7 @@ impl Council {
     }
 }
 
-/// Returns who has a seat and stays.
+/// Returns the ids of the other seated agencies that have not resigned.
 fn others(federation: &Federation, charter: &Charter, own: &AgencyId) -> Vec<String> {
     let stays = |agency: &AgencyId| {
         let member = federation.member(agency);
@@ -114,7 +114,7 @@ fn others(federation: &Federation, charter: &Charter, own: &AgencyId) -> Vec<Str
     seats.filter(stays).map(|agency| agency.to_string()).collect()
 }
 
-/// Returns the amendment that leaves the council to these.
+/// Returns an amendment that leaves only these seats on the council.
 fn without(seats: Vec<String>, anyway: bool) -> NewMotion {
     NewMotion::Amend {
         seats: Some(seats),

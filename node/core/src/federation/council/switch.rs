@@ -17,22 +17,23 @@ use crate::membership::{
 };
 use crate::site::details::{Details, Field};
 
-/// Where the node is at home, and how it is told to move. Cloning shares it.
+/// The settings that matter for a move to another federation, and the signal that starts one.
+/// Clones share the signal.
 #[derive(Debug, Clone)]
 pub struct SwitchSettings {
     folder: PathBuf,
-    /// The federation that the settings name.
+    /// The `federation` setting.
     setting: Option<String>,
     /// Whether the settings name the agency.
     is_named: bool,
-    /// Nodes of the federation that this one was told of.
+    /// The peers from the settings and from invitations.
     peers: Vec<String>,
     federation: Membership,
     left: CancellationToken,
 }
 
 impl SwitchSettings {
-    /// The place of a node with these settings.
+    /// Collects the values from a node's settings and its current federation.
     pub fn new(config: &Config, home: &CurrentFederation) -> Self {
         Self {
             folder: config.data.clone(),
@@ -44,7 +45,7 @@ impl SwitchSettings {
         }
     }
 
-    /// Waits until the node is to move.
+    /// Waits until a move has been requested.
     pub async fn left(&self) {
         self.left.cancelled().await;
     }
@@ -57,12 +58,12 @@ impl SwitchSettings {
 }
 
 impl Council {
-    /// Returns how others find this federation: with the addresses of this node,
-    /// and where there is room those of others that it was told of.
+    /// Returns an invitation to this federation. It lists this node's addresses, and then those of
+    /// its configured peers while there is room.
     pub fn invitation(&self) -> InvitationText {
         let own = self.index.live().borrow().addresses.clone();
         let mut peers = dela_p2p::widest_first(own);
-        // Beside an address that others reach, one that they do not only misleads.
+        // Loopback addresses only mislead when there is one that others can reach.
         if peers.first().is_some_and(|first| !dela_p2p::stays_on_this_machine(first)) {
             peers.retain(|peer| !dela_p2p::stays_on_this_machine(peer));
         }
@@ -79,11 +80,11 @@ impl Council {
         InvitationText { invitation, federation: federation.to_string(), name, peers }
     }
 
-    /// Moves the node to the federation it is invited to.
+    /// Requests a move to the federation in an invitation.
     ///
     /// # Errors
     ///
-    /// When the text is no invitation, or the node may not or cannot move now.
+    /// Fails if the text is not an invitation, or the node cannot move now.
     pub fn join(&self, invitation: &str) -> Result<Moving, CouncilError> {
         let invitation = Invitation::parse(invitation)?;
         self.check_join(&invitation)?;
@@ -143,11 +144,11 @@ impl Council {
         Ok(self.place.leave(to)?)
     }
 
-    /// Founds a federation, and moves the node there.
+    /// Founds a federation, and requests a move to it.
     ///
     /// # Errors
     ///
-    /// As [`Self::join`], and when nobody could follow the charter.
+    /// Fails like [`Self::join`], or if the charter is invalid.
     pub fn found(&self, new: &NewFederation, now: Timestamp) -> Result<Moving, CouncilError> {
         moving::demand_unset(self.place.setting.as_deref(), None)?;
         self.ensure_complete()?;
@@ -155,8 +156,8 @@ impl Council {
         self.leave(&home)
     }
 
-    /// What is not here cannot be taken along. Where the agency has published
-    /// nothing, as far as anybody has told, there is nothing to wait for.
+    /// Fails if the agency's catalogue may be incomplete, because missing records would be left
+    /// behind. An agency with no known publications need not wait for confirmation.
     fn ensure_complete(&self) -> Result<(), CouncilError> {
         let live = self.index.live();
         let live = live.borrow();

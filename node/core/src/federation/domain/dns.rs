@@ -5,21 +5,20 @@ use core::time::Duration;
 use hickory_resolver::TokioResolver;
 use hickory_resolver::proto::rr::{RData, RecordType};
 
-/// How long servers of names may take, whatever the system's settings allow: somebody
-/// waits for the answer.
+/// The timeout of a lookup, regardless of the system's settings, because a person is waiting.
 const ANSWER_WITHIN: Duration = Duration::from_secs(10);
 
-/// Who knows what texts stand at a name.
+/// A resolver of TXT records.
 pub trait TxtResolver {
-    /// Returns the texts at a name, none where there is no such name. Blocks.
+    /// Returns the TXT records of a name, or none if the name does not exist. Blocks.
     ///
     /// # Errors
     ///
-    /// Where nobody could be asked, with why.
+    /// Returns the reason if the lookup fails.
     fn texts(&self, name: &str) -> Result<Vec<String>, String>;
 }
 
-/// The DNS, by the servers that the system is configured with.
+/// A resolver that uses the system's name servers.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Dns;
 
@@ -32,7 +31,7 @@ impl TxtResolver for Dns {
     }
 }
 
-/// Asks a resolver, on a runtime of its own: who asks may be on any thread.
+/// Looks up TXT records on a temporary runtime, because the caller's thread may have none.
 pub(super) fn texts(
     resolver: &TokioResolver,
     name: &str,

@@ -15,7 +15,7 @@ use super::*;
 
 const AGENCY: AgencyId = AgencyId::from_bytes([7; 32]);
 
-/// A web with one answer.
+/// A web client with one fixed response.
 struct FakeSite(Result<(&'static str, String), u16>);
 
 impl Fetch for FakeSite {
@@ -37,7 +37,7 @@ impl Fetch for FakeSite {
     }
 }
 
-/// A DNS with one answer.
+/// A resolver with one fixed response.
 struct FakeResolver(Result<Vec<String>, String>);
 
 impl TxtResolver for FakeResolver {
@@ -113,7 +113,7 @@ fn checks_are_kept_and_hold_for_the_domain_that_was_asked() {
     assert_eq!(open().last(&AGENCY, "annan.example"), None);
 }
 
-/// Answers questions on loopback, as a server of names does.
+/// Starts a name server on loopback, and returns a resolver for it.
 fn name_server(texts: &'static [&'static str]) -> TokioResolver {
     let socket = UdpSocket::bind("127.0.0.1:0").unwrap();
     let place = socket.local_addr().unwrap();
@@ -140,7 +140,7 @@ fn name_server(texts: &'static [&'static str]) -> TokioResolver {
     resolver_at(place)
 }
 
-/// Returns who asks a server of names at that place, and nobody else.
+/// Returns a resolver that uses only the name server at `place`.
 fn resolver_at(place: SocketAddr) -> TokioResolver {
     let mut connection = ConnectionConfig::udp();
     connection.port = place.port();

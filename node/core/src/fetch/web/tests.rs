@@ -9,11 +9,11 @@ use std::thread;
 
 use super::*;
 
-/// What a request asked: its path and its headers, names in lower case.
+/// A request's path and headers, with the header names in lower case.
 type RecordedRequest = (String, BTreeMap<String, String>);
 
-/// A server that answers each path with fixed bytes, and holds the connection
-/// open after them until the client lets go, unless they say otherwise.
+/// A server that responds to each path with fixed bytes. Unless they include `Connection: close`,
+/// it keeps the connection open until the client closes it.
 struct Server {
     url: String,
     asked: Arc<Mutex<Vec<RecordedRequest>>>,
@@ -144,7 +144,7 @@ fn a_private_address_is_refused_where_it_is_not_listed() {
     for host in ["127.0.0.1", "localhost", "[::ffff:127.0.0.1]", "0.0.0.0", "2130706433"] {
         let address = format!("http://{host}:{port}/");
         let error = get(&open(&address), &address, None).unwrap_err();
-        // A number is no address; where the resolver takes it for one, it is judged.
+        // A bare number may not resolve at all. If it does, the guard checks the result.
         assert!(
             matches!(error, FetchError::Refused { .. } | FetchError::Unreachable { .. }),
             "{error}"
@@ -163,7 +163,7 @@ fn neither_a_redirect_nor_another_host_leads_inside() {
     for (path, reason) in [
         ("/metadata", "not listed in `source_networks`"),
         ("/file", "it is not a valid URL"),
-        // Listed, but not what the source names.
+        // The address is listed, but the host is not the source's.
         ("/other", "localhost"),
     ] {
         let error = server.get(path).unwrap_err();
@@ -338,8 +338,7 @@ fn a_proxy_that_wants_a_password_is_named_with_its_setting() {
     assert!(server.asked.lock().unwrap().is_empty());
 }
 
-/// Packs bytes without compressing them, but zeros, which it repeats: a
-/// deflate stream of stored blocks, or of one symbol.
+/// Compresses bytes with gzip.
 fn gzip(bytes: &[u8]) -> Vec<u8> {
     use flate2::Compression;
     use flate2::write::GzEncoder;

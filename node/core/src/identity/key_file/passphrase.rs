@@ -12,7 +12,7 @@ use zeroize::Zeroizing;
 
 use super::{COMING, KeyFileError, at, is_encrypted, names, read_text};
 
-/// What opens encrypted keys. It is wiped when it is dropped and never printed.
+/// The passphrase for encrypted keys. It is zeroed on drop and never printed.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Passphrase(Zeroizing<String>);
 
@@ -22,7 +22,7 @@ impl Passphrase {
         (!text.is_empty()).then(|| Self(Zeroizing::new(text.to_owned())))
     }
 
-    /// Reads the passphrase in a file: all of it, without the end of the line.
+    /// Reads a passphrase from a file: all of its content except a final line break.
     pub fn read(path: &Path) -> Result<Self, KeyFileError> {
         let text = read_text(path, is_exposed).map_err(|error| match error {
             KeyFileError::File { path, source } => KeyFileError::PassphraseFile { path, source },
@@ -33,8 +33,8 @@ impl Passphrase {
         Self::new(line).ok_or_else(|| KeyFileError::NoPassphrase { path: path.to_owned() })
     }
 
-    /// Returns the passphrase for the keys in a data folder: that in `file`, where it
-    /// is given; else, where any of the keys is encrypted, one that is asked for.
+    /// Returns the passphrase for a data folder's keys: from `file` if it is given, and otherwise
+    /// from a prompt if any key is encrypted.
     pub fn of_folder(folder: &Path, file: Option<&Path>) -> Result<Option<Self>, KeyFileError> {
         if let Some(file) = file {
             return Self::read(file).map(Some);
@@ -51,7 +51,7 @@ impl Passphrase {
         Ok(None)
     }
 
-    /// Asks for the passphrase of an encrypted key.
+    /// Prompts for the passphrase of an encrypted key.
     pub fn ask_for(path: &Path, question: &str) -> Result<Self, KeyFileError> {
         let locked = || KeyFileError::Locked { path: path.to_owned() };
         if !is_at_a_terminal() {
@@ -60,7 +60,7 @@ impl Passphrase {
         Self::ask(question)?.ok_or(KeyFileError::Empty)
     }
 
-    /// Asks for a new passphrase, twice; `None` where nothing was typed.
+    /// Prompts twice for a new passphrase. Returns `None` if nothing was typed.
     pub fn ask_for_new(question: &str) -> Result<Option<Self>, KeyFileError> {
         if !is_at_a_terminal() {
             return Err(KeyFileError::NoTerminal);
@@ -86,14 +86,14 @@ impl fmt::Debug for Passphrase {
     }
 }
 
-/// Returns whether somebody can be asked.
+/// Returns whether stdin is a terminal, so that a prompt is possible.
 pub fn is_at_a_terminal() -> bool {
     io::stdin().is_terminal()
 }
 
-/// A service manager hands out secrets in files of root's, and lets the service read
-/// them by its group or by an access list, which shows as rights of the group. Root
-/// could read everything anyway, so its files may have a group.
+/// Returns whether other users can access a passphrase file. A file owned by root may be
+/// group-readable: service managers share secrets through a group or an ACL, which shows as group
+/// permissions, and root can read everything anyway.
 #[cfg(unix)]
 fn is_exposed(metadata: &fs::Metadata) -> bool {
     use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};

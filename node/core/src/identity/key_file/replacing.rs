@@ -11,13 +11,13 @@ use dela_os::atomic_file;
 
 use super::{KeyFileError, at};
 
-/// The folder, in the data folder, of files that are complete.
+/// The staging folder, in the data folder, once all its files are written.
 pub const COMING: &str = "keys-coming";
 
-/// The same, while it is being written.
+/// The staging folder while it is being written.
 const PARTIAL: &str = "keys-coming.partial";
 
-/// What the files that are replaced are kept as, where they are kept.
+/// The suffix of the kept copies of replaced files.
 const REPLACED: &str = "replaced";
 
 /// Returns whether a file is a replaced key. Earlier releases kept those after a recovery, although
@@ -26,10 +26,10 @@ pub fn is_replaced_key(name: &str) -> bool {
     name.strip_suffix(REPLACED).is_some_and(|start| start.ends_with(".key."))
 }
 
-/// Files that change together.
+/// Files that are replaced together, atomically.
 #[derive(Debug, Default)]
 pub struct FileSet {
-    /// Name, content and mode. An empty file stands for none.
+    /// Name, content and mode. Empty content means that the file is deleted.
     files: Vec<(String, zeroize::Zeroizing<Vec<u8>>, u32)>,
 }
 
@@ -39,12 +39,12 @@ impl FileSet {
         self.files.push((name.to_owned(), content.to_vec().into(), 0o600));
     }
 
-    /// Adds a file that is no secret.
+    /// Adds a file that everyone may read.
     pub fn add(&mut self, name: &str, content: &[u8]) {
         self.files.push((name.to_owned(), content.to_vec().into(), 0o644));
     }
 
-    /// Lets a file go.
+    /// Marks a file for deletion.
     pub fn remove(&mut self, name: &str) {
         self.files.push((name.to_owned(), Vec::new().into(), 0o600));
     }
@@ -70,12 +70,12 @@ impl FileSet {
         Ok(self)
     }
 
-    /// Puts the files into `folder`.
+    /// Writes the files into `folder`.
     ///
     /// # Errors
     ///
-    /// When it cannot be done; all files are as they were then, or, where that is not
-    /// so, will be as wanted when the folder is opened next.
+    /// After a failure, either nothing has changed, or the next [`finish`] completes the
+    /// replacement.
     pub fn put(&self, folder: &Path) -> Result<(), KeyFileError> {
         finish(folder)?;
         let (partial, coming) = (folder.join(PARTIAL), folder.join(COMING));
@@ -89,7 +89,7 @@ impl FileSet {
             atomic_file::sync_folder(folder)
         };
         if let Err(error) = write() {
-            // Half of it is nothing to keep: there may be keys in it in the clear.
+            // Delete the partial folder, which may contain unencrypted keys.
             drop(fs::remove_dir_all(&partial));
             return Err(at(&partial)(error));
         }
@@ -187,7 +187,7 @@ mod tests {
         let folder = folder.path();
         fs::write(folder.join("one.key"), "old one").unwrap();
         fs::write(folder.join("three.cose"), "old three").unwrap();
-        // One is in its place, the others are not.
+        // One file has been moved into place, and the others have not.
         fs::create_dir(folder.join(COMING)).unwrap();
         fs::write(folder.join(COMING).join("two.cose"), "new two").unwrap();
         fs::write(folder.join(COMING).join("three.cose"), "").unwrap();

@@ -79,7 +79,7 @@ fn what_would_keep_the_machine_busy_is_not_tried() {
         let refused = asking(n, r, p).unwrap_err();
         assert!(matches!(refused, KeyFileError::TooCostly { .. }), "{n} {r} {p}");
     }
-    // These would end in a panic, or in a key that is not scrypt's.
+    // These would cause a panic, or derive a key that does not conform to scrypt.
     assert!(asking(0, 8, 1).is_err() && asking(12_345, 8, 1).is_err());
 }
 
@@ -121,7 +121,7 @@ fn a_passphrase_that_others_can_read_is_refused() {
     };
     assert!(read_with(0o400).is_ok());
     assert!(matches!(read_with(0o644), Err(KeyFileError::Exposed { .. })));
-    // As systemd shows a credential that an access list opens to the service.
+    // A systemd credential with an ACL for the service has this mode.
     let is_of_root = fs::metadata(&path).unwrap().uid() == 0;
     assert_eq!(read_with(0o440).is_ok(), is_of_root);
     assert!(read_with(0o460).is_err());

@@ -48,7 +48,7 @@ pub const fn reason(shortfall: Shortfall) -> Words {
     }
 }
 
-/// Returns what the publisher can do about a shortfall, if anything.
+/// Returns the publisher's remedy for a shortfall, if there is one.
 pub const fn remedy(shortfall: Shortfall) -> Option<Words> {
     Some(match shortfall {
         Shortfall::TooFewOffers => words(
