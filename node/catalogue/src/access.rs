@@ -21,7 +21,7 @@ use crate::vocabulary::web_address;
 /// The rule of the warning about a mark that is not understood.
 pub const RULE_UNCLEAR: &str = "access-unclear";
 
-/// How much of a mark a message quotes.
+/// The maximum length of a mark that is quoted in a message.
 const QUOTED_CHARS_MAX: usize = 120;
 
 const UNCLEAR: NoticeKind = NoticeKind {
@@ -99,9 +99,9 @@ enum Reading {
     Access,
     Lifecycle,
     Prose,
-    /// Yes restricts access.
+    /// A true value restricts access.
     ClosedFlag,
-    /// No restricts access.
+    /// A false value restricts access.
     OpenFlag,
     /// A name and a value, as in CKAN's extras.
     Pair,
@@ -146,7 +146,7 @@ impl Reading {
     fn mark(self, text: &str) -> Mark {
         match self {
             Self::Access => Mark::of_access(text),
-            // These are not meant for access, so the steward is told if they hold a link.
+            // These properties are not meant for access control, so a hold needs a review.
             Self::Lifecycle => Mark::of_lifecycle(text).min(Mark::Suspect),
             Self::Prose | Self::Pair => Mark::of_prose(text).min(Mark::Suspect),
             Self::ClosedFlag | Self::OpenFlag => match crate::inventory::yes_or_no(text) {
@@ -200,7 +200,7 @@ impl<'a> Finder<'a> {
         listing.filter_map(|it| it.name.iri()).chain(series)
     }
 
-    /// Returns the strictest mark of one resource, if it holds.
+    /// Returns the strictest mark of one resource, if it prevents fetching.
     fn hold(&mut self, subject: Option<&'a Subject>, level: &'static str) -> Option<Hold> {
         let holds = subject?.properties.iter().map(|property| {
             let reading = Reading::of(&property.predicate)?;

@@ -31,16 +31,14 @@ pub(crate) fn is_possible_date(text: &str) -> bool {
 pub struct Day(Date);
 
 impl Day {
-    /// Returns the day of a moment; the first one there is, for a moment beyond
-    /// the year 9999.
+    /// Returns the day of a timestamp, or 1970-01-01 if it is after the year 9999.
     pub fn of(moment: Timestamp) -> Self {
         let seconds = i64::try_from(moment.as_millis() / 1_000).unwrap_or(i64::MAX);
         let moment = OffsetDateTime::from_unix_timestamp(seconds);
         Self(moment.unwrap_or(OffsetDateTime::UNIX_EPOCH).date())
     }
 
-    /// Reads a day as `2026-05-31`; what follows it, as in a time, does not
-    /// count.
+    /// Parses a date such as `2026-05-31`. Anything after it, such as a time, is ignored.
     pub fn parse(text: &str) -> Option<Self> {
         let mut parts = text.get(..10)?.splitn(3, '-');
         let (year, month, day) = (parts.next()?, parts.next()?, parts.next()?);
@@ -49,7 +47,7 @@ impl Day {
         Date::from_calendar_date(year.parse().ok()?, month, day.parse().ok()?).ok().map(Self)
     }
 
-    /// Reads a day as people type it, with the year first: `2027-1-5`, `2027/01/05`, `20270105`.
+    /// Parses a date as users type it, with the year first: `2027-1-5`, `2027/01/05`, `20270105`.
     pub fn from_typed(text: &str) -> Option<Self> {
         let text = text.trim();
         let parts: Vec<&str> = text.split(['-', '/', '.']).collect();
@@ -62,18 +60,17 @@ impl Day {
         Self::parse(&padded).filter(|read| read.to_string() == padded)
     }
 
-    /// Returns its number, which grows by one each day.
+    /// Returns the Julian day number.
     pub const fn number(self) -> i32 {
         self.0.to_julian_day()
     }
 
-    /// Returns the day with a number; `None` beyond the years there are.
+    /// Returns the day with this Julian day number, or `None` if it is out of range.
     pub fn of_number(number: i32) -> Option<Self> {
         Date::from_julian_day(number).ok().map(Self)
     }
 
-    /// Returns the day so many days earlier; the first one there is, where that
-    /// lies before it.
+    /// Subtracts `days`. Returns the earliest supported date if the result is out of range.
     #[must_use]
     pub fn before(self, days: i32) -> Self {
         Self(Date::from_julian_day(self.number().saturating_sub(days)).unwrap_or(Date::MIN))
@@ -91,22 +88,22 @@ impl Day {
         self.before(self.0.weekday().number_days_from_monday().into())
     }
 
-    /// Returns its year; 0 for those before our era.
+    /// Returns the year, or 0 if it is negative.
     pub fn year(self) -> u32 {
         u32::try_from(self.0.year()).unwrap_or(0)
     }
 
-    /// Returns it as people write it: 26 november 2026, 26 November 2026.
+    /// Formats the date in full: 26 november 2026, 26 November 2026.
     pub fn long(self, language: Language) -> String {
         format!("{} {} {}", self.0.day(), month_name(self.0.month(), language), self.0.year())
     }
 
-    /// Returns day and month in short, without the year: 26 nov, 26 Nov.
+    /// Formats the day and the abbreviated month: 26 nov, 26 Nov.
     pub fn short(self, language: Language) -> String {
         format!("{} {}", self.0.day(), short(month_name(self.0.month(), language)))
     }
 
-    /// Returns month and year in short: nov 2026, Nov 2026.
+    /// Formats the abbreviated month and the year: nov 2026, Nov 2026.
     pub fn month(self, language: Language) -> String {
         format!("{} {}", short(month_name(self.0.month(), language)), self.0.year())
     }

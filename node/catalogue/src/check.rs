@@ -32,14 +32,13 @@ use rules::{Class, Rule, Test};
 use shapes::Violation;
 use words::Sentences;
 
-/// How to check.
+/// Validation options.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct CheckOptions {
-    /// By whose rules: those of DCAT-AP-SE, with the law on high-value datasets
-    /// and what the national portal demands, where what only DCAT-AP asks for is
-    /// a warning; or those of DCAT-AP.
+    /// The profile to validate against. DCAT-AP-SE includes the high-value datasets regulation and
+    /// the national portal's requirements, and reports violations of DCAT-AP alone as warnings.
     pub profile: Profile,
-    /// In which language to say what is found.
+    /// The language of the findings.
     pub language: Language,
 }
 
@@ -49,10 +48,10 @@ impl Default for CheckOptions {
     }
 }
 
-/// Checks a file that was read from `source`.
+/// Validates a catalogue that was imported from `source`.
 ///
-/// Errors come first, then by rule and subject; at most [`FINDINGS_MAX`]. The
-/// warnings of the import are among them.
+/// Returns at most [`FINDINGS_MAX`] findings, including the import's warnings, sorted by severity
+/// (errors first), rule and subject.
 pub fn check(imported: &Imported, source: &[u8], options: CheckOptions) -> Vec<Finding> {
     let noticed = imported.warnings.iter().map(|remark| noticed(remark, options.language));
     let mut findings: BTreeSet<Finding> = noticed.collect();
@@ -68,7 +67,7 @@ pub fn check(imported: &Imported, source: &[u8], options: CheckOptions) -> Vec<F
     findings
 }
 
-/// Says what should be mended in a file that was read from `source`.
+/// Validates a catalogue like [`check`], and adds its format and summary counts.
 pub fn report(imported: &Imported, source: &[u8], options: CheckOptions) -> CheckReport {
     let findings = check(imported, source, options);
     let count = |severity| {
@@ -86,12 +85,12 @@ pub fn report(imported: &Imported, source: &[u8], options: CheckOptions) -> Chec
     }
 }
 
-/// Says what was noticed while a file was read.
+/// Converts a parser or import warning to a finding in `language`.
 pub fn noticed(remark: &Remark, language: Language) -> Finding {
     words::reading::finding(remark, language)
 }
 
-/// Checks one description. Nothing is known of lines here.
+/// Validates one description. The findings have no line numbers.
 pub fn description(
     kind: RecordKind,
     description: &Description,
@@ -117,7 +116,7 @@ pub fn description(
     findings.into_iter().collect()
 }
 
-/// Returns whether a description is as DCAT-AP demands.
+/// Returns whether a description satisfies the DCAT-AP shapes.
 pub fn conforms_to_dcat_ap(description: &Description) -> bool {
     shapes::violations(description).next().is_none()
 }
@@ -130,7 +129,7 @@ struct Judge<'a> {
 }
 
 impl Judge<'_> {
-    /// Finds where a rule of Sweden's is broken.
+    /// Returns a finding for each node that violates a DCAT-AP-SE rule.
     fn rule(&self, rule: Rule) -> Vec<Finding> {
         let nodes = self.nodes.of_class(rule.class).iter();
         let broken = nodes.filter(|node| self.violates(rule, node));
@@ -162,8 +161,8 @@ impl Judge<'_> {
         }
     }
 
-    /// Tells what DCAT-AP does not allow: to a Swede a warning, since the
-    /// portal in Sweden takes it.
+    /// Converts a DCAT-AP violation to a finding. Under DCAT-AP-SE it is only a warning, because
+    /// the Swedish portal accepts it.
     fn shape(&self, violation: Violation<'_>, profile: Profile) -> Finding {
         let Violation { class, node, property, test } = violation;
         let severity = match profile {
@@ -175,7 +174,7 @@ impl Judge<'_> {
         self.finding(severity, violation.rule(), node, Some(property), said)
     }
 
-    /// Finds what the national portal's harvester does not take.
+    /// Finds constructs that the national portal's harvester rejects.
     fn portal(&self) -> Vec<Finding> {
         let mut findings = Vec::new();
         let record = Object::Iri(term::DCAT_CATALOG_RECORD.to_owned());
@@ -198,7 +197,7 @@ impl Judge<'_> {
         findings
     }
 
-    /// Finds what the law on high-value datasets asks of several parts at once.
+    /// Checks the high-value dataset requirements that span several properties.
     fn high_value(&self, kind: RecordKind) -> Vec<Finding> {
         let entity = Node::Iri(self.description.iri().to_owned());
         let applies = is_high_value(self.description, &entity);
@@ -244,7 +243,7 @@ impl Judge<'_> {
     }
 }
 
-/// Adds the value that is wrong, where there is one.
+/// Appends the offending value, if there is one, to a message.
 fn quoted(message: String, test: Test, objects: &[Object]) -> String {
     /// Enough to recognise the value.
     const QUOTED_CHARS_MAX: usize = 80;
@@ -266,7 +265,7 @@ fn quoted(message: String, test: Test, objects: &[Object]) -> String {
     }
 }
 
-/// Whether something is said to fall under the law on high-value datasets.
+/// Returns whether a node cites the high-value datasets regulation.
 pub(crate) fn is_high_value(description: &Description, node: &Node) -> bool {
     let legislation = description.objects(node, term::DCATAP_APPLICABLE_LEGISLATION);
     legislation.iter().any(|law| law.text() == Some(forms::HIGH_VALUE_REGULATION))
@@ -276,7 +275,7 @@ fn has_value(object: &Object) -> bool {
     object.text().is_none_or(|text| !text.trim().is_empty())
 }
 
-/// A catalogue must list datasets; its members carry the triples that say so.
+/// Finds catalogues that list nothing. The membership triples are in the members' descriptions.
 fn empty_catalogues(imported: &Imported, language: Language) -> Vec<Finding> {
     let lists =
         [term::DCAT_DATASET, term::DCAT_SERVICE, term::DCAT_CATALOG, term::DCTERMS_HAS_PART];

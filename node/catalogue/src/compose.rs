@@ -26,14 +26,14 @@ const LICENCES: [(&str, &str); 3] = [
     ("CC-BY-SA-4.0", "http://creativecommons.org/licenses/by-sa/4.0/"),
 ];
 
-/// Who publishes: named in every dataset, because DCAT-AP-SE demands it.
+/// The publisher that every dataset names, as DCAT-AP-SE requires.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Publisher {
     /// The IRI of the organisation.
     pub iri: String,
     /// Its names.
     pub name: Vec<Text>,
-    /// What kind of publisher it is: an IRI of the ADMS vocabulary.
+    /// The publisher type, as an IRI of the ADMS vocabulary.
     pub kind: Option<String>,
 }
 
@@ -43,26 +43,26 @@ pub enum ComposeError {
     /// A required field is empty.
     #[error("{field} is missing")]
     Missing {
-        /// Which.
+        /// The name of the field.
         field: &'static str,
     },
-    /// A field has a value it cannot have.
+    /// A field has an invalid value.
     #[error("{field}: `{value}` is not {expected}")]
     Invalid {
-        /// Which.
+        /// The name of the field.
         field: &'static str,
-        /// What it has.
+        /// The invalid value.
         value: String,
-        /// What it should be.
+        /// A description of the valid values.
         expected: &'static str,
     },
-    /// All of it together does not fit in a record.
+    /// The description does not fit in a record.
     #[error(transparent)]
     Description(#[from] DescriptionError),
 }
 
 impl ComposeError {
-    /// Returns the name of the field that should be mended, if it is one.
+    /// Returns the name of the invalid field, if the error concerns one.
     pub fn field(&self) -> Option<&'static str> {
         match self {
             Self::Missing { field } | Self::Invalid { field, .. } => Some(field),
@@ -109,8 +109,8 @@ pub fn description(
     Ok(Description::new(&iri, graph.triples)?)
 }
 
-/// Makes an IRI from the agency and the titles, so that composing the same
-/// dataset again changes it instead of making another.
+/// Derives an IRI from the agency and the titles, so that composing the same dataset again updates
+/// it instead of creating a duplicate.
 fn made_up(titles: Vec<Text>, agency: &AgencyId) -> String {
     let mut titles: Vec<String> = titles
         .into_iter()
@@ -121,8 +121,8 @@ fn made_up(titles: Vec<Text>, agency: &AgencyId) -> String {
     format!("urn:dela:{agency}:{}", hash.get(..32).unwrap_or_default())
 }
 
-/// Names a distribution from what it offers (its address, that of the file, the
-/// format), so that it keeps its name when others come and go.
+/// Derives a distribution's name from its access URL, download URL and format, so that the name is
+/// stable when other distributions are added or removed.
 pub(crate) fn distribution_name(offered: [&str; 3]) -> String {
     let hash = blake3::hash(offered.map(str::trim).join("\0").as_bytes()).to_hex();
     format!("distribution-{}", hash.get(..8).unwrap_or_default())
@@ -153,7 +153,7 @@ impl Composer {
         }
     }
 
-    /// Makes the part of that name, to which `subject` refers.
+    /// Creates a node of `class` whose IRI ends in `name`, and links `subject` to it.
     fn part(&mut self, subject: &Node, predicate: &str, class: &str, name: &str) -> Node {
         let separator = if self.iri.contains('#') { '-' } else { '#' };
         let iri = format!("{}{separator}{name}", self.iri);
@@ -223,7 +223,7 @@ impl Composer {
     }
 }
 
-/// A form sends empty fields for what was not filled in.
+/// Trims a field. Returns `None` if it is empty, which is how a form sends an unused field.
 fn given(field: Option<&str>) -> Option<&str> {
     field.map(str::trim).filter(|text| !text.is_empty())
 }
@@ -232,7 +232,7 @@ fn invalid(field: &'static str, value: &str, expected: &'static str) -> ComposeE
     ComposeError::Invalid { field, value: value.to_owned(), expected }
 }
 
-/// Returns the texts that say something, with their language tags in order.
+/// Returns the non-empty texts, trimmed and with validated language tags.
 fn texts(field: &'static str, texts: &[Text]) -> Result<Vec<Text>, ComposeError> {
     texts
         .iter()
@@ -260,7 +260,7 @@ fn absolute(field: &'static str, iri: &str) -> Result<String, ComposeError> {
         .map_err(|_| invalid(field, iri, "an absolute IRI such as https://example.org/dataset/1"))
 }
 
-/// Returns an address as it was meant: people leave out how it is reached.
+/// Trims a typed URL, and adds `https://` if it begins with a host name instead of a scheme.
 pub fn address_meant(typed: &str) -> String {
     let typed = typed.trim();
     let place = typed.split(['/', '?', '#']).next().unwrap_or_default();
@@ -293,8 +293,8 @@ fn web(field: &'static str, address: &str) -> Result<String, ComposeError> {
         .ok_or_else(|| invalid(field, address, "a URL that begins with https:// or http://"))
 }
 
-/// An address is plausible if there is something on both sides of the one `@`
-/// and a dot in its host; only sending mail to it would tell more.
+/// Converts an e-mail address to a `mailto:` IRI. It only checks that there is one `@`, with text
+/// before it and a dotted host after it, because only sending mail could prove more.
 fn mailto(address: &str) -> Result<String, ComposeError> {
     let address = address.strip_prefix("mailto:").unwrap_or(address);
     let plausible = address.split_once('@').is_some_and(|(name, host)| {

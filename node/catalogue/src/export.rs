@@ -37,7 +37,7 @@ pub fn catalogue<'a>(
     Document::of(descriptions).write(format)
 }
 
-/// A document in the making: the triples of one graph, sorted by subject.
+/// An RDF document under construction: the triples of one graph.
 #[derive(Debug, Clone, Default)]
 pub struct Document<'a> {
     triples: Vec<merge::Triple<'a>>,
@@ -46,18 +46,18 @@ pub struct Document<'a> {
 }
 
 impl<'a> Document<'a> {
-    /// Joins descriptions.
+    /// Merges descriptions into one document.
     pub fn of(descriptions: impl IntoIterator<Item = &'a Description>) -> Self {
         merge::merge(descriptions, &merge::Nameless)
     }
 
-    /// Adds what no description says.
+    /// Adds a triple.
     pub fn say(&mut self, subject: &str, predicate: &'a str, object: Object) {
         let subject = Cow::Owned(Node::Iri(subject.to_owned()));
         self.triples.push((subject, Cow::Borrowed(predicate), Cow::Owned(object)));
     }
 
-    /// Says it in the words of a profile.
+    /// Translates the document to the vocabularies of a profile.
     #[must_use]
     pub fn in_profile(mut self, profile: Profile) -> Self {
         self.tidy();
@@ -65,10 +65,9 @@ impl<'a> Document<'a> {
         self
     }
 
-    /// Gives the blank nodes other numbers than those of documents with another
-    /// name. Their labels mean nothing outside a document; but a reader that puts
-    /// pages together may forget that, as rdflib does with JSON-LD, and would
-    /// join the contact of one dataset with that of another.
+    /// Offsets the blank node numbers by a hash of `name`, so that different pages use different
+    /// labels. Labels are local to a document, but some clients ignore that when they merge pages,
+    /// as rdflib does with JSON-LD, and would merge the contacts of different datasets.
     #[must_use]
     pub fn with_blanks_of(mut self, name: &str) -> Self {
         let hash = blake3::hash(name.as_bytes());
@@ -85,13 +84,13 @@ impl<'a> Document<'a> {
         self
     }
 
-    /// Writes it.
+    /// Serialises the document, sorted by subject and without duplicates.
     pub fn write(mut self, format: Format) -> Vec<u8> {
         self.tidy();
         rdf::write(self.triples(), format)
     }
 
-    /// Returns the triples, and how many blank nodes they have at most.
+    /// Returns the triples and an upper bound on the number of blank nodes.
     pub fn into_parts(mut self) -> (Vec<Triple>, u32) {
         self.tidy();
         let owned = self.triples.into_iter().map(|(subject, predicate, object)| {

@@ -12,95 +12,93 @@
 
 use serde::{Deserialize, Serialize};
 
-/// One question to one address. Blocks while it is answered.
+/// An HTTP GET request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Request<'a> {
-    /// The absolute address, `http` or `https`.
+    /// The absolute `http` or `https` URL.
     pub address: &'a str,
-    /// The media types wanted, as the `Accept` header has them.
+    /// The value of the `Accept` header.
     pub accept: &'a str,
-    /// The most bytes the body may have, unpacked.
+    /// The maximum size of the body after decompression.
     pub bytes_max: usize,
-    /// What is known of the last answer; then the answer may be that nothing
-    /// changed.
+    /// The validators of the previous response, which make the request conditional.
     pub known: Option<&'a Validators>,
 }
 
-/// What an answer can be recognised by later (RFC 9110, section 8.8).
+/// The cache validators of a response (RFC 9110, section 8.8).
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct Validators {
-    /// The `ETag`, as it came.
+    /// The `ETag` header, unchanged.
     pub etag: Option<String>,
-    /// The `Last-Modified`, as it came.
+    /// The `Last-Modified` header, unchanged.
     pub last_modified: Option<String>,
 }
 
-/// What came.
+/// A successful response.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Answer {
-    /// What was known is still so (304).
+    /// The document has not changed (304).
     NotModified,
-    /// A document, whole (200).
+    /// The complete document (200).
     Found(Document),
 }
 
-/// A document of the web.
+/// A fetched document.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Document {
-    /// Where it was found, after redirects: what relative links in it are
-    /// relative to.
+    /// The final URL after redirects, which is the base for relative links.
     pub address: String,
     /// The `Content-Type`, with its parameters.
     pub media_type: Option<String>,
-    /// What to recognise it by next time.
+    /// The validators for the next conditional request.
     pub validators: Validators,
-    /// The body, unpacked. It is written down beside the rest, not in it.
+    /// The decompressed body. It is not serialised with the other fields, but transferred
+    /// separately.
     #[serde(skip)]
     pub body: Vec<u8>,
 }
 
-/// Why there is no document.
+/// Why a request failed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 pub enum FetchError {
-    /// The address is none that may be asked.
+    /// The URL is not allowed.
     #[error("refused to fetch {address}: {reason}")]
     Refused {
-        /// The address.
+        /// The URL.
         address: String,
-        /// Why not.
+        /// Why it is not allowed.
         reason: String,
     },
-    /// The server answered with something else than the document.
+    /// The server returned an unexpected status.
     #[error("{address} returned HTTP {status}")]
     Status {
-        /// The address.
+        /// The URL.
         address: String,
-        /// The status.
+        /// The HTTP status code.
         status: u16,
-        /// How long to wait before asking again, in seconds, if the server said.
+        /// The server's `Retry-After` delay in seconds, if it sent one.
         retry_after: Option<u64>,
     },
-    /// The document is longer than asked for.
+    /// The body exceeds [`Request::bytes_max`].
     #[error("{address} is larger than the limit of {bytes_max} bytes")]
     TooLong {
-        /// The address.
+        /// The URL.
         address: String,
-        /// How long it may be.
+        /// The size limit.
         bytes_max: usize,
     },
-    /// No connection, or one that broke or took too long.
+    /// The connection failed, broke or timed out.
     #[error("{address} cannot be reached: {reason}")]
     Unreachable {
-        /// The address.
+        /// The URL.
         address: String,
-        /// What failed.
+        /// The cause.
         reason: String,
     },
 }
 
 impl FetchError {
-    /// Returns whether the same question may be answered a little later: the
-    /// server was busy or could not be reached, and nobody has to do anything.
+    /// Returns whether the error is transient, so that a retry may succeed without intervention.
     pub fn may_pass(&self) -> bool {
         match self {
             Self::Refused { .. } | Self::TooLong { .. } => false,
@@ -109,7 +107,7 @@ impl FetchError {
         }
     }
 
-    /// Returns how long the server asks to be left alone, in seconds.
+    /// Returns the server's `Retry-After` delay in seconds.
     pub fn retry_after(&self) -> Option<u64> {
         match self {
             Self::Status { retry_after, .. } => *retry_after,
@@ -117,7 +115,7 @@ impl FetchError {
         }
     }
 
-    /// Returns what to do about it.
+    /// Returns advice for the operator.
     pub fn hint(&self) -> &'static str {
         match self {
             Self::Refused { reason, .. } | Self::Unreachable { reason, .. }
@@ -165,9 +163,9 @@ impl FetchError {
     }
 }
 
-/// Gets documents of the web.
+/// A blocking HTTP client.
 pub trait Fetch {
-    /// Returns the document at an address.
+    /// Fetches a document.
     fn get(&self, request: &Request<'_>) -> Result<Answer, FetchError>;
 
     /// Returns the document and the values of the response's `Link` headers (RFC 8288), which
@@ -178,7 +176,7 @@ pub trait Fetch {
     }
 }
 
-/// A web without anything in it: a file is read alone, whatever it refers to.
+/// A client that refuses every request, for reading a file without following its links.
 #[derive(Debug, Clone, Copy)]
 pub struct NoWeb;
 

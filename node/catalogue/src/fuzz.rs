@@ -18,8 +18,8 @@ use crate::import::{self, Form, ImportOptions, Imported};
 use crate::rdf::{self, FINDINGS_MAX, Format};
 use crate::{check, compose, export, prose, vocabulary};
 
-/// Every function here by its name, which is also the name of its fuzzer and of
-/// its corpus; but for [`export()`], which the node's fuzzer of that name calls.
+/// The targets by name, which is also the name of the fuzzer and of its corpus. [`export()`] is not
+/// listed, because the node's fuzzer of that name calls it.
 pub const TARGETS: &[Target] = &[
     ("ckan", ckan),
     ("csw", csw),
@@ -105,8 +105,8 @@ pub fn trig(data: &[u8]) {
     rdf(data, Format::TriG);
 }
 
-/// A file in any format: its graph is clean, is written and read as the same
-/// graph, and makes the same records however it is written.
+/// Checks that an RDF file parses to a valid graph, which round-trips through every format and
+/// gives the same records after conversion to N-Triples.
 fn rdf(data: &[u8], format: Format) {
     Format::sniff(data);
     let Ok(graph) = rdf::parse(data, format, None) else { return };
@@ -124,7 +124,7 @@ fn rdf(data: &[u8], format: Format) {
     }
     let Some(found) = imported(data, format.into()) else { return };
     entries(&found, data);
-    // A feed lives by its named graphs, which N-Triples have not.
+    // A feed depends on named graphs, which N-Triples cannot express.
     if found.format == Form::Feed {
         return;
     }
@@ -138,7 +138,7 @@ pub fn data_json(data: &[u8]) {
     other_form(data, Form::DcatUs);
 }
 
-/// What CKAN answers.
+/// A response of CKAN's API.
 pub fn ckan(data: &[u8]) {
     other_form(data, Form::Ckan);
 }
@@ -176,8 +176,7 @@ pub fn feed(data: &[u8]) {
     other_form(data, Form::Feed);
 }
 
-/// A file in a form that is mapped to DCAT: what comes of it is as clean as what
-/// comes of RDF, and the same each time.
+/// Checks that a format that is mapped to DCAT gives valid triples, deterministically.
 fn other_form(data: &[u8], form: Form) {
     let Some(found) = imported(data, form) else { return };
     entries(&found, data);
@@ -190,7 +189,7 @@ fn other_form(data: &[u8], form: Form) {
     assert!(again.as_ref() == Some(&found.entries), "other records the second time");
 }
 
-/// Checks what is promised of entries of any form.
+/// Checks the invariants of imported entries, in any format.
 fn entries(found: &Imported, data: &[u8]) {
     for entry in &found.entries {
         let bytes = entry.description.encode();
@@ -207,7 +206,7 @@ fn imported(data: &[u8], form: Form) -> Option<Imported> {
     import::read(data, &options, &AgencyId::from_bytes([1; 32])).ok()
 }
 
-/// Checks what the rest of the node relies on.
+/// Asserts that IRIs are absolute and language tags normalised, as the rest of the node assumes.
 fn clean((subject, predicate, object): &Triple) {
     let absolute = |iri: &str| assert!(Iri::parse(iri).is_ok(), "<{iri}> is no absolute IRI");
     subject.iri().into_iter().for_each(absolute);
@@ -229,8 +228,8 @@ fn written(triples: &[Triple], format: Format) -> Vec<u8> {
     rdf::write(triples.iter().map(|(s, p, o)| (s, p.as_str(), o)), format)
 }
 
-/// Writes a graph and reads it again; `None` for what the format has no form
-/// for, a file without anything in it.
+/// Serialises a graph and parses it again. Returns `None` if the graph is empty and the format
+/// cannot express that.
 fn again(triples: &[Triple], format: Format) -> Option<Vec<Triple>> {
     let bytes = written(triples, format);
     match rdf::parse(&bytes, format, None) {
@@ -242,8 +241,8 @@ fn again(triples: &[Triple], format: Format) -> Option<Vec<Triple>> {
     }
 }
 
-/// Checks that a graph was read as it was written. RDF/XML cannot say all; blank
-/// nodes may be numbered otherwise.
+/// Asserts that a graph survived a round trip. RDF/XML may lose triples, and blank nodes may be
+/// renumbered.
 fn same(before: &[Triple], after: &[Triple], format: Format) {
     if format == Format::RdfXml {
         assert!(after.len() <= before.len(), "{format}: more than was written");
@@ -259,8 +258,8 @@ fn same(before: &[Triple], after: &[Triple], format: Format) {
     assert_eq!(named(after), named(before), "{format}: read otherwise than written");
 }
 
-/// A description as another node sends it: checked for its form, and not for
-/// what stands in it. Whatever is there is shown, searched and exported.
+/// A description from another node. Only its encoding is validated, so any content must be safe to
+/// show, index and export.
 pub fn export(data: &[u8]) {
     let Ok(description) = Description::decode(data) else { return };
     for format in Format::ALL {
@@ -284,8 +283,7 @@ pub fn export(data: &[u8]) {
     resource.description.iter().for_each(|text| drop(prose::plain(&text.text)));
 }
 
-/// The same in other words, and as portals want it: still RDF, with one main
-/// catalogue.
+/// Checks that the export for portals and each profile's translation are still valid RDF.
 fn translated(description: &Description) {
     let id = AgencyId::from_bytes([1; 32]);
     let address = "https://data.example/datasets/dcat".to_owned();

@@ -4,33 +4,32 @@ use serde_json::Value;
 use wkt::Wkt;
 use wkt::types::{Coord, Polygon};
 
-/// The longest geometry that is read: a municipality's border in every detail
-/// has 40 kB, and only the box around it counts.
+/// The maximum size of a geometry. A detailed municipal border has 40 kB, and only its bounding box
+/// is needed.
 const BYTES_MAX: usize = 256 * 1024;
 
-/// How deep collections in WKT may be nested: the parser goes down one step for
-/// each.
+/// The maximum number of WKT collections. It limits the parser's recursion.
 const COLLECTIONS_MAX: usize = 8;
 
-/// The coordinate system whose axes the other way round are the usual ones.
+/// The coordinate system that puts latitude before longitude.
 const LATITUDE_FIRST: &str = "/EPSG/0/4326";
 
-/// A box, in degrees.
+/// A bounding box, in degrees.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Bounds {
-    /// The least longitude.
+    /// The minimum longitude.
     pub west: f64,
-    /// The least latitude.
+    /// The minimum latitude.
     pub south: f64,
-    /// The greatest longitude.
+    /// The maximum longitude.
     pub east: f64,
-    /// The greatest latitude.
+    /// The maximum latitude.
     pub north: f64,
 }
 
 impl Bounds {
-    /// Returns the box around a geometry in `GeoSPARQL`'s WKT or in `GeoJSON`; `None`
-    /// for what is neither, or not in degrees.
+    /// Returns the bounding box of a geometry in `GeoSPARQL`'s WKT or in `GeoJSON`. Returns `None`
+    /// for other text, or if the coordinates are not degrees.
     pub fn of(text: &str) -> Option<Self> {
         let text = text.trim();
         if text.len() > BYTES_MAX {
@@ -45,7 +44,7 @@ impl Bounds {
         Self::around(&points)
     }
 
-    /// Returns the smallest box with all points in it.
+    /// Returns the bounding box of `points`, if they are valid degrees.
     fn around(points: &[(f64, f64)]) -> Option<Self> {
         let (first, rest) = points.split_first()?;
         let mut bounds = Self { west: first.0, south: first.1, east: first.0, north: first.1 };
@@ -73,7 +72,7 @@ impl Bounds {
         }
     }
 
-    /// Returns whether all of it lies within another.
+    /// Returns whether `other` contains this box.
     pub fn is_within(&self, other: &Self) -> bool {
         self.west >= other.west
             && self.east <= other.east
@@ -102,8 +101,8 @@ fn json_points(value: &Value, points: &mut Vec<(f64, f64)>) {
     }
 }
 
-/// Adds the points of WKT, before which `GeoSPARQL` lets the IRI of a coordinate
-/// system stand.
+/// Adds the points of a WKT geometry. `GeoSPARQL` allows the IRI of a coordinate system as a
+/// prefix.
 fn wkt_points(text: &str, points: &mut Vec<(f64, f64)>) -> Option<()> {
     let (system, text) = match text.strip_prefix('<') {
         Some(rest) => rest.split_once('>')?,

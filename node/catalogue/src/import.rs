@@ -36,37 +36,37 @@ pub use harvest::{
     Harvest, HarvestError, HarvestOptions, Harvested, harvest, is_unfiltered_geodata, with_owner,
 };
 
-/// How to read a file.
+/// Options for importing a file.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ImportOptions {
-    /// The form; found from how the file begins if none is given.
+    /// The format, or `None` to detect it from the content.
     pub format: Option<Form>,
-    /// What relative IRIs are resolved against: the address of the file.
+    /// The base for relative IRIs, usually the file's URL.
     pub base: Option<String>,
-    /// Whether the file is taken for the whole catalogue although it says that it is
-    /// one page of several.
+    /// Whether to treat the file as the whole catalogue, even if it is marked as one page of
+    /// several.
     pub is_whole: bool,
 }
 
-/// A file, read and divided.
+/// A parsed file, split into entries.
 #[derive(Debug, Clone)]
 pub struct Imported<E = Entry> {
-    /// The form it was read as.
+    /// The format that it was parsed as.
     pub format: Form,
     /// How many triples it has.
     pub triples: u64,
-    /// What it describes, sorted by IRI, each IRI once.
+    /// The entries, sorted by IRI, without duplicates.
     pub entries: Vec<E>,
     /// How many distributions there are in all entries.
     pub distributions: u64,
-    /// What is in no entry, and why.
+    /// The triples that belong to no entry, and why.
     pub not_carried: NotCarried,
-    /// What was repaired or made up, with lines where known.
+    /// Warnings about repaired or generated values, with line numbers where known.
     pub warnings: Vec<Remark>,
 }
 
 impl Imported {
-    /// Keeps of each entry what `keep` makes of it.
+    /// Converts each entry with `keep`.
     pub(crate) fn keeping<E>(self, keep: impl Fn(Entry) -> E) -> Imported<E> {
         let Self { format, triples, entries, distributions, not_carried, warnings } = self;
         let entries = entries.into_iter().map(keep).collect();
@@ -74,68 +74,68 @@ impl Imported {
     }
 }
 
-/// One record to be.
+/// An imported entity, which will become one record.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Entry {
-    /// What it is.
+    /// The kind of entity.
     pub kind: RecordKind,
-    /// What the file says about it.
+    /// The file's statements about it.
     pub description: Description,
 }
 
 /// Why a file could not be imported.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ImportError {
-    /// It is not RDF that can be read.
+    /// The file could not be parsed.
     #[error(transparent)]
     Parse(#[from] ParseError),
-    /// It is one page of a catalogue, and the others are elsewhere.
+    /// The file is one page of a paginated catalogue.
     #[error("this is one page of several: the next is {next}")]
     OnePage {
-        /// Where the next page is.
+        /// The URL of the next page.
         next: String,
     },
-    /// It is one page of a feed, and the others are elsewhere.
+    /// The file is one page of a paginated feed.
     #[error("this is one page of a feed: the next is {next}")]
     OnePageOfFeed {
-        /// Where the next page is.
+        /// The URL of the next page.
         next: String,
     },
-    /// It describes nothing that belongs in a catalogue.
+    /// The file has no dataset, data service, series or catalogue.
     #[error("no datasets found: {found}")]
     NoDatasets {
-        /// What it does describe.
+        /// A summary of the types that it has instead.
         found: String,
     },
     /// One entity does not fit in a record.
     #[error("{}: {error}", rdf::shown(iri))]
     Description {
-        /// The entity.
+        /// The entity's IRI.
         iri: String,
-        /// Why.
+        /// The limit that it exceeds.
         error: DescriptionError,
     },
-    /// Blank nodes that cannot be told apart within a sane time.
+    /// Canonicalising an entity's blank nodes would take too long.
     #[error(
         "{}: too many similar blank nodes refer to each other, so they cannot be canonicalised",
         rdf::shown(iri)
     )]
     Entangled {
-        /// The entity.
+        /// The entity's IRI.
         iri: String,
     },
-    /// The entities share so much that the records would outgrow the file.
+    /// The entities share so many resources that the records would be far larger than the file.
     #[error(
         "the entities share so many resources that their records would total {triples} triples or \
          more"
     )]
     Shared {
-        /// Where counting stopped.
+        /// The number of triples at which counting stopped.
         triples: usize,
     },
 }
 
-/// What to do about a file that is one page of several.
+/// The hint for a file that is one page of several.
 const HINT_ONE_PAGE: &str = "import the URL of the first page instead of a file, which reads all \
     pages; to import this page and withdraw nothing, add --add-only (?add_only=true); to make it the \
     whole catalogue, add --allow-shrink (?allow_shrink=true)";
@@ -159,7 +159,7 @@ impl ImportError {
         }
     }
 
-    /// Returns what to do about it.
+    /// Returns advice on fixing the error.
     pub fn hint(&self) -> &str {
         match self {
             Self::Parse(error) => &error.hint,
@@ -180,10 +180,10 @@ impl ImportError {
     }
 }
 
-/// Reads a file for `agency`, which names what has no IRI.
+/// Imports a file. Entities without an IRI get one under `agency`.
 ///
-/// Blocks while it reads: seconds for the largest files. [`reading`](crate::reading) gives further
-/// warnings, and names the formats that are no [`Form`].
+/// This blocks, for seconds on the largest files. [`reading`](crate::reading) gives further
+/// warnings, and also reports formats that have no [`Form`] variant.
 pub fn read(
     bytes: &[u8],
     options: &ImportOptions,
@@ -192,7 +192,7 @@ pub fn read(
     crate::inventory::as_new(read_keeping(bytes, options, agency, |entry| entry)?.0, agency)
 }
 
-/// Reads a file, and keeps of each entry only what `keep` makes of it, as soon as it is there.
+/// Imports a file and converts each entry with `keep` as soon as it is built, which saves memory.
 pub(crate) fn read_keeping<E>(
     bytes: &[u8],
     options: &ImportOptions,
@@ -226,7 +226,7 @@ pub(crate) fn private_ids(
     annotations.private.iter().map(|it| EntityId::of(agency, &identity::of_private(it, agency)))
 }
 
-/// Divides a catalogue into entries. There are none only if all are marked as not public.
+/// Splits a catalogue into entries. The result is empty only if all are marked as not public.
 fn divide<E>(
     page: reader::Page,
     agency: &AgencyId,
@@ -272,14 +272,13 @@ fn divide<E>(
     Ok((imported, graph.annotations))
 }
 
-/// Makes the entry of one part of the graph.
+/// Builds the entry for one entity's triples.
 fn entry(graph: &Graph, part: &split::Part) -> Result<Entry, ImportError> {
     let iri = graph.iri(part.entity).unwrap_or_default();
     Ok(Entry { kind: part.kind, description: numbered(graph, iri, &part.triples)? })
 }
 
-/// Makes the description of an entity, its blank nodes numbered in the one way there
-/// is.
+/// Builds an entity's description, with canonically numbered blank nodes.
 fn numbered(graph: &Graph, iri: &str, triples: &[[TermId; 3]]) -> Result<Description, ImportError> {
     let numbers = canonical::number(graph, triples)
         .map_err(|canonical::Entangled| ImportError::Entangled { iri: iri.to_owned() })?;
@@ -289,8 +288,7 @@ fn numbered(graph: &Graph, iri: &str, triples: &[[TermId; 3]]) -> Result<Descrip
         .map_err(|error| ImportError::Description { iri: iri.to_owned(), error })
 }
 
-/// Numbers the blank nodes of a description that was put together from others as an
-/// import of it would.
+/// Renumbers the blank nodes of an edited description as an import would.
 pub(crate) fn renumbered(description: &Description) -> Result<Description, ImportError> {
     let iri = description.iri();
     let bytes = rdf::write(description.triples(), rdf::Format::NTriples);

@@ -8,7 +8,8 @@
 //! Invariants:
 //! - A cell that equals the exported cell changes nothing, even if its value is invalid.
 //! - A property without a column in the file is never changed.
-//! - Provisional statements are never signed: whoever publishes a reading checks [`has_rows`].
+//! - Provisional statements are never signed: the code that publishes a reading checks
+//!   [`has_rows`].
 //! - Only a spreadsheet can produce provisional statements.
 
 use dela_protocol::api::{CheckReport, Severity};

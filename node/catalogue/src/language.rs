@@ -3,7 +3,7 @@
 //! The web UI, validation findings and vocabulary labels are available in Swedish and English. All
 //! other output of the node is in English.
 
-/// A language the node speaks.
+/// A supported language.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub enum Language {
     /// Swedish.
@@ -13,8 +13,8 @@ pub enum Language {
 }
 
 impl Language {
-    /// Finds the language with this tag (BCP 47), or the one its speakers read
-    /// most easily: Danes and Norwegians read Swedish.
+    /// Returns the language for a BCP 47 tag. Danish and Norwegian map to Swedish, which their
+    /// speakers read most easily.
     pub fn of_tag(tag: &str) -> Option<Self> {
         let tag = tag.trim().to_ascii_lowercase();
         match tag.split('-').next() {
@@ -24,8 +24,8 @@ impl Language {
         }
     }
 
-    /// Finds the language preferred in an `Accept-Language` header, if it is
-    /// one of those spoken. Preferences come in order, as clients send them.
+    /// Returns the first supported language in an `Accept-Language` header. Quality values are
+    /// ignored, because clients list languages in order of preference.
     pub fn accepted(header: &str) -> Option<Self> {
         let tags = header.split(',').map(|range| range.split(';').next().unwrap_or_default());
         tags.into_iter().find_map(Self::of_tag)
@@ -39,7 +39,7 @@ impl Language {
         }
     }
 
-    /// Returns in which order texts are preferred.
+    /// Returns the language tags in order of preference, for choosing among translations.
     pub const fn preferred(self) -> [&'static str; 2] {
         match self {
             Self::Swedish => ["sv", "en"],
@@ -48,7 +48,7 @@ impl Language {
     }
 }
 
-/// One text in every language.
+/// A text in both supported languages.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Words {
     /// In Swedish.
@@ -67,7 +67,7 @@ impl Words {
     }
 }
 
-/// Joins a text in Swedish and in English.
+/// Creates a bilingual text.
 pub const fn words(swedish: &'static str, english: &'static str) -> Words {
     Words { swedish, english }
 }

@@ -2,8 +2,8 @@
 //! them and shares.
 //!
 //! Invariants:
-//! - A fetched file's name is derived from the description alone. Every node can therefore tell
-//!   which URL it came from, without any additional signed or transmitted data.
+//! - A fetched file's name is derived from the description alone. Every node can therefore
+//!   determine which URL it came from, without any additional signed or transmitted data.
 //! - The name begins with the URL's host, so an uploaded file is never mistaken for a fetched one.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -15,27 +15,27 @@ use serde::{Deserialize, Serialize};
 
 use crate::vocabulary::{self, Service};
 
-/// What is at an address, as far as the description tells.
+/// The kind of resource behind a URL, as inferred from the description.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum LeadsTo {
-    /// A file, or a page that is none.
+    /// A file, or a web page, which cannot be distinguished without fetching it.
     File,
-    /// A table of official statistics, behind an API that gives it out as a file.
+    /// A table of official statistics, behind an API that can export it as a file.
     Table,
-    /// Another service, which has no file to read.
+    /// Any other service, which has no file to fetch.
     Service,
 }
 
-/// An address of a distribution.
+/// The URL of a distribution.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Link<'a> {
     /// The distribution.
     pub distribution: &'a Distribution,
-    /// Where it is: its download address, else its access address.
+    /// The download URL, or else the access URL.
     pub address: String,
-    /// What is there.
+    /// The kind of resource behind the URL.
     pub leads_to: LeadsTo,
-    /// What the file is called that is read there.
+    /// The name that the fetched file gets.
     pub file_name: String,
 }
 
@@ -64,7 +64,7 @@ pub fn links(resource: &Resource) -> Vec<Link<'_>> {
     links
 }
 
-/// Returns the address of a distribution and what is there, if it has one on the web.
+/// Returns a distribution's first HTTP or HTTPS URL and the kind of resource behind it.
 pub(crate) fn destination(distribution: &Distribution) -> Option<(String, LeadsTo)> {
     let mut addresses = distribution.download_url.iter().chain(&distribution.access_url);
     let address = addresses.find_map(|raw| {
@@ -123,7 +123,7 @@ fn leads_to(distribution: &Distribution, address: &str) -> LeadsTo {
     }
 }
 
-/// The ends of names that files of a format have, where their address has none.
+/// The file extension of each format, for URLs that have none.
 const ENDS: [(&str, &str); 11] = [
     ("CSV", "csv"),
     ("TSV", "tsv"),
@@ -138,8 +138,8 @@ const ENDS: [(&str, &str); 11] = [
     ("ZIP", "zip"),
 ];
 
-/// Makes a name of the host and the last part of an address, with a mark where others at that
-/// host would have the same.
+/// Builds a file name from a URL's host and last path segment. `mark` is a suffix that
+/// distinguishes URLs which would get the same name.
 fn file_name(distribution: &Distribution, address: &str, mark: &str) -> String {
     let is_table = leads_to(distribution, address) == LeadsTo::Table;
     let address = vocabulary::table_of_version_2(address).unwrap_or(address);
@@ -168,7 +168,7 @@ fn file_name(distribution: &Distribution, address: &str, mark: &str) -> String {
     format!("{}{mark}{end}", cut.unwrap_or_default().trim_end())
 }
 
-/// Replaces what no name of a file may have.
+/// Replaces the characters that are not allowed in a file name.
 fn plain(text: &str) -> String {
     let is_bad = |c: char| c.is_control() || is_bidi_control(c) || r#"/\:*?"<>|"#.contains(c);
     text.replace(is_bad, "-")

@@ -73,8 +73,8 @@ pub fn counties() -> &'static [County] {
 }
 
 /// Finds the municipality that a publisher is, or is a department of: `Umeå kommun`, `Stockholms
-/// stad`, `City of Malmö` or `Miljöförvaltningen, Göteborgs Stad`. Regions other than Gotland,
-/// universities and companies that are named after a town are none.
+/// stad`, `City of Malmö` or `Miljöförvaltningen, Göteborgs Stad`. Regions other than Gotland, and
+/// universities and companies that are named after a town, do not match.
 pub fn of_publisher(name: &str) -> Option<&'static Municipality> {
     let name: String = name.chars().take(PUBLISHER_CHARS_MAX).collect();
     named(&words(&name)).or_else(|| {

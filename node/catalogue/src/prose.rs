@@ -20,17 +20,17 @@ mod words;
 
 pub use text::{has_markup, without_markup};
 
-/// How much of a text is read: forty pages. The longest description seen has twenty.
+/// The maximum length that is parsed: about forty pages. The longest description seen has twenty.
 const BYTES_MAX: usize = 128 * 1024;
 
 /// A text with its paragraphs, lists and links.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Prose {
-    /// What stands below each other.
+    /// The paragraphs and lists, in order.
     pub blocks: Vec<Block>,
 }
 
-/// A part of a text that stands by itself.
+/// A block-level element.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Block {
     /// A paragraph, or a heading.
@@ -39,24 +39,24 @@ pub enum Block {
     List(Vec<Vec<Part>>),
 }
 
-/// A part of a line.
+/// An inline element.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Part {
     /// Text.
     Text(String),
-    /// A text that leads somewhere.
+    /// A hyperlink.
     Link {
-        /// What is shown.
+        /// The link text.
         text: String,
-        /// A web address, or one that begins with `mailto:`.
+        /// An HTTP, HTTPS or `mailto:` URL.
         address: String,
     },
-    /// The end of a line inside a paragraph.
+    /// A line break inside a paragraph.
     Break,
 }
 
 impl Prose {
-    /// Reads a text, whichever of the ways of writing it is in.
+    /// Parses plain text, Markdown or HTML.
     pub fn read(text: &str) -> Self {
         let mut end = text.len().min(BYTES_MAX);
         while !text.is_char_boundary(end) {
@@ -76,7 +76,7 @@ impl Prose {
     }
 }
 
-/// Returns a text on one line, for lists of hits, feeds and tables.
+/// Returns a description as plain text on one line, for search results, feeds and tables.
 pub fn plain(text: &str) -> String {
     let mut line = String::new();
     let mut add = |parts: &[Part], before: &str| {
@@ -100,7 +100,7 @@ pub fn plain(text: &str) -> String {
     line
 }
 
-/// Returns HTML that somebody escaped once too often as HTML.
+/// Decodes HTML whose tags have been escaped. Other text is unchanged.
 fn unescaped(text: &str) -> Cow<'_, str> {
     if text.contains("&lt;") && !markup::has_tags(text) {
         let once = entities::decoded(text);
@@ -111,36 +111,36 @@ fn unescaped(text: &str) -> Cow<'_, str> {
     Cow::Borrowed(text)
 }
 
-/// What is being read.
+/// The kind of block being parsed.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 enum Kind {
     #[default]
     Paragraph,
-    /// A heading of Markdown, which its line ends.
+    /// A Markdown heading, which ends with its line.
     Heading,
     Item,
 }
 
-/// Puts a text together, while its parts come one after another.
+/// Builds blocks from a stream of text and tags.
 #[derive(Default)]
 struct Reader {
     blocks: Vec<Block>,
-    /// The paragraph or item that is being read.
+    /// The current paragraph or list item.
     parts: Vec<Part>,
     /// Text since the last link, with single spaces.
     run: String,
-    /// Where the link leads that is being read.
+    /// The target of the open link.
     link: Option<String>,
-    /// Whether the lines of the source are meant: in HTML they are not.
+    /// Whether line breaks in the source are significant. In HTML they are not.
     keeps_lines: bool,
     kind: Kind,
-    /// Whether nothing but space has come since the last line of the source ended.
+    /// Whether the current source line has had only whitespace so far.
     is_line_blank: bool,
 }
 
 impl Reader {
-    /// Takes text in. An empty line ends a paragraph, and a line may begin an item, as
-    /// in Markdown.
+    /// Adds text. As in Markdown, an empty line ends a paragraph, and a line may begin a list item
+    /// or a heading.
     fn text(&mut self, text: &str) {
         for (place, line) in text.split('\n').enumerate() {
             if place > 0 {
@@ -204,7 +204,7 @@ impl Reader {
     fn tag(&mut self, tag: &Tag<'_>) {
         match (tag.name.to_ascii_lowercase().as_str(), tag.closes) {
             ("br", _) => {
-                // Two of them are how a paragraph is made by who knows no other way.
+                // Two consecutive breaks are commonly used as a paragraph break.
                 if self.run.trim().is_empty() && self.parts.last() == Some(&Part::Break) {
                     self.end_block();
                 }
@@ -247,7 +247,7 @@ impl Reader {
         }
     }
 
-    /// Takes the space away that a line ends with.
+    /// Removes trailing whitespace from the current line.
     fn trim(&mut self) {
         if let Some(Part::Text(text)) = self.parts.last_mut() {
             text.truncate(text.trim_end().len());
@@ -285,8 +285,8 @@ impl Reader {
     }
 }
 
-/// Whether a character only says how others are to be set: it hides in pasted text,
-/// and can turn around what is read.
+/// Returns whether a character is an invisible formatting character. These come with pasted text,
+/// and some reverse its direction.
 const fn is_invisible(c: char) -> bool {
     matches!(c, '\u{ad}' | '\u{200b}' | '\u{200e}' | '\u{200f}' | '\u{202a}'..='\u{202e}'
         | '\u{2060}'..='\u{2069}' | '\u{feff}')

@@ -25,38 +25,38 @@ mod score;
 pub use indicators::{Dimension, INDICATORS, Indicator, Of};
 pub use score::{Outcome, POINTS_MAX, Rating, Score, points_of};
 
-/// What a description meets: a bit for each indicator, by its place in
-/// [`INDICATORS`], and from [`Marks::HIGH_VALUE`] on what else is counted.
+/// The criteria that a description meets, as bit sets. Each indicator has the bit of its index in
+/// [`INDICATORS`], and further facts have the bits from [`Marks::HIGH_VALUE`] upwards.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Marks {
-    /// What the dataset meets, with the best of its distributions.
+    /// The bits of the dataset, combined with those of its best distribution.
     pub dataset: u64,
-    /// What each distribution meets.
+    /// The bits of each distribution.
     pub distributions: Vec<u64>,
 }
 
 impl Marks {
-    /// The law on high-value datasets is said to apply.
+    /// The dataset cites the high-value datasets regulation.
     pub const HIGH_VALUE: u32 = 40;
-    /// Then: a category of the law is given.
+    /// It is a high-value dataset with a valid category.
     pub const HIGH_VALUE_CATEGORY: u32 = 41;
-    /// Then: a distribution is said to be covered too.
+    /// It is a high-value dataset, and a distribution also cites the regulation.
     pub const HIGH_VALUE_DISTRIBUTION: u32 = 42;
-    /// Then: a distribution has a licence as open as the law demands.
+    /// It is a high-value dataset with a licence that is as open as the regulation requires.
     pub const HIGH_VALUE_LICENCE: u32 = 43;
-    /// Then: it can be downloaded in bulk.
+    /// It is a high-value dataset with a bulk download.
     pub const HIGH_VALUE_DOWNLOAD: u32 = 44;
-    /// A distribution has a licence that lets everybody use it.
+    /// The dataset or a distribution has an open licence.
     pub const OPEN_LICENCE: u32 = 45;
-    /// There is a data service, by a distribution that names one.
+    /// A distribution refers to a data service.
     pub const SERVICE: u32 = 46;
 
-    /// Judges the description of a dataset, of which `resource` is the view.
+    /// Evaluates a dataset. `resource` must be the view of `description`.
     pub fn of(description: &Description, resource: &Resource) -> Self {
         Self::with_files(description, resource, &[])
     }
 
-    /// Judges a dataset together with its shared files.
+    /// Evaluates a dataset together with its shared files.
     pub fn with_files(description: &Description, stated: &Resource, files: &[DataFile]) -> Self {
         let resource = &*shared_files::with_files(stated, files);
         let mut distributions: Vec<u64> =
@@ -84,7 +84,7 @@ impl Marks {
     }
 }
 
-/// Returns what is counted beside the indicators.
+/// Returns the bits for the facts that are not indicators.
 fn more(description: &Description, resource: &Resource) -> u64 {
     let bit = |holds: bool, bit: u32| u64::from(holds) << bit;
     let forms = &resource.distribution;

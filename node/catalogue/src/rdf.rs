@@ -39,16 +39,16 @@ pub(crate) use write::{expanded, is_xml_name};
 
 pub use dela_protocol::limits::FILE_BYTES_MAX;
 
-/// The most triples that are read from a file: what 64 MiB of N-Triples with
-/// very short names can hold, and ten times the largest real catalogue.
+/// The maximum number of triples in a file. It is about the capacity of 64 MiB of N-Triples with
+/// very short names, and ten times the largest real catalogue.
 pub const FILE_TRIPLES_MAX: usize = 5_000_000;
 
-/// The most bytes that the distinct names and texts of a file may take when
-/// written out: a prefix of 8 KB used a million times is a few MB as Turtle and
-/// 8 GB in memory. Twice the largest file leaves room for honest prefixes.
+/// The maximum expanded size of a file's distinct IRIs and literals. A prefix of 8 KB used a
+/// million times is a few MB as Turtle and 8 GB in memory. Twice the maximum file size leaves room
+/// for normal prefixes.
 pub const FILE_TEXT_BYTES_MAX: usize = 2 * FILE_BYTES_MAX;
 
-/// How many findings are kept of one file: more than anyone mends in one go.
+/// The maximum number of findings for one file, which is more than anyone fixes at once.
 pub const FINDINGS_MAX: usize = 1_000;
 
 /// A concrete syntax of RDF.
@@ -70,7 +70,7 @@ pub enum Format {
     TriG,
 }
 
-/// What there is to say about a format: one row each.
+/// The names, media types and extensions of a format.
 struct Facts {
     format: Format,
     name: &'static str,
@@ -79,7 +79,7 @@ struct Facts {
     extensions: &'static [&'static str],
 }
 
-/// All formats. The first extension is the one we write.
+/// All formats. The first extension of each is used for output.
 const FORMATS: [Facts; 6] = [
     Facts {
         format: Format::Turtle,
@@ -126,7 +126,7 @@ const FORMATS: [Facts; 6] = [
 ];
 
 impl Format {
-    /// Every format there is.
+    /// All formats.
     pub const ALL: [Self; 6] =
         [Self::Turtle, Self::RdfXml, Self::JsonLd, Self::NTriples, Self::NQuads, Self::TriG];
 
@@ -157,15 +157,14 @@ impl Format {
         self.facts().extensions.first().copied().unwrap_or_default()
     }
 
-    /// Finds the format of this name, as in the API.
+    /// Returns the format with this API name.
     pub fn from_name(name: &str) -> Option<Self> {
         FORMATS.iter().find(|facts| facts.name == name).map(|facts| facts.format)
     }
 
     /// Finds the format of a media type; parameters after `;` are ignored.
     ///
-    /// `text/plain` and `application/octet-stream` say nothing: see
-    /// [`Format::sniff`].
+    /// `text/plain` and `application/octet-stream` give `None`: see [`Format::sniff`].
     pub fn from_media_type(media_type: &str) -> Option<Self> {
         let essence = media_type.split(';').next().unwrap_or_default().trim().to_ascii_lowercase();
         FORMATS
@@ -187,9 +186,8 @@ impl Format {
             .map(|facts| facts.format)
     }
 
-    /// Guesses the format from how the file begins; Turtle if nothing speaks
-    /// against it, because its parser also reads N-Triples and says best what is
-    /// wrong.
+    /// Guesses the format from the start of a file. The fallback is Turtle, whose parser also reads
+    /// N-Triples and gives the best error messages.
     pub fn sniff(bytes: &[u8]) -> Self {
         guard::sniff(bytes)
     }
@@ -205,11 +203,11 @@ impl fmt::Display for Format {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{}{message}", line.map(|line| format!("line {line}: ")).unwrap_or_default())]
 pub struct ParseError {
-    /// The line, counted from 1, where the parser tells it.
+    /// The line, counted from 1, if the parser reports it.
     pub line: Option<u64>,
-    /// What is wrong.
+    /// A description of the problem.
     pub message: String,
-    /// What to do about it.
+    /// Advice on fixing it.
     pub hint: String,
 }
 
@@ -223,8 +221,8 @@ impl ParseError {
     }
 }
 
-/// Cuts a message that quotes the file: a string that was never closed is quoted
-/// to the end of the file.
+/// Truncates a message that quotes the file. An unclosed string would be quoted to the end of the
+/// file.
 pub(crate) fn shorten(mut message: String) -> String {
     /// Enough to recognise the place.
     const MESSAGE_BYTES_MAX: usize = 300;

@@ -22,7 +22,7 @@ use crate::language::Language;
 use crate::links::{self, LeadsTo};
 use crate::rdf::Annotations;
 
-/// The most findings that are listed of one file; its counts are of all.
+/// The maximum number of findings that a report lists.
 const LISTED_MAX: usize = 1_000;
 
 /// The most names of private entries in one reading, which take 10 MB. A package has up to three.
@@ -32,64 +32,62 @@ const PRIVATE_MAX: usize = 100_000;
 /// The rule of the warning that the source did not deliver all its entries.
 pub(crate) const RULE_INCOMPLETE: &str = "source-incomplete";
 
-/// What is to be read, and what is wanted of it.
+/// A request to read a catalogue.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Task {
-    /// Whose catalogue it is: who names what has no IRI.
+    /// The agency that owns the catalogue, under which missing IRIs are generated.
     pub agency: AgencyId,
-    /// Where it is.
+    /// The location of the catalogue.
     pub place: Place,
-    /// In which language to say what is noticed.
+    /// The language of warnings and findings.
     pub language: Language,
-    /// By whose rules to check it, if at all.
+    /// The profile to validate against, or `None` to skip validation.
     pub check: Option<Profile>,
-    /// Whether its statements are wanted, and not only what is said of it.
+    /// Whether to return the statements, and not only the reports.
     pub is_wanted: bool,
 }
 
-/// Where a catalogue is.
+/// The location of a catalogue.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Place {
-    /// In a file that comes with the task.
+    /// A file that is passed with the task.
     File {
-        /// Its form; found from how it begins if none is given, or if a format of RDF
-        /// is given that it has not.
+        /// Its format. It is detected from the content if this is `None` or the wrong RDF syntax.
         form: Option<Form>,
-        /// What relative IRIs are resolved against.
+        /// The base for relative IRIs.
         base: Option<String>,
-        /// Whether it is taken for the whole catalogue although it says that it is one
-        /// page of several.
+        /// Whether to treat it as the whole catalogue, even if it is marked as one page of several.
         is_whole: bool,
     },
-    /// On the web, in one document or in many.
+    /// A URL, which may lead to several documents.
     Address {
-        /// The first.
+        /// The URL of the first document.
         address: String,
-        /// What is there.
+        /// The kind of source.
         kind: SourceKind,
-        /// What is known of the last answer.
+        /// The validators of the previous response.
         known: Option<Validators>,
     },
 }
 
-/// What was read; of nothing by default.
+/// The result of reading a catalogue. The default is empty.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Reading {
-    /// What it says of each entity, sorted by IRI, each IRI once.
+    /// One statement for each entity, sorted by IRI.
     pub statements: Vec<Statement>,
-    /// What is said of it.
+    /// The reports about the catalogue.
     pub account: Account,
 }
 
-/// What is said of a catalogue that was read.
+/// The reports about a catalogue that was read.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Account {
-    /// Its format and counts. The only changes listed are the withdrawals that the source itself
-    /// calls for, by marking entries as not public. They have ids but no names.
+    /// Its format and counts. The only changes listed are the withdrawals of entries that the
+    /// source marks as not public. They have ids but no names.
     pub report: ImportReport,
-    /// What the check finds, where that was asked for.
+    /// The validation report, if one was requested.
     pub check: Option<CheckReport>,
-    /// What to recognise it by next time.
+    /// The validators for the next conditional request.
     pub validators: Validators,
 }
 
@@ -120,27 +118,27 @@ impl Account {
         }));
     }
 
-    /// Returns what the check finds; nothing where none was asked for.
+    /// Returns the validation findings, which are empty if validation was not requested.
     pub fn findings(&self) -> &[Finding] {
         self.check.as_ref().map_or(&[], |report| &report.findings)
     }
 }
 
-/// Why nothing was read.
+/// Why a catalogue could not be read.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[error("{message}")]
 pub struct Unreadable {
-    /// What is wrong.
+    /// A description of the problem.
     pub message: String,
-    /// In which line, where known.
+    /// The line number, if known.
     pub line: Option<u64>,
-    /// What to do about it; may be empty.
+    /// Advice on fixing it, which may be empty.
     pub hint: String,
-    /// Whether it may pass by itself.
+    /// Whether the error may be transient.
     pub may_pass: bool,
-    /// How long the server wants to be left alone, in seconds.
+    /// The server's `Retry-After` delay in seconds.
     pub retry_after: Option<u64>,
-    /// Whether the address is one that is not asked.
+    /// Whether the URL was refused as not allowed.
     pub is_refused: bool,
 }
 
@@ -176,12 +174,11 @@ impl From<FetchError> for Unreadable {
     }
 }
 
-/// Says what should be mended in a file: of the given form, or of the one it looks
-/// like.
+/// Validates a file. Its format is detected if `form` is `None`.
 ///
 /// # Errors
 ///
-/// When it cannot be read as a catalogue at all.
+/// Fails if the file cannot be read as a catalogue.
 pub fn check(
     file: &[u8],
     form: Option<Form>,
@@ -189,8 +186,8 @@ pub fn check(
     options: CheckOptions,
 ) -> Result<CheckReport, Unreadable> {
     let task = Task {
-        // Nothing is published: names that are made up need not be anybody's, and a
-        // page of several withdraws nothing.
+        // Nothing is published, so generated IRIs need no real agency, and a single page cannot
+        // cause withdrawals.
         agency: AgencyId::from_bytes([0; 32]),
         place: Place::File { form, base: base.map(str::to_owned), is_whole: true },
         language: options.language,
@@ -201,11 +198,10 @@ pub fn check(
     Ok(reading.and_then(|reading| reading.account.check).unwrap_or_default())
 }
 
-/// Reads a catalogue: `file`, or what `fetch` finds. Returns nothing where what is
-/// known of the last answer is still so.
+/// Reads a catalogue from `file` or through `fetch`, as the task specifies. Returns `None` if the
+/// source has not changed since the previous response.
 ///
-/// Blocks until all is read: seconds for the largest files, much longer where many
-/// documents are asked for.
+/// This blocks: for seconds on the largest files, and much longer on a source with many pages.
 ///
 /// The statements of an inventory are its rows, which [`inventory::merge`] turns into datasets.
 pub fn read(task: &Task, file: &[u8], fetch: &dyn Fetch) -> Result<Option<Reading>, Unreadable> {
@@ -247,7 +243,7 @@ fn read_place(task: &Task, file: &[u8], fetch: &dyn Fetch) -> Result<Option<Read
     }
 }
 
-/// What a reading needs of an entry.
+/// The data that a reading retains for each entry.
 struct Kept {
     kind: RecordKind,
     readable_links: usize,
@@ -267,7 +263,7 @@ impl Task {
         report.warnings.truncate(LISTED_MAX);
         if let Some(check) = check {
             check.format.clone_from(&report.format);
-            // They go before the other warnings, so that the limit does not hide them.
+            // The notices precede the other warnings, so that the limit does not hide them.
             let is_error = |finding: &Finding| finding.severity == Severity::Error;
             let errors = check.findings.partition_point(is_error);
             check.findings.splice(errors..errors, notices());
@@ -283,7 +279,7 @@ impl Task {
         Kept { kind: entry.kind, readable_links: readable_links(entry), statement }
     }
 
-    /// Says what was read in `source`, and what a check finds where one is asked for.
+    /// Builds the reading of an import from `source`, and validates it if the task requests that.
     fn check_and_tell(&self, imported: Imported, source: &[u8], validators: Validators) -> Reading {
         let options = |profile| CheckOptions { profile, language: self.language };
         // Rows are checked when they have become datasets.
@@ -315,7 +311,7 @@ pub(crate) fn readable_links(entry: &Entry) -> usize {
     links.filter(|(_, leads_to)| *leads_to != LeadsTo::Service).count()
 }
 
-/// Says what a file was.
+/// Summarises an import's format, counts and warnings.
 fn report(imported: &Imported<Kept>, language: Language) -> ImportReport {
     let count = |kind| {
         let entries = imported.entries.iter().filter(|entry| entry.kind == kind);

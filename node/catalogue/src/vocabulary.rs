@@ -54,30 +54,30 @@ pub use services::{
 };
 pub use spellings::{format_spellings, licence_spellings, unknown_format, unknown_licence};
 
-/// The key of all that nobody here has heard of: what agencies make up would fill
-/// every list.
+/// The key of all unrecognised values. Separate keys for agencies' own values would flood every
+/// facet.
 pub const OTHER: &str = "other";
 
 /// A licence, known or not.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Licence {
-    /// What to compare and filter by: `CC-BY-4.0`.
+    /// The key for comparing and filtering: `CC-BY-4.0`.
     pub key: String,
-    /// What to show people: `CC BY 4.0`.
+    /// The display name: `CC BY 4.0`.
     pub label: String,
 }
 
-/// A format in which data can be had, known or not.
+/// A data format, known or not.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Format {
-    /// What to compare and filter by: `GeoJSON`.
+    /// The key for comparing and filtering: `GeoJSON`.
     pub key: String,
-    /// What to show people.
+    /// The display name.
     pub label: String,
 }
 
-/// Returns the licences of a dataset and its distributions, each key once. That there
-/// is none is no licence.
+/// Returns the licences of a dataset and its distributions, one per key. An explicit "no licence"
+/// is omitted.
 pub fn licences_of(resource: &Resource) -> BTreeSet<Licence> {
     let of_distributions = resource.distribution.iter().flat_map(|form| &form.license);
     let all = resource.license.iter().chain(of_distributions).map(|raw| licence(raw));
@@ -86,7 +86,7 @@ pub fn licences_of(resource: &Resource) -> BTreeSet<Licence> {
     each.into_values().collect()
 }
 
-/// Returns the formats in which a dataset can be had, each key once.
+/// Returns the formats of a dataset's distributions, one per key.
 pub fn formats_of(resource: &Resource) -> BTreeSet<Format> {
     let all =
         resource.distribution.iter().flat_map(|form| form.format.iter().chain(&form.media_type));
@@ -101,22 +101,22 @@ pub fn themes_of(resource: &Resource) -> BTreeSet<&'static str> {
     resource.theme.iter().filter_map(|raw| published::theme(raw)).map(|theme| theme.code).collect()
 }
 
-/// Returns who may have it, by the codes of the EU, each once.
+/// Returns the EU codes of a dataset's access rights.
 pub fn access_rights_of(resource: &Resource) -> BTreeSet<&'static str> {
     codes(&resource.access_rights, published::access_right)
 }
 
-/// Returns how often it is updated, by the codes of the EU, each once.
+/// Returns the EU codes of a dataset's update frequencies.
 pub fn frequencies_of(resource: &Resource) -> BTreeSet<&'static str> {
     codes(&resource.accrual_periodicity, published::frequency)
 }
 
-/// Returns its categories of high-value data, by their codes, each once.
+/// Returns the codes of a dataset's high-value categories.
 pub fn high_value_categories_of(resource: &Resource) -> BTreeSet<&'static str> {
     codes(&resource.hvd_category, published::high_value_category)
 }
 
-/// Returns the languages of the data, by the codes of the EU, each once.
+/// Returns the EU codes of a dataset's languages.
 pub fn languages_of(resource: &Resource) -> BTreeSet<&'static str> {
     codes(&resource.language, published::language)
 }
@@ -125,9 +125,8 @@ fn codes(values: &[String], find: fn(&str) -> Option<&'static Concept>) -> BTree
     values.iter().filter_map(|raw| find(raw)).map(|concept| concept.code).collect()
 }
 
-/// Returns whether it can be asked over an API: it has an endpoint, a
-/// distribution names a service or has the address of one, or comes in what only a
-/// service speaks.
+/// Returns whether a resource has an API: it has an endpoint, or a distribution refers to a data
+/// service, has a service's URL or has a format that only services use.
 pub fn has_api(resource: &Resource) -> bool {
     let is_service = |form: &Distribution| {
         let mut stated = form.format.iter().chain(&form.media_type);
@@ -138,9 +137,8 @@ pub fn has_api(resource: &Resource) -> bool {
     !resource.endpoint_url.is_empty() || resource.distribution.iter().any(is_service)
 }
 
-/// Returns a moment as agencies write it: a time, a day, a month or a year. What
-/// lies before 1970 cannot be read, and its first day is what programs write where
-/// nobody has said one.
+/// Parses a date and time, a date, a month or a year. Returns `None` before 1970, and for
+/// 1970-01-01, which programs write for a missing date.
 pub fn moment(raw: &str) -> Option<Timestamp> {
     const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
     let text = raw.trim();
@@ -150,13 +148,14 @@ pub fn moment(raw: &str) -> Option<Timestamp> {
         .filter(|moment| moment.as_millis() > DAY_MS)
 }
 
-/// Returns when data were last changed, as their agency says: of the dataset, else of
-/// what was changed last of its distributions. `None` where it says no such thing.
+/// Returns the modification date that the agency states: the dataset's own, or else the latest of
+/// its distributions.
 pub fn changed(resource: &Resource) -> Option<&str> {
     last([&resource.modified]).or_else(|| last(resource.distribution.iter().map(|it| &it.modified)))
 }
 
-/// Returns when data were first published, as their agency says.
+/// Returns the release date that the agency states: the dataset's own, or else the latest of its
+/// distributions.
 pub fn issued(resource: &Resource) -> Option<&str> {
     last([&resource.issued]).or_else(|| last(resource.distribution.iter().map(|form| &form.issued)))
 }
@@ -167,14 +166,15 @@ fn last<'a>(dates: impl IntoIterator<Item = &'a Option<String>>) -> Option<&'a s
     known.max_by_key(|(moment, _)| *moment).map(|(_, raw)| raw)
 }
 
-/// What values were read as. A thread that reads thousands of descriptions meets the same few
-/// values in each: to look one up here takes a fifth of reading it.
+/// A per-thread cache of normalised values. Thousands of descriptions repeat the same few values,
+/// and a lookup takes a fifth of the time of normalising one.
 struct Remembered<T>(HashMap<String, T, foldhash::fast::RandomState>);
 
-/// More than all formats or licences that one agency uses; what comes then, begins anew.
+/// The capacity, which exceeds the number of formats or licences that one agency uses. A full cache
+/// is cleared.
 const REMEMBERED_MAX: usize = 500;
 
-/// What is longer is a text of somebody's own, and seldom said twice.
+/// The maximum length of a cached value. Longer ones are free text and rarely repeat.
 const REMEMBERED_BYTES_MAX: usize = 200;
 
 impl<T: Clone> Remembered<T> {
@@ -182,7 +182,7 @@ impl<T: Clone> Remembered<T> {
         RefCell::new(Self(HashMap::default()))
     }
 
-    /// Returns what `raw` was read as, or reads it.
+    /// Returns the cached result for `raw`, or computes it with `read`.
     fn or_read(values: &RefCell<Self>, raw: &str, read: fn(&str) -> T) -> T {
         if raw.len() > REMEMBERED_BYTES_MAX {
             return read(raw);
@@ -200,12 +200,11 @@ impl<T: Clone> Remembered<T> {
     }
 }
 
-/// The longest key of a value nobody here has heard of: some agencies publish
-/// whole paragraphs as a licence, and a filter is shown on one line.
+/// The maximum displayed length of an unrecognised value. Some agencies publish whole paragraphs as
+/// a licence, and a filter is shown on one line.
 const UNKNOWN_CHARS_MAX: usize = 80;
 
-/// Returns a value nobody has heard of as it is shown: on one line, shortened,
-/// an IRI by its last words.
+/// Returns an unrecognised value for display: on one line and truncated.
 fn unknown(raw: &str) -> String {
     let words = raw.split_whitespace().collect::<Vec<_>>().join(" ");
     let mut chars = words.chars();
@@ -217,9 +216,8 @@ fn unknown(raw: &str) -> String {
     }
 }
 
-/// Returns what identifies a value that is written as an IRI: without scheme,
-/// `www.` and what follows `?` or `#` where nothing depends on it, in lower
-/// case, and without slashes at the end.
+/// Normalises an IRI for comparison: in lower case, and without the scheme, `www.` and trailing
+/// slashes.
 fn bare(raw: &str) -> String {
     let lower = written(raw).to_lowercase();
     let rest =

@@ -20,7 +20,7 @@ fn files(folder: &Path) -> Vec<PathBuf> {
     paths.flat_map(below).collect()
 }
 
-/// Returns the datasets of a file; none where it is no catalogue.
+/// Returns the datasets of a file, or none if it is not a catalogue.
 fn datasets(file: &Path) -> Vec<Description> {
     let bytes = std::fs::read(file).expect("a file of a corpus can be read");
     let agency = AgencyId::of_inception(b"a fictional agency");

@@ -11,7 +11,7 @@ pub(crate) fn folders() -> Vec<PathBuf> {
     let repository = Path::new(env!("CARGO_MANIFEST_DIR"))
         .ancestors()
         .find(|folder| folder.join("Cargo.lock").is_file())
-        .expect("every crate that takes this file lies in the workspace");
+        .expect("every crate that includes this file is in the workspace");
     let extra = std::env::var_os("DELA_CORPUS").map(PathBuf::from);
     let folders: Vec<PathBuf> =
         std::iter::once(repository.join("node/catalogue/tests/corpus")).chain(extra).collect();

@@ -1,6 +1,6 @@
 //! Tests of importing the test corpus and malformed or malicious files.
 
-#![expect(clippy::format_collect, reason = "what tests make up may be made slowly")]
+#![expect(clippy::format_collect, reason = "speed does not matter for generated test input")]
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -30,9 +30,9 @@ fn number(imported: &Imported, kind: RecordKind) -> usize {
     imported.entries.iter().filter(|entry| entry.kind == kind).count()
 }
 
-// Catalogues: the small ones of `corpus`, and the real ones where they are here.
+// Catalogues: the committed corpus, and the real ones if they are available.
 
-/// One row of the manifest of a corpus: what others than we count in a file.
+/// One row of a corpus's manifest: the counts that other parsers give for a file.
 #[derive(Debug)]
 struct Row {
     file: String,
@@ -42,7 +42,7 @@ struct Row {
     triples: Option<u64>,
 }
 
-/// Returns the catalogues whose paths begin like this, the small ones first.
+/// Returns the catalogues whose paths begin with `start`, the committed ones first.
 fn catalogues(start: &str) -> Vec<Row> {
     let found = optional_catalogues(start);
     assert!(!found.is_empty(), "no catalogue in the corpus has a path that begins with `{start}`");
@@ -79,7 +79,7 @@ impl Row {
         import(&self.bytes, Format::from_file_name(&self.file))
     }
 
-    /// Imports what must import, and compares it with the manifest.
+    /// Imports a file that must be valid, and compares the counts with the manifest.
     fn import_whole(&self) -> Imported {
         let imported = self.import().unwrap_or_else(|error| panic!("{}: {error}", self.file));
         let datasets = number(&imported, RecordKind::Dataset);
@@ -101,8 +101,8 @@ impl Row {
         let left =
             left.filter(|subject| subject.ends_with("refers to this Distribution")).count() as u64;
         assert_eq!(Some(imported.distributions + left), self.distributions, "{}", self.file);
-        // Relative IRIs: two pairs are one for the parser the manifest is from, and two
-        // addresses are one of which one lacks its https://.
+        // Relative IRIs change the count: the manifest's parser merges two pairs, and ours merges
+        // two URLs of which one lacks https://.
         let triples = u64::from(self.file.ends_with("datanorge_2018_05_31.jsonld"));
         assert_eq!(Some(imported.triples), self.triples.map(|n| n + triples), "{}", self.file);
         assert_eq!(Form::Rdf(Format::sniff(&self.bytes)), imported.format, "{}", self.file);
@@ -128,7 +128,7 @@ impl Row {
     }
 }
 
-/// What is not well-formed in the folders of good catalogues, and what is said.
+/// The malformed files in the folders of valid catalogues, each with its error.
 const MALFORMED_AMONG_THE_GOOD: [(&str, &str); 1] =
     [("MareGraph-v02-2026-01-20-catalog.ttl", "line 24: ; is not a valid RDF object")];
 
@@ -149,8 +149,8 @@ fn import_folder(folder: &str) -> Vec<(Row, Imported)> {
     all
 }
 
-/// What a small catalogue gives: datasets, series, services and catalogues; triples
-/// that are in none of them; errors and warnings of the check.
+/// The expected counts for a committed catalogue: datasets, series, services and catalogues;
+/// omitted triples; and validation errors and warnings.
 type Figures = ([usize; 4], u64, [u64; 2]);
 
 const SMALL: [(&str, Figures); 18] = [
@@ -163,7 +163,7 @@ const SMALL: [(&str, Figures); 18] = [
     ("norwegian/felles-dugnad.jsonld", ([6, 0, 0, 1], 0, [11, 84])),
     ("swedish/forebild.rdf", ([1, 0, 1, 1], 0, [0, 14])),
     ("swedish/forebild.ttl", ([1, 0, 1, 1], 0, [0, 14])),
-    // What a page says of itself.
+    // Pagination metadata.
     ("swedish/oppna-nordkusten.rdf", ([10, 0, 0, 1], 5, [13, 132])),
     // Two contacts and an organisation that no table refers to.
     ("swedish/raknebyran.rdf", ([8, 0, 0, 1], 14, [2, 80])),
@@ -255,7 +255,7 @@ fn malformed_catalogues_are_explained() {
     for row in catalogues("malformed/") {
         let name = row.file.rsplit('/').next().unwrap();
         match row.import() {
-            // The manifest knows how many datasets can be read from it.
+            // The manifest has the number of datasets that can be read from it.
             Ok(_) => drop(row.import_whole()),
             Err(error) => {
                 let start = expected.get(name).copied().unwrap_or("nothing");
@@ -303,15 +303,15 @@ fn what_did_not_change_between_versions_has_the_same_bytes() {
             found.push((one.entries.len(), other.entries.len(), named, equal));
         }
     }
-    // Entries before, after, with the same name, with the same bytes. Of the small
-    // ones the first gives its datasets no names: one left, one came and one changed;
-    // then all changed, and three with them that have nothing else to be known by.
+    // The counts are entries before, after, with the same IRI, and with the same bytes. The first
+    // committed catalogue has no dataset IRIs. One dataset was removed, one added and one changed.
+    // Then all changed, and three that have no other key got new IRIs.
     let small = [(12, 12, 11, 10), (12, 12, 9, 1), (2, 11, 2, 2), (11, 4, 4, 3)];
-    // The Swedish heritage board names none of its datasets either, and between its
-    // third and fourth version rewrote the addresses in all of them. What is true was
-    // found without this code, by comparing the XML of datasets of the same title: 3
-    // withdrawn, nothing changed; nothing; all 154 changed (two of them twins); 2
-    // withdrawn and 2 changed. The catalogue has the same bytes throughout.
+    // The Swedish heritage board has no dataset IRIs either, and rewrote the URLs in all datasets
+    // between its third and fourth versions. The expected changes were found independently, by
+    // comparing the XML of datasets with the same title: 3 withdrawn and none changed; no change;
+    // all 154 changed (two of them identical); 2 withdrawn and 2 changed. The catalogue has the
+    // same bytes throughout.
     let real = [
         (2, 1101, 1, 0),
         (1101, 19, 1, 1),
@@ -483,8 +483,8 @@ fn named_graphs_are_merged_and_a_byte_order_mark_is_nothing() {
     assert_eq!(import(&fixture("byte-order-mark.rdf"), None).unwrap().entries.len(), 1);
 }
 
-/// Imports what is too large for a fixture; returns the error and demands that
-/// it comes soon and is short.
+/// Imports text that is too large for a fixture. Asserts that it fails quickly with a short error,
+/// and returns the error.
 fn refused(text: &str, format: Format) -> String {
     let start = Instant::now();
     let error = import(text.as_bytes(), Some(format)).unwrap_err().to_string();

@@ -43,13 +43,13 @@ const PUBLISHER_TYPE_WORDS: [&str; 11] = [
 /// A form that values must have.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Form {
-    /// An address of the web.
+    /// An HTTP or HTTPS URL.
     WebAddress,
-    /// An address files are fetched from.
+    /// An HTTP, HTTPS or FTP URL.
     FileAddress,
     /// An IRI of any scheme.
     Iri,
-    /// An IRI or a blank node, which others can say more about.
+    /// An IRI or a blank node.
     Resource,
     /// A text or number.
     Literal,
@@ -57,7 +57,7 @@ pub(super) enum Form {
     Date,
     /// A literal of this XML Schema datatype.
     Datatype(&'static str),
-    /// A number of bytes, however typed.
+    /// A non-negative integer, with any datatype.
     WholeNumber,
     /// An e-mail address as a `mailto:` IRI.
     Mailto,
@@ -67,9 +67,9 @@ pub(super) enum Form {
     Licence,
     /// A theme of the EU vocabulary.
     Theme,
-    /// A type of publisher.
+    /// An ADMS publisher type.
     PublisherType,
-    /// A right of access of the EU vocabulary.
+    /// An access right of the EU vocabulary.
     AccessRights,
     /// A frequency of the EU vocabulary.
     Frequency,
@@ -77,7 +77,7 @@ pub(super) enum Form {
     LanguageCode,
     /// A category of high-value data.
     HighValueCategory,
-    /// An organisation by its number.
+    /// An IRI that contains an organisation number.
     Organisation,
 }
 
@@ -123,8 +123,7 @@ impl Form {
         }
     }
 
-    /// Says what is wrong with a value that has another form; follows the name
-    /// of the property.
+    /// Returns the phrase that describes an invalid value. It follows the property's name.
     pub(super) const fn fault(self) -> Words {
         match self {
             Self::WebAddress => {
@@ -161,7 +160,7 @@ impl Form {
         }
     }
 
-    /// Says why the form matters, where that is not why the property does.
+    /// Returns why the form matters, or `None` if the property's own reason applies.
     pub(super) const fn why(self) -> Option<Words> {
         Some(match self {
             Self::WebAddress | Self::FileAddress => {
@@ -202,7 +201,7 @@ impl Form {
         })
     }
 
-    /// Says how to mend it.
+    /// Returns advice on fixing an invalid value.
     pub(super) fn remedy(self) -> Words {
         match self {
             Self::WebAddress | Self::FileAddress => words(
@@ -273,7 +272,7 @@ impl Form {
     }
 }
 
-/// Says how to give a value of an XML Schema datatype.
+/// Returns advice on writing a value of an XML Schema datatype.
 fn datatype_remedy(name: &str) -> Words {
     match name {
         "decimal" => words(
@@ -302,7 +301,7 @@ fn iri(object: &Object) -> Option<&str> {
     }
 }
 
-/// Returns the single word by which an IRI continues `start`.
+/// Returns the rest of an IRI after `start`, if it is a single path segment.
 fn code_of<'a>(object: &'a Object, start: &str) -> Option<&'a str> {
     let code = iri(object)?.strip_prefix(start)?;
     Some(code).filter(|code| !code.is_empty() && !code.contains(['/', '#', '?']))
@@ -323,7 +322,7 @@ fn is_web_address(iri: &str, schemes: &[&str]) -> bool {
         && !iri.starts_with(crate::rdf::FALLBACK_BASE)
 }
 
-/// A blank node may hold the address.
+/// Returns whether a value is a `mailto:` IRI, or a blank node, which may hold the address.
 fn is_mailto(object: &Object) -> bool {
     match object {
         Object::Iri(iri) => iri
@@ -346,8 +345,7 @@ fn datatype(object: &Object) -> Option<&str> {
     }
 }
 
-/// Returns whether a literal's text is one its datatype allows; SHACL asks for
-/// that too.
+/// Returns whether a literal's text is valid for its datatype, as SHACL requires.
 fn is_lexical(datatype: &str, object: &Object) -> bool {
     let text = object.text().unwrap_or_default().trim();
     let digits = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
@@ -364,7 +362,7 @@ fn is_lexical(datatype: &str, object: &Object) -> bool {
         "duration" => {
             text.trim_start_matches('-').starts_with('P') && text.ends_with(char::is_uppercase)
         }
-        // A year, a month or a day, which may have a time zone; or a moment.
+        // A year, month or date with an optional time zone, or a date and time.
         _ => {
             let mut parts = text.trim_start_matches('-').splitn(2, 'T');
             let date = parts.next().unwrap_or_default();
@@ -382,8 +380,8 @@ fn is_date(object: &Object) -> bool {
     })
 }
 
-/// An organisation by its number, as the national portal names it, or as the
-/// national library did; a unit of it may follow after a hyphen.
+/// Returns whether a value is an organisation IRI of the national portal or, formerly, the national
+/// library. A unit may follow the ten digits after a hyphen.
 fn is_organisation(object: &Object) -> bool {
     ORGANISATIONS.iter().any(|start| {
         let rest = iri(object).and_then(|iri| iri.strip_prefix(start));

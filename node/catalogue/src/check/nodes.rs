@@ -9,8 +9,8 @@ use dela_protocol::record::RecordKind;
 use super::rules::Class;
 use crate::rdf;
 
-/// The longest way that is told; a description that is deeper was not made by
-/// people, and ways grow with the square of the depth.
+/// The length at which a path is no longer extended. Only generated descriptions are deeper, and
+/// the total size of the paths is quadratic in the depth.
 const PATH_BYTES_MAX: usize = 500;
 
 /// The nodes of a description.
@@ -29,7 +29,7 @@ impl Nodes {
         self.by_class.get(&class).map_or(&[], Vec::as_slice)
     }
 
-    /// Returns the way from the entity to a property of a node:
+    /// Returns the path from the entity to a node's property:
     /// `dcat:distribution[2]/dcterms:license`.
     pub(super) fn path(&self, node: &Node, property: Option<&str>) -> String {
         let way = self.paths.get(node).map_or("", String::as_str);
@@ -75,7 +75,7 @@ fn by_class(kind: RecordKind, description: &Description) -> BTreeMap<Class, Vec<
     nodes
 }
 
-/// Finds a shortest way to every node that the entity leads to.
+/// Finds a shortest path to every node that is reachable from the entity.
 fn paths(description: &Description) -> BTreeMap<Node, String> {
     let entity = Node::Iri(description.iri().to_owned());
     let by_name: BTreeMap<&Node, _> =

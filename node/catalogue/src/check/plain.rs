@@ -1,4 +1,4 @@
-//! Words findings for a clerk, who describes a dataset in a form or with flags and sees no RDF.
+//! Rewords findings for a clerk, who describes a dataset in a form or with flags and sees no RDF.
 //!
 //! The web UI and the client share these rules. The findings themselves are not changed, because
 //! people who write RDF need its terms.
@@ -13,10 +13,10 @@ const TECHNICAL_FINDING: Words = words(
     "a technical detail of the description needs attention",
 );
 
-/// The marks of RDF in a text, apart from prefixed names.
+/// Substrings that indicate RDF terminology, apart from prefixed names.
 const RDF_MARKS: [&str; 4] = ["IRI", "<http", "RDF", "xml:lang"];
 
-/// The marks of a command, a setting, a flag or a vocabulary's URL.
+/// Substrings that indicate a command, a setting, a flag or a vocabulary's URL.
 const COMMAND_MARKS: [&str; 3] = ["`", " --", "http://"];
 
 /// The place where a finding is shown.

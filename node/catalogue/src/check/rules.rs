@@ -17,7 +17,7 @@ mod dataset;
 mod dataset_series;
 mod distribution;
 
-/// What a rule is about.
+/// The class of resource that a rule applies to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Class {
     Catalogue,
@@ -38,8 +38,7 @@ pub(super) enum Class {
 }
 
 impl Class {
-    /// Returns what it is called, in the definite form in Swedish and with an
-    /// article in English.
+    /// Returns the display name, in the definite form in both languages.
     pub(super) const fn words(self) -> Words {
         match self {
             Self::Catalogue => words("katalogen", "the catalogue"),
@@ -61,27 +60,26 @@ impl Class {
     }
 }
 
-/// What is demanded of the values of a property.
+/// A constraint on the values of a property.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Test {
-    /// There is at least one that is not empty.
+    /// At least one value is not empty.
     Present,
-    /// The same, where the law on high-value datasets is said to apply.
+    /// Like `Present`, but only if the resource cites the high-value datasets regulation.
     PresentForHighValue,
-    /// Every text has a language.
+    /// Every literal has a language tag.
     Languages,
-    /// Every one has this form.
+    /// Every value has this form.
     Form(Form),
-    /// There is one at most.
+    /// There is at most one value.
     AtMostOne,
-    /// What has the property is itself named by an IRI.
+    /// The resource itself has an IRI.
     Named,
 }
 
-/// One rule.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Rule {
-    /// Its name in the API.
+    /// The rule's name in the API.
     pub(super) id: &'static str,
     pub(super) class: Class,
     pub(super) property: &'static str,
@@ -89,7 +87,7 @@ pub(super) struct Rule {
     pub(super) severity: Severity,
 }
 
-/// The rules for one class, the rows of a table.
+/// The rules for one class.
 struct Table(Class, &'static [Row]);
 
 /// Id, property, test and severity.

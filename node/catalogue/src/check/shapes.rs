@@ -16,7 +16,7 @@ use super::forms::Form;
 use super::rules::{Class, Test};
 use crate::rdf;
 
-/// How many values there may be.
+/// The minimum and maximum number of values.
 type Count = (usize, usize);
 
 const ANY: Count = (0, usize::MAX);
@@ -24,7 +24,7 @@ const AT_MOST_ONE: Count = (0, 1);
 const AT_LEAST_ONE: Count = (1, usize::MAX);
 const ONE: Count = (1, 1);
 
-/// What is demanded of one property of the instances of a class.
+/// The constraints on one property of a class.
 #[derive(Debug)]
 struct Shape {
     class: Class,
@@ -33,7 +33,7 @@ struct Shape {
     form: Option<Form>,
 }
 
-/// A value, or the lack of one, that DCAT-AP does not allow.
+/// A violation of a DCAT-AP shape.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Violation<'a> {
     pub(super) class: Class,
@@ -50,15 +50,15 @@ impl Violation<'_> {
         format!("dcat-ap-{name}")
     }
 
-    /// Whether Sweden has decided otherwise: DCAT-AP-SE gives formats as texts,
-    /// where DCAT-AP asks for IRIs.
+    /// Returns whether DCAT-AP-SE allows this: it writes formats as text, while DCAT-AP requires
+    /// IRIs.
     pub(super) fn is_swedish_usage(&self) -> bool {
         let format = dela_protocol::dcat::term::DCTERMS_FORMAT;
         self.property == format && self.test == Test::Form(Form::Resource)
     }
 }
 
-/// Returns what a description has that DCAT-AP does not allow.
+/// Returns the violations of the DCAT-AP shapes in a description.
 pub(super) fn violations(description: &Description) -> impl Iterator<Item = Violation<'_>> {
     description.subjects().iter().flat_map(move |subject| {
         let node = &subject.name;
@@ -72,7 +72,7 @@ pub(super) fn violations(description: &Description) -> impl Iterator<Item = Viol
 }
 
 impl Shape {
-    /// Returns which of its demands these values do not meet.
+    /// Returns the first constraint that `values` violate.
     fn failed(&self, values: &[Object]) -> Option<Test> {
         if values.len() < self.count.0 {
             return Some(Test::Present);
@@ -97,7 +97,7 @@ static SHAPES: LazyLock<HashMap<&str, Vec<Shape>, foldhash::fast::RandomState>> 
         TABLE.iter().map(|(class, iri, rows)| (*iri, of(*class, rows))).collect()
     });
 
-/// A property, how often it may occur, and in which form.
+/// A property, its cardinality and the form of its values.
 type Row = (&'static str, Count, Option<Form>);
 
 const TABLE: &[(Class, &str, &[Row])] = &[

@@ -1,6 +1,6 @@
 //! Tests of validation: which findings are reported, at which location and in which order.
 
-#![expect(clippy::format_collect, reason = "what tests make up may be made slowly")]
+#![expect(clippy::format_collect, reason = "speed does not matter for generated test input")]
 
 use dela_protocol::id::AgencyId;
 

@@ -14,7 +14,7 @@ pub(super) mod reading;
 
 use properties::PropertyWords;
 
-/// A finding's sentences.
+/// The message, reason and remedy of a finding, in one language.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Sentences {
     pub(super) message: String,
@@ -22,7 +22,7 @@ pub(super) struct Sentences {
     pub(super) remedy: String,
 }
 
-/// Says that a property of something fails a test.
+/// Builds the text of the finding for a property that fails `test`.
 pub(super) fn sentences(class: Class, property: &str, test: Test, language: Language) -> Sentences {
     let known = properties::of(class, property);
     let curie = rdf::shortened(property);
@@ -62,7 +62,7 @@ pub(super) fn sentences(class: Class, property: &str, test: Test, language: Lang
     }
 }
 
-/// Says what is wrong.
+/// Describes the failed test.
 fn message(class: Class, name: &str, test: Test, language: Language) -> String {
     let class = class.words().text(language);
     match (test, language) {
@@ -95,7 +95,7 @@ fn a(name: &str) -> String {
     format!("{article} {name}")
 }
 
-/// Says what to add.
+/// Builds the remedy for a missing property.
 fn add(known: Option<&PropertyWords>, curie: &str, language: Language) -> String {
     match (known, language) {
         (Some(known), Language::Swedish) => format!("lägg till {curie}{}", known.how.swedish),
@@ -128,7 +128,7 @@ const WHY_NAMED: Words = words(
 const GIVE_IRI: Words =
     words("ge den en egen IRI som inte ändras", "give it a stable IRI of its own");
 
-/// Sentences that are about several things at once.
+/// The fixed message, reason and remedy of a finding, in both languages.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Saying {
     message: Words,
@@ -137,14 +137,12 @@ pub(super) struct Saying {
 }
 
 impl Saying {
-    /// Returns the sentences in a language.
     pub(super) fn sentences(self, language: Language) -> Sentences {
         let said = |words: Words| words.text(language).to_owned();
         Sentences { message: said(self.message), why: said(self.why), remedy: said(self.remedy) }
     }
 }
 
-/// That a catalogue must list something.
 pub(super) const EMPTY_CATALOGUE: Saying = Saying {
     message: words("katalogen har inga datamängder", "the catalogue lists no datasets"),
     why: words(
@@ -154,7 +152,6 @@ pub(super) const EMPTY_CATALOGUE: Saying = Saying {
     remedy: words("ange varje datamängd med dcat:dataset", "list each dataset with dcat:dataset"),
 };
 
-/// That the national portal takes no catalogue records.
 pub(super) const CATALOGUE_RECORD: Saying = Saying {
     message: words(
         "en dcat:CatalogRecord, som DCAT-AP-SE inte tillåter",
@@ -170,7 +167,6 @@ pub(super) const CATALOGUE_RECORD: Saying = Saying {
     ),
 };
 
-/// That one IRI is both who publishes and whom to ask.
 pub(super) const SHARED_CONTACT: Saying = Saying {
     message: words(
         "utgivaren och kontakten har samma IRI",
@@ -184,7 +180,6 @@ pub(super) const SHARED_CONTACT: Saying = Saying {
     remedy: words("ge kontakten en egen IRI", "give the contact an IRI of its own"),
 };
 
-/// That no form of a dataset of high value is said to be one.
 pub(super) const NO_HIGH_VALUE_FORM: Saying = Saying {
     message: words(
         "datamängden är särskilt värdefull enligt lag, men ingen distribution sägs omfattas",
@@ -201,7 +196,6 @@ pub(super) const NO_HIGH_VALUE_FORM: Saying = Saying {
     ),
 };
 
-/// That a category of the law is given without the law.
 pub(super) const CATEGORY_WITHOUT_LAW: Saying = Saying {
     message: words(
         "kategorin för särskilt värdefulla data är angiven, men inte lagen",

@@ -10,22 +10,22 @@ use dela_protocol::note::{Benefit, Note, NoteKind, RequestState};
 
 use super::{ComposeError, absolute, given, invalid, licence_iri, required, texts, web};
 
-/// The longest title, and any other line: more is a text.
+/// The maximum length of a title or another single-line field.
 const LINE_CHARS_MAX: usize = 200;
 
-/// The longest text: some pages, which every node keeps.
+/// The maximum length of the text. It is a few pages, because every node stores it.
 const TEXT_CHARS_MAX: usize = 10_000;
 
-/// How many datasets, agencies and themes a note can name, and how many pages.
+/// The maximum number of values in each list of IRIs or pages.
 const NAMED_MAX: usize = 20;
 
-/// Composes a note of `agency`. What it is about is named by IRIs.
+/// Composes a note of `agency`. Its subjects are identified by IRIs.
 pub fn note(new: &NewNote, agency: &AgencyId) -> Result<Note, ComposeError> {
     let is_answer = new.kind == NoteKind::Answer;
     let title =
         if is_answer { texts("title", &new.title)? } else { required("title", &new.title)? };
     let text = texts("text", &new.text)?;
-    // Who declines says why, and who has the data names them.
+    // An answer needs a text if it declines the request or names no dataset.
     let has_to_say =
         is_answer && (new.dataset.is_empty() || new.state == Some(RequestState::Declined));
     if has_to_say && text.is_empty() {
@@ -66,7 +66,7 @@ pub fn note(new: &NewNote, agency: &AgencyId) -> Result<Note, ComposeError> {
     Ok(note)
 }
 
-/// Reads addresses that are given.
+/// Parses each non-empty IRI with `read`, and enforces [`NAMED_MAX`].
 fn each(
     field: &'static str,
     iris: &[String],
@@ -105,7 +105,7 @@ fn benefit(new: &Benefit) -> Result<Benefit, ComposeError> {
     })
 }
 
-/// Makes an IRI from the agency and what the note says.
+/// Derives an IRI from the agency and the note's content.
 fn made_up(note: &Note, agency: &AgencyId) -> String {
     let mut hasher = blake3::Hasher::new();
     let mut part = |text: &str| {

@@ -25,21 +25,22 @@ use crate::vocabulary::{self, ckan};
 const SCHEMA: &str = "https://project-open-data.cio.gov/v1.1/schema";
 const MEDIA_TYPES: &str = "https://www.iana.org/assignments/media-types/";
 
-/// Its readers speak English; agencies here often do not.
+/// The order of preference: clients of this format expect English, but many agencies have only
+/// Swedish.
 const LANGUAGES: &[&str] = &["en", "sv"];
 
-/// How deep organisations may be parts of others: four are usual in the United States.
+/// The maximum depth of parent organisations. Four levels are usual in the United States.
 const ORGANIZATIONS_DEPTH_MAX: u8 = 8;
 
-/// Fields of Project Open Data that are lists also where they have one value.
+/// Project Open Data fields that are arrays even when they have one value.
 const LISTS: [&str; 2] = ["bureauCode", "programCode"];
 
-/// Writes the datasets of an agency with this name, served at this address.
+/// Writes the `data.json` of the agency named `agency`, to be served at the URL `address`.
 pub fn data_json(descriptions: &[Description], agency: &str, address: &str) -> Vec<u8> {
     let data: Vec<&Description> = descriptions.iter().filter(|one| is_data(one)).collect();
     let identifiers = Identifiers::of(&data);
-    // The end of the object is where the datasets go, one by one: all of them as values
-    // would take several times the room of the text.
+    // The datasets are appended to the text one at a time. Holding them all as JSON values would
+    // take several times as much memory.
     let mut text = json!({
         "@context": format!("{SCHEMA}/catalog.jsonld"),
         "@id": address,
@@ -67,11 +68,11 @@ fn is_data(description: &Description) -> bool {
         .any(|class| [term::DCAT_CLASS_DATASET, term::DCAT_DATASET_SERIES].contains(&class))
 }
 
-/// Under which identifier each dataset goes, by its IRI.
+/// The exported identifier of each dataset, by IRI.
 struct Identifiers<'a>(HashMap<&'a str, &'a str>);
 
 impl<'a> Identifiers<'a> {
-    /// Takes what a dataset calls itself, unless others do so too: then its IRI.
+    /// Uses each dataset's own identifier if it is unique, and otherwise its IRI.
     fn of(data: &[&'a Description]) -> Self {
         let own = |one: &&'a Description| {
             let entity = Node::Iri(one.iri().to_owned());
@@ -94,7 +95,7 @@ impl<'a> Identifiers<'a> {
     }
 }
 
-/// An object in the making; what is empty does not get into it.
+/// A JSON object under construction, which omits empty values.
 struct Fields(Map<String, Value>);
 
 impl Fields {
@@ -112,7 +113,7 @@ impl Fields {
     }
 }
 
-/// A node, and what a description says of it.
+/// A node and the description that contains it.
 struct Entity<'a> {
     description: &'a Description,
     node: Node,
@@ -171,7 +172,7 @@ impl Entity<'_> {
         let media_type = formats().find_map(|raw| vocabulary::media_type(raw));
         fields.one("mediaType", media_type.map(|iri| iri.replacen(MEDIA_TYPES, "", 1)));
         let format = form.format.iter().chain(&form.media_type).next();
-        // What is written in words stays so.
+        // A format that is not an IRI or a media type is kept as written.
         let named = |raw: &String| {
             if raw.contains('/') { vocabulary::format(raw).label } else { raw.clone() }
         };
@@ -181,7 +182,7 @@ impl Entity<'_> {
         Value::Object(fields.0)
     }
 
-    /// Adds what datasets and distributions have alike, and what is only known there.
+    /// Adds the fields common to datasets and distributions, and the Project Open Data properties.
     fn shared(&self, fields: &mut Fields) {
         fields.one("rights", self.said(term::DCTERMS_RIGHTS).into_iter().next());
         fields.one("conformsTo", self.said(term::DCTERMS_CONFORMS_TO).into_iter().next());
@@ -198,7 +199,7 @@ impl Entity<'_> {
         }
     }
 
-    /// Returns this organisation, and of which it is part.
+    /// Returns this organisation with its parent organisations.
     fn organization(&self, depth: u8) -> Option<Value> {
         let mut found = organization(&self.text(term::FOAF_NAME)?);
         let whole = self.below(SUB_ORGANIZATION_OF).next();
@@ -243,7 +244,7 @@ impl Entity<'_> {
         })
     }
 
-    /// Returns the values of a property; of a node without a name, its label.
+    /// Returns the values of a property as text. A blank node gives its label.
     fn said(&self, property: &str) -> Vec<String> {
         let objects = self.description.objects(&self.node, property).iter();
         let said = objects.filter_map(|object| match object {
@@ -256,7 +257,7 @@ impl Entity<'_> {
         said.collect()
     }
 
-    /// Returns a text in the language of the readers, if there is one.
+    /// Returns a property's text in the preferred language.
     fn text(&self, property: &str) -> Option<String> {
         let texts = self.description.objects(&self.node, property).iter();
         let texts: Vec<Text> = texts.filter_map(Text::of).collect();
@@ -268,21 +269,21 @@ fn organization(name: &str) -> Value {
     json!({ "@type": "org:Organization", "name": name })
 }
 
-/// Returns the one licence of a dataset: of its forms each may have another.
+/// Returns a dataset's licence, or `None` unless it and its distributions have exactly one.
 fn licence(resource: &Resource) -> Option<String> {
     let is_one = vocabulary::licences_of(resource).len() == 1;
     let licence = Some(ckan::licence_of(resource)).filter(|_| is_one)?;
     Some(licence.url.unwrap_or(licence.title))
 }
 
-/// Returns the tag of a language; what is a tag with a region stays as it is.
+/// Returns the tag of a language. A tag with a region is kept unchanged.
 fn language(raw: &str) -> String {
     let is_whole = raw.contains('-') && !raw.contains('/');
     let tag = vocabulary::language_tag(raw).filter(|_| !is_whole);
     tag.unwrap_or(raw).to_owned()
 }
 
-/// Returns whom to ask: the first who can be written to, else the first.
+/// Returns the first contact with an e-mail address, or else the first contact.
 fn contact(contacts: &[Contact]) -> Option<Value> {
     let contact = contacts.iter().find(|contact| !contact.email.is_empty());
     let contact = contact.or_else(|| contacts.first())?;
@@ -292,7 +293,7 @@ fn contact(contacts: &[Contact]) -> Option<Value> {
     (fields.0.len() > 1).then_some(Value::Object(fields.0))
 }
 
-/// Returns where data are about: a name, an IRI, or the corners of it.
+/// Returns the spatial coverage: a name, an IRI or a bounding box.
 fn place(resource: &Resource) -> Option<String> {
     let corners = |text: &String| {
         let Bounds { west, south, east, north } = Bounds::of(text)?;
@@ -302,7 +303,7 @@ fn place(resource: &Resource) -> Option<String> {
     named.or_else(|| resource.geometry.iter().find_map(corners))
 }
 
-/// Returns what JSON has for a value.
+/// Converts an RDF value to JSON, according to its datatype.
 fn value(object: &Object) -> Option<Value> {
     let text = object.text()?;
     let datatype = match object {

@@ -19,8 +19,8 @@ const ADMS_CLASS_IDENTIFIER: &str = "http://www.w3.org/ns/adms#Identifier";
 const SKOS_NOTATION: &str = "http://www.w3.org/2004/02/skos/core#notation";
 
 impl Document<'_> {
-    /// Says of each of these entries that its IRI identifies it. What its agency calls it
-    /// is said beside that, as DCAT-AP says other identifiers.
+    /// Sets each entry's `dcterms:identifier` to its IRI. The agency's own identifiers move to
+    /// `adms:identifier`, DCAT-AP's property for other identifiers.
     #[must_use]
     pub fn identified_by_iri<'b>(mut self, entries: impl IntoIterator<Item = &'b str>) -> Self {
         let entries: BTreeSet<&str> = entries.into_iter().collect();

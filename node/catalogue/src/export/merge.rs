@@ -7,22 +7,22 @@ use dela_protocol::description::{Description, LiteralKind, Node, Object, Subject
 
 use super::Document;
 
-/// A triple of a document; what did not change is borrowed.
+/// A triple of a document. Unchanged terms are borrowed.
 pub(super) type Triple<'a> = (Cow<'a, Node>, Cow<'a, str>, Cow<'a, Object>);
 
-/// How deep blank nodes may nest and still be recognised as equal. A contact
-/// with an address with a country is three deep.
+/// The maximum depth at which blank nodes are recognised as equal. A contact with an address with a
+/// country has depth three.
 const DEPTH_MAX: u32 = 16;
 
 pub(super) type Hash = [u8; 32];
 
-/// Gives names to blank nodes of a description.
+/// Assigns IRIs to the blank nodes of a description.
 pub(super) trait Namer {
-    /// Returns the blank nodes that get a name, and which.
+    /// Returns the IRIs of the blank nodes that get one.
     fn names(&self, description: &Description, trees: &mut Trees<'_>) -> HashMap<u32, String>;
 }
 
-/// Leaves every blank node without a name.
+/// Leaves all blank nodes blank.
 pub(super) struct Nameless;
 
 impl Namer for Nameless {
@@ -80,7 +80,7 @@ fn take(next: &mut u32) -> u32 {
     number
 }
 
-/// The blank nodes of a description that hang below an IRI like a tree.
+/// Hashes the blank nodes of a description that form trees below an IRI.
 pub(super) struct Trees<'a> {
     subjects: HashMap<&'a Node, &'a Subject>,
     /// How often each blank node is referred to.
@@ -100,8 +100,8 @@ impl<'a> Trees<'a> {
         Self { subjects, references, contents: HashMap::new() }
     }
 
-    /// Returns what identifies each of them: where it hangs and what it says.
-    /// Blank nodes without a key are like no other.
+    /// Returns a key for each such blank node, derived from its position and content. A blank node
+    /// without a key is never merged.
     fn keys(mut self) -> HashMap<u32, Hash> {
         let mut keys = HashMap::new();
         let names: Vec<&Node> = self.subjects.keys().copied().collect();
@@ -132,7 +132,7 @@ impl<'a> Trees<'a> {
         }
     }
 
-    /// Hashes what a blank node and those below it say; `None` if they are not a
+    /// Hashes the content of a blank node and its descendants. Returns `None` if they are not a
     /// tree.
     pub(super) fn content_of(&mut self, blank: u32) -> Option<Hash> {
         self.content(blank, 0)
@@ -183,7 +183,7 @@ impl<'a> Trees<'a> {
     }
 }
 
-/// Returns the blank nodes a subject refers to, and by what.
+/// Returns the blank nodes that a subject refers to, each with the predicate.
 fn blanks_below(subject: Option<&Subject>) -> impl Iterator<Item = (&str, u32)> {
     subject.into_iter().flat_map(|subject| &subject.properties).flat_map(|property| {
         property.objects.iter().filter_map(|object| match object {

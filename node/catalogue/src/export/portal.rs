@@ -25,12 +25,11 @@ use super::merge::{self, Namer, Trees, Triple};
 
 const VCARD: &str = "http://www.w3.org/2006/vcard/ns#";
 
-/// What says that one catalogue is part of another, in either direction.
+/// The properties that make one catalogue part of another, in either direction.
 const PARTS: [&str; 4] =
     [term::DCTERMS_HAS_PART, term::DCAT_CATALOG, term::DCAT_HAS_PART, term::DCTERMS_IS_PART_OF];
 
-/// Whose catalogue it is: for what the agency has not said in a catalogue of
-/// its own.
+/// The agency's details, from which a catalogue is generated if it has published none.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Agency {
     /// Its id.
@@ -39,13 +38,13 @@ pub struct Agency {
     pub iri: String,
     /// Its name.
     pub name: Vec<Text>,
-    /// What kind of publisher it is.
+    /// Its publisher type, as an IRI.
     pub kind: Option<String>,
-    /// The address at which its catalogue is served.
+    /// The URL at which its catalogue is served.
     pub address: String,
 }
 
-/// Makes the catalogue of what an agency has published.
+/// Builds the catalogue of an agency's published descriptions.
 pub fn catalogue<'a>(descriptions: &'a [Description], agency: &Agency) -> Document<'a> {
     let mut document = merge::merge(descriptions, &Names { agency: agency.id });
     drop_records(&mut document);
@@ -55,7 +54,7 @@ pub fn catalogue<'a>(descriptions: &'a [Description], agency: &Agency) -> Docume
     document
 }
 
-/// Returns the name of a thing without one: `what` it is, and what it says.
+/// Derives an IRI for a resource from its `kind` and its identifying `content`.
 fn name(agency: &AgencyId, what: &str, says: &[u8]) -> String {
     let mut hasher = blake3::Hasher::new();
     hasher.update(b"dela:portal\0").update(what.as_bytes()).update(b"\0").update(says);
@@ -63,7 +62,7 @@ fn name(agency: &AgencyId, what: &str, says: &[u8]) -> String {
     format!("urn:dela:{agency}:{}", hash.get(..32).unwrap_or_default())
 }
 
-/// Names the blank nodes that the harvester wants names for.
+/// Assigns IRIs to blank distributions, agents and contacts, as the harvester requires.
 struct Names {
     agency: AgencyId,
 }
@@ -90,8 +89,8 @@ impl Namer for Names {
             if what == "distribution" && says.as_ref().is_some_and(|says| taken.contains(says)) {
                 says = None;
             }
-            // What is like another, or no tree, is told apart by its number,
-            // which the importer gave it by what it says.
+            // A duplicate, or a node that is not a tree, is identified by its number instead. The
+            // importer derived that number from the node's content.
             let says =
                 says.unwrap_or_else(|| format!("{}\n{blank}", description.iri()).into_bytes());
             names.insert(*blank, name(&self.agency, what, &says));
@@ -101,7 +100,7 @@ impl Namer for Names {
     }
 }
 
-/// Returns what a distribution is known by: its dataset and its addresses.
+/// Returns the identifying content of a distribution: its dataset's IRI and its URLs.
 fn addresses(description: &Description, dataset: &Node, blank: u32) -> Option<Vec<u8>> {
     let node = Node::Blank(blank);
     let mut known = vec![dataset.iri()?];
@@ -111,7 +110,7 @@ fn addresses(description: &Description, dataset: &Node, blank: u32) -> Option<Ve
     (known.len() > 1).then(|| known.join("\n").into_bytes())
 }
 
-/// Leaves out catalogue records, and what refers to them.
+/// Removes catalogue records and all references to them.
 fn drop_records(document: &mut Document<'_>) {
     let is_record = |(_, predicate, object): &&Triple<'_>| {
         **predicate == *term::RDF_TYPE && object.text() == Some(term::DCAT_CATALOG_RECORD)
@@ -129,8 +128,8 @@ fn drop_records(document: &mut Document<'_>) {
     });
 }
 
-/// Gives a contact that is also a publisher a name of its own, and takes what
-/// is said of it as a contact along.
+/// Gives a contact that is also a publisher or creator its own IRI, and moves the vCard properties
+/// there.
 fn separate_contacts(document: &mut Document<'_>, agency: &AgencyId) {
     let values = |wanted: &[&str]| -> BTreeSet<String> {
         let of = |(_, predicate, object): &Triple<'_>| match &**object {
@@ -178,7 +177,7 @@ fn separate_contacts(document: &mut Document<'_>, agency: &AgencyId) {
             };
             triples.iter().any(is)
         };
-        // Only what the contact does not say itself.
+        // Copy only the properties that the contact lacks.
         let lacks: Vec<&str> = [term::VCARD_FN, term::VCARD_HAS_EMAIL, term::RDF_TYPE]
             .into_iter()
             .filter(|wanted| !says(&document.triples, wanted))
@@ -193,10 +192,10 @@ fn separate_contacts(document: &mut Document<'_>, agency: &AgencyId) {
     }
 }
 
-/// Which catalogues there are, and what they list.
+/// The catalogues of a document and their members.
 #[derive(Debug, Default)]
 struct Structure {
-    /// What is published beside catalogues, and whether it is a service.
+    /// The entries other than catalogues, each with whether it is a data service.
     entries: BTreeMap<String, bool>,
     /// The members of each catalogue.
     catalogues: BTreeMap<String, BTreeSet<String>>,
@@ -230,7 +229,7 @@ impl Structure {
         structure
     }
 
-    /// Takes in a triple about a catalogue.
+    /// Records a triple if it makes a catalogue or an entry part of a catalogue.
     fn link(&mut self, subject: &str, predicate: &str, object: &str) {
         let is_catalogue = |iri: &str| self.catalogues.contains_key(iri);
         if predicate == term::DCTERMS_IS_PART_OF && is_catalogue(subject) && is_catalogue(object) {
@@ -245,8 +244,8 @@ impl Structure {
         }
     }
 
-    /// Returns the main catalogue: one that is part of no other, the one that
-    /// lists the most, the first by its IRI.
+    /// Returns the main catalogue. It prefers one that is not part of another, then the one with
+    /// the most members, then the lowest IRI.
     fn main(&self) -> Option<&str> {
         self.catalogues
             .iter()
@@ -256,7 +255,8 @@ impl Structure {
             .map(|(iri, _)| iri.as_str())
     }
 
-    /// Makes the document say the structure it should have.
+    /// Rewrites the document to have one main catalogue, with the other non-empty ones as its parts
+    /// and every entry listed.
     fn settle(&self, document: &mut Document<'_>, agency: &Agency) {
         let main = self.main().unwrap_or(&agency.address).to_owned();
         let is_shown = |iri: &str| {
@@ -270,7 +270,7 @@ impl Structure {
                 let listed = self.entries.contains_key(object);
                 return is_shown(subject) && (!PARTS.contains(&&**predicate) || listed);
             }
-            // Nobody may list what is here but the catalogues that are here.
+            // Only catalogues in this document may list its entries.
             !matches!(&**predicate, term::DCAT_DATASET | term::DCAT_SERVICE)
                 || !self.entries.contains_key(object)
         });
@@ -287,8 +287,8 @@ impl Structure {
         }
     }
 
-    /// Describes the main catalogue of an agency that has described none, by
-    /// what is known: no licence, because nobody has given one.
+    /// Generates the main catalogue of an agency that has published none. It has no licence,
+    /// because the agency has not granted one.
     fn introduce(&self, document: &mut Document<'_>, main: &str, agency: &Agency) {
         let iri = |iri: &str| Object::Iri(iri.to_owned());
         document.say(main, term::RDF_TYPE, iri(term::DCAT_CLASS_CATALOG));
@@ -316,7 +316,7 @@ impl Structure {
     }
 }
 
-/// Whether a property of a catalogue lists what it offers.
+/// Returns whether a property of a catalogue lists its members.
 fn lists(predicate: &str) -> bool {
     matches!(predicate, term::DCAT_DATASET | term::DCAT_SERVICE)
         || (PARTS.contains(&predicate) && predicate != term::DCTERMS_IS_PART_OF)

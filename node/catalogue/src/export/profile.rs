@@ -18,7 +18,7 @@ use oxiri::Iri;
 use super::merge::Triple;
 use crate::vocabulary;
 
-/// In which words a catalogue is written.
+/// The application profile in which a catalogue is written.
 #[derive(
     Debug, Clone, Copy, Default, PartialEq, Eq, Hash, serde::Serialize, serde::Deserialize,
 )]
@@ -26,7 +26,7 @@ pub enum Profile {
     /// As it was published, which for Swedish agencies is DCAT-AP-SE.
     #[default]
     DcatApSe,
-    /// DCAT-AP 3.0.1, as portals elsewhere in Europe check it.
+    /// DCAT-AP 3.0.1, as other European portals validate it.
     DcatAp,
 }
 
@@ -43,7 +43,7 @@ impl Profile {
         }
     }
 
-    /// Puts triples, sorted by subject, into the words of this profile.
+    /// Translates triples, which must be sorted by subject, to this profile's vocabularies.
     pub(super) fn translate(self, triples: &mut Vec<Triple<'_>>, blanks: &mut u32) {
         match self {
             Self::DcatApSe => {}
@@ -65,7 +65,7 @@ const DCAT_SPATIAL_RESOLUTION: &str = "http://www.w3.org/ns/dcat#spatialResoluti
 const DCAT_TEMPORAL_RESOLUTION: &str = "http://www.w3.org/ns/dcat#temporalResolution";
 const SKOS_CONCEPT: &str = "http://www.w3.org/2004/02/skos/core#Concept";
 
-/// Properties whose values are addresses: a text that is one becomes an IRI.
+/// Properties whose values are URLs. A literal that is a URL becomes an IRI.
 const ADDRESSES: [&str; 8] = [
     term::DCAT_ACCESS_URL,
     term::DCAT_DOWNLOAD_URL,
@@ -77,8 +77,7 @@ const ADDRESSES: [&str; 8] = [
     "http://purl.org/dc/terms/source",
 ];
 
-/// Properties whose values are nodes, and what a node is that has no more than
-/// a label.
+/// Properties whose values must be nodes, each with the class of the node that replaces a literal.
 const NODES: [(&str, &str); 12] = [
     ("http://purl.org/dc/terms/accessRights", "http://purl.org/dc/terms/RightsStatement"),
     ("http://purl.org/dc/terms/accrualPeriodicity", "http://purl.org/dc/terms/Frequency"),
@@ -101,7 +100,7 @@ struct Translation<'a, 'b> {
 }
 
 impl<'a> Translation<'a, '_> {
-    /// Translates all that is said of one subject.
+    /// Translates the triples of one subject.
     fn subject(&mut self, said: &[Triple<'a>]) {
         for triple in said {
             let find: fn(&str) -> Option<String> = match &*triple.1 {
@@ -123,8 +122,7 @@ impl<'a> Translation<'a, '_> {
         self.media_type(said);
     }
 
-    /// Says the media type that the one format of a distribution has, where
-    /// there is none.
+    /// Adds the media type of a distribution that has exactly one format and no media type.
     fn media_type(&mut self, said: &[Triple<'a>]) {
         let values = |wanted: &'static str| {
             said.iter().filter(move |(_, predicate, _)| **predicate == *wanted)
@@ -143,7 +141,7 @@ impl<'a> Translation<'a, '_> {
         }
     }
 
-    /// Says a value that has no term.
+    /// Translates a value that has no vocabulary term.
     fn value(&mut self, triple: &Triple<'a>) {
         let (subject, predicate, object) = triple;
         let Object::Literal(literal) = &**object else {
@@ -184,7 +182,7 @@ fn theme(raw: &str) -> Option<String> {
     vocabulary::published::theme(raw).and_then(|theme| vocabulary::theme_iri(theme.code))
 }
 
-/// Returns a licence by its one address; what is of the EU's vocabulary stays.
+/// Returns the canonical IRI of a licence, or `None` to keep a term of the EU vocabulary.
 fn licence(raw: &str) -> Option<String> {
     if raw.starts_with("http://publications.europa.eu/resource/authority/licence/") {
         return None;
@@ -198,7 +196,7 @@ fn is_distribution(said: &[Triple<'_>]) -> bool {
     })
 }
 
-/// Returns the IRI that a text is, if it is an address on the web.
+/// Returns text as an IRI if it is an HTTP, HTTPS or FTP URL.
 fn node_named(text: &str) -> Option<String> {
     let text = text.trim();
     let is_address =
@@ -210,7 +208,7 @@ fn is_of(kind: &LiteralKind, datatype: &str) -> bool {
     matches!(kind, LiteralKind::Typed(iri) if iri.strip_prefix(term::XSD) == Some(datatype))
 }
 
-/// Returns the datatype that DCAT-AP expects of a property and that a text has.
+/// Returns the datatype that DCAT-AP expects for a property, if the text is valid for it.
 fn datatype(predicate: &str, text: &str) -> Option<&'static str> {
     let text = text.trim();
     let digits = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
@@ -240,9 +238,9 @@ fn datatype(predicate: &str, text: &str) -> Option<&'static str> {
     }
 }
 
-/// Returns which kind of date a text is: a year, a month, a day or a moment.
+/// Returns the XML Schema date type that text looks like.
 fn date(text: &str) -> Option<&'static str> {
-    // Every digit is as good as another here: `0000-00-00`.
+    // Only the pattern matters here, so every digit becomes a zero: `0000-00-00`.
     let shape: String = text.chars().map(|c| if c.is_ascii_digit() { '0' } else { c }).collect();
     match shape.as_str() {
         "0000" => Some("gYear"),

@@ -14,12 +14,11 @@ use oxrdf::{BlankNode, Dataset, GraphName, Literal, NamedNode, NamedOrBlankNode,
 
 use crate::rdf::{Graph, TermId};
 
-/// How much telling apart the blank nodes of one part may cost, in steps of
-/// some microseconds: a chain of 150 nodes that all look alike, or eight such
-/// nodes around one, take a second or two.
+/// The maximum cost of canonicalising one entry, in steps of a few microseconds. A chain of 150
+/// similar blank nodes, or eight of them around one, takes a second or two.
 const STEPS_MAX: u64 = 4_000_000;
 
-/// Blank nodes that would take too long to tell apart.
+/// The blank nodes would take too long to canonicalise.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Entangled;
 
@@ -54,8 +53,8 @@ pub(super) fn number(
         .collect())
 }
 
-/// Returns a text that is the same for equal graphs: canonical N-Quads, with
-/// the number `entity` got in front.
+/// Returns a text that is equal for isomorphic graphs: the canonical number of `entity`, followed
+/// by the sorted canonical triples.
 pub(super) fn text(
     graph: &Graph,
     entity: TermId,
@@ -92,7 +91,7 @@ fn spelled(term: &Object) -> String {
     }
 }
 
-/// Numbers depend only on triples with blank nodes.
+/// Selects the triples with blank nodes. The numbering depends on no others.
 fn with_blank_nodes(graph: &Graph, triples: &[[TermId; 3]]) -> Vec<[TermId; 3]> {
     let touches =
         |[subject, _, object]: &[TermId; 3]| graph.is_blank(*subject) || graph.is_blank(*object);
@@ -127,12 +126,11 @@ fn dataset(graph: &Graph, triples: &[[TermId; 3]]) -> Dataset {
     dataset
 }
 
-/// Estimates from above how much RDFC-1.0 would have to do.
+/// Returns an upper bound on the cost of RDFC-1.0.
 ///
-/// Blank nodes that differ in what is said of them directly cost one hash. Those
-/// that do not are compared by following their references to each other: from
-/// each of the `n` that hang together all the others are visited, once for each
-/// order in which references that look alike can be followed.
+/// A blank node whose own triples are unique costs one hash. The others are compared by following
+/// their references to each other: each of `n` connected nodes visits all the others, once for each
+/// permutation of similar references.
 fn steps(graph: &Graph, triples: &[[TermId; 3]]) -> u64 {
     let looks = looks(graph, triples);
     let mut alike: HashMap<u64, u32> = HashMap::new();
@@ -176,11 +174,11 @@ fn steps(graph: &Graph, triples: &[[TermId; 3]]) -> u64 {
     steps
 }
 
-/// How each blank node looks from what is said of it directly.
+/// Hashes each blank node's own triples, like the first-degree hash of RDFC-1.0.
 fn looks(graph: &Graph, triples: &[[TermId; 3]]) -> HashMap<TermId, u64> {
     let mut said: HashMap<TermId, Vec<u64>> = HashMap::new();
     for [subject, predicate, object] in triples {
-        // Other blank nodes look all the same; the node itself is told apart.
+        // All other blank nodes hash alike, and differently from the node itself.
         let view = |me: TermId, term: TermId| match (graph.is_blank(term), term == me) {
             (false, _) => (0_u8, term),
             (true, true) => (1, 0),

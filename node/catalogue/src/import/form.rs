@@ -4,23 +4,23 @@ use core::fmt;
 
 use crate::rdf::Format;
 
-/// A form of a catalogue: RDF, or another that is mapped to it.
+/// A catalogue format: RDF, or another format that is mapped to it.
 #[derive(
     Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize,
 )]
 pub enum Form {
-    /// DCAT, in one of the formats of RDF.
+    /// DCAT in an RDF syntax.
     Rdf(Format),
     /// DCAT-US 1.1, the `data.json` of the United States.
     DcatUs,
-    /// What CKAN's Action API answers: packages as JSON.
+    /// JSON packages from CKAN's Action API.
     Ckan,
     /// A DCAT-AP Feed: a stream of changes (LDES).
     Feed,
 }
 
 impl Form {
-    /// Every form there is.
+    /// All formats.
     pub const ALL: [Self; 9] = [
         Self::Rdf(Format::Turtle),
         Self::Rdf(Format::RdfXml),
@@ -44,13 +44,13 @@ impl Form {
         }
     }
 
-    /// Finds the form of this name, as in the API.
+    /// Returns the format with this API name.
     pub fn from_name(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|form| form.name() == name)
     }
 
-    /// Returns how it identifies what has no IRI: by an identifier of its own,
-    /// so that nobody needs to be warned.
+    /// Returns whether the format identifies entries by identifiers, so that a missing IRI needs no
+    /// warning.
     pub(super) fn has_identifiers(self) -> bool {
         matches!(self, Self::DcatUs | Self::Ckan)
     }

@@ -31,57 +31,57 @@ mod unlinked;
 pub use csw::{is_unfiltered_geodata, with_owner};
 pub use error::HarvestError;
 
-/// What is asked for: any form that is read, the richest first.
+/// The `Accept` header: all supported formats, in order of preference.
 const ACCEPT: &str = "text/turtle, application/trig;q=0.9, application/rdf+xml;q=0.9, \
                       application/ld+json;q=0.8, application/n-triples;q=0.7, \
                       application/json;q=0.5, */*;q=0.1";
 
-/// The most documents that one harvest asks for: 100,000 datasets in pages of
-/// ten, the smallest that portals are known to cut.
+/// The maximum number of requests in one harvest. It allows 100,000 datasets in pages of ten, the
+/// smallest page size known from portals.
 const DOCUMENTS_MAX: u64 = 10_000;
 
-/// The most bytes of all documents together: eight of the longest files. A feed
-/// repeats what it says of an entity each time it changes.
+/// The maximum total size of a harvest: eight files of the maximum size. A feed repeats an entity's
+/// description each time it changes.
 const BYTES_MAX: u64 = 8 * FILE_BYTES_MAX as u64;
 
-/// How often a harvest begins anew because the catalogue changed meanwhile.
+/// The maximum number of attempts if the catalogue changes during the harvest.
 const ATTEMPTS_MAX: u32 = 3;
 
-/// How to read an address.
+/// Options for harvesting a URL.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct HarvestOptions {
-    /// What it is; found from what it answers if nobody says.
+    /// The kind of source. By default it is detected from the URL and the response.
     pub kind: SourceKind,
 }
 
-/// What an address has.
+/// The outcome of a harvest.
 #[derive(Debug)]
 pub enum Harvested {
-    /// The same as the last time.
+    /// The source has not changed since the last harvest.
     NotModified,
-    /// This.
+    /// The source was read.
     Read(Box<Harvest>),
 }
 
-/// What was read of an address, all of it.
+/// A complete harvest.
 #[derive(Debug)]
 pub struct Harvest {
     /// The catalogue.
     pub imported: Imported,
-    /// What to recognise it by next time; nothing if it is more than one
-    /// document, because one that is unchanged says nothing about the others.
+    /// The validators for the next harvest. They are empty if there were several documents, because
+    /// an unchanged first page does not imply that the others are unchanged.
     pub validators: Validators,
-    /// The document, for findings with lines; empty if it is more than one.
+    /// The document, for locating findings. It is empty if there were several.
     pub body: Vec<u8>,
-    /// How many documents were asked for.
+    /// The number of requests.
     pub documents: u64,
-    /// How many bytes they had.
+    /// The total size of the responses.
     pub bytes: u64,
 }
 
-/// Reads what an address offers, for `agency`, which names what has no IRI.
+/// Harvests the catalogue at a URL. Entities without an IRI get one under `agency`.
 ///
-/// `known` is what a harvest returned earlier. Blocks until all is read.
+/// `known` holds the validators of the previous harvest. This blocks until all pages are read.
 pub fn harvest(
     fetch: &dyn Fetch,
     address: &str,
@@ -91,7 +91,8 @@ pub fn harvest(
 ) -> Result<Harvested, HarvestError> {
     let read = harvest_annotated(fetch, address, options, known, agency)?;
     let Some((harvest, annotations)) = read else { return Ok(Harvested::NotModified) };
-    // The result has no place for the warning, so a part would be taken for the whole.
+    // The result cannot carry the warning, so a partial harvest would be mistaken for a complete
+    // one.
     csw::refuse_incomplete(address, &annotations)?;
     let imported = super::refuse_all_private(&harvest.imported)
         .and_then(|()| crate::inventory::as_new(harvest.imported, agency))
@@ -123,14 +124,14 @@ pub(crate) fn harvest_annotated(
     Ok(Some((harvest, annotations)))
 }
 
-/// A whole catalogue, not divided yet.
+/// A whole catalogue, not yet split into entries.
 struct Whole {
     page: Page,
     validators: Validators,
     body: Vec<u8>,
 }
 
-/// Finds out what an address is, and reads all of it.
+/// Detects the kind of source and reads all of it. Returns `None` if it has not changed.
 fn whole(
     session: &mut Session<'_>,
     address: &str,
@@ -185,8 +186,8 @@ fn whole(
     }))
 }
 
-/// Whether a document is a feed. One that came without named graphs is asked for
-/// again in a format that has them.
+/// Returns whether a document is a feed. One that arrived in a format without named graphs is
+/// fetched again in a format that has them.
 fn is_feed(
     session: &mut Session<'_>,
     document: &mut Document,
@@ -223,8 +224,8 @@ fn document_page(document: &Document, options: &HarvestOptions) -> Result<Page, 
         .map_err(|error| HarvestError::Import { address: document.address.clone(), error })
 }
 
-/// Finds the form of a document. Its first characters tell XML and JSON for
-/// certain, which servers often name wrongly; the rest is as the server says.
+/// Returns the format that a document's media type or file name states. Returns `None` for XML and
+/// JSON, which servers often mislabel and which are reliably detected from the content.
 fn form(document: &Document) -> Option<Form> {
     match Format::sniff(&document.body) {
         Format::RdfXml | Format::JsonLd => None,
@@ -254,12 +255,12 @@ impl Response {
     }
 }
 
-/// The questions of one harvest.
+/// Sends the requests of one harvest and enforces its limits.
 struct Session<'a> {
     fetch: &'a dyn Fetch,
     documents: u64,
     bytes: u64,
-    /// What had to be replaced in answers that are no catalogue by themselves.
+    /// Warnings about characters that were replaced in API responses.
     remarks: Vec<Remark>,
     /// The warning about the first response whose encoding was guessed.
     guessed: Option<rdf::Notice>,
@@ -270,7 +271,7 @@ impl<'a> Session<'a> {
         Self { fetch, documents: 0, bytes: 0, remarks: Vec::new(), guessed: None }
     }
 
-    /// Asks for a document; `None` if what is known of it is still so.
+    /// Fetches a document. Returns `None` if it matches the validators in `known`.
     fn get(
         &mut self,
         address: &str,
@@ -296,7 +297,7 @@ impl<'a> Session<'a> {
         }
     }
 
-    /// Asks for a document that nothing is known of.
+    /// Fetches a document unconditionally.
     fn document(&mut self, address: &str, accept: &str) -> Result<Document, HarvestError> {
         Ok(self.response(address, accept)?.document)
     }
@@ -307,7 +308,7 @@ impl<'a> Session<'a> {
     }
 }
 
-/// A server that says that nothing changed, without having been asked.
+/// Returns the error for a 304 response to an unconditional request.
 fn unasked(address: &str) -> HarvestError {
     FetchError::Status { address: address.to_owned(), status: 304, retry_after: None }.into()
 }

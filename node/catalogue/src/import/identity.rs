@@ -35,7 +35,7 @@ struct Key {
     properties: &'static [&'static str],
 }
 
-/// The keys, the best first.
+/// The keys, in order of preference.
 const KEYS: [Key; 4] = [
     Key { name: "identifier", of_distributions: false, properties: &[term::DCTERMS_IDENTIFIER] },
     Key {
@@ -51,9 +51,8 @@ const KEYS: [Key; 4] = [
     Key { name: "title", of_distributions: false, properties: &[term::DCTERMS_TITLE] },
 ];
 
-/// Gives every entity without an IRI one, everywhere in the graph. Returns a
-/// warning for each, but for those with an identifier where the form has
-/// `identifiers` in place of IRIs.
+/// Assigns an IRI to every entity that lacks one, throughout the graph, and returns a warning for
+/// each. If the format uses `identifiers` instead of IRIs, entities named by identifier get none.
 pub(super) fn name(
     graph: &mut Graph,
     entities: &Entities,
@@ -120,7 +119,7 @@ fn iri(agency: &AgencyId, from: &str, value: &str) -> String {
     format!("urn:dela:{agency}:{}", hash.get(..32).unwrap_or_default())
 }
 
-/// What the unnamed entities have of one key.
+/// The values of one key for all unnamed entities.
 #[derive(Default)]
 struct Values {
     of: HashMap<TermId, String>,
@@ -128,13 +127,13 @@ struct Values {
 }
 
 impl Values {
-    /// Returns the value of an entity that shares it with nobody.
+    /// Returns an entity's value if no other entity has it.
     fn unique(&self, entity: TermId) -> Option<&str> {
         let value = self.of.get(&entity)?;
         (self.sharing.get(value)?.len() == 1).then_some(value)
     }
 
-    /// Returns the value of an entity if all who share it are the same.
+    /// Returns an entity's value if all entities that share it are identical.
     fn twins(&self, entity: TermId, contents: &HashMap<TermId, String>) -> Option<&str> {
         let value = self.of.get(&entity)?;
         let content = contents.get(&entity)?;
@@ -216,7 +215,7 @@ impl<'a> Subjects<'a> {
             .min()
     }
 
-    /// Returns everything that is said about an entity, in canonical form.
+    /// Returns all statements about an entity or referring to it, in canonical form.
     fn content(&self, entity: TermId, entities: &Entities) -> Result<String, ImportError> {
         let mut seen = BTreeSet::from([entity]);
         let mut to_do = vec![entity];

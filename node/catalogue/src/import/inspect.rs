@@ -80,7 +80,7 @@ const NOT_IN_XML: NoticeKind = NoticeKind {
     ),
 };
 
-/// Returns the warnings about a divided graph.
+/// Returns the warnings about a graph that has been split into entries.
 pub(super) fn notices(graph: &Graph, entities: &Entities, parts: &Parts) -> Vec<Notice> {
     let all = listed(graph, entities).chain(shared(graph, entities));
     Notice::first_of_each_kind(all.chain(of_terms(graph, parts)))

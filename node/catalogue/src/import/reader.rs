@@ -25,14 +25,14 @@ pub(super) mod paging;
 
 use paging::Paging;
 
-/// A document, read.
+/// A parsed document.
 #[derive(Debug)]
 pub(super) struct Page {
     pub(super) form: Form,
     pub(super) graph: Graph,
-    /// What was in it and is not in the graph.
+    /// The triples that were removed from the graph, such as page links.
     pub(super) left_out: NotCarried,
-    /// How it says it belongs to others.
+    /// Its pagination metadata.
     pub(super) paging: Paging,
 }
 
@@ -74,8 +74,8 @@ fn inventory_page(bytes: &[u8], options: &ImportOptions) -> Result<Option<Page>,
 
 /// Reads a decoded document.
 ///
-/// A format of RDF is only a guess, by a name or by what a server says: what cannot be
-/// read so is read as what it looks like.
+/// A stated RDF syntax comes from a file name or a media type and may be wrong. If parsing fails,
+/// the syntax detected from the content is tried.
 fn text_page(text: &str, options: &ImportOptions) -> Result<Page, ImportError> {
     let bytes = text.as_bytes();
     let base = options.base.as_deref();
@@ -103,7 +103,8 @@ fn text_page(text: &str, options: &ImportOptions) -> Result<Page, ImportError> {
     }
     let (format, named) = match rdf::parse_named(bytes, format, base) {
         Err(error) if format != looks => match rdf::parse_named(bytes, looks, base) {
-            // What looks like nothing at all is tried as Turtle.
+            // Turtle is the fallback for unrecognised content, so its error counts only if it is
+            // further into the file.
             Err(other) if looks == Format::Turtle && other.line <= error.line => Err(error)?,
             read => (looks, read?),
         },
@@ -122,8 +123,8 @@ pub(super) fn named(bytes: &[u8], format: Format, base: &str) -> Result<NamedGra
     rdf::parse_named(bytes, format, Some(base))
 }
 
-/// Whether a document may be a page of a feed, by a name that all feeds have in
-/// them. Cheap.
+/// Returns whether a document mentions a namespace that every feed uses. This is a cheap test
+/// before parsing.
 pub(super) fn names_feed(bytes: &[u8]) -> bool {
     let names: [&[u8]; 2] = [b"w3id.org/ldes#", b"w3id.org/tree#"];
     names.iter().any(|name| bytes.windows(name.len()).any(|window| window == *name))
@@ -134,7 +135,8 @@ pub(super) fn is_feed(page: &NamedGraphs) -> bool {
     feed::is_feed(&page.graph)
 }
 
-/// Reads a document that is the whole catalogue, or is taken for it.
+/// Reads a document as the whole catalogue. One page of several is an error, or a warning if
+/// `options.is_whole` is set.
 pub(super) fn whole(bytes: &[u8], options: &ImportOptions) -> Result<Page, ImportError> {
     let mut page = page(bytes, options)?;
     let (error, remark) = if let Some(next) = page.paging.next.take() {

@@ -11,9 +11,9 @@ use dela_protocol::record::RecordKind;
 use super::{ImportError, count};
 use crate::rdf::{self, Graph, TermId};
 
-/// The classes that become records, the most specific first: what is typed as
-/// several of them is the first. (A series is also a dataset, and so is a
-/// catalogue by its class; whoever types it both ways means the dataset.)
+/// The classes that become records, in order of precedence for a subject that has several. A series
+/// and a catalogue are subclasses of dataset, but a subject that is explicitly typed as both
+/// catalogue and dataset is meant as a dataset.
 const CLASSES: [(&str, RecordKind); 4] = [
     (term::DCAT_DATASET_SERIES, RecordKind::DatasetSeries),
     (term::DCAT_CLASS_DATASET, RecordKind::Dataset),
@@ -21,7 +21,7 @@ const CLASSES: [(&str, RecordKind); 4] = [
     (term::DCAT_CLASS_CATALOG, RecordKind::Catalogue),
 ];
 
-/// By what a catalogue lists its members.
+/// The properties by which a catalogue lists its members.
 const MEMBERSHIP: [&str; 6] = [
     term::DCAT_DATASET,
     term::DCAT_SERVICE,
@@ -33,22 +33,23 @@ const MEMBERSHIP: [&str; 6] = [
 
 const FOAF_PRIMARY_TOPIC: &str = "http://xmlns.com/foaf/0.1/primaryTopic";
 
-/// What leads from a concept to the whole vocabulary it belongs to, which is no
-/// part of a dataset and is found by its IRI. One without an IRI is nowhere else.
+/// The properties that link a concept and its vocabulary. They are not followed, because a
+/// vocabulary is not part of a dataset and can be found by its IRI. A blank vocabulary exists
+/// nowhere else, so it is included.
 const TO_VOCABULARY: [&str; 3] = [
     "http://www.w3.org/2004/02/skos/core#inScheme",
     "http://www.w3.org/2004/02/skos/core#topConceptOf",
     "http://www.w3.org/2004/02/skos/core#hasTopConcept",
 ];
 
-/// How many subjects that are not carried are named.
+/// The maximum number of omitted subjects that a report lists.
 const SUBJECTS_NAMED_MAX: usize = 100;
 
-/// How many more triples all records may have than the file, for what they
-/// share: a publisher and a contact in each dataset are a third more.
+/// The maximum ratio of triples in all records to triples in the file. Copying a shared publisher
+/// and contact into each dataset adds about a third.
 const SHARED_FACTOR_MAX: usize = 4;
 
-/// So many triples are allowed in any case.
+/// The number of triples that is allowed regardless of that ratio.
 const SHARED_TRIPLES_FREE: usize = 1_000_000;
 
 /// The subjects that become records.
@@ -84,7 +85,7 @@ impl Entities {
         self.0.is_empty()
     }
 
-    /// Returns how many there are that a catalogue would list.
+    /// Returns the number of entities other than catalogues.
     pub(super) fn members(&self) -> u64 {
         count(self.0.values().filter(|kind| **kind != RecordKind::Catalogue).count())
     }
@@ -98,7 +99,7 @@ impl Entities {
     }
 }
 
-/// The part of a graph that becomes one record.
+/// The triples that become one record.
 #[derive(Debug)]
 pub(super) struct Part {
     pub(super) entity: TermId,
@@ -106,15 +107,15 @@ pub(super) struct Part {
     pub(super) triples: Vec<[TermId; 3]>,
 }
 
-/// A graph, divided.
+/// A graph that has been split into records.
 #[derive(Debug)]
 pub(super) struct Parts {
     pub(super) entries: Vec<Part>,
-    /// What is reached from no entry.
+    /// The triples that are not reachable from any entry.
     pub(super) rest: Vec<[TermId; 3]>,
 }
 
-/// Divides a graph whose entities all have IRIs.
+/// Splits a graph whose entities all have IRIs.
 pub(super) fn split(graph: &Graph, entities: &Entities) -> Result<Parts, ImportError> {
     let mut walk = Walk::new(graph, entities);
     let mut entries = Vec::new();
@@ -136,15 +137,15 @@ pub(super) fn split(graph: &Graph, entities: &Entities) -> Result<Parts, ImportE
 struct Walk<'a> {
     graph: &'a Graph,
     entities: &'a Entities,
-    /// Where the triples of each subject begin; one more than there are terms.
+    /// The index of each term's first triple as a subject, followed by the number of triples.
     starts: Vec<usize>,
-    /// For each subject, the entity that last took it.
+    /// For each subject, the last entity that included it.
     taken_by: Vec<Option<TermId>>,
     /// Triples in which a catalogue lists a member, by the member.
     membership: HashMap<TermId, Vec<[TermId; 3]>>,
     /// The same, as a set: they are left out of the catalogue.
     listed: BTreeSet<[TermId; 3]>,
-    /// Catalogue records, by what they are about.
+    /// The catalogue records, by their primary topic.
     records: HashMap<TermId, Vec<TermId>>,
     is_record: BTreeSet<TermId>,
     to_vocabulary: Vec<TermId>,
@@ -259,7 +260,7 @@ impl<'a> Walk<'a> {
         Ok(triples)
     }
 
-    /// Whether what a triple refers to belongs to what refers to it.
+    /// Returns whether a triple's object belongs in the same record as its subject.
     fn leads_on(&self, predicate: TermId, object: TermId) -> bool {
         !self.triples_of(object).is_empty()
             && self.entities.kind(object).is_none()
@@ -267,12 +268,12 @@ impl<'a> Walk<'a> {
             && (!self.to_vocabulary.contains(&predicate) || self.graph.is_blank(object))
     }
 
-    /// Marks a subject as taken; returns whether it was not yet.
+    /// Marks a subject as included in `entity`. Returns false if it already was.
     fn take(&mut self, subject: TermId, entity: TermId) -> bool {
         self.taken_by.get_mut(subject as usize).is_some_and(|by| by.replace(entity) != Some(entity))
     }
 
-    /// Returns the triples that no entity took.
+    /// Returns the triples that no entity includes.
     fn rest(&self) -> Vec<[TermId; 3]> {
         let taken =
             |subject: &TermId| self.taken_by.get(*subject as usize).is_some_and(Option::is_some);
@@ -281,7 +282,7 @@ impl<'a> Walk<'a> {
 }
 
 impl Parts {
-    /// Returns how many subjects of a class are carried.
+    /// Counts the subjects of a class in all entries.
     pub(super) fn instances(&self, graph: &Graph, class: &'static str) -> usize {
         let ids = graph.find(&[term::RDF_TYPE, class]);
         let (Some(rdf_type), Some(class)) = (ids.get(term::RDF_TYPE), ids.get(class)) else {
@@ -303,7 +304,7 @@ impl Parts {
                 *class = graph.iri(*object);
             }
         }
-        // What is referred to and not carried is a vocabulary: see `leads_on`.
+        // A subject that is referred to but not included is a vocabulary: see `leads_on`.
         let carried = self.entries.iter().flat_map(|part| &part.triples);
         let referred: BTreeSet<TermId> =
             carried.map(|[.., object]| *object).filter(|one| classes.contains_key(one)).collect();
@@ -328,7 +329,7 @@ impl Parts {
     }
 }
 
-/// Says which types there are in a graph without datasets.
+/// Summarises the types in a graph without datasets, for the error message.
 pub(super) fn found_instead(graph: &Graph) -> String {
     /// Enough to see what kind of file it is.
     const NAMED_MAX: usize = 5;

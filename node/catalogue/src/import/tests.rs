@@ -1,6 +1,6 @@
 //! Tests of splitting a graph into records.
 
-#![expect(clippy::format_collect, reason = "what tests make up may be made slowly")]
+#![expect(clippy::format_collect, reason = "speed does not matter for generated test input")]
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -221,7 +221,7 @@ fn what_is_just_allowed_takes_bounded_time() {
     }
 }
 
-// The same graph, however it is written.
+// Equal graphs give equal bytes, regardless of serialisation.
 
 /// Writes triples as N-Triples with other labels.
 fn labelled(triples: &[(String, String, String)], salt: u32) -> String {
@@ -276,7 +276,7 @@ proptest! {
     }
 }
 
-// Losslessness, proven by canonicalising what went in and what came out.
+// Losslessness, checked by canonicalising the input and the output.
 
 fn canonical_lines(triples: impl IntoIterator<Item = Triple>) -> BTreeSet<String> {
     let blank = |number: u32| BlankNode::new(format!("b{number}")).unwrap();
@@ -309,8 +309,8 @@ fn canonical_lines(triples: impl IntoIterator<Item = Triple>) -> BTreeSet<String
     graph.iter().map(|triple| triple.to_string()).collect()
 }
 
-/// Proves that every triple is in an entry or in what is not carried, and that
-/// each description is isomorphic to its part of the file.
+/// Asserts that every triple is in an entry or counted as omitted, and that each description is
+/// isomorphic to its part of the file.
 fn assert_lossless(bytes: &[u8], format: Format, name: &str) {
     let mut graph = rdf::parse(bytes, format, None).unwrap();
     let triples = graph.len();
@@ -339,14 +339,14 @@ fn assert_lossless(bytes: &[u8], format: Format, name: &str) {
     }
 }
 
-/// Returns the paths of all that is in a folder.
+/// Returns the paths in a folder.
 fn entries(folder: &Path) -> Vec<PathBuf> {
     let entries = std::fs::read_dir(folder)
         .unwrap_or_else(|error| panic!("{} cannot be read: {error}", folder.display()));
     entries.map(|entry| entry.expect("a folder can be read to its end").path()).collect()
 }
 
-/// Proves it for every catalogue that can be read in a folder of each corpus.
+/// Asserts losslessness for every parsable catalogue in the named folder of each corpus.
 fn folder_is_lossless(name: &str) {
     for folder in corpus::folders() {
         let mut proven = 0;
@@ -404,8 +404,7 @@ fn one_page_of_several_is_refused_as_a_file_unless_it_is_meant() {
 fn feeds_come_out_as_expected() {
     let small = corpus::folders().swap_remove(0).join("feeds");
     assert_eq!(feeds_in(&small), 3);
-    // DIGG's cases (`diggsweden/LDES-DCAT-AP-test-cases`), where the variable names
-    // the folder they are in.
+    // The variable names the folder with DIGG's cases (`diggsweden/LDES-DCAT-AP-test-cases`).
     if let Some(folder) = std::env::var_os("DELA_FEED_CASES") {
         assert!(feeds_in(Path::new(&folder)) >= 26);
     }
@@ -420,17 +419,17 @@ fn feeds_in(folder: &Path) -> usize {
     cases.len()
 }
 
-/// Tries a case: what was there before is told as changes of its own, and what comes
-/// out is what the case expects.
+/// Runs one case. It replays `before.ttl` as Create activities, adds the feed, and compares the
+/// result with `after.ttl`.
 fn feed_comes_out(case: &Path) {
     let file = |name: &str| std::fs::read(case.join(name)).expect("a case has three files");
     let graph = |name: &str| {
-        rdf::parse(&file(name), Format::Turtle, None).expect("what a case compares is Turtle")
+        rdf::parse(&file(name), Format::Turtle, None).expect("the expected graphs are Turtle")
     };
     let told = |(subject, predicate, object): Triple| {
         let entity = subject.iri().unwrap_or("urn:blank").to_owned();
         let line = rdf::write([(&subject, predicate.as_str(), &object)], Format::NTriples);
-        let line = String::from_utf8(line).expect("what we write is UTF-8");
+        let line = String::from_utf8(line).expect("serialised RDF is UTF-8");
         let stream = "https://www.w3.org/ns/activitystreams#";
         format!(
             "{} <urn:before:{entity}> .\n<urn:before:{entity}> <{}> <{stream}Create> .\n\
@@ -443,9 +442,9 @@ fn feed_comes_out(case: &Path) {
     let base = "https://example.org/feed";
     let mut feed = reader::feed::Feed::default();
     let before = reader::named(text.as_bytes(), Format::NQuads, base).unwrap_or_default();
-    feed.add(&before, 0).expect("what was there before is a feed");
+    feed.add(&before, 0).expect("the initial state is a valid feed");
     let page = reader::named(&file("feed.trig"), Format::TriG, base).expect("a feed can be read");
-    feed.add(&page, 1).expect("a feed has what it must have");
+    feed.add(&page, 1).expect("the feed is valid");
     let came = canonical_lines(feed.finish().expect("a feed is a catalogue").graph.triples());
     assert_eq!(came, canonical_lines(graph("after.ttl").triples()), "{}", case.display());
 }

@@ -1,7 +1,7 @@
 //! Limits the time and the memory of a merge, which runs in the node's own process.
 //!
-//! A short row can ask for hundreds of distributions, and each repeats the row's URL. The limits of
-//! the file therefore do not bound the result.
+//! A short row can generate hundreds of distributions, and each repeats the row's URL. The limits
+//! of the file therefore do not bound the result.
 
 use core::cell::Cell;
 
@@ -9,7 +9,7 @@ use dela_protocol::description::{Description, Object};
 
 use crate::rdf::{FILE_TEXT_BYTES_MAX, ParseError};
 
-/// The maximum number of values in edited lists and distributions: ten for each of the most rows.
+/// The maximum number of values in edited lists and distributions: ten per row at the row limit.
 const VALUES_MAX: usize = 10 * super::ROWS_MAX;
 
 /// The amount that a merge has used, and its limits.

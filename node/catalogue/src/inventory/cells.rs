@@ -6,7 +6,7 @@
 use dela_tables::spreadsheet_field;
 use unicode_normalization::UnicodeNormalization as _;
 
-/// Stands for a distribution without a value, in a cell that has one line for each.
+/// The placeholder for a distribution without a value, in a cell that has one line for each.
 pub(super) const NONE: &str = "–";
 
 /// The maximum length of a cell, in UTF-16 code units. Excel allows 32,767.
@@ -15,7 +15,7 @@ pub(super) const CELL_CHARS_MAX: usize = 32_700;
 /// The maximum number of values or lines in a cell. Each is compared with the published ones.
 pub(super) const VALUES_MAX: usize = 500;
 
-/// The most parts that commas divide the label of a concept into.
+/// The maximum number of comma-separated parts in a concept's label.
 const LABEL_PARTS_MAX: usize = 4;
 
 /// Returns the letters and digits of a text, in lower case and without accents.
@@ -54,7 +54,7 @@ pub(super) fn unescape(text: &str) -> &str {
     text.strip_prefix('\'').filter(|_| is_escaped(text)).unwrap_or(text)
 }
 
-/// Returns whether a cell has no value, as people write that.
+/// Returns whether a cell is empty or has a common placeholder for no value.
 pub(super) fn is_none(text: &str) -> bool {
     ["", "-", NONE, "—", "n/a"].iter().any(|none| text.eq_ignore_ascii_case(none))
 }

@@ -1,6 +1,6 @@
 //! Reads dates as people type them and as spreadsheets save them.
 //!
-//! Invariant: a date that has two readings is rejected.
+//! Invariant: an ambiguous date is rejected.
 
 use dela_protocol::description::Object;
 use time::Date;

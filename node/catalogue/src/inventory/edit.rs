@@ -24,7 +24,7 @@ use crate::{import, vocabulary};
 
 pub(super) const LANGUAGES: [Language; 2] = [Language::Swedish, Language::English];
 
-/// Is exported in place of a value that does not fit in a cell.
+/// The placeholder that is exported for a value that does not fit in a cell.
 pub(super) const TOO_LONG: &str = "[…]";
 
 const SINGLES: [Field; 8] = [
@@ -88,7 +88,7 @@ fn main_language(graph: &Graph) -> LiteralKind {
     kind.cloned().unwrap_or_else(|| LiteralKind::Language("sv".to_owned()))
 }
 
-/// Returns the values of a resource that a column shows, each with its words.
+/// Returns the values of a resource that a column shows, each with its display text.
 pub(super) fn shown(
     graph: &Graph,
     node: &Node,
@@ -126,7 +126,7 @@ pub(super) fn key(field: Field, text: &str) -> Option<Object> {
     (!cells::is_none(text)).then(|| parse().unwrap_or_else(|_| Object::plain(text)))
 }
 
-/// Returns the words for the first value, or an empty text.
+/// Returns the display text of the first value, or an empty string.
 pub(super) fn first(graph: &Graph, node: &Node, field: Field, language: Language) -> String {
     shown(graph, node, field, language).into_iter().next().map(|(_, it)| it).unwrap_or_default()
 }

@@ -19,7 +19,7 @@ pub(super) fn object_of(node: &Node) -> Object {
 }
 
 impl Graph {
-    /// Begins a new dataset.
+    /// Creates the graph of a new dataset.
     pub(super) fn new(iri: &str) -> Self {
         let mut graph = Self { iri: iri.to_owned(), subjects: BTreeMap::new() };
         graph.add_iri(&graph.dataset(), term::RDF_TYPE, term::DCAT_CLASS_DATASET);

@@ -63,7 +63,7 @@ fn lookups(entry: &Entry) -> Vec<Lookup> {
 struct Register<'a> {
     published: &'a Published,
     by_iri: BTreeMap<&'a str, &'a Entry>,
-    /// The published datasets that have no row yet.
+    /// The published datasets that no row has claimed yet.
     unclaimed: BTreeMap<Lookup, BTreeSet<&'a str>>,
     /// The row of each dataset so far.
     claimed: BTreeMap<String, usize>,
@@ -179,7 +179,8 @@ pub(super) fn assign<'a>(
 ) -> Assignment<'a> {
     let mut register = Register::new(published);
     let mut ordered: Vec<_> = rows.iter().map(|row| (identity(row), row)).collect();
-    // The surest identities choose first, and among equals the public rows.
+    // Rows with the most reliable identity claim their datasets first, and among equals the public
+    // rows.
     ordered.sort_by_key(|(identity, row)| {
         (identity.map(|(field, _)| field.min(Field::Title)), row.is_private())
     });

@@ -7,10 +7,10 @@
 use super::cells::{is_none, yes_or_no};
 use crate::vocabulary::marks::{Mark, has_negation, has_reservation, says_published, words};
 
-/// The most words of a status. Longer values are comments.
+/// The maximum number of words in a status. Longer values are comments.
 const STATUS_WORDS_MAX: usize = 3;
 
-/// How the last word of a header ends if its column says whether a row is published.
+/// Endings of a header's last word that mark a column of publication statuses.
 const STATUS_ENDS: [&str; 18] = [
     "status",
     "publicering",

@@ -10,10 +10,11 @@ use crate::import::count;
 use crate::language::{Language, words};
 use crate::rdf::{FINDINGS_MAX, Notice, NoticeKind, ParseError};
 
-/// How many errors a message lists. They fit on a screen or two, and the rest are counted.
+/// The maximum number of errors that a message lists. They fit on a screen or two, and the rest are
+/// counted.
 const LISTED_MAX: usize = 50;
 
-/// How much of a value or a header a message quotes.
+/// The maximum length of a value or a header that is quoted in a message.
 const QUOTED_CHARS_MAX: usize = 60;
 
 pub(super) const UNKNOWN_COLUMN: NoticeKind = NoticeKind {

@@ -19,13 +19,13 @@ use crate::language::Language;
 use crate::rdf::{Annotations, Builder, Graph, Notice, ParseError};
 use crate::vocabulary::marks::Mark;
 
-/// How many rows may stand above the header: a title, instructions and a legend.
+/// The maximum number of rows above the header, for a title, instructions and a legend.
 const HEAD_ROWS_MAX: usize = 40;
 
 /// How many columns are searched for headers. The template has 28.
 const HEAD_COLUMNS_MAX: usize = 200;
 
-/// How much of a file tells whether it is RDF or JSON.
+/// The number of bytes examined to detect RDF or JSON.
 const SNIFFED_BYTES: usize = 16 * 1024;
 
 /// The warnings of the table reader which mean that cells are missing or may be wrong.
@@ -85,7 +85,8 @@ struct Sheet<'a> {
     headings: Vec<(usize, Heading)>,
 }
 
-/// Returns whether headers are those of an inventory, beside `unknown` others.
+/// Returns whether these headers, together with `unknown` unrecognised ones, are those of an
+/// inventory.
 fn is_inventory(headings: &[(usize, Heading)], unknown: usize) -> bool {
     let of = |fields: &'static [Field]| {
         headings.iter().map(|(_, it)| it).filter(move |it| fields.contains(&it.field))

@@ -7,15 +7,13 @@ use std::borrow::Cow;
 
 use html_escape::NAMED_ENTITIES;
 
-/// What the numbers from 128 to 159 mean: not what Unicode has there, but what
-/// Windows had.
+/// The characters for the references 128 to 159, which HTML reads as Windows-1252.
 const WINDOWS: &str = "€\u{81}‚ƒ„…†‡ˆ‰Š‹Œ\u{8d}Ž\u{8f}\u{90}‘’“”•–—˜™š›œ\u{9d}žŸ";
 
-/// The longest name or number that is read.
+/// The maximum length of a reference's name or number.
 const NAME_BYTES_MAX: usize = 32;
 
-/// Returns a text with such characters as they are meant. What is no such name
-/// stays.
+/// Decodes the character references in a text. Unknown ones are left unchanged.
 pub(super) fn decoded(text: &str) -> Cow<'_, str> {
     if !text.contains('&') {
         return Cow::Borrowed(text);
@@ -64,7 +62,7 @@ mod tests {
         let text = "R&amp;D &aring;&Auml;&ouml;&yuml; 5&nbsp;&deg; &#229;&#xE5;&#150;&#39; &hej; AT&T & &#xZZ;";
         assert_eq!(decoded(text), "R&D åÄöÿ 5\u{a0}° åå–' &hej; AT&T & &#xZZ;");
         assert_eq!(WINDOWS.chars().count(), 32);
-        // Once: what was written about markup stays text.
+        // References are decoded only once, so escaped markup stays text.
         assert_eq!(decoded("&amp;lt;"), "&lt;");
     }
 }

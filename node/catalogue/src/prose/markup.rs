@@ -3,14 +3,13 @@
 //! Invariant: only known HTML tags count as tags, so `a < b` and `<https://data.norrvik.example>`
 //! remain text. No tag extends past the next `<`, so each part of the text is scanned once.
 
-/// A part of a text.
+/// A token of HTML.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Markup<'a> {
     Text(&'a str),
     Tag(Tag<'a>),
 }
 
-/// A tag.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Tag<'a> {
     pub(super) name: &'a str,
@@ -18,8 +17,8 @@ pub(super) struct Tag<'a> {
     attributes: &'a str,
 }
 
-/// Elements that stand by themselves. In this list and the next are those that texts
-/// are made of: `<time>` and `<address>` are likelier to be what somebody has to fill in.
+/// Block elements. This list and the next have only the elements common in descriptions, because
+/// `<time>` or `<address>` is more likely a placeholder.
 const BLOCKS: &[&str] = &[
     "p",
     "div",
@@ -51,18 +50,17 @@ const BLOCKS: &[&str] = &[
     "html",
 ];
 
-/// Elements inside a line.
+/// Inline elements.
 const INLINE: &[&str] = &[
     "a", "b", "i", "u", "s", "em", "strong", "span", "font", "br", "img", "sub", "sup", "small",
     "big", "code", "kbd", "abbr", "cite", "q", "mark", "del", "ins", "wbr", "tt", "strike", "meta",
     "td", "th", "dd", "o:p",
 ];
 
-/// Elements whose content is not for people.
+/// Elements whose content is not displayed.
 const HIDDEN: &[&str] =
     &["style", "script", "template", "noscript", "iframe", "svg", "math", "head"];
 
-/// Returns whether an element stands by itself.
 pub(super) fn is_block(name: &str) -> bool {
     BLOCKS.contains(&name)
 }
@@ -72,7 +70,7 @@ pub(super) fn has_tags(text: &str) -> bool {
     parts(text).any(|part| matches!(part, Markup::Tag(_)))
 }
 
-/// Returns whether the lines of a text are told by tags.
+/// Returns whether a text has tags that break lines.
 pub(super) fn has_lines(text: &str) -> bool {
     let ends_line = |name: &str| name == "br" || is_block(name);
     parts(text).any(|part| match part {
@@ -81,11 +79,11 @@ pub(super) fn has_lines(text: &str) -> bool {
     })
 }
 
-/// Returns the parts of a text one after another, without comments and what is in
-/// hidden elements.
+/// Tokenises a text, skipping comments and the content of hidden elements.
 pub(super) fn parts(text: &str) -> impl Iterator<Item = Markup<'_>> {
     let mut rest = text;
-    // Whether every hidden element had an end so far: it is not looked for in vain twice.
+    // After one unclosed hidden element, end tags are no longer searched for, to keep the time
+    // linear.
     let mut all_end = true;
     core::iter::from_fn(move || {
         while !rest.is_empty() {
@@ -101,7 +99,7 @@ pub(super) fn parts(text: &str) -> impl Iterator<Item = Markup<'_>> {
                 rest = end.unwrap_or(after);
                 return Some(Markup::Tag(tag));
             }
-            // Up to the next `<`; the one that begins no tag is text.
+            // Text extends to the next `<`. A `<` that begins no tag is text.
             let end = rest.bytes().skip(1).position(|byte| byte == b'<');
             let (text, after) = rest.split_at(end.map_or(rest.len(), |end| end + 1));
             rest = after;
@@ -111,17 +109,17 @@ pub(super) fn parts(text: &str) -> impl Iterator<Item = Markup<'_>> {
     })
 }
 
-/// Returns what follows a comment, a declaration or an instruction.
+/// Skips a leading comment, declaration or processing instruction, and returns the rest.
 fn comment(text: &str) -> Option<&str> {
     let ends =
         [("<!--", "-->"), ("<![", ">"), ("<!doctype", ">"), ("<!DOCTYPE", ">"), ("<?xml", ">")];
     let (begin, end) = ends.iter().find(|(begin, _)| text.starts_with(begin))?;
     let inside = text.get(begin.len()..)?;
-    // One that nobody ends reaches to the end, as in a browser.
+    // An unclosed one extends to the end of the text, as in a browser.
     Some(inside.split_once(end).map_or("", |(_, after)| after))
 }
 
-/// Reads the tag that a text begins with.
+/// Parses a leading tag, and returns it with the rest of the text.
 fn tag(text: &str) -> Option<(Tag<'_>, &str)> {
     let inside = text.strip_prefix('<')?;
     let (closes, inside) = match inside.strip_prefix('/') {
@@ -152,8 +150,7 @@ fn tag(text: &str) -> Option<(Tag<'_>, &str)> {
     }
 }
 
-/// Returns where the `>` is that ends a tag: the first that stands in no quotes, else
-/// the first.
+/// Returns the offset of the `>` that ends a tag: the first outside quotes, or else the first.
 fn end_of_tag(text: &str) -> Option<usize> {
     let mut quote = None;
     let mut previous = ' ';
@@ -171,7 +168,7 @@ fn end_of_tag(text: &str) -> Option<usize> {
     text.find('>')
 }
 
-/// Returns what follows the end of an element.
+/// Returns the text after an element's end tag.
 fn after_end_of<'a>(name: &str, text: &'a str) -> Option<&'a str> {
     let mut rest = text;
     while let Some((_, after)) = rest.split_once("</") {

@@ -2,7 +2,7 @@
 
 use super::*;
 
-/// Writes what was read down again, so that a test shows it whole.
+/// Parses a text and renders the result compactly, for comparison.
 fn read(text: &str) -> String {
     let line = |parts: &[Part]| -> String {
         let part = |part: &Part| match part {

@@ -5,8 +5,8 @@ use std::borrow::Cow;
 use super::Part;
 use crate::vocabulary;
 
-/// Returns where a link leads, if people may be led there: to the web, or to an
-/// e-mail address and nothing that is filled in with it.
+/// Returns the sanitised target of a link: an HTTP or HTTPS URL, or one `mailto:` address without
+/// parameters. Returns `None` for any other target.
 pub(super) fn leads(raw: &str) -> Option<String> {
     let raw: String = raw.chars().filter(|c| !c.is_control()).collect();
     let raw = raw.trim();
@@ -34,7 +34,7 @@ pub(super) fn heading(line: &str) -> Option<&str> {
     (1..=6).contains(&(line.len() - text.len())).then(|| text.strip_prefix(' ')).flatten()
 }
 
-/// Adds a text with its links: those of Markdown, and addresses.
+/// Adds text, converting Markdown links and bare URLs to links.
 pub(super) fn add_linked(text: &str, parts: &mut Vec<Part>) {
     let text = unmarked(text);
     let mut rest = &*text;
@@ -49,15 +49,15 @@ pub(super) fn add_linked(text: &str, parts: &mut Vec<Part>) {
     add_words(rest, parts);
 }
 
-/// Returns a text without the stars that make it bold in Markdown.
+/// Removes Markdown's bold markers.
 fn unmarked(text: &str) -> Cow<'_, str> {
     let marks = text.matches("**").count();
     let is_bold = marks > 0 && marks.is_multiple_of(2) && !text.contains(" ** ");
     if is_bold { Cow::Owned(text.replace("**", "")) } else { Cow::Borrowed(text) }
 }
 
-/// Finds the first link of Markdown: what is before it, its text, where it leads, and
-/// what is after it.
+/// Finds the first Markdown link. Returns the text before it, its label, its target and the text
+/// after it.
 fn link(text: &str) -> Option<(&str, &str, &str, &str)> {
     let (head, tail) = text.split_once("](")?;
     let (before, name) = head.rsplit_once('[')?;
@@ -84,7 +84,8 @@ fn add_words(text: &str, parts: &mut Vec<Part>) {
     }
 }
 
-/// Finds the address in a word, without the signs around it.
+/// Finds the URL in a word. Returns the text before it, the URL without surrounding punctuation,
+/// and the text after it.
 fn address_in(word: &str) -> Option<(&str, &str, &str)> {
     let begins = ["https://", "http://", "www."].iter().filter_map(|begin| word.find(begin));
     let begin = begins.min()?;
@@ -94,7 +95,7 @@ fn address_in(word: &str) -> Option<(&str, &str, &str)> {
     }
     let ends = |c: char| c.is_whitespace() || ".,;:!?>\"'*”’".contains(c);
     let mut address = rest.split(['<', '>', '"']).next()?.trim_end_matches(ends);
-    // A bracket that closes what the address opened belongs to it.
+    // A closing bracket belongs to the URL if the URL also has the opening one.
     for (open, close) in [('(', ')'), ('[', ']')] {
         while address.ends_with(close) && !address.contains(open) {
             address = address.strip_suffix(close)?.trim_end_matches(ends);

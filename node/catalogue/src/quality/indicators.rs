@@ -9,18 +9,18 @@ use dela_protocol::description::Description;
 use crate::language::{Words, words};
 use crate::{check, vocabulary};
 
-/// What an indicator belongs to.
+/// A category of indicators.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Dimension {
-    /// Whether people and programs find it: 100 points.
+    /// Whether people and programs can find the data: 100 points.
     Findability,
-    /// Whether it can be had: 100 points.
+    /// Whether the data can be obtained: 100 points.
     Accessibility,
-    /// Whether programs can read it: 110 points.
+    /// Whether programs can read the data: 110 points.
     Interoperability,
-    /// Whether one may use it: 75 points.
+    /// Whether the terms of reuse are clear: 75 points.
     Reusability,
-    /// Whether one can judge it: 20 points.
+    /// Whether users can assess the data: 20 points.
     Contextuality,
 }
 
@@ -45,7 +45,7 @@ impl Dimension {
         }
     }
 
-    /// Returns what people call it.
+    /// Returns its display name.
     pub const fn words(self) -> Words {
         match self {
             Self::Findability => words("Sökbarhet", "Findability"),
@@ -57,16 +57,15 @@ impl Dimension {
     }
 }
 
-/// Of what an indicator is asked.
+/// The subject that an indicator applies to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Of {
-    /// Of each dataset.
+    /// Each dataset.
     Dataset,
-    /// Of each distribution; in a catalogue its share of the distributions
-    /// counts.
+    /// Each distribution. A catalogue is scored by its share of matching distributions.
     Distribution,
-    /// Of the best distribution of each dataset; in a catalogue its share of the
-    /// datasets counts.
+    /// The best distribution of each dataset. A catalogue is scored by its share of matching
+    /// datasets.
     BestDistribution,
 }
 
@@ -75,17 +74,17 @@ pub enum Of {
 pub struct Indicator {
     /// Its name in the API: `keyword_usage`.
     pub name: &'static str,
-    /// What it belongs to.
+    /// Its dimension.
     pub dimension: Dimension,
-    /// What it is asked of.
+    /// The subject that it applies to.
     pub of: Of,
-    /// What meeting it is worth.
+    /// The points for meeting it.
     pub points: u32,
-    /// Whether a node can know, without asking others.
+    /// Whether a node can evaluate it without sending requests.
     pub checked: bool,
-    /// What people call it.
+    /// Its display name.
     pub label: Words,
-    /// What to do to meet it.
+    /// Advice on meeting it.
     pub remedy: Words,
 }
 
@@ -105,16 +104,15 @@ impl Indicator {
         Self { checked: false, ..self }
     }
 
-    /// Returns its place among [`INDICATORS`]: its bit in the marks.
+    /// Returns the index of the named indicator in [`INDICATORS`], which is also its bit.
     pub fn bit(name: &str) -> Option<u32> {
         let place = INDICATORS.iter().position(|indicator| indicator.name == name)?;
         u32::try_from(place).ok()
     }
 }
 
-/// The indicators, in the order of the method. A place is a bit of the marks:
-/// the search index keeps them, so whoever changes it raises the index's
-/// version.
+/// The indicators, in the order of the method. The search index stores their positions as bits, so
+/// changing the order requires a new index version.
 pub const INDICATORS: [Indicator; 23] = [
     indicator(
         "keyword_usage",
@@ -339,7 +337,7 @@ pub const INDICATORS: [Indicator; 23] = [
     ),
 ];
 
-/// Joins what holds to bits, by the names of indicators.
+/// Returns the bit set of the named indicators that are true.
 fn bits<const N: usize>(holds: [(&str, bool); N]) -> u64 {
     let met = holds.into_iter().filter(|(_, holds)| *holds);
     met.filter_map(|(name, _)| Indicator::bit(name)).fold(0, |bits, bit| bits | 1 << bit)
@@ -353,7 +351,7 @@ fn any_text(texts: &[Text]) -> bool {
     texts.iter().any(|text| !text.text.trim().is_empty())
 }
 
-/// Returns which of the indicators asked of datasets this one meets.
+/// Returns the dataset indicators that a dataset meets.
 pub(super) fn met_by_dataset(description: &Description, resource: &Resource) -> u64 {
     let entity = dela_protocol::description::Node::Iri(description.iri().to_owned());
     let is_said = |predicate: &str| !description.objects(&entity, predicate).is_empty();
@@ -382,8 +380,8 @@ pub(super) fn met_by_dataset(description: &Description, resource: &Resource) -> 
     ])
 }
 
-/// Returns which of the indicators asked of distributions this one meets. Those
-/// that nobody checks are set where there is an address to check.
+/// Returns the distribution indicators that a distribution meets. The unchecked ones are set if
+/// there is a URL to check.
 pub(super) fn met_by_distribution(form: &Distribution) -> u64 {
     let keys: Vec<String> =
         form.format.iter().chain(&form.media_type).map(|raw| vocabulary::format(raw).key).collect();

@@ -3,21 +3,21 @@
 use super::indicators::{INDICATORS, Indicator};
 use crate::language::{Words, words};
 
-/// All points there are.
+/// The maximum score.
 pub const POINTS_MAX: u32 = 405;
 
 /// Whether an indicator is met.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Outcome {
-    /// It is.
+    /// The indicator is met.
     Met,
-    /// It is not.
+    /// The indicator is not met.
     Missed,
-    /// It may be, but nobody here has looked.
+    /// The indicator may be met, but the node does not check it.
     Unchecked,
 }
 
-/// How the EU's portal calls a number of points.
+/// The rating that data.europa.eu gives a score.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Rating {
     /// 0 to 120.
@@ -59,7 +59,7 @@ impl Rating {
         }
     }
 
-    /// Returns what people call it.
+    /// Returns its display name.
     pub const fn words(self) -> Words {
         match self {
             Self::Bad => words("Svag", "Bad"),
@@ -70,18 +70,18 @@ impl Rating {
     }
 }
 
-/// What one description scores.
+/// The score of one description.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Score {
     met: u64,
-    /// The points it has for certain.
+    /// The points of the checked indicators that are met.
     pub points: u32,
-    /// The points it may have beside, which nobody has checked.
+    /// The further points that it may have, from unchecked indicators.
     pub unchecked: u32,
 }
 
 impl Score {
-    /// Adds up what is met.
+    /// Sums the points of a bit set of indicators.
     pub(super) fn of(met: u64) -> Self {
         let sum = |checked: bool| {
             let counted =
@@ -91,7 +91,7 @@ impl Score {
         Self { met, points: sum(true), unchecked: sum(false) }
     }
 
-    /// Returns how the points are called.
+    /// Returns the rating of the checked points.
     pub const fn rating(&self) -> Rating {
         Rating::of(self.points)
     }
@@ -109,7 +109,7 @@ impl Score {
     }
 }
 
-/// Returns the points that certainly belong to these marks.
+/// Returns the points of the checked indicators in a bit set.
 pub fn points_of(met: u64) -> u32 {
     Score::of(met).points
 }

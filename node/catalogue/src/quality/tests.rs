@@ -48,13 +48,13 @@ fn a_description_scores_what_it_has_and_no_more() {
            dcat:mediaType <https://www.iana.org/assignments/media-types/text/csv> ;
            dct:license <http://creativecommons.org/publicdomain/zero/1.0/> .",
     );
-    // 30 complies, 10 publisher, 5 issued, 20 + 10 + 10 + 20 + 20 format,
-    // 20 + 10 licence; the address is there to be checked.
+    // Compliance 30, publisher 10, issued 5, format 20 + 10 + 10 + 20 + 20, licence 20 + 10. The
+    // access URL is unchecked.
     assert_eq!((more.score().points, more.score().unchecked), (155, 50));
     assert!(more.has(Marks::OPEN_LICENCE) && !more.has(Marks::HIGH_VALUE));
 }
 
-/// An indicator whose name is misspelt where it is judged would never be met.
+/// An indicator whose name is misspelt where it is evaluated would never be met.
 #[test]
 fn a_description_can_have_every_point_there_is() {
     let whole = marks(

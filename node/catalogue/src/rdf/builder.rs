@@ -22,19 +22,18 @@ use super::{
 };
 use crate::language::words;
 
-/// How long reading one file may take: thirty times what 64 MiB take on an old
-/// machine.
+/// The timeout for parsing one file: thirty times the time for 64 MiB on an old machine.
 const PARSE_TIME_MAX: Duration = Duration::from_secs(60);
 
-/// How many triples are read between two looks at the clock.
+/// The number of triples between checks of the deadline and the size limits.
 const TRIPLES_PER_LOOK: usize = 256;
 
-/// The `xsd:string` every plain literal has.
+/// The implicit datatype of plain literals.
 const XSD_STRING: &str = "http://www.w3.org/2001/XMLSchema#string";
-/// The datatype of literals in a language, which says nothing without one.
+/// The datatype of language-tagged literals. It is dropped if the tag is missing.
 const RDF_LANG_STRING: &str = "http://www.w3.org/1999/02/22-rdf-syntax-ns#langString";
 
-/// Where IANA has the media types that are registered.
+/// The namespace of IANA's registered media types.
 pub(crate) const MEDIA_TYPES: &str = "https://www.iana.org/assignments/media-types/";
 
 /// Properties that portals, such as `ArcGIS` Hub, write in the wrong letter case.
@@ -57,17 +56,17 @@ const PROPERTY_SPELLING: NoticeKind = NoticeKind {
     remedy: words("Skriv URL med stora bokstäver.", "Write URL in capitals."),
 };
 
-/// A graph, and beside it the graphs that have names.
+/// A default graph and its named graphs.
 #[derive(Debug, Default)]
 pub(crate) struct NamedGraphs {
-    /// What stands in no named graph; it knows the terms of all.
+    /// The default graph, which also holds the terms of the named graphs.
     pub(crate) graph: Graph,
-    /// What stands in each named one, by its name.
+    /// The triples of each named graph, by its name.
     pub(crate) named: BTreeMap<TermId, Vec<[TermId; 3]>>,
 }
 
 impl NamedGraphs {
-    /// Returns all as one graph, and reports that their names are lost.
+    /// Merges all graphs into one, with a warning that their names are lost.
     pub(crate) fn merged(mut self) -> Graph {
         let triples: usize = self.named.values().map(Vec::len).sum();
         if triples > 0 {
@@ -78,7 +77,7 @@ impl NamedGraphs {
     }
 }
 
-/// A graph that is being put together.
+/// A graph under construction.
 #[derive(Debug)]
 pub(crate) struct Builder {
     terms: Vec<Arc<Object>>,
@@ -92,7 +91,7 @@ pub(crate) struct Builder {
     named_triples: usize,
     remarks: Vec<Remark>,
     pub(crate) annotations: Annotations,
-    /// Relative IRIs that would be media types, if they are used as such.
+    /// Relative IRIs that look like media types. They become IANA IRIs if they are used as formats.
     media_types: BTreeMap<TermId, String>,
     base: Iri<String>,
     base_given: bool,
@@ -106,8 +105,7 @@ impl Default for Builder {
 }
 
 impl Builder {
-    /// Begins a graph. Relative IRIs are resolved against `base`, else
-    /// [`FALLBACK_BASE`].
+    /// Creates a builder. Relative IRIs are resolved against `base`, or else [`FALLBACK_BASE`].
     pub(crate) fn new(base: Option<&str>) -> Result<Self, ParseError> {
         let Some(base) = base else { return Ok(Self::default()) };
         let base = Iri::parse(base.to_owned()).map_err(bad_base)?;
@@ -134,15 +132,15 @@ impl Builder {
         }
     }
 
-    /// Begins a graph that a parser fills, within the time one file may take.
+    /// Creates a builder for a parser's output, with a deadline of [`PARSE_TIME_MAX`].
     pub(super) fn of_file(base: Option<&str>) -> Result<Self, ParseError> {
         let deadline = Some(Instant::now() + PARSE_TIME_MAX);
         Ok(Self { deadline, ..Self::new(base)? })
     }
 
-    /// Takes what a parser says.
+    /// Adds a quad from a parser.
     pub(super) fn take(&mut self, quad: Quad) -> Result<(), ParseError> {
-        // Most triples have the subject of the one before.
+        // Most triples have the same subject as the previous one.
         let subject = match &self.subject {
             Some((before, id)) if *before == quad.subject => *id,
             Some(_) | None => {
@@ -169,18 +167,18 @@ impl Builder {
         self.look()
     }
 
-    /// Takes a triple that stands in no named graph.
+    /// Adds a parser's triple to the default graph.
     pub(super) fn take_triple(&mut self, triple: oxrdf::Triple) -> Result<(), ParseError> {
         self.take(triple.in_graph(GraphName::DefaultGraph))
     }
 
-    /// Adds a triple of terms that are known here.
+    /// Adds a triple of this builder's terms.
     pub(crate) fn add(&mut self, triple: [TermId; 3]) -> Result<(), ParseError> {
         self.triples.push(triple);
         self.look()
     }
 
-    /// Adds triples of another graph. Its blank nodes are none of those here.
+    /// Adds triples of another graph. Its blank nodes are replaced with fresh ones.
     pub(crate) fn append(
         &mut self,
         graph: &Graph,
@@ -199,7 +197,7 @@ impl Builder {
         Ok(())
     }
 
-    /// Adds what was noticed while reading something.
+    /// Adds a warning, unless the limit on findings is reached.
     pub(crate) fn report(&mut self, remark: Remark) {
         if self.remarks.len() < FINDINGS_MAX {
             self.remarks.push(remark);
@@ -208,7 +206,8 @@ impl Builder {
 
     fn look(&self) -> Result<(), ParseError> {
         let triples = self.triples.len() + self.named_triples;
-        // A prefix can be as long as the file, and each name that has it as well.
+        // The text size is checked on every triple, because a prefix, and so each name that uses
+        // it, can be as long as the file.
         let is_long = self.text_bytes > FILE_TEXT_BYTES_MAX;
         if is_long || triples.is_multiple_of(TRIPLES_PER_LOOK) {
             self.within_bounds(triples)
@@ -268,14 +267,14 @@ impl Builder {
         id
     }
 
-    /// Makes a blank node that nothing has said anything of yet.
+    /// Creates a new blank node.
     pub(crate) fn fresh_blank(&mut self) -> TermId {
         let number = self.blanks;
         self.blanks = self.blanks.saturating_add(1);
         self.id(Object::Blank(number))
     }
 
-    /// Returns the term of an IRI, repaired where it is none.
+    /// Interns an IRI, repairing it if it is invalid.
     pub(crate) fn iri(&mut self, text: String) -> TermId {
         let object = Object::Iri(text);
         if let Some(id) = self.ids.get(&object) {
@@ -303,13 +302,13 @@ impl Builder {
             let read = self.read(reference);
             self.id(Object::Iri(read))
         };
-        // The text will come again; it is no IRI, so nothing else is named so.
+        // Cache the repair under the original text, which cannot collide with a final IRI.
         self.text_bytes = self.text_bytes.saturating_add(text.len());
         self.ids.insert(Arc::new(Object::Iri(text)), id);
         id
     }
 
-    /// Returns the IRI that is meant by a text that is none, and reports it.
+    /// Repairs or resolves an invalid or relative IRI, and reports the repair.
     fn read(&mut self, text: &str) -> String {
         let (read, what) = if let Some(read) = iri::with_escapes(text) {
             (read.clone(), Some(Noticed::IriCharacters { repaired: read }))
@@ -332,31 +331,31 @@ impl Builder {
         read
     }
 
-    /// Returns the term of a text without language.
+    /// Interns a plain literal.
     pub(crate) fn plain(&mut self, text: impl Into<String>) -> TermId {
         self.id(Object::plain(text.into()))
     }
 
-    /// Returns the term of a text, with a language if the tag is well formed.
+    /// Interns a literal, with a language tag if the tag is well formed.
     pub(crate) fn in_language(&mut self, text: &str, language: Option<&str>) -> TermId {
         let kind =
             language.and_then(language_tag).map_or(LiteralKind::Plain, LiteralKind::Language);
         self.id(Object::Literal(Literal { text: text.to_owned(), kind }))
     }
 
-    /// Returns the term of a text with a datatype.
+    /// Interns a typed literal.
     pub(crate) fn typed(&mut self, text: impl Into<String>, datatype: &str) -> TermId {
         let kind = LiteralKind::Typed(datatype.to_owned());
         self.id(Object::Literal(Literal { text: text.into(), kind }))
     }
 
-    /// Returns the term of a text with a tag from [`language_tag`].
+    /// Interns a literal with a tag from [`language_tag`].
     pub(crate) fn translation(&mut self, text: &str, tag: String) -> TermId {
         let kind = LiteralKind::Language(tag);
         self.id(Object::Literal(Literal { text: text.to_owned(), kind }))
     }
 
-    /// Reports IRIs that are valid, but hardly what was meant.
+    /// Warns about an IRI whose scheme can run code.
     fn suspect(&mut self, iri: &str) {
         let scheme = iri.split(':').next().unwrap_or_default();
         if ["javascript", "vbscript", "data"].iter().any(|bad| scheme.eq_ignore_ascii_case(bad)) {
@@ -389,8 +388,8 @@ impl Builder {
         self.id(Object::Literal(Literal { text, kind }))
     }
 
-    /// Gives the media types among the relative IRIs their addresses: those that are
-    /// the format of something. Others may well be files in a folder.
+    /// Converts relative IRIs such as `text/csv` to IANA IRIs, if they are the value of a format or
+    /// a media type. Others may be files in a folder.
     fn name_media_types(&mut self) {
         let used = [term::DCTERMS_FORMAT, term::DCAT_MEDIA_TYPE]
             .map(|property| self.ids.get(&Object::Iri(property.to_owned())).copied());
@@ -417,13 +416,13 @@ impl Builder {
         }
     }
 
-    /// Returns the graph of what has no source with lines.
+    /// Returns the graph, without looking up line numbers.
     pub(crate) fn finish(self) -> Graph {
         self.finish_named(b"").graph
     }
 
-    /// Returns the graph and those with names. `source` is where the lines of
-    /// findings are looked up.
+    /// Returns the default and named graphs. The line numbers of warnings are looked up in
+    /// `source`.
     pub(super) fn finish_named(mut self, source: &[u8]) -> NamedGraphs {
         self.name_media_types();
         lines::locate(
@@ -446,8 +445,8 @@ pub(super) fn bad_base(error: impl core::fmt::Display) -> ParseError {
     )
 }
 
-/// Returns a language tag in the one form RDF compares it in, lower case; `None`
-/// if it cannot be one.
+/// Normalises a language tag to lower case, in which RDF compares tags. Returns `None` if it is not
+/// well formed.
 pub(crate) fn language_tag(text: &str) -> Option<String> {
     let tag = text.trim().replace('_', "-").to_ascii_lowercase();
     let well_formed = tag.split('-').enumerate().all(|(position, part)| {

@@ -45,7 +45,7 @@ const NOT_TEXT: [(&[u8], &str, &str); 4] = [
     (b"%PDF", "PDF", "use the catalogue file instead"),
 ];
 
-/// How far the end of an XML declaration is looked for. The longest has some 70 bytes.
+/// How far to search for the end of an XML declaration. The longest has about 70 bytes.
 const DECLARATION_BYTES_MAX: usize = 256;
 
 /// A decoded document.

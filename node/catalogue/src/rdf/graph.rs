@@ -7,13 +7,13 @@ use dela_protocol::description::{Node, Object, Triple};
 
 use super::{Notice, Remark};
 
-/// The number of a term in its graph.
+/// The index of a term in its graph.
 pub(crate) type TermId = u32;
 
 /// The results of an import for which the released types have no field.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Annotations {
-    /// The name of the file's format, if it is no [`Form`](crate::import::Form).
+    /// The name of the file's format, if it has no [`Form`](crate::import::Form) variant.
     pub(crate) format: Option<&'static str>,
     notices: Vec<Notice>,
     /// The entries that were left out because the source marks them as not public.
@@ -51,7 +51,7 @@ impl Extend<Notice> for Annotations {
     }
 }
 
-/// An RDF graph. Blank nodes are numbered in the order they came.
+/// An RDF graph. Blank nodes are numbered in order of appearance.
 #[derive(Debug, Clone, Default)]
 pub struct Graph {
     terms: Vec<Arc<Object>>,
@@ -61,7 +61,7 @@ pub struct Graph {
 }
 
 impl Graph {
-    /// Makes a graph of triples in any order, also repeated ones.
+    /// Creates a graph, sorting and deduplicating the triples.
     pub(super) fn new(
         terms: Vec<Arc<Object>>,
         mut triples: Vec<[TermId; 3]>,
@@ -83,29 +83,29 @@ impl Graph {
         self.triples.is_empty()
     }
 
-    /// Returns what had to be repaired while reading.
+    /// Returns the warnings about values that were repaired during parsing.
     pub fn warnings(&self) -> &[Remark] {
         &self.warnings
     }
 
-    /// Returns all triples, those of one subject together.
+    /// Returns all triples, grouped by subject.
     pub fn triples(&self) -> impl Iterator<Item = Triple> {
         self.triples.iter().filter_map(|triple| self.triple(*triple))
     }
 
-    /// Returns the triples by the numbers of their terms, sorted.
+    /// Returns the sorted triples as term ids.
     pub(crate) fn ids(&self) -> &[[TermId; 3]] {
         &self.triples
     }
 
-    /// Adds triples of terms that are known here.
+    /// Adds triples of this graph's terms.
     pub(super) fn extend(&mut self, triples: impl Iterator<Item = [TermId; 3]>) {
         self.triples.extend(triples);
         self.triples.sort_unstable();
         self.triples.dedup();
     }
 
-    /// Adds what was found about it.
+    /// Adds a warning, unless the limit on findings is reached.
     pub(crate) fn warn(&mut self, remark: Remark) {
         if self.warnings.len() < super::FINDINGS_MAX {
             self.warnings.push(remark);
@@ -118,24 +118,23 @@ impl Graph {
         self.warnings.truncate(super::FINDINGS_MAX);
     }
 
-    /// Leaves out the triples that `keep` says no to.
+    /// Removes the triples for which `keep` returns false.
     pub(crate) fn retain(&mut self, keep: impl FnMut(&[TermId; 3]) -> bool) {
         self.triples.retain(keep);
     }
 
-    /// Returns a term.
     pub(crate) fn term(&self, id: TermId) -> &Object {
-        /// What an id of another graph would stand for.
+        /// The fallback for an id from another graph.
         static NOTHING: Object = Object::Blank(u32::MAX);
         self.terms.get(id as usize).map_or(&NOTHING, |term| term)
     }
 
-    /// Returns how many terms there are: every [`TermId`] is below.
+    /// Returns the number of terms. Every [`TermId`] is less than this.
     pub(crate) fn term_count(&self) -> usize {
         self.terms.len()
     }
 
-    /// Returns the IRI that a term is, if it is one.
+    /// Returns a term's IRI, unless it is a blank node or a literal.
     pub(crate) fn iri(&self, id: TermId) -> Option<&str> {
         match self.term(id) {
             Object::Iri(iri) => Some(iri),
@@ -143,12 +142,11 @@ impl Graph {
         }
     }
 
-    /// Returns whether a term is a blank node.
     pub(crate) fn is_blank(&self, id: TermId) -> bool {
         matches!(self.term(id), Object::Blank(_))
     }
 
-    /// Finds the numbers of IRIs; those that do not occur are left out.
+    /// Looks up the ids of IRIs. Those that do not occur in the graph are omitted.
     pub(crate) fn find(&self, iris: &[&'static str]) -> HashMap<&'static str, TermId> {
         let mut found = HashMap::new();
         for (id, term) in (0_u32..).zip(&self.terms) {

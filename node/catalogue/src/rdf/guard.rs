@@ -21,8 +21,8 @@ mod xml;
 pub(super) use error_page::other_xml;
 pub(crate) use error_page::server_error;
 
-/// The deepest nesting of JSON: real catalogues have ten levels, and a parser
-/// that recurses must not run out of stack.
+/// The maximum nesting of JSON. Real catalogues have ten levels, and a recursive parser must not
+/// overflow its stack.
 const JSON_DEPTH_MAX: usize = 128;
 
 /// The ways in which programs wrap a catalogue: how the file begins, what it is, and the hint.
@@ -45,22 +45,22 @@ const WRAPPED: [(&str, &str, &str); 8] = [
     ),
 ];
 
-/// A text that a parser may see.
+/// Text that is safe to pass to a parser.
 #[derive(Debug)]
 pub(crate) struct Checked<'a> {
-    /// Without byte order mark, with lines that end as the format wants it, and
-    /// without what no parser takes. It has the lines of the file.
+    /// The text without a byte order mark, with normalised line endings and with unparsable parts
+    /// repaired. Its line numbers match the file's.
     pub(crate) text: Cow<'a, str>,
-    /// What was replaced in it.
+    /// Warnings about the parts that were replaced.
     pub(crate) remarks: Vec<Remark>,
     pub(super) notices: Vec<Notice>,
-    /// How many elements of XML are open at its end.
+    /// The number of XML elements that are still open at the end.
     open_elements: usize,
 }
 
 /// Checks a file against its format.
 ///
-/// `base` is the address it came from, where that is known.
+/// `base` is the file's URL, if known.
 pub(super) fn check<'a>(
     bytes: &'a [u8],
     format: Format,
@@ -76,14 +76,14 @@ pub(super) fn check<'a>(
             Ok(checked)
         }
         (Format::Turtle | Format::TriG | Format::NTriples | Format::NQuads, None) => Ok(as_it_is),
-        // A graph without a name in braces.
+        // TriG may begin with the default graph in braces.
         (Format::TriG, Some(Format::JsonLd)) if !text.contains("\":") => Ok(as_it_is),
         (_, looks) => Err(other_format(format, looks)),
     }
 }
 
-/// Checks RDF/XML, and takes out text that no property has for its value. Who reads
-/// XML first and RDF second never sees it.
+/// Checks and repairs RDF/XML, and blanks out text that is not the value of a property. Readers
+/// that parse the XML first and the RDF second ignore such text too.
 fn rdf_xml<'a>(mut text: Cow<'a, str>, base: Option<&str>) -> Result<Checked<'a>, ParseError> {
     let xml::Look { mut open_elements, mut stray_text, repairs } = xml::check(&text)?;
     let (repaired, notices) = repairs.finish();
@@ -116,7 +116,7 @@ fn rdf_xml<'a>(mut text: Cow<'a, str>, base: Option<&str>) -> Result<Checked<'a>
     Ok(Checked { text: Cow::Owned(text), remarks, notices, open_elements })
 }
 
-/// Says something of places in a text, which come in order, with their lines.
+/// Builds a warning with its line number for each of the sorted ranges `places`.
 fn remarks(
     text: &str,
     places: &[Range<usize>],
@@ -125,7 +125,7 @@ fn remarks(
     let (mut line, mut at) = (1, 0);
     let told = places.iter().take(FINDINGS_MAX).map(|place| {
         let stray = text.get(place.clone()).unwrap_or_default();
-        // A text may begin with the end of a line.
+        // The text may begin with a line break.
         let start = place.start + (stray.len() - stray.trim_start().len());
         line += line_at(text.as_bytes().get(at..).unwrap_or_default(), start - at) - 1;
         at = start;
@@ -134,9 +134,8 @@ fn remarks(
     told.collect()
 }
 
-/// Ends the lines of XML as its specification (2.11) wants it before anything is
-/// read: the parser leaves that to us, and a text of two lines would be another
-/// one when the file was written on another system.
+/// Normalises line endings as XML 1.0, section 2.11, requires. The parser does not, so a multi-line
+/// literal would otherwise depend on the system that wrote the file.
 fn xml_lines(text: &str) -> Cow<'_, str> {
     let Some((first, rest)) = text.split_once('\r') else { return Cow::Borrowed(text) };
     let mut ended = String::with_capacity(text.len());
@@ -150,7 +149,8 @@ fn xml_lines(text: &str) -> Cow<'_, str> {
     Cow::Owned(ended)
 }
 
-/// Makes the XML declaration name UTF-8, which the text is by now. The parser accepts no other.
+/// Changes the XML declaration to name UTF-8, because the text is already decoded and the parser
+/// accepts no other encoding.
 fn declaring_utf_8(mut text: Cow<'_, str>) -> Cow<'_, str> {
     if let Some(place) = decode::declared_encoding(text.as_bytes())
         && text.get(place.clone()).is_some_and(|name| !name.eq_ignore_ascii_case("utf-8"))
@@ -165,9 +165,8 @@ impl<'a> Checked<'a> {
         Self { text, remarks, notices: Vec::new(), open_elements: 0 }
     }
 
-    /// Refuses XML that ends before its elements do, once a parser has found nothing
-    /// else wrong: the RDF/XML parser takes the end of the file for the end of the
-    /// catalogue, and half a catalogue would withdraw the other half.
+    /// Rejects XML with unclosed elements. Call this after parsing succeeds: the RDF/XML parser
+    /// accepts a truncated file, and importing half a catalogue would withdraw the other half.
     pub(super) fn demand_whole(&self) -> Result<(), ParseError> {
         if self.open_elements == 0 {
             return Ok(());
@@ -180,7 +179,7 @@ impl<'a> Checked<'a> {
     }
 }
 
-/// Checks that a file is a text of some kind, and no web page.
+/// Returns a file's text, unless it is a web page, an XML exception or a wrapped catalogue.
 fn readable(bytes: &[u8]) -> Result<&str, ParseError> {
     let text = text(bytes)?;
     error_page::refuse_markup(text)?;
@@ -190,7 +189,7 @@ fn readable(bytes: &[u8]) -> Result<&str, ParseError> {
     Ok(text)
 }
 
-/// Whether this is a web page, as servers answer where there is no file.
+/// Returns whether this is a web page, which servers often send in place of a missing file.
 pub(crate) fn is_web_page(bytes: &[u8]) -> bool {
     text(bytes).is_ok_and(error_page::is_html)
 }
@@ -201,7 +200,7 @@ pub(super) fn sniff(bytes: &[u8]) -> Format {
     if let Some(format) = looks_like(text) {
         return format;
     }
-    // N-Triples and N-Quads begin each line with a term and know no prefixes.
+    // N-Triples and N-Quads begin each line with a term and have no prefixes.
     let mut statements = text.lines().map(str::trim).filter(|line| !line.is_empty());
     let Some(first) = statements.find(|line| !line.starts_with('#')) else {
         return Format::Turtle;
@@ -223,8 +222,7 @@ pub(super) fn sniff(bytes: &[u8]) -> Format {
     if after_literal || four { Format::NQuads } else { Format::NTriples }
 }
 
-/// Whether a graph is opened, which only `TriG` has: a brace before any text of
-/// its line.
+/// Returns whether a line has a brace before any string, which only `TriG` allows.
 fn opens_graph(text: &str) -> bool {
     text.lines().any(|line| {
         let before_text = line.split('"').next().unwrap_or_default();
@@ -254,7 +252,7 @@ pub(super) fn line_at(bytes: &[u8], offset: usize) -> u64 {
     u64::try_from(lines).unwrap_or(u64::MAX)
 }
 
-/// XML and JSON are known by their first characters; nothing else is.
+/// Detects XML and JSON by their first characters. Other formats give `None`.
 fn looks_like(text: &str) -> Option<Format> {
     let start = text.trim_start();
     let second = start.get(1..).unwrap_or_default().trim_start();
@@ -307,7 +305,7 @@ pub(crate) fn json_text(bytes: &[u8]) -> Result<Checked<'_>, ParseError> {
     Ok(Checked::new(text, remarks))
 }
 
-/// Refuses JSON that is nested without end.
+/// Rejects JSON that is nested deeper than [`JSON_DEPTH_MAX`].
 fn json_depth(text: &str) -> Result<(), ParseError> {
     let mut depth = 0_usize;
     let mut in_string = false;
@@ -332,7 +330,7 @@ fn json_depth(text: &str) -> Result<(), ParseError> {
     Ok(())
 }
 
-/// Refuses JSON that is not JSON-LD, or has contexts without end.
+/// Rejects JSON that is not JSON-LD, or whose contexts exceed the limits.
 fn json_ld(text: &str) -> Result<(), ParseError> {
     if !["\"@context\"", "\"@id\"", "\"@type\"", "\"@graph\""].iter().any(|key| text.contains(key))
     {

@@ -9,23 +9,22 @@ use std::borrow::Cow;
 use oxiri::Iri;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_encode_byte, utf8_percent_encode};
 
-/// What relative IRIs are resolved against when nobody has given a base.
+/// The base for relative IRIs when none is given.
 ///
-/// `.invalid` never resolves (RFC 2606), so such an IRI is recognised as what it
-/// is, leads nowhere by accident, and is the same in every format.
+/// `.invalid` never resolves (RFC 2606), so such an IRI is easy to recognise, cannot lead anywhere
+/// by accident, and is the same in every format.
 pub const FALLBACK_BASE: &str = "http://relative.invalid/";
 
-/// What parsers resolve relative IRIs against.
+/// The sentinel base that is passed to parsers.
 ///
-/// They know no other way than to resolve them, and what comes out looks like any
-/// address. This base is none that a file has, so [`reference()`] finds what stood
-/// there. It is deep enough for the steps upwards that a file may take.
+/// Parsers always resolve relative IRIs, and the result looks like any other IRI. No real file has
+/// this base, so [`reference()`] can recover the original. It is deep enough for the `..` steps
+/// that a file may use.
 pub(super) const UNRESOLVED: &str =
     "dela-relative://file/~dela/~dela/~dela/~dela/~dela/~dela/~dela/~dela/~dela";
 const FOLDER: &str = "/~dela";
 
-/// Returns an IRI as a message says it: without the address that we made up for what
-/// was relative to nothing.
+/// Removes [`FALLBACK_BASE`] from text that is shown in a message.
 pub(crate) fn shown(text: &str) -> Cow<'_, str> {
     if text.contains(FALLBACK_BASE) {
         Cow::Owned(text.replace(FALLBACK_BASE, ""))
@@ -55,7 +54,7 @@ pub(super) fn reference(iri: &str) -> Option<Cow<'_, str>> {
     }
     let name = name.strip_prefix('/').unwrap_or(name);
     Some(match depth - folders {
-        // What only seems to have a scheme.
+        // A first segment with a colon would be mistaken for a scheme.
         0 if name.split('/').next().unwrap_or_default().contains(':') && !is_web(name) => {
             format!("./{name}").into()
         }
@@ -66,12 +65,12 @@ pub(super) fn reference(iri: &str) -> Option<Cow<'_, str>> {
     })
 }
 
-/// Whether a text is an address of the web, but for space around it.
+/// Returns whether text begins with `http://` or `https://`, ignoring leading whitespace.
 fn is_web(text: &str) -> bool {
     ["http://", "https://"].iter().any(|scheme| text.trim_start().starts_with(scheme))
 }
 
-/// Returns the address that is certainly meant by one without a scheme.
+/// Adds `https://` to a reference that clearly begins with a `www.` host name.
 pub(super) fn with_scheme(reference: &str) -> Option<String> {
     let host = reference.trim().split(['/', '?', '#']).next()?;
     let mut labels = host.split('.');
@@ -96,7 +95,7 @@ pub(crate) fn is_media_type(reference: &str) -> bool {
     })
 }
 
-/// Returns a valid absolute IRI for `text`; `None` if it is one already.
+/// Returns a valid absolute IRI for `text`, or `None` if it already is one.
 pub(crate) fn repair(text: &str, base: &Iri<String>) -> Option<String> {
     if Iri::parse(text).is_ok() {
         return None;
@@ -104,12 +103,12 @@ pub(crate) fn repair(text: &str, base: &Iri<String>) -> Option<String> {
     Some(with_escapes(text).unwrap_or_else(|| resolve(text, base)))
 }
 
-/// Returns an absolute IRI that only had characters which none may have.
+/// Returns text as an absolute IRI, if escaping its forbidden characters is enough to make it one.
 pub(super) fn with_escapes(text: &str) -> Option<String> {
     Some(escape(text.trim())).filter(|escaped| Iri::parse(escaped.as_str()).is_ok())
 }
 
-/// Returns the address of what is relative to `base`.
+/// Resolves a reference against `base`, escaping characters as needed.
 pub(super) fn resolve(reference: &str, base: &Iri<String>) -> String {
     base.resolve(&escape(reference.trim()))
         .or_else(|_| base.resolve(&format!("/{}", escape_all(reference))))
@@ -161,7 +160,8 @@ fn is_allowed(character: char) -> bool {
             character.is_ascii_alphanumeric() || "-._~:/?#@!$&'()*+,;=".contains(character)
         }
         '\u{A0}'..='\u{D7FF}' | '\u{F900}'..='\u{FDCF}' | '\u{FDF0}'..='\u{FFEF}' => true,
-        // The last two of each plane are no characters; plane 15 and 16 are private.
+        // The last two code points of each plane are noncharacters, and planes 15 and 16 are
+        // private.
         '\u{10000}'..='\u{EFFFD}' => (u32::from(character) & 0xFFFF) < 0xFFFE,
         _ => false,
     }

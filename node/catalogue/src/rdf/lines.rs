@@ -6,7 +6,7 @@
 
 use std::collections::HashMap;
 
-/// Names longer than this are not looked for.
+/// The maximum length of a name that is searched for.
 const NAME_BYTES_MAX: usize = 4 * 1024;
 
 /// Sets the line of each subject that is named in `source` and has none yet.
@@ -28,7 +28,7 @@ pub(crate) fn find<'a>(
     source: &[u8],
     names: impl IntoIterator<Item = &'a str>,
 ) -> HashMap<&'a str, u64> {
-    // How good a place is: 0 nothing yet, 1 named, 2 described.
+    // The rank of the best occurrence so far: 0 none, 1 mentioned, 2 described.
     let mut places: HashMap<&[u8], (&'a str, u8, u64)> =
         names.into_iter().map(|name| (name.as_bytes(), (name, 0, 0))).collect();
     if places.is_empty() {
@@ -49,14 +49,14 @@ pub(crate) fn find<'a>(
     places.into_values().filter(|place| place.1 > 0).map(|place| (place.0, place.2)).collect()
 }
 
-/// Whether what stands before a name says that it is described there: nothing
-/// (Turtle), `rdf:about=` (RDF/XML) or `"@id":` (JSON-LD).
+/// Returns whether the text before a name marks it as a subject: nothing (Turtle), `rdf:about=`
+/// (RDF/XML) or `"@id":` (JSON-LD).
 fn describes(before: &[u8]) -> bool {
     let before = before.trim_ascii_end();
     before.is_empty() || before.ends_with(b"about=") || before.ends_with(b"\"@id\":")
 }
 
-/// Returns what stands between `<>` or `""` on a line, and what is before it.
+/// Returns each name between `<>` or quotes on a line, with the text before it.
 fn delimited(line: &[u8]) -> impl Iterator<Item = (&[u8], &[u8])> {
     let mut at = 0;
     core::iter::from_fn(move || {
@@ -68,7 +68,7 @@ fn delimited(line: &[u8]) -> impl Iterator<Item = (&[u8], &[u8])> {
             let inner = rest.get(start..)?;
             let window = inner.get(..inner.len().min(NAME_BYTES_MAX))?;
             let before = line.get(..at + open)?;
-            // A tag of XML has its names in quotes inside the brackets.
+            // An XML tag has its IRIs in quotes inside the brackets.
             let length = window.iter().position(|byte| *byte == close || *byte == b'"');
             match length {
                 Some(length) if inner.get(length) == Some(&close) => {

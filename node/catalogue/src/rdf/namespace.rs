@@ -1,6 +1,6 @@
 //! Namespaces of the pagination and feed vocabularies, shared by import and export.
 
-/// Activity Streams 2.0, in which feeds tell what happened.
+/// Activity Streams 2.0, in which feeds describe changes.
 pub const AS: &str = "https://www.w3.org/ns/activitystreams#";
 /// Hydra, in which catalogues are divided into pages.
 pub const HYDRA: &str = "http://www.w3.org/ns/hydra/core#";

@@ -28,16 +28,16 @@ const MORE: NoticeKind = NoticeKind {
     ),
 };
 
-/// A kind of warning. Each is a constant next to the code that gives it.
+/// A kind of warning. Each is a constant next to the code that reports it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct NoticeKind {
     /// Its stable name, for programs.
     pub(crate) rule: &'static str,
-    /// What happened.
+    /// A description of the problem.
     pub(crate) message: Words,
     /// Why it matters.
     pub(crate) why: Words,
-    /// What to do about it.
+    /// Advice on fixing it.
     pub(crate) remedy: Words,
 }
 

@@ -9,17 +9,17 @@ use super::decode::{Decoded, decode};
 use super::graph::Graph;
 use super::{Format, ParseError, guard, iri};
 
-/// Reads a file.
+/// Parses an RDF file into one graph.
 ///
-/// Relative IRIs are resolved against `base`, else [`FALLBACK_BASE`]. Blocks for
-/// as long as reading takes, at most a minute.
+/// Relative IRIs are resolved against `base`, or else [`FALLBACK_BASE`]. This blocks for at most a
+/// minute.
 ///
 /// [`FALLBACK_BASE`]: super::FALLBACK_BASE
 pub fn parse(bytes: &[u8], format: Format, base: Option<&str>) -> Result<Graph, ParseError> {
     Ok(parse_named(bytes, format, base)?.merged())
 }
 
-/// Reads a file, and keeps apart what stands in named graphs.
+/// Parses an RDF file, keeping its named graphs separate.
 pub(crate) fn parse_named(
     bytes: &[u8],
     format: Format,
@@ -36,8 +36,8 @@ pub(crate) fn parse_named(
     Ok(builder.finish_named(checked.text.as_bytes()))
 }
 
-/// Takes all triples of a text. What is relative in it the builder resolves, which
-/// knows it by this base.
+/// Parses text into the builder. Relative IRIs get the sentinel base, from which the builder
+/// recovers and resolves them.
 fn fill(builder: &mut Builder, text: &str, format: Format) -> Result<(), ParseError> {
     let base = iri::UNRESOLVED;
     let source = text.as_bytes();
@@ -144,7 +144,7 @@ fn json_error(error: &JsonLdSyntaxError, text: &str) -> ParseError {
     }
 }
 
-/// Finds the first address that stands for a context.
+/// Finds the first URL after `@context`, and its offset.
 fn remote_context(text: &str) -> Option<(&str, usize)> {
     let key = text.find("\"@context\"")?;
     let offset = key + text.get(key..)?.find("\"http")? + 1;

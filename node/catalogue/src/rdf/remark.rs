@@ -5,83 +5,82 @@
 
 use super::shorten;
 
-/// Something noticed, and where.
+/// A parser or import warning, with its location.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Remark {
-    /// What happened.
+    /// The kind of warning and its values.
     pub what: Noticed,
-    /// What it is about: an IRI, a text, or the place in the file; empty for the
-    /// whole file.
+    /// An IRI, a text or a location in the file. It is empty for the whole file.
     pub subject: String,
-    /// The line where that begins, counted from 1, where known.
+    /// The line of the subject, counted from 1, if known.
     pub line: Option<u64>,
 }
 
-/// What happened.
+/// The kinds of parser and import warning.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Noticed {
-    /// Named graphs became one, without their names.
+    /// Named graphs were merged and their names dropped.
     NamedGraphs {
-        /// How many triples stood in them.
+        /// The number of triples in them.
         triples: usize,
     },
-    /// An IRI has characters that it may not have.
+    /// An IRI contains forbidden characters.
     IriCharacters {
         /// The IRI it was read as.
         repaired: String,
     },
-    /// An IRI has a scheme that runs code where it is opened.
+    /// An IRI has a scheme that runs code when it is opened.
     IriScheme {
         /// The scheme.
         scheme: String,
     },
-    /// An IRI is relative, and nobody said to what.
+    /// An IRI is relative, and there is no base.
     IriRelative,
-    /// An address lacks its beginning, and there is only one that it can have.
+    /// A URL or a media type lacks its prefix, which was added because it is unambiguous.
     IriWithoutScheme {
         /// The IRI it was read as.
         repaired: String,
     },
-    /// RDF/XML has a text where no property has it for its value.
+    /// RDF/XML has text that is not the value of a property.
     StrayText,
-    /// JSON has half a character, which no text can have.
+    /// JSON has an unpaired surrogate.
     HalfCharacter,
-    /// A text has a language that is none.
+    /// A literal has an invalid language tag.
     LanguageTag {
-        /// What stood there.
+        /// The invalid tag.
         tag: String,
     },
-    /// A feed goes on from an earlier one, or forgets.
+    /// A feed continues an earlier one, or drops old activities.
     FeedInPart {
-        /// By what that is seen: an entity that it never created, or its policy.
+        /// The evidence: an entity that the feed never created, or its retention policy.
         sign: String,
     },
-    /// A page was taken for the whole catalogue, as asked.
+    /// One page was read as the whole catalogue, as requested.
     OnePage {
-        /// Where the next page is; empty if the page has no link to it.
+        /// The URL of the next page, or empty if the page has no link to it.
         next: String,
     },
-    /// An entry of a JSON catalogue has the IRI of one before it.
+    /// An entry of a JSON catalogue has the same IRI as an earlier one.
     SameIri,
-    /// A field of JSON has a list or an object, where a text is expected.
+    /// A JSON field has an array or an object instead of a string.
     KeptAsJson,
-    /// A field of JSON has a number, where a text is expected.
+    /// A JSON field has a number instead of a string.
     NumberAsText,
-    /// A field of JSON has a truth value, where a text is expected.
+    /// A JSON field has a boolean instead of a string.
     BoolAsText,
-    /// A field of JSON has `null`.
+    /// A JSON field is `null`.
     Null,
-    /// An entry of a JSON catalogue has nothing in it, or entries were left out as not public.
+    /// An entry of a JSON catalogue is empty, or entries were left out as not public.
     EmptyDataset,
     /// An entry of DCAT-US has no identifier.
     NoIdentifier,
-    /// An entry of DCAT-US is said to be part of one that is not there.
+    /// A DCAT-US entry is part of a dataset that is not in the file.
     PartOfNothing,
-    /// A period of DCAT-US is none.
+    /// A DCAT-US period is invalid.
     NoPeriod,
-    /// An entity without an IRI got one.
+    /// An IRI was generated for an entity without one.
     Unnamed {
-        /// From what: one of the keys of [`import`](crate::import).
+        /// The name of the key from which [`import`](crate::import) derived it.
         from: &'static str,
         /// Its title, if it has one.
         title: Option<String>,
@@ -106,8 +105,7 @@ impl Remark {
         counts.map(|count| count.parse().ok()).collect::<Option<Vec<u64>>>()?.try_into().ok()
     }
 
-    /// Notices something about a subject. What it quotes of the file is cut to
-    /// what a message can hold.
+    /// Creates a warning, truncating the values that it quotes from the file.
     pub(crate) fn new(mut what: Noticed, subject: impl Into<String>) -> Self {
         match &mut what {
             Noticed::IriCharacters { repaired: text }
@@ -137,12 +135,11 @@ impl Remark {
         Self { what, subject: subject.into(), line: None }
     }
 
-    /// Says in which line it is.
     pub(crate) fn at_line(self, line: u64) -> Self {
         Self { line: Some(line), ..self }
     }
 
-    /// Returns the rule, stable, for programs.
+    /// Returns the stable name of the rule, for programs.
     pub const fn rule(&self) -> &'static str {
         match self.what {
             Noticed::NamedGraphs { .. } => "named-graphs",

@@ -1,6 +1,6 @@
 //! Tests of reading RDF: formats, broken input and hostile input.
 
-#![expect(clippy::format_collect, reason = "what tests make up may be made slowly")]
+#![expect(clippy::format_collect, reason = "speed does not matter for generated test input")]
 
 use dela_protocol::description::Triple;
 use proptest::prelude::*;
@@ -117,13 +117,13 @@ fn terms_that_lead_from_one_to_the_next_are_followed_so_far_and_no_further() {
         let error = refused(json_ld(&chain(length), said));
         assert!(error.contains("chained more than 32 levels deep"), "{error}");
     }
-    // Through what they hold, too, and in a circle.
+    // Chains through scoped contexts and cycles are rejected too.
     let within = (0..40).fold("\"a\":\"urn:a\"".to_owned(), |inner, n| {
         format!("\"n{n}\":{{\"@id\":\"urn:n\",\"@context\":{{{inner}}}}}")
     });
     refused(json_ld(&within, ""));
     refused(json_ld("\"a\":\"b:x\",\"b\":\"a:x\"", ""));
-    // A term that says no more than its own name is no circle.
+    // A term that is defined by its own name is not a cycle.
     let own = "\"e\":\"urn:e:\",\"e:p\":{\"@id\":\"e:p\",\"@type\":\"@id\"}";
     assert_eq!(json_ld(own, ",\"e:p\":\"urn:b\"").unwrap().len(), 1);
 }
@@ -178,9 +178,9 @@ fn what_hides_in_a_comment_is_read_as_the_parser_reads_it() {
     let element = format!("<e:p{attributes}/>");
     let error = refused(rdf_xml("", &element));
     assert!(error.contains("more than 256 attributes"), "{error}");
-    // To a reader for whom `<!-->` is a whole comment the element stands in CDATA.
+    // A reader that takes `<!-->` as a whole comment would see the element inside CDATA.
     assert_eq!(error, refused(rdf_xml("", &format!("<!--> <![CDATA[ -->{element}<!-- ]]> -->"))));
-    // A comment that is one may say what it likes.
+    // A real comment may contain anything.
     assert_eq!(rdf_xml("", "<!-- <!ENTITY a \"b\"> --><e:p>c</e:p>").unwrap().len(), 1);
     let declared = "<!DOCTYPE rdf:RDF PUBLIC \"-//A//B\" \"http://a.example/c.dtd\">";
     let text =

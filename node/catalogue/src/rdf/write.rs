@@ -21,7 +21,7 @@ use super::builder::language_tag;
 use super::iri::{FALLBACK_BASE, repair};
 use super::namespace;
 
-/// The prefixes of what we write, as DCAT-AP and its profiles use them.
+/// The prefixes used in output, as in DCAT-AP and its profiles.
 const PREFIXES: [(&str, &str); 18] = [
     ("adms", "http://www.w3.org/ns/adms#"),
     ("dcat", "http://www.w3.org/ns/dcat#"),
@@ -43,8 +43,7 @@ const PREFIXES: [(&str, &str); 18] = [
     ("xsd", "http://www.w3.org/2001/XMLSchema#"),
 ];
 
-/// Returns an IRI by its prefix, as people write it: `dcterms:title`; whole if
-/// it has none of those we write.
+/// Abbreviates an IRI with a known prefix, as in `dcterms:title`. Other IRIs are unchanged.
 pub fn shortened(iri: &str) -> Cow<'_, str> {
     let known = PREFIXES.iter().find_map(|(prefix, namespace)| {
         let name = iri.strip_prefix(namespace)?;
@@ -53,8 +52,7 @@ pub fn shortened(iri: &str) -> Cow<'_, str> {
     known.map_or(Cow::Borrowed(iri), Cow::Owned)
 }
 
-/// Returns the IRI that is written with one of our prefixes; what has none of
-/// them is an IRI already.
+/// Expands a name with a known prefix to its IRI. Other text is unchanged.
 pub(crate) fn expanded(curie: &str) -> String {
     let known = curie.split_once(':').and_then(|(prefix, name)| {
         let (_, namespace) = PREFIXES.iter().find(|(known, _)| *known == prefix)?;
@@ -63,16 +61,15 @@ pub(crate) fn expanded(curie: &str) -> String {
     known.unwrap_or_else(|| curie.to_owned())
 }
 
-/// The prefixes of feeds, beside those.
+/// The additional prefixes of feeds.
 const FEED_PREFIXES: [(&str, &str); 3] =
     [("as", namespace::AS), ("ldes", namespace::LDES), ("tree", namespace::TREE)];
 
-/// A triple, and the graph it stands in; `None` for the one without a name.
+/// A triple and the name of its graph, which is `None` for the default graph.
 pub type InGraph<'a> = (&'a Node, &'a str, &'a Object, Option<&'a str>);
 
-/// Writes triples in named graphs, as `TriG`, JSON-LD or N-Quads; a format that
-/// has no graphs gets them all in one. Those of one graph should come together,
-/// and in it those of one subject.
+/// Serialises quads as `TriG`, JSON-LD or N-Quads. Other formats merge the graphs. The quads should
+/// be grouped by graph, and then by subject.
 pub fn write_graphs<'a>(quads: impl IntoIterator<Item = InGraph<'a>>, format: Format) -> Vec<u8> {
     let terms = Terms::new();
     let mut quads = quads.into_iter().map(|(subject, predicate, object, graph)| {
@@ -95,14 +92,13 @@ pub fn write_graphs<'a>(quads: impl IntoIterator<Item = InGraph<'a>>, format: Fo
                 .map(|()| writer.finish())
         }
     };
-    written.expect("writing valid terms to memory has no way to fail")
+    written.expect("writing valid terms to memory cannot fail")
 }
 
-/// Writes triples in a format. Those of one subject should come together.
+/// Serialises triples, which should be grouped by subject.
 ///
-/// RDF/XML has no name for a property whose IRI does not end in a letter-led
-/// word, and no control characters: such a triple is left out there and
-/// its property named in a comment, and such a character is replaced.
+/// RDF/XML cannot express a property whose IRI does not end in an XML name, or control characters.
+/// Such a triple is omitted and its property listed in a comment, and such a character is replaced.
 pub fn write<'a>(
     triples: impl IntoIterator<Item = (&'a Node, &'a str, &'a Object)>,
     format: Format,
@@ -129,7 +125,7 @@ pub fn write<'a>(
                 .map(|()| writer.finish())
         }
     };
-    written.expect("writing valid terms to memory has no way to fail")
+    written.expect("writing valid terms to memory cannot fail")
 }
 
 fn turtle(triples: impl Iterator<Item = Triple>) -> io::Result<Vec<u8>> {
@@ -202,8 +198,8 @@ fn rdf_xml(triples: impl Iterator<Item = Triple>) -> io::Result<Vec<u8>> {
         serializer = serializer.with_prefix(prefix, namespace).map_err(io::Error::other)?;
     }
     let mut writer = serializer.for_writer(Vec::new());
-    // A type that comes first becomes the name of the element, so one that
-    // cannot be a name waits until something else has opened the element.
+    // The serialiser uses a subject's first type as the element name. A type that is not an XML
+    // name is therefore deferred until another triple has opened the element.
     let mut waiting: Vec<Triple> = Vec::new();
     let mut subject: Option<NamedOrBlankNode> = None;
     let mut left_out = BTreeSet::new();
@@ -251,8 +247,8 @@ fn with_comment(mut xml: Vec<u8>, left_out: &BTreeSet<String>) -> Vec<u8> {
     xml
 }
 
-/// Writes carriage returns as references: a bare one is the end of a line in XML,
-/// and comes back as another character. Only texts have any.
+/// Writes carriage returns as character references, because XML parsers normalise a bare one to a
+/// newline. They occur only in literals.
 fn with_returns(xml: Vec<u8>) -> Vec<u8> {
     if !xml.contains(&b'\r') {
         return xml;
@@ -265,7 +261,7 @@ fn with_returns(xml: Vec<u8>) -> Vec<u8> {
     written
 }
 
-/// Whether an IRI ends in what XML allows as a local name.
+/// Returns whether an IRI ends in a valid XML local name.
 pub(crate) fn is_xml_name(iri: &str) -> bool {
     let name = |character: char| {
         character.is_ascii_alphanumeric() || "-._".contains(character) || !character.is_ascii()
@@ -274,7 +270,7 @@ pub(crate) fn is_xml_name(iri: &str) -> bool {
     local.contains(|character: char| character.is_ascii_alphabetic() || character == '_')
 }
 
-/// Replaces what XML 1.0 cannot say in a literal.
+/// Replaces the characters in a literal that XML 1.0 forbids.
 fn for_xml(mut triple: Triple) -> Triple {
     let forbidden = |character: char| matches!(character, '\0'..='\x08' | '\x0B' | '\x0C' | '\x0E'..='\x1F' | '\u{FFFE}' | '\u{FFFF}');
     if let Term::Literal(literal) = &triple.object
@@ -292,7 +288,7 @@ fn for_xml(mut triple: Triple) -> Triple {
     triple
 }
 
-/// Makes the terms of the writers, valid ones.
+/// Converts terms to valid `oxrdf` terms for the serialisers.
 struct Terms {
     base: Iri<String>,
 }

@@ -1,4 +1,4 @@
-//! Decides whether a description says that its data are not open to everybody.
+//! Decides whether a description states that its data are not open to everybody.
 //!
 //! Catalogues state this with terms of the EU, INSPIRE, COAR or Eprints, or in plain words.
 //! A value that is not recognised does not count as a restriction, and neither does a missing

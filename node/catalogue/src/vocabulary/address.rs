@@ -12,8 +12,8 @@ use data_encoding::HEXLOWER_PERMISSIVE;
 
 use crate::rdf::FALLBACK_BASE;
 
-/// Returns what the agency wrote, where the reader had to make an IRI of it; any
-/// other text as it is.
+/// Returns the agency's original text for a value that was resolved against the placeholder base.
+/// Other text is only trimmed.
 pub fn written(raw: &str) -> Cow<'_, str> {
     let raw = raw.trim();
     match raw.strip_prefix(FALLBACK_BASE) {
@@ -22,7 +22,7 @@ pub fn written(raw: &str) -> Cow<'_, str> {
     }
 }
 
-/// Returns where an address leads, if that is a web or FTP server.
+/// Returns a value as an HTTP, HTTPS or FTP URL, if it is one. `https://` is added before `www.`.
 pub fn web_address(raw: &str) -> Option<Cow<'_, str>> {
     let written = written(raw);
     if is_web(&written) {
@@ -43,7 +43,7 @@ fn is_web(address: &str) -> bool {
     })
 }
 
-/// Returns a text without the escapes of an IRI, unless they hide no text.
+/// Percent-decodes text. It is returned unchanged if the result is not UTF-8.
 pub(crate) fn unescaped(text: &str) -> String {
     let mut bytes = Vec::with_capacity(text.len());
     let mut rest = text.as_bytes();

@@ -13,32 +13,32 @@ use dela_protocol::id::{AgencyId, EntityId};
 
 use super::licence;
 
-/// How much of a title a name begins with: with the digits after it, it stays
-/// under CKAN's 100 characters.
+/// The maximum length of a name's slug. With the digits after it, it stays within CKAN's 100
+/// characters.
 const SLUG_CHARS_MAX: usize = 80;
 
-/// How many digits of an id a name ends in: 64 bits, which no two entries of a
-/// federation share by chance.
+/// The number of hexadecimal digits of the id at the end of a name. With 64 bits, accidental
+/// collisions in a federation are negligible.
 pub const NAME_DIGITS: usize = 16;
 
-/// The longest tag CKAN takes, and the shortest.
+/// CKAN's limits on the length of a tag.
 const TAG_CHARS_MAX: usize = 100;
 const TAG_CHARS_MIN: usize = 2;
 
-/// The most tags of one entry: some have their whole table of contents there.
+/// The maximum number of tags of one entry. Some list their whole table of contents as keywords.
 const TAGS_MAX: usize = 200;
 
-/// Languages in which a title is wanted, the first one first.
+/// The languages of a title, in order of preference.
 pub const LANGUAGES: &[&str] = &["sv", "en"];
 
-/// A licence as CKAN has it.
+/// The licence of a CKAN package.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PackageLicence {
-    /// CKAN's id, or our own key where CKAN has none: `cc-by`.
+    /// CKAN's id, such as `cc-by`, or Dela's key if CKAN has none.
     pub id: String,
-    /// What to show people: `CC BY 4.0`.
+    /// The display name: `CC BY 4.0`.
     pub title: String,
-    /// Where its text is.
+    /// The URL of its text.
     pub url: Option<String>,
     /// Whether it is open by the Open Definition.
     pub is_open: bool,
@@ -51,7 +51,7 @@ pub struct ListedLicence {
     pub id: &'static str,
     /// Its title.
     pub title: &'static str,
-    /// Where its text is; empty for groups of licences.
+    /// The URL of its text, or empty for a group of licences.
     pub url: &'static str,
     /// Whether it is open by the Open Definition.
     pub is_open: bool,
@@ -66,7 +66,7 @@ const fn listed(
     ListedLicence { id, title, url, is_open }
 }
 
-/// The licences in CKAN's list that something here may have.
+/// The licences in CKAN's list that a dataset can map to.
 pub const LICENCES: &[ListedLicence] = &[
     listed("notspecified", "License not specified", "", false),
     listed(
@@ -130,8 +130,7 @@ pub fn licence_id_of(raw: &str) -> String {
     licence_id(&licence(raw).key)
 }
 
-/// Returns CKAN's id of a licence by our key: without its version, which the
-/// address of the licence still says.
+/// Returns CKAN's id for a licence key. The id has no version, but the licence's URL keeps it.
 fn licence_id(key: &str) -> String {
     let lower = key.to_lowercase();
     let id = match lower.as_str() {
@@ -150,8 +149,8 @@ fn licence_id(key: &str) -> String {
     id.to_owned()
 }
 
-/// Returns the one licence of an entry: its own, else the first of its
-/// distributions. CKAN knows no more than one.
+/// Returns an entry's own licence, or else the first of its distributions, because a CKAN package
+/// has only one.
 pub fn licence_of(resource: &Resource) -> PackageLicence {
     let of_distributions = resource.distribution.iter().flat_map(|form| &form.license);
     let raw = resource.license.iter().chain(of_distributions).find(|raw| !raw.trim().is_empty());
@@ -191,8 +190,8 @@ fn named(title: &str, digits: &str) -> String {
     if slug.is_empty() { digits.to_owned() } else { format!("{slug}-{digits}") }
 }
 
-/// Returns the digits of an id that a name ends in; an id, with its dashes or
-/// without, is a name too.
+/// Extracts the id's hexadecimal digits from a name. An id, with or without dashes, is also
+/// accepted as a name.
 pub fn digits_of(name: &str) -> Option<String> {
     let bare = name.to_ascii_lowercase();
     let is_hex = |text: &str| text.bytes().all(|byte| byte.is_ascii_hexdigit());
@@ -207,14 +206,14 @@ pub fn digits_of(name: &str) -> Option<String> {
     (last.len() == NAME_DIGITS && is_hex(last)).then(|| last.to_owned())
 }
 
-/// Returns an id as CKAN writes ids: the first 128 bits as a UUID.
+/// Formats the first 128 bits of an id as a UUID, as CKAN writes ids.
 pub fn uuid(id: &[u8]) -> String {
     let digits = data_encoding::HEXLOWER.encode(id.get(..16).unwrap_or(id));
     let part = |range: core::ops::Range<usize>| digits.get(range).unwrap_or_default();
     [part(0..8), part(8..12), part(12..16), part(16..20), part(20..32)].join("-")
 }
 
-/// Returns a title in the letters of an address.
+/// Converts a title to a URL slug.
 fn slug(title: &str) -> String {
     let mut slug = String::new();
     for c in title.chars().flat_map(char::to_lowercase) {
@@ -225,7 +224,7 @@ fn slug(title: &str) -> String {
             'é' | 'è' | 'ê' | 'ë' => 'e',
             'ü' | 'ú' => 'u',
             'í' | 'ï' => 'i',
-            // Dots of their own, as some systems write them.
+            // Combining accents, from text in decomposed form.
             '\u{300}'..='\u{36f}' => continue,
             _ => '-',
         };
@@ -239,7 +238,7 @@ fn slug(title: &str) -> String {
     slug.trim_end_matches('-').to_owned()
 }
 
-/// Returns a keyword as CKAN takes tags; `None` where nothing of it can be one.
+/// Converts a keyword to a valid CKAN tag. Returns `None` if too little of it remains.
 pub fn tag(keyword: &str) -> Option<String> {
     let allowed = |c: char| c.is_alphanumeric() || matches!(c, '-' | '_' | '.');
     let words = keyword.split(|c: char| !allowed(c)).filter(|word| !word.is_empty());

@@ -14,7 +14,7 @@ pub struct Concept {
     pub swedish: &'static str,
     /// Its English label.
     pub english: &'static str,
-    /// What it is called elsewhere: `sv` for the language `SWE`.
+    /// Its code in another standard: `sv` for the language `SWE`.
     pub(super) elsewhere: Option<&'static str>,
 }
 
@@ -25,12 +25,12 @@ impl Concept {
     }
 }
 
-/// The values of a vocabulary, in the order in which people are shown them.
+/// The values of a vocabulary, in display order.
 pub type Concepts = LazyLock<Vec<Concept>>;
 
 const TABLE: &str = include_str!("concepts.tsv");
 
-/// Reads a vocabulary out of the table, which the tests read whole.
+/// Parses one vocabulary from the table. A test checks that every line is valid.
 pub(super) fn read(vocabulary: &str) -> Vec<Concept> {
     let lines = TABLE.lines().filter(|line| !line.starts_with('#'));
     let concept = |line: &'static str| {
@@ -48,19 +48,17 @@ const HIGH_VALUE: &str = "http://data.europa.eu/bna/";
 
 /// The data themes of the EU.
 pub static THEMES: Concepts = LazyLock::new(|| read("data-theme"));
-/// Who may have the data.
+/// The access rights of the EU.
 pub static ACCESS_RIGHTS: Concepts = LazyLock::new(|| read("access-right"));
-/// How often data are updated.
+/// The update frequencies of the EU.
 pub static FREQUENCIES: Concepts = LazyLock::new(|| read("frequency"));
-/// The languages that data in the Nordic countries and the EU are in.
+/// The languages of the Nordic countries and the EU.
 pub static LANGUAGES: Concepts = LazyLock::new(|| read("language"));
-/// How long data are meant to be there.
+/// The planned availabilities of the EU.
 pub static AVAILABILITIES: Concepts = LazyLock::new(|| read("planned-availability"));
-/// The types of publisher of ADMS that public bodies in Sweden are, the
-/// commonest first; the rest of the vocabulary is for others.
+/// The ADMS publisher types that apply to Swedish public bodies, the most common first.
 pub static PUBLISHER_TYPES: Concepts = LazyLock::new(|| read("publishertype"));
-/// The six categories of high-value data that the law has (Commission Implementing
-/// Regulation (EU) 2023/138).
+/// The six high-value categories of Commission Implementing Regulation (EU) 2023/138.
 pub static HIGH_VALUE_CATEGORIES: Concepts = LazyLock::new(|| read("bna"));
 /// The parts of these categories, by their English label.
 pub static HIGH_VALUE_PARTS: Concepts = LazyLock::new(|| read("bna-part"));

@@ -6,11 +6,11 @@ pub(crate) const DESCRIBED_BY: &str = "http://www.w3.org/2007/05/powder#describe
 pub(crate) const REFERENCES: &str = "http://purl.org/dc/terms/references";
 pub(crate) const SUB_ORGANIZATION_OF: &str = "http://www.w3.org/ns/org#subOrganizationOf";
 
-/// The levels of access, and what the EU calls them.
+/// The access levels and their EU codes.
 pub(crate) const ACCESS_LEVELS: [(&str, &str); 3] =
     [("public", "PUBLIC"), ("restricted public", "RESTRICTED"), ("non-public", "NON_PUBLIC")];
 
-/// How often data are updated, by the codes of the EU, and as intervals of ISO 8601.
+/// The EU's frequency codes and their ISO 8601 repeating intervals.
 const INTERVALS: [(&str, &str); 22] = [
     ("UPDATE_CONT", "R/PT1S"),
     ("CONT", "R/PT1S"),
@@ -36,7 +36,7 @@ const INTERVALS: [(&str, &str); 22] = [
     ("IRREG", "irregular"),
 ];
 
-/// Returns how often data are updated as an interval; what has none stays as it is.
+/// Converts a frequency to an ISO 8601 interval. A value without one is unchanged.
 pub(crate) fn interval(raw: &str) -> String {
     let code = super::published::frequency(raw).map(|frequency| frequency.code);
     let known = INTERVALS.iter().find(|(known, _)| Some(*known) == code);

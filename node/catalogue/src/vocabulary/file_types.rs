@@ -75,7 +75,7 @@ const KNOWN: &[Known] = &[
     Known("iCalendar", "ICS", Some("text/calendar")),
 ];
 
-/// The kinds of media that IANA registers types of.
+/// IANA's top-level media types.
 const KINDS: [&str; 10] = [
     "application",
     "audio",
@@ -99,8 +99,8 @@ pub fn file_type(raw: &str) -> Option<String> {
     known(raw).map(|Known(_, code, _)| format!("{FILE_TYPE}{code}"))
 }
 
-/// Returns IANA's media type for a format that was published as `raw`, as an
-/// IRI: the one it names itself, else that of its format.
+/// Returns the IANA IRI for a format that was published as `raw`: the media type that it names, or
+/// else that of its format.
 pub fn media_type(raw: &str) -> Option<String> {
     named(raw)
         .or_else(|| known(raw).and_then(|Known(.., media_type)| media_type.map(str::to_owned)))
@@ -116,8 +116,8 @@ fn known(raw: &str) -> Option<&'static Known> {
     KNOWN.iter().find(|Known(known, ..)| *known == key)
 }
 
-/// Reads a media type that can be registered, as a name or as IANA's address:
-/// `x-` and `x.` are for those that are not.
+/// Parses a media type, given by name or as an IANA IRI. Unregistered types, which begin with `x-`
+/// or `x.`, give `None`.
 fn named(raw: &str) -> Option<String> {
     let bare = bare(raw);
     let name = bare.strip_prefix("iana.org/assignments/media-types/").unwrap_or(&bare);

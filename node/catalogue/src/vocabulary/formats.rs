@@ -13,8 +13,8 @@ use super::{Format, OTHER, Remembered, bare, squeezed, unknown, written};
 use crate::language::{Language, words};
 use crate::rdf::iri::is_media_type;
 
-/// A format: its key, and the other ways of writing it, squeezed to letters and
-/// digits (of a media type, what follows the slash).
+/// A format's key and its other spellings, reduced to letters and digits. A media type is listed by
+/// its subtype.
 struct Known(&'static str, &'static [&'static str]);
 
 const KNOWN: &[Known] = &[
@@ -118,13 +118,13 @@ const KNOWN: &[Known] = &[
     Known("API", &["rest", "restapi", "webservice", "httpapi", "webapi"]),
 ];
 
-/// What only a service speaks.
+/// The formats that only services use.
 const SERVICES: &[&str] = &[
     "WMS", "WMTS", "WFS", "WCS", "SPARQL", "OpenAPI", "SOAP", "API", "GTFS-RT", "SIRI", "ArcGIS",
     "OGC API", "PxWeb",
 ];
 
-/// What programs write where nobody has said a format.
+/// Placeholders that programs write for a missing format.
 const NONE: &[&str] = &[
     "undefined",
     "null",
@@ -141,18 +141,16 @@ const NONE: &[&str] = &[
     "data",
 ];
 
-/// Ways of writing that mean something else inside a longer text: a `tab separated`
-/// file is not one of `MapInfo`.
+/// Spellings that mean something else inside a longer text: a `tab separated` file is not
+/// `MapInfo`.
 const AMBIGUOUS: &[&str] = &["tab", "rest", "text", "plain", "calendar", "nt", "nc", "sid", "js"];
 
-/// Returns whether this is a format that only a service speaks.
 pub(super) fn is_service(key: &str) -> bool {
     SERVICES.contains(&key)
 }
 
-/// Returns the format that was published as `raw`: an IRI of the EU vocabulary
-/// of file types or of IANA's media types, a media type, or a name. One that says
-/// nothing has no key.
+/// Normalises a published format: an EU file type IRI, an IANA IRI, a media type or a name. A blank
+/// value or a placeholder gets an empty key.
 pub fn format(raw: &str) -> Format {
     thread_local! {
         static KNOWN: RefCell<Remembered<Format>> = Remembered::new();
@@ -162,15 +160,15 @@ pub fn format(raw: &str) -> Format {
 
 fn read(raw: &str) -> Format {
     let name = bare(raw);
-    // A media type may carry parameters, and an IANA address ends in one.
+    // A media type may have parameters, and is the end of an IANA IRI.
     let name = name.split(';').next().unwrap_or_default().trim();
     let last = name.rsplit(['/', '#']).next().unwrap_or_default();
-    // `x.` and `x-` are for what nobody has registered, `vnd.` for makers.
+    // `x.` and `x-` mark unregistered types, and `vnd.` vendor types.
     let plain = ["x.", "x-", "vnd."].iter().find_map(|begin| last.strip_prefix(begin));
     let plain = plain.unwrap_or(last);
     // `application/hal+json` is JSON.
     let suffix = last.rsplit_once('+').map_or("", |(_, suffix)| suffix);
-    // The whole first: `RDF/XML` is not XML.
+    // Try the whole name first, because `RDF/XML` is not XML.
     let ways = [name, last, plain, suffix];
     let key = ways.iter().find_map(|way| known(&squeezed(way))).or_else(|| among(last));
     let one = |key: &str| Format { label: key.to_owned(), key: key.to_owned() };
@@ -211,7 +209,7 @@ pub fn format_key(typed: &str) -> Option<&'static str> {
         .find_map(|way| known(&fold(way)))
 }
 
-/// Returns what people call the format with this key.
+/// Returns the display name of the format with this key.
 pub fn format_label(key: &str, language: Language) -> String {
     if key == OTHER {
         return words("Övriga", "Other").text(language).to_owned();
@@ -219,7 +217,7 @@ pub fn format_label(key: &str, language: Language) -> String {
     format(key).label
 }
 
-/// Returns whether this can be a code of the EU's: the longest has 17 characters.
+/// Returns whether text can be an EU file type code. The longest has 17 characters.
 fn is_code(text: &str) -> bool {
     (1..=24).contains(&text.len()) && text.bytes().all(|c| c.is_ascii_alphanumeric() || c == b'_')
 }

@@ -10,9 +10,8 @@ use std::sync::LazyLock;
 use super::{Licence, OTHER, Remembered, bare, squeezed, unknown, written};
 use crate::language::{Language, words};
 
-/// A licence other than those of Creative Commons: key, label, its IRI, and the
-/// other ways of writing it, each without scheme or squeezed to letters and
-/// digits.
+/// A known licence: its key, label, IRI and other spellings, each without a scheme or reduced to
+/// letters and digits. The Creative Commons BY licences are parsed instead.
 struct Known(&'static str, &'static str, &'static str, &'static [&'static str]);
 
 const KNOWN: &[Known] = &[
@@ -156,11 +155,11 @@ const KNOWN: &[Known] = &[
     ),
 ];
 
-/// The conditions that licences of Creative Commons combine, in their order.
+/// The combinations of Creative Commons conditions. Each precedes its own prefixes.
 const CONDITIONS: &[&str] = &["by-nc-nd", "by-nc-sa", "by-nc", "by-nd", "by-sa", "by"];
 
-/// Returns the licence that was published as `raw`. Terms of an agency's own keep
-/// their words, unless they are an address.
+/// Normalises a published licence. An agency's own terms keep their text as the label, unless they
+/// are a URL.
 pub fn licence(raw: &str) -> Licence {
     if let Some((key, label)) = known(raw) {
         return Licence { key, label };
@@ -176,7 +175,7 @@ pub fn licence(raw: &str) -> Licence {
     Licence { key: key.to_owned(), label }
 }
 
-/// Returns what people call the licence with this key.
+/// Returns the display name of the licence with this key.
 pub fn licence_label(key: &str, language: Language) -> String {
     let both = match key {
         OTHER => words("Egna villkor", "Own terms"),
@@ -202,7 +201,7 @@ fn read(raw: &str) -> Option<(String, String)> {
     if let Some(found) = creative_commons(&name) {
         return Some(found);
     }
-    // The authority's vocabulary and others that name a licence at the end.
+    // The EU's vocabulary and others have the licence's name in the last segment.
     let last = name.rsplit(['/', '#']).next().unwrap_or_default();
     let squeezed_last = squeezed(last);
     if let Some(found) = short_name(&squeezed_last) {
@@ -222,8 +221,8 @@ static NAMES: LazyLock<HashMap<String, &Known>> = LazyLock::new(|| {
     KNOWN.iter().flat_map(each).collect()
 });
 
-/// Returns the IRI by which a licence is published in Sweden, by any of its
-/// names; `None` for one nobody here has heard of.
+/// Returns the IRI that Swedish catalogues use for a licence, given any of its names. Returns
+/// `None` if it is unknown.
 pub fn licence_iri(raw: &str) -> Option<String> {
     let (key, _) = known(raw)?;
     if let Some(Known(_, _, iri, _)) = KNOWN.iter().find(|Known(known, ..)| *known == key) {
@@ -237,7 +236,7 @@ pub fn licence_iri(raw: &str) -> Option<String> {
     Some(format!("http://creativecommons.org/licenses/{condition}/{path}/"))
 }
 
-/// Reads an address at creativecommons.org, whatever page of the licence it is.
+/// Parses a creativecommons.org URL, for any page of the licence.
 fn creative_commons(name: &str) -> Option<(String, String)> {
     let path = name.strip_prefix("creativecommons.org/")?;
     let mut parts = path.split('/');
@@ -247,7 +246,7 @@ fn creative_commons(name: &str) -> Option<(String, String)> {
             Some(("CC-PDM-1.0".to_owned(), "Public Domain Mark 1.0".to_owned()))
         }
         ("licenses" | "licences", condition) if CONDITIONS.contains(&condition) => {
-            // Where a template was filled in badly, the version comes later.
+            // In a URL from a badly filled template, the version comes later.
             let rest: Vec<&str> = parts.collect();
             let is_version = |part: &&&str| {
                 part.len() == 3
@@ -256,8 +255,8 @@ fn creative_commons(name: &str) -> Option<(String, String)> {
             };
             let version = rest.iter().find(is_version)?;
             let after = rest.iter().skip_while(|part| *part != version).nth(1);
-            // A country of its own law; from 4.0 on there is but one text, and
-            // what follows is the language of the page.
+            // Before 4.0, this is the jurisdiction of a ported licence. From 4.0, it is only the
+            // language of the page.
             let country = after
                 .filter(|part| part.len() == 2 && !version.starts_with('4'))
                 .map(|country| country.to_uppercase());
@@ -267,7 +266,7 @@ fn creative_commons(name: &str) -> Option<(String, String)> {
     }
 }
 
-/// Reads a short name, squeezed: `ccby40`, `ccbysa40`, `ccby`.
+/// Parses a short name that is reduced to letters and digits: `ccby40`, `ccbysa40`, `ccby`.
 fn short_name(squeezed_name: &str) -> Option<(String, String)> {
     let name = squeezed_name
         .strip_prefix("cc")
@@ -285,7 +284,7 @@ fn short_name(squeezed_name: &str) -> Option<(String, String)> {
         "10" | "1" => "1.0",
         _ => return None,
     };
-    // A country of its own law; from 4.0 on there is but one text.
+    // The jurisdiction of a ported licence. There are none from 4.0.
     let country = match country.len() {
         0 => None,
         _ if country == "int" || country == "igo" => None,

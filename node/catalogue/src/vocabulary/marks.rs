@@ -1,4 +1,5 @@
-//! Reads a single mark: a value that says who may have some data, or whether they are published.
+//! Interprets a single mark: a value that states who may access some data, or whether they are
+//! published.
 //!
 //! The words are in `marks.tsv`.
 //!
@@ -15,10 +16,10 @@ use super::{LicenceName, licence_name};
 /// How many words before a phrase can negate it, as in "is not subject to".
 const NEGATION_WORDS_MAX: usize = 3;
 
-/// What a value says, from the most open to the strictest.
+/// The meaning of a value, from the most open to the strictest.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Mark {
-    /// It says nothing about access.
+    /// It is not about access.
     Silent,
     Open,
     /// It is not understood.
@@ -29,7 +30,7 @@ pub(crate) enum Mark {
     Closed,
 }
 
-/// Some words. The last may be only the start of a word.
+/// A sequence of words. The last may be a stem that matches any ending.
 struct Phrase {
     words: Vec<String>,
     is_stem: bool,
@@ -138,7 +139,7 @@ fn is_terms_of_use(text: &str) -> bool {
 }
 
 impl Mark {
-    /// Returns whether a person must look before the data are copied.
+    /// Returns whether the data must not be copied without a person's review.
     pub(crate) fn holds(self) -> bool {
         self > Self::Open
     }

@@ -5,27 +5,27 @@
 
 use crate::language::{Words, words};
 
-/// What a licence lets people do with data.
+/// The uses of data that a licence permits.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Permission {
-    /// Anything.
+    /// Any use.
     Anything,
-    /// Anything, if they name the source.
+    /// Any use, with attribution.
     WithSource,
-    /// The same, if what they make has the same licence.
+    /// Any use, with attribution and the same licence for derived works.
     SameLicence,
-    /// To use and change them, but not in business.
+    /// Non-commercial use, with attribution.
     NotCommercial,
-    /// The same, if what they make has the same licence.
+    /// Non-commercial use, with attribution and the same licence for derived works.
     NotCommercialSameLicence,
-    /// To pass them on as they are.
+    /// Redistribution without changes.
     Unchanged,
-    /// To pass them on as they are, but not in business.
+    /// Non-commercial redistribution without changes.
     UnchangedNotCommercial,
 }
 
 impl Permission {
-    /// Returns what the licence with this key permits.
+    /// Returns the permission of the licence with this key.
     pub fn of(key: &str) -> Option<Self> {
         if let Some(conditions) = key.strip_prefix("CC-BY-") {
             let begins = |begin: &str| conditions.starts_with(begin);
@@ -51,13 +51,13 @@ impl Permission {
         }
     }
 
-    /// Returns whether it asks for no more than to be named as the source: what the
-    /// law on high-value datasets allows at most.
+    /// Returns whether it requires at most attribution, the only condition that the high-value
+    /// datasets regulation allows.
     pub const fn is_open(self) -> bool {
         matches!(self, Self::Anything | Self::WithSource)
     }
 
-    /// Returns it in a few words, to stand after the name of the licence.
+    /// Returns a summary of a few words, to follow the licence's name.
     pub const fn short(self) -> Words {
         match self {
             Self::Anything => words("fritt utan villkor", "free to use, no conditions"),
@@ -76,7 +76,7 @@ impl Permission {
         }
     }
 
-    /// Returns it in a sentence.
+    /// Returns a summary in full sentences.
     pub const fn words(self) -> Words {
         match self {
             Self::Anything => words(

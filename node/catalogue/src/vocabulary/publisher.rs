@@ -2,8 +2,8 @@
 
 use dela_protocol::dcat::{Resource, Text};
 
-/// Returns the names of the publisher of a resource, unless it is the agency with this
-/// name: a portal that collects for others is not who answers for the data.
+/// Returns the names of a resource's publisher, unless that is the named agency. A portal that
+/// republishes others' datasets is not responsible for the data.
 pub fn publisher_beside<'a>(resource: &'a Resource, agency: &str) -> Option<&'a [Text]> {
     let publisher = resource.publisher.iter().find(|publisher| !publisher.name.is_empty())?;
     let is_other = publisher.name.iter().all(|name| !is_same(&name.text, agency));

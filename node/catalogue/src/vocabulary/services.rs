@@ -9,37 +9,37 @@ mod pxweb;
 pub use self::pxweb::{PxWebRoute, pxweb_config_address};
 use super::web_address;
 
-/// A service with a language of its own.
+/// A type of API.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Service {
-    /// Tables of statistics: `PxWeb`, of SCB and its sisters.
+    /// Statistical tables in `PxWeb`, used by SCB and other statistics offices.
     PxWeb,
-    /// Maps as pictures.
+    /// Map images (Web Map Service).
     Wms,
-    /// Tiles of maps.
+    /// Map tiles (Web Map Tile Service).
     Wmts,
-    /// Features of maps.
+    /// Map features (Web Feature Service).
     Wfs,
     /// Layers of `ArcGIS`.
     ArcGis,
-    /// RDF, asked with SPARQL.
+    /// A SPARQL endpoint.
     Sparql,
-    /// Some API.
+    /// Any other API.
     Api,
 }
 
-/// Where a server of statistics tells of a table, and where it gives out its numbers: one address
-/// in version 1 of `PxWeb`'s API, two in version 2.
+/// The metadata and data URLs of a `PxWeb` table. They are the same in version 1 of the API, and
+/// differ in version 2.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TableAddresses {
-    /// Where it tells which variables there are.
+    /// The URL that describes the table's variables.
     pub metadata: String,
-    /// Where it is asked for numbers.
+    /// The URL that returns the table's data.
     pub numbers: String,
 }
 
 impl TableAddresses {
-    /// Returns those of a table, by any of its addresses.
+    /// Derives both URLs from any URL of a table.
     pub fn of(address: &str) -> Self {
         let Some(table) = table_of_version_2(address) else {
             return Self { metadata: address.to_owned(), numbers: address.to_owned() };
@@ -55,9 +55,9 @@ impl TableAddresses {
     }
 }
 
-/// Returns the address of a table itself, of one that version 2 of `PxWeb`'s API has for it:
-/// `/v2/tables/TAB1`, what is told of it and what it has. One that chooses numbers is no table,
-/// but the file that has them.
+/// Returns the base URL of a table in version 2 of `PxWeb`'s API, such as `/v2/tables/TAB1`, given
+/// that URL or its metadata or data URL. A data URL that selects values is a file, and gives
+/// `None`.
 pub fn table_of_version_2(address: &str) -> Option<&str> {
     let (place, query) = address.split_once('?').unwrap_or((address, ""));
     let (server, rest) = place.split_once("/v2/tables/")?;
@@ -72,7 +72,7 @@ pub fn table_of_version_2(address: &str) -> Option<&str> {
     address.get(..length).filter(|_| is_table)
 }
 
-/// Returns what kind of service is at an address, if it is one.
+/// Returns the type of API at a URL, if it looks like one.
 pub fn service(address: &str) -> Option<Service> {
     let address = web_address(address)?;
     let has_tables = address.contains("/v2/tables/");

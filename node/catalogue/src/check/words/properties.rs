@@ -5,17 +5,17 @@ use dela_protocol::dcat::term;
 use crate::check::rules::Class;
 use crate::language::{Words, words};
 
-/// A property, in words.
+/// The texts that findings use for one property.
 #[derive(Debug)]
 pub(super) struct PropertyWords {
     pub(super) iri: &'static str,
-    /// Of which class; of any if none is named.
+    /// The class that these texts apply to, or `None` for every class.
     class: Option<Class>,
-    /// What it is called, without an article.
+    /// The display name, without an article.
     pub(super) name: Words,
-    /// Why it matters that it is there.
+    /// Why the property matters.
     pub(super) why: Words,
-    /// How to give it; follows its name.
+    /// Advice on adding the property. It follows the property's name.
     pub(super) how: Words,
 }
 
@@ -32,7 +32,7 @@ const fn property(iri: &'static str, name: Words, why: Words, how: Words) -> Pro
 }
 
 impl PropertyWords {
-    /// Returns the same, of one class only.
+    /// Restricts the texts to one class.
     const fn only_of(self, class: Class) -> Self {
         Self { class: Some(class), ..self }
     }

@@ -6,7 +6,7 @@ use super::{Saying, Sentences, WHY_LANGUAGE};
 use crate::language::{Language, Words, words};
 use crate::rdf::{Noticed, Remark, shorten};
 
-/// Says in a language what was noticed.
+/// Converts a parser or import warning to a finding in `language`.
 pub(in crate::check) fn finding(remark: &Remark, language: Language) -> Finding {
     let whole = words("hela filen", "the whole file");
     if let Some(counts) = remark.not_public_counts() {
@@ -64,7 +64,7 @@ fn sentences(remark: &Remark, language: Language) -> Sentences {
         Noticed::Unnamed { .. } => BY_KEY,
     }
     .sentences(language);
-    // The part before and after a value is the same in both languages.
+    // The position of the quoted value is the same in both languages.
     let message = said.message;
     said.message = match &remark.what {
         Noticed::NamedGraphs { triples } => format!("{triples} {message}"),
@@ -123,7 +123,7 @@ fn not_public(counts: [u64; 4], language: Language) -> String {
     parts.collect::<Vec<_>>().join("; ")
 }
 
-/// Names the property that an entity was named from.
+/// Returns the display name of the property from which an entity's IRI was derived.
 fn key(from: &str) -> Option<Words> {
     Some(match from {
         "identifier" => words("sin identifierare", "its identifier"),
@@ -401,7 +401,7 @@ const ONLY_CATALOGUE: Saying = Saying {
 mod tests {
     use super::*;
 
-    /// One of each.
+    /// Returns one warning of each kind.
     fn remarks() -> Vec<Remark> {
         let unnamed =
             |from, title: Option<&str>| Noticed::Unnamed { from, title: title.map(str::to_owned) };

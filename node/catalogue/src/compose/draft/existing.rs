@@ -24,50 +24,49 @@ use super::write::{WrittenFor, name_of, written};
 use super::{Draft, FieldFault, Issuer};
 use crate::import::{self, ImportError};
 
-/// How much of what is kept is shown of one value: enough to recognise it.
+/// The maximum displayed length of a preserved value, enough to recognise it.
 const KEPT_CHARS_MAX: usize = 300;
 
-/// A dataset that is there, as far as a form shows it.
+/// A published dataset that is being edited in the form.
 #[derive(Debug, Clone)]
 pub struct Existing {
     description: Description,
     read: Read,
-    /// What the form would write if nothing was changed.
+    /// The triples that the unedited form would produce.
     written: BTreeSet<Triple>,
-    /// What is wrong with it as it is.
+    /// The validation errors of the unedited form.
     faults: Vec<FieldFault>,
 }
 
-/// Something that a dataset says and a form does not change.
+/// Values of a dataset that the form cannot edit, and therefore preserves.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Kept {
-    /// The field that has no room for it (`contact_name`, `d1.format`), if there is
-    /// one.
+    /// The field that cannot hold these values (`contact_name`, `d1.format`), if there is one.
     pub field: Option<String>,
     /// The IRI of the property.
     pub property: String,
-    /// Of which distribution it is said, by its number in the form.
+    /// The index in the form of the distribution that has the property, if any.
     pub distribution: Option<usize>,
-    /// The values, as words.
+    /// The values as display text.
     pub values: Vec<Text>,
 }
 
-/// Why a dataset cannot be made from a draft.
+/// Why a draft cannot be converted to a description.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum EditError {
-    /// Fields are wrong.
+    /// Some fields are invalid.
     #[error("{} fields are invalid", .0.len())]
     Fields(Vec<FieldFault>),
-    /// All of it together does not fit in a record.
+    /// The description does not fit in a record.
     #[error(transparent)]
     Description(#[from] DescriptionError),
-    /// The whole cannot be written in the one way there is.
+    /// The blank nodes could not be numbered canonically.
     #[error("could not rebuild the edited dataset: {0}")]
     Unsettled(ImportError),
 }
 
 impl Existing {
-    /// Reads a dataset, whatever it says.
+    /// Loads a dataset into the form. Any description is accepted.
     pub fn read(description: Description) -> Self {
         let read = read(&description);
         let mut existing = Self { description, read, written: BTreeSet::new(), faults: Vec::new() };
@@ -75,7 +74,7 @@ impl Existing {
         existing
     }
 
-    /// Returns what the form shows of it.
+    /// Returns the initial contents of the form.
     pub fn draft(&self) -> &Draft {
         &self.read.draft
     }
@@ -98,13 +97,13 @@ impl Existing {
         self.description.triples().filter(is_hidden).count()
     }
 
-    /// Returns whether it says who publishes it.
+    /// Returns whether the dataset names a publisher.
     pub fn has_publisher(&self) -> bool {
         let entity = Node::Iri(self.description.iri().to_owned());
         !self.description.objects(&entity, term::DCTERMS_PUBLISHER).is_empty()
     }
 
-    /// Returns what it says that a form with this draft does not change.
+    /// Lists the values that the form with this draft does not show and will preserve.
     pub fn kept(&self, draft: &Draft) -> Vec<Kept> {
         let parts = &self.read.parts;
         let mut kept = Vec::new();
@@ -148,7 +147,7 @@ impl Existing {
         kept
     }
 
-    /// Returns a value as words: a text, or what is said of a part.
+    /// Returns a value as shortened display text. A node is shown as a list of its own values.
     fn words(&self, object: &Object) -> Text {
         let language = match object {
             Object::Literal(literal) => match &literal.kind {
@@ -179,8 +178,8 @@ impl Existing {
         Text { text: short, language }
     }
 
-    /// Returns the description that a changed draft makes of it. An `issuer` is said
-    /// to publish it where nobody is, and the draft names one.
+    /// Applies an edited draft and returns the new description. `issuer` becomes the publisher if
+    /// the dataset has none and the draft names one.
     pub fn edited(&self, draft: &Draft, issuer: Option<&Issuer>) -> Result<Description, EditError> {
         let named = [&draft.publisher_name, &draft.publisher_number, &draft.publisher_type];
         let is_named = !self.has_publisher() && named.iter().any(|text| given(text).is_some());
@@ -217,7 +216,7 @@ impl Existing {
         settled(self.description.iri(), self.led_to(all.collect()))
     }
 
-    /// Writes a draft of this dataset.
+    /// Converts a draft of this dataset to triples and validation errors.
     fn write(&self, draft: &Draft, issuer: Option<&Issuer>) -> (BTreeSet<Triple>, Vec<FieldFault>) {
         let target = WrittenFor {
             iri: self.description.iri().to_owned(),
@@ -228,12 +227,12 @@ impl Existing {
         written(draft, &target)
     }
 
-    /// Returns how the form would write what is published.
+    /// Returns a published triple in the spelling that the form would produce.
     fn spelled<'a>(&'a self, published: &'a Triple) -> &'a Triple {
         self.read.spelled.get(published).unwrap_or(published)
     }
 
-    /// Returns which properties of distributions and places are no longer true.
+    /// Returns the properties of distributions and places that the edit makes stale.
     fn untrue(&self, draft: &Draft) -> BTreeSet<(Node, &'static str)> {
         let mut untrue = BTreeSet::new();
         let before = &self.read.draft;
@@ -259,7 +258,8 @@ impl Existing {
         untrue
     }
 
-    /// Leaves out what the entity does not lead to, but for what it never did.
+    /// Removes the triples that the edit made unreachable from the entity. Triples that were
+    /// already unreachable are kept.
     fn led_to(&self, all: BTreeSet<Triple>) -> BTreeSet<Triple> {
         let entity = Node::Iri(self.description.iri().to_owned());
         let before = reached(&entity, self.description.triples().map(|(s, _, o)| (s, o)));
@@ -273,8 +273,8 @@ impl Existing {
     }
 }
 
-/// Returns what was typed into a field, with the distribution it is of: these are
-/// numbered anew when one is removed.
+/// Returns the distribution's node, the field's name and its input. Unlike the index, the node is
+/// stable when another distribution is removed.
 fn typed(draft: &Draft, field: &str) -> (String, String, String) {
     if let Some((number, part)) = Draft::in_distribution(field) {
         let mut one = draft.distributions.get(number).cloned().unwrap_or_default();
@@ -285,7 +285,7 @@ fn typed(draft: &Draft, field: &str) -> (String, String, String) {
     (String::new(), field.to_owned(), typed)
 }
 
-/// Returns the description of a new dataset.
+/// Composes the description of a new dataset of `agency`.
 pub(super) fn composed(
     draft: &Draft,
     issuer: &Issuer,
@@ -297,7 +297,7 @@ pub(super) fn composed(
     if faults.is_empty() { settled(&target.iri, said) } else { Err(EditError::Fields(faults)) }
 }
 
-/// Makes the description, its blank nodes numbered in the one way there is.
+/// Builds a description with canonically numbered blank nodes.
 pub(super) fn settled(iri: &str, triples: BTreeSet<Triple>) -> Result<Description, EditError> {
     let description = Description::new(iri, triples)?;
     let is_blank = |(subject, _, object): (&Node, &str, &Object)| {
@@ -309,7 +309,7 @@ pub(super) fn settled(iri: &str, triples: BTreeSet<Triple>) -> Result<Descriptio
     import::renumbered(&description).map_err(EditError::Unsettled)
 }
 
-/// Returns all nodes that can be reached from one.
+/// Returns all nodes that are reachable from `from`, including itself.
 pub(super) fn reached<'a>(
     from: &Node,
     edges: impl Iterator<Item = (&'a Node, &'a Object)>,
@@ -330,7 +330,7 @@ pub(super) fn reached<'a>(
     reached
 }
 
-/// Returns a number that no blank node has.
+/// Returns an unused blank node number.
 fn fresh(description: &Description) -> u32 {
     let numbers = description.triples().flat_map(|(subject, _, object)| {
         let subject = match subject {

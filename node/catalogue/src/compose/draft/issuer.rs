@@ -5,30 +5,29 @@ use dela_protocol::description::{Description, Node, Object, Triple};
 
 use crate::vocabulary;
 
-/// Who publishes a dataset.
+/// The source of a new dataset's publisher.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Issuer {
-    /// As another dataset of the agency says it.
+    /// The publisher is copied from another dataset of the agency.
     Known {
-        /// What people call it.
+        /// Its display name.
         name: String,
         /// Its IRI.
         iri: String,
-        /// What is said of it.
+        /// The triples about it.
         triples: Vec<Triple>,
     },
-    /// As the form says it: its name, number and type are fields.
+    /// The form has fields for the publisher's name, number and type.
     Asked {
-        /// The name of the agency, for a beginning.
+        /// The agency's name, as the initial value.
         name: String,
-        /// The IRI of the agency, for one without a number.
+        /// The agency's IRI, used if no organisation number is given.
         iri: String,
     },
 }
 
 impl Issuer {
-    /// Returns the publisher of a dataset, if it is described as fully as
-    /// DCAT-AP-SE demands.
+    /// Returns the publisher of a dataset, if it has all properties that DCAT-AP-SE requires.
     pub fn of(description: &Description) -> Option<Self> {
         let entity = Node::Iri(description.iri().to_owned());
         let [Object::Iri(iri)] = description.objects(&entity, term::DCTERMS_PUBLISHER) else {
@@ -55,7 +54,7 @@ impl Issuer {
     }
 }
 
-/// Reads who it is from what is said of it.
+/// Parses the triples about `node` as an agent.
 fn agent(node: &Node, triples: &[Triple]) -> Option<Agent> {
     let description = Description::new(node.iri()?, triples.iter().cloned()).ok()?;
     Some(Agent::of(&description))

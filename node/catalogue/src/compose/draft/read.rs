@@ -17,24 +17,24 @@ use super::{
 };
 use crate::vocabulary;
 
-/// What was read.
+/// The form contents read from a description, with the state needed to apply edits to it.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Read {
     pub(super) draft: Draft,
-    /// What the form shows and would write otherwise, by how it is published.
+    /// Maps each published triple to the form's spelling of it, where they differ.
     pub(super) spelled: BTreeMap<Triple, Triple>,
-    /// What the form has a field for, and less room than is needed.
+    /// The properties whose values do not fit in their field.
     pub(super) crowded: Vec<Crowded>,
     pub(super) parts: Parts,
 }
 
-/// The parts of a description that the form fills in.
+/// The existing nodes of a description that the form edits.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Parts {
     pub(super) contact: Option<Node>,
     /// The node that has the telephone number of the contact.
     pub(super) telephone: Option<Node>,
-    /// Whether the number stands there without a node of its own.
+    /// Whether the number is a direct value of the contact, without a node of its own.
     pub(super) has_bare_telephone: bool,
     pub(super) period: Option<Node>,
     pub(super) place: Option<Node>,
@@ -43,18 +43,18 @@ pub(super) struct Parts {
     pub(super) has_licence: bool,
 }
 
-/// A property with more values than its field has room for.
+/// A property whose values do not fit in its field.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Crowded {
     subject: Node,
     predicate: &'static str,
     language: String,
-    /// The field that stays empty, as it is named in its part of the form.
+    /// The field that stays empty, without any distribution prefix.
     pub(super) field: &'static str,
 }
 
 impl Crowded {
-    /// Returns whether a triple is one of those that there is no room for.
+    /// Returns whether a triple is one of the values that do not fit.
     pub(super) fn has(&self, subject: &Node, predicate: &str, object: &Object) -> bool {
         self.subject == *subject
             && self.predicate == predicate
@@ -62,7 +62,7 @@ impl Crowded {
     }
 }
 
-/// Reads a description.
+/// Fills the form from a description.
 pub(super) fn read(description: &Description) -> Read {
     let entity = Node::Iri(description.iri().to_owned());
     let mut reader = Reader { description, entity, read: Read::default() };
@@ -81,7 +81,7 @@ struct Reader<'a> {
     read: Read,
 }
 
-/// Where a value is shown: of what, by which property, in which field.
+/// A subject, a property, and the name of the field that shows its value.
 type Place<'a> = (&'a Node, &'static str, &'static str);
 
 impl<'a> Reader<'a> {
@@ -89,7 +89,7 @@ impl<'a> Reader<'a> {
         self.description.objects(subject, predicate)
     }
 
-    /// Notes how the form would write what is published in other words.
+    /// Records the form's spelling of a published triple, if it differs.
     fn spell(&mut self, subject: &Node, predicate: &str, object: &Object, written: Triple) {
         let published = (subject.clone(), predicate.to_owned(), object.clone());
         if published != written {
@@ -97,8 +97,9 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Shows the one value there is among `found`, each beside its property.
-    /// `typed` says what would be typed for it, and `read` what becomes of that.
+    /// Returns the field text for `found`, a list of properties and values. If they do not give
+    /// exactly one text, the field is empty and marked as overflowing. `typed` converts a value to
+    /// field text, and `read` converts it back.
     fn one(
         &mut self,
         (subject, predicate, field): Place<'_>,
@@ -133,7 +134,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Shows the one value of a property.
+    /// Returns the field text for a single-valued property.
     fn single(
         &mut self,
         place: Place<'_>,
@@ -145,8 +146,8 @@ impl<'a> Reader<'a> {
         self.one(place, &found, typed, read)
     }
 
-    /// Shows the text in a language; what says none counts as Swedish where
-    /// nothing else does.
+    /// Returns the field text for one language. Untagged text counts as Swedish if no text is
+    /// tagged as Swedish.
     fn text(&mut self, place: Place<'_>, language: &'static str, chars_max: usize) -> String {
         let objects = self.objects(place.0, place.1);
         let spoken = |wanted: Option<&str>| {
@@ -193,7 +194,7 @@ impl<'a> Reader<'a> {
         words.join("\n")
     }
 
-    /// Shows the values that can be chosen; others are kept.
+    /// Returns the codes of the values that the form offers as options. Other values are preserved.
     fn several(
         &mut self,
         predicate: &str,
@@ -250,7 +251,7 @@ impl<'a> Reader<'a> {
         self.read.draft.conforms_to = self.first_address(term::DCTERMS_CONFORMS_TO);
     }
 
-    /// Shows the first address of several; the others are kept.
+    /// Returns the first URL of a property. The others are preserved.
     fn first_address(&self, predicate: &str) -> String {
         let mut found = self.objects(&self.entity, predicate).iter().filter_map(web);
         found.next().unwrap_or_default().to_owned()
@@ -276,7 +277,7 @@ impl<'a> Reader<'a> {
         self.read.parts.period = Some(period);
     }
 
-    /// Returns the one part that a property leads to.
+    /// Returns the only node that a property refers to. Other values mark the field as overflowing.
     fn only_node(&mut self, predicate: &'static str, field: &'static str) -> Option<Node> {
         let entity = self.entity.clone();
         match self.objects(&entity, predicate) {
@@ -332,7 +333,7 @@ impl<'a> Reader<'a> {
         self.read.parts.contact = Some(contact);
     }
 
-    /// Shows a telephone number, which may have a node of its own.
+    /// Fills in the telephone number, which may have a node of its own.
     fn telephone(&mut self, contact: &Node) {
         let bare = |raw: &str| raw.strip_prefix("tel:").unwrap_or(raw).to_owned();
         let inside = match self.objects(contact, term::VCARD_HAS_TELEPHONE) {
@@ -364,8 +365,8 @@ impl<'a> Reader<'a> {
         self.share_licence(own);
     }
 
-    /// Shows the dataset's own licence, or one that all distributions have, as that
-    /// of the whole.
+    /// Fills the dataset's licence field with its own licence, or with one that all distributions
+    /// share. Distributions with that licence get an empty field.
     fn share_licence(&mut self, own: (String, String)) {
         let of = |one: &DraftDistribution| (one.licence.clone(), one.licence_other.clone());
         let draft = &mut self.read.draft;
@@ -383,7 +384,7 @@ impl<'a> Reader<'a> {
         (draft.licence, draft.licence_other) = shared;
     }
 
-    /// Returns what is chosen, and the address where that is another licence.
+    /// Returns the values of the `licence` and `licence_other` fields.
     fn licence(&mut self, subject: &Node) -> (String, String) {
         let offered = |text: &str| LICENCES.iter().any(|(key, _)| *key == text);
         let typed = |raw: &str| {
@@ -434,7 +435,7 @@ impl<'a> Reader<'a> {
     }
 }
 
-/// Returns a text as a field of one line has it.
+/// Converts text for a single-line field.
 fn on_one_line(text: &str) -> String {
     values::cleaned(text).replace('\n', " ")
 }
@@ -443,7 +444,7 @@ fn code_or(raw: &str, concept: Option<&vocabulary::Concept>) -> String {
     concept.map_or(raw, |concept| concept.code).to_owned()
 }
 
-/// Returns an address that would be written as it is.
+/// Returns a URL if the form would write it back unchanged.
 fn web(object: &Object) -> Option<&str> {
     let Object::Iri(iri) = object else { return None };
     (values::address(iri).as_ref() == Ok(object)).then_some(iri)

@@ -70,7 +70,7 @@ fn cycles() -> Draft {
     }
 }
 
-/// Returns what the form says that it does not change.
+/// Returns the properties that the form lists as preserved.
 fn properties(existing: &Existing) -> Vec<String> {
     existing.kept(existing.draft()).into_iter().map(|kept| kept.property).collect()
 }
@@ -303,7 +303,7 @@ fn fields_become_a_draft_and_only_fields_do() {
 }
 
 proptest! {
-    /// Whatever is typed into texts comes out as text, and passes.
+    /// Any typed text is stored as a literal and passes validation.
     #[test]
     fn hostile_texts_are_texts(title in "\\PC{1,80}", text in any::<String>(), words in any::<String>(), place in any::<String>()) {
         let draft = Draft::from_fields([
@@ -332,7 +332,7 @@ proptest! {
         }
     }
 
-    /// No address becomes part of a graph unless it is one of the web.
+    /// Only HTTP and HTTPS URLs reach the graph.
     #[test]
     fn addresses_are_of_the_web(address in any::<String>()) {
         let draft = Draft { landing_page: address.clone(), ..cycles() };

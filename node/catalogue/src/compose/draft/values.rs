@@ -12,8 +12,7 @@ use super::{ADDRESS_CHARS_MAX, Fault, LINE_CHARS_MAX};
 use crate::compose::{LICENCES, address_meant, mailto, web};
 use crate::vocabulary;
 
-/// Returns what a text becomes, and what is wrong with it. One that cannot be used
-/// becomes the text it is.
+/// Converts input with `read`. Invalid input becomes a plain literal, returned with its fault.
 pub(super) fn value(
     text: &str,
     read: impl Fn(&str) -> Result<Object, Fault>,
@@ -24,7 +23,7 @@ pub(super) fn value(
     }
 }
 
-/// Reads a text in a language.
+/// Returns a parser for text in `language` of at most `chars_max` characters.
 pub(super) fn text_in(
     language: &str,
     chars_max: usize,
@@ -32,7 +31,7 @@ pub(super) fn text_in(
     move |text| bounded(text, chars_max).map(|text| Object::in_language(text, language))
 }
 
-/// Reads a name, which is the same in every language.
+/// Parses a name, which has no language tag.
 pub(super) fn name(text: &str) -> Result<Object, Fault> {
     bounded(text, LINE_CHARS_MAX).map(Object::plain)
 }
@@ -41,18 +40,18 @@ fn bounded(text: &str, chars_max: usize) -> Result<&str, Fault> {
     if text.chars().count() > chars_max { Err(Fault::TooLong(chars_max)) } else { Ok(text) }
 }
 
-/// Reads an address of the web.
+/// Parses an HTTP or HTTPS URL. The scheme may be omitted.
 pub(crate) fn address(text: &str) -> Result<Object, Fault> {
     let text = bounded(text, ADDRESS_CHARS_MAX)?;
     web("address", &address_meant(text)).map(Object::Iri).map_err(|_| Fault::WebAddress)
 }
 
-/// Reads an e-mail address.
+/// Parses an e-mail address.
 pub(crate) fn email(text: &str) -> Result<Object, Fault> {
     mailto(bounded(text, ADDRESS_CHARS_MAX)?).map(Object::Iri).map_err(|_| Fault::Email)
 }
 
-/// Reads a licence: the key of one that is offered, or an address.
+/// Parses a licence: the key of an offered licence, or a URL.
 pub(super) fn licence(text: &str) -> Result<Object, Fault> {
     match LICENCES.iter().find(|(key, _)| *key == text) {
         Some((_, iri)) => Ok(Object::Iri((*iri).to_owned())),
@@ -60,28 +59,27 @@ pub(super) fn licence(text: &str) -> Result<Object, Fault> {
     }
 }
 
-/// Reads what is chosen from a vocabulary, which finds the IRI.
+/// Returns a parser for a vocabulary code, which `iri` looks up.
 pub(super) fn chosen(
     iri: impl Fn(&str) -> Option<String>,
 ) -> impl Fn(&str) -> Result<Object, Fault> {
     move |text| iri(text).map(Object::Iri).ok_or(Fault::Unknown)
 }
 
-/// Returns a text with line ends as in plain text, and without control
-/// characters, which some forms of RDF cannot carry and nobody can see.
+/// Normalises line endings and removes control characters other than newlines and tabs. They are
+/// invisible, and some RDF formats cannot represent them.
 pub(super) fn cleaned(text: &str) -> String {
     let unix = text.replace("\r\n", "\n").replace('\r', "\n");
     let plain = |c: &char| !c.is_control() || matches!(c, '\n' | '\t');
     unix.chars().filter(plain).collect()
 }
 
-/// Returns what was typed without what surrounds it; `None` where that is
-/// nothing.
+/// Trims the input, and returns `None` if it is empty.
 pub(super) fn given(text: &str) -> Option<&str> {
     Some(text.trim()).filter(|text| !text.is_empty())
 }
 
-/// Reads a year, a month, a day or a moment, typed by the kind it is.
+/// Parses a year, a month, a date, or a date and time as a literal of the matching datatype.
 pub(crate) fn date(text: &str) -> Result<Object, Fault> {
     let kind = match text.split_once('T') {
         Some((day, time)) if is_day(day) && is_time(time) => "dateTime",
@@ -93,9 +91,9 @@ pub(crate) fn date(text: &str) -> Result<Object, Fault> {
     Ok(Object::typed(text, format!("{XSD}{kind}")))
 }
 
-/// Returns whether a period that begins and ends so is none.
+/// Returns whether `end` is earlier than `start`.
 pub(crate) fn ends_before_it_begins(start: &str, end: &str) -> bool {
-    // As much as both say: what begins in 2024 may end in 2024-03.
+    // Compare at the lower precision: a period that begins in 2024 may end in 2024-03.
     let shared = start.len().min(end.len());
     match (start.get(..shared), end.get(..shared)) {
         (Some(start), Some(end)) => end < start,
@@ -129,7 +127,7 @@ fn is_day(text: &str) -> bool {
     is_month(month) && date().is_some()
 }
 
-/// A time of XML Schema: `08:30:00`, with parts of a second and a time zone.
+/// Returns whether text is an XML Schema time: `08:30:00`, with an optional fraction and time zone.
 fn is_time(text: &str) -> bool {
     let (clock, zone) = match text.find(['Z', '+', '-']) {
         Some(at) => text.split_at(at),
@@ -153,12 +151,11 @@ fn is_time(text: &str) -> bool {
         && digits(whole, 2).is_some_and(|second| second < 60)
 }
 
-/// Reads a telephone number as an IRI. One that begins with a single zero is
-/// Swedish.
+/// Parses a telephone number as a `tel:` IRI. A number that begins with a single zero is Swedish.
 pub(crate) fn telephone(text: &str) -> Result<Object, Fault> {
-    /// What numbers of the world have at most (ITU-T E.164).
+    /// The plausible number of digits. ITU-T E.164 allows at most 15.
     const DIGITS: core::ops::RangeInclusive<usize> = 5..=15;
-    // The zero that is dialled at home only, as in +46 (0)8.
+    // Remove the trunk prefix, as in +46 (0)8.
     let bare = text.trim().replace("(0)", "");
     let mut number: String =
         bare.chars().filter(|c| !c.is_whitespace() && !"-()./".contains(*c)).collect();
@@ -180,7 +177,7 @@ pub(super) fn organisation_number(text: &str) -> Result<String, Fault> {
     card::organisation_number(&typed).ok_or(Fault::OrganisationNumber)
 }
 
-/// Returns the keywords that were typed, each once.
+/// Splits input into keywords, without duplicates.
 pub(super) fn keywords(text: &str) -> Vec<&str> {
     let mut found: Vec<&str> = Vec::new();
     for word in text.split(['\n', ',', ';']).filter_map(given) {
@@ -191,13 +188,13 @@ pub(super) fn keywords(text: &str) -> Vec<&str> {
     found
 }
 
-/// Returns whether a keyword can be typed.
+/// Returns whether a keyword survives a round trip through the form as one keyword.
 pub(super) fn is_typed_as_one(word: &str) -> bool {
     given(word) == Some(word) && !word.contains(['\n', ',', ';']) && cleaned(word) == word
 }
 
-/// Writes a format: the media type where it has one, as DCAT-AP-SE does, else
-/// what was typed; an IRI stays one.
+/// Converts a format. A vocabulary key becomes its media type, as in DCAT-AP-SE, an IRI stays an
+/// IRI, and other text is kept as typed.
 pub(crate) fn format(text: &str) -> Object {
     if text.contains("://") && oxiri::Iri::parse(text).is_ok() {
         return Object::Iri(text.to_owned());

@@ -24,21 +24,18 @@ use crate::vocabulary;
 
 pub(super) const LANGUAGE: &str = "http://publications.europa.eu/resource/authority/language/";
 
-/// For which entity a draft is written, and which parts it has already.
+/// The entity that a draft is written for, and its existing nodes.
 #[derive(Debug, Clone, Default)]
 pub(super) struct WrittenFor<'a> {
-    /// Its IRI.
     pub(super) iri: String,
-    /// Who publishes it; `None` where that is said already.
+    /// The publisher to add, or `None` to leave the publisher unchanged.
     pub(super) issuer: Option<&'a Issuer>,
-    /// The parts that are there.
     pub(super) parts: Parts,
-    /// A number that no blank node has.
+    /// An unused blank node number.
     pub(super) fresh: u32,
 }
 
-/// Returns the IRI of a new dataset with these titles: the same titles make the
-/// same dataset.
+/// Returns the IRI of a new dataset. The same titles always give the same IRI.
 pub fn iri_for(draft: &Draft, agency: &AgencyId) -> String {
     let titles = [(&draft.title_sv, "sv"), (&draft.title_en, "en")];
     let titles = titles.into_iter().filter_map(|(text, language)| {
@@ -48,7 +45,7 @@ pub fn iri_for(draft: &Draft, agency: &AgencyId) -> String {
     made_up(titles.collect(), agency)
 }
 
-/// Writes a draft as triples, and says what is wrong with it.
+/// Converts a draft to triples, and returns them with its validation errors.
 pub(super) fn written(
     draft: &Draft,
     target: &WrittenFor<'_>,
@@ -86,7 +83,7 @@ impl Writer<'_> {
         self.add(subject, predicate, Object::Iri(iri.into()));
     }
 
-    /// Adds what was typed into a field, if anything was.
+    /// Parses a field with `read` and adds its triple and any fault. An empty field is skipped.
     fn value(
         &mut self,
         subject: &Node,
@@ -101,7 +98,7 @@ impl Writer<'_> {
         self.add(subject, predicate, object);
     }
 
-    /// Says that the entity is what it is, and its texts.
+    /// Adds the dataset's class, titles, descriptions and keywords.
     fn texts(&mut self, draft: &Draft) {
         let dataset = self.dataset.clone();
         self.add_iri(&dataset, RDF_TYPE, term::DCAT_CLASS_DATASET);
@@ -148,7 +145,7 @@ impl Writer<'_> {
         }
     }
 
-    /// Says what was chosen from what is offered.
+    /// Adds the selected vocabulary values, the landing page and the specification.
     fn choices(&mut self, draft: &Draft) {
         let dataset = self.dataset.clone();
         let language =
@@ -201,8 +198,7 @@ impl Writer<'_> {
             let field = "place_other";
             return self.value(&dataset, term::DCTERMS_SPATIAL, field, place, values::address);
         }
-        // Without an IRI: a place has none that is its own here, and is shown by
-        // its name.
+        // The place is a blank node with a label, because this dataset should not define its IRI.
         let there = self.target.parts.place.clone();
         if there.is_none() {
             self.add_iri(&Node::Blank(self.target.fresh), RDF_TYPE, term::DCTERMS_LOCATION);
@@ -212,7 +208,8 @@ impl Writer<'_> {
         self.add(&dataset, term::DCTERMS_SPATIAL, object_of(node));
     }
 
-    /// Makes the part of that name, unless there is one, and refers to it.
+    /// Links `subject` to the node `there`, or else to a new node of `class` whose IRI ends in
+    /// `name`.
     fn part(
         &mut self,
         subject: &Node,
@@ -246,7 +243,7 @@ impl Writer<'_> {
         let there = self.target.parts.contact.clone();
         let class = term::VCARD_ORGANIZATION;
         let contact = self.part(&dataset, term::DCAT_CONTACT_POINT, class, "contact", there);
-        // A contact has to have a name, and who has an address can be called by it.
+        // A contact must have a name, so the e-mail address is the fallback.
         let name = name.or(email).unwrap_or_default();
         self.value(&contact, term::VCARD_FN, "contact_name", name, values::name);
         match email {
@@ -321,8 +318,8 @@ impl Writer<'_> {
         }
     }
 
-    /// Finds the part a distribution was, or names a new one from what it
-    /// offers, so that it keeps its name when others come and go.
+    /// Returns a distribution's existing node, or creates one named after its URLs and format, so
+    /// that the name is stable when other distributions are added or removed.
     fn distribution_node(&mut self, one: &DraftDistribution, used: &mut Vec<Node>) -> Node {
         let dataset = self.dataset.clone();
         let there = self.target.parts.distributions.iter();
@@ -333,7 +330,7 @@ impl Writer<'_> {
             let node = Node::Iri(self.name_of_part(name));
             used.contains(&node) || self.target.parts.distributions.contains(&node)
         };
-        // One name more than there are distributions, so that one is free.
+        // There is one more candidate than there can be distributions, so one is always free.
         let numbered = (2..=DISTRIBUTIONS_MAX * 2 + 1).map(|number| format!("{first}-{number}"));
         let name = core::iter::once(first.clone())
             .chain(numbered)
@@ -353,7 +350,7 @@ impl Writer<'_> {
         licence: Option<&Object>,
     ) {
         let field = |part: &str| format!("d{number}.{part}");
-        // The address of the file is one at which the data can be had.
+        // The download URL also serves as the access URL.
         let access = given(&one.access_url).or(given(&one.download_url)).unwrap_or_default();
         if access.is_empty() {
             self.fault(field("access_url"), Fault::Missing);
@@ -379,7 +376,7 @@ impl Writer<'_> {
         self.value(node, term::DCATAP_AVAILABILITY, &field, availability, read);
     }
 
-    /// Returns the licence chosen, if one was.
+    /// Returns the selected licence, if any.
     fn licence(&mut self, chosen: &str, other: &str, prefix: &str) -> Option<Object> {
         let chosen = given(chosen)?;
         let (field, typed) = if chosen == OTHER_LICENCE {
@@ -392,7 +389,7 @@ impl Writer<'_> {
             return None;
         };
         let (object, fault) = values::value(typed, values::licence);
-        // What is not in the list is no address that was mistyped.
+        // An invalid option is reported as unknown, not as a mistyped URL.
         let fault = fault.map(|fault| if chosen == OTHER_LICENCE { fault } else { Fault::Unknown });
         self.faults.extend(fault.map(|fault| FieldFault::new(field, fault)));
         Some(object)
@@ -406,7 +403,7 @@ fn object_of(node: Node) -> Object {
     }
 }
 
-/// Returns how a form names a part that is there.
+/// Returns the identifier of an existing node in the form.
 pub(super) fn name_of(node: &Node) -> String {
     match node {
         Node::Iri(iri) => iri.clone(),

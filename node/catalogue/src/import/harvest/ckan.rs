@@ -22,11 +22,11 @@ use scope::{FACETS, Filter, Scope, Subject};
 
 const ACCEPT: &str = "application/json";
 
-/// How many packages are asked for at once: what CKAN gives at most. The second
-/// is for sites whose packages are so large that a thousand are too long.
+/// The page sizes to try. The first is CKAN's maximum, and the second is for sites where a thousand
+/// packages exceed the size limit.
 const ROWS: [usize; 2] = [1_000, 50];
 
-/// What stands between the address of a site and the names of its actions.
+/// The path between a site's URL and the name of an action.
 const API: &str = "/api/3/action/";
 
 /// Returns whether this is a URL of CKAN's API.
@@ -129,14 +129,14 @@ fn refusal(address: &str, filter: &str, problem: &str, hint: &'static str) -> Ha
     HarvestError::Answer { address: address.to_owned(), what, hint }
 }
 
-/// What a site says of itself.
+/// A site's URL, title and description.
 struct Site {
     address: String,
     title: Option<String>,
     about: Option<String>,
 }
 
-/// Asks whether there is a CKAN site.
+/// Probes a URL with `status_show`. Returns `None` if it is not a CKAN site.
 fn find(session: &mut Session<'_>, address: &str) -> Result<Option<Site>, HarvestError> {
     let status = match action(session, address, "status_show", "") {
         Ok(status) => status,
@@ -170,7 +170,7 @@ fn read(
         };
         if done? {
             for remark in session.remarks.drain(..) {
-                // Lines are those of an answer that nobody has at hand.
+                // The line numbers refer to a response that the user cannot see.
                 reader.report(Remark { line: None, ..remark });
             }
             return Ok(reader.finish());
@@ -246,7 +246,7 @@ fn search(
         }
         let came = crate::import::count(seen.len());
         let repeated = seen.len() - before < packages.len();
-        // Sites that know no such start give the last page again.
+        // Some sites return the last page again for an offset past the end.
         if packages.is_empty() || (repeated && came == count) {
             return match came.cmp(&count) {
                 core::cmp::Ordering::Less => {
@@ -318,7 +318,7 @@ fn show(
         .map_err(|error| import(site, error))
 }
 
-/// Asks for an action, and returns its result.
+/// Calls an action of the API and returns its result.
 fn action(
     session: &mut Session<'_>,
     site: &str,

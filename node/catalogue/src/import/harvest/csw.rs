@@ -218,7 +218,7 @@ fn negotiate(session: &mut Session<'_>, address: &str) -> Result<Option<Query>, 
     }
     let mut first = None;
     for query in Query::candidates(address) {
-        // The first record may be broken, which says nothing about the request.
+        // The first record may be broken, which does not mean that the request is wrong.
         for start in [1, 2] {
             match request(session, address, &query.page(start, 1)) {
                 Ok(_) => return Ok(Some(query)),

@@ -5,70 +5,70 @@ use crate::import::ImportError;
 
 use super::{ATTEMPTS_MAX, BYTES_MAX, DOCUMENTS_MAX};
 
-/// Why an address could not be read.
+/// Why a harvest failed.
 #[derive(Debug, thiserror::Error)]
 pub enum HarvestError {
-    /// It, or a part of it, did not answer with a document.
+    /// A request failed.
     #[error(transparent)]
     Fetch(#[from] FetchError),
-    /// What it answered is no catalogue.
+    /// A response is not a valid catalogue.
     #[error("{address}: {error}")]
     Import {
-        /// The address of the document.
+        /// The URL of the document.
         address: String,
-        /// Why not.
+        /// The cause.
         error: ImportError,
     },
-    /// It answered something else than its own API promises.
+    /// A response violates the source's API, or the URL cannot be harvested.
     #[error("{address} {what}")]
     Answer {
-        /// The address.
+        /// The URL.
         address: String,
-        /// What it did.
+        /// The problem, as a phrase that follows the URL.
         what: String,
-        /// What to do about it.
+        /// Advice on fixing it.
         hint: &'static str,
     },
-    /// Fewer datasets came than it says there are.
+    /// The source returned fewer entries than it reports.
     #[error("{address} reports {total} entries but returned {came}")]
     Half {
-        /// The address.
+        /// The URL.
         address: String,
-        /// How many came.
+        /// The number received.
         came: u64,
-        /// How many it says there are.
+        /// The number reported.
         total: u64,
     },
-    /// The links from page to page lead back.
+    /// The page links form a loop.
     #[error("the page links form a loop: {address} was already read")]
     Circle {
-        /// The page that came again.
+        /// The URL of the repeated page.
         address: String,
     },
-    /// It changed each time it was read.
+    /// The catalogue changed during every attempt.
     #[error("{address} changed while it was being read, in each of {ATTEMPTS_MAX} attempts")]
     Changing {
-        /// The address.
+        /// The URL.
         address: String,
     },
-    /// It has no end.
+    /// The harvest exceeded its limit on requests or bytes.
     #[error(
         "{address} exceeds the limit of {DOCUMENTS_MAX} documents or {BYTES_MAX} bytes for one \
          harvest"
     )]
     TooManyDocuments {
-        /// The one that was too much.
+        /// The URL of the first request beyond the limit.
         address: String,
     },
 }
 
 impl HarvestError {
-    /// Returns whether it may pass by itself, so that asking again is worth it.
+    /// Returns whether the error may be transient, so that a retry is worthwhile.
     pub fn may_pass(&self) -> bool {
         match self {
             Self::Fetch(error) => error.may_pass(),
             Self::TooManyDocuments { .. } => false,
-            // Servers show their failures as pages, and send half files whole.
+            // Failing servers send error pages and truncated files with a success status.
             Self::Import { .. }
             | Self::Answer { .. }
             | Self::Half { .. }
@@ -77,7 +77,7 @@ impl HarvestError {
         }
     }
 
-    /// Returns how long the server wants to be left alone, in seconds.
+    /// Returns the server's `Retry-After` delay in seconds.
     pub fn retry_after(&self) -> Option<u64> {
         match self {
             Self::Fetch(error) => error.retry_after(),
@@ -85,7 +85,7 @@ impl HarvestError {
         }
     }
 
-    /// Returns what to do about it.
+    /// Returns advice on fixing the error.
     pub fn hint(&self) -> &str {
         match self {
             Self::Fetch(error) => error.hint(),

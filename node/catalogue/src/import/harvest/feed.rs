@@ -11,14 +11,14 @@ use crate::rdf::{Format, ParseError};
 use super::pages::rebased;
 use super::{HarvestError, Session};
 
-/// The two formats a feed comes in: only they have named graphs.
+/// The `Accept` header for a feed, which needs a format with named graphs.
 pub(super) const ACCEPT: &str = "application/trig, application/ld+json;q=0.9";
 
 /// How many pages without members may follow each other in a single chain. The inner pages of a
 /// tree have no members, but they branch. A feed with one page a day can be idle for a year.
 const EMPTY_PAGES_MAX: u32 = 400;
 
-/// Reads all pages of a feed, the first of which is at hand.
+/// Reads all pages of a feed, given the first.
 pub(super) fn follow(session: &mut Session<'_>, first: Document) -> Result<Page, HarvestError> {
     let asked = first.address.clone();
     let mut feed = Feed::default();
@@ -65,7 +65,7 @@ pub(super) fn format(document: &Document) -> Format {
     }
 }
 
-/// Returns an address without what it names inside the document.
+/// Returns a URL without its fragment.
 fn bare(address: &str) -> String {
     address.split('#').next().unwrap_or_default().to_owned()
 }

@@ -16,16 +16,16 @@ use crate::import::reader::Page;
 use crate::import::reader::paging::Paging;
 use crate::rdf::{Builder, Graph, Notice, ParseError, Remark, TermId};
 
-/// How deep blank nodes in blank nodes are compared; real ones are three deep.
+/// The maximum depth to which nested blank nodes are compared. Real ones have depth three.
 const DEPTH_MAX: u32 = 8;
 
-/// Pages, being put together.
+/// Accumulates pages into one graph.
 pub(super) struct Merger {
     builder: Builder,
     left_out: NotCarried,
     /// The sum of the pages' own item counts, if they have them.
     items: Option<u64>,
-    /// What pages before have said with blank nodes.
+    /// The hashes of the blank node trees on earlier pages, each with its subject and property.
     said: BTreeSet<[u8; 32]>,
 }
 
@@ -49,7 +49,7 @@ impl Merger {
             if graph.is_blank(*subject) || !graph.is_blank(*object) {
                 continue;
             }
-            // What hangs together with more than this one place stays.
+            // A blank node that is not the root of a tree is always kept.
             let Some(look) = looks.tree(*object, DEPTH_MAX) else { continue };
             let hash =
                 hash(&format!("{:?}{:?}", graph.term(*subject), graph.term(*predicate)), &look);
@@ -64,7 +64,7 @@ impl Merger {
             graph.ids().iter().filter(|triple| !repeated.contains(*triple)).copied().collect();
         self.builder.append(graph, &triples)?;
         for remark in graph.warnings() {
-            // Lines are those of a page that nobody has at hand.
+            // The line numbers refer to a page that the user cannot see.
             self.builder.report(Remark { line: None, ..remark.clone() });
         }
         let annotations = &mut self.builder.annotations;
@@ -97,7 +97,7 @@ fn hash(place: &str, look: &str) -> [u8; 32] {
     *blake3::hash(format!("{place}\n{look}").as_bytes()).as_bytes()
 }
 
-/// How the blank nodes of a page look that nothing else refers to.
+/// An index of a page's blank nodes, for comparing the trees that they form.
 struct Looks<'a> {
     graph: &'a Graph,
     starts: BTreeMap<TermId, &'a [[TermId; 3]]>,
@@ -123,8 +123,8 @@ impl<'a> Looks<'a> {
         Self { graph, starts, references }
     }
 
-    /// Returns a text that is the same for blank nodes of the same content;
-    /// `None` for what is no tree.
+    /// Returns a text that is equal for blank nodes with equal content, or `None` if `node` is not
+    /// the root of a tree.
     fn tree(&self, node: TermId, depth: u32) -> Option<String> {
         if depth == 0 || self.references.get(&node) != Some(&1) {
             return None;

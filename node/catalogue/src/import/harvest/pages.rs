@@ -22,8 +22,8 @@ use super::{ACCEPT, ATTEMPTS_MAX, HarvestError, HarvestOptions, Response, Sessio
 /// The filters of ckanext-dcat. Its links to the next page omit them or do not encode them.
 const FILTERS: [&str; 3] = ["q", "fq", "modified_since"];
 
-/// How many empty pages in a row end a catalogue whose links go on. A portal that filters each page
-/// after cutting it can have a few empty ones in the middle.
+/// The number of consecutive empty pages that ends a harvest although the links continue. A portal
+/// that filters after paginating can have a few empty pages in the middle.
 const EMPTY_PAGES_MAX: u32 = 10;
 
 const EMPTY_PAGES: NoticeKind = NoticeKind {
@@ -173,8 +173,8 @@ fn without_next(address: &str) -> HarvestError {
     }
 }
 
-/// A link that leads back is the end if all is there that was promised: some
-/// portals let the last page link to itself.
+/// Handles a link to a page that was already read. This is the end if the stated total has been
+/// received, because some portals link the last page to itself.
 fn circle(
     asked: &str,
     merger: Merger,
@@ -217,7 +217,7 @@ impl Progress {
     }
 }
 
-/// The pages that came.
+/// The URLs and content hashes of the pages received.
 #[derive(Default)]
 struct Seen {
     addresses: HashSet<String>,
@@ -225,14 +225,14 @@ struct Seen {
 }
 
 impl Seen {
-    /// Notes a page; returns whether it is another than all before.
+    /// Records a page, and returns whether its content is new.
     fn page(&mut self, address: &str, body: &[u8]) -> bool {
         self.addresses.insert(address.to_owned());
         self.contents.insert(*blake3::hash(body).as_bytes())
     }
 }
 
-/// Returns the URL of the next page, on the host that was asked and with the same filters.
+/// Returns the URL of the next page, with the host and filters of the original request.
 fn link(page: &Page, address: &str, asked: &str) -> Result<Option<String>, HarvestError> {
     let Some(next) = &page.paging.next else { return Ok(None) };
     let mut next = rebased(next, address, asked)?;
@@ -248,8 +248,8 @@ fn link(page: &Page, address: &str, asked: &str) -> Result<Option<String>, Harve
     Ok(Some(next))
 }
 
-/// Returns a link of a page as a URL on the host that was asked. Characters that a URL cannot
-/// have are percent-encoded; a link that is still invalid is an error, never the last page.
+/// Resolves a page's link onto the host of the original request. Characters that a URL cannot have
+/// are percent-encoded. A link that is still invalid is an error, never the last page.
 pub(super) fn rebased(link: &str, page: &str, asked: &str) -> Result<String, HarvestError> {
     let resolve = || {
         let link = Iri::parse(iri::escape(page)).ok()?.resolve(&iri::escape(link)).ok()?;
@@ -270,7 +270,7 @@ fn ascii(text: &str) -> String {
     utf8_percent_encode(text, &AsciiSet::EMPTY).to_string()
 }
 
-/// Refuses pages that together have less than they say.
+/// Fails if the merged pages have fewer entries than the stated total.
 fn complete(address: &str, page: &Page, total: Option<u64>) -> Result<(), HarvestError> {
     let Some(total) = total else { return Ok(()) };
     let came = page.items();

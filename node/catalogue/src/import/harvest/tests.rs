@@ -19,8 +19,7 @@ pub(super) struct Site {
 }
 
 impl Site {
-    /// Puts a document at an address. Of several at one, each is given once and
-    /// the last from then on.
+    /// Serves a document at a URL. Several at one URL are served in turn, and the last is repeated.
     pub(super) fn page(mut self, address: &str, media_type: &str, body: &str) -> Self {
         let documents = self.pages.entry(address.to_owned()).or_default();
         documents.push((media_type.to_owned(), body.as_bytes().to_vec()));
@@ -154,7 +153,7 @@ fn a_wrong_media_type_does_not_matter_where_the_content_is_clear() {
     }
 }
 
-/// Three pages, by either vocabulary of Hydra and with a host nobody reaches.
+/// Returns a site with three pages, whose links are written by `next`.
 fn paged(next: fn(u32) -> String) -> Site {
     let page = |number: u32, next: String| {
         format!(
@@ -215,7 +214,7 @@ fn pages_that_lead_back_are_refused() {
         format!("the page links form a loop: {AT}?page=2 was already read")
     );
     assert_eq!(site.asked().len(), 3);
-    // The same page under ever new addresses is a circle too.
+    // The same page under new URLs is also a loop.
     let mut site = Site::default().turtle(AT, ":a a dcat:Dataset . <> hydra:next \"?page=1\" .");
     for page in 1..5 {
         let body = format!(":b a dcat:Dataset . <{AT}> hydra:next \"?page=2\" .");
@@ -323,7 +322,7 @@ fn all_pages_of_a_feed_are_read() {
     assert!(matches!(site.harvest(AT), Err(HarvestError::Fetch(_))));
 }
 
-/// A CKAN site of that many packages, which answers searches by the given pages.
+/// Returns a CKAN site that reports `count` packages and returns `pages` from its search.
 fn ckan(count: u32, pages: &[&[u32]]) -> Site {
     let package = |id: &u32| format!("{{\"id\": \"p{id}\", \"title\": \"P{id}\"}}");
     let answer =

@@ -21,7 +21,7 @@ use super::{ACCEPT, HarvestError, Session, pages};
 /// The page size of OGC API Records when the URL has no `limit`.
 const OGC_LIMIT: u64 = 10;
 
-/// What identifies each entry of a page.
+/// The identifying keys of a page's entries.
 type Keys = BTreeSet<String>;
 
 /// Returns all pages merged, or `None` if the document at `address` is the only one.

@@ -1,6 +1,7 @@
 //! Recognises text that a program has damaged before it reached the catalogue.
 //!
-//! The text is reported and not repaired: the damage may be partial, and only its source can tell.
+//! The text is reported and not repaired: the damage may be partial, and only the source has the
+//! original.
 
 use crate::language::words;
 use crate::rdf::NoticeKind;
@@ -50,7 +51,7 @@ const PLACEHOLDER: NoticeKind = NoticeKind {
 /// The kinds of warning whose detail is a word from the file.
 pub(super) const KINDS: [&NoticeKind; 3] = [&ENCODED_TWICE, &LOST_CHARACTERS, &PLACEHOLDER];
 
-/// What PowerShell and JavaScript print for a value that they do not serialise.
+/// The text that PowerShell and JavaScript print for a value that they do not serialise.
 const UNSERIALISED: [&str; 4] = ["@{", "System.Object[]", "System.Collections.", "[object Object]"];
 
 /// The characters of Windows-1252 for the bytes 0x80 to 0x9F.

@@ -58,15 +58,14 @@ const TRANSLATED: [(&str, &str); 4] = [
 
 type Done = Result<(), ParseError>;
 
-/// Reads a file: an answer of the API, a list of packages, or a dump with one
-/// package on each line.
+/// Reads a file: an API response, a list of packages, or a dump with one package per line.
 pub(super) fn read(bytes: &[u8], base: Option<&str>) -> Result<Page, ParseError> {
     let mut reader = Reader::new(base)?;
     let documents = match reader.map.parse(|remarks| json::parse(bytes, remarks)) {
         Ok(document) => vec![document],
         Err(error) => {
             let lines = reader.map.parse(|remarks| json::parse_lines(bytes, remarks));
-            // The reading that gets further is the right one.
+            // Report the error of the parser that got further.
             lines.map_err(|other| if other.line >= error.line { other } else { error })?
         }
     };
@@ -80,10 +79,10 @@ pub(super) fn read(bytes: &[u8], base: Option<&str>) -> Result<Page, ParseError>
     Ok(Page { paging, ..reader.finish() })
 }
 
-/// Makes DCAT of packages, one after another.
+/// Converts packages to DCAT, one at a time.
 pub(in super::super) struct Reader {
     map: Mapping,
-    /// The address of the site, without a slash at the end.
+    /// The site's URL, without a trailing slash.
     site: Option<String>,
     catalogue: Option<TermId>,
     left_out: LeftOut,
@@ -91,7 +90,7 @@ pub(in super::super) struct Reader {
 }
 
 impl Reader {
-    /// Begins; `site` is where the packages are published.
+    /// Creates a reader. `site` is the URL of the CKAN site, if known.
     pub(in super::super) fn new(site: Option<&str>) -> Result<Self, ParseError> {
         let site = site.map(|site| site.trim_end_matches('/').to_owned());
         Ok(Self {
@@ -103,7 +102,7 @@ impl Reader {
         })
     }
 
-    /// Adds what was replaced in an answer.
+    /// Adds a warning from parsing a response.
     pub(in super::super) fn report(&mut self, remark: Remark) {
         self.map.builder.report(remark);
     }
@@ -179,7 +178,8 @@ impl Reader {
         self.resources(dataset, iri.as_deref(), package, licence(&fields), path)
     }
 
-    /// Notes the names under which a package that is not public may have been published.
+    /// Records the IRIs and the identifier under which a non-public package may have been
+    /// published.
     fn note_private(&mut self, fields: &Fields<'_>) {
         let own = fields.text("uri").filter(|uri| is_iri(uri)).map(str::to_owned);
         let iris = own.into_iter().chain(self.address(fields)).map(PrivateEntry::Iri);
@@ -224,8 +224,8 @@ impl Reader {
         Ok(())
     }
 
-    /// Adds the fields of a table. Several fields may stand for one property; the
-    /// first there is counts, and those after it are carried as they are.
+    /// Adds the fields in a mapping table. If several map to one property, the first one present is
+    /// used, and `rest` keeps the others as extras.
     fn table(
         &mut self,
         node: TermId,
@@ -354,7 +354,7 @@ impl Reader {
         self.rest(node, &fields, &DISTRIBUTION)
     }
 
-    /// Adds what no table has, each as a name and a value.
+    /// Adds each unmapped field as a name and a value.
     fn rest(&mut self, node: TermId, fields: &Fields<'_>, table: &[Field]) -> Done {
         for (name, value) in fields.own.iter().chain(&fields.extras) {
             let tables = [table, &CONTACT, &AGENT];
@@ -380,8 +380,7 @@ impl Reader {
     }
 }
 
-/// Returns the licence of a package: its address, its id if that is one, or its
-/// title.
+/// Returns a package's licence: its URL, its id if that is an IRI, its title, or else its id.
 fn licence<'a>(fields: &Fields<'a>) -> Option<&'a str> {
     let url = fields.text("license_url");
     let id = fields.text("license_id").filter(|id| is_iri(id));
@@ -393,7 +392,7 @@ fn is_current(entry: &Value) -> bool {
     hidden(entry) != Some(Hidden::Deleted)
 }
 
-/// Whether a value says nothing.
+/// Returns whether a value is null, blank or an empty collection.
 fn empty(value: &Value) -> bool {
     match &value.kind {
         Kind::Null => true,
@@ -463,7 +462,7 @@ impl<'a> Fields<'a> {
         }
     }
 
-    /// Returns a field that says something.
+    /// Returns a field, unless it is empty.
     fn get(&self, name: &str) -> Option<&'a Value> {
         let mut all = self.own.iter().chain(&self.extras);
         all.find(|(known, value)| *known == name && !empty(value)).map(|(_, value)| *value)
@@ -477,7 +476,7 @@ impl<'a> Fields<'a> {
         self.get(name).map(Value::items).unwrap_or_default().iter().filter(|item| is_current(item))
     }
 
-    /// Whether a field is the one that stands for its property.
+    /// Returns whether `name` is the first field present among those that map to `property`.
     fn counts(&self, table: &[Field], name: &str, property: &str) -> bool {
         let mut same = table.iter().filter(|(_, other, _)| *other == property);
         same.find(|(known, ..)| self.get(known).is_some()).is_some_and(|(known, ..)| *known == name)

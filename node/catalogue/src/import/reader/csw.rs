@@ -137,7 +137,7 @@ struct Envelope<'a> {
     text: &'a str,
     base: Option<&'a str>,
     namespaces: BTreeMap<String, String>,
-    /// The number of records that each element is said to hold.
+    /// The number of records that each element claims to hold.
     returned: u64,
 }
 

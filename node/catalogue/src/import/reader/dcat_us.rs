@@ -41,7 +41,7 @@ const UNKNOWN_ACCESS: NoticeKind = NoticeKind {
     ),
 };
 
-/// The fields of datasets and of the catalogue that need nothing but a property.
+/// The fields of datasets and of the catalogue that map directly to a property.
 const RESOURCE: [Field<'static>; 13] = [
     ("title", term::DCTERMS_TITLE, How::Text),
     ("description", term::DCTERMS_DESCRIPTION, How::Text),
@@ -71,7 +71,7 @@ const DISTRIBUTION: [Field<'static>; 9] = [
     ("conformsTo", term::DCTERMS_CONFORMS_TO, How::Link),
 ];
 
-/// The fields of whom to ask.
+/// The fields of a contact point.
 const CONTACT: [Field<'static>; 2] =
     [("fn", term::VCARD_FN, How::Text), ("hasEmail", term::VCARD_HAS_EMAIL, How::Mail)];
 
@@ -121,7 +121,7 @@ fn distribution_field(name: &str) -> &str {
     links.into_iter().find(|link| link.eq_ignore_ascii_case(name)).unwrap_or(name)
 }
 
-/// Adds the download URL of a distribution as its access URL, if it has none. DCAT-US asks for
+/// Adds the download URL of a distribution as its access URL, if it has none. DCAT-US requires
 /// either, but DCAT-AP requires the access URL.
 fn add_access_url(map: &mut Mapping, node: TermId, distribution: &Value) -> Done {
     let links = |wanted: &'static str| {
@@ -223,7 +223,7 @@ impl Reader {
         Ok(())
     }
 
-    /// A field that datasets and the catalogue share.
+    /// Adds a field that datasets and the catalogue share.
     fn resource(&mut self, node: TermId, name: &str, value: &Value, path: &Path<'_>) -> Done {
         match name {
             "publisher" => {
@@ -242,7 +242,7 @@ impl Reader {
         }
     }
 
-    /// A field by a table, or under its own name.
+    /// Adds a field as `table` maps it, or else under its own name.
     fn table(
         &mut self,
         node: TermId,
@@ -334,7 +334,7 @@ impl Reader {
                 "name" => {
                     self.map.field(agent, ("name", term::FOAF_NAME, How::Text), value, &path)?;
                 }
-                // Nesting was bounded when the file was read.
+                // The parser has limited the nesting depth.
                 "subOrganizationOf" => self.publisher(agent, SUB_ORGANIZATION_OF, value, &path)?,
                 _ => self.table(agent, &[], name, value, &path)?,
             }

@@ -28,14 +28,15 @@ use crate::rdf::{
 const AS_OBJECT: &str = "https://www.w3.org/ns/activitystreams#object";
 const AS_PUBLISHED: &str = "https://www.w3.org/ns/activitystreams#published";
 const EVENT_STREAM: &str = "https://w3id.org/ldes#EventStream";
-/// The policies by which a feed forgets what did not change lately.
+/// The retention policies under which a feed drops old activities.
 const FORGETTING: [&str; 2] =
     ["https://w3id.org/ldes#DurationAgoPolicy", "https://w3id.org/ldes#PointInTimePolicy"];
 const TREE_NODE: &str = "https://w3id.org/tree#node";
 const TREE_VIEW: &str = "https://w3id.org/tree#view";
 
-/// Whether a document is a page of a feed: it says so, or has activities, and
-/// nothing else. (A catalogue may well describe a feed as one of its datasets.)
+/// Returns whether a document is a page of a feed: it declares an event stream or has activities,
+/// and has no entities in its default graph. A catalogue may describe a feed as one of its
+/// datasets.
 pub(super) fn is_feed(graph: &Graph) -> bool {
     let ids = graph.find(&[EVENT_STREAM, term::RDF_TYPE, AS_OBJECT]);
     let Some(rdf_type) = ids.get(term::RDF_TYPE) else { return false };
@@ -56,31 +57,31 @@ pub(super) fn whole(page: &NamedGraphs) -> Result<Page, ImportError> {
     Ok(feed.finish()?)
 }
 
-/// A feed, page by page.
+/// Accumulates the pages of a feed.
 #[derive(Default)]
 pub(in super::super) struct Feed {
-    /// The newest of each entity, by its IRI.
+    /// The newest version of each entity, by IRI.
     entities: BTreeMap<String, Version>,
     triples: usize,
     left_out: u64,
-    /// A policy by which it forgets, if it has one.
+    /// The feed's retention policy, if it drops old activities.
     forgetting: Option<&'static str>,
-    /// Where the last page leads.
+    /// The links of the last page added.
     links: Vec<String>,
 }
 
-/// What an activity says of an entity.
+/// The state of an entity after an activity.
 struct Version {
-    /// When: moments first, then the order in which they came.
+    /// The sort key: the publication time, then the order of arrival.
     at: (Option<Timestamp>, u64, TermId),
-    /// What is said from then on; nothing if it was deleted.
+    /// The entity's description, or `None` if it was deleted.
     content: Option<Graph>,
-    /// Whether the feed tells of its creation.
+    /// Whether the feed contains the entity's creation.
     is_created: bool,
 }
 
 impl Feed {
-    /// Adds a page, the `number`th. Returns where it leads.
+    /// Adds the page with index `number`, and returns its links to other pages.
     pub(in super::super) fn add(
         &mut self,
         page: &NamedGraphs,
@@ -171,7 +172,7 @@ impl Feed {
         Ok(())
     }
 
-    /// Returns the catalogue that all pages together are.
+    /// Returns the catalogue that results from all activities.
     pub(in super::super) fn finish(self) -> Result<Page, ParseError> {
         let mut builder = Builder::default();
         let mut entities = self.entities.iter();
@@ -191,7 +192,7 @@ impl Feed {
     }
 }
 
-/// What a page says of an activity.
+/// The properties of an activity.
 #[derive(Default)]
 struct Activity {
     kind: Option<String>,
@@ -199,7 +200,7 @@ struct Activity {
     published: Option<String>,
 }
 
-/// Reads a moment of XML Schema: a zone may be missing, and a day is its start.
+/// Parses an XML Schema date or time. The time zone defaults to UTC, and a date means midnight.
 fn moment(text: &str) -> Option<Timestamp> {
     let text = text.trim();
     Timestamp::parse_rfc3339(text)

@@ -22,32 +22,32 @@ const WKT: &str = "http://www.opengis.net/ont/geosparql#wktLiteral";
 const GEO_JSON: &str = "https://www.iana.org/assignments/media-types/application/vnd.geo+json";
 const RDF_JSON: &str = "http://www.w3.org/1999/02/22-rdf-syntax-ns#JSON";
 
-/// How the value of a field is written.
+/// The type of RDF value that a field becomes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum How {
-    /// A text.
+    /// A literal.
     Text,
-    /// An IRI where it is one, else a text.
+    /// An IRI if the text is one, and otherwise a literal.
     Either,
-    /// An IRI, repaired where it is none.
+    /// An IRI, repaired if it is invalid.
     Link,
     /// An e-mail address, as `mailto:`.
     Mail,
-    /// A day or a moment.
+    /// A date, or a date and time.
     Date,
-    /// A media type, as IANA has them.
+    /// An IANA media type.
     MediaType,
     /// A whole number of bytes.
     Bytes,
 }
 
-/// A field, the property it becomes, and how.
+/// A field's name, its property and its value type.
 pub(super) type Field<'a> = (&'a str, &'a str, How);
 
-/// A graph that is being made of JSON.
+/// A graph under construction from JSON.
 pub(super) struct Mapping {
     pub(super) builder: Builder,
-    /// What was said of each entry of the catalogue.
+    /// The content hash of each catalogue entry, by node.
     entries: HashMap<TermId, blake3::Hash>,
 }
 
@@ -58,7 +58,7 @@ impl Mapping {
         Ok(Self { builder: Builder::new(base)?, entries: HashMap::new() })
     }
 
-    /// Reads a document with `parse`, and reports what had to be replaced in it.
+    /// Parses a document with `parse`, and reports the characters that were replaced in it.
     pub(super) fn parse<T>(
         &mut self,
         parse: impl FnOnce(&mut Vec<Remark>) -> Result<T, ParseError>,
@@ -71,8 +71,8 @@ impl Mapping {
         Ok(parsed)
     }
 
-    /// Takes a node for an entry of the catalogue. Returns false, and reports it, if
-    /// another entry has it already: they would become one.
+    /// Reserves a node for a catalogue entry. Warns and returns false if a different entry already
+    /// has it, because the two would be merged.
     pub(super) fn claim(&mut self, node: TermId, entry: &Value, path: &Path<'_>) -> bool {
         let content = blake3::hash(entry.to_string().as_bytes());
         let is_own = *self.entries.entry(node).or_insert(content) == content;
@@ -82,7 +82,7 @@ impl Mapping {
         is_own
     }
 
-    /// Makes the node of an entity: named if `iri` is an absolute IRI.
+    /// Returns a named node if `iri` is an absolute IRI, and otherwise a new blank node.
     pub(super) fn node(&mut self, iri: Option<&str>) -> TermId {
         match iri.filter(|iri| is_iri(iri)) {
             Some(iri) => self.builder.iri(iri.to_owned()),
@@ -109,7 +109,7 @@ impl Mapping {
         self.add_iri(subject, term::RDF_TYPE, class)
     }
 
-    /// Adds a node of a class that hangs on a subject.
+    /// Adds a node of `class` as a value of the subject's property, and returns it.
     pub(super) fn nested(
         &mut self,
         subject: TermId,
@@ -152,7 +152,8 @@ impl Mapping {
         Ok(())
     }
 
-    /// Returns what a value says as a text; `None` if it says nothing.
+    /// Returns a scalar as text, with a warning if it has the wrong type. Returns `None` for null,
+    /// blank text, lists and objects.
     pub(super) fn text(&mut self, value: &Value, how: How, path: &Path<'_>) -> Option<String> {
         match &value.kind {
             Kind::Text(text) if text.trim().is_empty() => None,
@@ -179,7 +180,7 @@ impl Mapping {
         self.warn(Noticed::Null, value, path);
     }
 
-    /// Adds a text in the form that its property asks for.
+    /// Adds text as a value of the given type, or as a plain literal if it is not one.
     pub(super) fn written(
         &mut self,
         subject: TermId,
@@ -205,7 +206,7 @@ impl Mapping {
         self.add(subject, property, object)
     }
 
-    /// Adds a value that no table knows, as what JSON says it is.
+    /// Adds the value of an unmapped field, typed according to its JSON type.
     pub(super) fn value(&mut self, subject: TermId, property: &str, value: &Value) -> Done {
         let xsd = |name: &str| format!("{}{name}", term::XSD);
         for item in value.items() {
@@ -227,7 +228,7 @@ impl Mapping {
         Ok(())
     }
 
-    /// Adds where data are about: an IRI, a name, corners or a geometry.
+    /// Adds spatial coverage: an IRI, a name, a bounding box or a geometry.
     pub(super) fn place(&mut self, subject: TermId, value: &Value, path: &Path<'_>) -> Done {
         if let Some((geometry, datatype)) = geometry(value) {
             return self.located(subject, LOCN_GEOMETRY, &geometry, datatype);
@@ -287,7 +288,7 @@ impl Mapping {
         self.add_text(theme, term::SKOS_PREF_LABEL, text)
     }
 
-    /// Adds what was noticed of a value.
+    /// Adds a warning about a value, with its path and line.
     pub(super) fn warn(&mut self, what: Noticed, value: &Value, path: &Path<'_>) {
         self.builder.report(Remark::new(what, path.to_string()).at_line(value.line));
     }
@@ -310,8 +311,8 @@ pub(super) fn geometry(value: &Value) -> Option<(String, &'static str)> {
     }
 }
 
-/// Whether a text is an absolute IRI of a kind that catalogues name things by.
-/// A colon alone makes many a title one.
+/// Returns whether text is an absolute IRI with a scheme that catalogues use. Without the list of
+/// schemes, many titles with a colon would qualify.
 pub(super) fn is_iri(text: &str) -> bool {
     let scheme = text.split(':').next().unwrap_or_default();
     let named = ["http", "https", "urn", "mailto", "ftp", "doi", "tel"];
@@ -332,7 +333,7 @@ fn is_media_type(text: &str) -> bool {
     text.split_once('/').is_some_and(|(kind, name)| token(kind) && token(name))
 }
 
-/// Returns the datatype of XML Schema that a day or moment has as written.
+/// Returns the XML Schema datatype of a valid date or time.
 fn date(text: &str) -> Option<&'static str> {
     let shape: String = text.chars().map(|c| if c.is_ascii_digit() { '0' } else { c }).collect();
     let day = "0000-00-00";

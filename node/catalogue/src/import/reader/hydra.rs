@@ -18,7 +18,7 @@ use super::paging::Paging;
 use crate::rdf::namespace::HYDRA;
 use crate::rdf::{Graph, TermId};
 
-/// What makes a subject a page, by the local name of a property or class.
+/// The local names of the properties and classes that mark a subject as a page.
 const PAGING: [&str; 16] = [
     "PagedCollection",
     "PartialCollectionView",
@@ -38,7 +38,7 @@ const PAGING: [&str; 16] = [
     "limit",
 ];
 
-/// Stands for a link whose target is a blank node.
+/// The placeholder for a link whose target is a blank node.
 const BLANK_LINK: &str = "_:blank";
 
 /// Returns the name of a Hydra term. Some portals write the namespace with `https`.
@@ -46,7 +46,7 @@ fn local_name(iri: &str) -> Option<&str> {
     iri.strip_prefix(HYDRA).or_else(|| iri.strip_prefix("https://www.w3.org/ns/hydra/core#"))
 }
 
-/// Takes what a page says of itself out of its graph.
+/// Removes the pagination metadata from a graph and returns it.
 pub(in super::super) fn take_out(graph: &mut Graph) -> (Paging, NotCarried) {
     let words = Words::of(graph);
     let pages: BTreeSet<TermId> = graph

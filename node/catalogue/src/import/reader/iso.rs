@@ -87,7 +87,8 @@ pub(in crate::import) struct Collection {
 }
 
 impl Collection {
-    /// Begins a catalogue of the records with one of these owners, or of all if there are none.
+    /// Creates a collection that keeps the records of these owners, or all records if there are
+    /// none.
     pub(in crate::import) fn new(owners: &[String]) -> Result<Self, ParseError> {
         Ok(Self {
             mapping: Mapping::new(None)?,

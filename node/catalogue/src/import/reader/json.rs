@@ -10,18 +10,18 @@ use json_event_parser::{JsonEvent, JsonSyntaxError, LowLevelJsonParser};
 
 use crate::rdf::{self, ParseError, Remark};
 
-/// The most values in a document. A dataset has some fifty, so this is 80,000
-/// datasets; each takes some 50 bytes beside its text.
+/// The maximum number of values in a document. A dataset has about fifty, so this allows 80,000
+/// datasets. Each value takes about 50 bytes in addition to its text.
 const VALUES_MAX: usize = 4_000_000;
 
-/// A value and where it stands.
+/// A JSON value and its line number.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(in super::super) struct Value {
     pub(in super::super) line: u64,
     pub(in super::super) kind: Kind,
 }
 
-/// What a value is. Numbers are as written.
+/// The content of a JSON value. Numbers are kept as written.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(in super::super) enum Kind {
     Null,
@@ -33,7 +33,7 @@ pub(in super::super) enum Kind {
 }
 
 impl Value {
-    /// Returns the members of an object; none of anything else.
+    /// Returns the members of an object. Other values have none.
     pub(in super::super) fn members(&self) -> &[(String, Value)] {
         match &self.kind {
             Kind::Object(members) => members,
@@ -46,7 +46,7 @@ impl Value {
         self.members().iter().find(|(found, _)| found == name).map(|(_, value)| value)
     }
 
-    /// Returns the items of a list; anything else but null is a list of itself.
+    /// Returns the items of a list. Null has none, and any other value is a list of one.
     pub(in super::super) fn items(&self) -> &[Self] {
         match &self.kind {
             Kind::List(items) => items,
@@ -55,7 +55,7 @@ impl Value {
         }
     }
 
-    /// Returns a text that says something.
+    /// Returns a string, trimmed, unless it is blank.
     pub(in super::super) fn text(&self) -> Option<&str> {
         match &self.kind {
             Kind::Text(text) => Some(text.trim()).filter(|text| !text.is_empty()),
@@ -63,7 +63,7 @@ impl Value {
         }
     }
 
-    /// Returns a text of an object.
+    /// Returns a member's string, trimmed, unless it is blank.
     pub(in super::super) fn text_of(&self, name: &str) -> Option<&str> {
         self.get(name)?.text()
     }
@@ -98,7 +98,7 @@ impl Value {
     }
 }
 
-/// As JSON again, on one line.
+/// Formats the value as compact JSON.
 impl fmt::Display for Value {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let quoted = |text: &str| serde_json::Value::from(text).to_string();
@@ -125,7 +125,7 @@ impl fmt::Display for Value {
     }
 }
 
-/// Reads a document. Notes what had to be replaced in it.
+/// Parses a document, and adds a warning to `remarks` for each replaced character.
 pub(in super::super) fn parse(
     bytes: &[u8],
     remarks: &mut Vec<Remark>,
@@ -142,7 +142,7 @@ pub(in super::super) fn parse(
     }
 }
 
-/// Reads documents that stand on one line each, as dumps have them.
+/// Parses JSON Lines, the format of CKAN dumps.
 pub(in super::super) fn parse_lines(
     bytes: &[u8],
     remarks: &mut Vec<Remark>,
@@ -170,7 +170,7 @@ pub(super) enum Shape {
     Ckan,
     /// It is not valid JSON.
     Broken(ParseError),
-    /// JSON-LD, or what its reader explains best.
+    /// JSON-LD, or an unknown document for which the JSON-LD parser gives the best error.
     Other,
 }
 
@@ -198,7 +198,7 @@ fn shape_of(events: &mut Events<'_>) -> Result<Shape, ParseError> {
         match (&event, depth, key.as_str()) {
             // PowerShell and XML converters write a list of one without brackets.
             (JsonEvent::StartArray | JsonEvent::StartObject, 1, "dataset") => datasets = true,
-            // Without a dataset there may be others, in version 3.
+            // In version 3, a catalogue without datasets may have other members.
             (JsonEvent::StartArray, 1, "service" | "catalog" | "datasetSeries") => members = true,
             (JsonEvent::String(class), 1, "@type") => is_catalogue = class == "Catalog",
             (JsonEvent::StartArray | JsonEvent::StartObject, 1, "result") => result = true,
@@ -269,7 +269,7 @@ impl EntrySigns {
     }
 }
 
-/// The events of a text, and the line they are on.
+/// A stream of JSON events that tracks the line number.
 struct Events<'a> {
     parser: LowLevelJsonParser,
     rest: &'a [u8],
@@ -314,7 +314,7 @@ impl<'a> Events<'a> {
         ParseError::new(Some(self.line), format!("invalid JSON: {message}"), hint)
     }
 
-    /// Reads a value. Nesting was bounded beforehand.
+    /// Parses a value. The nesting depth has already been limited.
     fn value(&mut self) -> Result<Value, ParseError> {
         let event = self.next()?;
         self.value_of(event)
@@ -364,7 +364,7 @@ impl<'a> Events<'a> {
     }
 }
 
-/// Where a value stands in a document, as `JSONPath` has it.
+/// The location of a value in a document, displayed as `JSONPath`.
 #[derive(Debug, Clone, Copy)]
 pub(in super::super) enum Path<'a> {
     Root,

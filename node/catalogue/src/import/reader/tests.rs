@@ -13,13 +13,13 @@ fn import(text: &str, form: Option<Form>) -> Result<Imported, ImportError> {
     read(text.as_bytes(), &options, &AgencyId::of_inception(b"a fictional agency"))
 }
 
-/// What is said of each entity, by its first title.
+/// Returns the entities by title.
 fn resources(imported: &Imported) -> BTreeMap<String, Resource> {
     let resources = imported.entries.iter().map(|entry| Resource::of(&entry.description));
     resources.map(|one| (one.title_in(&["en"]).unwrap_or("-").to_owned(), one)).collect()
 }
 
-/// The objects of a property, by how its IRI ends, wherever it stands.
+/// Returns the objects of every property whose IRI ends in `property`.
 fn said<'a>(imported: &'a Imported, property: &str) -> Vec<&'a str> {
     let entries = imported.entries.iter();
     let triples = entries.flat_map(|entry| entry.description.triples());
@@ -87,7 +87,7 @@ fn a_data_json_is_read_as_dcat() {
     assert!(gauges.access_rights[0].ends_with("access-right/RESTRICTED"));
     assert_eq!(resources["Named"].iri, "https://example.org/c");
     assert_eq!(resources["Named"].spatial, ["Exampleland"]);
-    // Nothing is lost: names of its own stand for what DCAT has no words for.
+    // Fields without a DCAT term keep their own names.
     assert_eq!(said(&imported, "schema#accessLevel"), ["restricted public"]);
     assert_eq!(said(&imported, "schema#bureauCode"), ["018:10"]);
     assert_eq!(said(&imported, "schema#dataQuality"), ["true"]);
@@ -224,9 +224,8 @@ fn packages_of_ckan_are_read_as_dcat() {
         assert_eq!(distribution.access_url, ["https://example.org/g.csv"]);
         assert_eq!(distribution.license, ["http://creativecommons.org/publicdomain/zero/1.0/"]);
         assert_eq!(distribution.byte_size.as_deref(), Some("1234"));
-        // What ckanext-dcat leaves out: the name in addresses, a second contact,
-        // the licence's id, and what the site has added. The id of a resource is
-        // in its IRI where the site is known.
+        // The fields that ckanext-dcat omits: the URL slug, a second contact, the licence's id and
+        // custom fields. A resource's id is in its IRI only if the site is known.
         let mut names = said(&imported, "schema.org/name");
         names.sort_unstable();
         assert_eq!(names, ["author", "colour", "id", "license_id", "name", "weight"]);
@@ -284,7 +283,7 @@ fn a_feed_is_the_newest_of_each_entity() {
     let feed = [
         FEED_PREFIXES.to_owned(),
         ":feed a ldes:EventStream ; tree:member :1, :2, :3, :4, :5, :6, :7 .\n".to_owned(),
-        // The newest stands before the oldest.
+        // The newest activity precedes the oldest.
         activity(
             ":3",
             "Update",

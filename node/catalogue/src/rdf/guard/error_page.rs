@@ -170,8 +170,8 @@ fn xml_text(xml: &str) -> String {
     }
 }
 
-/// Returns the error for a text that is a server's error in JSON or plain text. These have no
-/// certain sign, so call this only for a text that gave no catalogue entries.
+/// Returns the error for a text that is a server's error in JSON or plain text. Detection is
+/// heuristic, so call this only for a text that gave no catalogue entries.
 pub(crate) fn server_error(text: &str) -> Option<ParseError> {
     let start = text.trim_start();
     let message = if start.starts_with('{') {

@@ -10,14 +10,14 @@
 use core::ops::Range;
 use std::borrow::Cow;
 
-/// What half a character is read as.
+/// The escape that replaces an unpaired surrogate.
 const REPLACEMENT: &str = "\\ufffd";
 
-/// Finds the escapes that are half a character, in order.
+/// Finds the unpaired surrogate escapes, in order.
 pub(super) fn halves(text: &str) -> Vec<Range<usize>> {
     let mut found = Vec::new();
     let mut at = 0;
-    // Outside of a text there is no backslash.
+    // Backslashes occur only inside strings.
     while let Some(next) = text.get(at..).and_then(|rest| rest.find('\\')) {
         let start = at + next;
         let end = start + REPLACEMENT.len();
@@ -27,7 +27,7 @@ pub(super) fn halves(text: &str) -> Vec<Range<usize>> {
                 found.push(start..end);
                 end
             }
-            // The backslash and what it escapes.
+            // Skip the backslash and the escaped character.
             _ => start + 1 + text.get(start + 1..).map_or(0, first_character),
         };
     }
@@ -38,13 +38,13 @@ fn first_character(text: &str) -> usize {
     text.chars().next().map_or(0, char::len_utf8)
 }
 
-/// Returns the number that is escaped at a place, if one is.
+/// Returns the code unit of the `\u` escape at offset `at`, if there is one.
 fn unit(text: &str, at: usize) -> Option<u16> {
     let digits = text.get(at..at.checked_add(REPLACEMENT.len())?)?.strip_prefix("\\u")?;
     u16::from_str_radix(digits, 16).ok()
 }
 
-/// Returns what stands around a place in its text, enough to find it by.
+/// Returns an excerpt of the string around a range, for a warning.
 pub(super) fn around(text: &str, place: &Range<usize>) -> String {
     const CHARS_MAX: usize = 24;
     let before = text.get(..place.start).unwrap_or_default();
@@ -55,7 +55,7 @@ pub(super) fn around(text: &str, place: &Range<usize>) -> String {
     before.into_iter().rev().chain(rest).collect()
 }
 
-/// Replaces them.
+/// Replaces the unpaired surrogates with U+FFFD.
 pub(super) fn without<'a>(text: &'a str, halves: &[Range<usize>]) -> Cow<'a, str> {
     if halves.is_empty() {
         return Cow::Borrowed(text);

@@ -12,49 +12,48 @@ use json_event_parser::{JsonEvent, LowLevelJsonParser};
 
 use super::{ParseError, line_at};
 
-/// The most terms in force at a place: the context of schema.org, the largest in
-/// use, has some 3,000.
+/// The maximum number of terms in scope. The context of schema.org, the largest in use, has about
+/// 3,000.
 const TERMS_MAX: usize = 4_096;
 
-/// Through how many terms a definition may lead: two are usual, `dcat:theme` and
-/// `dcat`. Each takes a kilobyte of the parser's stack or two.
+/// The maximum length of a chain of term definitions. Two is usual, as in `dcat:theme` and `dcat`.
+/// Each link takes one or two kilobytes of the parser's stack.
 const CHAIN_MAX: usize = 32;
 
-/// The longest text in a context: they are names and addresses, and one is
-/// written out in each that is defined by it.
+/// The maximum length of a string in a context. These are names and IRIs, and each is expanded into
+/// every term that it defines.
 const TEXT_BYTES_MAX: usize = 2_048;
 
-/// How many terms may be copied because contexts are added to others: a million
-/// take a second. Ten thousand datasets that each repeat a context of sixty terms
-/// come to a third of this.
+/// The maximum number of terms copied when contexts are extended. A million take a second. Ten
+/// thousand datasets that each repeat a context of sixty terms use a third of this.
 const COPIES_MAX: usize = 2_000_000;
 
-/// Why reading ended before the file did.
+/// Why a scan stopped before the end of the file.
 enum End {
-    /// The file is broken here, and the parser explains it.
+    /// The JSON is invalid, which the parser will report.
     Broken,
-    /// It is refused.
+    /// The file exceeds a limit.
     Refused { at: usize, message: String, hint: &'static str },
 }
 
-/// What a context brings with it.
+/// The size of a context.
 #[derive(Debug, Clone, Copy, Default)]
 struct Context {
     terms: usize,
-    /// Through how many terms its longest definition leads.
+    /// The length of its longest chain of definitions.
     chain: usize,
 }
 
 /// A term of a context.
 #[derive(Debug, Default)]
 struct Term {
-    /// By what it is defined: terms, prefixes before a colon, or addresses.
+    /// The strings that its definition depends on: terms, prefixed names or IRIs.
     by: Vec<String>,
-    /// The context that is added where it is used.
+    /// Its scoped context, which is added wherever the term is used.
     own: Context,
 }
 
-/// Refuses contexts that take without measure.
+/// Rejects a file whose contexts exceed the limits.
 pub(super) fn check(text: &str) -> Result<(), ParseError> {
     let mut scan = Scan::new(text);
     match scan.contexts().and_then(|()| Scan::new(text).uses_of(&scan)) {
@@ -69,9 +68,9 @@ struct Scan<'a> {
     text: &'a [u8],
     at: usize,
     parser: LowLevelJsonParser,
-    /// The most terms that are in force at any place.
+    /// The largest number of terms in scope so far.
     terms_max: usize,
-    /// How many contexts are added to others.
+    /// The number of times that a context is extended.
     added: usize,
     /// Terms that add a context wherever they are used.
     adding: HashSet<String>,
@@ -100,9 +99,9 @@ impl<'a> Scan<'a> {
         End::Refused { at: self.at, message, hint }
     }
 
-    /// Reads all contexts of the file, wherever they stand.
+    /// Scans all contexts in the file, at any depth.
     fn contexts(&mut self) -> Result<(), End> {
-        // How many terms are in force in each object and list that is open.
+        // The number of terms in scope in each open object and array.
         let mut open = vec![0_usize];
         loop {
             match self.next()? {
@@ -140,9 +139,8 @@ impl<'a> Scan<'a> {
         Ok(())
     }
 
-    /// Counts where the terms are used that add a context, in a file of which
-    /// `contexts` are known: for each object in such a term's value, and each
-    /// resource that has it for its type.
+    /// Counts the uses of terms with a scoped context: once for each object in such a term's value,
+    /// and once for each resource that has it as its type. `contexts` is the finished first pass.
     fn uses_of(&mut self, contexts: &Self) -> Result<(), End> {
         if contexts.adding.is_empty() {
             return Ok(());
@@ -193,7 +191,7 @@ impl<'a> Scan<'a> {
                     all.chain = all.chain.max(chain);
                 }
             }
-            // An address, which is not followed, or nothing.
+            // A URL, which is not fetched, or null.
             _ => Ok(Context::default()),
         }
     }
@@ -224,7 +222,7 @@ impl<'a> Scan<'a> {
                     if term.own.terms > 0 {
                         self.adding.insert(name.to_string());
                     }
-                    // Where nothing else is said, by its own prefix.
+                    // By default, a term is defined by its own prefix.
                     term.by.push(name.to_string());
                     terms.insert(name.into_owned(), term);
                 }
@@ -269,7 +267,7 @@ impl<'a> Scan<'a> {
         Ok(term)
     }
 
-    /// Passes over the rest of a value that has begun.
+    /// Skips the rest of the value that begins with the event `begun`.
     fn skip(&mut self, begun: &JsonEvent<'a>) -> Result<(), End> {
         let mut depth =
             usize::from(matches!(begun, JsonEvent::StartObject | JsonEvent::StartArray));
@@ -284,8 +282,8 @@ impl<'a> Scan<'a> {
     }
 }
 
-/// Returns through how many terms the longest definition leads; `None` if that is
-/// more than it may be, or leads in a circle.
+/// Returns the length of the longest chain of definitions, or `None` if it exceeds [`CHAIN_MAX`] or
+/// is cyclic.
 fn longest_chain(terms: &HashMap<String, Term>) -> Option<usize> {
     // Each round finds definitions that are one step longer.
     let mut lengths: HashMap<&str, usize> =

@@ -20,31 +20,31 @@ mod repair;
 
 use repair::{Repairs, is_html_element, parse_type};
 
-/// The most attributes of one element: RDF/XML needs a handful, with all
-/// namespaces declared on the root some fifty. Duplicates are found by comparing
-/// all pairs, so 40,000 of them take seconds.
+/// The maximum number of attributes of one element. RDF/XML needs a handful, or about fifty on a
+/// root that declares all namespaces. The parser finds duplicates by comparing all pairs, so 40,000
+/// take seconds.
 const ATTRIBUTES_MAX: usize = 256;
 
-/// The deepest nesting of elements: real catalogues have eight levels.
+/// The maximum nesting of elements. Real catalogues have eight levels.
 const DEPTH_MAX: usize = 256;
 
-/// The most namespaces that are in force at a place: each name is looked for
-/// among all of them. Real catalogues have some thirty.
+/// The maximum number of namespaces in scope, because each name is resolved by a linear search.
+/// Real catalogues have about thirty.
 const NAMESPACES_MAX: usize = 256;
 
 const RDF: &[u8] = b"http://www.w3.org/1999/02/22-rdf-syntax-ns#";
 
-/// What a look at a file finds.
+/// The result of scanning a file.
 #[derive(Debug, Default)]
 pub(super) struct Look<'a> {
-    /// How many elements are open at its end.
+    /// The number of elements that are still open at the end.
     pub(super) open_elements: usize,
-    /// Where text stands that no property has for its value.
+    /// The ranges of text that is not the value of a property.
     pub(super) stray_text: Vec<Range<usize>>,
     pub(super) repairs: Repairs<'a>,
 }
 
-/// The elements that are open at a place.
+/// The state of a scan, including the stack of open elements.
 #[derive(Debug, Default)]
 struct Scope<'a> {
     open: Vec<Open>,
@@ -55,9 +55,9 @@ struct Scope<'a> {
     rdf: Vec<u8>,
     stray_text: Vec<Range<usize>>,
     namespaces: usize,
-    /// What the namespaces in force take, written out.
+    /// The total size of the namespace declarations in scope.
     namespace_bytes: usize,
-    /// What the parser writes into literals of XML beside what stands in them.
+    /// The total size of the namespace declarations that the parser copies into XML literals.
     literal_bytes: usize,
 }
 
@@ -65,7 +65,7 @@ struct Scope<'a> {
 #[derive(Debug)]
 struct Open {
     name: Range<usize>,
-    /// Where its content begins.
+    /// The offset at which its content begins.
     content: usize,
     /// Where it has `rdf:about` in place of `rdf:resource`.
     misnamed_link: Option<Range<usize>>,
@@ -73,25 +73,24 @@ struct Open {
     namespaces: usize,
     namespace_bytes: usize,
     kind: Kind,
-    /// Whether its value is a resource: one it refers to, or one inside it.
+    /// Whether its value is a resource, either referenced or nested.
     has_resource: bool,
-    /// Where text stands in it.
+    /// The ranges of its text content.
     text: Vec<Range<usize>>,
 }
 
-/// What stands in an element.
+/// The kind of content that an element has.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Kind {
-    /// Resources, one after another.
+    /// A sequence of resources.
     Resources,
     /// The properties of a resource.
     Properties,
     /// The value of a property: a text or a resource.
     Value,
-    /// The value of a property that is XML: each element in it gets all
-    /// namespaces that are in force.
+    /// An XML literal. Each element in it gets a copy of all namespaces in scope.
     Literal,
-    /// What stands in such a value.
+    /// The content of an element inside an XML literal.
     InLiteral,
 }
 
@@ -114,7 +113,7 @@ impl Attributes {
     }
 }
 
-/// Why a place is refused.
+/// The message and the hint of an error.
 type Refusal = (String, &'static str);
 
 impl Scope<'_> {
@@ -140,7 +139,7 @@ impl Scope<'_> {
             has_resource: false,
             text: Vec::new(),
         };
-        // Whether one is given twice is for the parser to say, which compares all.
+        // The parser checks for duplicate attributes, which takes quadratic time.
         for (number, attribute) in element.attributes().with_checks(false).enumerate() {
             if number == ATTRIBUTES_MAX {
                 return Err((
@@ -186,7 +185,7 @@ impl Scope<'_> {
         self.within_bounds()
     }
 
-    /// Returns what stands in an element that begins here.
+    /// Returns the kind of content of an element that begins at the current position.
     fn kind_inside(&self, element: &BytesStart<'_>) -> Kind {
         match self.open.last().map(|around| around.kind) {
             None if element.local_name().as_ref() == b"RDF" => Kind::Resources,
@@ -196,8 +195,8 @@ impl Scope<'_> {
         }
     }
 
-    /// Whether an attribute makes a resource of the value of a property: it refers
-    /// to one, or says something of it.
+    /// Returns whether an attribute makes a property's value a resource, by referring to one or by
+    /// stating one of its properties.
     fn is_resource(&self, attribute: &Attribute<'_>) -> bool {
         let name = attribute.key.local_name();
         match attribute.key.prefix() {
@@ -279,8 +278,7 @@ impl Scope<'_> {
     }
 }
 
-/// Refuses what makes parsers work without bound. Where the file is broken, the
-/// parser says so.
+/// Rejects XML that exceeds the limits. Syntax errors are left for the parser to report.
 pub(super) fn check(text: &str) -> Result<Look<'_>, ParseError> {
     let mut reader = Reader::from_str(text);
     reader.config_mut().expand_empty_elements = true;
@@ -319,7 +317,7 @@ pub(super) fn check(text: &str) -> Result<Look<'_>, ParseError> {
     }
 }
 
-/// Refuses the declaration of entities, which can be made to stand for gigabytes.
+/// Rejects entity declarations, which can expand to gigabytes.
 fn without_entities(declared: &[u8]) -> Result<(), Refusal> {
     if !declared.windows(7).any(|window| window.eq_ignore_ascii_case(b"!ENTITY")) {
         return Ok(());

@@ -78,7 +78,7 @@ pub(super) const DISTRIBUTION: [Field<'static>; 24] = [
     ("package_format", "http://www.w3.org/ns/dcat#packageFormat", How::MediaType),
 ];
 
-/// Whom to ask.
+/// The fields of the contact point.
 pub(super) const CONTACT: [Field<'static>; 6] = [
     ("contact_name", term::VCARD_FN, How::Text),
     ("maintainer", term::VCARD_FN, How::Text),
@@ -88,7 +88,7 @@ pub(super) const CONTACT: [Field<'static>; 6] = [
     ("author_email", term::VCARD_HAS_EMAIL, How::Mail),
 ];
 
-/// Who publishes, where it is said apart from the organisation.
+/// The fields of an explicit publisher, which take precedence over the organisation.
 pub(super) const AGENT: [Field<'static>; 5] = [
     ("publisher_name", term::FOAF_NAME, How::Text),
     ("publisher_email", term::FOAF_MBOX, How::Mail),
@@ -97,7 +97,7 @@ pub(super) const AGENT: [Field<'static>; 5] = [
     ("publisher_identifier", term::DCTERMS_IDENTIFIER, How::Either),
 ];
 
-/// What becomes a node or decides about one, and is in no table.
+/// The fields that the reader handles in code instead of through a table.
 pub(super) const IN_NODES: [&str; 17] = [
     "uri",
     "type",
@@ -118,8 +118,8 @@ pub(super) const IN_NODES: [&str; 17] = [
     "hash_algorithm",
 ];
 
-/// What CKAN derives from the rest, counts, or keeps for its own users: it says
-/// nothing about the data, or changes by itself.
+/// The fields that CKAN derives, counts or uses internally. They are dropped, because they do not
+/// describe the data or change by themselves.
 pub(super) const DERIVED: [&str; 24] = [
     "num_resources",
     "num_tags",

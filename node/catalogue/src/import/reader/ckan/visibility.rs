@@ -10,7 +10,7 @@ use crate::rdf::Remark;
 /// The strings that mean "no" in a boolean field.
 const FALSE: [&str; 9] = ["", "false", "f", "no", "n", "off", "0", "none", "null"];
 
-/// How the words for a published entry begin. DKAN imitates CKAN's API with words such as
+/// Prefixes of the words for a published entry. DKAN imitates CKAN's API with words such as
 /// `"private": "Published"` and `"state": "Active"`, in the language of the site.
 const PUBLISHED: [&str; 5] = ["publi", "activ", "actif", "aktiv", "veröffentlicht"];
 

@@ -15,11 +15,11 @@ use crate::import::reader::fields::{How, Mapping, geometry, is_iri};
 use crate::import::reader::json::{Kind, Path, Value};
 use crate::rdf::{self, Noticed, ParseError, TermId};
 
-/// Its own vocabulary, for what is in no other.
+/// The namespace of DCAT-US, for fields that belong to no other vocabulary.
 const DCAT_US: &str = "http://data.resources.gov/ontology/dcat-us#";
 
-/// Fields that are called as their property: the prefix of its vocabulary, how their
-/// values are written, their names. Whatever is in no table is of [`DCAT_US`].
+/// Fields with the same name as their property: the vocabulary's prefix, the value type and the
+/// names. Fields in no table belong to [`DCAT_US`].
 const FIELDS: [(&str, How, &str); 19] = [
     ("dcterms", How::Text, "title description identifier abstract bibliographicCitation"),
     ("dcterms", How::Date, "issued modified created"),
@@ -46,7 +46,7 @@ const FIELDS: [(&str, How, &str); 19] = [
     ("prov", How::Either, "agent qualifiedAttribution wasAttributedTo wasGeneratedBy wasUsedBy"),
 ];
 
-/// More of them, in vocabularies with fewer.
+/// More such fields, from vocabularies that have only a few.
 const OTHER_FIELDS: [(&str, How, &str); 11] = [
     ("vcard", How::Mail, "hasEmail"),
     ("vcard", How::Text, "address country-name family-name fn given-name locality"),
@@ -61,11 +61,11 @@ const OTHER_FIELDS: [(&str, How, &str); 11] = [
     ("schema", How::Either, "image"),
 ];
 
-/// Fields that are not called as their property, or whose vocabulary we never write.
+/// Fields whose property has another name, or whose vocabulary has no known prefix.
 const RENAMED: [(&str, &str); 10] = [
     ("category", term::DCTERMS_TYPE),
     ("otherIdentifier", "http://www.w3.org/ns/adms#identifier"),
-    // To the catalogue that lists it a series is a dataset.
+    // A catalogue lists a series as a dataset.
     ("datasetSeries", term::DCAT_DATASET),
     ("hasQualityMeasurement", "http://www.w3.org/ns/dqv#hasQualityMeasurement"),
     ("isMeasurementOf", "http://www.w3.org/ns/dqv#isMeasurementOf"),
@@ -89,7 +89,7 @@ const CLASSES: [(&str, &str); 9] = [
     ("spdx", "Checksum"),
 ];
 
-/// What stands in a field where it does not say so itself.
+/// The default class of an object without `@type`, by the fields that contain it.
 const EXPECTED: [(&str, &str); 12] = [
     ("Dataset", "dataset first hasCurrentVersion hasVersion last previousVersion seriesMember"),
     ("Dataset", "servesDataset"),
@@ -105,15 +105,15 @@ const EXPECTED: [(&str, &str); 12] = [
     ("PeriodOfTime", "temporal"),
 ];
 
-/// What becomes a record, whatever refers to it.
+/// The classes that become records, wherever they appear.
 const ENTITIES: [&str; 4] = ["Catalog", "Dataset", "DataService", "DatasetSeries"];
 
-/// What a catalogue lists. It is read first, so that what is listed has its names
-/// before others speak of it.
+/// The fields in which a catalogue lists its members. They are read first, so that the members have
+/// nodes before other fields refer to them.
 const LISTS: [&str; 4] = ["dataset", "service", "datasetSeries", "catalog"];
 
-/// Whether a `data.json` is of this version. One of the version before names that, and
-/// writes its classes with a prefix.
+/// Returns whether a `data.json` is version 3. Version 1.1 names its own schema and writes its
+/// classes with a prefix.
 pub(super) fn is_version(file: &Value) -> bool {
     let names = |field| file.text_of(field).is_some_and(|text| text.contains("dcat-us/3"));
     names("@context") || names("conformsTo") || file.text_of("@type") == Some("Catalog")
@@ -131,12 +131,13 @@ struct Reader {
     map: Mapping,
     /// The nodes of entities, by their identifiers.
     known: HashMap<String, TermId>,
-    /// What was said of them: a series says all of its first and last once more.
+    /// The objects already added for each entity. A series repeats its first and last members in
+    /// full.
     told: HashSet<(TermId, blake3::Hash)>,
 }
 
 impl Reader {
-    /// Says all that an object says of its node.
+    /// Adds the class and all fields of an object to its node.
     fn node(&mut self, node: TermId, class: &str, object: &Value, path: &Path<'_>) -> Done {
         if !class.is_empty() {
             self.map.class(node, &expanded(class, &CLASSES))?;
@@ -152,7 +153,7 @@ impl Reader {
         let others = others.filter(|(name, _)| !name.starts_with('@') && !LISTS.contains(name));
         for (name, value) in listed.chain(others) {
             let path = path.member(name);
-            // Of a person it is the title at work.
+            // A contact's title is a job title.
             let property = if (class, name) == ("Kind", "title") { "vcard:title" } else { name };
             if value.kind == Kind::Null {
                 self.map.field(node, (name, "", How::Text), value, &path)?;
@@ -169,7 +170,7 @@ impl Reader {
         Ok(())
     }
 
-    /// Says what is no object.
+    /// Adds a field whose value is a scalar or an empty object.
     fn value(&mut self, node: TermId, name: &str, value: &Value, path: &Path<'_>) -> Done {
         let (property, how) = property(name);
         if LISTS.contains(&name) && matches!(value.kind, Kind::Object(_)) {
@@ -197,10 +198,10 @@ impl Reader {
         self.map.add(node, property, place)
     }
 
-    /// Says that an object is the value, and what it says itself.
+    /// Adds a field whose value is an object, and that object's own fields.
     fn object(&mut self, node: TermId, name: &str, object: &Value, path: &Path<'_>) -> Done {
         if name == "identifier" {
-            // What something is known by is a text in all of DCAT.
+            // Everywhere else in DCAT, an identifier is a literal.
             if let Some(notation) = object.text_of("notation") {
                 self.map.add_text(node, term::DCTERMS_IDENTIFIER, notation)?;
             }
@@ -246,7 +247,7 @@ impl Reader {
     }
 }
 
-/// Returns the property of a field, and how its values are written.
+/// Returns the property and the value type of a field.
 fn property(name: &str) -> (String, How) {
     if let Some((_, property)) = RENAMED.iter().find(|(known, _)| *known == name) {
         return ((*property).to_owned(), How::Either);

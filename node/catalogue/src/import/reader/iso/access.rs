@@ -22,7 +22,7 @@ pub(super) enum Access {
     NonPublic,
 }
 
-/// What else a record states, which decides how some of its constraints are read.
+/// The facts about a record that affect how its constraints are interpreted.
 struct Context<'a> {
     record: &'a Record<'a>,
     /// Whether it has INSPIRE's `noLimitations`.
@@ -92,7 +92,7 @@ impl Context<'_> {
     fn constraint(&self, constraint: &Element) -> Option<Access> {
         let is_other = |code: &&str| code.eq_ignore_ascii_case("otherRestrictions");
         let has_other = constraint.values_at("accessConstraints").iter().any(is_other);
-        // Without a code, nothing says that the text is only about use.
+        // Without a code, nothing shows that the text concerns only use.
         let is_about_access =
             has_other || constraint.value_at("accessConstraints|useConstraints").is_none();
         let statements =
@@ -116,7 +116,8 @@ impl Context<'_> {
             | (_, Some("ingatillampligavillkor" | "ingenbegransning" | "ingabegransningar")) => {
                 Some(Access::Public)
             }
-            // These two are conditions of use, if the record also says that access is not limited.
+            // These two are conditions of use, if the record also states that access is not
+            // limited.
             (_, Some("villkorokanda")) if self.has_no_limitations => None,
             (_, Some("immateriellarattigheterupphovsratt")) if self.has_no_limitations => {
                 (!self.has_licence).then(|| Access::Unclear("Immateriella rättigheter".to_owned()))

@@ -37,7 +37,7 @@ const ATTRIBUTED: [&str; 8] = [
 
 type Done = Result<(), ParseError>;
 
-/// The description of one record, being written.
+/// Writes the description of one record.
 pub(super) struct Describer<'a> {
     pub(super) mapping: &'a mut Mapping,
     pub(super) record: &'a Record<'a>,

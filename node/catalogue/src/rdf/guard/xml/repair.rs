@@ -68,7 +68,7 @@ const HTML: &str = "a abbr b big blockquote br caption center cite code col colg
     dt em figcaption figure font h1 h2 h3 h4 h5 h6 hr i img ins li mark ol p pre q s section small \
     span strike strong sub sup table tbody td tfoot th thead tr tt u ul wbr";
 
-/// The RDF attributes that neither name a resource nor say how to parse an element.
+/// The RDF attributes that neither name a resource nor control how an element is parsed.
 const OTHER_ATTRIBUTES: &str = "datatype type value bagID first rest subject predicate object";
 
 /// Returns whether an element is HTML. RDF classes have a prefix or mixed case.
@@ -81,7 +81,7 @@ pub(super) fn is_html_element(name: QName<'_>) -> bool {
         && HTML.split(' ').any(|known| known.as_bytes().eq_ignore_ascii_case(local))
 }
 
-/// Returns the value of `rdf:parseType` that is meant. RDF/XML reads unknown ones as `Literal`.
+/// Returns the intended value of `rdf:parseType`. RDF/XML reads unknown ones as `Literal`.
 pub(super) fn parse_type(value: &[u8]) -> &'static str {
     let known = ["Resource", "Collection"];
     known.into_iter().find(|name| name.as_bytes().eq_ignore_ascii_case(value)).unwrap_or("Literal")
@@ -92,7 +92,7 @@ pub(super) fn parse_type(value: &[u8]) -> &'static str {
 pub(in super::super) struct Repairs<'a> {
     source: &'a str,
     edits: Vec<(Range<usize>, String)>,
-    /// Each warning with the name that it is about, and what that was read as.
+    /// Each warning's kind, the range of the name that it concerns, and the correction, if any.
     notices: Vec<(&'static NoticeKind, Range<usize>, &'static str)>,
 }
 
