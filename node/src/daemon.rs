@@ -345,12 +345,12 @@ fn run(
         tracing::warn!("{warning}");
     }
     std::panic::set_hook(Box::new(report_bug));
-    allow_files();
+    raise_file_limit();
     let runtime = match tokio::runtime::Builder::new_multi_thread().enable_all().build() {
         Ok(runtime) => runtime,
         Err(error) => return fail(1, &error, &["check the system's limit on threads"]),
     };
-    match runtime.block_on(run_and_move(program, config, settings, beginning, stop)) {
+    match runtime.block_on(run_with_restarts(program, config, settings, beginning, stop)) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => fail(error.exit_code(), &error, error.hint().as_deref().as_slice()),
     }
@@ -362,7 +362,7 @@ fn run(
 const OPEN_FILES: u64 = 8_192;
 
 /// Raises the open-file limit to [`OPEN_FILES`], or as far as the system allows.
-fn allow_files() {
+fn raise_file_limit() {
     #[cfg(unix)]
     {
         use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
@@ -379,17 +379,17 @@ fn allow_files() {
 
 /// Runs the node until it is stopped. Restarts it for a move to another federation, after a reload
 /// of the settings, after the clock was set back, and after the disk was full.
-async fn run_and_move(
+async fn run_with_restarts(
     program: Program,
     mut config: FullConfig,
     settings: &Settings,
     mut beginning: Beginning,
     stop: &CancellationToken,
 ) -> Result<(), StartError> {
-    let mut stopping = core::pin::pin!(stop_asked());
-    let supervisor = Supervisor::of_environment();
+    let mut stopping = core::pin::pin!(stop_signal());
+    let supervisor = Supervisor::from_environment();
     let mut reloads = Reloads::new();
-    supervisor.say("opening the store");
+    supervisor.report_status("opening the store");
     dela_store::compact_grown(program, &config.base.data.join(data_folder::STORE));
     let mut node = Node::start_with(program, config.clone(), beginning)?;
     let data = DataFolder::new(&config.base.data);
@@ -415,7 +415,7 @@ async fn run_and_move(
                 }
                 () = node.ended() => break false,
                 never = &mut following => match never {},
-                () = reloads.asked() => {
+                () = reloads.requested() => {
                     let new = settings.reload(&config);
                     data.note_reload(new.is_some());
                     if let Some(new) = new {
@@ -443,12 +443,12 @@ async fn run_and_move(
         node = tokio::select! {
             () = &mut stopping => return Ok(()),
             () = stop.cancelled() => return Ok(()),
-            node = again(program, &config, beginning, &supervisor, handover) => match (node, former.take()) {
+            node = restart(program, &config, beginning, &supervisor, handover) => match (node, former.take()) {
                 (Err(error), Some(before)) => {
                     tracing::error!(%error, "the new settings failed; using the previous ones");
                     data.note_reload(false);
                     config = before;
-                    again(program, &config, beginning, &supervisor, None).await?
+                    restart(program, &config, beginning, &supervisor, None).await?
                 }
                 (node, _) => node?,
             },
@@ -487,7 +487,7 @@ impl Reloads {
         Self {}
     }
 
-    async fn asked(&mut self) {
+    async fn requested(&mut self) {
         #[cfg(unix)]
         if let Some(hangup) = &mut self.hangup
             && hangup.recv().await.is_some()
@@ -500,7 +500,7 @@ impl Reloads {
 
 /// Restarts the node. Retries while a request from before the stop still holds the store, and while
 /// the disk is full.
-async fn again(
+async fn restart(
     program: Program,
     config: &FullConfig,
     beginning: Beginning,
@@ -510,16 +510,16 @@ async fn again(
     let begun = Instant::now();
     loop {
         match Node::start_after(program, config.clone(), beginning, handover.as_ref()) {
-            Err(error) if error.is_held() && begun.elapsed() < LET_GO_WITHIN => {
-                tokio::time::sleep(LET_GO_POLL).await;
+            Err(error) if error.is_held() && begun.elapsed() < STORE_RELEASE_TIMEOUT => {
+                tokio::time::sleep(STORE_RELEASE_POLL).await;
             }
             Err(error) if error.is_full_disk() => {
                 tracing::error!("{error}");
                 // Close the socket, so that clients are refused instead of waiting until there is
                 // room.
                 handover = None;
-                supervisor.say("waiting for free disk space");
-                tokio::time::sleep(ROOM_POLL).await;
+                supervisor.report_status("waiting for free disk space");
+                tokio::time::sleep(DISK_SPACE_POLL).await;
             }
             other => return other,
         }
@@ -528,16 +528,16 @@ async fn again(
 
 /// How long the store may stay locked after its node has stopped: the duration of the longest
 /// request.
-const LET_GO_WITHIN: Duration = Duration::from_secs(60);
+const STORE_RELEASE_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// How often to retry while the disk is full.
-const ROOM_POLL: Duration = Duration::from_secs(10);
+const DISK_SPACE_POLL: Duration = Duration::from_secs(10);
 
 /// How often to retry while the store is locked.
-const LET_GO_POLL: Duration = Duration::from_millis(50);
+const STORE_RELEASE_POLL: Duration = Duration::from_millis(50);
 
 /// Waits for SIGTERM or Ctrl-C.
-async fn stop_asked() {
+async fn stop_signal() {
     #[cfg(unix)]
     {
         use tokio::signal::unix::{SignalKind, signal};

@@ -132,21 +132,22 @@ impl Node {
         let (combined, config) = (config.combined, config.base);
         // Bind first: this fails most often, and a failed start should not create an agency.
         let (listener, address) = before.map_or_else(|| listen(config.http), Handover::resume)?;
-        let beginner = begin(&config)?;
-        let mut store = open_store(program, &config, beginner.home.federation.id())?;
-        note_address(&config.data, address);
+        let starting = begin(&config)?;
+        let mut store = open_store(program, &config, starting.home.federation.id())?;
+        record_address(&config.data, address);
         let reader = store.reader();
-        let settings = network_config(&config, &beginner.identity, &beginner.home)?;
+        let settings = network_config(&config, &starting.identity, &starting.home)?;
         let (mut opening, beginning) =
-            first_publication::prepare(&config, &beginner, &settings, &mut store, beginning)?;
-        let confirming = Confirming::of(&beginner, &opening, &settings);
-        let mut replica = open_replica(&config, store, &beginner, confirming, beginning)?;
-        let (agency, Beginner { identity, home, .. }) = (beginner.identity.agency.id(), beginner);
+            first_publication::prepare(&config, &starting, &settings, &mut store, beginning)?;
+        let confirming = ConfirmationNeed::of(&starting, &opening, &settings);
+        let mut replica = open_replica(&config, store, &starting, confirming, beginning)?;
+        let (agency, StartupIdentity { identity, home, .. }) =
+            (starting.identity.agency.id(), starting);
         opening.publish(&mut replica, &reader, now())?;
         let (mut network, caller) = Network::start_with_policy(settings, outbound.peers())?;
         replica.introduce_as(network.node_id());
-        let keys = apply(&mut replica, council_keys(&config, &identity), &reader)?;
-        let (teller, live) = watch::channel(first_look(&replica, &reader, &network, &opening)?);
+        let keys = apply_for_membership(&mut replica, council_keys(&config, &identity), &reader)?;
+        let (status, live) = watch::channel(initial_status(&replica, &reader, &network, &opening)?);
         let ReadSide { index, indexer, history, links } =
             ReadSide::open(&config, &home, agency, &reader, &network, &live)?;
         let ((commands, inbox), stop) = (mpsc::channel(COMMANDS_MAX), CancellationToken::new());
@@ -157,14 +158,14 @@ impl Node {
         let details = OwnDetails::open(&config, site.clone(), council.clone());
         let (publisher, copies, replicas) =
             file_services::start(program, &config, room, &index, &mut network, &commands, &stop)?;
-        read_links(&config, &outbound, &links, &index, &publisher, &stop)?;
+        start_link_checker(&config, &outbound, &links, &index, &publisher, &stop)?;
         courier::start(&index, &outbound, config.discover, &stop);
         let counting = UsageCounter::start(&config, publisher.clone(), stop.clone());
-        let keeper = keeper(&config, &outbound, publisher.clone(), agency, stop.clone())?;
+        let scheduler = scheduler(&config, &outbound, publisher.clone(), agency, stop.clone())?;
         let withdrawals = withdrawals(&config, publisher.clone(), stop.clone());
         let access = access(&config, &identity, address)?;
         let app = App::new(index, publisher, access, Metrics::new(), stop.clone());
-        let app = app.with_inbound_peers(caller).with_scheduler(keeper).with_council(council);
+        let app = app.with_inbound_peers(caller).with_scheduler(scheduler).with_council(council);
         let app = app.with_withdrawals(withdrawals).with_file_cache(copies).with_replicas(replicas);
         let app = app.with_links(links).with_usage_counter(counting.clone());
         let app = app.with_combined_settings(combined).with_site(site);
@@ -172,7 +173,7 @@ impl Node {
         let (server, handover) = handover::serve(listener, app, before, live.clone(), &stop)?;
         let (search, disk) = (indexer.notifier(), Disk::of(&config.data));
         let driver = start_driver(&details, &stop, |stop| {
-            let (commands, live) = (inbox, teller);
+            let (commands, live) = (inbox, status);
             DriverParts { replica, reader, network, commands, live, search, opening, disk, stop }
         })?;
         Ok(Self {
@@ -323,7 +324,7 @@ fn listen(address: SocketAddr) -> Result<(TcpListener, SocketAddr), StartError> 
 }
 
 /// Records the HTTP address in the data folder, where `delad backup` looks for it.
-fn note_address(data: &Path, address: SocketAddr) {
+fn record_address(data: &Path, address: SocketAddr) {
     let path = data.join(data_folder::HTTP_ADDRESS);
     // A full disk must not keep the node from starting.
     if let Err(error) = atomic_file::replace(&path, format!("{address}\n").as_bytes()) {
@@ -364,12 +365,12 @@ fn complete(
     let app = app.with_data_folder(DataFolder::new(&config.data)).with_own_details(details.clone());
     tokio::spawn(details.clone().replace_placeholder(now()));
     app.combiner().start();
-    tell(config, outbound, &app, stop)?;
+    start_notifications(config, outbound, &app, stop)?;
     Ok(app)
 }
 
 /// Starts looking for problems, and notifying the operator's webhook if there is one.
-fn tell(
+fn start_notifications(
     config: &Config,
     outbound: &Outbound,
     app: &App,
@@ -381,14 +382,14 @@ fn tell(
         return Ok(());
     };
     let language = webhook.language();
-    let teller =
+    let status =
         Dispatcher::open(webhook.with_outbound(outbound.clone()), &config.data, stop.clone());
-    tokio::spawn(webhook::follow_notifications(teller, move || app.notifications(language).ok()));
+    tokio::spawn(webhook::follow_notifications(status, move || app.notifications(language).ok()));
     Ok(())
 }
 
 /// The identity and the federation with which a node starts.
-struct Beginner {
+struct StartupIdentity {
     identity: Identity,
     home: CurrentFederation,
     has_published: bool,
@@ -396,7 +397,7 @@ struct Beginner {
 
 /// Carries out a scheduled move, and loads the identity and the federation, creating any that is
 /// missing.
-fn begin(config: &Config) -> Result<Beginner, StartError> {
+fn begin(config: &Config) -> Result<StartupIdentity, StartError> {
     Disk::of(&config.data).make_room();
     moving::carry_out(&config.data)?;
     let has_peers = !config.peers.is_empty();
@@ -405,7 +406,7 @@ fn begin(config: &Config) -> Result<Beginner, StartError> {
     let has_published = mark.published > Position::START;
     let identity = open_identity(config, has_published)?;
     let home = home.map_or_else(|| found_alone(config, &identity), Ok)?;
-    Ok(Beginner { identity, home, has_published })
+    Ok(StartupIdentity { identity, home, has_published })
 }
 
 /// Founds a federation of this agency alone. A node with no configured federation starts in its
@@ -485,7 +486,7 @@ fn withdrawals(config: &Config, publisher: Publisher, stop: CancellationToken) -
 }
 
 /// Starts the link checker, which is idle unless the publisher has turned it on.
-fn read_links(
+fn start_link_checker(
     config: &Config,
     outbound: &Outbound,
     links: &Links,
@@ -503,7 +504,7 @@ fn read_links(
 }
 
 /// Opens the harvest sources, and starts their scheduler.
-fn keeper(
+fn scheduler(
     config: &Config,
     outbound: &Outbound,
     publisher: Publisher,
@@ -516,10 +517,10 @@ fn keeper(
     let networks = config.source_networks()?;
     let reach =
         SourceAccess { networks, contact: config.public_url.clone(), ..SourceAccess::default() };
-    let keeper =
+    let scheduler =
         Scheduler::new(sources, publisher, agency, reach, stop).with_outbound(outbound.clone());
-    keeper.start();
-    Ok(keeper)
+    scheduler.start();
+    Ok(scheduler)
 }
 
 fn open_store(
@@ -564,7 +565,7 @@ fn network_config(
 }
 
 /// Returns the status before the driver's first step.
-fn first_look(
+fn initial_status(
     replica: &Replica<SledStore>,
     reader: &Reader,
     network: &Network,
@@ -618,8 +619,8 @@ fn start_driver(
 fn open_replica(
     config: &Config,
     store: SledStore,
-    Beginner { identity, home, .. }: &Beginner,
-    confirming: Confirming,
+    StartupIdentity { identity, home, .. }: &StartupIdentity,
+    confirming: ConfirmationNeed,
     beginning: Beginning,
 ) -> Result<Replica<SledStore>, StartError> {
     let own = (identity.agency.clone(), identity.signer.clone());
@@ -648,20 +649,24 @@ fn open_replica(
 
 /// The facts that decide whether a peer must confirm the agency's catalogue before it may publish.
 #[derive(Debug, Clone, Copy)]
-struct Confirming {
+struct ConfirmationNeed {
     must_confirm: bool,
     /// Whether the node has just moved to a federation without bootstrap peers, in which this
     /// folder has published nothing.
     has_founded: bool,
 }
 
-impl Confirming {
-    fn of(beginner: &Beginner, opening: &StartupPublication, settings: &NetworkConfig) -> Self {
-        let (has_published, has_moved) = (beginner.has_published, opening.has_moved());
+impl ConfirmationNeed {
+    fn of(
+        starting: &StartupIdentity,
+        opening: &StartupPublication,
+        settings: &NetworkConfig,
+    ) -> Self {
+        let (has_published, has_moved) = (starting.has_published, opening.has_moved());
         // Another node may have more of the agency's catalogue. After a move, these keys may have
         // published here before, from another folder.
         let must_confirm = (has_published || has_moved) && settings.knows_others();
-        let has_founded = has_moved && !has_published && beginner.home.peers.is_empty();
+        let has_founded = has_moved && !has_published && starting.home.peers.is_empty();
         Self { must_confirm, has_founded }
     }
 }
@@ -688,7 +693,7 @@ pub(crate) fn council_keys(config: &Config, identity: &Identity) -> council::Key
 
 /// Applies for membership, if the federation has a council that has not admitted the agency.
 /// Returns `keys`, with the published name if they had none.
-fn apply(
+fn apply_for_membership(
     replica: &mut Replica<SledStore>,
     mut keys: council::Keys,
     reader: &Reader,

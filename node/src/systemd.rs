@@ -19,60 +19,60 @@ use tokio::sync::{oneshot, watch};
 use crate::node::Node;
 
 /// The longest time between two status notifications. A watchdog can require a shorter one.
-const TELL_INTERVAL: Duration = Duration::from_secs(60);
+const STATUS_INTERVAL: Duration = Duration::from_secs(60);
 
 /// The service manager that started this process, if any.
 #[derive(Debug, Default)]
 pub(crate) struct Supervisor {
     socket: Option<OsString>,
     /// The watchdog timeout, after which it considers the process dead.
-    patience: Option<Duration>,
+    watchdog: Option<Duration>,
 }
 
 impl Supervisor {
     /// Reads the environment, as described in `sd_notify(3)` and `sd_watchdog_enabled(3)`.
-    pub(crate) fn of_environment() -> Self {
+    pub(crate) fn from_environment() -> Self {
         let number = |name| env::var(name).ok().and_then(|text| text.parse::<u64>().ok());
         let own = u64::from(std::process::id());
         let is_ours = number("WATCHDOG_PID").is_none_or(|id| id == own);
-        let patience = number("WATCHDOG_USEC").filter(|_| is_ours).map(Duration::from_micros);
-        Self { socket: env::var_os("NOTIFY_SOCKET"), patience }
+        let watchdog = number("WATCHDOG_USEC").filter(|_| is_ours).map(Duration::from_micros);
+        Self { socket: env::var_os("NOTIFY_SOCKET"), watchdog }
     }
 
     /// Sends a watchdog ping with a status text.
-    pub(crate) fn say(&self, what: &str) {
-        self.tell(&format!("WATCHDOG=1\nSTATUS={what}"));
+    pub(crate) fn report_status(&self, status: &str) {
+        self.notify(&format!("WATCHDOG=1\nSTATUS={status}"));
     }
 
     /// Reports that the node is ready.
     pub(crate) fn ready(&self, node: &Node) {
-        self.tell(&format!("READY=1\nSTATUS={}", in_words(node.http(), &node.live())));
+        self.notify(&format!("READY=1\nSTATUS={}", status_line(node.http(), &node.live())));
     }
 
     /// Reports that the process is stopping.
     pub(crate) fn stopping(&self) {
-        self.tell("STOPPING=1");
+        self.notify("STOPPING=1");
     }
 
     /// Periodically sends the status and a watchdog ping, for as long as the driver loop responds.
     /// Never completes, because the node itself reports why its loop ended.
     pub(crate) fn follow<'a>(&'a self, node: &Node) -> impl Future<Output = Infallible> + use<'a> {
-        let every = self.patience.map_or(TELL_INTERVAL, |patience| patience / 3);
+        let every = self.watchdog.map_or(STATUS_INTERVAL, |watchdog| watchdog / 3);
         let (commands, http, live) = (node.commands(), node.http(), node.live());
         async move {
             while self.socket.is_some() {
-                tokio::time::sleep(every.min(TELL_INTERVAL)).await;
+                tokio::time::sleep(every.min(STATUS_INTERVAL)).await;
                 let (reply, turned) = oneshot::channel();
                 if commands.send(Command::Turn { reply }).await.is_err() || turned.await.is_err() {
                     break;
                 }
-                self.say(&in_words(http, &live));
+                self.report_status(&status_line(http, &live));
             }
             core::future::pending().await
         }
     }
 
-    fn tell(&self, lines: &str) {
+    fn notify(&self, lines: &str) {
         if let Some(socket) = &self.socket
             && let Err(error) = send(socket, lines.as_bytes())
         {
@@ -82,7 +82,7 @@ impl Supervisor {
 }
 
 /// Returns the node's status in one line.
-fn in_words(http: SocketAddr, live: &watch::Receiver<DriverStatus>) -> String {
+fn status_line(http: SocketAddr, live: &watch::Receiver<DriverStatus>) -> String {
     match live.borrow().troubles.first() {
         Some(trouble) => format!("serving http://{http}; {}", trouble.message),
         None => format!("serving http://{http}"),
@@ -116,7 +116,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_manager_is_told_where_it_listens() {
+    fn notifications_reach_a_path_or_an_abstract_socket() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("notify");
         let name = format!("dela-test-{}", std::process::id());
@@ -125,7 +125,7 @@ mod tests {
             (path.clone().into_os_string(), UnixDatagram::bind(&path).unwrap()),
             (format!("@{name}").into(), UnixDatagram::bind_addr(&abstract_address).unwrap()),
         ] {
-            Supervisor { socket: Some(socket), patience: None }.say("works");
+            Supervisor { socket: Some(socket), watchdog: None }.report_status("works");
             let mut said = [0; 64];
             let length = listening.recv(&mut said).unwrap();
             assert_eq!(&said[..length], b"WATCHDOG=1\nSTATUS=works");

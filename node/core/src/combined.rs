@@ -45,7 +45,7 @@ mod table;
 mod upkeep;
 mod warnings;
 
-use entry::{Entry, Goal, Step};
+use entry::{TableEntry, UpdateGoal, UpdateStep};
 pub use table::{Absence, CombinedTable, IncludedFile, MissingData, SkippedFile, origin};
 
 /// How long a request waits for files. It then gets a partial table, and the work goes on.
@@ -126,7 +126,7 @@ struct Services {
     room_bytes: u64,
     stop: CancellationToken,
     started: Once,
-    entries: Mutex<BTreeMap<EntityId, Arc<Entry>>>,
+    entries: Mutex<BTreeMap<EntityId, Arc<TableEntry>>>,
     /// Wakes the background task.
     wake: Notify,
     /// Changes when a peer connects.
@@ -202,7 +202,8 @@ impl Combiner {
         let work = async {
             loop {
                 entry.mark_used();
-                let goal = if Instant::now() < until { Goal::Settled } else { Goal::Now };
+                let goal =
+                    if Instant::now() < until { UpdateGoal::Settled } else { UpdateGoal::Now };
                 if let Some(table) = self.0.advance(&entry, goal).await? {
                     return Ok(table);
                 }
@@ -257,29 +258,29 @@ impl Combiner {
 }
 
 impl Services {
-    fn entries(&self) -> MutexGuard<'_, BTreeMap<EntityId, Arc<Entry>>> {
+    fn entries(&self) -> MutexGuard<'_, BTreeMap<EntityId, Arc<TableEntry>>> {
         self.entries.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn entry(&self, id: EntityId) -> Arc<Entry> {
-        let new = || Arc::new(Entry::new(id, self.root.join(id.to_string())));
+    fn entry(&self, id: EntityId) -> Arc<TableEntry> {
+        let new = || Arc::new(TableEntry::new(id, self.root.join(id.to_string())));
         Arc::clone(self.entries().entry(id).or_insert_with(new))
     }
 
     /// Brings a table as far towards `goal` as is possible without waiting for files.
     async fn advance(
         self: &Arc<Self>,
-        entry: &Arc<Entry>,
-        goal: Goal,
+        entry: &Arc<TableEntry>,
+        goal: UpdateGoal,
     ) -> Result<Option<Arc<CombinedTable>>, CombineError> {
         let mut state = Arc::clone(&entry.state).lock_owned().await;
         let (services, this) = (Arc::clone(self), Arc::clone(entry));
         let prepare = move || Ok((this.prepare(&services, &mut state, goal)?, state));
         let (step, mut state) = blocking(prepare).await?;
         let chosen = match step {
-            Step::Ready(table) => return Ok(Some(table)),
-            Step::Waiting => return Ok(None),
-            Step::Merge(choice, generation) => (*choice, generation),
+            UpdateStep::Ready(table) => return Ok(Some(table)),
+            UpdateStep::Waiting => return Ok(None),
+            UpdateStep::Merge(choice, generation) => (*choice, generation),
         };
         let turn = Arc::clone(&self.merging).lock_owned().await;
         let (services, this) = (Arc::clone(self), Arc::clone(entry));

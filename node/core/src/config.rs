@@ -33,7 +33,7 @@ use crate::values::SearchSettings;
 pub const FILE_NAME: &str = "delad.toml";
 
 /// The settings file that a package installs. It names the data folder.
-const OF_PACKAGE: &str = "/etc/dela/delad.toml";
+const PACKAGE_FILE: &str = "/etc/dela/delad.toml";
 
 /// The settings of a node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -524,13 +524,13 @@ pub fn places(file: Option<&Path>, flags: &Flags) -> Result<(PathBuf, PathBuf), 
         .merge(Env::prefixed("DELA_").only(&["data"]))
         .merge(Serialized::defaults(flags));
     let named: Option<PathBuf> = given.extract_inner("data").ok();
-    let of_package = Path::new(OF_PACKAGE);
+    let package_file = Path::new(PACKAGE_FILE);
     let path = match (file, &named) {
         (Some(file), _) if !file.is_file() => {
             return Err(ConfigError::NoFile(file.to_owned()));
         }
         (Some(file), _) => file.to_owned(),
-        (None, None) if of_package.is_file() => of_package.to_owned(),
+        (None, None) if package_file.is_file() => package_file.to_owned(),
         (None, named) => named.clone().unwrap_or_else(platform_data_folder).join(FILE_NAME),
     };
     let data = named.unwrap_or_else(platform_data_folder);

@@ -44,21 +44,21 @@ pub mod startup_publish;
 
 /// The longest time between two status snapshots. Changes in traffic counters alone do not trigger
 /// an earlier one.
-const TELL_INTERVAL: Duration = Duration::from_secs(1);
+const STATUS_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The shortest time between two snapshots that changes trigger. A snapshot visits every agency,
 /// and a busy node has thousands of changes a second.
-const TELL_NEWS_INTERVAL: Duration = Duration::from_millis(20);
+const STATUS_INTERVAL_MIN: Duration = Duration::from_millis(20);
 
 /// Snapshots that changes trigger take at most one part in this many of the loop's time.
-const TELL_NEWS_SHARE: u32 = 50;
+const STATUS_TIME_SHARE: u32 = 50;
 
 /// How many changes the search index may lag before signature checks wait for it. Together with the
 /// records being checked, that many fit in the store's cache of recently read records.
-const CHECKED_AHEAD_MAX: u64 = 500;
+const SEARCH_LAG_MAX: u64 = 500;
 
 /// The longest such wait, because the search index may be rebuilding.
-const AHEAD_WITHIN: Duration = Duration::from_secs(1);
+const SEARCH_WAIT_MAX: Duration = Duration::from_secs(1);
 
 /// The components of the driver.
 #[derive(Debug)]
@@ -131,12 +131,12 @@ pub struct Driver {
     council: Arc<Federation>,
     policy: Arc<Policy>,
     /// Whether [`DriverStatus`] has changed since the last snapshot.
-    is_news: bool,
+    is_status_stale: bool,
     /// The last time given to the replica, and the instant at which it was taken.
-    told: (Timestamp, Instant),
+    clock: (Timestamp, Instant),
     /// When the last snapshot was made, and how long that took.
-    shown_at: Instant,
-    telling_took: Duration,
+    status_sent_at: Instant,
+    status_took: Duration,
 }
 
 impl Driver {
@@ -161,10 +161,10 @@ impl Driver {
             disk,
             eraser: erasure::Eraser::new(),
             troubles: Alerts::default(),
-            is_news: true,
-            told: (now(), Instant::now()),
-            shown_at: Instant::now(),
-            telling_took: Duration::ZERO,
+            is_status_stale: true,
+            clock: (now(), Instant::now()),
+            status_sent_at: Instant::now(),
+            status_took: Duration::ZERO,
         }
     }
 
@@ -182,7 +182,7 @@ impl Driver {
     /// examines the store.
     pub async fn run(mut self) -> Result<ExitReason, StoreError> {
         self.disk.keep_reserve();
-        let ended = self.turn().await;
+        let ended = self.run_loop().await;
         self.network.shutdown().await;
         let mut store = self.replica.into_store();
         let flushed = dela_protocol::store::Store::flush(&mut store);
@@ -190,18 +190,18 @@ impl Driver {
         flushed.and(ended)
     }
 
-    async fn turn(&mut self) -> Result<ExitReason, StoreError> {
+    async fn run_loop(&mut self) -> Result<ExitReason, StoreError> {
         // The HTTP server starts with this first status, so that no invitation lacks an address.
         self.network.wait_for_addresses().await;
-        self.tell()?;
+        self.send_status()?;
         let mut has_woken = false;
         loop {
-            self.publish_opening()?;
-            let tells_in = self.tells_in();
-            if tells_in.is_zero() {
-                self.tell()?;
+            self.publish_pending()?;
+            let status_due_in = self.status_due_in();
+            if status_due_in.is_zero() {
+                self.send_status()?;
             }
-            if self.told.0.since(now()) > CLOCK_SET_BACK {
+            if self.clock.0.since(now()) > CLOCK_SET_BACK {
                 return Ok(ExitReason::SetBack);
             }
             let wait = self.replica.wake_at().since(self.now());
@@ -233,7 +233,7 @@ impl Driver {
                 event = self.network.next_gated(|peer| self.replica.may_read(peer)) => {
                     self.translate(event)
                 }
-                () = tokio::time::sleep(tells_in), if self.is_news => continue,
+                () = tokio::time::sleep(status_due_in), if self.is_status_stale => continue,
                 () = tokio::time::sleep(wait.max(Duration::from_millis(1))) => Some(Input::Wake),
             };
             if let Some(input) = input {
@@ -243,10 +243,10 @@ impl Driver {
     }
 
     /// Returns the time until the next status snapshot is due.
-    fn tells_in(&self) -> Duration {
-        let waits = (self.telling_took * TELL_NEWS_SHARE).max(TELL_NEWS_INTERVAL);
-        let every = if self.is_news { waits.min(TELL_INTERVAL) } else { TELL_INTERVAL };
-        every.saturating_sub(self.shown_at.elapsed())
+    fn status_due_in(&self) -> Duration {
+        let waits = (self.status_took * STATUS_TIME_SHARE).max(STATUS_INTERVAL_MIN);
+        let every = if self.is_status_stale { waits.min(STATUS_INTERVAL) } else { STATUS_INTERVAL };
+        every.saturating_sub(self.status_sent_at.elapsed())
     }
 
     fn handle(&mut self, input: Input) -> Result<(), StoreError> {
@@ -260,9 +260,9 @@ impl Driver {
     /// Returns a monotonic time for the replica. If the system clock is set back, this keeps
     /// advancing until the clock has caught up.
     fn now(&mut self) -> Timestamp {
-        let (time, at) = self.told;
+        let (time, at) = self.clock;
         let now = now().max(time.after(at.elapsed()));
-        self.told = (now, Instant::now());
+        self.clock = (now, Instant::now());
         now
     }
 
@@ -281,14 +281,14 @@ impl Driver {
     }
 
     /// Makes the startup publication, if it is pending and the agency may publish.
-    fn publish_opening(&mut self) -> Result<(), StoreError> {
+    fn publish_pending(&mut self) -> Result<(), StoreError> {
         if self.opening.is_said() || self.replica.recovery().is_some() {
             return Ok(());
         }
         let now = self.now();
         let before = self.opening.arrival();
         let outputs = self.opening.publish(&mut self.replica, &self.reader, now)?;
-        self.is_news |= before != self.opening.arrival();
+        self.is_status_stale |= before != self.opening.arrival();
         self.carry_out(outputs);
         Ok(())
     }
@@ -300,7 +300,7 @@ impl Driver {
         let (reader, search) = (self.reader.clone(), self.search.clone());
         tokio::task::spawn_blocking(move || {
             if let Ok(last) = reader.last_change() {
-                search.wait_for_reading(last.saturating_sub(CHECKED_AHEAD_MAX), AHEAD_WITHIN);
+                search.wait_for_reading(last.saturating_sub(SEARCH_LAG_MAX), SEARCH_WAIT_MAX);
             }
             let holds = checks.iter().map(Check::holds).collect();
             // This fails only if the loop has ended.
@@ -366,11 +366,11 @@ impl Driver {
         let (answer, failed) = match done {
             Ok(outputs) => {
                 self.carry_out(outputs);
-                self.tell()?;
+                self.send_status()?;
                 (Ok(()), Ok(()))
             }
             Err(CommandFailure::Refused(reason)) => {
-                self.tell()?;
+                self.send_status()?;
                 (Err(reason), Ok(()))
             }
             Err(CommandFailure::Store(error)) => {
@@ -438,7 +438,7 @@ impl Driver {
             }
             NetworkEvent::Disconnected { node } => {
                 tracing::info!(peer.id = %node.short(), "peer disconnected");
-                self.is_news = true;
+                self.is_status_stale = true;
                 self.peers.remove(&node);
                 return Some(Input::Disconnected(node));
             }
@@ -455,20 +455,20 @@ impl Driver {
                 tracing::debug!(request.id = id, reason, "request failed");
                 return Some(Input::Failed { id, malformed });
             }
-            NetworkEvent::Reflected => self.is_news = true,
+            NetworkEvent::Reflected => self.is_status_stale = true,
             NetworkEvent::Identified { node, software } => {
                 if let Some(peer) = self.peers.get_mut(&node) {
                     peer.software = Some(software);
-                    self.is_news = true;
+                    self.is_status_stale = true;
                 }
             }
             NetworkEvent::Listening { address } => {
                 tracing::info!(address, "listening for peers");
-                self.is_news = true;
+                self.is_status_stale = true;
             }
             NetworkEvent::ListenFailed { reason } => {
                 tracing::error!(reason, "a listener failed; peers cannot connect to it");
-                self.is_news = true;
+                self.is_status_stale = true;
             }
             NetworkEvent::Foreign { node, reason, is_configured: true } => {
                 // The operator configured this peer, so this deserves a warning.
@@ -494,7 +494,7 @@ impl Driver {
     }
 
     fn connected(&mut self, node: NodeId, peer_id: String, address: String, outbound: bool) {
-        self.is_news = true;
+        self.is_status_stale = true;
         self.peers.insert(
             node,
             api::Peer {
@@ -539,7 +539,7 @@ impl Driver {
 
     /// Logs a replica event, and updates the driver's state.
     fn note(&mut self, event: Event) {
-        self.is_news = true;
+        self.is_status_stale = true;
         match event {
             Event::Changed { agency, records, from: _ } => {
                 tracing::debug!(agency.id = %agency.short(), records, "catalogue changed");
@@ -588,12 +588,12 @@ impl Driver {
             Event::Forked { .. }
             | Event::Recovering { .. }
             | Event::Rescued { .. }
-            | Event::Recovered { .. } => self.note_own(&event),
+            | Event::Recovered { .. } => self.log_catalogue_event(&event),
         }
     }
 
     /// Logs forks of any catalogue, and the recovery of the agency's own.
-    fn note_own(&self, event: &Event) {
+    fn log_catalogue_event(&self, event: &Event) {
         match event {
             Event::Forked { agency, position, heads: [one, other] } => {
                 tracing::warn!(
@@ -643,7 +643,7 @@ impl Driver {
     fn throttle(&mut self, peer: NodeId, budget: Budget, until: Timestamp) {
         tracing::info!(peer.id = %peer.short(), ?budget, "peer exceeded a rate limit");
         if matches!(budget, Budget::Announcements | Budget::Checks) {
-            self.network.hush(peer, until.since(self.told.0));
+            self.network.hush(peer, until.since(self.clock.0));
         }
     }
 
@@ -660,9 +660,9 @@ impl Driver {
         peer.requests = totals.requests;
         peer.throttled = (totals.throttled > 0).then(|| api::Throttled {
             count: totals.throttled,
-            since: account.throttled_since(self.told.0),
+            since: account.throttled_since(self.clock.0),
         });
-        peer.strikes = u32::try_from(account.strikes(self.told.0)).unwrap_or(u32::MAX);
+        peer.strikes = u32::try_from(account.strikes(self.clock.0)).unwrap_or(u32::MAX);
         peer.last_strikes = account.last_strikes().map(strike).collect();
         peer
     }
@@ -702,8 +702,8 @@ impl Driver {
     }
 
     /// Updates the alerts, and sends a new status snapshot.
-    fn tell(&mut self) -> Result<(), StoreError> {
-        self.is_news = false;
+    fn send_status(&mut self) -> Result<(), StoreError> {
+        self.is_status_stale = false;
         let begun = Instant::now();
         let last_change = self.reader.last_change()?;
         let count = |count: usize| u64::try_from(count).unwrap_or(u64::MAX);
@@ -713,7 +713,7 @@ impl Driver {
         }
         let reflection = self.network.reflection();
         let (room, turned_away) = (self.disk.room(), self.replica.turned_away());
-        self.troubles.update(&Findings { reflection, room, turned_away }, self.told.0);
+        self.troubles.update(&Findings { reflection, room, turned_away }, self.clock.0);
         self.live.send_replace(DriverStatus {
             troubles: self.troubles.list().to_vec(),
             is_out_of_step: alerts::is_out_of_step(&reflection),
@@ -735,8 +735,8 @@ impl Driver {
             catalogues: count(self.replica.catalogues().count()),
             last_change,
         });
-        self.shown_at = Instant::now();
-        self.telling_took = self.shown_at.duration_since(begun);
+        self.status_sent_at = Instant::now();
+        self.status_took = self.status_sent_at.duration_since(begun);
         Ok(())
     }
 }

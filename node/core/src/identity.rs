@@ -141,7 +141,7 @@ impl Identity {
         fs::create_dir_all(folder).map_err(at(folder))?;
         key_file::finish(folder)?;
         let passphrase = Passphrase::of_folder(folder, passphrase_file)?;
-        let opens = passphrase.as_ref();
+        let key_passphrase = passphrase.as_ref();
         let inception = folder.join(INCEPTION);
         let is_new = !Self::exists(folder);
         if is_new {
@@ -150,21 +150,21 @@ impl Identity {
             if has_published {
                 return Err(IdentityError::Incomplete { missing: inception });
             }
-            create(folder, opens, now)?;
+            create(folder, key_passphrase, now)?;
         }
         let agency = stated(folder)?;
-        finish_rotation(folder, &agency, opens)?;
+        finish_rotation(folder, &agency, key_passphrase)?;
         for name in [AGENCY_KEY, NEXT_KEY] {
             if !folder.join(name).exists() {
                 return Err(IdentityError::Incomplete { missing: folder.join(name) });
             }
         }
         let path = folder.join(AGENCY_KEY);
-        let publishing = key_file::read(&path, opens)?;
+        let publishing = key_file::read(&path, key_passphrase)?;
         let signer = Signer::new(&agency, publishing.clone());
         let signer = signer.ok_or(IdentityError::OtherKey { path })?;
         let node = key(&folder.join(NODE_KEY), None)?;
-        let council = key(&folder.join(COUNCIL_KEY), opens)?;
+        let council = key(&folder.join(COUNCIL_KEY), key_passphrase)?;
         // Clients receive this path, and have other working directories.
         let token_file = folder.join(TOKEN);
         let token_file = std::path::absolute(&token_file).unwrap_or(token_file);
@@ -213,12 +213,12 @@ pub fn rotation_name(number: usize) -> String {
 fn finish_rotation(
     folder: &Path,
     agency: &Agency,
-    opens: Option<&Passphrase>,
+    key_passphrase: Option<&Passphrase>,
 ) -> Result<(), IdentityError> {
     let (present, next) = (folder.join(AGENCY_KEY), folder.join(NEXT_KEY));
     let is_stated = |path: &Path| -> Result<bool, IdentityError> {
         let public = |key: SecretKey| key.public() == agency.current().key;
-        Ok(path.exists() && public(key_file::read(path, opens)?))
+        Ok(path.exists() && public(key_file::read(path, key_passphrase)?))
     };
     let rename = |from: &Path, to: &Path| fs::rename(from, to).map_err(at(from));
     // A power cut may have come before either step.

@@ -234,7 +234,7 @@ mod tests {
     }
 
     #[test]
-    fn a_folder_is_at_home_where_it_began() {
+    fn a_folder_stays_in_its_first_federation() {
         let folder = tempfile::tempdir().unwrap();
         let settled = |setting| CurrentFederation::settled(folder.path(), setting, false);
         assert_eq!(settled(None).unwrap(), None, "it founds a federation of its own");
@@ -245,7 +245,7 @@ mod tests {
     }
 
     #[test]
-    fn peers_of_no_federation_are_asked_about() {
+    fn peers_without_a_federation_are_an_error() {
         let folder = tempfile::tempdir().unwrap();
         let error = CurrentFederation::settled(folder.path(), None, true).unwrap_err().to_string();
         assert!(error.contains("delad join"), "{error}");
@@ -253,7 +253,7 @@ mod tests {
     }
 
     #[test]
-    fn a_home_keeps_the_nodes_by_which_it_was_entered() {
+    fn bootstrap_peers_are_stored_with_the_federation() {
         let folder = tempfile::tempdir().unwrap();
         let peers = vec!["/ip4/192.0.2.7/tcp/4801".to_owned()];
         let home = CurrentFederation { federation: Membership::parse("prov två"), peers };

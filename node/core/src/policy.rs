@@ -86,7 +86,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_policy_comes_back_and_what_is_none_blocks_the_start() {
+    fn a_policy_round_trips_and_a_malformed_file_is_an_error() {
         let folder = tempfile::tempdir().unwrap();
         assert_eq!(read(folder.path()).unwrap(), NodePolicy::default());
         let agency = AgencyId::from_bytes([7; 32]);

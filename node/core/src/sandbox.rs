@@ -63,7 +63,7 @@ const STATEMENT_BYTES_MAX: usize = 512 * 1024 * 1024;
 const PIPE_BYTES: usize = 64 * 1024;
 
 /// The most bytes kept of a worker's stderr.
-const SAID_BYTES_MAX: u64 = 4 * 1024;
+const STDERR_BYTES_MAX: u64 = 4 * 1024;
 
 /// Returns a worker's resource limits for a task.
 fn limits(task: &Task) -> Limits {
@@ -145,26 +145,26 @@ impl Sandbox {
         command.kill_on_drop(true);
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
         let mut child = command.spawn().map_err(ReadError::NotStarted)?;
-        let mut talk = WorkerPipe::with(&mut child, web)?;
+        let mut pipe = WorkerPipe::with(&mut child, web)?;
         let said = said(&mut child);
-        let (heard, said) = tokio::join!(
+        let (result, said) = tokio::join!(
             async {
-                let heard = talk.all(&task, file.as_ref()).await;
+                let result = pipe.all(&task, file.as_ref()).await;
                 // Close the pipes, so that the worker stops waiting for input.
-                drop(talk);
-                heard
+                drop(pipe);
+                result
             },
             said
         );
         let status = child.wait().await.map_err(ReadError::NotStarted)?;
-        match heard {
-            Ok(heard) if status.success() => {
+        match result {
+            Ok(result) if status.success() => {
                 if !said.is_empty() {
                     tracing::debug!(said, "a parser process wrote to stderr");
                 }
-                Ok(heard?)
+                Ok(result?)
             }
-            _ => Err(died(WorkerExit::of(status, &said), &said, &task).into()),
+            _ => Err(explain_crash(WorkerExit::of(status, &said), &said, &task).into()),
         }
     }
 }
@@ -173,13 +173,13 @@ impl Sandbox {
 async fn said(child: &mut Child) -> String {
     let Some(mut stderr) = child.stderr.take() else { return String::new() };
     let mut said = Vec::new();
-    drop((&mut stderr).take(SAID_BYTES_MAX).read_to_end(&mut said).await);
+    drop((&mut stderr).take(STDERR_BYTES_MAX).read_to_end(&mut said).await);
     drop(tokio::io::copy(&mut stderr, &mut tokio::io::sink()).await);
     String::from_utf8_lossy(&said).trim().to_owned()
 }
 
 /// Logs a worker's crash, and explains it to the user.
-fn died(death: WorkerExit, said: &str, task: &Task) -> Unreadable {
+fn explain_crash(death: WorkerExit, said: &str, task: &Task) -> Unreadable {
     tracing::warn!(?death, said, "a parser process died on a document; the node is unaffected");
     let Limits { memory_bytes, processor_seconds } = limits(task);
     let split = "split the catalogue into several files, or remove unnecessary data";
@@ -248,7 +248,7 @@ impl WorkerPipe {
             self.send(FrameKind::Body, file).await?;
         }
         loop {
-            let (kind, body) = self.hear().await?;
+            let (kind, body) = self.receive().await?;
             match kind {
                 FrameKind::Statement => self.take(&body)?,
                 FrameKind::Want => self.answer(serde_json::from_slice(&body)?).await?,
@@ -270,7 +270,7 @@ impl WorkerPipe {
         self.to.flush().await
     }
 
-    async fn hear(&mut self) -> io::Result<(FrameKind, Vec<u8>)> {
+    async fn receive(&mut self) -> io::Result<(FrameKind, Vec<u8>)> {
         let mut header = [0; frame::HEADER_BYTES];
         self.from.read_exact(&mut header).await?;
         let (kind, length) = frame::read_header(header).ok_or_else(unexpected)?;

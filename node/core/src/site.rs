@@ -330,7 +330,7 @@ fn read_file(setting: &'static str, path: &Path, bytes_max: u64) -> Result<Vec<u
 
 fn read_logo(path: &Path) -> Result<Logo, SiteError> {
     let bytes = read_file("logo", path, LOGO_BYTES_MAX)?;
-    let media_type = picture(&bytes).ok_or_else(|| SiteError::Other {
+    let media_type = image_media_type(&bytes).ok_or_else(|| SiteError::Other {
         setting: "logo",
         found: path.display().to_string(),
         wanted: "a PNG, JPEG, GIF, SVG or WebP image",
@@ -339,7 +339,7 @@ fn read_logo(path: &Path) -> Result<Logo, SiteError> {
 }
 
 /// Detects an image's media type from its first bytes, because its name may be wrong.
-fn picture(bytes: &[u8]) -> Option<&'static str> {
+fn image_media_type(bytes: &[u8]) -> Option<&'static str> {
     if bytes.starts_with(b"\x89PNG\r\n\x1a\n") {
         return Some("image/png");
     }
@@ -387,7 +387,7 @@ const CONTRAST_MIN: f64 = 4.5;
 
 /// The contrast ratio of links in dark mode. It exceeds the minimum, because thin letters on black
 /// are harder to read.
-const CONTRAST_IN_THE_DARK: f64 = 7.0;
+const DARK_MODE_CONTRAST: f64 = 7.0;
 
 /// The worst-case backgrounds for links: the darkest in light mode, and the lightest in dark mode.
 /// The style sheet calls them `--sunk`.
@@ -456,7 +456,7 @@ impl Accent {
         // Buttons have white text, so use the lightest shade that keeps it readable.
         let shades = || (0..=100).map(|percent| colour.lighter(percent));
         let button = shades().rev().find(|shade| shade.contrast(WHITE) >= CONTRAST_MIN);
-        let link = shades().find(|shade| shade.contrast(dark) >= CONTRAST_IN_THE_DARK);
+        let link = shades().find(|shade| shade.contrast(dark) >= DARK_MODE_CONTRAST);
         Ok(Self {
             light: colour,
             dark_button: button.unwrap_or(colour),
@@ -493,7 +493,7 @@ mod tests {
     }
 
     #[test]
-    fn a_colour_can_be_read_by_day_and_in_the_dark_or_is_refused() {
+    fn a_colour_is_readable_in_both_modes_or_is_refused() {
         assert!((WHITE.contrast(Colour([0; 3])) - 21.0).abs() < 0.01);
         for good in ["#0b5563", "#000000", "#8a1538", "#005AA0"] {
             let Accent { light, dark_button, dark_link } = accent(good).unwrap();
@@ -509,7 +509,7 @@ mod tests {
     }
 
     #[test]
-    fn a_logo_is_what_its_bytes_say() {
+    fn a_logo_is_recognised_by_its_content() {
         let folder = tempfile::tempdir().unwrap();
         let logo = |name: &str, bytes: &[u8]| {
             fs::write(folder.path().join(name), bytes).unwrap();
@@ -529,7 +529,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_used_is_refused_by_name() {
+    fn an_invalid_setting_is_named() {
         let none = SiteSettings::default;
         let said = |text: &str| Some(text.to_owned());
         for (settings, setting) in [

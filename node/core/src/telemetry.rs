@@ -92,7 +92,7 @@ pub fn start_logging(filter: &str, format: LogFormat) -> Result<(), LogError> {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct Request {
+struct RequestLabels {
     method: String,
     path: String,
     status: u16,
@@ -100,28 +100,28 @@ struct Request {
 
 /// The label of an alert; see [`TroubleKind::ALL`].
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct About {
+struct AlertLabels {
     kind: &'static str,
 }
 
 /// The label of a health check; see [`HealthPart::ALL`](dela_protocol::api::HealthPart::ALL).
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct Part {
+struct HealthLabels {
     part: String,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct Path {
+struct PathLabels {
     path: String,
 }
 
 /// The label of a kind of use; see [`UsageKind`](crate::usage::UsageKind).
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct Used {
+struct UseLabels {
     way: &'static str,
 }
 
-type Seconds = Family<Path, Histogram, fn() -> Histogram>;
+type Seconds = Family<PathLabels, Histogram, fn() -> Histogram>;
 
 /// Returns a histogram of response times, with buckets from a millisecond to a minute.
 fn histogram() -> Histogram {
@@ -186,9 +186,9 @@ impl Counts {
 #[derive(Debug, Clone)]
 pub struct Metrics {
     registry: Arc<Mutex<Registry>>,
-    requests: Family<Request, Counter>,
+    requests: Family<RequestLabels, Counter>,
     seconds: Seconds,
-    uses: Family<Used, Counter>,
+    uses: Family<UseLabels, Counter>,
     gauges: Gauges,
     counters: Vec<Counter>,
     sources: SourceGauges,
@@ -199,17 +199,17 @@ pub struct Metrics {
 
 /// The label of a source; there are at most [`crate::harvest::source::SOURCES_MAX`].
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct OfSource {
+struct SourceLabels {
     source: String,
 }
 
 /// The gauges of the harvest sources, which are set at each scrape.
 #[derive(Debug, Clone, Default)]
 struct SourceGauges {
-    age: Family<OfSource, Gauge>,
-    failures: Family<OfSource, Gauge>,
-    missing: Family<OfSource, Gauge>,
-    suspicious: Family<OfSource, Gauge>,
+    age: Family<SourceLabels, Gauge>,
+    failures: Family<SourceLabels, Gauge>,
+    missing: Family<SourceLabels, Gauge>,
+    suspicious: Family<SourceLabels, Gauge>,
 }
 
 impl SourceGauges {
@@ -244,8 +244,8 @@ impl SourceGauges {
             family.clear();
         }
         for source in sources {
-            let of = OfSource { source: source.id.clone() };
-            let set = |family: &Family<OfSource, Gauge>, value: u64| {
+            let of = SourceLabels { source: source.id.clone() };
+            let set = |family: &Family<SourceLabels, Gauge>, value: u64| {
                 family.get_or_create(&of).set(i64::try_from(value).unwrap_or(i64::MAX));
             };
             let read_at = source.succeeded_at.unwrap_or(source.added_at);
@@ -271,8 +271,8 @@ struct Gauges {
     behind: Gauge,
     search_behind: Gauge,
     sequence: Gauge,
-    trouble: Family<About, Gauge>,
-    health: Family<Part, Gauge>,
+    trouble: Family<AlertLabels, Gauge>,
+    health: Family<HealthLabels, Gauge>,
 }
 
 impl Gauges {
@@ -375,7 +375,7 @@ impl Metrics {
 
     /// Sets the result of one health check.
     pub fn set_health(&self, part: &str, state: HealthState) {
-        let gauge = self.gauges.health.get_or_create(&Part { part: part.to_owned() });
+        let gauge = self.gauges.health.get_or_create(&HealthLabels { part: part.to_owned() });
         gauge.set(match state {
             HealthState::Good => 0,
             HealthState::Unknown => 1,
@@ -386,7 +386,7 @@ impl Metrics {
 
     /// Removes the result of a health check that is reported only while it has a problem.
     pub fn remove_health(&self, part: &str) {
-        self.gauges.health.remove(&Part { part: part.to_owned() });
+        self.gauges.health.remove(&HealthLabels { part: part.to_owned() });
     }
 
     /// Lets another part of the node register metrics of its own.
@@ -397,14 +397,14 @@ impl Metrics {
     /// Counts an HTTP response, and records its duration.
     pub fn answered(&self, method: &str, path: &str, status: u16, took: Duration) {
         let path = path.to_owned();
-        let request = Request { method: method.to_owned(), path: path.clone(), status };
+        let request = RequestLabels { method: method.to_owned(), path: path.clone(), status };
         self.requests.get_or_create(&request).inc();
-        self.seconds.get_or_create(&Path { path }).observe(took.as_secs_f64());
+        self.seconds.get_or_create(&PathLabels { path }).observe(took.as_secs_f64());
     }
 
     /// Counts a use of data.
     pub fn used(&self, way: &'static str) {
-        self.uses.get_or_create(&Used { way }).inc();
+        self.uses.get_or_create(&UseLabels { way }).inc();
     }
 
     /// Updates the metrics from the node's current state, and encodes them as OpenMetrics text.
@@ -429,7 +429,7 @@ impl Metrics {
         set(&self.gauges.sequence, status.position.map_or(0, |position| position.seq));
         for kind in TroubleKind::ALL {
             let is_there = status.troubles.iter().any(|trouble| trouble.kind == kind);
-            let gauge = self.gauges.trouble.get_or_create(&About { kind: kind.name() });
+            let gauge = self.gauges.trouble.get_or_create(&AlertLabels { kind: kind.name() });
             gauge.set(i64::from(is_there));
         }
         for PartHealth { part, state, .. } in &health.parts {
@@ -453,7 +453,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_filter_that_is_none_is_refused_before_logging_begins() {
+    fn an_invalid_filter_is_refused_before_logging_begins() {
         let error = start_logging("dela=loud", LogFormat::Text).unwrap_err();
         assert!(error.to_string().starts_with("dela=loud is not a valid log filter"), "{error}");
     }

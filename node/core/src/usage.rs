@@ -60,10 +60,10 @@ const DATASETS_KEPT: usize = 4 * COUNTED_DATASETS_MAX;
 
 /// The most uses counted per visitor and day. A client that exceeds this is a program posing as a
 /// browser.
-const USES_EACH_MAX: u16 = 100;
+const USES_PER_VISITOR_MAX: u16 = 100;
 
 /// The most failed searches counted per visitor and day.
-const SEARCHES_EACH_MAX: u16 = 20;
+const SEARCHES_PER_VISITOR_MAX: u16 = 20;
 
 /// A kind of use of a dataset.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -113,7 +113,7 @@ struct Inner {
 
 #[derive(Debug, Default)]
 struct State {
-    kept: StoredUsage,
+    stored: StoredUsage,
     today: Option<DailyVisitors>,
     /// Whether there are unsaved changes.
     is_changed: bool,
@@ -147,8 +147,8 @@ struct MonthUsage {
 impl UsageCounter {
     /// Loads the counts from `file`. If it is unreadable, logs a warning and starts from zero.
     pub fn open(file: PathBuf) -> Self {
-        let kept = match state_file::read(&file, FORM) {
-            Ok(kept) => kept,
+        let stored = match state_file::read(&file, FORM) {
+            Ok(stored) => stored,
             Err(StateFileError::System(error)) if error.kind() == io::ErrorKind::NotFound => {
                 StoredUsage::default()
             }
@@ -157,7 +157,7 @@ impl UsageCounter {
                 StoredUsage::default()
             }
         };
-        let state = Mutex::new(State { kept, ..State::default() });
+        let state = Mutex::new(State { stored, ..State::default() });
         Self { inner: Arc::new(Inner { file: Some(file), state, writing: Mutex::default() }) }
     }
 
@@ -178,13 +178,13 @@ impl UsageCounter {
     pub fn used(&self, dataset: EntityId, way: UsageKind, visitor: IpAddr, now: Timestamp) -> bool {
         let mut state = self.state();
         let Some(today) = state.today(now) else { return false };
-        let (day, what) = (today.day, [dataset.as_bytes(), way.name().as_bytes()].concat());
-        if !today.users.is_new(visitor, &what) {
+        let (day, subject) = (today.day, [dataset.as_bytes(), way.name().as_bytes()].concat());
+        if !today.users.is_new(visitor, &subject) {
             return false;
         }
         state.is_changed = true;
-        state.kept.of(day).uses.add(way.once());
-        let month = state.kept.month(day);
+        state.stored.of(day).uses.add(way.once());
+        let month = state.stored.month(day);
         let has_room = month.datasets.len() < DATASETS_KEPT;
         match month.datasets.get_mut(&dataset) {
             Some(uses) => uses.add(way.once()),
@@ -197,7 +197,7 @@ impl UsageCounter {
     /// Counts a search that had no results. Its terms are stored only once several people have used
     /// them.
     pub fn searched_in_vain(&self, words: &str, visitor: IpAddr, now: Timestamp) {
-        let Some(words) = failed_searches::countable(words) else { return };
+        let Some(words) = failed_searches::normalise_query(words) else { return };
         let mut state = self.state();
         let Some(today) = state.today(now) else { return };
         let day = today.day;
@@ -205,23 +205,23 @@ impl UsageCounter {
             return;
         }
         state.is_changed = true;
-        state.kept.of(day).in_vain += 1;
-        state.kept.month(day).searches.ask(&words, day);
+        state.stored.of(day).in_vain += 1;
+        state.stored.month(day).searches.record(&words, day);
     }
 
     /// Returns the daily totals, oldest first.
     pub fn days(&self) -> Vec<DayUses> {
-        self.state().kept.days.clone()
+        self.state().stored.days.clone()
     }
 
     /// Returns the counts of finished months that are not signed yet, oldest first.
     pub fn due(&self, now: Timestamp) -> Vec<Counts> {
         let this = month_of(Day::of(now));
         let mut state = self.state();
-        let State { kept, is_changed, .. } = &mut *state;
-        let over = kept.months.range_mut(..this);
+        let State { stored, is_changed, .. } = &mut *state;
+        let over = stored.months.range_mut(..this);
         over.map(|(name, month)| {
-            *is_changed |= month.searches.forget_waiting();
+            *is_changed |= month.searches.discard_pending();
             month.counts(name)
         })
         .collect()
@@ -230,7 +230,7 @@ impl UsageCounter {
     /// Discards the counts of a month once they are signed.
     pub fn forget(&self, month: &str) {
         let mut state = self.state();
-        state.is_changed |= state.kept.months.remove(month).is_some();
+        state.is_changed |= state.stored.months.remove(month).is_some();
     }
 
     /// Saves the counts if they have changed. Blocks.
@@ -242,7 +242,7 @@ impl UsageCounter {
             if !core::mem::take(&mut state.is_changed) {
                 return;
             }
-            state_file::seal(FORM, &state.kept)
+            state_file::seal(FORM, &state.stored)
         };
         if let Err(error) = sealed.and_then(|text| atomic_file::replace_private(file, &text)) {
             tracing::warn!(%error, "could not save the usage counts");
@@ -270,9 +270,9 @@ impl UsageCounter {
                     }
                 }
             }
-            let kept = self.clone();
+            let stored = self.clone();
             // This fails only if the runtime is shutting down, and `Node::stop` saves once more.
-            drop(tokio::task::spawn_blocking(move || kept.keep()).await);
+            drop(tokio::task::spawn_blocking(move || stored.keep()).await);
             tokio::select! {
                 () = stop.cancelled() => return,
                 () = tokio::time::sleep(PERIOD) => {}
@@ -286,8 +286,8 @@ impl State {
     fn today(&mut self, now: Timestamp) -> Option<&mut DailyVisitors> {
         let day = Day::of(now);
         if self.today.as_ref().is_none_or(|today| today.day != day) {
-            let users = Visitors::new(USES_EACH_MAX).ok()?;
-            let searchers = Visitors::new(SEARCHES_EACH_MAX).ok()?;
+            let users = Visitors::new(USES_PER_VISITOR_MAX).ok()?;
+            let searchers = Visitors::new(SEARCHES_PER_VISITOR_MAX).ok()?;
             self.today = Some(DailyVisitors { day, users, searchers });
         }
         self.today.as_mut()
@@ -382,7 +382,7 @@ mod tests {
         let counted = (0..500).filter(|number| {
             counting.used(dataset(*number), UsageKind::Opened, visitor(1), at("2026-12-30"))
         });
-        assert_eq!(counted.count(), usize::from(USES_EACH_MAX));
+        assert_eq!(counted.count(), usize::from(USES_PER_VISITOR_MAX));
         assert!(counting.used(dataset(0), UsageKind::Opened, visitor(2), at("2026-12-30")));
     }
 
@@ -404,7 +404,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_kept_has_bounds() {
+    fn stored_counts_are_bounded() {
         let counting = UsageCounter::default();
         let (first, mut number) = (Day::parse("2020-01-01").unwrap(), 0);
         while number < 1_000 {
@@ -416,8 +416,8 @@ mod tests {
         assert_eq!(counting.days().last().unwrap().date, "2022-09-26");
         assert_eq!(counting.due(at("2023-01-01")).len(), MONTHS_KEPT);
         for visit in 0..=u16::MAX {
-            let [who, by] = (visit / USES_EACH_MAX).to_be_bytes();
-            let visitor = [198, 51, who, by].into();
+            let [visitor_id, by] = (visit / USES_PER_VISITOR_MAX).to_be_bytes();
+            let visitor = [198, 51, visitor_id, by].into();
             counting.used(dataset(visit), UsageKind::Opened, visitor, at("2022-12-30"));
         }
         let counts = counting.due(at("2023-01-01")).pop().unwrap();

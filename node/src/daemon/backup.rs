@@ -401,14 +401,14 @@ fn is_key(name: &str) -> bool {
     Path::new(name).extension().is_some_and(|it| it == "key")
 }
 
-fn is_of_identity(name: &str) -> bool {
+fn is_identity_file(name: &str) -> bool {
     is_key(name) || Path::new(name).extension().is_some_and(|it| it == "cose")
 }
 
 /// Reads the keys and the key statements, followed by any further copies of keys.
 fn read_identity(data: &Path) -> Result<Files, BackupError> {
     let (mut all, mut files) = (names(data).map_err(at(data))?, Vec::new());
-    all.retain(|name| is_of_identity(name));
+    all.retain(|name| is_identity_file(name));
     let mut copies = key_check::key_files(data)?;
     copies.retain(|name| !all.contains(name) && !is_left_out(name));
     for name in all.into_iter().chain(copies) {
@@ -498,7 +498,7 @@ impl BackupContents<'_> {
             // Skip backups that are stored here, or each would contain the last and double every
             // night.
             let is_older = is_backup(&self.data.join(&name));
-            if !(is_of_identity(&name) || has_other || is_left_out(&name) || is_older) {
+            if !(is_identity_file(&name) || has_other || is_left_out(&name) || is_older) {
                 append(&mut archive, self.data, self.keys, Path::new(&name))?;
             }
         }
@@ -627,7 +627,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_backed_up_is_restored_and_the_rest_is_not() {
+    fn a_restore_has_the_backed_up_files_and_no_others() {
         let machine = Machine::new();
         let before = Identity::open(&machine.path("data"), false, None, now()).unwrap();
         let told = machine.back_up(None).unwrap();
@@ -790,7 +790,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_backup_restores_nothing() {
+    fn an_invalid_backup_restores_nothing() {
         let machine = Machine::new();
         machine.back_up(None).unwrap();
         let whole = fs::read(machine.path("backup.tar")).unwrap();

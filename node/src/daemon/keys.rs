@@ -290,7 +290,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_shown_is_public() {
+    fn the_listing_shows_no_secret_keys() {
         let machine = Machine::new();
         let identity = machine.open(None).unwrap();
         machine.encrypt(Some("one"), None).unwrap();

@@ -109,7 +109,8 @@ pub(super) fn found(config: &Config, args: &FoundArgs) -> Result<String, Offline
     moving::ask(&config.data, config.federation.as_deref(), &home)?;
     let federation = home.federation;
     let founders = args.cards.len() + 1;
-    let sign = if founders > 1 { told_to_sign(&federation, founders) } else { String::new() };
+    let sign =
+        if founders > 1 { signing_instructions(&federation, founders) } else { String::new() };
     Ok(format!("{federation}\n{sign}"))
 }
 
@@ -144,7 +145,8 @@ pub(super) fn join(config: &Config, invitation: &str) -> Result<String, OfflineC
 /// Compacts the store, and reports how much space that freed.
 pub(super) fn compact(config: &Config) -> Result<String, OfflineCommandError> {
     const MEGABYTE: u64 = 1_000_000;
-    let compacted = dela_store::compact(&config.data.join(data_folder::STORE)).map_err(of_store)?;
+    let compacted =
+        dela_store::compact(&config.data.join(data_folder::STORE)).map_err(store_error)?;
     let [before, now] = [compacted.before, compacted.now].map(|bytes| bytes.div_ceil(MEGABYTE));
     if now == before {
         return Ok(format!("the store uses {now} MB; there is no space to free\n"));
@@ -152,7 +154,7 @@ pub(super) fn compact(config: &Config) -> Result<String, OfflineCommandError> {
     Ok(format!("compacted the store from {before} MB to {now} MB\n"))
 }
 
-fn of_store(error: StoreError) -> OfflineCommandError {
+fn store_error(error: StoreError) -> OfflineCommandError {
     match error {
         StoreError::InUse { .. } => OfflineCommandError::Running,
         other => other.into(),
@@ -163,10 +165,10 @@ fn of_store(error: StoreError) -> OfflineCommandError {
 fn hold(config: &Config) -> Result<dela_store::Hold, OfflineCommandError> {
     fs::create_dir_all(&config.data)
         .map_err(|source| OfflineCommandError::File { path: config.data.clone(), source })?;
-    dela_store::hold(&config.data.join(data_folder::STORE)).map_err(of_store)
+    dela_store::hold(&config.data.join(data_folder::STORE)).map_err(store_error)
 }
 
-fn told_to_sign(federation: &Membership, founders: usize) -> String {
+fn signing_instructions(federation: &Membership, founders: usize) -> String {
     format!(
         "\nThe federation is founded once all {founders} founders have signed its charter. This \
          node has signed.\nStart it, and ask the other founders to start their nodes with\n\n    \

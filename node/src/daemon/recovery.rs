@@ -182,14 +182,14 @@ pub(super) fn run(
     what: &RecoveryCommand,
 ) -> Result<String, RecoverError> {
     // A recovery key's passphrase comes only from the flag, never from a local node's settings.
-    let of_the_holder = flags.passphrase_file.as_deref();
+    let holder_passphrase = flags.passphrase_file.as_deref();
     match what {
-        RecoveryCommand::Key { file } => make(file, of_the_holder),
+        RecoveryCommand::Key { file } => make(file, holder_passphrase),
         RecoveryCommand::Begin { draft, statements, before } => {
             begin(config, draft, statements, *before)
         }
         RecoveryCommand::Sign { draft, key, yes } => {
-            sign(draft, key, of_the_holder, (!yes).then_some(agrees))
+            sign(draft, key, holder_passphrase, (!yes).then_some(prompt_to_sign))
         }
         RecoveryCommand::Finish { drafts } => finish(config, drafts),
     }
@@ -246,7 +246,7 @@ fn begin(
     Ok(format!(
         "{}\nSend {} to {} of the key holders. Each of them signs it with\n\n    delad recovery \
          sign DRAFT --key FILE\n\nand sends it back. Then run: delad recovery finish DRAFT …\n",
-        told(&draft),
+        describe_draft(&draft),
         draft_file.display(),
         draft.needed()
     ))
@@ -259,7 +259,7 @@ fn sign(
     confirm: Option<fn(&str) -> bool>,
 ) -> Result<String, RecoverError> {
     let mut draft = read_draft(draft_file)?;
-    let text = told(&draft);
+    let text = describe_draft(&draft);
     let passphrase = match passphrase_file {
         Some(file) => Some(Passphrase::read(file)?),
         None if key_file::is_encrypted(key_path)? => {
@@ -269,7 +269,7 @@ fn sign(
     };
     let key = key_file::read(key_path, passphrase.as_ref())?;
     draft.sign(&key)?;
-    if confirm.is_some_and(|agrees| !agrees(&text)) {
+    if confirm.is_some_and(|prompt_to_sign| !prompt_to_sign(&text)) {
         return Err(RecoverError::NotAgreed);
     }
     atomic_file::replace(draft_file, to_text(&draft).as_bytes()).map_err(at(draft_file))?;
@@ -353,7 +353,7 @@ fn install(config: &Config, draft: &RecoveryDraft, agency: &Agency) -> Result<()
 }
 
 /// Describes a draft for the key holders who are to sign it.
-fn told(draft: &RecoveryDraft) -> String {
+fn describe_draft(draft: &RecoveryDraft) -> String {
     let (agency, keys) = (draft.agency(), draft.keys());
     let mut text = format!("Recovery of agency {}\n", agency.id());
     if !draft.name().is_empty() {
@@ -386,7 +386,7 @@ fn told(draft: &RecoveryDraft) -> String {
 
 /// Shows the draft's description, and prompts for confirmation.
 #[expect(clippy::print_stderr, reason = "the prompt goes to stderr without a terminal")]
-fn agrees(text: &str) -> bool {
+fn prompt_to_sign(text: &str) -> bool {
     let question = format!(
         "{text}\nIs this the right agency, and have its staff confirmed to you that this is their \
          new key?\n"
@@ -410,17 +410,21 @@ fn stated(folder: &Path, files: &[PathBuf]) -> Result<(Agency, Option<String>), 
     let (mut all, mut name) = (Vec::new(), None);
     for path in files {
         let bytes = read(path)?;
-        match as_told_by_a_node(&bytes) {
-            Some(told) => {
+        match parse_agency_response(&bytes) {
+            Some(describe_draft) => {
                 all.extend(
-                    told.keys.statements.iter().filter_map(|it| HEX.decode(it.as_bytes()).ok()),
+                    describe_draft
+                        .keys
+                        .statements
+                        .iter()
+                        .filter_map(|it| HEX.decode(it.as_bytes()).ok()),
                 );
-                name = Some(told.name);
+                name = Some(describe_draft.name);
             }
             None => all.push(bytes),
         }
     }
-    Ok((in_order(all)?, name))
+    Ok((order_statements(all)?, name))
 }
 
 /// The fields of `dela agencies AGENCY --json` that a recovery needs.
@@ -435,12 +439,12 @@ struct AgencyKeysResponse {
     statements: Vec<String>,
 }
 
-fn as_told_by_a_node(bytes: &[u8]) -> Option<AgencyResponse> {
+fn parse_agency_response(bytes: &[u8]) -> Option<AgencyResponse> {
     serde_json::from_slice(bytes).ok()
 }
 
 /// Builds the agency from key statements in any order.
-fn in_order(mut all: Vec<Vec<u8>>) -> Result<Agency, RecoverError> {
+fn order_statements(mut all: Vec<Vec<u8>>) -> Result<Agency, RecoverError> {
     all.sort();
     all.dedup();
     let mut opened = Err(AgencyError::NoInception);

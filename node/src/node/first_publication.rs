@@ -13,13 +13,13 @@ use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::record::Statement;
 use dela_store::{Reader, SledStore};
 
-use super::{Beginner, Beginning, StartError, system};
+use super::{Beginning, StartError, StartupIdentity, system};
 
 /// Returns the first publication, and how the node begins: one that was restored from a backup
 /// and has never had peers does not wait for any.
 pub(super) fn prepare(
     config: &Config,
-    Beginner { identity, home, .. }: &Beginner,
+    StartupIdentity { identity, home, .. }: &StartupIdentity,
     network: &NetworkConfig,
     store: &mut SledStore,
     mut beginning: Beginning,

@@ -83,7 +83,9 @@ pub(super) fn choose(plan: &Plan, outcomes: &HashMap<Hash, Outcome>) -> Choice {
     };
     for (participant, files) in &plan.datasets {
         match &**files {
-            Ok(files) => choice.add_dataset(participant, &Sorted::of(plan, files, outcomes)),
+            Ok(files) => {
+                choice.add_dataset(participant, &FilesByOutcome::of(plan, files, outcomes))
+            }
             Err(reason) => choice.add_missing(participant, None, *reason),
         }
     }
@@ -92,14 +94,14 @@ pub(super) fn choose(plan: &Plan, outcomes: &HashMap<Hash, Outcome>) -> Choice {
 
 /// The files of one dataset, grouped by their outcome.
 #[derive(Default)]
-struct Sorted<'a> {
+struct FilesByOutcome<'a> {
     conformed: Vec<(&'a PlannedFile, usize, &'a Part, &'a PartTable)>,
     absent: Vec<(&'a PlannedFile, Absence)>,
     /// The tables of other kinds in files that also have conformed ones.
     other_sheets: Vec<(&'a PlannedFile, usize)>,
 }
 
-impl<'a> Sorted<'a> {
+impl<'a> FilesByOutcome<'a> {
     fn of(plan: &Plan, files: &'a [PlannedFile], outcomes: &'a HashMap<Hash, Outcome>) -> Self {
         let mut sorted = Self::default();
         for file in files {
@@ -157,7 +159,7 @@ impl Choice {
         self.missing.push(MissingData { participant, file, reason });
     }
 
-    fn add_dataset(&mut self, participant: &Participant, sorted: &Sorted<'_>) {
+    fn add_dataset(&mut self, participant: &Participant, sorted: &FilesByOutcome<'_>) {
         let skipped = |file: &PlannedFile, table, same_as: Option<&str>| SkippedFile {
             participant: participant.clone(),
             file: file.name.clone(),
@@ -219,7 +221,10 @@ impl Choice {
 }
 
 /// Returns the files that are only a page of their source, unless other rows are taken instead.
-fn partial_files<'a>(sorted: &Sorted<'a>, verdicts: &[Option<Repeated<'_>>]) -> BTreeSet<&'a str> {
+fn partial_files<'a>(
+    sorted: &FilesByOutcome<'a>,
+    verdicts: &[Option<Repeated<'_>>],
+) -> BTreeSet<&'a str> {
     let partial = sorted.conformed.iter().zip(verdicts).filter(|((.., table), verdict)| {
         verdict.is_none_or(|it| !it.differs)
             && table.report.warnings.iter().any(|it| it.code == PARTIAL_TABLE)

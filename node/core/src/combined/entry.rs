@@ -25,25 +25,25 @@ use crate::query::Index;
 
 /// One specification's combined table.
 #[derive(Debug)]
-pub(super) struct Entry {
+pub(super) struct TableEntry {
     pub(super) id: EntityId,
     pub(super) folder: Folder,
     pub(super) parts: Parts,
     /// Limits its files in the queue of all tables, so that a large table does not block others.
     pub(super) reads: Semaphore,
-    pub(super) state: Arc<tokio::sync::Mutex<State>>,
+    pub(super) state: Arc<tokio::sync::Mutex<UpdateState>>,
     /// Whether a background task is updating it.
     pub(super) is_updating: AtomicBool,
     /// The time of the last request, if there was one since the start or the last eviction.
     used_at: Mutex<Option<Instant>>,
     /// Wakes the files that wait for a request.
     pub(super) requested: Notify,
-    latest: Mutex<Option<Latest>>,
+    latest: Mutex<Option<LatestUpdate>>,
 }
 
 /// The result of the last update.
 #[derive(Debug, Clone)]
-struct Latest {
+struct LatestUpdate {
     revision: Revision,
     generation: u64,
     is_in_use: bool,
@@ -52,7 +52,7 @@ struct Latest {
 
 /// The state that only one update at a time may use.
 #[derive(Debug, Default)]
-pub(super) struct State {
+pub(super) struct UpdateState {
     plan: Option<(Arc<Plan>, Revision)>,
     /// The parts and merged tables on the disk, as of the last cleanup.
     stored: HashMap<Hash, PathBuf>,
@@ -62,7 +62,7 @@ pub(super) struct State {
 
 /// How far an update goes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Goal {
+pub(super) enum UpdateGoal {
     /// It only deletes outdated files, and releases the table's memory.
     Dormant,
     /// It makes the table unless files are still arriving.
@@ -73,7 +73,7 @@ pub(super) enum Goal {
 
 /// The result of a step.
 #[derive(Debug)]
-pub(super) enum Step {
+pub(super) enum UpdateStep {
     Ready(Arc<CombinedTable>),
     /// There is no table yet.
     Waiting,
@@ -85,7 +85,7 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-impl Entry {
+impl TableEntry {
     pub(super) fn new(id: EntityId, folder: PathBuf) -> Self {
         Self {
             id,
@@ -115,7 +115,7 @@ impl Entry {
     }
 
     /// Returns the last result if neither the store nor any part has changed since.
-    fn latest(&self, index: &Index) -> Option<Latest> {
+    fn latest(&self, index: &Index) -> Option<LatestUpdate> {
         let latest = lock(&self.latest).clone()?;
         (latest.generation == self.parts.generation() && latest.revision.is_current(index))
             .then_some(latest)
@@ -136,9 +136,9 @@ impl Entry {
     }
 
     /// Deletes and forgets everything.
-    pub(super) fn clear(&self, state: &mut State) -> std::io::Result<()> {
+    pub(super) fn clear(&self, state: &mut UpdateState) -> std::io::Result<()> {
         self.parts.retain(|_| false);
-        (*lock(&self.used_at), *lock(&self.latest), *state) = (None, None, State::default());
+        (*lock(&self.used_at), *lock(&self.latest), *state) = (None, None, UpdateState::default());
         self.folder.remove()
     }
 
@@ -146,9 +146,9 @@ impl Entry {
     pub(super) fn prepare(
         self: &Arc<Self>,
         services: &Arc<Services>,
-        state: &mut State,
-        goal: Goal,
-    ) -> Result<Step, CombineError> {
+        state: &mut UpdateState,
+        goal: UpdateGoal,
+    ) -> Result<UpdateStep, CombineError> {
         let Some((plan, revision)) = Plan::update(&services.index, &self.id, state.plan.as_ref())?
         else {
             self.clear(state)?;
@@ -156,7 +156,7 @@ impl Entry {
         };
         let is_same_plan = state.plan.as_ref().is_some_and(|(old, _)| Arc::ptr_eq(old, &plan));
         let before = lock(&self.latest).clone().filter(|_| is_same_plan);
-        let is_in_use = goal != Goal::Dormant;
+        let is_in_use = goal != UpdateGoal::Dormant;
         if before.as_ref().is_none_or(|before| before.is_in_use != is_in_use) {
             *lock(&self.latest) = None;
             self.remove_outdated(state, &plan)?;
@@ -172,12 +172,12 @@ impl Entry {
         let before = before.filter(|before| is_in_use && before.generation == generation);
         let table = before.and_then(|before| before.table).filter(|it| it.file.is_unchanged());
         *lock(&self.latest) =
-            Some(Latest { revision, generation, is_in_use, table: table.clone() });
-        if !is_in_use || (goal == Goal::Settled && self.parts.is_progressing()) {
-            return Ok(Step::Waiting);
+            Some(LatestUpdate { revision, generation, is_in_use, table: table.clone() });
+        if !is_in_use || (goal == UpdateGoal::Settled && self.parts.is_progressing()) {
+            return Ok(UpdateStep::Waiting);
         }
         if let Some(table) = table {
-            return Ok(Step::Ready(table));
+            return Ok(UpdateStep::Ready(table));
         }
         let (outcomes, generation) = self.parts.outcomes();
         let choice = choice::choose(&plan, &outcomes);
@@ -188,12 +188,12 @@ impl Entry {
             state.merged = state.stored.remove(&key).and_then(|path| Merged::open(&path));
         }
         Ok(match &state.merged {
-            Some(merged) => Step::Ready(self.publish(merged, choice, generation)),
-            None => Step::Merge(Box::new(choice), generation),
+            Some(merged) => UpdateStep::Ready(self.publish(merged, choice, generation)),
+            None => UpdateStep::Merge(Box::new(choice), generation),
         })
     }
 
-    fn remove_outdated(&self, state: &mut State, plan: &Plan) -> std::io::Result<()> {
+    fn remove_outdated(&self, state: &mut UpdateState, plan: &Plan) -> std::io::Result<()> {
         if !state.has_removed_leftovers {
             self.folder.remove_leftovers()?;
             state.has_removed_leftovers = true;
@@ -210,7 +210,7 @@ impl Entry {
     pub(super) fn merge(
         &self,
         services: &Services,
-        state: &mut State,
+        state: &mut UpdateState,
         (choice, generation): (Choice, u64),
     ) -> Result<Option<Arc<CombinedTable>>, CombineError> {
         if self.forget_damaged(&choice, false) {

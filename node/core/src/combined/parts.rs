@@ -19,7 +19,7 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::DropGuard;
 
-use super::entry::Entry;
+use super::entry::TableEntry;
 use super::folder::{PART, SealedFile};
 use super::plan::{Plan, PlannedFile};
 use super::table::Absence;
@@ -175,7 +175,7 @@ impl Parts {
 /// Starts a task for each file of the plan that has none. `stored` has the parts on the disk.
 pub(super) fn start(
     services: &Arc<Services>,
-    entry: &Arc<Entry>,
+    entry: &Arc<TableEntry>,
     plan: &Plan,
     stored: &HashMap<Hash, PathBuf>,
 ) {
@@ -195,7 +195,7 @@ pub(super) fn start(
         !jobs.is_empty()
     });
     for (file, stop) in jobs {
-        let job = Job {
+        let job = PartJob {
             services: Arc::clone(services),
             entry: Arc::clone(entry),
             definition: Arc::clone(&plan.specification.definition),
@@ -208,9 +208,9 @@ pub(super) fn start(
 
 /// The work on one file.
 #[derive(Debug)]
-struct Job {
+struct PartJob {
     services: Arc<Services>,
-    entry: Arc<Entry>,
+    entry: Arc<TableEntry>,
     definition: Arc<Definition>,
     file: PlannedFile,
     /// The path of its part, if one was already on the disk.
@@ -218,7 +218,7 @@ struct Job {
 }
 
 /// The result of searching for a file on this node.
-enum Found {
+enum LocalSource {
     /// Its part was on the disk, and is recorded.
     Part,
     /// Its stored tables.
@@ -235,7 +235,7 @@ enum Attempt {
     NeedsRequest,
 }
 
-impl Job {
+impl PartJob {
     async fn run(self: Arc<Self>) {
         let (mut peers, mut pause) = (self.services.new_peers.subscribe(), RETRY_FIRST);
         let (mut retry_turn, mut is_asked) = (None, false);
@@ -280,9 +280,9 @@ impl Job {
         let services = &self.services;
         let turn = (self.entry.reads.acquire().await, services.reads.acquire().await);
         let (shared, how) = match self.blocking(Self::find).await? {
-            Found::Part => return Ok(Attempt::Recorded),
-            Found::Tables(tables) => return self.conform(tables).await,
-            Found::Edition(edition) => *edition,
+            LocalSource::Part => return Ok(Attempt::Recorded),
+            LocalSource::Tables(tables) => return self.conform(tables).await,
+            LocalSource::Edition(edition) => *edition,
         };
         drop(turn);
         // These are held to the end, so that the cache does not fill with files that wait.
@@ -301,11 +301,11 @@ impl Job {
         self.conform(tables.ok_or(Absence::Pending)?).await
     }
 
-    fn find(&self) -> Result<Found, Absence> {
+    fn find(&self) -> Result<LocalSource, Absence> {
         let (Services { index, files, .. }, file) = (&*self.services, &self.file);
         let stored = self.stored.as_deref().and_then(SealedFile::verify);
         if let Some(part) = stored.and_then(|stored| Part::read(stored).ok()) {
-            return self.record(part).map(|()| Found::Part);
+            return self.record(part).map(|()| LocalSource::Part);
         }
         self.demand_room(0, 0)?;
         // If the edition or its schema has just changed, the next plan replaces this task.
@@ -317,8 +317,8 @@ impl Job {
         let shared = SharedEdition { named: file.named, name: file.name.clone(), edition };
         let folder = files.local_folder(&shared).map_err(|error| self.explain(&error))?;
         Ok(match folder.and_then(|folder| self.open_tables(&folder).ok().flatten()) {
-            Some(tables) => Found::Tables(tables),
-            None => Found::Edition(Box::new((shared, how))),
+            Some(tables) => LocalSource::Tables(tables),
+            None => LocalSource::Edition(Box::new((shared, how))),
         })
     }
 

@@ -10,7 +10,7 @@ use std::time::Duration;
 use dela_os::disk::Disk;
 use tokio::time::sleep;
 
-use super::entry::{Entry, Goal};
+use super::entry::{TableEntry, UpdateGoal};
 use super::{CombineError, Services, folder};
 
 /// How long after its last request a table is still updated in the background.
@@ -69,7 +69,7 @@ impl Services {
     }
 
     /// Returns the tables, the most recently used first.
-    fn by_last_use(&self) -> Vec<Arc<Entry>> {
+    fn by_last_use(&self) -> Vec<Arc<TableEntry>> {
         let mut entries: Vec<_> = self.entries().values().cloned().collect();
         entries.sort_by_cached_key(|entry| Reverse(entry.used_at()));
         entries
@@ -81,7 +81,7 @@ impl Services {
             let is_in_use = is_recent && rank < IN_USE_MAX;
             let is_due = rank >= TABLES_MAX || entry.needs_update(&self.index, is_in_use);
             if is_due && !entry.is_updating.swap(true, Ordering::AcqRel) {
-                let goal = if is_in_use { Goal::Settled } else { Goal::Dormant };
+                let goal = if is_in_use { UpdateGoal::Settled } else { UpdateGoal::Dormant };
                 let update = Arc::clone(self).update(entry, (rank < TABLES_MAX).then_some(goal));
                 tokio::spawn(self.stop.clone().run_until_cancelled_owned(update));
             }
@@ -89,7 +89,7 @@ impl Services {
     }
 
     /// Updates a table, or deletes it if there is no goal.
-    async fn update(self: Arc<Self>, entry: Arc<Entry>, goal: Option<Goal>) {
+    async fn update(self: Arc<Self>, entry: Arc<TableEntry>, goal: Option<UpdateGoal>) {
         let updated = if let Some(goal) = goal {
             self.advance(&entry, goal).await.map(drop)
         } else {
@@ -126,7 +126,7 @@ impl Services {
     }
 
     /// Evicts other tables, the least recently used first, until there is room for `bytes` more.
-    pub(super) fn make_room(&self, wanted: &Entry, bytes: u64) -> Result<(), Shortage> {
+    pub(super) fn make_room(&self, wanted: &TableEntry, bytes: u64) -> Result<(), Shortage> {
         let _turn = self.evicting.lock().unwrap_or_else(PoisonError::into_inner);
         let disk = Disk::of(self.root.parent().unwrap_or(&self.root));
         let fits = || self.bytes().saturating_add(bytes) <= self.room_bytes && disk.takes(bytes);

@@ -92,7 +92,7 @@ impl Driver {
             let store = driver.replica.store();
             entries.iter().try_for_each(|(agency, entity)| store.note(agency, *entity, now))
         })?;
-        self.is_news = true;
+        self.is_status_stale = true;
         self.search.notify();
         Ok(())
     }
@@ -221,7 +221,7 @@ impl Driver {
         let mark = left.folder.join(data_folder::HIGH_WATER);
         let store = SledStore::open(&folder, &mark, left.id)?.store;
         delete_set_aside(&folder)?;
-        let (there, now) = (store.reader(), self.told.0);
+        let (there, now) = (store.reader(), self.clock.0);
         if sets.iter().all(|set| there.catalogue(&set.agency().id()).is_none()) {
             return Ok(());
         }

@@ -186,7 +186,7 @@ pub struct Council {
     commands: Erased<mpsc::Sender<Command>>,
     keys: Arc<Mutex<Keys>>,
     /// Serialises changes to the agency's key, the node's policy and the hidden entries.
-    rotating: Arc<tokio::sync::Mutex<()>>,
+    changing: Arc<tokio::sync::Mutex<()>>,
     place: SwitchSettings,
     domains: Domains,
 }
@@ -280,7 +280,7 @@ impl Council {
     ) -> Self {
         let keys = Arc::new(Mutex::new(keys));
         let commands = Erased::new(commands);
-        Self { index, commands, keys, rotating: Arc::default(), place, domains }
+        Self { index, commands, keys, changing: Arc::default(), place, domains }
     }
 
     /// Returns the agency's card as text: for applying to this federation, or with `to_found` for
@@ -313,9 +313,9 @@ impl Council {
     ) -> Result<(MotionId, Vec<Act>), CouncilError> {
         let key = self.keys().council.clone();
         let federation = self.index.live_federation();
-        let charter = seated(&federation, &key)?;
+        let charter = charter_with_seat(&federation, &key)?;
         if matches!(new, NewMotion::Amend { anyway: false, .. }) {
-            voted_for_no_other(&federation, charter, &key.public(), None)?;
+            ensure_no_competing_vote(&federation, charter, &key.public(), None)?;
         }
         let (decision, reason) = self.decision(&federation, charter, new, now)?;
         let statement = MotionStatement { charter: charter.id(), decision, reason, issued_at: now };
@@ -355,14 +355,14 @@ impl Council {
         }
         let ids: Vec<MotionId> =
             federation.motions().iter().map(|state| state.motion.id()).collect();
-        let id = one_of("motion", &new.motion, ids)?;
+        let id = find_by_prefix("motion", &new.motion, ids)?;
         let state = federation.motion(&id).ok_or(CouncilError::NoSeat)?;
         let next = match &state.motion.statement().decision {
             Decision::Amend(next) => next.seat(&key.public()),
             _ => None,
         };
         state.council.seat(&key.public()).or(next).ok_or(CouncilError::NoSeat)?;
-        consider(&federation, &state, &key.public(), new)?;
+        check_vote(&federation, &state, &key.public(), new)?;
         Ok((Some(id), sign(id)))
     }
 
@@ -381,7 +381,7 @@ impl Council {
         recovery: Option<RecoveryKeys>,
         now: Timestamp,
     ) -> Result<KeyChange, CouncilError> {
-        let _turn = self.rotating.lock().await;
+        let _turn = self.changing.lock().await;
         let (folder, passphrase) = {
             let keys = self.keys();
             (keys.folder.clone(), keys.passphrase.clone())
@@ -427,11 +427,11 @@ impl Council {
     pub fn check_domain(&self, whose: &str, now: Timestamp) -> Result<DomainCheck, CouncilError> {
         let federation = self.index.live_federation();
         let card = self.card_of(&federation, whose, |_| true)?;
-        let said = card.statement();
-        if said.domain.is_empty() {
-            return Err(DomainError::None(said.name.clone()).into());
+        let statement = card.statement();
+        if statement.domain.is_empty() {
+            return Err(DomainError::None(statement.name.clone()).into());
         }
-        Ok(self.domains.check(card.id(), &said.domain, now)?)
+        Ok(self.domains.check(card.id(), &statement.domain, now)?)
     }
 
     /// Returns this node's own policy on which agencies it replicates.
@@ -456,7 +456,7 @@ impl Council {
         let (reply, answer) = oneshot::channel();
         let policy = policy::of_replica(&new);
         let command = Command::Policy { policy, reply };
-        let _turn = self.rotating.lock().await;
+        let _turn = self.changing.lock().await;
         self.commands.send(command).await.map_err(|_| CouncilError::Stopped)?;
         answer.await.map_err(|_| CouncilError::Stopped)??;
         let folder = self.keys().folder.clone();
@@ -587,13 +587,17 @@ impl Council {
         &self,
         federation: &Federation,
         text: &str,
-        is_meant: impl Fn(&Card) -> bool,
+        is_eligible: impl Fn(&Card) -> bool,
     ) -> Result<Card, CouncilError> {
         let applications = self.index.applications();
         let mut cards: Vec<&Card> = applications.iter().map(|(card, _)| card).collect();
         cards.extend(federation.members().map(|(_, member)| &member.card));
-        cards.retain(|card| is_meant(card));
-        let id = one_of("applicant or member", text, cards.iter().map(|card| card.id()).collect())?;
+        cards.retain(|card| is_eligible(card));
+        let id = find_by_prefix(
+            "applicant or member",
+            text,
+            cards.iter().map(|card| card.id()).collect(),
+        )?;
         let card = cards.into_iter().find(|card| card.id() == id).cloned();
         card.ok_or_else(|| CouncilError::NotMember(text.to_owned()))
     }
@@ -632,7 +636,10 @@ async fn on_disk<T: Send + 'static>(
 }
 
 /// Returns the charter in force, if it gives `key` a seat.
-fn seated<'a>(federation: &'a Federation, key: &SecretKey) -> Result<&'a Charter, CouncilError> {
+fn charter_with_seat<'a>(
+    federation: &'a Federation,
+    key: &SecretKey,
+) -> Result<&'a Charter, CouncilError> {
     if federation.is_open() {
         return Err(CouncilError::Open);
     }
@@ -653,7 +660,7 @@ fn is_for(state: &MotionState<'_>, key: &PublicKey) -> bool {
 
 /// Refuses a vote that is probably a mistake: against a motion that the seat supports, or for an
 /// amendment that undoes decisions or competes with another.
-fn consider(
+fn check_vote(
     federation: &Federation,
     state: &MotionState<'_>,
     key: &PublicKey,
@@ -673,11 +680,11 @@ fn consider(
             ends.iter().map(|ended| format!("{} {}", ended.kind, ended.name)).collect();
         return Err(CouncilError::Ends(told.join(", ")));
     }
-    voted_for_no_other(federation, state.council, key, Some(state.motion.id()))
+    ensure_no_competing_vote(federation, state.council, key, Some(state.motion.id()))
 }
 
 /// Fails if the seat has voted for another amendment of the same charter that has not passed.
-fn voted_for_no_other(
+fn ensure_no_competing_vote(
     federation: &Federation,
     council: &Charter,
     key: &PublicKey,
@@ -698,7 +705,7 @@ fn voted_for_no_other(
 }
 
 /// Returns the one id that begins with `text`.
-fn one_of<I: core::fmt::Display + Ord>(
+fn find_by_prefix<I: core::fmt::Display + Ord>(
     what: &'static str,
     text: &str,
     mut ids: Vec<I>,
@@ -719,7 +726,7 @@ fn member<'a>(
     text: &str,
 ) -> Result<(AgencyId, &'a Member), CouncilError> {
     let ids = federation.members().map(|(id, _)| *id).collect();
-    let id = one_of("member", text, ids)?;
+    let id = find_by_prefix("member", text, ids)?;
     let member = federation.member(&id).ok_or_else(|| CouncilError::NotMember(text.to_owned()))?;
     Ok((id, member))
 }

@@ -34,7 +34,7 @@ const FILE_NAME: &str = "domains";
 const BYTES_MAX: usize = 80 * 1024;
 
 /// The most stored checks: twice the number of agencies that a federation is designed for.
-const KEPT_MAX: usize = 4_000;
+const CHECKS_MAX: usize = 4_000;
 
 /// The timeouts for the document, which are short because a person is waiting.
 const LIMITS: Limits = Limits {
@@ -118,17 +118,17 @@ impl Domains {
         let check = DomainCheck {
             domain: domain.to_owned(),
             at: now,
-            web: ask_web(&web, &address, agency),
-            dns: ask_dns(&Dns, &host, agency),
+            web: check_web(&web, &address, agency),
+            dns: check_dns(&Dns, &host, agency),
         };
-        self.keep(agency, check.clone());
+        self.store(agency, check.clone());
         Ok(check)
     }
 
-    fn keep(&self, agency: AgencyId, check: DomainCheck) {
+    fn store(&self, agency: AgencyId, check: DomainCheck) {
         let mut checks = self.checks.lock().unwrap_or_else(PoisonError::into_inner);
         checks.insert(agency, check);
-        while checks.len() > KEPT_MAX {
+        while checks.len() > CHECKS_MAX {
             let oldest = checks.iter().min_by_key(|(_, check)| check.at).map(|(id, _)| *id);
             drop(oldest.and_then(|oldest| checks.remove(&oldest)));
         }
@@ -166,7 +166,7 @@ fn host(domain: &str) -> Result<String, DomainError> {
     Ok(host)
 }
 
-fn ask_web(web: &impl Fetch, address: &str, agency: AgencyId) -> DomainAnswer {
+fn check_web(web: &impl Fetch, address: &str, agency: AgencyId) -> DomainAnswer {
     let accept = "application/json";
     let request = Request { address, accept, bytes_max: BYTES_MAX, known: None };
     let document = match web.get(&request) {
@@ -187,7 +187,7 @@ fn ask_web(web: &impl Fetch, address: &str, agency: AgencyId) -> DomainAnswer {
         return answer(DomainOutcome::Failed, &reason);
     }
     match serde_json::from_slice::<DomainProof>(&document.body) {
-        Ok(proof) => judge(&proof.agencies, agency, address),
+        Ok(proof) => match_agency(&proof.agencies, agency, address),
         Err(error) => answer(
             DomainOutcome::Failed,
             &format!("{address} is not a valid domain proof: {error}"),
@@ -195,7 +195,7 @@ fn ask_web(web: &impl Fetch, address: &str, agency: AgencyId) -> DomainAnswer {
     }
 }
 
-fn ask_dns(names: &impl TxtResolver, host: &str, agency: AgencyId) -> DomainAnswer {
+fn check_dns(names: &impl TxtResolver, host: &str, agency: AgencyId) -> DomainAnswer {
     let name = format!("_dela.{host}.");
     let texts = match names.texts(&name) {
         Ok(texts) => texts,
@@ -210,10 +210,10 @@ fn ask_dns(names: &impl TxtResolver, host: &str, agency: AgencyId) -> DomainAnsw
         let reason = format!("{name} has no TXT record that begins with {TEXT_PREFIX}");
         return answer(DomainOutcome::Missing, &reason);
     }
-    judge(&named, agency, &name)
+    match_agency(&named, agency, &name)
 }
 
-fn judge(named: &[String], agency: AgencyId, place: &str) -> DomainAnswer {
+fn match_agency(named: &[String], agency: AgencyId, place: &str) -> DomainAnswer {
     if named.iter().any(|id| id.eq_ignore_ascii_case(&agency.to_string())) {
         return answer(DomainOutcome::Confirmed, "");
     }

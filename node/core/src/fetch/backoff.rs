@@ -32,16 +32,16 @@ pub(crate) enum RunResult {
     },
 }
 
-/// Returns the time of the next run. `chance` is a random number for jitter, so that nodes that
+/// Returns the time of the next run. `jitter` is a random number for jitter, so that nodes that
 /// started together do not all contact one server at once.
-pub(crate) fn next(now: Timestamp, every: Duration, ended: RunResult, chance: u64) -> Timestamp {
+pub(crate) fn next(now: Timestamp, every: Duration, ended: RunResult, jitter: u64) -> Timestamp {
     let wait = match ended {
         // Up to a tenth earlier or later.
-        RunResult::Well | RunResult::Badly { may_pass: false, .. } => spread(every, 90, 20, chance),
+        RunResult::Well | RunResult::Badly { may_pass: false, .. } => spread(every, 90, 20, jitter),
         RunResult::Badly { failures, retry_after, .. } => {
             let doubled = 2_u32.saturating_pow(failures.saturating_sub(1).min(16));
             let wait = RETRY_FIRST.saturating_mul(doubled).min(every);
-            let wait = spread(wait, 75, 50, chance).min(every);
+            let wait = spread(wait, 75, 50, jitter).min(every);
             wait.max(retry_after.unwrap_or_default().min(WAIT_MAX))
         }
     };
@@ -49,8 +49,8 @@ pub(crate) fn next(now: Timestamp, every: Duration, ended: RunResult, chance: u6
 }
 
 /// Returns `percent` of a duration, plus a random share of up to `width` percent.
-fn spread(time: Duration, percent: u64, width: u64, chance: u64) -> Duration {
-    let steps = percent * 100 + chance % (width * 100 + 1);
+fn spread(time: Duration, percent: u64, width: u64, jitter: u64) -> Duration {
+    let steps = percent * 100 + jitter % (width * 100 + 1);
     let millis = u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
     Duration::from_millis(millis / 10_000 * steps + millis % 10_000 * steps / 10_000)
 }
@@ -69,8 +69,8 @@ mod tests {
     const HOUR: Duration = Duration::from_secs(60 * 60);
     const NOW: Timestamp = Timestamp::from_millis(1_000_000_000_000);
 
-    fn wait(every: Duration, ended: RunResult, chance: u64) -> Duration {
-        next(NOW, every, ended, chance).since(NOW)
+    fn wait(every: Duration, ended: RunResult, jitter: u64) -> Duration {
+        next(NOW, every, ended, jitter).since(NOW)
     }
 
     fn badly(failures: u32) -> RunResult {
@@ -79,15 +79,15 @@ mod tests {
 
     #[test]
     fn the_interval_is_kept_within_a_tenth() {
-        for chance in [0, 1, 999, 2_000, 2_001, u64::MAX] {
-            let wait = wait(6 * HOUR, RunResult::Well, chance);
+        for jitter in [0, 1, 999, 2_000, 2_001, u64::MAX] {
+            let wait = wait(6 * HOUR, RunResult::Well, jitter);
             assert!(wait >= 6 * HOUR * 9 / 10 && wait <= 6 * HOUR * 11 / 10, "{wait:?}");
         }
         assert_ne!(wait(HOUR, RunResult::Well, 1), wait(HOUR, RunResult::Well, 1_000));
     }
 
     #[test]
-    fn a_failure_is_tried_again_soon_and_then_less_and_less() {
+    fn failures_are_retried_with_exponential_backoff() {
         assert!(wait(6 * HOUR, badly(1), 500) < HOUR / 4);
         assert!(wait(6 * HOUR, badly(3), 500) > wait(6 * HOUR, badly(1), 500));
         for failures in [10, 40, u32::MAX] {
@@ -98,7 +98,7 @@ mod tests {
     }
 
     #[test]
-    fn a_server_is_left_alone_as_long_as_it_asks_but_not_for_ever() {
+    fn retry_after_is_honoured_up_to_a_limit() {
         let asks = |time| RunResult::Badly { failures: 1, may_pass: true, retry_after: Some(time) };
         assert_eq!(wait(HOUR, asks(3 * HOUR), 0), 3 * HOUR);
         assert_eq!(wait(HOUR, asks(1_000 * HOUR), 0), WAIT_MAX);

@@ -7,7 +7,7 @@ use std::net::SocketAddr;
 use dela_protocol::api::Problem;
 
 /// The timeout for the response headers.
-const ANSWER_WITHIN: Duration = Duration::from_secs(60);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Sends a GET request to the local node, and returns a reader of at most `bytes_max` bytes of the
 /// response body.
@@ -17,18 +17,18 @@ pub fn ask_own(
     token: Option<&str>,
     bytes_max: u64,
 ) -> io::Result<impl Read + use<>> {
-    let config = ureq::Agent::config_builder().timeout_recv_response(Some(ANSWER_WITHIN));
+    let config = ureq::Agent::config_builder().timeout_recv_response(Some(RESPONSE_TIMEOUT));
     let agent: ureq::Agent =
         config.proxy(None).http_status_as_error(false).max_redirects(0).build().into();
     let mut request = agent.get(format!("http://{http}{path}"));
     if let Some(token) = token {
         request = request.header("authorization", format!("Bearer {token}"));
     }
-    let mut answer = request.call().map_err(io::Error::other)?;
-    if !answer.status().is_success() {
-        let problem = answer.body_mut().read_json::<Problem>();
-        let status = answer.status();
+    let mut response = request.call().map_err(io::Error::other)?;
+    if !response.status().is_success() {
+        let problem = response.body_mut().read_json::<Problem>();
+        let status = response.status();
         return Err(io::Error::other(problem.map_or_else(|_| status.to_string(), |it| it.detail)));
     }
-    Ok(answer.into_body().into_with_config().limit(bytes_max).reader())
+    Ok(response.into_body().into_with_config().limit(bytes_max).reader())
 }

@@ -104,7 +104,7 @@ const NAT64: Network = Network::v6(0x0064, 0xff9b, 96);
 
 /// Returns the IPv4 address that an IPv4-mapped or NAT64 address embeds, or else the address
 /// itself.
-fn meant(address: IpAddr) -> IpAddr {
+fn unwrap_ipv4(address: IpAddr) -> IpAddr {
     let IpAddr::V6(v6) = address else { return address };
     if let Some(v4) = v6.to_ipv4_mapped() {
         return IpAddr::V4(v4);
@@ -118,7 +118,7 @@ fn meant(address: IpAddr) -> IpAddr {
 
 /// Returns whether an address is on the public Internet.
 pub fn is_public(address: IpAddr) -> bool {
-    let address = meant(address);
+    let address = unwrap_ipv4(address);
     let within = |networks: &[Network]| networks.iter().any(|network| network.contains(address));
     match address {
         IpAddr::V4(_) => !within(&NOT_PUBLIC_V4),
@@ -164,7 +164,7 @@ impl Networks {
 
     /// Returns whether an address is listed.
     pub fn contains(&self, address: IpAddr) -> bool {
-        self.listed.iter().any(|network| network.contains(meant(address)))
+        self.listed.iter().any(|network| network.contains(unwrap_ipv4(address)))
     }
 }
 
@@ -177,7 +177,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_inside_is_not_public_in_whatever_form_it_comes() {
+    fn private_addresses_are_detected_in_every_form() {
         for inside in [
             "0.0.0.0",
             "0.1.2.3",
@@ -217,7 +217,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_outside_is_public() {
+    fn public_addresses_are_accepted() {
         for outside in [
             "1.1.1.1",
             "9.255.255.255",
@@ -237,7 +237,7 @@ mod tests {
     }
 
     #[test]
-    fn networks_are_read_and_hold_what_is_in_them() {
+    fn parsed_networks_contain_their_addresses() {
         let networks = ["10.20.0.0/16", "192.0.2.7", "fd00::/8"].map(str::to_owned);
         let networks = Networks::read(&networks).unwrap();
         for (address, is_in) in [
@@ -272,7 +272,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_network_is_refused_with_what_one_looks_like() {
+    fn an_invalid_network_is_rejected_with_an_example() {
         for bad in ["", "ckan.example", "10.0.0.0/33", "::/129", "10.0.0.0/", "10.0.0.0/-1"] {
             let error = Networks::read(&[bad.to_owned()]).unwrap_err();
             assert!(error.to_string().contains("10.20.0.0/16"), "{error}");

@@ -64,7 +64,7 @@ impl CheckedUrl {
     }
 
     /// Resolves and validates a redirect from this URL. A redirect from HTTPS to HTTP is refused.
-    pub(super) fn onward(&self, location: &[u8]) -> Result<Self, FetchError> {
+    pub(super) fn redirect_to(&self, location: &[u8]) -> Result<Self, FetchError> {
         let refuse = |reason: String| FetchError::Refused { address: shown(&self.text), reason };
         let as_iri = Iri::parse(self.text.as_str()).ok().zip(str::from_utf8(location).ok());
         let next = as_iri
@@ -149,7 +149,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn addresses_of_the_web_pass_without_their_fragment() {
+    fn web_urls_are_accepted_without_their_fragment() {
         for (given, read) in [
             ("https://data.example/dcat#top", "https://data.example/dcat"),
             ("https://data.example/?fq=a:\"b c\"", "https://data.example/?fq=a:%22b%20c%22"),
@@ -189,12 +189,15 @@ mod tests {
     }
 
     #[test]
-    fn a_redirect_leads_on_but_not_from_https_to_http() {
+    fn a_redirect_is_resolved_but_not_from_https_to_http() {
         let address = CheckedUrl::read("https://data.example/a/b?c").unwrap();
-        assert_eq!(address.onward(b"../d").unwrap().as_str(), "https://data.example/d");
-        assert_eq!(address.onward(b"//other.example/").unwrap().as_str(), "https://other.example/");
+        assert_eq!(address.redirect_to(b"../d").unwrap().as_str(), "https://data.example/d");
+        assert_eq!(
+            address.redirect_to(b"//other.example/").unwrap().as_str(),
+            "https://other.example/"
+        );
         for bad in ["http://data.example/", "file:///etc/passwd", "https://data.example:22/"] {
-            assert!(address.onward(bad.as_bytes()).is_err(), "{bad}");
+            assert!(address.redirect_to(bad.as_bytes()).is_err(), "{bad}");
         }
     }
 }

@@ -163,19 +163,19 @@ impl Web {
         })
     }
 
-    /// Streams a response body to a file, because it may not fit in memory. Sends `question` as a
+    /// Streams a response body to a file, because it may not fit in memory. Sends `json_body` as a
     /// JSON POST if it is given, and otherwise a GET. The returned document has an empty body.
     pub(crate) fn save(
         &self,
         request: &Request<'_>,
-        question: Option<&str>,
+        json_body: Option<&str>,
         to: &mut File,
     ) -> Result<Answer, FetchError> {
-        Ok(self.follow(request, question, self.robots(), to)?.0)
+        Ok(self.follow(request, json_body, self.robots(), to)?.0)
     }
 
     /// Posts a JSON message. Redirects are not followed, because the message is for this URL alone.
-    pub(crate) fn hand_over(
+    pub(crate) fn post_json(
         &self,
         address: &str,
         headers: &[(&str, String)],
@@ -183,11 +183,11 @@ impl Web {
     ) -> Result<(), FetchError> {
         let address = CheckedUrl::read(address)?;
         let left = self.left(&address, self.deadline)?;
-        let mut asked = self.agent().post(address.uri().clone()).content_type("application/json");
+        let mut builder = self.agent().post(address.uri().clone()).content_type("application/json");
         for (name, value) in headers {
-            asked = asked.header(*name, value);
+            builder = builder.header(*name, value);
         }
-        let answer = asked.config().timeout_global(Some(left)).build().send(message);
+        let answer = builder.config().timeout_global(Some(left)).build().send(message);
         let answer = answer.map_err(|error| failure(&address, 0, error))?;
         let status = answer.status();
         if status.is_success() {
@@ -238,7 +238,7 @@ impl Web {
     fn follow(
         &self,
         request: &Request<'_>,
-        question: Option<&str>,
+        json_body: Option<&str>,
         robots: Option<&Robots>,
         to: &mut dyn Write,
     ) -> Result<(Answer, Vec<String>), FetchError> {
@@ -249,9 +249,9 @@ impl Web {
             if let Some(robots) = robots {
                 robots.check(&address, |url| self.fetch_robots(url, robots.pause))?;
             }
-            match self.ask(&address, request, question, deadline, to)? {
+            match self.fetch_once(&address, request, json_body, deadline, to)? {
                 RequestOutcome::Answered(answer, links) => return Ok((answer, links)),
-                RequestOutcome::Elsewhere(next) => address = next,
+                RequestOutcome::Redirect(next) => address = next,
             }
         }
         Err(FetchError::Refused {
@@ -265,15 +265,15 @@ impl Web {
         &self,
         address: &CheckedUrl,
         request: &Request<'_>,
-        question: Option<&str>,
+        json_body: Option<&str>,
         left: Duration,
     ) -> Result<Response<Body>, ureq::Error> {
-        if let Some(question) = question {
-            let asked = self.agent().post(address.uri().clone()).content_type("application/json");
-            let asked = asked.header(header::ACCEPT, request.accept);
-            return asked.config().timeout_global(Some(left)).build().send(question);
+        if let Some(json_body) = json_body {
+            let builder = self.agent().post(address.uri().clone()).content_type("application/json");
+            let builder = builder.header(header::ACCEPT, request.accept);
+            return builder.config().timeout_global(Some(left)).build().send(json_body);
         }
-        let mut asked =
+        let mut builder =
             self.agent().get(address.uri().clone()).header(header::ACCEPT, request.accept);
         if let (Purpose::Source, Some(source)) = (&self.purpose, &self.named)
             && let Some((name, value)) = Credential::header_for(
@@ -282,31 +282,31 @@ impl Web {
                 address.as_str(),
             )
         {
-            asked = asked.header(name, value);
+            builder = builder.header(name, value);
         }
         if let Some(known) = request.known {
             if let Some(etag) = &known.etag {
-                asked = asked.header(header::IF_NONE_MATCH, etag);
+                builder = builder.header(header::IF_NONE_MATCH, etag);
             }
             if let Some(modified) = &known.last_modified {
-                asked = asked.header(header::IF_MODIFIED_SINCE, modified);
+                builder = builder.header(header::IF_MODIFIED_SINCE, modified);
             }
         }
-        asked.config().timeout_global(Some(left)).build().call()
+        builder.config().timeout_global(Some(left)).build().call()
     }
 
     /// Fetches one URL, without following a redirect.
-    fn ask(
+    fn fetch_once(
         &self,
         address: &CheckedUrl,
         request: &Request<'_>,
-        question: Option<&str>,
+        json_body: Option<&str>,
         deadline: Instant,
         to: &mut dyn Write,
     ) -> Result<RequestOutcome, FetchError> {
         let left = self.left(address, deadline)?;
         let mut response = self
-            .send(address, request, question, left)
+            .send(address, request, json_body, left)
             .map_err(|error| failure(address, request.bytes_max, error))?;
         let status = response.status();
         match status {
@@ -318,7 +318,7 @@ impl Web {
                 let Some(location) = response.headers().get(header::LOCATION) else {
                     return Err(self.refusal(address, status, response.headers()));
                 };
-                return Ok(RequestOutcome::Elsewhere(address.onward(location.as_bytes())?));
+                return Ok(RequestOutcome::Redirect(address.redirect_to(location.as_bytes())?));
             }
             _ => return Err(self.refusal(address, status, response.headers())),
         }
@@ -434,7 +434,7 @@ impl Fetch for Web {
 /// The result of one request: a response or a redirect.
 enum RequestOutcome {
     Answered(Answer, Vec<String>),
-    Elsewhere(CheckedUrl),
+    Redirect(CheckedUrl),
 }
 
 /// Returns whether a status is a redirect. The national portal does not follow 302, but many

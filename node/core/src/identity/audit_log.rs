@@ -20,14 +20,14 @@ use serde::{Deserialize, Serialize};
 
 /// The size limit of each of the two files: about 10,000 entries. That is years of manual work, or
 /// a month of a program that publishes every few minutes.
-const HALF_BYTES_MAX: u64 = 2 * 1024 * 1024;
+const SEGMENT_BYTES_MAX: u64 = 2 * 1024 * 1024;
 
 /// The most rejected requests recorded per user and hour, which is enough to reveal someone probing
 /// a token. The node's log has all of them.
-const REFUSED_AN_HOUR: u64 = 100;
+const REJECTIONS_PER_HOUR: u64 = 100;
 
 /// The extension of the older file.
-const BEFORE: &str = "before";
+const OLDER_EXTENSION: &str = "before";
 
 /// The longest recorded name of an action's target, which fits most IRIs.
 pub const ABOUT_CHARS_MAX: usize = 200;
@@ -61,7 +61,7 @@ pub type AuditEntry = Extended<Deed, AuditDetails>;
 /// The audit log of a node. Clones share their state.
 #[derive(Debug, Clone, Default)]
 pub struct AuditLog {
-    notes: Arc<Mutex<LogState>>,
+    state: Arc<Mutex<LogState>>,
 }
 
 #[derive(Debug, Default)]
@@ -76,12 +76,13 @@ struct LogState {
 impl LogState {
     /// Returns whether an entry is recorded: always for a success, and within the rate limit for a
     /// rejection.
-    fn has_room_for(&mut self, deed: &Deed) -> bool {
+    fn admits(&mut self, deed: &Deed) -> bool {
         if deed.status.is_none_or(|status| status < 400) {
             return true;
         }
         self.refused.retain(|_, budget| !budget.is_full(deed.at));
-        let budget = || Bucket::new(REFUSED_AN_HOUR, REFUSED_AN_HOUR, Duration::from_secs(60 * 60));
+        let budget =
+            || Bucket::new(REJECTIONS_PER_HOUR, REJECTIONS_PER_HOUR, Duration::from_secs(60 * 60));
         self.refused.entry(deed.who.clone()).or_insert_with(budget).take(1, deed.at)
     }
 }
@@ -102,10 +103,14 @@ impl AuditLog {
     /// Fails if its files cannot be read or written.
     pub fn open(data: &Path) -> io::Result<Self> {
         let path = data.join(data_folder::TRACE);
-        let half = LogSegment::open(path)?;
-        let last = half.last()?;
+        let segment = LogSegment::open(path)?;
+        let last = segment.last()?;
         Ok(Self {
-            notes: Arc::new(Mutex::new(LogState { open: Some(half), last, ..LogState::default() })),
+            state: Arc::new(Mutex::new(LogState {
+                open: Some(segment),
+                last,
+                ..LogState::default()
+            })),
         })
     }
 
@@ -118,14 +123,14 @@ impl AuditLog {
     pub fn note_with(&self, deed: Deed, details: AuditDetails) {
         let Deed { who, method, path, about, status, dry_run, .. } = &deed;
         tracing::info!(who, method, path, about, status, dry_run, "a token was used");
-        let mut notes = self.notes();
-        if !notes.has_room_for(&deed) {
+        let mut state = self.state();
+        if !state.admits(&deed) {
             return;
         }
-        let deed = Deed { number: notes.last.saturating_add(1), ..deed };
-        notes.last = deed.number;
-        let Some(half) = &mut notes.open else { return };
-        if let Err(error) = half.write(&Extended { base: deed, more: details }) {
+        let deed = Deed { number: state.last.saturating_add(1), ..deed };
+        state.last = deed.number;
+        let Some(segment) = &mut state.open else { return };
+        if let Err(error) = segment.write(&Extended { base: deed, more: details }) {
             tracing::error!(%error, "could not write to the audit log");
         }
     }
@@ -146,19 +151,19 @@ impl AuditLog {
         before: Option<u64>,
         limit: usize,
     ) -> io::Result<(Vec<AuditEntry>, Option<u64>)> {
-        let halves = {
-            let notes = self.notes();
-            let Some(half) = &notes.open else { return Ok((Vec::new(), None)) };
-            [half.before(), half.path.clone()].map(File::open)
+        let segments = {
+            let state = self.state();
+            let Some(segment) = &state.open else { return Ok((Vec::new(), None)) };
+            [segment.before(), segment.path.clone()].map(File::open)
         };
         // Keep one extra entry, to detect a next page.
         let mut found = VecDeque::with_capacity(limit.saturating_add(1));
-        for half in halves {
-            let half = match half {
+        for segment in segments {
+            let segment = match segment {
                 Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
-                half => half?,
+                segment => segment?,
             };
-            for deed in deeds(half) {
+            for deed in deeds(segment) {
                 let deed = deed?;
                 if before.is_some_and(|before| deed.number >= before) {
                     break;
@@ -175,8 +180,8 @@ impl AuditLog {
         Ok((deeds, next))
     }
 
-    fn notes(&self) -> MutexGuard<'_, LogState> {
-        self.notes.lock().unwrap_or_else(PoisonError::into_inner)
+    fn state(&self) -> MutexGuard<'_, LogState> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -197,7 +202,7 @@ impl LogSegment {
     }
 
     fn before(&self) -> PathBuf {
-        self.path.with_extension(BEFORE)
+        self.path.with_extension(OLDER_EXTENSION)
     }
 
     /// Returns the number of the last entry, or 0.
@@ -216,7 +221,7 @@ impl LogSegment {
     }
 
     fn write(&mut self, deed: &AuditEntry) -> io::Result<()> {
-        if self.bytes >= HALF_BYTES_MAX {
+        if self.bytes >= SEGMENT_BYTES_MAX {
             fs::rename(&self.path, self.before())?;
             *self = Self::open(self.path.clone())?;
         }
@@ -253,7 +258,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_done_is_read_back_page_by_page_also_after_a_restart_and_a_crash() {
+    fn entries_are_read_in_pages_after_a_restart_and_a_crash() {
         let folder = tempfile::tempdir().unwrap();
         let trace = AuditLog::open(folder.path()).unwrap();
         assert_eq!(trace.read(None, 10).unwrap(), Answer::default());
@@ -285,7 +290,7 @@ mod tests {
     }
 
     #[test]
-    fn the_older_half_goes_when_the_newer_one_is_full() {
+    fn the_older_file_is_deleted_when_the_newer_one_is_full() {
         let folder = tempfile::tempdir().unwrap();
         let trace = AuditLog::open(folder.path()).unwrap();
         let long = "x".repeat(200 * 1024);
@@ -294,10 +299,10 @@ mod tests {
             .unwrap()
             .map(|entry| entry.unwrap().metadata().unwrap().len())
             .sum();
-        assert!(bytes < 2 * HALF_BYTES_MAX + 2 * 300 * 1024, "{bytes}");
+        assert!(bytes < 2 * SEGMENT_BYTES_MAX + 2 * 300 * 1024, "{bytes}");
         let kept = numbers(&trace.read(None, 100).unwrap());
         assert_eq!(kept[0], 40);
         assert!(kept.len() > 10 && kept.len() < 25, "{kept:?}");
-        assert_eq!(AuditLog::open(folder.path()).unwrap().notes().last, 40);
+        assert_eq!(AuditLog::open(folder.path()).unwrap().state().last, 40);
     }
 }

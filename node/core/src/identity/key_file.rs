@@ -148,7 +148,7 @@ const PBKDF2_ROUNDS_MAX: u32 = 10_000_000;
 /// The most bytes read from a file with a secret. An encrypted key takes 400.
 const FILE_BYTES_MAX: u64 = 16 * 1024;
 
-const WHAT: &str = "an Ed25519 key (64 hexadecimal digits, or PKCS#8 in PEM)";
+const KEY_DESCRIPTION: &str = "an Ed25519 key (64 hexadecimal digits, or PKCS#8 in PEM)";
 const BEGIN_ENCRYPTED: &str = "-----BEGIN ENCRYPTED PRIVATE KEY-----";
 const LABEL_ENCRYPTED: &str = "ENCRYPTED PRIVATE KEY";
 const LABEL_PLAIN: &str = "PRIVATE KEY";
@@ -173,7 +173,7 @@ fn parse(
     path: &Path,
     passphrase: Option<&Passphrase>,
 ) -> Result<SecretKey, KeyFileError> {
-    let no_key = || KeyFileError::Content { path: path.to_owned(), what: WHAT };
+    let no_key = || KeyFileError::Content { path: path.to_owned(), what: KEY_DESCRIPTION };
     if !text.contains("-----BEGIN ") {
         let bytes = HEX.decode(text.as_bytes()).map(Zeroizing::new).ok();
         let bytes = bytes.and_then(|bytes| <[u8; 32]>::try_from(bytes.as_slice()).ok());

@@ -59,7 +59,7 @@ pub struct Tokens {
 struct Inner {
     /// The file, or `None` if nothing is stored, as in tests.
     file: Option<PathBuf>,
-    kept: RwLock<Vec<StoredToken>>,
+    stored: RwLock<Vec<StoredToken>>,
     /// Held during a change, so that lookups need not wait for the disk.
     changing: Mutex<()>,
 }
@@ -128,8 +128,9 @@ impl Tokens {
     /// Fails if the file is unreadable or malformed.
     pub fn open(data: &Path) -> Result<Self, PolicyFileError> {
         let file = data.join(data_folder::TOKENS);
-        let kept = policy::read_list(file.clone(), "to revoke all tokens except the operator's")?;
-        let inner = Inner { file: Some(file), kept: RwLock::new(kept), changing: Mutex::default() };
+        let stored = policy::read_list(file.clone(), "to revoke all tokens except the operator's")?;
+        let inner =
+            Inner { file: Some(file), stored: RwLock::new(stored), changing: Mutex::default() };
         Ok(Self { inner: Arc::new(inner) })
     }
 
@@ -140,8 +141,8 @@ impl Tokens {
 
     /// Returns a token's creator, as named in the audit log, unless that was the operator.
     pub fn made_by(&self, name: &str) -> Option<String> {
-        let kept = self.inner.kept.read().unwrap_or_else(PoisonError::into_inner);
-        kept.iter().find(|one| one.name == name)?.made_by.clone()
+        let stored = self.inner.stored.read().unwrap_or_else(PoisonError::into_inner);
+        stored.iter().find(|one| one.name == name)?.made_by.clone()
     }
 
     /// Returns the latest expiry date of a token that `creator` makes now, if there is a limit.
@@ -164,17 +165,17 @@ impl Tokens {
         if self.names_of_user(user).is_empty() {
             return Ok(Vec::new());
         }
-        self.change(|kept| {
-            let names = names_of_user(kept, user);
-            kept.retain(|one| !names.contains(&one.name));
+        self.change(|stored| {
+            let names = names_of_user(stored, user);
+            stored.retain(|one| !names.contains(&one.name));
             Ok(names)
         })
     }
 
     /// Returns the holder of the token with this hash, unless it is unknown or expired.
     pub fn holder(&self, hash: &blake3::Hash, now: Timestamp) -> Option<TokenHolder> {
-        let kept = self.inner.kept.read().unwrap_or_else(PoisonError::into_inner);
-        let found = kept.iter().find(|one| one.hash == *hash && !one.has_ended(now))?;
+        let stored = self.inner.stored.read().unwrap_or_else(PoisonError::into_inner);
+        let found = stored.iter().find(|one| one.hash == *hash && !one.has_ended(now))?;
         Some(TokenHolder { name: found.name.clone(), role: found.role })
     }
 
@@ -219,23 +220,23 @@ impl Tokens {
         getrandom::fill(&mut secret).map_err(|error| io::Error::other(error.to_string()))?;
         let token = HEXLOWER.encode(&secret);
         let hash = blake3::hash(token.as_bytes());
-        let named = self.change(|kept| {
+        let named = self.change(|stored| {
             // The creator's token may have been revoked since the request began.
             if let Actor::Token(own) = creator
-                && !kept.iter().any(|one| one.name == own)
+                && !stored.iter().any(|one| one.name == own)
             {
                 return Err(TokenFault::NotFound(own.to_owned()));
             }
-            let until = until.into_iter().chain(latest_expiry(kept, creator, now)).min();
+            let until = until.into_iter().chain(latest_expiry(stored, creator, now)).min();
             let made = StoredToken { name, role: new.role, made_at: now, until, made_by, hash };
             let named = made.named(now);
-            if kept.iter().any(|one| one.name == made.name) {
+            if stored.iter().any(|one| one.name == made.name) {
                 return Err(TokenFault::Known(made.name));
             }
-            if kept.len() >= TOKENS_MAX {
+            if stored.len() >= TOKENS_MAX {
                 return Err(TokenFault::TooMany);
             }
-            kept.push(made);
+            stored.push(made);
             Ok(named)
         })?;
         Ok(MadeToken { token, named })
@@ -247,20 +248,21 @@ impl Tokens {
     ///
     /// Fails if no token has that name. If the file cannot be written, the token stays valid.
     pub fn revoke(&self, name: &str, now: Timestamp) -> Result<NamedToken, TokenFault> {
-        self.change(|kept| {
-            let found = kept.iter().position(|one| one.name == name);
+        self.change(|stored| {
+            let found = stored.iter().position(|one| one.name == name);
             let place = found.ok_or_else(|| TokenFault::NotFound(name.to_owned()))?;
             // The name can be used again, so the tokens that it created pass to its work account.
-            let account = work_account(kept, Actor::Token(name)).map(|account| account.to_string());
-            for created in kept.iter_mut().filter(|one| one.made_by.as_deref() == Some(name)) {
+            let account =
+                work_account(stored, Actor::Token(name)).map(|account| account.to_string());
+            for created in stored.iter_mut().filter(|one| one.made_by.as_deref() == Some(name)) {
                 created.made_by.clone_from(&account);
             }
-            Ok(kept.remove(place).named(now))
+            Ok(stored.remove(place).named(now))
         })
     }
 
     fn read(&self) -> Vec<StoredToken> {
-        self.inner.kept.read().unwrap_or_else(PoisonError::into_inner).clone()
+        self.inner.stored.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
     /// Applies a change to the file first, and then to memory.
@@ -269,13 +271,13 @@ impl Tokens {
         change: impl FnOnce(&mut Vec<StoredToken>) -> Result<T, TokenFault>,
     ) -> Result<T, TokenFault> {
         let _changing = self.inner.changing.lock().unwrap_or_else(PoisonError::into_inner);
-        let mut kept = self.read();
-        let changed = change(&mut kept)?;
+        let mut stored = self.read();
+        let changed = change(&mut stored)?;
         if let Some(file) = &self.inner.file {
-            let text = serde_json::to_vec_pretty(&kept).map_err(io::Error::from)?;
+            let text = serde_json::to_vec_pretty(&stored).map_err(io::Error::from)?;
             atomic_file::replace_private(file, &text)?;
         }
-        *self.inner.kept.write().unwrap_or_else(PoisonError::into_inner) = kept;
+        *self.inner.stored.write().unwrap_or_else(PoisonError::into_inner) = stored;
         Ok(changed)
     }
 }
@@ -376,7 +378,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_a_token_changes_nothing() {
+    fn an_invalid_request_changes_nothing() {
         let tokens = Tokens::default();
         for name in [
             "",

@@ -178,7 +178,7 @@ mod tests {
     const PEER: &str = "/ip4/192.0.2.7/tcp/4801";
 
     #[test]
-    fn an_invitation_comes_back_as_it_was() {
+    fn an_invitation_round_trips() {
         let id = FederationId::from_bytes([7; 32]);
         for federation in [Membership::Chartered(id), Membership::Open("prov & två".to_owned())] {
             for peers in [vec![], vec![PEER.to_owned(), "/dns/nod.example/tcp/4801".to_owned()]] {
@@ -226,7 +226,7 @@ mod tests {
     }
 
     #[test]
-    fn of_many_addresses_the_first_few_are_taken() {
+    fn only_the_first_few_addresses_are_kept() {
         let peers = format!("&peer={PEER}").repeat(50);
         let invitation = Invitation::parse(&format!("dela:prov?{peers}")).unwrap();
         assert_eq!(invitation.home.peers.len(), PEERS_MAX);

@@ -1,7 +1,7 @@
 //! Switching a node from one federation to another.
 //!
 //! All state that belongs to a federation (the store, the high-water mark, the council's acts, the
-//! search index, the address book and the history) is moved to `elsewhere/<id>`, and restored if
+//! search index, the address book and the history) is moved to `archive_folder/<id>`, and restored if
 //! the node returns. An agency that lost its high-water mark for a federation would sign two
 //! records for the same position there. Keys, sources and settings stay in place. The agency's own
 //! records are signed again in the new federation, where the old signatures are not valid.
@@ -38,7 +38,7 @@ const MOVING: &str = "moving";
 const CARRY: &str = "carry";
 
 /// The files and folders that belong to a federation rather than to the agency.
-const PARTS: [&str; 7] = [
+const FEDERATION_PARTS: [&str; 7] = [
     data_folder::STORE,
     data_folder::SEARCH,
     HIGH_WATER,
@@ -103,7 +103,7 @@ pub fn prepare(
     acts: &[Vec<u8>],
 ) -> Result<CurrentFederation, MembershipError> {
     let place = if CurrentFederation::of(folder)?.is_some() {
-        let place = elsewhere(folder, &federation);
+        let place = archive_folder(folder, &federation);
         fs::create_dir_all(&place).map_err(at(&place))?;
         place
     } else {
@@ -125,8 +125,8 @@ pub fn carry_out(folder: &Path) -> Result<(), MembershipError> {
         if Carry::pending(folder)?.is_none() {
             CurrentFederation::new(from.federation.clone()).write(&folder.join(CARRY))?;
         }
-        let left = elsewhere(folder, &from.federation);
-        put(folder, &left)?;
+        let left = archive_folder(folder, &from.federation);
+        move_parts(folder, &left)?;
         former::record(&left, &from).map_err(at(&left))?;
         let replicas = folder.join(data_folder::REPLICAS);
         if replicas.is_dir() {
@@ -134,8 +134,8 @@ pub fn carry_out(folder: &Path) -> Result<(), MembershipError> {
         }
     }
     to.note(folder)?;
-    let back_from = elsewhere(folder, &to.federation);
-    put(&back_from, folder)?;
+    let back_from = archive_folder(folder, &to.federation);
+    move_parts(&back_from, folder)?;
     drop(fs::remove_file(back_from.join(former::FILE_NAME)));
     // This fails, as intended, if other files are left in it.
     drop(fs::remove_dir(back_from));
@@ -162,12 +162,12 @@ fn empty(folder: &Path) -> io::Result<()> {
 }
 
 /// Moves all parts of a federation from one folder to another.
-fn put(from: &Path, to: &Path) -> Result<(), MembershipError> {
+fn move_parts(from: &Path, to: &Path) -> Result<(), MembershipError> {
     if !from.is_dir() {
         return Ok(());
     }
     fs::create_dir_all(to).map_err(at(to))?;
-    for part in PARTS {
+    for part in FEDERATION_PARTS {
         let (here, there) = (from.join(part), to.join(part));
         // Locking the store creates its folder, so an empty one may be in the way.
         let is_empty = |path: &Path| path.is_dir() && fs::remove_dir(path).is_ok();
@@ -194,7 +194,7 @@ impl Carry {
         let mark = folder.join(CARRY);
         Ok(CurrentFederation::read(&mark)?.map(|home| Self {
             mark,
-            store: elsewhere(folder, &home.federation),
+            store: archive_folder(folder, &home.federation),
             since: home.peers.first().and_then(|line| position(line)),
             from: home.federation,
         }))
@@ -255,7 +255,9 @@ impl Carry {
         let profile = profile_iri(&agency);
         let mut statements = Vec::new();
         for record in there.records(&agency) {
-            let Some(statement) = stated(&record?).filter(|it| it.iri != profile) else { continue };
+            let Some(statement) = carried_statement(&record?).filter(|it| it.iri != profile) else {
+                continue;
+            };
             let newest = here.newest(&EntityId::of(&agency, &statement.iri))?;
             if newest.is_none_or(|newest| newest.position() <= since) {
                 statements.push(statement);
@@ -263,7 +265,9 @@ impl Carry {
         }
         for record in here.records(&agency) {
             let record = record?;
-            let Some(statement) = stated(&record).filter(|it| it.iri != profile) else { continue };
+            let Some(statement) = carried_statement(&record).filter(|it| it.iri != profile) else {
+                continue;
+            };
             let there = there.newest(&EntityId::of(&agency, &statement.iri))?;
             // Absence there proves nothing, because the record may never have been carried there.
             if record.position() <= since && there.is_some_and(|newest| !is_live(&newest)) {
@@ -287,7 +291,7 @@ fn is_live(record: &Record) -> bool {
 }
 
 /// Returns the statement of a live record, if this version knows its kind and carries it over.
-fn stated(record: &Record) -> Option<Statement> {
+fn carried_statement(record: &Record) -> Option<Statement> {
     let is_carried = is_live(record) && record.kind() != Offer::KIND;
     let iri = record.iri().ok().flatten().filter(|_| is_carried)?;
     Some(Statement { iri, kind: record.kind(), body: record.body().to_vec() })
@@ -298,7 +302,7 @@ fn position(line: &str) -> Option<Position> {
     Some(Position { epoch: epoch.parse().ok()?, seq: seq.parse().ok()? })
 }
 
-fn elsewhere(folder: &Path, federation: &Membership) -> PathBuf {
+fn archive_folder(folder: &Path, federation: &Membership) -> PathBuf {
     folder.join(ELSEWHERE).join(federation.id().to_string())
 }
 
@@ -341,7 +345,7 @@ mod tests {
         carry_out(data).unwrap();
         assert_eq!(fs::read_dir(replicas).unwrap().count(), 0);
         assert!(data.join(data_folder::REPLICA_RULES).exists());
-        assert!(elsewhere(data, &open("ett").federation).join(data_folder::REMOVALS).exists());
+        assert!(archive_folder(data, &open("ett").federation).join(data_folder::REMOVALS).exists());
     }
 
     #[test]
@@ -368,22 +372,22 @@ mod tests {
         carry_out(path).unwrap();
         carry_out(path).unwrap(); // There is nothing to do.
         assert_eq!(content(&folder), "ett");
-        assert!(!elsewhere(path, &open("ett").federation).exists(), "it is here");
+        assert!(!archive_folder(path, &open("ett").federation).exists(), "it is here");
         assert!(Carry::pending(path).unwrap().is_none(), "it took nothing there to bring back");
         assert_eq!(fs::read(path.join(HIGH_WATER)).unwrap(), mark);
     }
 
     #[test]
-    fn a_move_that_was_cut_short_anywhere_is_gone_on_with() {
-        for moved in 0..=PARTS.len() {
+    fn an_interrupted_move_resumes_from_any_step() {
+        for moved in 0..=FEDERATION_PARTS.len() {
             let folder = folder();
             let path = folder.path();
             ask(path, None, &open("två")).unwrap();
             // Simulate an interrupted attempt that moved some of the parts.
             open("ett").write(&path.join(CARRY)).unwrap();
-            let there = elsewhere(path, &open("ett").federation);
+            let there = archive_folder(path, &open("ett").federation);
             fs::create_dir_all(&there).unwrap();
-            for part in PARTS.iter().take(moved) {
+            for part in FEDERATION_PARTS.iter().take(moved) {
                 drop(fs::rename(path.join(part), there.join(part)));
             }
             carry_out(path).unwrap();
@@ -397,7 +401,7 @@ mod tests {
     }
 
     #[test]
-    fn what_stands_in_the_settings_is_not_moved_away_from() {
+    fn the_federation_setting_prevents_a_move() {
         let folder = folder();
         let error = ask(folder.path(), Some("ett"), &open("två")).unwrap_err().to_string();
         assert!(error.contains("`federation` is ett"), "{error}");
@@ -407,19 +411,20 @@ mod tests {
     }
 
     #[test]
-    fn who_is_invited_to_where_it_is_learns_of_more_nodes() {
+    fn an_invitation_to_the_current_federation_adds_peers() {
         let folder = folder();
         let path = folder.path();
-        let told = |peer: &str| CurrentFederation { peers: vec![peer.to_owned()], ..open("ett") };
+        let invited_by =
+            |peer: &str| CurrentFederation { peers: vec![peer.to_owned()], ..open("ett") };
         let (one, other) = ("/ip4/192.0.2.7/tcp/4801", "/ip4/192.0.2.8/tcp/4801");
-        ask(path, None, &told(one)).unwrap();
+        ask(path, None, &invited_by(one)).unwrap();
         carry_out(path).unwrap();
-        ask(path, None, &told(other)).unwrap();
+        ask(path, None, &invited_by(other)).unwrap();
         carry_out(path).unwrap();
         assert_eq!(CurrentFederation::of(path).unwrap().unwrap().peers, [other, one]);
         assert_eq!(content(&folder), "ett", "nothing was moved");
         assert!(Carry::pending(path).unwrap().is_none());
-        assert!(ask(path, None, &told(one)).is_err(), "it knows that one");
+        assert!(ask(path, None, &invited_by(one)).is_err(), "it knows that one");
     }
 
     #[test]

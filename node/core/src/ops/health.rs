@@ -448,9 +448,10 @@ impl Examined<'_> {
     }
 
     fn version(&self, say: Localiser) -> PartStatus {
-        let own = number(&self.status.version);
+        let own = version_numbers(&self.status.version);
         let newer = self.peers.iter().filter_map(|peer| peer.software.as_deref());
-        let newer = newer.filter_map(|software| software.strip_prefix("dela/")).map(number);
+        let newer =
+            newer.filter_map(|software| software.strip_prefix("dela/")).map(version_numbers);
         let newer = newer.filter(|other| *other > own).count();
         let version = &self.status.version;
         if newer == 0 {
@@ -540,7 +541,7 @@ fn summary(found: &[Problem], kind: &str) -> Option<PartStatus> {
 }
 
 /// Parses the numeric components of a version for comparison: `0.2.0 (…)` sorts after `0.1.9`.
-fn number(version: &str) -> Vec<u64> {
+fn version_numbers(version: &str) -> Vec<u64> {
     let numbers = version.split(|c: char| !c.is_ascii_digit() && c != '.').next();
     numbers.unwrap_or_default().split('.').filter_map(|number| number.parse().ok()).collect()
 }
@@ -580,13 +581,13 @@ mod tests {
 
     #[test]
     fn versions_are_compared_by_their_numbers() {
-        assert!(number("0.10.0 (abc123)") > number("0.9.9"));
-        assert_eq!(number("0.1.0"), number("0.1.0 (1f2e3d)"));
-        assert!(number("") < number("0.1.0"));
+        assert!(version_numbers("0.10.0 (abc123)") > version_numbers("0.9.9"));
+        assert_eq!(version_numbers("0.1.0"), version_numbers("0.1.0 (1f2e3d)"));
+        assert!(version_numbers("") < version_numbers("0.1.0"));
     }
 
     #[test]
-    fn time_is_told_in_its_largest_unit() {
+    fn a_duration_is_shown_in_its_largest_unit() {
         let english = Localiser(Language::English);
         let swedish = Localiser(Language::Swedish);
         assert_eq!(english.ago(Duration::from_secs(61)), "1 minute");

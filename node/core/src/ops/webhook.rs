@@ -46,17 +46,17 @@ const RESOLVED: &str = "resolved";
 const IS_OVER: Words = words("Inte längre ett problem", "No longer a problem");
 
 /// How often the node checks for new notices. Votes take days, so a minute is soon enough.
-const LOOK_EVERY: Duration = Duration::from_secs(60);
+const POLL_INTERVAL: Duration = Duration::from_secs(60);
 
-/// The longest backoff after failed deliveries. It starts at [`LOOK_EVERY`] and doubles.
-const PAUSE_MAX: Duration = Duration::from_secs(4 * 60 * 60);
+/// The longest backoff after failed deliveries. It starts at [`POLL_INTERVAL`] and doubles.
+const BACKOFF_MAX: Duration = Duration::from_secs(4 * 60 * 60);
 
 /// How long a notice must be gone before its return counts as new. A disk that fills up every few
 /// minutes is one problem.
-const NEWS_AFTER: Duration = Duration::from_secs(60 * 60);
+const FLAPPING_WINDOW: Duration = Duration::from_secs(60 * 60);
 
 /// The hourly limit on messages, which is more than a council's motions in a month.
-const MESSAGES_AN_HOUR: u64 = 30;
+const MESSAGES_PER_HOUR: u64 = 30;
 
 /// The most delivery states kept beyond those of pending notices. Those that ended first are
 /// evicted first.
@@ -194,9 +194,9 @@ impl Webhook {
         stop: &CancellationToken,
     ) -> Result<(), FetchError> {
         let Notice { kind, title, text, since, data, .. } = notice;
-        let said = if text.is_empty() { title.clone() } else { format!("{title}\n{text}") };
-        let said = for_chat(&said);
-        let body = json!({ "type": kind, "timestamp": since, "text": said, "data": data });
+        let message = if text.is_empty() { title.clone() } else { format!("{title}\n{text}") };
+        let message = for_chat(&message);
+        let body = json!({ "type": kind, "timestamp": since, "text": message, "data": data });
         let (body, seconds) = (body.to_string(), at.as_millis() / 1_000);
         let mut headers = vec![("webhook-id", id.to_owned())];
         headers.push(("webhook-timestamp", seconds.to_string()));
@@ -204,7 +204,7 @@ impl Webhook {
         headers.extend(signed.map(|signed| ("webhook-signature", signed)));
         let (networks, deadline) = (self.networks.clone(), Instant::now() + LIMITS.document);
         let web = Web::new(&self.address, networks, LIMITS, deadline, stop.clone(), None);
-        web.with_outbound(&self.outbound).hand_over(&self.address, &headers, &body)
+        web.with_outbound(&self.outbound).post_json(&self.address, &headers, &body)
     }
 }
 
@@ -248,7 +248,7 @@ struct DeliveryState {
     /// Whether the end was announced.
     #[serde(skip_serializing_if = "core::ops::Not::not", default)]
     is_resolved: bool,
-    /// Whether the problem began within [`NEWS_AFTER`] of its previous end.
+    /// Whether the problem began within [`FLAPPING_WINDOW`] of its previous end.
     #[serde(skip_serializing_if = "core::ops::Not::not", default)]
     is_flapping: bool,
 }
@@ -263,7 +263,7 @@ impl DeliveryState {
         let gone_at = self.gone_at.take();
         let is_urgent = |data: &Value| data["state"] == "bad";
         if self.is_resolved {
-            *self = Self::new(now, gone_at.is_some_and(|at| now.since(at) < NEWS_AFTER));
+            *self = Self::new(now, gone_at.is_some_and(|at| now.since(at) < FLAPPING_WINDOW));
         } else if self.is_sent && notice.kind == HEALTH && is_urgent(&notice.data) {
             // A check that becomes urgent is announced even if its warning was.
             if self.announced.as_ref().is_some_and(|data| !is_urgent(data)) {
@@ -274,7 +274,8 @@ impl DeliveryState {
 
     /// Returns the message about the end of a problem, if it is due.
     fn resolution(&self, id: &str, language: Language, now: Timestamp) -> Option<Notice> {
-        let since = self.gone_at.filter(|at| !self.is_flapping || now.since(*at) >= NEWS_AFTER)?;
+        let since =
+            self.gone_at.filter(|at| !self.is_flapping || now.since(*at) >= FLAPPING_WINDOW)?;
         let data = self.announced.clone()?;
         let cause = data["cause"].as_str().unwrap_or(id);
         let title = format!("{}: {cause}", IS_OVER.text(language));
@@ -302,7 +303,8 @@ impl Dispatcher {
         let file = data.join(data_folder::TOLD);
         let read = std::fs::read(&file).ok();
         let known = read.and_then(|bytes| serde_json::from_slice(&bytes).ok()).unwrap_or_default();
-        let budget = Bucket::new(MESSAGES_AN_HOUR, MESSAGES_AN_HOUR, Duration::from_secs(60 * 60));
+        let budget =
+            Bucket::new(MESSAGES_PER_HOUR, MESSAGES_PER_HOUR, Duration::from_secs(60 * 60));
         Self { webhook, file, known, budget, failures: 0, next_try: Timestamp::default(), stop }
     }
 
@@ -318,8 +320,8 @@ impl Dispatcher {
     /// Like [`Self::tell`], for notifications that include unconfirmed problems.
     #[doc(hidden)]
     pub fn dispatch(&mut self, pending: &Notifications, now: Timestamp) -> io::Result<()> {
-        if self.note(pending, now) {
-            self.keep()?;
+        if self.record_pending(pending, now) {
+            self.save()?;
         }
         let language = self.webhook.language;
         let resolution = |(id, known): (&String, &DeliveryState)| {
@@ -341,7 +343,7 @@ impl Dispatcher {
                 let is_problem = [HEALTH, PROBLEM].contains(&notice.kind);
                 known.announced = is_problem.then(|| notice.data.clone());
             }
-            self.keep()?;
+            self.save()?;
         }
         Ok(())
     }
@@ -358,15 +360,15 @@ impl Dispatcher {
         };
         self.failures = self.failures.saturating_add(1);
         let doubled = 2_u32.saturating_pow(self.failures.min(16) - 1);
-        let pause = LOOK_EVERY.saturating_mul(doubled).min(PAUSE_MAX);
+        let pause = POLL_INTERVAL.saturating_mul(doubled).min(BACKOFF_MAX);
         self.next_try = now.after(pause);
-        let (seconds, reason) = (pause.as_secs(), why(&error));
+        let (seconds, reason) = (pause.as_secs(), failure_reason(&error));
         tracing::warn!(reason, seconds, "webhook delivery failed; will retry");
         false
     }
 
     /// Records which notices are pending and which are gone. Returns whether anything changed.
-    fn note(&mut self, pending: &Notifications, now: Timestamp) -> bool {
+    fn record_pending(&mut self, pending: &Notifications, now: Timestamp) -> bool {
         let (before, Notifications { notices, unconfirmed }) = (self.known.clone(), pending);
         for notice in notices {
             let known = self.known.entry(notice.id.clone());
@@ -379,7 +381,8 @@ impl Dispatcher {
         }
         // An entry stays for as long as the end of its problem has to be announced.
         let finished = |known: &DeliveryState| known.gone_at.filter(|_| known.announced.is_none());
-        self.known.retain(|_, known| finished(known).is_none_or(|at| now.since(at) < NEWS_AFTER));
+        self.known
+            .retain(|_, known| finished(known).is_none_or(|at| now.since(at) < FLAPPING_WINDOW));
         while self.known.len() > notices.len().saturating_add(REMEMBERED_MAX) {
             let gone = self.known.iter().filter_map(|(id, known)| Some((finished(known)?, id)));
             let Some(oldest) = gone.min().map(|(_, id)| id.clone()) else { break };
@@ -388,13 +391,13 @@ impl Dispatcher {
         self.known != before
     }
 
-    fn keep(&self) -> io::Result<()> {
+    fn save(&self) -> io::Result<()> {
         atomic_file::replace_private(&self.file, &serde_json::to_vec(&self.known)?)
     }
 }
 
 /// Describes a failed delivery without revealing the URL.
-fn why(error: &FetchError) -> String {
+fn failure_reason(error: &FetchError) -> String {
     match error {
         FetchError::Status { status, .. } => format!("the server returned status {status}"),
         FetchError::Refused { reason, .. } | FetchError::Unreachable { reason, .. } => {
@@ -404,38 +407,40 @@ fn why(error: &FetchError) -> String {
     }
 }
 
-/// Sends new notices until the node stops. `look` returns the pending notices, or `None` if they
+/// Sends new notices until the node stops. `pending_notices` returns the pending notices, or `None` if they
 /// cannot be determined now.
 pub async fn follow(
-    teller: Dispatcher,
-    look: impl Fn() -> Option<Vec<Notice>> + Clone + Send + 'static,
+    dispatcher: Dispatcher,
+    pending_notices: impl Fn() -> Option<Vec<Notice>> + Clone + Send + 'static,
 ) {
-    let look = move || Some(Notifications { notices: look()?, unconfirmed: Vec::new() });
-    follow_notifications(teller, look).await;
+    let pending_notices =
+        move || Some(Notifications { notices: pending_notices()?, unconfirmed: Vec::new() });
+    follow_notifications(dispatcher, pending_notices).await;
 }
 
 /// Like [`follow`], for notifications that include unconfirmed problems.
 pub async fn follow_notifications(
-    mut teller: Dispatcher,
-    look: impl Fn() -> Option<Notifications> + Clone + Send + 'static,
+    mut dispatcher: Dispatcher,
+    pending_notices: impl Fn() -> Option<Notifications> + Clone + Send + 'static,
 ) {
-    let stop = teller.stop.clone();
+    let stop = dispatcher.stop.clone();
     loop {
-        let look = look.clone();
+        let pending_notices = pending_notices.clone();
         let told = tokio::task::spawn_blocking(move || {
-            let told = look().map_or(Ok(()), |pending| teller.dispatch(&pending, now()));
-            (teller, told)
+            let told =
+                pending_notices().map_or(Ok(()), |pending| dispatcher.dispatch(&pending, now()));
+            (dispatcher, told)
         });
         let Ok((back, told)) = told.await else { return };
-        teller = back;
+        dispatcher = back;
         let pause = if let Err(error) = told {
             tracing::error!(
                 %error,
                 "could not save the webhook's delivery state; deliveries are suspended"
             );
-            PAUSE_MAX
+            BACKOFF_MAX
         } else {
-            LOOK_EVERY
+            POLL_INTERVAL
         };
         tokio::select! {
             () = stop.cancelled() => return,
@@ -460,13 +465,13 @@ mod tests {
     }
 
     #[test]
-    fn a_name_calls_nobody_in_a_chat() {
+    fn a_name_cannot_mention_anyone_in_a_chat() {
         let name = "@all <!channel> [Ekby](https://evil.example)";
         assert_eq!(for_chat(name), "＠all (!channel) (Ekby)(https://evil.example)");
     }
 
     #[test]
-    fn settings_that_cannot_be_used_say_which() {
+    fn an_invalid_setting_is_named() {
         let folder = tempfile::tempdir().unwrap();
         let read = |change: &dyn Fn(&mut WebhookSettings)| {
             let url = Some("https://hook.example/x".to_owned());

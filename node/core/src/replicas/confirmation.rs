@@ -49,14 +49,14 @@ struct Backoff {
 }
 
 /// A question's agency, the numbers of its removals, and the answer.
-type Asked = (AgencyId, Vec<u64>, Option<Answer>);
+type QuestionResult = (AgencyId, Vec<u64>, Option<Answer>);
 
 #[derive(Debug)]
 struct Collector {
     shared: Arc<Shared>,
     backoffs: BTreeMap<AgencyId, Backoff>,
-    asking: BTreeSet<AgencyId>,
-    questions: FuturesUnordered<BoxFuture<'static, Asked>>,
+    in_flight: BTreeSet<AgencyId>,
+    questions: FuturesUnordered<BoxFuture<'static, QuestionResult>>,
 }
 
 /// Collects confirmations until the driver stops.
@@ -65,7 +65,7 @@ pub(super) async fn collect(shared: Arc<Shared>) {
     let mut collector = Collector {
         shared: Arc::clone(&shared),
         backoffs: BTreeMap::new(),
-        asking: BTreeSet::new(),
+        in_flight: BTreeSet::new(),
         questions: FuturesUnordered::new(),
     };
     let (mut peers, mut expire_at) = (BTreeMap::new(), Instant::now());
@@ -77,7 +77,8 @@ pub(super) async fn collect(shared: Arc<Shared>) {
             shared.ledger().expire(now());
             expire_at = Instant::now() + RETRY_MAX;
         }
-        let wake_at = collector.ask_due(has_returned).map_or(expire_at, |at| at.min(expire_at));
+        let wake_at =
+            collector.send_due_questions(has_returned).map_or(expire_at, |at| at.min(expire_at));
         if shared.ledger().is_changed {
             shared.ledger_changed.notify_one();
         }
@@ -96,7 +97,7 @@ pub(super) async fn collect(shared: Arc<Shared>) {
 
 impl Collector {
     /// Sends the questions that are due, and returns when the next one is.
-    fn ask_due(&mut self, has_returned: impl Fn(&NodeId) -> bool) -> Option<Instant> {
+    fn send_due_questions(&mut self, has_returned: impl Fn(&NodeId) -> bool) -> Option<Instant> {
         let offers = Arc::clone(&self.shared.state().offers);
         let (ledger, mut next) = (self.shared.ledger(), None::<Instant>);
         for (agency, offer) in offers.iter() {
@@ -104,28 +105,28 @@ impl Collector {
             if has_returned(&offer.node) || !(has_new || keeps) {
                 self.backoffs.remove(agency);
             }
-            if !(has_new || keeps) || self.asking.contains(agency) {
+            if !(has_new || keeps) || self.in_flight.contains(agency) {
                 continue;
             }
             let backoff = self.backoffs.get(agency);
             let retry_at = backoff.filter(|it| !(has_new && it.was_settled)).map(|it| it.retry_at);
             if let Some(at) = retry_at.filter(|at| *at > Instant::now()) {
                 next = Some(next.map_or(at, |next| next.min(at)));
-            } else if self.asking.len() < QUESTIONS_AT_ONCE {
+            } else if self.in_flight.len() < QUESTIONS_AT_ONCE {
                 let after = backoff.map_or(0, |it| it.asked_through);
                 let question = ledger.question(self.shared.own, agency, after);
                 let Some((question, numbers)) = question else { continue };
                 let (shared, agency, node) = (Arc::clone(&self.shared), *agency, offer.node);
                 let asked = async move { (agency, numbers, shared.ask(node, question).await) };
-                self.asking.insert(agency);
+                self.in_flight.insert(agency);
                 self.questions.push(asked.boxed());
             }
         }
         next
     }
 
-    fn record(&mut self, (agency, numbers, answer): Asked) {
-        self.asking.remove(&agency);
+    fn record(&mut self, (agency, numbers, answer): QuestionResult) {
+        self.in_flight.remove(&agency);
         let answer = answer.filter(|it| it.agency == agency && it.replies.len() == numbers.len());
         let was_settled = answer.is_some_and(|answer| {
             self.shared.ledger().record(&agency, &numbers, &answer.replies, now())

@@ -21,7 +21,7 @@ use dela_tables::{QueryError, Storage, TableFile};
 use serde::{Deserialize, Serialize};
 
 use super::allowance::Allowance;
-use super::contents::{made_by, serve_owned};
+use super::contents::{run_worker, serve_owned};
 use super::{ReadError, Sandbox, on_thread, trailer};
 
 /// The most bytes of the outcomes of one file, which stay in memory. A report has a few KiB.
@@ -166,7 +166,7 @@ impl Sandbox {
         let task = serde_json::to_string(&(allowance, scope));
         let task = task.map_err(|error| not_started(error.into()))?;
         let arguments = [note.path().as_os_str(), OsStr::new(&task)];
-        match made_by(program, Role::Conformer, &arguments, (stored, output)).await? {
+        match run_worker(program, Role::Conformer, &arguments, (stored, output)).await? {
             None => Ok(()),
             Some(WorkerExit::Memory | WorkerExit::Work | WorkerExit::Depth) => {
                 let output = ChecksumWriter::new(File::create(to).map_err(not_started)?);

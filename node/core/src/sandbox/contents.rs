@@ -112,7 +112,7 @@ pub(super) fn serve_owned(
 }
 
 /// Runs a worker process from `input` to `output`. Returns how it died, if it did.
-pub(super) async fn made_by(
+pub(super) async fn run_worker(
     program: Program,
     role: Role,
     arguments: &[impl AsRef<OsStr> + Sync],
@@ -213,7 +213,7 @@ impl Sandbox {
         ];
         let memory_mib = allowance.limits().memory_bytes >> 20;
         tracing::debug!(name, memory_mib, "parsing a data file");
-        let made = made_by(program, Role::TableReader, &arguments, (input, output)).await?;
+        let made = run_worker(program, Role::TableReader, &arguments, (input, output)).await?;
         let Some(death) = made else { return Ok((written(to).map_err(not_started)?, None)) };
         // A worker also fails if it cannot write, which is not the file's fault.
         if death == WorkerExit::Bug && !Disk::of(to).takes(0) {
@@ -240,7 +240,7 @@ fn after_death(
     // The publisher reviews and signs the result for an upload, so that result must stay.
     let is_signed = matches!(how, Instructions::Signed(_) | Instructions::Outlined(_));
     let is_interrupted = is_signed && death == WorkerExit::Killed;
-    let mut refusal = too_much(death, allowance);
+    let mut refusal = crash_refusal(death, allowance);
     if is_interrupted {
         let minutes = Contents::RETRY_AFTER.as_secs() / 60;
         refusal.hint = Some(Sentence {
@@ -252,7 +252,7 @@ fn after_death(
 }
 
 /// Returns the reason that a file has no tables after its worker died.
-fn too_much(death: WorkerExit, allowance: Allowance) -> Refusal {
+fn crash_refusal(death: WorkerExit, allowance: Allowance) -> Refusal {
     let limits = allowance.limits();
     let (memory, seconds) = (limits.memory_bytes >> 20, limits.processor_seconds);
     let (swedish, english) = match death {
@@ -299,7 +299,7 @@ mod tests {
     }
 
     #[test]
-    fn a_table_is_told_of_with_its_columns_and_first_rows() {
+    fn a_table_is_outlined_with_its_columns_and_first_rows() {
         let rows: Vec<String> = (0..40).map(|n| format!("0{n:03};{n},5;Åviken\n")).collect();
         let file = format!("Kod;Halt;Plats\n{}", rows.concat());
         let contents = contents(file.as_bytes(), "prover.csv");
@@ -329,7 +329,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_signed_of_the_widest_tables_is_bounded() {
+    fn the_outline_of_the_widest_table_is_bounded() {
         let names: Vec<String> = (0..2_000).map(|n| format!("En ganska lång kolumn {n}")).collect();
         let cells = vec!["x".repeat(5_000); 2_000].join(";");
         let contents = contents(format!("{}\n{cells}\n", names.join(";")).as_bytes(), "bred.csv");

@@ -13,7 +13,7 @@ use dela_os::subprocess::Role;
 use dela_tables::pxweb::{self, Identity, Plan, ServerLimits};
 use serde::{Deserialize, Serialize};
 
-use super::contents::{made_by, serve_file};
+use super::contents::{run_worker, serve_file};
 use super::{ReadError, Sandbox, on_thread};
 
 /// The worker's task. Each variant names its documents and its result.
@@ -107,7 +107,7 @@ impl Sandbox {
             let argument = serde_json::to_string(&(task, first_bytes));
             let arguments = [argument.map_err(io::Error::other).map_err(not_started)?];
             let role = Role::StatisticsReader;
-            if made_by(program, role, &arguments, (input, output)).await?.is_some() {
+            if run_worker(program, role, &arguments, (input, output)).await?.is_some() {
                 return Ok(false);
             }
         } else {

@@ -46,10 +46,10 @@ impl Pipes {
 
     fn serve(mut self) -> io::Result<()> {
         // The task comes from the node, so it is safe to parse before confinement.
-        let task: Task = serde_json::from_slice(&self.hear(FrameKind::Task)?)?;
+        let task: Task = serde_json::from_slice(&self.receive(FrameKind::Task)?)?;
         confine(super::limits(&task))?;
         let file = match task.place {
-            Place::File { .. } => self.hear(FrameKind::Body)?,
+            Place::File { .. } => self.receive(FrameKind::Body)?,
             Place::Address { .. } => Vec::new(),
         };
         let web = ProxiedWeb(RefCell::new(self));
@@ -75,7 +75,7 @@ impl Pipes {
         self.to.write_all(body)
     }
 
-    fn hear(&mut self, expected: FrameKind) -> io::Result<Vec<u8>> {
+    fn receive(&mut self, expected: FrameKind) -> io::Result<Vec<u8>> {
         let mut header = [0; frame::HEADER_BYTES];
         self.from.read_exact(&mut header)?;
         match frame::read_header(header) {
@@ -100,11 +100,11 @@ impl Pipes {
         };
         self.send(FrameKind::Want, &serde_json::to_vec(&wanted)?)?;
         self.to.flush()?;
-        Ok(match serde_json::from_slice(&self.hear(FrameKind::Answer)?)? {
+        Ok(match serde_json::from_slice(&self.receive(FrameKind::Answer)?)? {
             FetchResponse::NotModified => Ok((Answer::NotModified, Vec::new())),
             FetchResponse::Failed(error) => Err(error),
             FetchResponse::Found(document, links) => Ok((
-                Answer::Found(Document { body: self.hear(FrameKind::Body)?, ..document }),
+                Answer::Found(Document { body: self.receive(FrameKind::Body)?, ..document }),
                 links,
             )),
         })

@@ -15,7 +15,9 @@ use dela_protocol::federation::card;
 use dela_protocol::limits::CARD_TEXT_BYTES_MAX;
 use serde::{Deserialize, Serialize};
 
-use super::{LOGO_BYTES_MAX, Logo, SETTING_CHARS_MAX, is_email, is_page, picture, read_logo};
+use super::{
+    LOGO_BYTES_MAX, Logo, SETTING_CHARS_MAX, image_media_type, is_email, is_page, read_logo,
+};
 use crate::membership::CardTexts;
 
 const FORMAT: &str = "dela agency details 1";
@@ -195,7 +197,7 @@ impl Logo {
         if u64::try_from(bytes.len()).unwrap_or(u64::MAX) > LOGO_BYTES_MAX {
             return Err(Fault::TooLong);
         }
-        Ok(Self { media_type: picture(&bytes).ok_or(Fault::Invalid)?, bytes })
+        Ok(Self { media_type: image_media_type(&bytes).ok_or(Fault::Invalid)?, bytes })
     }
 }
 

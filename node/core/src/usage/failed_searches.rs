@@ -21,7 +21,7 @@ const DAYS_MIN: u32 = 5;
 
 /// The most pending searches. A national portal sees a few thousand distinct failed searches a
 /// month.
-const WAITING_MAX: usize = 5_000;
+const PENDING_MAX: usize = 5_000;
 
 /// The most digits in a query: enough for a year, but not for a phone number.
 const DIGITS_MAX: usize = 4;
@@ -49,7 +49,7 @@ struct PendingSearch {
 
 /// Normalises a query to lower case and single spaces. Returns `None` if it is not plain words, or
 /// may be a person's number or address.
-pub(super) fn countable(typed: &str) -> Option<String> {
+pub(super) fn normalise_query(typed: &str) -> Option<String> {
     let words: Vec<&str> = typed.split_whitespace().collect();
     let words = words.join(" ").to_lowercase();
     let is_plain = words.chars().all(|c| c.is_alphanumeric() || matches!(c, ' ' | '-'));
@@ -60,15 +60,15 @@ pub(super) fn countable(typed: &str) -> Option<String> {
 
 impl FailedSearches {
     /// Records a visitor's first search for `words` on that day.
-    pub(super) fn ask(&mut self, words: &str, day: Day) {
+    pub(super) fn record(&mut self, words: &str, day: Day) {
         let today: DayMask = 1 << day.number().saturating_sub(day.month_begin().number());
         if let Some(days) = self.named.get_mut(words) {
             *days |= today;
             return;
         }
         let Some(id) = self.hash(words) else { return };
-        if !self.waiting.contains_key(&id) && self.waiting.len() >= WAITING_MAX {
-            self.give_room();
+        if !self.waiting.contains_key(&id) && self.waiting.len() >= PENDING_MAX {
+            self.evict_one();
         }
         let one = self.waiting.entry(id).or_default();
         one.is_of_several |= one.days & today != 0;
@@ -91,7 +91,7 @@ impl FailedSearches {
     }
 
     /// Evicts the pending search that was made on the fewest days, and of those the least recent.
-    fn give_room(&mut self) {
+    fn evict_one(&mut self) {
         let least = self.waiting.iter().min_by_key(|(_, one)| (one.days.count_ones(), one.days));
         if let Some(id) = least.map(|(id, _)| *id) {
             self.waiting.remove(&id);
@@ -99,7 +99,7 @@ impl FailedSearches {
     }
 
     /// Discards the pending searches and the key. Returns whether there was a key.
-    pub(super) fn forget_waiting(&mut self) -> bool {
+    pub(super) fn discard_pending(&mut self) -> bool {
         self.waiting.clear();
         self.key.take().is_some()
     }
@@ -124,18 +124,18 @@ mod tests {
     fn words_are_kept_when_several_ask_on_five_days() {
         let mut searches = FailedSearches::default();
         for number in 1..=31 {
-            searches.ask("anna provsson", day(number));
+            searches.record("anna provsson", day(number));
         }
         assert_eq!(searches.named(), [], "one who asks every day may ask for herself");
         for number in [3, 4, 9, 30] {
-            searches.ask("elpriser", day(number));
-            searches.ask("elpriser", day(number));
+            searches.record("elpriser", day(number));
+            searches.record("elpriser", day(number));
         }
         assert_eq!(searches.named(), []);
-        searches.ask("elpriser", day(31));
-        searches.ask("elpriser", day(31));
+        searches.record("elpriser", day(31));
+        searches.record("elpriser", day(31));
         assert_eq!(searches.named(), [SearchCount { words: "elpriser".to_owned(), days: 5 }]);
-        assert!(searches.forget_waiting() && searches.waiting.is_empty());
+        assert!(searches.discard_pending() && searches.waiting.is_empty());
     }
 
     #[test]
@@ -151,23 +151,23 @@ mod tests {
             "  ",
             &"a".repeat(101),
         ] {
-            assert_eq!(countable(typed), None, "{typed}");
+            assert_eq!(normalise_query(typed), None, "{typed}");
         }
-        assert_eq!(countable(" Valresultat  2026 "), Some("valresultat 2026".to_owned()));
+        assert_eq!(normalise_query(" Valresultat  2026 "), Some("valresultat 2026".to_owned()));
     }
 
     #[test]
     fn rubbish_pushes_out_rubbish() {
         let mut searches = FailedSearches::default();
         for number in 1..=4 {
-            searches.ask("elpriser", day(number));
+            searches.record("elpriser", day(number));
         }
-        for number in 0..WAITING_MAX + 100 {
-            searches.ask(&format!("skräp {number}"), day(5));
+        for number in 0..PENDING_MAX + 100 {
+            searches.record(&format!("skräp {number}"), day(5));
         }
-        assert_eq!(searches.waiting.len(), WAITING_MAX);
-        searches.ask("elpriser", day(6));
-        searches.ask("elpriser", day(6));
+        assert_eq!(searches.waiting.len(), PENDING_MAX);
+        searches.record("elpriser", day(6));
+        searches.record("elpriser", day(6));
         assert_eq!(searches.named().len(), 1);
     }
 }

@@ -16,7 +16,7 @@ const VISITS_MAX: usize = 200_000;
 #[derive(Debug)]
 pub(super) struct Visitors {
     key: [u8; 32],
-    each_max: u16,
+    visitor_max: u16,
     /// The number of counted visits of each visitor.
     counted: HashMap<u64, u16>,
     /// The hashes of the counted pairs of visitor and subject.
@@ -24,32 +24,33 @@ pub(super) struct Visitors {
 }
 
 impl Visitors {
-    /// Starts a day with a new key. Each visitor counts at most `each_max` times.
-    pub(super) fn new(each_max: u16) -> Result<Self, getrandom::Error> {
+    /// Starts a day with a new key. Each visitor counts at most `visitor_max` times.
+    pub(super) fn new(visitor_max: u16) -> Result<Self, getrandom::Error> {
         let mut key = [0; 32];
         getrandom::fill(&mut key)?;
-        Ok(Self { key, each_max, counted: HashMap::new(), visits: HashSet::new() })
+        Ok(Self { key, visitor_max, counted: HashMap::new(), visits: HashSet::new() })
     }
 
     /// Records a visit, and returns whether it counts: it is the visitor's first for this subject
     /// today, and no limit is reached.
-    pub(super) fn is_new(&mut self, visitor: IpAddr, what: &[u8]) -> bool {
+    pub(super) fn is_new(&mut self, visitor: IpAddr, subject: &[u8]) -> bool {
         let network = network(visitor).to_be_bytes();
-        let (who, visit) = (self.number(&network, &[]), self.number(&network, what));
+        let (visitor_id, visit) =
+            (self.keyed_hash(&network, &[]), self.keyed_hash(&network, subject));
         if self.visits.len() >= VISITS_MAX || self.visits.contains(&visit) {
             return false;
         }
-        let counted = self.counted.entry(who).or_default();
-        if *counted >= self.each_max {
+        let counted = self.counted.entry(visitor_id).or_default();
+        if *counted >= self.visitor_max {
             return false;
         }
         *counted += 1;
         self.visits.insert(visit)
     }
 
-    fn number(&self, network: &[u8], what: &[u8]) -> u64 {
+    fn keyed_hash(&self, network: &[u8], subject: &[u8]) -> u64 {
         let mut hasher = blake3::Hasher::new_keyed(&self.key);
-        let hash = hasher.update(network).update(what).finalize();
+        let hash = hasher.update(network).update(subject).finalize();
         u64::from_le_bytes(*hash.as_bytes().first_chunk().expect("a hash has 32 bytes"))
     }
 }
@@ -70,10 +71,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn who_has_a_network_is_one_visitor() {
+    fn one_network_counts_as_one_visitor() {
         let mut visitors = Visitors::new(2).unwrap();
         let mut is_new =
-            |address: &str, what: &[u8]| visitors.is_new(address.parse().unwrap(), what);
+            |address: &str, subject: &[u8]| visitors.is_new(address.parse().unwrap(), subject);
         assert!(is_new("2001:db8:7::1", b"a"));
         assert!(!is_new("2001:db8:7:ffff::2", b"a"));
         assert!(is_new("2001:db8:7::3", b"b"));
@@ -84,7 +85,7 @@ mod tests {
     }
 
     #[test]
-    fn visits_take_so_much_room() {
+    fn the_number_of_visits_is_bounded() {
         let mut visitors = Visitors::new(u16::MAX).unwrap();
         let addresses = (0..300_000).map(|number| IpAddr::from(Ipv4Addr::from_bits(number)));
         let counted = addresses.filter(|address| visitors.is_new(*address, b"a"));

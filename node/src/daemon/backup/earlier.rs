@@ -13,7 +13,7 @@ use dela_protocol::id::{AgencyId, FileId};
 use serde::Deserialize;
 use tar::Archive;
 
-use super::{BackupError, LABEL, at, is_backup, is_of_identity};
+use super::{BackupError, LABEL, at, is_backup, is_identity_file};
 
 /// The most bytes that are read of a label or a key statement. Both take less than a few kilobytes.
 const ENTRY_BYTES_MAX: u64 = 64 * 1024;
@@ -57,7 +57,7 @@ fn read_start(path: &Path) -> io::Result<BTreeMap<String, Vec<u8>>> {
     let (mut archive, mut found) = (Archive::new(File::open(path)?), BTreeMap::new());
     for entry in archive.entries_with_seek()?.map_while(Result::ok) {
         let name = String::from_utf8_lossy(&entry.path_bytes()).into_owned();
-        if name != LABEL && !is_of_identity(&name) {
+        if name != LABEL && !is_identity_file(&name) {
             break;
         }
         if !name.contains(".key") {

@@ -18,7 +18,7 @@ use dela_protocol::record::RecordKind;
 use tar::{Archive, Entry};
 
 use super::{
-    BackupError, BackupMetadata, CATALOGUE, END, LABEL, RESTORING, VERSION, at, is_of_identity,
+    BackupError, BackupMetadata, CATALOGUE, END, LABEL, RESTORING, VERSION, at, is_identity_file,
     legacy, names, unusable_editions,
 };
 
@@ -176,7 +176,7 @@ fn place(draft: &Path, data: &Path) -> io::Result<Vec<String>> {
         if target.is_dir() && draft.join(&name).is_dir() && merge(&draft.join(&name), &target)? {
             continue;
         }
-        if target.exists() && !is_of_identity(&name) {
+        if target.exists() && !is_identity_file(&name) {
             let beside = format!("{name}.restored");
             target = data.join(&beside);
             kept.push(beside);

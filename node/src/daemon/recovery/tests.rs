@@ -90,7 +90,7 @@ fn an_agency_whose_keys_are_lost_is_recovered_by_two_of_three() {
 }
 
 #[test]
-fn a_thief_who_has_stated_another_key_is_passed_by() {
+fn a_recovery_overrides_the_rotation_of_a_thief() {
     let scene = Scene::new();
     let backup = scene.path("backup.key");
     fs::copy(scene.path("data").join(AGENCY_KEY), &backup).unwrap();
@@ -117,7 +117,7 @@ fn a_thief_who_has_stated_another_key_is_passed_by() {
 }
 
 #[test]
-fn a_shorter_line_leaves_nothing_of_the_longer_one() {
+fn discarded_statements_are_removed() {
     let scene = Scene::new();
     scene.rotate(None);
     scene.rotate(None);
@@ -130,7 +130,7 @@ fn a_shorter_line_leaves_nothing_of_the_longer_one() {
 }
 
 #[test]
-fn only_a_holder_signs_and_only_who_agrees() {
+fn only_a_key_holder_who_confirms_can_sign() {
     let scene = Scene::new();
     let config = scene.config("data");
     begin(&config, &scene.path("draft"), &[], None).unwrap();
@@ -166,7 +166,7 @@ fn a_draft_is_finished_only_where_it_was_begun() {
 }
 
 #[test]
-fn what_any_node_tells_of_the_agency_is_enough() {
+fn the_agency_json_from_any_node_is_enough() {
     let scene = Scene::new();
     let agency = scene.identity("data").agency;
     let statements: Vec<String> = agency.statements().iter().map(|it| HEX.encode(it)).collect();

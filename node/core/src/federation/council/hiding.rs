@@ -62,16 +62,16 @@ impl Council {
         let council = self.clone();
         // The task runs to completion even if the client disconnects.
         let hidden = tokio::spawn(async move {
-            let _turn = council.rotating.lock().await;
+            let _turn = council.changing.lock().await;
             let mut list = council.index.hidden().list();
             list.hidden.retain(|one| one.id != entry.id);
             if list.hidden.len() >= HIDDEN_MAX {
                 return Err(CouncilError::HidesTooMany);
             }
             list.hidden.push(entry.clone());
-            council.keep_hidden(list.clone()).await?;
+            council.save_hidden(list.clone()).await?;
             council.index.hidden().replace(&list);
-            council.look_again(&entry).await?;
+            council.reindex(&entry).await?;
             Ok(entry)
         });
         hidden.await.map_err(|_| CouncilError::Stopped)?
@@ -86,15 +86,15 @@ impl Council {
         let entry = self.index.hidden_as(name)?;
         let council = self.clone();
         let shown = tokio::spawn(async move {
-            let _turn = council.rotating.lock().await;
+            let _turn = council.changing.lock().await;
             let before = council.index.hidden().list();
             let mut list = before.clone();
             list.hidden.retain(|one| one.id != entry.id);
             council.index.hidden().replace(&list);
-            council.look_again(&entry).await?;
-            if let Err(error) = council.keep_hidden(list).await {
+            council.reindex(&entry).await?;
+            if let Err(error) = council.save_hidden(list).await {
                 council.index.hidden().replace(&before);
-                council.look_again(&entry).await?;
+                council.reindex(&entry).await?;
                 return Err(error);
             }
             Ok(entry)
@@ -102,7 +102,7 @@ impl Council {
         shown.await.map_err(|_| CouncilError::Stopped)?
     }
 
-    async fn keep_hidden(&self, list: HiddenList) -> Result<(), CouncilError> {
+    async fn save_hidden(&self, list: HiddenList) -> Result<(), CouncilError> {
         let folder = self.keys().folder.clone();
         let kept = tokio::task::spawn_blocking(move || Hidden::write(&folder, &list)).await;
         Ok(kept.map_err(|_| CouncilError::Stopped)??)
@@ -110,7 +110,7 @@ impl Council {
 
     /// Adds an entry to the change log, so that the search index and other followers process it
     /// again.
-    async fn look_again(&self, entry: &HiddenEntry) -> Result<(), CouncilError> {
+    async fn reindex(&self, entry: &HiddenEntry) -> Result<(), CouncilError> {
         let (reply, answer) = oneshot::channel();
         let command = Command::Shown { agency: entry.agency, entity: entry.id, reply };
         self.commands.send(command).await.map_err(|_| CouncilError::Stopped)?;

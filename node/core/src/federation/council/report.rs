@@ -28,15 +28,15 @@ impl Council {
         let charter = federation.charter().or(federation.first_charter());
         let applications = self.index.applications();
         let application = |(card, since): &(super::Card, Timestamp)| {
-            let said = card.statement();
+            let statement = card.statement();
             ApplicationView {
                 agency: card.id(),
-                name: said.name.clone(),
-                organisation_number: said.organisation_number.clone(),
-                organisation_number_is_sound: organisation_number(&said.organisation_number)
+                name: statement.name.clone(),
+                organisation_number: statement.organisation_number.clone(),
+                organisation_number_is_sound: organisation_number(&statement.organisation_number)
                     .is_some(),
-                domain: said.domain.clone(),
-                domain_check: self.domains.last(&card.id(), &said.domain),
+                domain: statement.domain.clone(),
+                domain_check: self.domains.last(&card.id(), &statement.domain),
                 since: *since,
                 refused: refused(&federation, &card.id()),
             }
@@ -115,8 +115,8 @@ fn refused(federation: &Federation, agency: &AgencyId) -> Option<String> {
 }
 
 fn charter(federation: &Federation, charter: &Charter) -> CharterView {
-    let said = charter.statement();
-    let is_first = said.number == 1;
+    let statement = charter.statement();
+    let is_first = statement.number == 1;
     let founding = federation.founding_votes();
     let seat = |seat: &Seat| SeatView {
         agency: seat.agency,
@@ -127,17 +127,17 @@ fn charter(federation: &Federation, charter: &Charter) -> CharterView {
     };
     CharterView {
         id: charter.id(),
-        name: said.name.clone(),
-        purpose: said.purpose.clone(),
-        number: said.number,
-        seats: said.seats.iter().map(seat).collect(),
-        admit: said.thresholds.admit,
-        revoke: said.thresholds.revoke,
-        amend: said.thresholds.amend,
-        records_max: said.records_max,
-        guests_read: said.guests == Guests::Read,
-        review_by: said.review_by,
-        issued_at: said.issued_at,
+        name: statement.name.clone(),
+        purpose: statement.purpose.clone(),
+        number: statement.number,
+        seats: statement.seats.iter().map(seat).collect(),
+        admit: statement.thresholds.admit,
+        revoke: statement.thresholds.revoke,
+        amend: statement.thresholds.amend,
+        records_max: statement.records_max,
+        guests_read: statement.guests == Guests::Read,
+        review_by: statement.review_by,
+        issued_at: statement.issued_at,
     }
 }
 
@@ -147,7 +147,7 @@ fn member(
     member: &Member,
     domain_check: Option<DomainCheck>,
 ) -> MemberView {
-    let said = member.card.statement();
+    let statement = member.card.statement();
     let (standing, disposition, successor) = match &member.standing {
         Standing::Member => (StandingView::Member, None, None),
         Standing::Suspended => (StandingView::Suspended, None, None),
@@ -158,10 +158,10 @@ fn member(
     };
     MemberView {
         agency: *agency,
-        name: said.name.clone(),
-        organisation_number: said.organisation_number.clone(),
-        organisation_number_is_sound: organisation_number(&said.organisation_number).is_some(),
-        domain: said.domain.clone(),
+        name: statement.name.clone(),
+        organisation_number: statement.organisation_number.clone(),
+        organisation_number_is_sound: organisation_number(&statement.organisation_number).is_some(),
+        domain: statement.domain.clone(),
         domain_check,
         standing,
         disposition,

@@ -71,11 +71,12 @@ impl Council {
         let seat = federation.charter().filter(|charter| charter.seat(&key.public()).is_some());
         let (amendment, mut acts) = match seat {
             None => (None, Vec::new()),
-            Some(charter) => match others(&federation, charter, &own) {
+            Some(charter) => match remaining_seats(&federation, charter, &own) {
                 seats if seats.is_empty() && !new.anyway => return Err(CouncilError::LastSeat),
                 seats if seats.is_empty() => (None, Vec::new()),
                 seats => {
-                    let (motion, acts) = self.sign_motion(without(seats, new.anyway), now)?;
+                    let (motion, acts) =
+                        self.sign_motion(amendment_with_seats(seats, new.anyway), now)?;
                     (Some(motion), acts)
                 }
             },
@@ -105,7 +106,7 @@ impl Council {
 }
 
 /// Returns the ids of the other seated agencies that have not resigned.
-fn others(federation: &Federation, charter: &Charter, own: &AgencyId) -> Vec<String> {
+fn remaining_seats(federation: &Federation, charter: &Charter, own: &AgencyId) -> Vec<String> {
     let stays = |agency: &AgencyId| {
         let member = federation.member(agency);
         agency != own && member.is_some_and(|one| one.standing != Standing::Resigned)
@@ -115,7 +116,7 @@ fn others(federation: &Federation, charter: &Charter, own: &AgencyId) -> Vec<Str
 }
 
 /// Returns an amendment that leaves only these seats on the council.
-fn without(seats: Vec<String>, anyway: bool) -> NewMotion {
+fn amendment_with_seats(seats: Vec<String>, anyway: bool) -> NewMotion {
     NewMotion::Amend {
         seats: Some(seats),
         name: None,

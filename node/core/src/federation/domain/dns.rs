@@ -6,7 +6,7 @@ use hickory_resolver::TokioResolver;
 use hickory_resolver::proto::rr::{RData, RecordType};
 
 /// The timeout of a lookup, regardless of the system's settings, because a person is waiting.
-const ANSWER_WITHIN: Duration = Duration::from_secs(10);
+const LOOKUP_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A resolver of TXT records.
 pub trait TxtResolver {
@@ -27,7 +27,7 @@ impl TxtResolver for Dns {
         let resolver = TokioResolver::builder_tokio()
             .and_then(hickory_resolver::ResolverBuilder::build)
             .map_err(|error| error.to_string())?;
-        texts(&resolver, name, ANSWER_WITHIN)
+        texts(&resolver, name, LOOKUP_TIMEOUT)
     }
 }
 

@@ -48,7 +48,7 @@ impl TxtResolver for FakeResolver {
 }
 
 fn by_web(site: Result<(&'static str, String), u16>) -> DomainAnswer {
-    ask_web(&FakeSite(site), &well_known("ekby.example"), AGENCY)
+    check_web(&FakeSite(site), &well_known("ekby.example"), AGENCY)
 }
 
 const HERE: &str = "https://ekby.example/.well-known/dela.json";
@@ -75,8 +75,8 @@ fn a_document_that_says_something_else_does_not() {
 }
 
 #[test]
-fn a_text_in_the_dns_confirms_it_as_well() {
-    let ask = |texts| ask_dns(&FakeResolver(texts), "ekby.example", AGENCY).outcome;
+fn a_txt_record_confirms_it_as_well() {
+    let ask = |texts| check_dns(&FakeResolver(texts), "ekby.example", AGENCY).outcome;
     let right = proof(AGENCY).text;
     assert_eq!(ask(Ok(vec!["v=spf1".to_owned(), right])), DomainOutcome::Confirmed);
     assert_eq!(ask(Ok(vec!["dela-agency=0808".to_owned()])), DomainOutcome::Other);
@@ -85,7 +85,7 @@ fn a_text_in_the_dns_confirms_it_as_well() {
 }
 
 #[test]
-fn only_domains_are_asked() {
+fn only_domain_names_are_accepted() {
     assert_eq!(host("Ekby.Example").unwrap(), "ekby.example");
     assert_eq!(host("älvby.example").unwrap(), "xn--lvby-koa.example");
     let long = format!("{}.example", "a".repeat(64));
@@ -95,7 +95,7 @@ fn only_domains_are_asked() {
 }
 
 #[test]
-fn checks_are_kept_and_hold_for_the_domain_that_was_asked() {
+fn a_stored_check_applies_only_to_its_domain() {
     let folder = tempfile::tempdir().unwrap();
     let open = || {
         let stop = CancellationToken::new();
@@ -107,7 +107,7 @@ fn checks_are_kept_and_hold_for_the_domain_that_was_asked() {
         web: answer(DomainOutcome::Confirmed, ""),
         dns: answer(DomainOutcome::Missing, "nothing"),
     };
-    open().keep(AGENCY, check.clone());
+    open().store(AGENCY, check.clone());
     assert!(check.holds());
     assert_eq!(open().last(&AGENCY, "ekby.example"), Some(check));
     assert_eq!(open().last(&AGENCY, "annan.example"), None);
@@ -151,7 +151,7 @@ fn resolver_at(place: SocketAddr) -> TokioResolver {
 }
 
 #[test]
-fn the_dns_is_asked_for_texts_and_joins_their_parts() {
+fn the_parts_of_a_txt_record_are_joined() {
     let within = Duration::from_secs(10);
     let asked = |texts| dns::texts(&name_server(texts), "_dela.ekby.example.", within);
     assert_eq!(asked(&["dela-agency=0707", "v=spf1"]).unwrap(), ["dela-agency=0707", "v=spf1"]);
@@ -159,7 +159,7 @@ fn the_dns_is_asked_for_texts_and_joins_their_parts() {
 }
 
 #[test]
-fn a_dns_that_is_silent_is_not_waited_for() {
+fn a_lookup_times_out_if_the_server_is_silent() {
     let silent = UdpSocket::bind("127.0.0.1:0").unwrap();
     let resolver = resolver_at(silent.local_addr().unwrap());
     let within = Duration::from_millis(50);

@@ -83,7 +83,7 @@ fn redirect(status: u16, to: &str) -> Vec<u8> {
 }
 
 #[test]
-fn a_document_comes_with_what_to_recognise_it_by() {
+fn a_document_comes_with_its_validators() {
     let head = "200 OK\r\nContent-Type: text/turtle; charset=utf-8\r\nETag: \"a\"\r\n\
                 Last-Modified: Mon, 02 Nov 2026 10:00:00 GMT";
     let server = Server::start(move |_| answer(head, b"<a:b> a <c:d> ."));
@@ -100,7 +100,7 @@ fn a_document_comes_with_what_to_recognise_it_by() {
 }
 
 #[test]
-fn what_is_known_is_asked_for_only_if_it_changed() {
+fn a_known_document_is_requested_conditionally() {
     let server =
         Server::start(|_| b"HTTP/1.1 304 Not Modified\r\nConnection: close\r\n\r\n".into());
     let known = Validators {
@@ -198,7 +198,7 @@ fn an_answer_that_ends_early_is_an_error() {
 }
 
 #[test]
-fn a_server_that_stalls_is_given_up() {
+fn a_stalled_response_times_out() {
     let server = Server::start(|path| match path {
         "/body" => b"HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\nhalf".into(),
         _ => b"HTTP/1.1 200 OK\r\n".into(),
@@ -214,7 +214,7 @@ fn a_server_that_stalls_is_given_up() {
 }
 
 #[test]
-fn what_unpacks_to_more_than_allowed_is_let_go() {
+fn a_body_that_decompresses_beyond_the_limit_is_rejected() {
     let server = Server::start(|path| match path {
         "/bomb" => answer("200 OK\r\nContent-Encoding: gzip", &gzip(&vec![0; 50_000_000])),
         "/long" => answer("200 OK", &vec![b' '; BYTES_MAX + 1]),
@@ -230,7 +230,7 @@ fn what_unpacks_to_more_than_allowed_is_let_go() {
 }
 
 #[test]
-fn a_refusal_says_how_long_to_wait() {
+fn an_error_response_carries_its_retry_after() {
     let date = httpdate::fmt_http_date(SystemTime::now() + Duration::from_secs(3_000));
     let server = Server::start(move |path| match path {
         "/seconds" => answer("503 Later\r\nRetry-After: 120", b""),
@@ -248,7 +248,7 @@ fn a_refusal_says_how_long_to_wait() {
 }
 
 #[test]
-fn a_cancelled_run_asks_nothing_more() {
+fn a_cancelled_run_sends_no_more_requests() {
     let server = Server::start(|_| answer("200 OK", b"here"));
     let web = server.web(Limits::default());
     web.stop.cancel();

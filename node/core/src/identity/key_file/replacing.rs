@@ -153,7 +153,7 @@ mod tests {
     }
 
     #[test]
-    fn files_change_all_together() {
+    fn files_are_replaced_together() {
         let folder = tempfile::tempdir().unwrap();
         let folder = folder.path();
         fs::write(folder.join("one.key"), "old one").unwrap();
@@ -168,7 +168,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_cut_short_before_it_was_complete_counts_for_nothing() {
+    fn a_replacement_interrupted_before_its_commit_is_discarded() {
         let folder = tempfile::tempdir().unwrap();
         let folder = folder.path();
         fs::write(folder.join("one.key"), "old one").unwrap();
@@ -182,7 +182,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_cut_short_after_that_is_finished() {
+    fn a_replacement_interrupted_after_its_commit_is_completed() {
         let folder = tempfile::tempdir().unwrap();
         let folder = folder.path();
         fs::write(folder.join("one.key"), "old one").unwrap();

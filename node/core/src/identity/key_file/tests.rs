@@ -49,7 +49,7 @@ const OPENSSL: [&str; 2] =
     [include_str!("fixtures/openssl-scrypt.pem"), include_str!("fixtures/openssl-pbkdf2.pem")];
 
 #[test]
-fn what_openssl_has_encrypted_is_opened() {
+fn keys_encrypted_by_openssl_are_opened() {
     let folder = tempfile::tempdir().unwrap();
     let prov = Passphrase::new("prov").unwrap();
     let opened = OPENSSL.map(|text| {
@@ -62,7 +62,7 @@ fn what_openssl_has_encrypted_is_opened() {
 }
 
 #[test]
-fn what_would_keep_the_machine_busy_is_not_tried() {
+fn expensive_parameters_are_rejected() {
     let folder = tempfile::tempdir().unwrap();
     let usual = parameters().unwrap();
     let Kdf::Scrypt(scrypt) = usual.kdf.clone() else { panic!("not scrypt") };
@@ -84,7 +84,7 @@ fn what_would_keep_the_machine_busy_is_not_tried() {
 }
 
 #[test]
-fn what_is_no_key_is_said_so_and_never_shown() {
+fn an_invalid_key_is_rejected_without_showing_it() {
     let folder = tempfile::tempdir().unwrap();
     let rsa = "-----BEGIN RSA PRIVATE KEY-----\nAAAA\n-----END RSA PRIVATE KEY-----\n";
     let cut = to_text(&key(), Some(&passphrase())).unwrap();
