@@ -5,11 +5,11 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::column::Column;
-use crate::date;
-use crate::kind::Kind;
-use crate::sentence::{Sentence, excerpt, is_blank, say};
-use crate::table::Table;
+use crate::model::column::Column;
+use crate::model::table::Table;
+use crate::text::date;
+use crate::text::kind::Kind;
+use crate::text::sentence::{Sentence, excerpt, is_blank, say};
 
 /// How many different values of a column are read for their language.
 const VALUES_READ: usize = 200;

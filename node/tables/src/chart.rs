@@ -3,23 +3,28 @@
 //! Invariants: the JSON form is signed and exchanged between versions, so fields are only added and
 //! unknown fields are ignored. Every chart that [`Table::chart`] returns is sound.
 
+mod axis;
+mod marks;
+mod plan;
+mod summary;
+
 use std::collections::{BTreeMap, BTreeSet};
 
+pub use axis::Step;
 use serde::{Deserialize, Serialize};
+pub use summary::{How, Series, Summary, Wish};
 
-use crate::column::Column;
+use crate::chart::marks::Marks;
+use crate::chart::plan::Counts;
 use crate::limits::{
     CHART_BARS_MAX, CHART_FIXED_MAX, CHART_LINES_MAX, CHART_STEP_BYTES_MAX, CHART_STEPS_MAX,
     CHART_TEXT_BYTES_MAX,
 };
-use crate::marks::Marks;
-use crate::plan::Counts;
-use crate::role::leading_year;
+use crate::model::column::Column;
+use crate::model::role::leading_year;
+use crate::model::table::Table;
 use crate::schema::{ChartSpec, Operation};
-use crate::sentence::excerpt;
-use crate::step::Step;
-use crate::summary::{How, Wish};
-use crate::table::Table;
+use crate::text::sentence::excerpt;
 
 /// The largest value of a chart: far above any sum of a table, and safe to scale and subtract.
 const VALUE_MAX: f64 = 1e30;

@@ -27,11 +27,11 @@ use self::merger::Merger;
 use crate::limits::{
     CELLS_MAX, COMBINED_LONGEST_BYTES_MAX, COMBINED_PARTS_MAX, COMBINED_ROWS_MAX, VALUE_BYTES_MAX,
 };
-use crate::packed::Damaged;
-use crate::packed::stream::TableWriter;
-use crate::sentence::{Refusal, say};
 use crate::specification::{Definition, columns};
-use crate::stored::{QueryError, TableFile};
+use crate::store::format::Damaged;
+use crate::store::format::stream::TableWriter;
+use crate::store::{QueryError, TableFile};
+use crate::text::sentence::{Refusal, say};
 
 pub use digest::rows_digest;
 

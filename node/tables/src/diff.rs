@@ -10,10 +10,10 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use serde::{Deserialize, Serialize};
 
-use crate::column::Column;
 use crate::limits::{DIFFERENCE_BYTES_MAX, DIFFERENCE_ROWS_MAX};
-use crate::sentence::excerpt;
-use crate::table::{Table, fold_name};
+use crate::model::column::Column;
+use crate::model::table::{Table, fold_name};
+use crate::text::sentence::excerpt;
 use cells::SharedColumn;
 use matching::Matching;
 

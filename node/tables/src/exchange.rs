@@ -30,7 +30,7 @@ use serde_json::Value;
 
 use crate::limits::TABLES_MAX;
 use crate::schema::{ChartChoice, Dialect, Status, TableSchema};
-use crate::sentence::{Refusal, Sentence, excerpt, say};
+use crate::text::sentence::{Refusal, Sentence, excerpt, say};
 use object::Object;
 use report::Report;
 

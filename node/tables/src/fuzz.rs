@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use flate2::Crc;
 
-use crate::pxweb::{self, Identity, Plan, ServerLimits};
+use crate::read::pxweb::{self, Identity, Plan, ServerLimits};
 use crate::schema::TableSchema;
 use crate::specification::Definition;
 use crate::{

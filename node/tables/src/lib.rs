@@ -61,77 +61,49 @@
 #![cfg_attr(not(test), warn(clippy::indexing_slicing))]
 
 mod about;
-mod bits;
 mod chart;
-mod column;
 pub mod combine;
-mod date;
 pub mod diff;
-mod exact;
 pub mod exchange;
-mod field;
-mod findings;
-mod formula;
 #[cfg(feature = "fuzz")]
 pub mod fuzz;
-mod grid;
-mod group;
-mod kind;
 pub mod limits;
-pub mod locate;
-mod marks;
-mod number;
-mod order;
-mod packed;
-mod person;
-mod place;
-mod plan;
+mod map;
+mod model;
 mod privacy;
-pub mod pxweb;
 mod query;
 mod read;
-mod role;
-mod scan;
 pub mod schema;
-pub mod searchable;
-mod sentence;
 pub mod specification;
-mod step;
-mod stored;
-mod subset;
-mod summary;
-mod table;
-mod value;
-mod warning;
+mod store;
+mod text;
 mod write;
 
 pub use about::{About, about};
-pub use chart::{Chart, ChartSeries};
-pub use column::Column;
-pub use field::Field;
-pub use findings::{Finding, findings};
-pub use formula::spreadsheet_field;
-pub use kind::Kind;
-pub use packed::Damaged;
-pub use place::{Locator, Places, Plot, PlotCounts, Position, RowLabel};
-pub use privacy::{PrivacyReport, check_privacy, has_identity_number, mask_identity_numbers};
-pub use query::{
-    Aggregate, BETWEEN, Comparison, Filter, Function, GroupBy, Page, Period, Query, Request,
-    Unanswerable, is_grouping_parameter,
+pub use chart::{Chart, ChartSeries, How, Series, Step, Summary, Wish};
+pub use map::{Locator, Places, Plot, PlotCounts, Position, RowLabel, coordinates as locate};
+pub use model::column::Column;
+pub use model::role::Role;
+pub use model::table::{HeadRow, Hidden, Table};
+pub use model::value::{Value, ValueType};
+pub use privacy::{
+    Finding, PrivacyReport, check_privacy, findings, has_identity_number, mask_identity_numbers,
 };
-pub use read::{Hint, Unreadable, read, read_cells, read_text, read_with, unpacked_bytes_max};
-pub use role::Role;
-pub use sentence::{Refusal, Sentence};
-pub use step::Step;
-pub use stored::sort::SortColumn;
-pub use stored::{Batch, Cursor, QueryError, Storage, TableFile};
-pub use subset::RowSet;
-pub use summary::{How, Series, Summary, Wish};
-pub use table::{HeadRow, Hidden, Table};
-pub use value::{Value, ValueType};
-pub use warning::{PARTIAL_TABLE, Warning};
+pub use query::{
+    Aggregate, BETWEEN, Batch, Comparison, Cursor, Filter, Function, GroupBy, Page, Period, Query,
+    Request, RowSet, SortColumn, Unanswerable, is_grouping_parameter, searchable,
+};
+pub use read::{
+    Hint, Unreadable, pxweb, read, read_cells, read_text, read_with, unpacked_bytes_max,
+};
+pub use store::field::Field;
+pub use store::format::Damaged;
+pub use store::{QueryError, Storage, TableFile};
+pub use text::kind::Kind;
+pub use text::sentence::{Refusal, Sentence};
+pub use text::warning::{PARTIAL_TABLE, Warning};
 pub use write::{
     Csv, Export, ExportFormat, check_export_size, check_text_size, decimal_to_float, export_type,
-    plain_cell, write_csv, write_csv_rows, write_json, write_json_lines, write_json_value,
-    write_spreadsheet_csv,
+    plain_cell, spreadsheet_field, write_csv, write_csv_rows, write_json, write_json_lines,
+    write_json_value, write_spreadsheet_csv,
 };

@@ -10,6 +10,8 @@
 
 mod binary;
 mod dbase;
+mod findings;
+mod identity_number;
 mod json;
 mod label;
 mod lines;
@@ -21,12 +23,12 @@ pub(crate) mod tally;
 mod tar;
 mod walk;
 
-use crate::findings::{self, Finding};
-use crate::person::candidates;
+use crate::model::table::Table;
+use crate::privacy::identity_number::candidates;
 use crate::read::{Hint, Unreadable, read};
 use crate::schema::Status;
-use crate::sentence::Sentence;
-use crate::table::Table;
+use crate::text::sentence::Sentence;
+pub use findings::{Finding, findings};
 
 use report::{Log, Place};
 use tally::{Field, Hit, Judged, Tally};

@@ -6,19 +6,30 @@
 //! The parameter names follow data.gouv.fr, with those of Datasette where they differ, so that
 //! users of either can write queries here.
 
+mod batch;
 mod columns;
 mod compare;
+mod cursor;
 mod expression;
 mod filter;
+mod group;
+mod lookup;
 mod request;
+pub mod searchable;
+mod sort;
+mod subset;
 
+pub use batch::Batch;
 pub(crate) use compare::{first_where, has_amounts_as_text};
+pub use cursor::Cursor;
 pub use request::{Aggregate, Function, GroupBy, Period, Request, is_grouping_parameter};
+pub use sort::SortColumn;
+pub use subset::RowSet;
 
-use crate::column::Column;
-use crate::sentence::{Refusal, excerpt, say};
-use crate::stored::scan::Scan;
-use crate::table::Table;
+use crate::model::column::Column;
+use crate::model::table::Table;
+use crate::store::scan::Scan;
+use crate::text::sentence::{Refusal, excerpt, say};
 
 /// How a value is compared.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

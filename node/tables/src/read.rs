@@ -14,6 +14,7 @@ pub(crate) mod json;
 pub(crate) mod layout;
 mod parquet;
 pub(crate) mod px;
+pub mod pxweb;
 pub(crate) mod scalar;
 mod separated;
 mod shape;
@@ -22,9 +23,10 @@ pub(crate) mod workbook;
 pub(crate) mod zip;
 
 use crate::limits::{FILE_BYTES_MAX, TABLES_MAX};
-use crate::schema::{Dialects, TableSchema, apply};
-use crate::sentence::{Refusal, beginning, say};
-use crate::table::Table;
+use crate::model::apply_schema;
+use crate::model::table::Table;
+use crate::schema::{Dialects, TableSchema};
+use crate::text::sentence::{Refusal, beginning, say};
 
 pub(crate) use archive::may_be_table;
 use zip::Room;
@@ -72,11 +74,11 @@ pub fn read_with(
         Ok::<_, Refusal>(tables)
     };
     let tables = read_by(schemas)?;
-    if let Some(renamed) = &apply::renamed(&tables, schemas) {
+    if let Some(renamed) = &apply_schema::renamed(&tables, schemas) {
         drop(tables);
-        return Ok(apply::all(read_by(renamed)?, renamed));
+        return Ok(apply_schema::all(read_by(renamed)?, renamed));
     }
-    Ok(apply::all(tables, schemas))
+    Ok(apply_schema::all(tables, schemas))
 }
 
 /// Reads sheets and delimited text for a caller that finds the header itself. Every non-blank row
@@ -149,7 +151,7 @@ fn too_large() -> Refusal {
     )
 }
 
-fn as_other() -> crate::Sentence {
+fn as_other() -> crate::text::sentence::Sentence {
     say(
         "Filen kan hämtas som den är; tabeller visas om de delas som CSV, Excel (xlsx), JSON, \
          Parquet, PC-Axis, GeoJSON, GeoPackage eller zippad shapefil.",
@@ -233,7 +235,7 @@ fn is_named_csv(hint: Hint<'_>) -> bool {
 }
 
 /// Recognises what people upload instead of a table.
-fn known_form(bytes: &[u8]) -> Option<crate::Sentence> {
+fn known_form(bytes: &[u8]) -> Option<crate::text::sentence::Sentence> {
     let begins = |form: &[u8]| bytes.starts_with(form);
     if begins(b"%PDF") {
         Some(say(

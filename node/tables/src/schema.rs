@@ -6,15 +6,12 @@
 //! Invariant: the JSON form of these types is signed and exchanged between versions. Fields are
 //! only added, unknown fields are ignored, and an unknown word is read as the cautious choice.
 
-pub(crate) mod apply;
-mod drift;
-
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::kind::Kind;
-use crate::warning::Warning;
+use crate::text::kind::Kind;
+use crate::text::warning::Warning;
 
 /// Who answers for a schema.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]

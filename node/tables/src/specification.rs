@@ -28,9 +28,9 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::kind::Kind;
-use crate::packed::is_default;
 use crate::schema::Meaning;
+use crate::store::format::is_default;
+use crate::text::kind::Kind;
 
 pub use crate::limits::DEFINITION_BYTES_MAX;
 pub use conform::Conformed;

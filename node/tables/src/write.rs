@@ -13,6 +13,7 @@
 //! cell, whereas an export formats each distinct value of a batch once.
 
 mod export;
+mod formula;
 mod geojson;
 mod parquet;
 #[cfg(test)]
@@ -23,11 +24,11 @@ mod typed;
 use std::borrow::Cow;
 use std::io::{self, Write};
 
-use crate::column::Column;
-use crate::formula::spreadsheet_field;
+use crate::model::column::Column;
 use crate::query::Page;
 
 pub use export::{Export, ExportFormat, check_export_size, check_text_size};
+pub use formula::spreadsheet_field;
 pub use typed::{decimal_to_float, export_type};
 
 /// Which way CSV is written.

@@ -17,11 +17,11 @@ use foldhash::fast::RandomState;
 use hashbrown::HashTable;
 use hashbrown::hash_table::Entry;
 
-use crate::column::{Column, Values};
-use crate::kind::infer::Typing;
-use crate::packed::Damaged;
+use crate::model::column::{Column, Values};
+use crate::model::infer::Typing;
 use crate::query::first_where;
-use crate::stored::scan::Cells;
+use crate::store::format::Damaged;
+use crate::store::scan::Cells;
 
 /// How many values are in memory from all parts together. A round then fits the processor's cache.
 /// Tests use few, so that small tables take many rounds.

@@ -4,12 +4,12 @@
 //! dates, or on the version of Dela. It is not cryptographic: only the files of one dataset are
 //! compared, so a publisher who forges a collision hides only their own file.
 
-use crate::column::Column;
-use crate::kind::Kind;
-use crate::sentence::trim;
+use crate::model::column::Column;
 use crate::specification::columns;
-use crate::stored::scan::BLOCK;
-use crate::stored::{QueryError, TableFile};
+use crate::store::scan::BLOCK;
+use crate::store::{QueryError, TableFile};
+use crate::text::kind::Kind;
+use crate::text::sentence::trim;
 
 /// Returns a digest of the cells in the specification's columns. It is equal for a CSV file and a
 /// workbook that have the same rows, in any order.

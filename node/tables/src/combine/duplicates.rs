@@ -9,10 +9,10 @@ use core::ops::Range;
 use std::collections::BTreeMap;
 
 use super::Part;
-use crate::bits::Bits;
-use crate::column::Column;
-use crate::kind::is_missing;
-use crate::sentence::trim;
+use crate::model::column::Column;
+use crate::store::bits::Bits;
+use crate::text::kind::is_missing;
+use crate::text::sentence::trim;
 
 /// The number of a row that has no key.
 const NO_KEY: u32 = u32::MAX;

@@ -3,12 +3,12 @@
 //! Invariant: every heading comes from the definition, and none from a part.
 
 use super::Source;
-use crate::column::{Column, Heading, Values};
-use crate::kind::Kind;
+use crate::model::column::{Column, Heading, Values};
+use crate::model::table::Table;
 use crate::schema::{ChartChoice, ColumnRole, Dialect, Meaning, Status};
 use crate::specification::{Definition, columns};
-use crate::stored::{QueryError, TableFile};
-use crate::table::Table;
+use crate::store::{QueryError, TableFile};
+use crate::text::kind::Kind;
 
 /// The origin of a column's cells.
 #[derive(Clone, Copy)]

@@ -9,12 +9,12 @@ use super::dictionary::{self, Collector};
 use super::duplicates::Keys;
 use super::survey::Survey;
 use super::{Part, Source};
-use crate::bits::Bits;
-use crate::column::Column;
-use crate::packed::Damaged;
-use crate::packed::stream::TableWriter;
-use crate::stored::scan::{BLOCK, Cells, Scan};
-use crate::table::Table;
+use crate::model::column::Column;
+use crate::model::table::Table;
+use crate::store::bits::Bits;
+use crate::store::format::Damaged;
+use crate::store::format::stream::TableWriter;
+use crate::store::scan::{BLOCK, Cells, Scan};
 
 /// A combined table that is being written.
 pub(super) struct Merger<'a, 'w> {

@@ -5,15 +5,15 @@
 
 use std::collections::BTreeSet;
 
-use crate::column::{Column, Values};
-use crate::field::{Facts, SEARCHED_AT_WORD, TOTAL_WORDS};
-use crate::kind::Kind;
 use crate::limits::{EXACT_DIGITS_MAX, PARSED_NUMBERS_MAX, TOTALS_SEARCHED_MAX};
-use crate::order;
-use crate::packed::amount_width;
+use crate::model::column::{Column, Values};
+use crate::model::role::{Contents, Likeness, likeness};
+use crate::model::value::ValueType;
 use crate::query::first_where;
-use crate::role::{Contents, Likeness, likeness};
-use crate::value::ValueType;
+use crate::store::field::{Facts, SEARCHED_AT_WORD, TOTAL_WORDS};
+use crate::store::format::amount_width;
+use crate::text::kind::Kind;
+use crate::text::order;
 
 /// The facts of the values so far.
 pub(super) struct Survey {

@@ -8,9 +8,9 @@ use serde_json::{Value, json};
 
 use super::dictionary::Collector;
 use super::*;
-use crate::column::Column;
 use crate::limits::{PARSED_NUMBERS_MAX, TOTALS_SEARCHED_MAX};
-use crate::table::Table;
+use crate::model::column::Column;
+use crate::model::table::Table;
 use crate::{Hint, read};
 
 fn definition(value: &Value) -> Definition {

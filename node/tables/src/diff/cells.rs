@@ -3,10 +3,10 @@
 use std::borrow::Cow;
 use std::collections::HashMap;
 
-use crate::column::Column;
-use crate::kind::Kind;
-use crate::number;
-use crate::sentence::trim;
+use crate::model::column::Column;
+use crate::text::kind::Kind;
+use crate::text::number;
+use crate::text::sentence::trim;
 
 /// One of the two editions.
 #[derive(Debug, Clone, Copy)]

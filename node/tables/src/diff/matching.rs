@@ -7,9 +7,9 @@ use hashbrown::HashTable;
 
 use super::Counts;
 use super::cells::{SharedColumn, Side};
-use crate::column::Column;
+use crate::model::column::Column;
+use crate::model::table::Table;
 use crate::schema::ColumnRole;
-use crate::table::Table;
 
 /// Some of the columns that both editions have.
 type Key<'a> = Vec<&'a SharedColumn<'a>>;

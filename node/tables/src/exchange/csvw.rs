@@ -6,9 +6,9 @@ use super::field::{Field, Type};
 use super::object::{Object, column_key, one_or_many};
 use super::report::Report;
 use super::{Described, check_names, dates, dialect, extension};
-use crate::kind::Kind;
 use crate::schema::{ColumnSchema, Dialect};
-use crate::sentence::{Refusal, say};
+use crate::text::kind::Kind;
+use crate::text::sentence::{Refusal, say};
 
 /// The properties that a column inherits, without `default` and `separator`, which are reported.
 const INHERITED: &[&str] = &["datatype", "null", "lang", "textDirection", "ordered"];

@@ -4,7 +4,7 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
-use crate::date;
+use crate::text::date;
 
 /// The longest pattern that is read. A timestamp with a zone takes 30 characters.
 const PATTERN_BYTES_MAX: usize = 64;

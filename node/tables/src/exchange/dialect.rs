@@ -8,7 +8,7 @@ use super::report::Report;
 use crate::limits::HEAD_ROWS;
 use crate::read::text::is_encoding;
 use crate::schema::Dialect;
-use crate::sentence::Refusal;
+use crate::text::sentence::Refusal;
 
 const INFERRED: (&str, &str) = ("det avgörs av filen", "it is inferred from the file");
 const KEPT: (&str, &str) = ("filen läses utan det", "the file is read without it");

@@ -10,15 +10,15 @@ use serde_json::{Map, Value, json};
 
 use super::extension::{self, properties};
 use super::{dates, field};
-use crate::column::{Column, Values};
-use crate::kind::Kind;
-use crate::kind::infer::Doubt;
-use crate::number;
+use crate::model::column::{Column, Values};
+use crate::model::infer::Doubt;
+use crate::model::table::Table;
 use crate::schema::{ColumnSchema, TableSchema};
-use crate::sentence::trim;
-use crate::stored::scan::Cells;
-use crate::stored::{QueryError, TableFile};
-use crate::table::Table;
+use crate::store::scan::Cells;
+use crate::store::{QueryError, TableFile};
+use crate::text::kind::Kind;
+use crate::text::number;
+use crate::text::sentence::trim;
 
 /// Returns a Table Schema that validates the table as [`Csv::Comma`](crate::Csv::Comma) writes it.
 ///

@@ -5,12 +5,12 @@
 use serde_json::{Map, Value, json};
 
 use super::object::{Object, column_key};
-use crate::kind::Kind;
 use crate::schema::{
     ChartChoice, ChartSpec, ColumnRole, ColumnSchema, Dialect, Meaning, Operation, Status, Summing,
     TableSchema,
 };
-use crate::sentence::{Refusal, excerpt, say};
+use crate::text::kind::Kind;
+use crate::text::sentence::{Refusal, excerpt, say};
 
 pub(super) const SOURCE: &str = "dela:source";
 const STATUS: &str = "dela:status";

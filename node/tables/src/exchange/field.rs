@@ -9,9 +9,9 @@ use super::dates;
 use super::extension::{DATE_ORDER, DECIMAL_CHAR, KIND};
 use super::object::{Object, column_key};
 use super::report::Report;
-use crate::kind::{Kind, Writing, is_missing, rank};
 use crate::schema::{ColumnRole, ColumnSchema};
-use crate::sentence::{Refusal, trim};
+use crate::text::kind::{Kind, Writing, is_missing, rank};
+use crate::text::sentence::{Refusal, trim};
 
 const READ_AS_TEXT: (&str, &str) = ("kolumnen läses som text", "the column is read as text");
 

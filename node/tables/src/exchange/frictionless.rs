@@ -6,9 +6,9 @@ use super::field::{Field, Type};
 use super::object::{Object, column_key, one_or_many};
 use super::report::Report;
 use super::{Described, check_names, dates, dialect, extension};
-use crate::kind::Kind;
 use crate::schema::{ColumnSchema, TableSchema};
-use crate::sentence::{Refusal, say};
+use crate::text::kind::Kind;
+use crate::text::sentence::{Refusal, say};
 
 const TYPES: &[(&str, Type)] = &[
     ("string", Type::String),
@@ -173,7 +173,7 @@ fn read_schema(
     let key = object.texts("primaryKey")?.unwrap_or_default();
     schema.primary_key = key.into_iter().map(column_key).collect();
     let shared = missing_values(object)?;
-    let shared = shared.iter().find(|value| !crate::kind::is_missing(value));
+    let shared = shared.iter().find(|value| !crate::text::kind::is_missing(value));
     for field in object.columns("fields")? {
         let owner = report.inherit(&[&field, object], "missingValues")?;
         let mut missing = owner.map(missing_values).transpose()?.unwrap_or_default();

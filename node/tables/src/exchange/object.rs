@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use serde_json::{Map, Value};
 
 use crate::limits::{CELLS_MAX, COLUMNS_MAX, HEAD_ROWS};
-use crate::sentence::{Refusal, Sentence, excerpt, say};
+use crate::text::sentence::{Refusal, Sentence, excerpt, say};
 
 /// An object in a schema file.
 #[derive(Debug, Clone)]

@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use super::object::Object;
 use crate::limits::{NOTES_MAX, SCHEMA_INHERITED_BYTES_MAX};
-use crate::sentence::{Refusal, Sentence, excerpt, say};
+use crate::text::sentence::{Refusal, Sentence, excerpt, say};
 
 /// The state of one import.
 #[derive(Debug, Default)]

@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use crate::limits::SCHEMA_BYTES_MAX;
 use crate::read::text;
-use crate::sentence::{Refusal, excerpt, is_blank, say};
+use crate::text::sentence::{Refusal, excerpt, is_blank, say};
 
 /// Parses JSON in any encoding that an editor saves.
 pub(crate) fn parse(bytes: &[u8]) -> Result<Value, Refusal> {

@@ -6,7 +6,7 @@ use super::label::Label;
 use super::tally::{Field, Sieve, Tally};
 use crate::limits::{COLUMNS_MAX, HEAD_ROWS};
 use crate::read::delimited;
-use crate::scan::Finder;
+use crate::text::bytes::Finder;
 
 const NO_HEADING: (&str, Sieve) = ("", Sieve::UNNAMED);
 

@@ -6,10 +6,10 @@ use std::collections::BTreeSet;
 
 use super::tally::Hit;
 use super::{PrivacyReport, mask_identity_numbers};
-use crate::findings::Finding;
 use crate::limits::NOTES_MAX;
+use crate::privacy::findings::Finding;
 use crate::read::{workbook, zip};
-use crate::sentence::{Refusal, Sentence, excerpt, say};
+use crate::text::sentence::{Refusal, Sentence, excerpt, say};
 
 /// How many unchecked files a warning names.
 const NAMES_SHOWN_MAX: usize = 5;

@@ -13,7 +13,7 @@ use foldhash::fast::RandomState;
 
 use super::label::Label;
 use crate::limits::{PRIVACY_GROUPS_MAX, PRIVACY_SAMPLE_MAX};
-use crate::person::{Candidate, Spelling, candidates, may_have_candidates};
+use crate::privacy::identity_number::{Candidate, Spelling, candidates, may_have_candidates};
 
 /// The probability of a correct check digit in a number that has none.
 const CHECK_DIGIT_CHANCE: f64 = 0.1;
@@ -387,7 +387,7 @@ mod tests {
         // These have lost the leading zeros of 000101-1238 and 001010-1236.
         let parts = ["1011238", "10101236", "pnr", "ssn ", "F", "1", "12", "-", " ", "1212"];
         let mut found = 0;
-        for text in crate::scan::random_texts(&parts, 4, 3_000) {
+        for text in crate::text::bytes::random_texts(&parts, 4, 3_000) {
             for name in ["Fakturanr", "Personnummer", "Text"] {
                 let mut tally = Tally::default();
                 tally.add_sifted(&text, Field { name, ..Field::default() }, 0);

@@ -11,12 +11,12 @@ use super::report::{Gap, Log, Place};
 use super::tally::{Field, Judged, Tally};
 use super::{binary, has_identity_number, json, lines, markup, sheet, sqlite, tar};
 use crate::limits::{COLUMNS_MAX, PRIVACY_DEPTH_MAX, PRIVACY_PARTS_MAX};
+use crate::model::table::Table;
 use crate::read::geopackage::database;
 use crate::read::workbook::xls::{self, Content};
 use crate::read::zip::{Room, Zip, place};
 use crate::read::{Hint, is_markup, may_be_table, read, text};
-use crate::sentence::beginning;
-use crate::table::Table;
+use crate::text::sentence::beginning;
 
 /// The signatures of images and PDF, whose first bytes can pass for text.
 const OPAQUE: [&[u8]; 5] = [b"%PDF-", b"\x89PNG", b"\xff\xd8\xff", b"GIF87a", b"GIF89a"];

@@ -5,7 +5,7 @@
 use core::cmp::Reverse;
 
 use super::Unanswerable;
-use crate::table::{Table, fold_name};
+use crate::model::table::{Table, fold_name};
 
 impl Table {
     /// Returns the indices of the named columns, or of all columns if none is named.

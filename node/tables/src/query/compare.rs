@@ -9,14 +9,14 @@ use core::ops::Range;
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
 use super::{Comparison, Unanswerable};
-use crate::bits::Bits;
-use crate::column::Column;
-use crate::date::{self, DAY, Span};
-use crate::exact::Exact;
-use crate::kind::{Kind, Writing};
-use crate::sentence::{Refusal, excerpt, say};
-use crate::stored::scan::Cells;
-use crate::{number, order};
+use crate::model::column::Column;
+use crate::model::exact::Exact;
+use crate::store::bits::Bits;
+use crate::store::scan::Cells;
+use crate::text::date::{self, DAY, Span};
+use crate::text::kind::{Kind, Writing};
+use crate::text::sentence::{Refusal, excerpt, say};
+use crate::text::{number, order};
 
 /// Marks the values that are equal to one of the operands. Repeated operands cost no further pass.
 pub(super) fn mark_equal<'a>(

@@ -8,10 +8,10 @@ use regex_automata::Input;
 use regex_automata::hybrid::dfa::DFA;
 
 use super::Unanswerable;
-use crate::bits::Bits;
 use crate::limits::EXPRESSION_BYTES_MAX;
-use crate::sentence::{Refusal, Sentence, excerpt, say};
-use crate::stored::scan::Cells;
+use crate::store::bits::Bits;
+use crate::store::scan::Cells;
+use crate::text::sentence::{Refusal, Sentence, excerpt, say};
 
 /// How often the automaton may outgrow its 2 MiB of states before the expression is refused.
 const RESTARTS_MAX: usize = 2;
@@ -83,7 +83,7 @@ fn refusal(message: Sentence) -> Unanswerable {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::stored::scan::Scan;
+    use crate::store::scan::Scan;
     use crate::{Hint, read};
 
     fn matching(file: &str, pattern: &str, bytes_max: usize) -> Option<Vec<u32>> {

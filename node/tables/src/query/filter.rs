@@ -7,10 +7,10 @@ use memchr::memmem::Finder;
 use unicode_normalization::UnicodeNormalization as _;
 
 use super::{BETWEEN, Comparison, Filter, Query, Unanswerable, compare, expression, too_many};
-use crate::bits::Bits;
 use crate::limits::{EXPRESSION_BYTES_MAX, EXPRESSION_WORK_MAX, FILTERS_MAX, SEARCH_WORDS_MAX};
 use crate::specification::columns;
-use crate::stored::scan::{Cells, Scan};
+use crate::store::bits::Bits;
+use crate::store::scan::{Cells, Scan};
 
 /// The most bits of the row sets of the words that are searched for in one pass: 8 MB.
 const SEARCH_BITS: usize = 64 * 1024 * 1024;

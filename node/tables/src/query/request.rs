@@ -5,8 +5,8 @@
 //! Invariant: a parameter that is the name of a column is a filter, whatever it ends with.
 
 use super::{Query, Unanswerable};
-use crate::sentence::{Refusal, excerpt, say};
-use crate::table::Table;
+use crate::model::table::Table;
+use crate::text::sentence::{Refusal, excerpt, say};
 
 /// A query of a stored table.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

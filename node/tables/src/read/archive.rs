@@ -8,13 +8,13 @@ use std::collections::BTreeSet;
 use super::documentation::{has_documentation_name, is_accompanying, is_delimited, put_data_first};
 use super::zip::{self, Room, Zip};
 use super::{Hint, as_other, file, shape, text, workbook};
-use crate::kind::Kind;
 use crate::limits::{ENTRIES_MAX, SAMPLE_BYTES, TABLES_MAX, UNREAD_MEMBERS_NAMED_MAX};
-use crate::order;
+use crate::model::table::Table;
 use crate::schema::Dialects;
-use crate::sentence::{Refusal, Sentence, excerpt, say};
-use crate::table::Table;
-use crate::warning::Warning;
+use crate::text::kind::Kind;
+use crate::text::order;
+use crate::text::sentence::{Refusal, Sentence, excerpt, say};
+use crate::text::warning::Warning;
 
 /// The extensions of members that are read, also if `.gz` follows.
 const READ: [&str; 17] = [

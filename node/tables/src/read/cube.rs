@@ -5,13 +5,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::column::Heading;
-use crate::date;
-use crate::grid::{Grid, Left, Marks};
-use crate::kind::Kind;
+use crate::model::column::Heading;
+use crate::model::grid::{Grid, Left, Marks};
+use crate::model::table::Table;
 use crate::schema::{ColumnRole, Status};
-use crate::sentence::is_blank;
-use crate::table::Table;
+use crate::text::date;
+use crate::text::kind::Kind;
+use crate::text::sentence::is_blank;
 
 /// How many variables the widest tables of official statistics have.
 const VARIABLES_USUAL: usize = 20;

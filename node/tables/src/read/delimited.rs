@@ -9,8 +9,8 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use crate::limits::{CELL_LINES_MAX, COLUMNS_MAX, SAMPLE_BYTES};
-use crate::scan::Finder;
-use crate::sentence::{beginning, is_blank};
+use crate::text::bytes::Finder;
+use crate::text::sentence::{beginning, is_blank};
 
 /// The delimiters that are tried, the most trustworthy first.
 const DELIMITERS: [u8; 4] = [b'\t', b';', b'|', b','];
@@ -550,7 +550,7 @@ mod tests {
         let state =
             |rows: &Rows<'_>| (rows.at, rows.line, rows.has_open_quote, rows.has_stray_quote);
         let mut compared = 0;
-        for text in crate::scan::random_texts(&parts, 10, 10_000) {
+        for text in crate::text::bytes::random_texts(&parts, 10, 10_000) {
             for syntax in syntaxes.into_iter().flatten() {
                 let (mut fast, mut general) = (Rows::new(&text, syntax), Rows::new(&text, syntax));
                 let Some(cell) = fast.plain() else {

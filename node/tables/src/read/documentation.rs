@@ -5,10 +5,10 @@
 
 use std::collections::BTreeSet;
 
-use crate::column::Column;
-use crate::kind::Kind;
 use crate::limits::{DOCUMENTATION_ROWS_MAX, HEAD_ROWS};
-use crate::table::Table;
+use crate::model::column::Column;
+use crate::model::table::Table;
+use crate::text::kind::Kind;
 
 /// Words in the names of files and sheets that are never the main table.
 const ACCOMPANYING: &str = "readme läsmig lasmig laesmig licens licence license copying copyright \

@@ -5,9 +5,9 @@
 use std::collections::BTreeMap;
 
 use crate::limits::{MANDATORY_NOTE_BYTES_MAX, NOTES_MAX};
-use crate::sentence::{Sentence, beginning, excerpt, say};
-use crate::table::Table;
-use crate::warning::Warning;
+use crate::model::table::Table;
+use crate::text::sentence::{Sentence, beginning, excerpt, say};
+use crate::text::warning::Warning;
 
 /// How many warnings or remarks the notes may become. The rest is left for other messages.
 const MESSAGES_MAX: usize = NOTES_MAX * 2 / 3;

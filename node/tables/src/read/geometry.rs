@@ -7,11 +7,11 @@ pub(super) mod wkb;
 use core::fmt::Write as _;
 use core::ops::Range;
 
-use crate::column::Column;
-use crate::kind::Kind;
-use crate::sentence::{excerpt, say};
-use crate::table::Table;
-use crate::warning::Warning;
+use crate::model::column::Column;
+use crate::model::table::Table;
+use crate::text::kind::Kind;
+use crate::text::sentence::{excerpt, say};
+use crate::text::warning::Warning;
 
 /// The name of the column with geometries.
 pub(super) const COLUMN: &str = "geometry";

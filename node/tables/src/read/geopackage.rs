@@ -11,11 +11,11 @@ use self::database::{Database, Failure};
 use self::layer::Layer;
 use super::as_other;
 use super::geometry::{GEOJSON_GROWTH, System};
-use crate::grid::Left;
 use crate::limits::TABLES_MAX;
-use crate::sentence::{Refusal, Sentence, excerpt, is_blank, say};
-use crate::table::Table;
-use crate::warning::Warning;
+use crate::model::grid::Left;
+use crate::model::table::Table;
+use crate::text::sentence::{Refusal, Sentence, excerpt, is_blank, say};
+use crate::text::warning::Warning;
 
 /// The table that lists the layers. Every GeoPackage has it.
 pub(crate) const CONTENTS: &str = "gpkg_contents";

@@ -19,13 +19,13 @@ pub(crate) use self::syntax::is_json;
 use super::cube;
 use super::geometry::{self, System};
 use super::layout::{self, Surroundings};
-use crate::column::Heading;
-use crate::grid::{Grid, Left, Marks};
 use crate::limits::{JSON_DEPTH_MAX, TABLES_MAX};
+use crate::model::column::Heading;
+use crate::model::grid::{Grid, Left, Marks};
+use crate::model::table::Table;
 use crate::schema::Dialects;
-use crate::sentence::{Refusal, excerpt, say};
-use crate::table::Table;
-use crate::warning::Warning;
+use crate::text::sentence::{Refusal, excerpt, say};
+use crate::text::warning::Warning;
 
 /// The names of lists that describe the columns or the response. They come after other tables.
 const ABOUT: [&str; 6] = ["fields", "columns", "cols", "links", "facets", "metadata"];

@@ -16,11 +16,11 @@ mod units;
 
 use core::ops::Range;
 
-use crate::grid::{Grid, Marks};
 use crate::limits::{HEAD_PREVIEW_CELLS, HEAD_PREVIEW_CHARS, HEAD_PREVIEW_ROWS};
+use crate::model::grid::{Grid, Marks};
+use crate::model::table::{HeadRow, Table};
 use crate::schema::Dialect;
-use crate::sentence::{Sentence, excerpt, say};
-use crate::table::{HeadRow, Table};
+use crate::text::sentence::{Sentence, excerpt, say};
 use sample::Sheet;
 
 /// What is known about a sheet besides its cells.

@@ -23,14 +23,14 @@ use serde_json::Value;
 use self::leaf::Leaf;
 use self::value::Format;
 use super::geometry::System;
-use crate::grid::{Grid, Left, Marks};
 use crate::limits::{
     CELLS_MAX, COLUMNS_MAX, INFLATED_BYTES_MAX, INFLATED_BYTES_MIN, INFLATION_MAX,
     PARQUET_FOOTER_BYTES_MAX,
 };
+use crate::model::grid::{Grid, Left, Marks};
+use crate::model::table::Table;
 use crate::schema::Status;
-use crate::sentence::{Refusal, say};
-use crate::table::Table;
+use crate::text::sentence::{Refusal, say};
 
 /// Returns whether a file begins as Parquet does, and not as a table with a column named `PAR1`.
 pub(super) fn is_parquet(bytes: &[u8]) -> bool {

@@ -10,14 +10,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use self::syntax::{Entry, Keywords};
 use super::cube::{self, Cube, Variable};
 use super::footnotes::Footnotes;
-use crate::column::Heading;
-use crate::kind::Kind;
 use crate::limits::COLUMNS_MAX;
-use crate::pxweb::Extent;
+use crate::model::column::Heading;
+use crate::model::table::Table;
+use crate::read::pxweb::Extent;
 use crate::schema::{ColumnRole, Meaning, Summing};
-use crate::sentence::{Refusal, excerpt, say};
-use crate::table::Table;
-use crate::warning::Warning;
+use crate::text::kind::Kind;
+use crate::text::sentence::{Refusal, excerpt, say};
+use crate::text::warning::Warning;
 
 /// Returns whether a text is PC-Axis: it begins with a keyword and its values, and has one that
 /// every table needs.

@@ -5,7 +5,7 @@
 use core::fmt::{Display, LowerExp};
 use std::borrow::Cow;
 
-use crate::grid::Draft;
+use crate::model::grid::Draft;
 
 /// Longer integers cannot be compared exactly as numbers.
 const EXACT_DIGITS: usize = 15;

@@ -7,11 +7,11 @@ mod preamble;
 use super::as_other;
 use super::delimited::{self, Rows, Syntax};
 use super::layout::{self, Surroundings};
-use crate::grid::{Block, Grid, Left, Marks};
+use crate::model::grid::{Block, Grid, Left, Marks};
+use crate::model::table::Table;
 use crate::schema::Dialect;
-use crate::sentence::{Refusal, is_blank, say};
-use crate::table::Table;
-use crate::warning::Warning;
+use crate::text::sentence::{Refusal, is_blank, say};
+use crate::text::warning::Warning;
 use preamble::Parts;
 
 /// Lines of one cell that are longer than this on average are prose.

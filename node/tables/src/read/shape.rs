@@ -10,13 +10,13 @@ use shapefile::record::traits::HasXY;
 use shapefile::{Point, PointM, PointZ, PolygonRing, ReadableShape as _, Shape};
 
 use super::geometry::{self, GEOJSON_GROWTH, System, list, object};
-use crate::column::Heading;
-use crate::grid::{Grid, Left, Marks};
 use crate::limits::HOLE_SEARCHES_MAX;
+use crate::model::column::Heading;
+use crate::model::grid::{Grid, Left, Marks};
+use crate::model::table::Table;
 use crate::schema::Status;
-use crate::sentence::{Refusal, is_blank, say};
-use crate::table::Table;
-use crate::warning::Warning;
+use crate::text::sentence::{Refusal, is_blank, say};
+use crate::text::warning::Warning;
 
 /// The first bytes of a `.shp` file.
 pub(super) const SIGNATURE: &[u8] = b"\0\0\x27\x0a";
@@ -216,7 +216,7 @@ fn contains<P: Vertex>(ring: &[P], other: &[P]) -> bool {
     ring.iter().zip(ring.iter().skip(1)).filter(crosses).count() % 2 == 1
 }
 
-fn export_again() -> crate::Sentence {
+fn export_again() -> crate::text::sentence::Sentence {
     say("Exportera kartlagret på nytt.", "export the layer again")
 }
 

@@ -13,9 +13,9 @@ use encoding_rs::{Encoding, MACINTOSH, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1252};
 use memchr::{memchr, memchr_iter};
 use simdutf8::compat::from_utf8;
 
-use crate::sentence::{Sentence, excerpt, say};
-use crate::table::Table;
-use crate::warning::Warning;
+use crate::model::table::Table;
+use crate::text::sentence::{Sentence, excerpt, say};
+use crate::text::warning::Warning;
 use long::PIECE_BYTES;
 
 /// A character encoding.

@@ -22,15 +22,15 @@ use std::io::BufReader;
 
 use quick_xml::events::BytesStart;
 
-use crate::grid::{Grid, Left};
 use crate::limits::{COLUMNS_MAX, TABLES_MAX};
+use crate::model::grid::{Grid, Left};
+use crate::model::table::{Hidden, Table};
 use crate::read::documentation::put_data_first;
 use crate::read::layout::{self, Surroundings};
 use crate::read::zip::{Inflated, Zip, too_large};
 use crate::schema::Dialects;
-use crate::sentence::{Refusal, say};
-use crate::table::{Hidden, Table};
-use crate::warning::Warning;
+use crate::text::sentence::{Refusal, say};
+use crate::text::warning::Warning;
 
 use format::Format;
 use scaling::ScaledCells;

@@ -18,7 +18,7 @@ use crate::limits::{
     WORKBOOK_XML_BYTES_MAX,
 };
 use crate::read::text::dos;
-use crate::sentence::{Refusal, say};
+use crate::text::sentence::{Refusal, say};
 
 /// Numbers as such files have them, the lowest byte first; nothing beyond the end.
 pub(crate) fn number<const BYTES: usize>(bytes: &[u8], at: usize) -> Option<u64> {

@@ -8,10 +8,10 @@ use super::mapping::name_key;
 use super::patterns::{Pattern, pieces};
 use super::{Definition, ValueAliases};
 use crate::limits::{PATTERN_BYTES_MAX, PATTERNS_MAX, SCHEMA_BYTES_MAX};
+use crate::model::table::fold_name;
 use crate::read::read_cells;
-use crate::sentence::{Refusal, Sentence, excerpt, say};
-use crate::table::fold_name;
-use crate::warning::Warning;
+use crate::text::sentence::{Refusal, Sentence, excerpt, say};
+use crate::text::warning::Warning;
 
 /// The accepted headers, as [`name_key`] writes them: for the specification's column, the alias, a
 /// pattern, the replacement, and a value that may be an alias or a replacement.

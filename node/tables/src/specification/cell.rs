@@ -6,9 +6,9 @@ use super::patterns::{Budget, Pattern};
 use super::spellings::{Spellings, clean};
 use super::units::{self, Expected};
 use super::{Constraints, Format, Term, notation};
-use crate::column::Column;
-use crate::kind::{Kind, Writing, is_geometry, is_missing, rank};
-use crate::sentence::{Sentence, excerpt, say};
+use crate::model::column::Column;
+use crate::text::kind::{Kind, Writing, is_geometry, is_missing, rank};
+use crate::text::sentence::{Sentence, excerpt, say};
 
 /// How a cell deviates.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

@@ -10,17 +10,17 @@ use super::patterns::Budget;
 use super::report::Marks;
 use super::spellings::{Spellings, clean};
 use super::{Definition, Report, Term, columns, coordinates, totals, units};
-use crate::column::{Column, Heading, Values};
-use crate::kind::infer::{Notation, Typing};
-use crate::kind::{Kind, is_missing};
 use crate::limits::CELLS_MAX;
-use crate::locate::locate;
+use crate::map::coordinates::locate;
+use crate::model::column::{Column, Heading, Values};
+use crate::model::infer::{Notation, Typing};
+use crate::model::table::Table;
 use crate::schema::{ChartChoice, ColumnRole, Dialect, Meaning, Status, Summing};
-use crate::sentence::{Refusal, Sentence, excerpt, say};
-use crate::stored::scan::Cells;
-use crate::stored::{QueryError, TableFile};
-use crate::table::Table;
-use crate::warning::Warning;
+use crate::store::scan::Cells;
+use crate::store::{QueryError, TableFile};
+use crate::text::kind::{Kind, is_missing};
+use crate::text::sentence::{Refusal, Sentence, excerpt, say};
+use crate::text::warning::Warning;
 
 /// A table in the form of a specification.
 #[derive(Debug, Clone, PartialEq)]
@@ -65,7 +65,7 @@ struct Work<'d, 'f> {
 
 /// The reader's warnings that rows may be lost or misread, which concern the combined table too.
 const KEPT_WARNINGS: [&str; 16] = [
-    crate::PARTIAL_TABLE,
+    crate::text::warning::PARTIAL_TABLE,
     "tables-left-out",
     "member-unreadable",
     "rows-left-out",
@@ -193,10 +193,10 @@ impl Definition {
         let dates = all().filter(is_event);
         let (_, column) =
             dates.min_by_key(|(term, _)| (term.meaning.role.is_none(), !term.is_required))?;
-        let span = |code| crate::date::span(column.values.text(code), false);
+        let span = |code| crate::text::date::span(column.values.text(code), false);
         let day = |seconds: i64| {
             let (year, month, day) =
-                crate::date::year_month_day(seconds.div_euclid(crate::date::DAY));
+                crate::text::date::year_month_day(seconds.div_euclid(crate::text::date::DAY));
             format!("{year:04}-{month:02}-{day:02}")
         };
         let (first, last) = (span(0)?, span(column.ranked.checked_sub(1)?)?);
@@ -407,7 +407,7 @@ fn by_row<T: Copy>(
 fn unreadable(text: &str, unit: Option<&str>, column: &Column) -> String {
     let is_value =
         |text: &str| column.kind.has_ranks() && !column.is_odd(text) && !is_missing(text);
-    let is_bare = crate::number::is_number(text) && !text.ends_with('%');
+    let is_bare = crate::text::number::is_number(text) && !text.ends_with('%');
     let text =
         unit.filter(|_| is_bare).map_or_else(|| text.to_owned(), |it| format!("{text} {it}"));
     if is_value(&text) { format!("{text} (?)") } else { text }

@@ -1,7 +1,7 @@
 //! Recognises the columns that locate a row, and finds the centre of a geometry.
 
 use super::{Format, Term};
-use crate::kind::Kind;
+use crate::text::kind::Kind;
 
 /// The words for each axis, the north first, in the order in which pairs are preferred.
 const AXES: [[&str; 2]; 3] = [

@@ -6,8 +6,8 @@ use serde_json::{Map, Value, json};
 
 use super::{Definition, Format, Term, ValueAliases};
 use crate::exchange::{ALIASES, COORDINATES, VALUE_ALIASES, properties, write_column};
-use crate::kind::Kind;
 use crate::schema::ColumnSchema;
+use crate::text::kind::Kind;
 
 impl Definition {
     /// Returns a Table Schema for files that follow the specification.

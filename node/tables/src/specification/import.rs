@@ -11,12 +11,12 @@ use serde_json::{Map, Value};
 
 use super::{Definition, Format, Term, aliases, coordinates};
 use crate::exchange::{self, COORDINATES, VALUE_ALIASES};
-use crate::kind::Kind;
 use crate::limits::{ALIAS_FILES_MAX, TERMS_MAX};
 use crate::schema::{ColumnRole, ColumnSchema, Status};
-use crate::sentence::{Refusal, say};
-use crate::stored::TableFile;
-use crate::warning::Warning;
+use crate::store::TableFile;
+use crate::text::kind::Kind;
+use crate::text::sentence::{Refusal, say};
+use crate::text::warning::Warning;
 use field::Extras;
 
 impl Definition {

@@ -9,8 +9,8 @@ use unicode_normalization::UnicodeNormalization as _;
 use unicode_normalization::char::is_combining_mark;
 
 use super::{Definition, Term, units};
+use crate::model::table::fold_name;
 use crate::schema::{ColumnSchema, TableSchema};
-use crate::table::fold_name;
 
 /// Which column of a file serves each column of a specification.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -7,13 +7,13 @@ use core::fmt::Write as _;
 use super::cell::Fault;
 use super::spellings::clean;
 use super::{Format, Term, units};
-use crate::date::{self, DAY};
-use crate::kind::Kind;
-use crate::kind::infer::{Stated, Tally};
 use crate::limits::EXACT_DIGITS_MAX;
-use crate::number;
-use crate::stored::scan::Cells;
-use crate::value::time_details;
+use crate::model::infer::{Stated, Tally};
+use crate::model::value::time_details;
+use crate::store::scan::Cells;
+use crate::text::date::{self, DAY};
+use crate::text::kind::Kind;
+use crate::text::number;
 
 /// Returns whether a column has a decimal comma, if its cells or its file show that.
 pub(super) fn decimal_comma(cells: Cells<'_>, term: &Term) -> Option<bool> {

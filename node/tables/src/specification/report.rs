@@ -7,11 +7,11 @@ use std::collections::HashMap;
 use serde::{Deserialize, Serialize};
 
 use super::Mapping;
-use crate::column::Values;
 use crate::limits::{DEVIATION_EXAMPLES_MAX, ROW_DEVIATIONS_MAX};
-use crate::locate;
-use crate::sentence::{Sentence, excerpt};
-use crate::warning::Warning;
+use crate::map::coordinates;
+use crate::model::column::Values;
+use crate::text::sentence::{Sentence, excerpt};
+use crate::text::warning::Warning;
 
 /// How a table conforms to a specification.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -28,7 +28,7 @@ pub struct Report {
     /// The deviations, by column and code.
     pub deviations: Vec<Deviation>,
     /// How the rows were located, if the specification has coordinates.
-    pub coordinates: Option<locate::Summary>,
+    pub coordinates: Option<coordinates::Summary>,
     /// The first and the last ISO day, if the rows are dated events such as ledger lines.
     pub period: Option<(String, String)>,
     /// Doubts about the whole file or a whole column.

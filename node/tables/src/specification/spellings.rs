@@ -5,8 +5,8 @@ use std::collections::{HashMap, HashSet};
 
 use super::patterns::{Budget, Pattern};
 use super::{Term, ValueAliases};
-use crate::sentence::trim;
-use crate::table::fold_name;
+use crate::model::table::fold_name;
+use crate::text::sentence::trim;
 
 /// Removes blanks and stray quotation marks around a cell.
 pub(super) fn clean(cell: &str) -> &str {

@@ -7,11 +7,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::Term;
 use super::conform::Source;
 use super::spellings::clean;
-use crate::kind::Kind;
-use crate::role::{Likeness, likeness};
-use crate::stored::TableFile;
-use crate::stored::scan::{Cells, Scan};
-use crate::table::fold_name;
+use crate::model::role::{Likeness, likeness};
+use crate::model::table::fold_name;
+use crate::store::TableFile;
+use crate::store::scan::{Cells, Scan};
+use crate::text::kind::Kind;
 
 /// The labels that are nothing but totals.
 const LABELS: [&str; 9] = [

@@ -1,8 +1,8 @@
 //! Recognises and compares units. No number is ever converted from one unit to another.
 
 use super::Term;
-use crate::column::Column;
-use crate::table::{Table, fold_name};
+use crate::model::column::Column;
+use crate::model::table::{Table, fold_name};
 
 /// The spellings of each unit, the usual one first.
 const UNITS: [&str; 24] = [

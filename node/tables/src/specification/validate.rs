@@ -9,8 +9,8 @@ use crate::limits::{
     DEFINITION_BYTES_MAX, PATTERN_BYTES_MAX, PATTERNS_MAX, TERM_NAME_BYTES_MAX,
     TERM_VALUE_BYTES_MAX, TERMS_MAX,
 };
-use crate::sentence::{Refusal, excerpt, say};
-use crate::table::{fold_name, one_line};
+use crate::model::table::{fold_name, one_line};
+use crate::text::sentence::{Refusal, excerpt, say};
 
 impl Definition {
     /// Returns the JSON form that is signed.

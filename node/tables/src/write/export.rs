@@ -14,8 +14,11 @@ use crate::limits::{
     EXPORT_BYTES_MIN, EXPORT_BYTES_PER_CELL, EXPORT_BYTES_PER_FILE_BYTE, EXPORT_COLUMN_CHUNKS_MAX,
     EXPORT_ROW_GROUP_BYTES,
 };
-use crate::sentence::{Refusal, say};
-use crate::{Batch, Cursor, Field, Kind, QueryError, Request, TableFile};
+use crate::query::{Batch, Cursor, Request};
+use crate::store::field::Field;
+use crate::store::{QueryError, TableFile};
+use crate::text::kind::Kind;
+use crate::text::sentence::{Refusal, say};
 
 /// The size of a chunk of text. It is large enough that handing it to another thread costs nothing.
 const CHUNK_BYTES: usize = 512 * 1024;
@@ -241,7 +244,7 @@ fn longest_row(table: &TableFile, fields: &[Field]) -> Result<u64, QueryError> {
 /// Returns the length of all cells of a batch.
 pub(super) fn text_bytes(batch: &Batch) -> u64 {
     let table = batch.table();
-    let of_column = |column: &crate::Column| -> u64 {
+    let of_column = |column: &crate::model::column::Column| -> u64 {
         let lengths: Vec<usize> = column.different().map(str::len).collect();
         let length = |row| lengths.get(column.code(row) as usize).copied().unwrap_or(0) as u64;
         (0..table.rows()).map(length).sum()

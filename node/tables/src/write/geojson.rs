@@ -8,11 +8,14 @@ use std::io::{self, Write as _};
 
 use serde_json::{Map, json};
 
-use crate::date::{self, DAY};
-use crate::place::{Location, Locator, Shape};
-use crate::sentence::{Refusal, say};
-use crate::table::unique_key;
-use crate::{Batch, Cursor, Field, QueryError, Value, ValueType};
+use crate::map::{Location, Locator, Shape};
+use crate::model::table::unique_key;
+use crate::model::value::{Value, ValueType};
+use crate::query::{Batch, Cursor};
+use crate::store::QueryError;
+use crate::store::field::Field;
+use crate::text::date::{self, DAY};
+use crate::text::sentence::{Refusal, say};
 
 /// A feature collection that is being written.
 #[derive(Debug)]

@@ -25,7 +25,10 @@ use serde_json::json;
 use super::export::text_bytes;
 use super::typed::{decimal_to_float, export_type};
 use crate::limits::EXPORT_ROW_GROUP_BYTES;
-use crate::{Batch, Field, Value, ValueType, Warning};
+use crate::model::value::{Value, ValueType};
+use crate::query::Batch;
+use crate::store::field::Field;
+use crate::text::warning::Warning;
 
 /// A row group is closed when it has this many rows. It is DuckDB's own size: smaller groups cost
 /// a reader more requests, and larger ones let it skip fewer rows.
@@ -104,7 +107,7 @@ impl<W: Write + Send> ParquetWriter<W> {
     /// Adds rows, and writes a row group if they complete one.
     pub(super) fn push(&mut self, batch: Batch) -> io::Result<()> {
         let (group, table) = (&mut self.group, batch.table());
-        let values = table.columns().iter().flat_map(crate::Column::different);
+        let values = table.columns().iter().flat_map(crate::model::column::Column::different);
         group.rows += table.rows();
         group.memory_bytes += values.map(|value| value.len() + 4).sum::<usize>()
             + 4 * table.rows() * table.columns().len();

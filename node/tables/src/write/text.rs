@@ -6,8 +6,8 @@
 use std::io;
 
 use super::{Dialect, write_json_value};
-use crate::Batch;
-use crate::column::Column;
+use crate::model::column::Column;
+use crate::query::Batch;
 
 /// How rows are written as lines of text.
 #[derive(Debug, Clone, Copy)]

@@ -1,6 +1,8 @@
 //! The types of columns in the formats that have types: Parquet and workbooks.
 
-use crate::{Field, Function, ValueType};
+use crate::model::value::ValueType;
+use crate::query::Function;
+use crate::store::field::Field;
 
 /// The most decimals of an exact amount. Exchange rates have six and coordinates up to nine. More
 /// are the digits of a binary floating-point number, as in 0.30000000000000004.

@@ -9,15 +9,15 @@ use encoding_rs::WINDOWS_1252;
 use rusqlite::types::ValueRef;
 
 use super::database::{Database, Declaration, Failure};
-use crate::column::Heading;
-use crate::grid::{Grid, Left, Marks};
-use crate::kind::Kind;
+use crate::model::column::Heading;
+use crate::model::grid::{Grid, Left, Marks};
+use crate::model::table::Table;
 use crate::read::geometry::{self, wkb};
 use crate::read::scalar;
 use crate::schema::Status;
-use crate::sentence::{excerpt, say};
-use crate::table::Table;
-use crate::warning::Warning;
+use crate::text::kind::Kind;
+use crate::text::sentence::{excerpt, say};
+use crate::text::warning::Warning;
 
 /// A table, and what the metadata tables say about it.
 pub(super) struct Layer<'a> {

@@ -9,8 +9,8 @@ use serde_json::value::RawValue;
 
 use super::raw::{self, Members};
 use super::{ABOUT, List};
-use crate::sentence::say;
-use crate::warning::{PARTIAL_TABLE, Warning};
+use crate::text::sentence::say;
+use crate::text::warning::{PARTIAL_TABLE, Warning};
 
 /// The names that APIs give to their list of rows. All names here are [normalised](normalised).
 const ROWS: &str = "features records results result value values data items rows hits content \

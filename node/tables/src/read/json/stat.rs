@@ -8,15 +8,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::value::RawValue;
 
 use super::raw::{self, Members};
-use crate::column::Heading;
-use crate::grid::Left;
-use crate::kind::Kind;
 use crate::limits::{COLUMNS_MAX, JSON_DEPTH_MAX, SPARSE_CELLS_MIN, SPARSE_FILL_MAX, TABLES_MAX};
+use crate::model::column::Heading;
+use crate::model::grid::Left;
+use crate::model::table::Table;
 use crate::read::cube::{self, Cube, Variable};
 use crate::read::footnotes::Footnotes;
 use crate::schema::{ColumnRole, Meaning};
-use crate::sentence::{Refusal, excerpt, is_blank, say};
-use crate::table::Table;
+use crate::text::kind::Kind;
+use crate::text::sentence::{Refusal, excerpt, is_blank, say};
 
 /// Returns the datasets in a document with their paths. It is JSON-stat if there are any.
 pub(super) fn datasets<'a>(root: &Members<'a>) -> Vec<(String, Members<'a>)> {

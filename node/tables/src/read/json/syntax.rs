@@ -5,7 +5,7 @@
 
 use serde_json::value::RawValue;
 
-use crate::sentence::{Refusal, Sentence, say};
+use crate::text::sentence::{Refusal, Sentence, say};
 
 /// Returns whether a text is meant as JSON.
 pub(crate) fn is_json(text: &str) -> bool {

@@ -7,8 +7,8 @@ use super::doubt::Doubt;
 use super::footer::{is_total, looks_like_data};
 use super::sample::{Look, Profile, Row, Sheet};
 use super::{Layout, Surroundings};
-use crate::grid::Marks;
 use crate::limits::{FOOT_ROWS, LAYOUT_SAMPLE_ROWS};
+use crate::model::grid::Marks;
 
 /// Splits the rows of data into real ones and those that repeat a header row.
 pub(super) fn data_rows(sheet: &Sheet<'_>, layout: &Layout) -> (Vec<usize>, Vec<usize>) {

@@ -2,10 +2,10 @@
 //!
 //! Invariant: a warning names rows by the numbers that a spreadsheet shows, and quotes no cell.
 
-use crate::grid::Grid;
 use crate::limits::HEADER_ROWS_MAX;
-use crate::sentence::say;
-use crate::warning::Warning;
+use crate::model::grid::Grid;
+use crate::text::sentence::say;
+use crate::text::warning::Warning;
 
 /// A doubt. Misfits hold the number that the dialect states, and the others hold rows of the grid.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -5,9 +5,9 @@
 use std::collections::BTreeMap;
 
 use super::{Layout, units};
-use crate::column::Heading;
-use crate::grid::Grid;
-use crate::sentence::{excerpt, is_blank};
+use crate::model::column::Heading;
+use crate::model::grid::Grid;
+use crate::text::sentence::{excerpt, is_blank};
 
 pub(super) fn headings(grid: &Grid, layout: &Layout) -> Vec<Heading> {
     let texts =

@@ -5,8 +5,8 @@
 use super::doubt::Doubt;
 use super::sample::Sheet;
 use super::{Layout, footer, header};
-use crate::grid::Grid;
 use crate::limits::HEADER_ROWS_MAX;
+use crate::model::grid::Grid;
 use crate::schema::Dialect;
 
 pub(super) fn layout(sheet: &Sheet<'_>, dialect: &Dialect, doubts: &mut Vec<Doubt>) -> Layout {

@@ -5,9 +5,9 @@
 use core::ops::Range;
 use std::collections::BTreeSet;
 
-use crate::grid::Grid;
 use crate::limits::{LAYOUT_SAMPLE_COLUMNS, LAYOUT_SAMPLE_ROWS};
-use crate::{date, kind, number};
+use crate::model::grid::Grid;
+use crate::text::{date, kind, number};
 
 /// What a cell looks like, or most cells of a column.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -13,7 +13,7 @@ use parquet::file::serialized_reader::SerializedPageReader;
 use super::encoding::{self, Input};
 use super::leaf::Leaf;
 use super::{Budget, Failure, spend, thrift};
-use crate::grid::Draft;
+use crate::model::grid::Draft;
 
 /// Appends the rows of a chunk to a draft, and returns their number. It stops after the first page
 /// that goes beyond `rows`.

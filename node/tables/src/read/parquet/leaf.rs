@@ -6,10 +6,10 @@ use serde_json::Value;
 
 use super::encoding::Width;
 use super::value::Format;
-use crate::column::Heading;
-use crate::grid::Draft;
-use crate::kind::Kind;
+use crate::model::column::Heading;
+use crate::model::grid::Draft;
 use crate::read::scalar::has_long_integers;
+use crate::text::kind::Kind;
 
 /// A field with a primitive type.
 pub(super) struct Leaf {

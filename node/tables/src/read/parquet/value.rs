@@ -9,11 +9,11 @@ use parquet::basic::{ConvertedType, LogicalType, TimeUnit, Type as Physical};
 use parquet::schema::types::ColumnDescriptor;
 
 use super::encoding::Input;
-use crate::date;
-use crate::kind::Kind;
 use crate::limits::PARQUET_DECIMAL_BYTES_MAX;
 use crate::read::geometry::wkb;
 use crate::read::scalar::{binary, float, hex};
+use crate::text::date;
+use crate::text::kind::Kind;
 
 const DAY_SECONDS: i128 = 86_400;
 

@@ -3,7 +3,7 @@
 //! Invariant: a line that begins with `#` is no comment if it has the cells of the rows below it.
 
 use crate::read::delimited::{self, Rows, Syntax};
-use crate::sentence::{excerpt, is_blank};
+use crate::text::sentence::{excerpt, is_blank};
 
 /// A text file, split where its table begins.
 #[derive(Debug)]

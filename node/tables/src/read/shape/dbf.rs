@@ -8,12 +8,12 @@ use std::str::Split;
 
 use encoding_rs::Encoding;
 
-use crate::column::Heading;
-use crate::kind::Kind;
+use crate::model::column::Heading;
+use crate::model::table::Table;
 use crate::read::text::{self, Text};
-use crate::sentence::{excerpt, say};
-use crate::table::Table;
-use crate::warning::Warning;
+use crate::text::kind::Kind;
+use crate::text::sentence::{excerpt, say};
+use crate::text::warning::Warning;
 
 /// The length of the header and of each field descriptor.
 const BLOCK_BYTES: usize = 32;

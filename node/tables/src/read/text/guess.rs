@@ -14,9 +14,9 @@ use encoding_rs::{
 
 use super::Charset;
 use crate::limits::ENCODING_SAMPLE_BYTES;
-use crate::scan::non_ascii;
-use crate::sentence::{excerpt, say};
-use crate::warning::Warning;
+use crate::text::bytes::non_ascii;
+use crate::text::sentence::{excerpt, say};
+use crate::text::warning::Warning;
 
 const NORDIC: &str = "åäöæøéüß";
 const WESTERN: &[&str] = &[

@@ -8,7 +8,7 @@ mod section;
 
 use core::fmt::Write as _;
 
-use crate::date;
+use crate::text::date;
 
 use section::{DIGIT, OPTIONAL_DIGIT, POINT, Section};
 

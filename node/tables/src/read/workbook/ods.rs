@@ -13,10 +13,10 @@ use quick_xml::events::{BytesStart, Event};
 use super::format::Format;
 use super::{Cell, Merged, Sheet, Sheets, attribute, count, is_set, open_xml, protected};
 use crate::limits::COLUMNS_MAX;
+use crate::model::table::Table;
 use crate::read::zip::Zip;
 use crate::schema::Dialects;
-use crate::sentence::{Refusal, is_blank};
-use crate::table::Table;
+use crate::text::sentence::{Refusal, is_blank};
 
 use styles::Styles;
 

@@ -7,9 +7,9 @@ use html_escape::NAMED_ENTITIES;
 
 use super::{Cell, Merged, Sheet, Sheets};
 use crate::limits::COLUMNS_MAX;
+use crate::model::table::Table;
 use crate::schema::Dialects;
-use crate::sentence::Refusal;
-use crate::table::Table;
+use crate::text::sentence::Refusal;
 
 /// The most columns and rows that one cell covers: what browsers take.
 const SPAN_MAX: usize = 1_000;

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use super::format::{Format, Scale};
-use crate::sentence::say;
-use crate::table::Table;
-use crate::warning::Warning;
+use crate::model::table::Table;
+use crate::text::sentence::say;
+use crate::text::warning::Warning;
 
 /// How a format changes the magnitude of a number.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

@@ -10,10 +10,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::format::{Format, plain};
 use super::{Cell, Merged, Sheet, Sheets, protected};
+use crate::model::table::Table;
 use crate::read::zip::{broken, number, place};
 use crate::schema::Dialects;
-use crate::sentence::{Refusal, say};
-use crate::table::Table;
+use crate::text::sentence::{Refusal, say};
 
 pub(crate) use content::{Content, visit};
 

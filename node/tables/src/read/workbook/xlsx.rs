@@ -11,10 +11,10 @@ use quick_xml::events::{BytesStart, Event};
 use super::format::Format;
 use super::{Cell, Merged, Sheet, Sheets, attribute, count, is_set, open_xml};
 use crate::limits::COLUMNS_MAX;
+use crate::model::table::Table;
 use crate::read::zip::{Zip, broken};
 use crate::schema::Dialects;
-use crate::sentence::Refusal;
-use crate::table::Table;
+use crate::text::sentence::Refusal;
 
 /// Returns the path of the workbook part, if the archive is an xlsx file.
 pub(crate) fn find_workbook(zip: &Zip<'_>) -> Option<String> {

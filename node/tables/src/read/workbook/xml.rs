@@ -8,10 +8,10 @@ use quick_xml::events::{BytesStart, Event};
 use super::format::Format;
 use super::{Cell, Merged, Sheet, Sheets, attribute, count, is_set};
 use crate::limits::COLUMNS_MAX;
+use crate::model::table::Table;
 use crate::read::zip::broken;
 use crate::schema::Dialects;
-use crate::sentence::Refusal;
-use crate::table::Table;
+use crate::text::sentence::Refusal;
 
 /// Reads all visible sheets.
 pub(crate) fn read(text: &str, dialects: &Dialects) -> Result<Vec<Table>, Refusal> {

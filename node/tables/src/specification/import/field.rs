@@ -4,16 +4,16 @@ use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 
 use crate::exchange::{ALIASES, VALUE_ALIASES, natural_texts};
-use crate::kind::infer::names_codes;
-use crate::kind::{Kind, Writing, rank};
 use crate::limits::{NOTES_MAX, PATTERN_BYTES_MAX};
+use crate::model::infer::names_codes;
 use crate::schema::{ColumnRole, Summing};
-use crate::sentence::{Refusal, excerpt, say};
 use crate::specification::coordinates::words;
 use crate::specification::mapping::name_key;
 use crate::specification::patterns::Pattern;
 use crate::specification::{Format, Term, notation};
-use crate::warning::Warning;
+use crate::text::kind::{Kind, Writing, rank};
+use crate::text::sentence::{Refusal, excerpt, say};
+use crate::text::warning::Warning;
 
 /// The properties that are taken from a field, or from its `constraints` or `datatype`.
 const TAKEN: &str = "required unique enum categories pattern minimum maximum minInclusive \
@@ -134,7 +134,7 @@ impl Extras {
         if let Some(Value::Object(constraints)) = constraints {
             properties.extend(constraints);
         }
-        let has_zero_example = crate::number::is_code(&example);
+        let has_zero_example = crate::text::number::is_code(&example);
         Self { properties, stated, titles, has_zero_example }
     }
 

@@ -1,0 +1,348 @@
+//! The x-axis of a line chart, in steps of hours, days, months, years or whole numbers.
+//!
+//! Invariants: positions are proportional to time, so slopes are not distorted. Different moments
+//! share a position only if the caller allows longer steps. A date is in the same day, month and
+//! year as for a filter.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use crate::chart::plan::Counts;
+use crate::limits::CHART_STEP_BYTES_MAX;
+use crate::model::column::Column;
+use crate::model::role::leading_year;
+use crate::text::date::{self, DAY, Span};
+use crate::text::kind::Kind;
+
+/// Steps are made longer, where allowed, until this many in a hundred have rows. Bathing water is
+/// tested four months a year, and is compared by year.
+const FILLED_PERCENT: usize = 70;
+
+/// A series with rows for fewer steps than this in a hundred is irregular, such as a survey every
+/// second or third year. Its empty steps are not missing values.
+const REGULAR_PERCENT: usize = 80;
+
+/// The time from the start of a week to its Thursday, which decides its month and year.
+const TO_THURSDAY: i64 = 3 * DAY;
+
+/// The unit of the axis of a line chart.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Step {
+    /// A time of day.
+    Hour,
+    /// A day, or a fixed number of days.
+    Day,
+    /// A month or a quarter.
+    Month,
+    /// A year.
+    Year,
+    /// A whole number, such as an age, or a year that is written as a number.
+    Number,
+}
+
+impl Step {
+    /// Returns the number of the step that a moment is in: seconds since 1970.
+    fn of(self, moment: i64) -> i64 {
+        let days = moment.div_euclid(86_400);
+        match self {
+            Self::Number => moment,
+            Self::Hour => moment.div_euclid(3_600),
+            Self::Day => days,
+            Self::Month => {
+                let (year, month, _) = date::year_month_day(days);
+                12 * year + month - 1
+            }
+            Self::Year => date::year_month_day(days).0,
+        }
+    }
+
+    /// Returns the moment in which a step begins.
+    fn begin(self, number: i64) -> i64 {
+        let first = |year, month| date::days(year, month, 1).unwrap_or_default() * 86_400;
+        match self {
+            Self::Number => number,
+            Self::Hour => number * 3_600,
+            Self::Day => number * 86_400,
+            Self::Month => first(number.div_euclid(12), number.rem_euclid(12) + 1),
+            Self::Year => first(number, 1),
+        }
+    }
+}
+
+/// The positions of a column's values on a line.
+pub(crate) struct Axis<'t> {
+    pub(crate) steps: Steps,
+    /// The position of each value that has one.
+    places: Vec<Option<u32>>,
+    /// Labels as the file writes them, for weeks and school years.
+    written: BTreeMap<u32, &'t str>,
+    /// The seconds to add to the labels from a position on, to get the time as it is written.
+    shifts: BTreeMap<u32, i64>,
+}
+
+impl<'t> Axis<'t> {
+    /// Places the values that are in use; `None` if they have no order in time or number. With
+    /// `steps_max`, dates are joined into longer steps until there are at most that many.
+    pub(crate) fn new(column: &'t Column, used: &Counts, steps_max: Option<usize>) -> Option<Self> {
+        let text = |code: u32| column.values.text(code);
+        let is_text = !matches!(column.kind(), Kind::Date | Kind::Number);
+        // Ages such as `100+` and months such as 202401 are not on a scale of whole numbers.
+        let is_scale = || {
+            column.is_whole()
+                && column.extent().is_some_and(|(_, greatest)| greatest <= 2200.0)
+                && (column.has_years() || used.codes().all(|code| code < column.ranked))
+        };
+        if column.kind() == Kind::Number && !is_scale() {
+            return None;
+        }
+        #[expect(clippy::cast_possible_truncation, reason = "years and ages")]
+        let span = |code: u32| {
+            let start = match text(code) {
+                text if is_text => {
+                    leading_year(text).filter(|_| text.len() <= CHART_STEP_BYTES_MAX)
+                }
+                text if column.kind() == Kind::Date => {
+                    return date::span(text, column.writing.month_first)
+                        .filter(|_| code < column.ranked);
+                }
+                _ => column.number(code).map(|number| number as i64),
+            };
+            start.map(|start| Span { start, length: 1, offset: 0 })
+        };
+        let mut dated: Vec<(u32, Span)> = Vec::with_capacity(used.used);
+        dated.extend(used.codes().filter_map(|code| Some((code, span(code)?))));
+        let is_week = |span: &Span| span.length == 7 * DAY;
+        let as_written = |span: &Span| span.start + if is_week(span) { TO_THURSDAY } else { 0 };
+        let mut moments: Vec<i64> = dated.iter().map(|(_, span)| as_written(span)).collect();
+        if is_text && (moments.len() < used.used || !moments.is_sorted_by(|one, next| one < next)) {
+            return None;
+        }
+        moments.sort_unstable();
+        let mut steps = match steps_max {
+            _ if column.kind() != Kind::Date => Steps::by(Step::Number, 1, &moments)?.0,
+            Some(steps_max) => Steps::through(&moments, steps_max)?,
+            None => Steps::exact(&moments)?,
+        };
+        drop(moments);
+        // Hours are placed by elapsed time, so the hour that ends summer time has two positions.
+        let (zone, is_hourly) = (dated.first()?.1.offset, steps.step == Step::Hour);
+        let shift = |span: &Span| if is_hourly { span.offset - zone } else { 0 };
+        let moment = |span: &Span| as_written(span) - shift(span);
+        if dated.iter().any(|(_, span)| shift(span) != 0) {
+            steps = steps.with_hours(dated.iter().map(|(_, span)| moment(span)).collect())?;
+        }
+        let mut shifts = BTreeMap::new();
+        if steps.step == Step::Day && dated.iter().all(|(_, span)| is_week(span)) {
+            shifts.insert(0, -TO_THURSDAY);
+        }
+        let has_letter = |letters: [char; 4]| {
+            let has = |text: &str| text.len() <= 8 && text.contains(letters);
+            !steps.is_coarser && dated.iter().all(|(code, _)| has(text(*code)))
+        };
+        let keeps_text = is_text || (steps.step == Step::Day && has_letter(['W', 'w', 'V', 'v']));
+        steps.is_quarterly = has_letter(['K', 'k', 'Q', 'q']);
+        let mut places = vec![None; column.values.len() as usize];
+        let mut written = BTreeMap::new();
+        let mut last_shift = 0;
+        for (code, span) in dated {
+            let place = u32::try_from(steps.place(moment(&span))).ok()?;
+            if shift(&span) != last_shift {
+                last_shift = shift(&span);
+                shifts.insert(place, last_shift);
+            }
+            *places.get_mut(code as usize)? = Some(place);
+            written.extend(keeps_text.then(|| (place, text(code))));
+        }
+        Some(Self { steps, places, written, shifts })
+    }
+
+    pub(crate) fn place(&self, code: u32) -> Option<u32> {
+        self.places.get(code as usize).copied().flatten()
+    }
+
+    pub(crate) fn label(&self, place: u32) -> String {
+        let written = self.written.get(&place);
+        let shift = self.shifts.range(..=place).next_back().map_or(0, |(_, shift)| *shift);
+        written.map_or_else(|| self.steps.label(place as usize, shift), |text| (*text).to_owned())
+    }
+
+    /// Returns whether a series with rows at so many of the positions is irregular.
+    pub(crate) const fn is_irregular(&self, filled: usize) -> bool {
+        is_irregular(filled, self.steps.places)
+    }
+}
+
+/// Returns whether a series with rows at `filled` of so many positions is irregular.
+pub(crate) const fn is_irregular(filled: usize, places: usize) -> bool {
+    filled.saturating_mul(100) < places.saturating_mul(REGULAR_PERCENT)
+}
+
+/// Evenly spaced positions from the first moment to the last.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Steps {
+    pub(crate) step: Step,
+    /// The number of parts of a step: 60 for the minutes of an hour, or else 1.
+    parts: i64,
+    first: i64,
+    /// The number of parts from one position to the next.
+    stride: i64,
+    places: usize,
+    /// Whether a position may have several of the moments.
+    pub(crate) is_coarser: bool,
+    is_quarterly: bool,
+}
+
+/// The steps of dates, shortest first.
+const DATE_STEPS: [Step; 4] = [Step::Hour, Step::Day, Step::Month, Step::Year];
+
+impl Steps {
+    /// Returns the index of the longest step at whose beginnings all moments lie.
+    fn own_step(moments: &[i64]) -> Option<usize> {
+        let begins = |step: Step| moments.iter().all(|one| step.begin(step.of(*one)) == *one);
+        DATE_STEPS.iter().rposition(|step| begins(*step))
+    }
+
+    /// Gives each of the ascending moments its own position, to the minute.
+    fn exact(moments: &[i64]) -> Option<Self> {
+        let own = Self::own_step(moments).and_then(|index| DATE_STEPS.get(index));
+        let (step, parts) = own.map_or((Step::Hour, 60), |step| (*step, 1));
+        Self::by(step, parts, moments).map(|(steps, _)| steps)
+    }
+
+    /// Finds the shortest steps for ascending moments that are neither too many nor mostly empty.
+    fn through(moments: &[i64], places_max: usize) -> Option<Self> {
+        let own = Self::own_step(moments);
+        let mut found = None;
+        for (index, step) in DATE_STEPS.into_iter().enumerate().skip(own.unwrap_or_default()) {
+            let (steps, filled) = Self::by(step, 1, moments)?;
+            if steps.places > places_max && step != Step::Year {
+                continue;
+            }
+            if steps.places < 2 && found.is_some() {
+                break;
+            }
+            found = Some(Self { is_coarser: own != Some(index), ..steps });
+            if filled * 100 >= steps.places * FILLED_PERCENT {
+                break;
+            }
+        }
+        found
+    }
+
+    /// Lays out steps of hours anew for other moments.
+    fn with_hours(self, mut moments: Vec<i64>) -> Option<Self> {
+        moments.sort_unstable();
+        let has_minutes = !self.is_coarser && moments.iter().any(|moment| moment % 3_600 != 0);
+        let (steps, _) = Self::by(Step::Hour, if has_minutes { 60 } else { 1 }, &moments)?;
+        Some(Self { is_coarser: self.is_coarser, ..steps })
+    }
+
+    /// Finds the positions for a step, and how many of them have a moment.
+    fn by(step: Step, parts: i64, moments: &[i64]) -> Option<(Self, usize)> {
+        let first = step.of(moments.first()?.checked_mul(parts)?);
+        let (mut stride, mut last, mut filled) = (0, first, 1);
+        for moment in moments {
+            let number = step.of(moment.checked_mul(parts)?);
+            if number != last {
+                stride = common(stride, number.checked_sub(last)?);
+                filled += 1;
+                last = number;
+            }
+        }
+        let stride = stride.max(1);
+        let places = usize::try_from((last.checked_sub(first)? / stride).checked_add(1)?).ok()?;
+        let (is_coarser, is_quarterly) = (false, false);
+        Some((Self { step, parts, first, stride, places, is_coarser, is_quarterly }, filled))
+    }
+
+    /// Returns the position of one of the moments that the steps were made for.
+    fn place(&self, moment: i64) -> usize {
+        let number = self.step.of(moment * self.parts);
+        usize::try_from((number - self.first) / self.stride).unwrap_or_default()
+    }
+
+    /// Names a position by the moment in which it begins: `2024`, `2024-03`, `2024-K1`,
+    /// `2024-03-05`, `2024-03-05 14:00`. `shift` is added to that moment, in seconds.
+    fn label(&self, place: usize, shift: i64) -> String {
+        let place = i64::try_from(place).unwrap_or_default();
+        let number = self.first + place * self.stride;
+        let moment = self.step.begin(number) / self.parts + shift;
+        let (year, month, day) = date::year_month_day(moment.div_euclid(86_400));
+        match self.step {
+            Step::Month | Step::Year if self.is_quarterly => {
+                format!("{year:04}-K{}", month / 3 + 1)
+            }
+            Step::Number | Step::Year => number.to_string(),
+            Step::Month => format!("{year:04}-{month:02}"),
+            Step::Day => format!("{year:04}-{month:02}-{day:02}"),
+            Step::Hour => {
+                let minutes = moment.rem_euclid(86_400) / 60;
+                format!("{year:04}-{month:02}-{day:02} {:02}:{:02}", minutes / 60, minutes % 60)
+            }
+        }
+    }
+}
+
+/// Returns the greatest common divisor.
+const fn common(mut one: i64, mut other: i64) -> i64 {
+    while other != 0 {
+        (one, other) = (other, one % other);
+    }
+    one.abs()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn labels(moments: &[&str]) -> Vec<String> {
+        let mut moments: Vec<i64> =
+            moments.iter().map(|text| date::value(text, false).unwrap()).collect();
+        moments.sort_unstable();
+        let steps = Steps::through(&moments, 400).unwrap();
+        let places = moments.iter().map(|moment| steps.place(*moment));
+        assert!(places.is_sorted() && steps.place(*moments.last().unwrap()) == steps.places - 1);
+        (0..steps.places).map(|place| steps.label(place, 0)).collect()
+    }
+
+    #[test]
+    fn places_are_as_far_apart_as_what_there_is() {
+        assert_eq!(
+            labels(&["2024M01", "2024M02", "2024M04"]),
+            ["2024-01", "2024-02", "2024-03", "2024-04"]
+        );
+        assert_eq!(labels(&["2023-10", "2024-01", "2024-04"]), ["2023-10", "2024-01", "2024-04"]);
+        assert_eq!(labels(&["2020-W11", "2020-W12"]), ["2020-03-09", "2020-03-16"]);
+        assert_eq!(
+            labels(&["2014-01-01", "2018-01-01", "2026-01-01"]),
+            ["2014", "2018", "2022", "2026"]
+        );
+        let hours = labels(&["2024-03-05 13:00", "2024-03-05 14:00"]);
+        assert_eq!(hours, ["2024-03-05 13:00", "2024-03-05 14:00"]);
+        assert_eq!(labels(&["1969-12-31"]), ["1969-12-31"]);
+    }
+
+    #[test]
+    fn many_moments_are_put_together() {
+        let hours: Vec<String> = (0..24 * 28)
+            .map(|hour| format!("2024-02-{:02} {:02}:00", hour / 24 + 1, hour % 24))
+            .collect();
+        assert_eq!(labels(&hours.iter().map(String::as_str).collect::<Vec<_>>()).len(), 28);
+        // What is there in summer only is by year.
+        let summers: Vec<String> = (2015..2025)
+            .flat_map(|year| {
+                [6, 7, 8].map(|month| format!("{year}-{month:02}-{:02}", year % 9 + 1))
+            })
+            .collect();
+        assert_eq!(labels(&summers.iter().map(String::as_str).collect::<Vec<_>>()).len(), 10);
+    }
+
+    #[test]
+    fn exact_steps_keep_minutes_apart() {
+        let steps = Steps::exact(&[600, 1_200, 4_200]).unwrap();
+        assert_eq!((steps.places, steps.place(4_200), steps.is_coarser), (7, 6, false));
+        assert_eq!(steps.label(6, 0), "1970-01-01 01:10");
+    }
+}

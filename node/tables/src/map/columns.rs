@@ -1,0 +1,121 @@
+//! Finds the columns that may locate a table's rows, by their names and types.
+//!
+//! Invariant: in a combined table, no pair of numbers counts but the trusted position.
+
+use crate::model::column::Column;
+use crate::model::table::Table;
+use crate::specification::columns::{DEVIATIONS, EDITION, LATITUDE, LONGITUDE, ROW};
+use crate::text::kind::Kind;
+
+/// Words for coordinates in the names of columns. Sweden's `x` is often the northing.
+const NORTH: [&str; 11] =
+    ["lat", "latitud", "latitude", "northing", "geoy", "north", "nord", "norr", "n", "y", "x"];
+const EAST: [&str; 13] = [
+    "lon",
+    "lng",
+    "long",
+    "longitud",
+    "longitude",
+    "easting",
+    "geox",
+    "east",
+    "ost",
+    "öst",
+    "e",
+    "x",
+    "y",
+];
+
+/// The words for a northing that mean nothing else.
+const CERTAIN: [&str; 5] = ["lat", "latitud", "latitude", "northing", "geoy"];
+
+/// The most pairs of columns that are tried. Each costs a pass over a sample of the rows.
+const PAIRS_MAX: usize = 12;
+
+/// The columns that locate rows, by their indices.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Columns {
+    /// The checked position of a combined table, and the deviations that explain its absence.
+    Trusted {
+        north: usize,
+        east: usize,
+        deviations: usize,
+    },
+    Pair {
+        north: usize,
+        east: usize,
+        naming: Naming,
+    },
+    Geometry(usize),
+}
+
+/// How surely the names of two columns mean coordinates.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Naming {
+    /// `lat` or `northing`.
+    Certain,
+    /// `north`, which may also be a region.
+    Likely,
+    /// `x` and `y`, which may be anything.
+    Letters,
+}
+
+/// Returns whether a column's name has one of the words. A single letter must stand alone, or
+/// beside a word such as `koordinat`.
+fn is_named(column: &Column, known: &[&str]) -> bool {
+    let name = column.name().trim().to_lowercase();
+    let takes_letter =
+        name.len() == 1 || ["koord", "coord", "sweref"].iter().any(|word| name.contains(word));
+    let mut words = name.split(|character: char| !character.is_alphanumeric());
+    words.any(|word| known.contains(&word) && (word.len() > 1 || takes_letter))
+}
+
+/// Returns whether a column is named like one of two coordinates.
+pub(crate) fn is_coordinate(column: &Column) -> bool {
+    is_named(column, &NORTH) || is_named(column, &EAST)
+}
+
+/// Returns the index of the column with exactly this key.
+pub(super) fn index_of(table: &Table, key: &str) -> Option<usize> {
+    table.columns.iter().position(|column| column.key() == key)
+}
+
+/// Returns whether a table has the rows of many datasets.
+pub(super) fn is_combined(table: &Table) -> bool {
+    [EDITION, ROW, DEVIATIONS].iter().all(|key| index_of(table, key).is_some())
+}
+
+/// Returns the columns that may locate the rows, the most likely first.
+pub(super) fn candidates(table: &Table) -> Vec<Columns> {
+    let geometry = table.columns.iter().position(|column| column.kind == Kind::Geometry);
+    if is_combined(table) {
+        let trusted = || {
+            let (north, east) = (index_of(table, LATITUDE)?, index_of(table, LONGITUDE)?);
+            Some(Columns::Trusted { north, east, deviations: index_of(table, DEVIATIONS)? })
+        };
+        return Vec::from_iter(trusted().or(geometry.map(Columns::Geometry)));
+    }
+    if let Some(index) = geometry {
+        return vec![Columns::Geometry(index)];
+    }
+    let named = |known: &[&str]| -> Vec<(usize, &Column)> {
+        let numbers = table.columns.iter().enumerate().filter(|(_, it)| it.kind == Kind::Number);
+        numbers.filter(|(_, column)| is_named(column, known)).take(PAIRS_MAX).collect()
+    };
+    let (easts, mut pairs) = (named(&EAST), Vec::new());
+    for (north, column) in named(&NORTH) {
+        let naming = if is_named(column, &CERTAIN) {
+            Naming::Certain
+        } else if is_named(column, &["n", "x", "y"]) {
+            Naming::Letters
+        } else {
+            Naming::Likely
+        };
+        let others = easts.iter().filter(|(east, _)| *east != north);
+        pairs.extend(others.map(|(east, _)| (north, *east, naming)));
+    }
+    // The two halves of a position usually stand side by side.
+    pairs.sort_by_key(|(north, east, _)| north.abs_diff(*east));
+    let pairs = pairs.into_iter().take(PAIRS_MAX);
+    pairs.map(|(north, east, naming)| Columns::Pair { north, east, naming }).collect()
+}

@@ -1,0 +1,231 @@
+//! Turns the coordinates of a file into positions in WGS 84, and flags those that cannot be trusted.
+//!
+//! Degrees and SWEREF 99 TM are supported, also mixed in one file. Swapped pairs are turned and
+//! flagged. Other grids, lost minus signs and impossible values are flagged and not placed.
+//!
+//! ```
+//! use dela_tables::locate::{Flag, locate};
+//!
+//! let rows = [(63.83, 20.26), (20.31, 63.79), (7_087_000.0, 1_719_000.0)];
+//! let located = locate(&rows.map(|(north, east)| (Some(north), Some(east))));
+//! assert_eq!(located.positions, [Some((20.26, 63.83)), Some((20.31, 63.79)), None]);
+//! assert_eq!(located.flags, [None, Some(Flag::Swapped), Some(Flag::UnsupportedGrid)]);
+//! ```
+//!
+//! Invariants: the result depends only on the coordinates of the one file, and not on their order.
+//! A row with two plausible readings is not placed, unless the rest of the file decides.
+
+mod degrees;
+mod land;
+mod sweref;
+#[cfg(test)]
+mod tests;
+
+use serde::{Deserialize, Serialize};
+
+use self::degrees::Survey;
+use crate::map::Position;
+use crate::text::sentence::{Sentence, say};
+
+/// The positions of a file's rows.
+#[derive(Debug, Clone, Default, PartialEq)]
+#[non_exhaustive]
+pub struct Located {
+    /// The longitude and latitude of each row, if it can be placed.
+    pub positions: Vec<Option<Position>>,
+    /// The fault of each row, if any. A row without coordinates has no flag.
+    pub flags: Vec<Option<Flag>>,
+    /// The totals.
+    pub summary: Summary,
+}
+
+/// Counts of a file's rows. Each row is placed, unsupported, implausible or missing.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Summary {
+    /// Rows with a position, including the swapped ones.
+    pub placed: u64,
+    /// Rows that were placed after their coordinates were turned.
+    pub swapped: u64,
+    /// Rows in an unsupported coordinate system.
+    pub unsupported: u64,
+    /// Rows with impossible or doubtful coordinates.
+    pub implausible: u64,
+    /// Rows that lack one coordinate or both.
+    pub missing: u64,
+    /// The system of the placed rows: `WGS 84`, `SWEREF 99 TM` or `WGS 84, SWEREF 99 TM`. It is
+    /// empty if no row is placed.
+    pub system: String,
+}
+
+/// A fault in the coordinates of a row.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum Flag {
+    /// The two coordinates are in each other's columns. The row is placed.
+    Swapped,
+    /// The coordinates are in a grid other than SWEREF 99 TM.
+    UnsupportedGrid,
+    /// The coordinates are impossible, or probably wrong.
+    Implausible,
+    /// One of the two coordinates is missing.
+    Incomplete,
+}
+
+impl Flag {
+    /// Returns its name for programs.
+    pub fn code(self) -> &'static str {
+        match self {
+            Self::Swapped => "swapped-coordinates",
+            Self::UnsupportedGrid => "unsupported-grid",
+            Self::Implausible => "implausible-coordinates",
+            Self::Incomplete => "incomplete-coordinates",
+        }
+    }
+
+    /// Returns its explanation for people.
+    pub fn message(self) -> Sentence {
+        match self {
+            Self::Swapped => say(
+                "Koordinaterna står i varandras kolumner. Kartan visar dem i rätt ordning.",
+                "The coordinates are in each other's columns. The map shows them in the right \
+                 order.",
+            ),
+            Self::UnsupportedGrid => say(
+                "Koordinaterna är varken i WGS 84 eller SWEREF 99 TM och visas inte på kartan.",
+                "The coordinates are in neither WGS 84 nor SWEREF 99 TM, and are not on the map.",
+            ),
+            Self::Implausible => say(
+                "Koordinaterna verkar vara fel och visas inte på kartan. Leta efter nollor och \
+                 saknade minustecken eller decimaltecken.",
+                "The coordinates appear to be wrong, and are not on the map. Look for zeros and \
+                 for missing minus signs or decimal marks.",
+            ),
+            Self::Incomplete => say(
+                "Den ena koordinaten saknas, så raden visas inte på kartan.",
+                "One of the coordinates is missing, so the row is not on the map.",
+            ),
+        }
+    }
+}
+
+/// The outcome for a row that has both coordinates.
+#[derive(Debug, Clone, Copy, PartialEq)]
+enum Outcome {
+    AsWritten(Position),
+    Turned(Position),
+    Unplaced(Flag),
+}
+
+/// The kind of coordinates in a row, judged by their size.
+#[derive(Debug, Clone, Copy, PartialEq)]
+enum Pair {
+    Empty,
+    Half,
+    /// Longitude and latitude as written. The latitude may be out of range, if they are swapped.
+    Degrees(Position),
+    /// Metres within the range of SWEREF 99 TM.
+    Sweref(sweref::Point),
+    /// Metres in RT 90, the former Swedish grid.
+    Rt90,
+    OtherGrid,
+    /// One number is too large for degrees, and the other is not.
+    Uneven,
+    Impossible,
+}
+
+impl Pair {
+    fn of(row: (Option<f64>, Option<f64>)) -> Self {
+        let (north, east) = match row {
+            (Some(north), Some(east)) => (north, east),
+            (None, None) => return Self::Empty,
+            _ => return Self::Half,
+        };
+        if !north.is_finite() || !east.is_finite() {
+            return Self::Impossible;
+        }
+        match (north.abs() <= 180.0, east.abs() <= 180.0) {
+            (true, true) => Self::Degrees((east, north)),
+            // Placeholders, such as -9999 in both columns.
+            (false, false) if north.total_cmp(&east).is_eq() => Self::Impossible,
+            (false, false) if sweref::is_rt90(north, east) => Self::Rt90,
+            (false, false) => sweref::Point::of(north, east).map_or(Self::OtherGrid, Self::Sweref),
+            _ => Self::Uneven,
+        }
+    }
+}
+
+/// Locates the rows of one file. Each row is given as written: the latitude or northing, then the
+/// longitude or easting.
+pub fn locate(rows: &[(Option<f64>, Option<f64>)]) -> Located {
+    let pairs: Vec<Pair> = rows.iter().copied().map(Pair::of).collect();
+    let (mut degrees, mut swedish, mut foreign) = (Vec::new(), 0, 0);
+    for pair in &pairs {
+        match pair {
+            Pair::Degrees(position) => degrees.push(*position),
+            Pair::Sweref(point) if point.is_in_sweden() => swedish += 1,
+            Pair::Sweref(_) | Pair::OtherGrid => foreign += 1,
+            _ => {}
+        }
+    }
+    // The edge of a local zone and a mistyped row of another grid both look like SWEREF 99 TM.
+    let is_sweref = swedish > foreign;
+    let is_other_grid = foreign > swedish + degrees.len();
+    let survey = Survey::of(degrees, is_other_grid);
+
+    let mut located = Located::default();
+    let (mut has_degrees, mut has_sweref) = (false, false);
+    for pair in pairs {
+        let outcome = match pair {
+            Pair::Empty => None,
+            Pair::Half => Some(Outcome::Unplaced(Flag::Incomplete)),
+            Pair::Degrees(position) => Some(survey.place(position)),
+            Pair::Sweref(point) if is_sweref => Some(point.place()),
+            Pair::Uneven if !is_other_grid => Some(Outcome::Unplaced(Flag::Implausible)),
+            Pair::Impossible => Some(Outcome::Unplaced(Flag::Implausible)),
+            Pair::Sweref(_) | Pair::Rt90 | Pair::OtherGrid | Pair::Uneven => {
+                Some(Outcome::Unplaced(Flag::UnsupportedGrid))
+            }
+        };
+        if let Some(Outcome::AsWritten(_) | Outcome::Turned(_)) = outcome {
+            has_degrees |= matches!(pair, Pair::Degrees(_));
+            has_sweref |= matches!(pair, Pair::Sweref(_));
+        }
+        located.push(outcome);
+    }
+    let systems = [has_degrees.then_some("WGS 84"), has_sweref.then_some("SWEREF 99 TM")];
+    located.summary.system = systems.into_iter().flatten().collect::<Vec<_>>().join(", ");
+    located
+}
+
+/// Converts one pair whose order is certain, such as a corner of a geometry, from degrees or
+/// SWEREF 99 TM. Returns `None` if it is in neither.
+pub fn convert(north: f64, east: f64) -> Option<Position> {
+    match Pair::of((Some(north), Some(east))) {
+        Pair::Degrees(position) => {
+            (north.abs() <= 90.0 && (north != 0.0 || east != 0.0)).then_some(position)
+        }
+        Pair::Sweref(point) => point.as_written(),
+        _ => None,
+    }
+}
+
+impl Located {
+    fn push(&mut self, outcome: Option<Outcome>) {
+        let (position, flag) = match outcome {
+            Some(Outcome::AsWritten(position)) => (Some(position), None),
+            Some(Outcome::Turned(position)) => (Some(position), Some(Flag::Swapped)),
+            Some(Outcome::Unplaced(flag)) => (None, Some(flag)),
+            None => (None, None),
+        };
+        let summary = &mut self.summary;
+        summary.swapped += u64::from(flag == Some(Flag::Swapped));
+        match (position, flag) {
+            (Some(_), _) => summary.placed += 1,
+            (None, Some(Flag::UnsupportedGrid)) => summary.unsupported += 1,
+            (None, Some(Flag::Implausible)) => summary.implausible += 1,
+            (None, _) => summary.missing += 1,
+        }
+        self.positions.push(position);
+        self.flags.push(flag);
+    }
+}

@@ -1,0 +1,120 @@
+//! Recognises SWEREF 99 TM, the Swedish national grid, and converts it to degrees.
+//!
+//! RT 90 and the twelve local zones of SWEREF 99 have the same northings, so the easting tells them
+//! apart: about 1,500 km in RT 90, 150 km in a local zone and 500 km in SWEREF 99 TM.
+
+use core::ops::RangeInclusive;
+
+use super::{Flag, Outcome, land};
+use crate::map::Position;
+
+const NORTHINGS: RangeInclusive<f64> = 6_050_000.0..=7_700_000.0;
+/// Sweden's westernmost islands are at 266 km, and the local zones end near 250 km.
+const EASTINGS: RangeInclusive<f64> = 255_000.0..=950_000.0;
+const RT90_EASTINGS: RangeInclusive<f64> = 1_200_000.0..=1_900_000.0;
+
+/// Returns whether a pair is in RT 90, in either order.
+pub(super) fn is_rt90(first: f64, second: f64) -> bool {
+    NORTHINGS.contains(&first.max(second)) && RT90_EASTINGS.contains(&first.min(second))
+}
+
+/// A pair within the range of SWEREF 99 TM.
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub(super) struct Point {
+    position: Position,
+    is_swapped: bool,
+}
+
+impl Point {
+    pub(super) fn of(first: f64, second: f64) -> Option<Self> {
+        let (north, east) = (first.max(second), first.min(second));
+        (NORTHINGS.contains(&north) && EASTINGS.contains(&east))
+            .then(|| Self { position: from_sweref99_tm(north, east), is_swapped: first < second })
+    }
+
+    pub(super) fn is_in_sweden(self) -> bool {
+        land::is_in_sweden(self.position)
+    }
+
+    /// Returns its position wherever that is, because a shape may cross the border.
+    pub(super) fn as_written(self) -> Option<Position> {
+        (!self.is_swapped).then_some(self.position)
+    }
+
+    /// Places a point in Sweden or in the seas around it. The grid is not used on land abroad.
+    pub(super) fn place(self) -> Outcome {
+        let is_at_sea = land::is_around_sweden(self.position)
+            && self.position.1 < 62.0
+            && !land::is_land(self.position);
+        if !is_at_sea && !self.is_in_sweden() {
+            Outcome::Unplaced(Flag::Implausible)
+        } else if self.is_swapped {
+            Outcome::Turned(self.position)
+        } else {
+            Outcome::AsWritten(self.position)
+        }
+    }
+}
+
+/// Returns the longitude and latitude of a point in SWEREF 99 TM. It uses Lantmäteriet's formulas
+/// for the Gauss-Krüger projection on the GRS 80 ellipsoid.
+fn from_sweref99_tm(north: f64, east: f64) -> Position {
+    const AXIS: f64 = 6_378_137.0;
+    const FLATTENING: f64 = 1.0 / 298.257_222_101;
+    const SCALE: f64 = 0.9996;
+    const MERIDIAN: f64 = 15.0;
+    const FALSE_EASTING: f64 = 500_000.0;
+    let n = FLATTENING / (2.0 - FLATTENING);
+    let (n2, n3, n4) = (n.powi(2), n.powi(3), n.powi(4));
+    let radius = AXIS / (1.0 + n) * (1.0 + n2 / 4.0 + n4 / 64.0);
+    let (xi, eta) = (north / (SCALE * radius), (east - FALSE_EASTING) / (SCALE * radius));
+    let terms = [
+        n / 2.0 - 2.0 * n2 / 3.0 + 37.0 * n3 / 96.0 - n4 / 360.0,
+        n2 / 48.0 + n3 / 15.0 - 437.0 * n4 / 1_440.0,
+        17.0 * n3 / 480.0 - 37.0 * n4 / 840.0,
+        4_397.0 * n4 / 161_280.0,
+    ];
+    let (mut up, mut across) = (xi, eta);
+    for (term, times) in terms.into_iter().zip([2.0, 4.0, 6.0, 8.0]) {
+        up -= term * (times * xi).sin() * (times * eta).cosh();
+        across -= term * (times * xi).cos() * (times * eta).sinh();
+    }
+    let conformal = (up.sin() / across.cosh()).asin();
+    let longitude = (across.sinh() / up.cos()).atan();
+    let e2 = FLATTENING * (2.0 - FLATTENING);
+    let (e4, e6, e8) = (e2.powi(2), e2.powi(3), e2.powi(4));
+    let sine = conformal.sin();
+    let latitude = conformal
+        + sine
+            * conformal.cos()
+            * (e2 + e4 + e6 + e8 - (7.0 * e4 + 17.0 * e6 + 30.0 * e8) / 6.0 * sine.powi(2)
+                + (224.0 * e6 + 889.0 * e8) / 120.0 * sine.powi(4)
+                - 4_279.0 * e8 / 1_260.0 * sine.powi(6));
+    (MERIDIAN + longitude.to_degrees(), latitude.to_degrees())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_conversion_matches_the_control_points_of_lantmateriet() {
+        for (latitude, longitude, north, east) in [
+            (55.0, 12.75, 6_097_106.672, 356_083.438),
+            (57.0, 19.5, 6_326_392.707, 773_251.054),
+            (59.0, 11.25, 6_546_096.724, 284_626.066),
+            (61.0, 18.75, 6_768_593.345, 702_745.127),
+            (63.0, 12.0, 6_989_134.048, 348_083.148),
+            (65.0, 21.75, 7_225_449.115, 817_833.405),
+            (67.0, 16.5, 7_432_168.174, 565_398.458),
+            (69.0, 21.0, 7_666_089.698, 739_639.195),
+        ] {
+            let found = from_sweref99_tm(north, east);
+            // A millimetre is 1e-8 degrees.
+            assert!(
+                (found.0 - longitude).abs() < 2e-8 && (found.1 - latitude).abs() < 2e-8,
+                "{found:?}"
+            );
+        }
+    }
+}

@@ -1,0 +1,280 @@
+//! Reads the locations of any rows of a table, in bounded memory.
+//!
+//! [`locate`] judges a row by the rest of its file. A table of up to [`MAP_SAMPLE_ROWS`] rows is
+//! judged as a whole. In a larger one, each chunk of rows is judged together with an even sample
+//! that is at least twice its size, so a filter cannot take the evidence away.
+
+use std::io;
+
+use super::columns::{self, Columns, Naming};
+use super::{Position, Shape};
+use crate::limits::{BATCH_BYTES, CELL_BYTES_MAX, MAP_SAMPLE_ROWS};
+use crate::map::coordinates::{Flag, Located, convert, locate};
+use crate::model::column::Column;
+use crate::model::table::Table;
+use crate::query::Batch;
+use crate::store::scan::Scan;
+use crate::store::{QueryError, TableFile};
+
+/// A latitude or northing and a longitude or easting, as written.
+type Pair = (Option<f64>, Option<f64>);
+
+/// The coordinates of a table, ready to be read.
+#[derive(Debug)]
+pub struct Locator<'t> {
+    source: Source<'t>,
+    pub(super) columns: Columns,
+    sample: Vec<Pair>,
+    located: Located,
+    /// Whether the sample has every row.
+    is_whole: bool,
+}
+
+#[derive(Debug, Clone)]
+enum Source<'t> {
+    Stored(TableFile),
+    Loaded(&'t Table),
+}
+
+/// The place of one row, in WGS 84.
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) enum Location {
+    Point {
+        position: Position,
+        is_turned: bool,
+    },
+    Shape {
+        shape: Shape,
+        is_turned: bool,
+    },
+    /// It has no trusted position. A row without coordinates has no flag.
+    Unplaced(Option<Flag>),
+}
+
+impl Location {
+    fn of(position: Option<Position>, flag: Option<Flag>) -> Self {
+        let is_turned = flag == Some(Flag::Swapped);
+        position.map_or(Self::Unplaced(flag), |position| Self::Point { position, is_turned })
+    }
+
+    pub(super) fn vertices(&self) -> usize {
+        let mut count = 0;
+        if let Self::Shape { shape, .. } = self {
+            shape.each_part(&mut |part| count += part.len());
+        }
+        count
+    }
+}
+
+impl Source<'_> {
+    fn scan(&self) -> Scan<'_> {
+        match self {
+            Self::Stored(file) => file.scan(),
+            Self::Loaded(table) => Scan::in_memory(table),
+        }
+    }
+
+    /// Reads some columns of the first of these rows: at least one, and as many as fit a batch.
+    fn read(&self, columns: &[usize], mut rows: &[u32]) -> Result<Batch, QueryError> {
+        let scan = self.scan();
+        loop {
+            let bytes_max = if rows.len() > 1 { BATCH_BYTES } else { CELL_BYTES_MAX };
+            match Batch::read(&scan, columns, rows, bytes_max) {
+                Ok(batch) => return scan.finish(Ok(batch)),
+                Err(fitting) if rows.len() > 1 => {
+                    rows = rows.get(..fitting.max(1)).unwrap_or_default();
+                }
+                Err(_) => return Err(io::Error::from(io::ErrorKind::FileTooLarge).into()),
+            }
+        }
+    }
+}
+
+impl Columns {
+    pub(super) fn indices(self) -> Vec<usize> {
+        match self {
+            Self::Trusted { north, east, deviations } => vec![north, east, deviations],
+            Self::Pair { north, east, .. } => vec![north, east],
+            Self::Geometry(index) => vec![index],
+        }
+    }
+}
+
+/// Returns the coordinates in a batch of [`Columns::indices`]. A geometry's are its first vertex.
+fn pairs(batch: &Table) -> Vec<Pair> {
+    let numbers = |column: &Column| {
+        let numbers = column.numbers();
+        let number = |row| numbers.get(column.code(row) as usize).copied();
+        (0..batch.rows()).map(number).collect::<Vec<_>>()
+    };
+    match batch.columns() {
+        [north, east, ..] => numbers(north).into_iter().zip(numbers(east)).collect(),
+        [geometry] => {
+            let first = |row| Shape::first_position(geometry.value(row));
+            (0..batch.rows()).map(|row| first(row).map(|(x, y)| (y, x)).unzip()).collect()
+        }
+        [] => Vec::new(),
+    }
+}
+
+impl Locator<'static> {
+    /// Finds the coordinates of a stored table. Returns `None` if it has none.
+    pub fn of_file(file: &TableFile) -> Result<Option<Self>, QueryError> {
+        Self::find(&Source::Stored(file.clone()))
+    }
+}
+
+impl<'t> Locator<'t> {
+    /// Finds the coordinates of a table in memory. Returns `None` if it has none.
+    pub fn of_table(table: &'t Table) -> Option<Self> {
+        Self::find(&Source::Loaded(table)).ok().flatten()
+    }
+
+    fn find(source: &Source<'t>) -> Result<Option<Self>, QueryError> {
+        let candidates = columns::candidates(source.scan().table);
+        let mut doubtful: Option<Self> = None;
+        for columns in candidates {
+            let locator = Self::new(source, columns)?;
+            let Columns::Pair { north, east, naming } = columns else { return Ok(Some(locator)) };
+            let summary = &locator.located.summary;
+            if locator.is_convincing(naming) {
+                // Either of `x` and `y` can be the northing, so neither order is a mistake.
+                let is_reversed = naming == Naming::Letters && 2 * summary.swapped > summary.placed;
+                let reversed = Columns::Pair { north: east, east: north, naming };
+                return Ok(Some(if is_reversed { Self::new(source, reversed)? } else { locator }));
+            }
+            let is_better = |other: &Self| summary.placed > other.located.summary.placed;
+            if naming == Naming::Certain && doubtful.as_ref().is_none_or(is_better) {
+                doubtful = Some(locator);
+            }
+        }
+        Ok(doubtful)
+    }
+
+    fn new(source: &Source<'t>, columns: Columns) -> Result<Self, QueryError> {
+        let (rows, mut sample) = (source.scan().rows, Vec::new());
+        if !matches!(columns, Columns::Trusted { .. }) {
+            let step = rows.div_ceil(MAP_SAMPLE_ROWS).max(1);
+            let sampled: Vec<u32> = (0..).take(rows).step_by(step).collect();
+            sample = pairs(source.read(&columns.indices(), &sampled)?.table());
+        }
+        let (located, is_whole) = (locate(&sample), sample.len() == rows);
+        Ok(Self { source: source.clone(), columns, sample, located, is_whole })
+    }
+
+    /// Returns whether most pairs are positions, and in the Nordic countries if the names are vague.
+    fn is_convincing(&self, naming: Naming) -> bool {
+        let is_nordic = |(x, y): &&Position| (54.0..72.0).contains(y) && (4.0..32.0).contains(x);
+        let placed = self.located.positions.iter().flatten();
+        let placed = placed.filter(|it| naming != Naming::Letters || is_nordic(it)).count();
+        let complete = self.sample.iter().filter(|(north, east)| north.and(*east).is_some());
+        placed > 0 && 2 * placed >= complete.count()
+    }
+
+    pub(super) fn scan(&self) -> Scan<'_> {
+        self.source.scan()
+    }
+
+    pub(super) fn read(&self, columns: &[usize], rows: &[u32]) -> Result<Batch, QueryError> {
+        self.source.read(columns, rows)
+    }
+
+    /// Returns the key of the geometry column, if the rows are located by one.
+    pub(crate) fn geometry_key(&self) -> Option<String> {
+        let Columns::Geometry(index) = self.columns else { return None };
+        self.scan().table.columns.get(index).map(|column| column.key().to_owned())
+    }
+
+    /// Returns the most rows that are located at a time.
+    pub(super) fn chunk_rows(&self) -> usize {
+        if self.is_whole || self.sample.is_empty() {
+            MAP_SAMPLE_ROWS
+        } else {
+            self.sample.len().div_ceil(2)
+        }
+    }
+
+    /// Locates the first of these rows, at least one. Also returns the bytes of their geometries.
+    pub(crate) fn locate(&self, rows: &[u32]) -> Result<(Vec<Location>, usize), QueryError> {
+        let rows = rows.get(..self.chunk_rows()).unwrap_or(rows);
+        let batch = self.read(&self.columns.indices(), rows)?;
+        let cells = batch.table();
+        Ok(match cells.columns() {
+            [_, _, deviations] => (trusted(cells, deviations), 0),
+            [geometry] => {
+                let is_foreign = states_other_system(cells);
+                let is_ordered = 2 * self.located.summary.swapped <= self.located.summary.placed;
+                let texts = || (0..cells.rows()).map(|row| geometry.value(row));
+                let judged = self.judge(&batch).into_iter().zip(texts());
+                let shapes =
+                    judged.map(|(first, text)| shape(&first, text, is_foreign, is_ordered));
+                (shapes.collect(), texts().map(str::len).sum())
+            }
+            _ => (self.judge(&batch), 0),
+        })
+    }
+
+    /// Returns the position of each row of a batch.
+    fn judge(&self, batch: &Batch) -> Vec<Location> {
+        let at = |located: &Located, index: usize| {
+            let position = located.positions.get(index).copied().flatten();
+            Location::of(position, located.flags.get(index).copied().flatten())
+        };
+        if self.is_whole {
+            return batch.places().iter().map(|row| at(&self.located, *row as usize)).collect();
+        }
+        let all = [self.sample.as_slice(), &pairs(batch.table())].concat();
+        let located = locate(&all);
+        (self.sample.len()..all.len()).map(|index| at(&located, index)).collect()
+    }
+}
+
+/// Reads the positions of a combined table, which were checked file by file.
+fn trusted(cells: &Table, deviations: &Column) -> Vec<Location> {
+    const FLAGS: [Flag; 4] =
+        [Flag::Swapped, Flag::UnsupportedGrid, Flag::Implausible, Flag::Incomplete];
+    let flag = |text: &str| {
+        let has = |flag: &Flag| text.split("; ").any(|one| one.ends_with(flag.code()));
+        FLAGS.into_iter().find(has)
+    };
+    let flags: Vec<Option<Flag>> = deviations.different().map(flag).collect();
+    let location = |(row, (north, east)): (usize, Pair)| {
+        let position = north.zip(east).and_then(|(north, east)| convert(north, east));
+        Location::of(position, flags.get(deviations.code(row) as usize).copied().flatten())
+    };
+    pairs(cells).into_iter().enumerate().map(location).collect()
+}
+
+/// Returns whether the file states a system that is neither degrees nor SWEREF 99 TM. Stored tables
+/// record that only in the text of their warning.
+fn states_other_system(table: &Table) -> bool {
+    table.warnings().iter().any(|warning| {
+        warning.code == "coordinate-system" && warning.message.english.contains("supports only")
+    })
+}
+
+/// Reads a geometry, given the location of its first vertex. `is_ordered` tells whether the file
+/// has its coordinates in the right order.
+fn shape(first: &Location, text: &str, is_foreign: bool, is_ordered: bool) -> Location {
+    let (is_turned, is_doubted) = match *first {
+        Location::Point { is_turned, .. } => (is_turned, false),
+        Location::Unplaced(Some(Flag::Implausible)) if is_ordered => (false, true),
+        _ => return first.clone(),
+    };
+    // Another UTM zone has the same range of numbers as SWEREF 99 TM.
+    if is_foreign && Shape::first_position(text).is_some_and(|(x, _)| x.abs() > 180.0) {
+        return Location::Unplaced(Some(Flag::UnsupportedGrid));
+    }
+    let to_degrees = |(x, y): Position| {
+        let (north, east) = if is_turned { (x, y) } else { (y, x) };
+        // Outlines that are cut at the antimeridian end a rounding error beyond it.
+        convert(north, if east.abs() < 180.000_001 { east.clamp(-180.0, 180.0) } else { east })
+    };
+    // Lines and polygons are not typed by hand, and may well begin at sea or on a zero meridian.
+    let shape = Shape::parse(text, &to_degrees)
+        .filter(|shape| !(is_doubted && matches!(shape, Shape::Point(_))));
+    shape.map_or(Location::Unplaced(Some(Flag::Implausible)), |shape| Location::Shape {
+        shape,
+        is_turned,
+    })
+}

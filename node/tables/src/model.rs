@@ -1,0 +1,13 @@
+//! Tables in memory: their columns, the inference of types and roles, and the applying of a schema.
+//!
+//! Start with [`Table`](table::Table) and [`Column`](column::Column).
+
+pub(crate) mod apply_schema;
+pub(crate) mod column;
+mod drift;
+pub(crate) mod exact;
+pub(crate) mod grid;
+pub(crate) mod infer;
+pub(crate) mod role;
+pub(crate) mod table;
+pub(crate) mod value;

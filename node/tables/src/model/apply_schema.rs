@@ -1,0 +1,386 @@
+//! Describes a table as a schema, and applies a schema to a table.
+//!
+//! Invariants: applying a table's own schema changes no column. A schema never changes a stored
+//! value. Wherever a schema and a file differ, a `schema-misfit` warning names the difference.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet, VecDeque};
+
+use crate::model::column::Column;
+use crate::model::infer::Stated;
+use crate::model::table::{Table, fold_name, unique_key};
+use crate::schema::{ColumnSchema, Dialect, Meaning, Status, TableSchema};
+use crate::text::kind::{Kind, is_missing};
+use crate::text::sentence::{Sentence, excerpt, is_blank, say};
+use crate::text::warning::Warning;
+
+const MISFIT: &str = "schema-misfit";
+
+impl Table {
+    /// Returns how the table was read. Reading the file by this schema gives the same table.
+    ///
+    /// A column that is empty or in doubt has no type, and a mark that no value depends on is not
+    /// stated, so confirming the schema unchanged settles nothing that the file leaves open.
+    pub fn schema(&self) -> TableSchema {
+        TableSchema {
+            source: self.source.clone(),
+            status: self.status,
+            dialect: self.dialect.clone(),
+            columns: self.columns.iter().map(Column::schema).collect(),
+            primary_key: self.primary_key.clone(),
+            chart: self.chart.clone(),
+            warnings: self.warnings.clone(),
+        }
+    }
+
+    fn apply(&mut self, schema: &TableSchema) {
+        let is_confirmed = schema.status == Status::Confirmed;
+        let is_declared = self.status == Status::Declared;
+        if is_confirmed {
+            self.status = Status::Confirmed;
+        }
+        self.chart = schema.chart.clone();
+        let places = self.match_columns(&schema.columns);
+        let mut stated = vec![None; self.columns.len()];
+        for (one, place) in schema.columns.iter().zip(&places) {
+            if let Some(slot) = place.and_then(|place| stated.get_mut(place)) {
+                *slot = Some(one);
+            }
+        }
+        self.rename_columns(&stated);
+
+        let absent = schema.columns.iter().zip(&places).filter(|(_, place)| place.is_none());
+        self.warn_of_each(MISFIT, absent.map(|(one, _)| absent_column(one)).collect());
+        let (mut new, mut mistyped) = (Vec::new(), Vec::new());
+        for (column, stated) in self.columns.iter_mut().zip(stated) {
+            let Some(stated) = stated else {
+                new.push(new_column(&column.key));
+                continue;
+            };
+            let file_unit = column.units_text();
+            let (stated, changes) = column.without_outdated(stated);
+            let misfits = changes.into_iter().chain(column.apply(&stated).err());
+            mistyped.extend(misfits.map(|why| (column.key.clone(), why)));
+            if is_confirmed || (!is_declared && column.heading.meaning == Meaning::default()) {
+                column.heading.meaning = stated.meaning;
+            }
+            column.file_unit = Some(file_unit).filter(|unit| *unit != column.units_text());
+        }
+        // A schema without columns only gives the dialect or the chart.
+        if !schema.columns.is_empty() {
+            self.warn_of_each(MISFIT, new);
+        }
+        self.warn_of_each(MISFIT, mistyped);
+        if is_confirmed || !schema.primary_key.is_empty() {
+            self.primary_key.clone_from(&schema.primary_key);
+        }
+    }
+
+    /// Returns the index of the table's column for each column of a schema.
+    fn match_columns(&self, stated: &[ColumnSchema]) -> Vec<Option<usize>> {
+        let mut pairs = Pairs::new(stated.len(), self.columns.len());
+        let keys = || self.columns.iter().map(Column::key);
+        let headers = || stated.iter().map(|one| one.header.as_deref().unwrap_or(&one.name));
+        pairs.match_by(headers(), keys());
+        pairs.match_by(headers().map(fold_name), keys().map(fold_name));
+        // The publisher may have given the column its new name in the file too.
+        pairs.match_by(stated.iter().map(|one| fold_name(&one.name)), keys().map(fold_name));
+        if self.columns.iter().all(|column| is_blank(column.name())) {
+            pairs.match_by(0.., 0..);
+        }
+        pairs.places
+    }
+
+    /// Gives columns their names in the schema. If names collide, those in the schema come first.
+    fn rename_columns(&mut self, stated: &[Option<&ColumnSchema>]) {
+        let names = stated.iter().map(|one| one.map(|one| &*one.name).filter(|it| !is_blank(it)));
+        let mut columns: Vec<_> = self.columns.iter_mut().enumerate().zip(names).collect();
+        columns.sort_by_key(|(_, name)| name.is_none());
+        let (mut taken, mut renamed) = (BTreeSet::new(), HashMap::new());
+        for ((index, column), name) in columns {
+            let key = unique_key(name.unwrap_or(&column.key), index, &mut taken);
+            if key != column.key {
+                column.heading.name.clone_from(&key);
+                renamed.insert(column.key.clone(), key.clone());
+                column.header = Some(core::mem::replace(&mut column.key, key));
+            }
+        }
+        let warned = self.warnings.iter_mut().filter_map(|warning| warning.column.as_mut());
+        for key in warned.chain(&mut self.primary_key) {
+            if let Some(new) = renamed.get(key) {
+                key.clone_from(new);
+            }
+        }
+    }
+
+    /// Warns if the primary key names an unknown column, or does not identify each row.
+    fn check_primary_key(&mut self) {
+        if self.primary_key.is_empty() {
+            return;
+        }
+        let mut unknown: BTreeSet<&str> = self.primary_key.iter().map(String::as_str).collect();
+        let columns: Vec<&Column> =
+            self.columns.iter().filter(|column| unknown.remove(column.key())).collect();
+        let warning = if let Some(key) = unknown.first() {
+            let name = excerpt(key);
+            let message = say(
+                format!("Nyckeln har kolumnen ”{name}”, som inte finns i tabellen."),
+                format!("The primary key has the column “{name}”, which the table lacks."),
+            );
+            Some(Warning::new(MISFIT, message).about(key))
+        } else {
+            duplicate_key(&columns, self.rows)
+        };
+        if let Some(warning) = warning {
+            self.warn(warning);
+        }
+    }
+}
+
+impl Column {
+    fn schema(&self) -> ColumnSchema {
+        let is_open = self.notation.doubt.is_some()
+            || (self.kind == Kind::Text
+                && self.different().take(self.ranked as usize).all(is_missing));
+        ColumnSchema {
+            name: self.key.clone(),
+            header: self.header.clone(),
+            title: self.title.clone(),
+            description: self.heading.description.clone(),
+            kind: (!is_open).then_some(self.kind),
+            unit: self.heading.unit.clone(),
+            decimal_comma: self.notation.decimal_comma,
+            month_first: self.notation.month_first,
+            missing_values: self.missing_values.iter().cloned().collect(),
+            file_unit: self
+                .file_unit
+                .clone()
+                .or_else(|| Some(self.units_text()).filter(|it| !it.is_empty())),
+            file_mark: self.only_mark(),
+            maps_to: self.maps_to.clone(),
+            meaning: self.heading.meaning.clone(),
+        }
+    }
+
+    /// Applies everything but the name and the meaning. If most cells do not fit the stated type,
+    /// the type is inferred instead, and the error describes the misfit.
+    fn apply(&mut self, schema: &ColumnSchema) -> Result<(), Sentence> {
+        self.title = schema.title.clone().filter(|title| !is_blank(title));
+        self.maps_to.clone_from(&schema.maps_to);
+        if schema.description.is_some() {
+            self.heading.description.clone_from(&schema.description);
+        }
+        let old_unit = self.heading.unit.clone();
+        if schema.unit.is_some() {
+            self.heading.unit.clone_from(&schema.unit);
+        }
+        let markers = schema.missing_values.iter().filter(|marker| !is_blank(marker));
+        self.missing_values = markers.map(|marker| marker.trim().to_owned()).collect();
+
+        let stated =
+            Stated { decimal_comma: schema.decimal_comma, month_first: schema.month_first };
+        let is_unchanged = self.missing_values.is_empty()
+            && self.heading.unit == old_unit
+            && schema.kind.is_none_or(|kind| kind == self.kind && self.notation.doubt.is_none())
+            && stated.decimal_comma.is_none_or(|it| Some(it) == self.notation.decimal_comma)
+            && stated.month_first.is_none_or(|it| Some(it) == self.notation.month_first);
+        if is_unchanged {
+            return Ok(());
+        }
+        let mut tally = self.tally(self.unit());
+        let currency = tally.currency().filter(|_| schema.kind == Some(Kind::Number));
+        if let Some(currency) = currency.filter(|_| self.heading.unit.is_none()) {
+            self.heading.unit = Some(currency.to_owned());
+            tally = self.tally(Some(currency));
+        }
+        let fitted = match schema.kind {
+            Some(kind) => tally.fit(kind, self.clues, stated).ok_or(kind),
+            None => Ok(tally.infer(&self.heading, self.clues, stated)),
+        };
+        let typing =
+            fitted.unwrap_or_else(|_| tally.infer(&self.heading, self.clues, Stated::default()));
+        let keeps_order = (typing.kind, typing.notation.writing()) == (self.kind, self.writing)
+            && !self.different().any(|text| self.missing_values.contains(text.trim()))
+            && (self.kind != Kind::Number || self.heading.unit == old_unit);
+        if keeps_order {
+            self.set_notation(typing);
+        } else {
+            self.set_type(typing);
+        }
+        fitted.map(drop).map_err(|kind| mistyped_column(self, kind))
+    }
+}
+
+/// Matches schemas to the tables of a file.
+fn pairs(tables: &[Table], schemas: &[TableSchema]) -> Pairs {
+    let mut pairs = Pairs::new(schemas.len(), tables.len());
+    pairs.match_by(schemas.iter().map(|one| &*one.source), tables.iter().map(Table::source));
+    // The sheet or member of the next edition often has another name.
+    let is_for_any = matches!(schemas, [only] if only.source.is_empty());
+    if pairs.places.iter().all(Option::is_none) && (schemas.len() == tables.len() || is_for_any) {
+        pairs.match_by(0.., 0..);
+    }
+    pairs
+}
+
+/// Returns the schemas with the sources of their tables, if a table with another name was read
+/// without its dialect and must be read again.
+pub(crate) fn renamed(tables: &[Table], schemas: &[TableSchema]) -> Option<Vec<TableSchema>> {
+    let (mut renamed, mut is_needed) = (schemas.to_vec(), false);
+    for (schema, place) in renamed.iter_mut().zip(pairs(tables, schemas).places) {
+        let table = place.and_then(|place| tables.get(place));
+        if let Some(table) = table.filter(|table| table.source != schema.source) {
+            is_needed |= schema.dialect != Dialect::default();
+            schema.source.clone_from(&table.source);
+        }
+    }
+    is_needed.then_some(renamed)
+}
+
+/// Applies schemas to the tables of a file, puts the tables in the order of the schemas, and adds
+/// the warnings about their columns.
+pub(crate) fn all(tables: Vec<Table>, schemas: &[TableSchema]) -> Vec<Table> {
+    let pairs = pairs(&tables, schemas);
+    let mut unmatched: Vec<Option<Table>> = tables.into_iter().map(Some).collect();
+    let (mut tables, mut absent) = (Vec::new(), Vec::new());
+    for (schema, place) in schemas.iter().zip(pairs.places) {
+        if let Some(mut table) = place.and_then(|place| unmatched.get_mut(place)?.take()) {
+            table.apply(schema);
+            tables.push(table);
+        } else {
+            absent.push(schema.source.as_str());
+        }
+    }
+    tables.extend(unmatched.into_iter().flatten());
+    if let Some(first) = tables.first_mut().filter(|_| !absent.is_empty()) {
+        first.warn(absent_tables(&absent));
+    }
+    for table in &mut tables {
+        table.check_primary_key();
+        table.warn_of_columns();
+    }
+    tables
+}
+
+/// A one-to-one matching of the items of a schema to those of a file.
+struct Pairs {
+    /// For each item of the schema, the index of its item in the file.
+    places: Vec<Option<usize>>,
+    is_taken: Vec<bool>,
+}
+
+impl Pairs {
+    fn new(stated: usize, found: usize) -> Self {
+        Self { places: vec![None; stated], is_taken: vec![false; found] }
+    }
+
+    /// Matches the remaining items whose keys are equal, in order.
+    fn match_by<K: Ord>(
+        &mut self,
+        stated: impl Iterator<Item = K>,
+        found: impl Iterator<Item = K>,
+    ) {
+        if self.places.iter().all(Option::is_some) {
+            return;
+        }
+        let mut free: BTreeMap<K, VecDeque<_>> = BTreeMap::new();
+        for ((index, is_taken), key) in self.is_taken.iter_mut().enumerate().zip(found) {
+            if !*is_taken {
+                free.entry(key).or_default().push_back((index, is_taken));
+            }
+        }
+        for (place, key) in self.places.iter_mut().zip(stated).filter(|(it, _)| it.is_none()) {
+            if let Some((index, is_taken)) = free.get_mut(&key).and_then(VecDeque::pop_front) {
+                (*place, *is_taken) = (Some(index), true);
+            }
+        }
+    }
+}
+
+/// Returns a warning if several rows have the same cells in all these columns.
+fn duplicate_key(columns: &[&Column], rows: usize) -> Option<Warning> {
+    // Each column splits the groups of equal rows. Rows in its empty tail stay in their group, so
+    // the work is proportional to the stored cells.
+    let mut groups = vec![0_usize; rows];
+    let mut count = 0;
+    for column in columns {
+        let mut split = HashMap::new();
+        let cells = groups.iter_mut().zip(&column.codes);
+        for (group, code) in cells.filter(|(_, code)| **code != column.rest) {
+            *group = *split.entry((*group, *code)).or_insert_with(|| {
+                count += 1;
+                count
+            });
+        }
+    }
+    let mut seen = HashSet::new();
+    let mut repeated = groups.iter().enumerate().filter(|(_, group)| !seen.insert(**group));
+    let (row, _) = repeated.next()?;
+    let count = repeated.count() + 1;
+    let list = |texts: Vec<&str>| excerpt(&texts.join(", "));
+    let names = list(columns.iter().map(|column| column.key()).collect());
+    let example = list(columns.iter().map(|column| column.value(row)).collect());
+    let message = say(
+        format!(
+            "Nyckeln ”{names}” är inte unik: den upprepas på {count} av raderna, till exempel \
+             ”{example}”."
+        ),
+        format!(
+            "The primary key “{names}” is not unique: it is repeated in {count} of the rows, for \
+             example “{example}”."
+        ),
+    );
+    let warning = Warning::new("duplicate-key", message);
+    Some(if let [column] = columns { warning.about(column.key()) } else { warning })
+}
+
+fn absent_column(column: &ColumnSchema) -> (String, Sentence) {
+    let name = excerpt(column.header.as_deref().unwrap_or(&column.name));
+    let message = say(
+        format!("Kolumnen ”{name}” väntades men saknas i filen."),
+        format!("The column “{name}” was expected but is missing from the file."),
+    );
+    (column.name.clone(), message)
+}
+
+fn new_column(key: &str) -> (String, Sentence) {
+    let name = excerpt(key);
+    let message = say(
+        format!("Kolumnen ”{name}” finns i filen men väntades inte."),
+        format!("The column “{name}” is in the file but was not expected."),
+    );
+    (key.to_owned(), message)
+}
+
+fn mistyped_column(column: &Column, kind: Kind) -> Sentence {
+    let name = excerpt(column.key());
+    let (swedish, english) = match kind {
+        Kind::Number => ("tal", "numbers"),
+        Kind::Date => ("datum", "dates"),
+        Kind::Boolean => ("ja eller nej", "yes or no"),
+        Kind::Geometry => ("geometrier", "geometries"),
+        Kind::Text | Kind::Code => ("text", "text"),
+    };
+    say(
+        format!(
+            "De flesta cellerna i kolumnen ”{name}” är inte {swedish} skrivna på väntat \
+             sätt. Kolumnens typ har därför bestämts av innehållet."
+        ),
+        format!(
+            "Most cells of the column “{name}” are not {english} written in the expected way. \
+             Its type was inferred from the cells instead."
+        ),
+    )
+}
+
+fn absent_tables(sources: &[&str]) -> Warning {
+    let names = excerpt(&sources.join(", "));
+    let message = if sources.iter().all(|source| source.is_empty()) {
+        say("Filen har färre tabeller än väntat.", "The file has fewer tables than expected.")
+    } else {
+        say(
+            format!("Väntade tabeller saknas i filen: ”{names}”."),
+            format!("Expected tables are missing from the file: “{names}”."),
+        )
+    };
+    Warning::new(MISFIT, message)
+}

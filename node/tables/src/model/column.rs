@@ -1,0 +1,389 @@
+//! A dictionary-encoded column: each distinct value is stored once, and each row holds an index.
+//!
+//! Invariants: the dictionary holds the values of the column's kind in sort order, then the odd
+//! values, then the missing ones, so rows are sorted and compared by small integers. Each value is
+//! stored exactly as written.
+
+use core::cmp::{Ordering, Reverse};
+use core::hint::black_box;
+use core::ops::Range;
+use std::collections::BTreeSet;
+
+use crate::model::infer::{Clues, Notation, Tally, Typing};
+use crate::schema::Meaning;
+use crate::text::kind::{Kind, Writing, is_missing, rank};
+use crate::text::order::Keyed;
+use crate::text::sentence::{is_blank, trim};
+use crate::text::{number, order};
+
+/// Texts, one after the other.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct Values {
+    pub(crate) text: String,
+    /// Where each ends.
+    pub(crate) ends: Vec<u32>,
+}
+
+impl Values {
+    pub(crate) fn len(&self) -> u32 {
+        u32::try_from(self.ends.len()).unwrap_or(u32::MAX)
+    }
+
+    /// Returns a text; an empty one for a number that is not there.
+    #[inline]
+    pub(crate) fn text(&self, number: u32) -> &str {
+        self.text.get(self.range(number)).unwrap_or_default()
+    }
+
+    /// Returns the bytes of a text, which is quicker.
+    #[inline]
+    pub(crate) fn bytes(&self, number: u32) -> &[u8] {
+        self.text.as_bytes().get(self.range(number)).unwrap_or_default()
+    }
+
+    #[inline]
+    fn range(&self, number: u32) -> Range<usize> {
+        let end_of = |number: u32| self.ends.get(number as usize).copied().unwrap_or(0) as usize;
+        number.checked_sub(1).map_or(0, end_of)..end_of(number)
+    }
+
+    /// Returns the texts with these numbers, of which none is repeated.
+    fn select(&self, numbers: &[u32]) -> Self {
+        /// The texts are far apart in memory. Loading this many at once saves most of the waiting.
+        const AT_ONCE: usize = 256;
+        let text = String::with_capacity(self.text.len());
+        let mut selected = Self { text, ends: Vec::with_capacity(numbers.len()) };
+        let mut ranges = Vec::new();
+        for numbers in numbers.chunks(AT_ONCE) {
+            ranges.extend(numbers.iter().map(|number| self.range(*number)));
+            let byte = |at: usize| self.text.as_bytes().get(at).copied().unwrap_or_default();
+            black_box(
+                ranges.iter().fold(0, |sum, range| sum ^ byte(range.start) ^ byte(range.end)),
+            );
+            for range in ranges.drain(..) {
+                selected.add(self.text.get(range).unwrap_or_default());
+            }
+        }
+        selected
+    }
+
+    /// Adds a text, unless there is no more room for its end.
+    #[inline]
+    pub(crate) fn add(&mut self, text: &str) -> Option<u32> {
+        let number = self.len();
+        let end = u32::try_from(self.text.len() + text.len()).ok()?;
+        self.text.push_str(text);
+        self.ends.push(end);
+        Some(number)
+    }
+}
+
+/// The number of no value, whose text is empty.
+const NONE: u32 = u32::MAX;
+
+/// A column of a table.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Column {
+    pub(crate) heading: Heading,
+    pub(crate) key: String,
+    pub(crate) kind: Kind,
+    pub(crate) writing: Writing,
+    pub(crate) values: Values,
+    /// For each row up to the last with a value the number of its value. A few long rows
+    /// among many short ones take no memory for those.
+    pub(crate) codes: Vec<u32>,
+    /// The number of the empty value, which all later rows have.
+    pub(crate) rest: u32,
+    /// How many values have a place in the column's order.
+    pub(crate) ranked: u32,
+    /// How many odd values follow the ranked ones. The remaining values are missing.
+    pub(crate) odd: u32,
+    pub(crate) notation: Notation,
+    /// The evidence from the rest of the table, kept for when a schema changes the type.
+    pub(crate) clues: Clues,
+    /// The key that the reader gave it, if a schema has renamed it.
+    pub(crate) header: Option<String>,
+    pub(crate) title: Option<String>,
+    /// See [`ColumnSchema::maps_to`](crate::schema::ColumnSchema::maps_to).
+    pub(crate) maps_to: Option<String>,
+    /// The unit in the file, if a schema has replaced it.
+    pub(crate) file_unit: Option<String>,
+    /// The markers for missing values that a schema adds to the usual ones.
+    pub(crate) missing_values: BTreeSet<String>,
+}
+
+/// What stands above a column, or is said of it.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct Heading {
+    pub(crate) name: String,
+    pub(crate) unit: Option<String>,
+    pub(crate) description: Option<String>,
+    /// What the column means, where the file or a schema says so.
+    pub(crate) meaning: Meaning,
+    /// The type that the file declares, if it does.
+    pub(crate) declared: Option<Kind>,
+}
+
+impl Column {
+    /// Returns its name in the file or the schema, which may be empty.
+    pub fn name(&self) -> &str {
+        &self.heading.name
+    }
+
+    /// Returns the name by which it is asked for: on one line, and no other column's.
+    pub fn key(&self) -> &str {
+        &self.key
+    }
+
+    /// Returns its name for people, if a schema gives one.
+    pub fn title(&self) -> Option<&str> {
+        self.title.as_deref()
+    }
+
+    /// Returns what its values are.
+    pub const fn kind(&self) -> Kind {
+        self.kind
+    }
+
+    /// Returns in what its numbers are measured, where the file says so.
+    pub fn unit(&self) -> Option<&str> {
+        self.heading.unit.as_deref().filter(|unit| !unit.is_empty())
+    }
+
+    /// Returns what it means, as far as the file or a schema says so.
+    pub const fn meaning(&self) -> &Meaning {
+        &self.heading.meaning
+    }
+
+    /// Returns what the file says of it.
+    pub fn description(&self) -> Option<&str> {
+        self.heading.description.as_deref().filter(|text| !text.is_empty())
+    }
+
+    /// Returns its value in a row, to the letter; an empty one beyond the last row.
+    pub fn value(&self, row: usize) -> &str {
+        self.values.text(self.code(row))
+    }
+
+    /// Returns the number of its value in a row.
+    #[inline]
+    pub(crate) fn code(&self, row: usize) -> u32 {
+        self.codes.get(row).copied().unwrap_or(self.rest)
+    }
+
+    /// Returns the sort key of the value with this code: an amount, or seconds since 1970. Odd and
+    /// missing values have none.
+    pub(crate) fn number(&self, code: u32) -> Option<f64> {
+        if code < self.ranked { self.parse(self.values.text(code), self.writing) } else { None }
+    }
+
+    /// Parses a text as a value of the column's kind. A number may have the column's unit.
+    pub(crate) fn parse(&self, text: &str, writing: Writing) -> Option<f64> {
+        let unit = self.unit().filter(|_| self.kind == Kind::Number);
+        rank(number::without_unit(text, unit), self.kind, writing)
+    }
+
+    /// Returns whether a cell is odd, as `<0,5` is among numbers: it is neither a value of the
+    /// column's kind, nor blank, nor a marker for a missing value.
+    pub fn is_odd(&self, value: &str) -> bool {
+        self.classify(value) == Cell::Odd
+    }
+
+    /// Returns how many rows have an [odd](Column::is_odd) cell.
+    pub fn odd_cells(&self) -> usize {
+        let odd = self.odd_codes();
+        if odd.is_empty() { 0 } else { self.codes.iter().filter(|code| odd.contains(code)).count() }
+    }
+
+    /// Returns the codes of the odd values.
+    pub(crate) const fn odd_codes(&self) -> Range<u32> {
+        self.ranked..self.ranked + self.odd
+    }
+
+    /// Returns the distinct cells that stand for a missing value, including blank ones.
+    pub(crate) fn missing_markers(&self) -> Vec<&str> {
+        (self.odd_codes().end..self.values.len()).map(|code| self.values.text(code)).collect()
+    }
+
+    #[inline]
+    fn is_stated_missing(&self, text: &str) -> bool {
+        !self.missing_values.is_empty() && self.missing_values.contains(trim(text))
+    }
+
+    fn classify(&self, text: &str) -> Cell {
+        if is_blank(text) || self.is_stated_missing(text) {
+            return Cell::Missing;
+        }
+        if !self.kind.has_ranks() {
+            return Cell::Ranked(0.0);
+        }
+        // 0,5 and 50 % cannot be compared.
+        let has_same_scale = trim(text).ends_with('%') == self.notation.is_percent;
+        match self.parse(text, self.writing) {
+            Some(rank) if has_same_scale => Cell::Ranked(rank),
+            _ if is_missing(text) => Cell::Missing,
+            _ => Cell::Odd,
+        }
+    }
+
+    /// Returns a cell as a plain number, if it is a value in a column of numbers.
+    pub(crate) fn plain_number(&self, text: &str) -> Option<String> {
+        let is_number = self.kind == Kind::Number
+            && !self.is_stated_missing(text)
+            && (self.odd == 0 || !self.is_odd(text));
+        let bare = is_number.then(|| number::without_unit(text, self.unit()))?;
+        number::plain(bare, self.writing.decimal_comma)
+    }
+
+    /// Returns each of its different values once, in the column's order.
+    pub fn different(&self) -> impl Iterator<Item = &str> {
+        (0..self.values.len()).map(|number| self.values.text(number))
+    }
+
+    /// Makes a column that is not ready for use until [`Column::set_type`] has sorted it.
+    ///
+    /// The first of `values` is the empty one. `has_empty_tail` tells whether empty rows follow
+    /// those that have codes.
+    pub(crate) fn unsorted(
+        heading: Heading,
+        values: Values,
+        codes: Vec<u32>,
+        has_empty_tail: bool,
+    ) -> Self {
+        Self {
+            heading,
+            key: String::new(),
+            kind: Kind::Text,
+            writing: Writing::default(),
+            values,
+            codes,
+            rest: if has_empty_tail { 0 } else { NONE },
+            ranked: 0,
+            odd: 0,
+            notation: Notation::default(),
+            clues: Clues::default(),
+            header: None,
+            file_unit: None,
+            title: None,
+            maps_to: None,
+            missing_values: BTreeSet::new(),
+        }
+    }
+
+    /// Returns the code and text of each value in use, and how many rows have it. The empty tail
+    /// counts as one row.
+    fn used(&self) -> impl Iterator<Item = (u32, &str, usize)> {
+        let mut rows_with = vec![0_u32; self.values.ends.len()];
+        for code in self.codes.iter().chain([&self.rest]) {
+            if let Some(rows) = rows_with.get_mut(*code as usize) {
+                *rows += 1;
+            }
+        }
+        let used = (0..).zip(rows_with).filter(|(_, rows)| *rows > 0);
+        used.map(|(code, rows)| (code, self.values.text(code), rows as usize))
+    }
+
+    /// Counts the cells of each kind, reading numbers without this unit.
+    pub(crate) fn tally(&self, unit: Option<&str>) -> Tally {
+        let mut tally = Tally::default();
+        for (_, text, rows) in self.used() {
+            if !self.is_stated_missing(text) {
+                tally.add(text, unit, rows);
+            }
+        }
+        tally
+    }
+
+    /// Sets the type, sorts the dictionary by it and drops unused values.
+    pub(crate) fn set_type(&mut self, typing: Typing) {
+        self.set_notation(typing);
+        let order;
+        (order, self.ranked, self.odd) = self.sort_order();
+        let mut new_codes = vec![NONE; self.values.ends.len()];
+        for (code, new) in order.iter().zip(0..) {
+            if let Some(code) = new_codes.get_mut(*code as usize) {
+                *code = new;
+            }
+        }
+        for code in self.codes.iter_mut().chain([&mut self.rest]) {
+            *code = new_codes.get(*code as usize).copied().unwrap_or(NONE);
+        }
+        self.values = self.values.select(&order);
+    }
+
+    /// Sets a type that leaves the order of the dictionary as it is.
+    pub(crate) fn set_notation(&mut self, Typing { kind, notation }: Typing) {
+        (self.kind, self.writing, self.notation) = (kind, notation.writing(), notation);
+        if notation.is_percent {
+            self.heading.unit.get_or_insert_with(|| "%".to_owned());
+        }
+    }
+
+    /// Returns the codes in use in sort order, and the numbers of ranked and odd values.
+    fn sort_order(&self) -> (Vec<u32>, u32, u32) {
+        let (mut order, mut odd, mut missing) = (Vec::new(), Vec::new(), Vec::new());
+        let mut ranks = Vec::new();
+        order.reserve_exact(self.values.ends.len());
+        ranks.reserve_exact(if self.kind.has_ranks() { self.values.ends.len() } else { 0 });
+        for (code, text, _) in self.used() {
+            match self.classify(text) {
+                Cell::Ranked(rank) if self.kind.has_ranks() => ranks.push(Keyed::new(rank, code)),
+                Cell::Ranked(_) => order.push(code),
+                Cell::Odd => odd.push(code),
+                Cell::Missing => missing.push(code),
+            }
+        }
+        let text = |code: u32| self.values.text(code);
+        match self.kind {
+            Kind::Text | Kind::Code => order::sort_texts(&mut order, text),
+            Kind::Geometry => order.sort_unstable_by_key(|code| text(*code)),
+            Kind::Number => {
+                let exact = |code| (self.exact(text(code), self.writing), text(code));
+                order.extend(order::by_rank(ranks, exact));
+            }
+            Kind::Date | Kind::Boolean => order.extend(order::by_rank(ranks, text)),
+        }
+        order::sort_texts(&mut odd, text);
+        // The empty value is the very last.
+        missing.sort_unstable_by_key(|code| Reverse(text(*code)));
+        let count = |length: usize| u32::try_from(length).unwrap_or(u32::MAX);
+        let (ranked_count, odd_count) = (count(order.len()), count(odd.len()));
+        order.extend(odd.into_iter().chain(missing));
+        (order, ranked_count, odd_count)
+    }
+
+    /// Compares two cells in the order of the dictionary.
+    pub(crate) fn compare_cells(&self, one: &str, other: &str) -> Ordering {
+        if one == other {
+            return Ordering::Equal;
+        }
+        let order = match (self.classify(one), self.classify(other)) {
+            (Cell::Ranked(first), Cell::Ranked(second)) => match self.kind {
+                Kind::Text | Kind::Code => order::compare(one, other),
+                Kind::Number => first.total_cmp(&second).then_with(|| {
+                    self.exact(one, self.writing).cmp(&self.exact(other, self.writing))
+                }),
+                Kind::Date | Kind::Boolean | Kind::Geometry => first.total_cmp(&second),
+            },
+            (Cell::Odd, Cell::Odd) => order::compare(one, other),
+            (Cell::Missing, Cell::Missing) => other.cmp(one),
+            (Cell::Ranked(_), _) | (_, Cell::Missing) => Ordering::Less,
+            (_, Cell::Ranked(_)) | (Cell::Missing, _) => Ordering::Greater,
+        };
+        order.then_with(|| one.cmp(other))
+    }
+
+    /// Returns whether no row has a value.
+    pub(crate) fn is_empty(&self) -> bool {
+        self.different().all(is_blank)
+    }
+}
+
+/// How a cell relates to the kind of its column.
+#[derive(Debug, Clone, Copy, PartialEq)]
+enum Cell {
+    /// A value of the kind, with its sort key. All texts have the key 0.
+    Ranked(f64),
+    Odd,
+    Missing,
+}

@@ -1,0 +1,70 @@
+//! Detects that a file has another unit or decimal mark than the one that its schema was made from.
+//!
+//! Such cells still parse, so without this check they would be shown a thousand times too large.
+
+use std::collections::BTreeSet;
+
+use crate::model::column::Column;
+use crate::schema::ColumnSchema;
+use crate::text::kind::Kind;
+use crate::text::sentence::{Sentence, excerpt, say};
+
+impl Column {
+    /// Returns its unit, or the distinct units of its values.
+    pub(super) fn units_text(&self) -> String {
+        let of_values = self.heading.meaning.units.values().map(String::as_str);
+        let units: BTreeSet<&str> = of_values.chain(self.unit()).collect();
+        Vec::from_iter(units).join(", ")
+    }
+
+    /// Returns the comma or the point, if its cells have just one of them.
+    fn sole_punctuation(&self) -> Option<char> {
+        let numbers =
+            || self.different().filter(|text| text.contains(|it: char| it.is_ascii_digit()));
+        let marks = [',', '.'].into_iter().filter(|mark| self.values.text.contains(*mark));
+        let mut used = marks.filter(|mark| numbers().any(|it| it.contains(*mark)));
+        used.next().filter(|_| used.next().is_none())
+    }
+
+    pub(super) fn only_mark(&self) -> Option<char> {
+        (self.kind == Kind::Number).then(|| self.sole_punctuation()).flatten()
+    }
+
+    /// Returns a schema without the statements that this file has outdated, and describes those.
+    pub(super) fn without_outdated(&self, schema: &ColumnSchema) -> (ColumnSchema, Vec<Sentence>) {
+        let (mut schema, mut changes) = (schema.clone(), Vec::new());
+        let (name, unit) = (excerpt(self.key()), self.units_text());
+        if let Some(old) = schema.file_unit.clone().filter(|old| *old != unit)
+            && (unit.is_empty() || schema.unit.as_ref() != Some(&unit))
+        {
+            schema.unit = None;
+            schema.meaning.units.clone_from(&self.heading.meaning.units);
+            let [old, unit] =
+                [&old, &unit].map(|it| excerpt(if it.is_empty() { "–" } else { it }));
+            changes.push(say(
+                format!(
+                    "Kolumnen ”{name}” har enheten ”{unit}” i filen. Tidigare var den ”{old}”."
+                ),
+                format!("The column “{name}” has the unit “{unit}” in the file. It was “{old}”."),
+            ));
+        }
+        let grouping = schema.decimal_comma.map(|is_comma| if is_comma { '.' } else { ',' });
+        if let Some((old, new)) = schema.file_mark.zip(grouping)
+            && old != new
+            && self.sole_punctuation() == Some(new)
+        {
+            (schema.kind, schema.decimal_comma) = (None, None);
+            changes.push(say(
+                format!(
+                    "Talen i kolumnen ”{name}” är skrivna med ”{new}”, men decimaltecknet var \
+                     tidigare ”{old}”. Kontrollera om ”{new}” avskiljer decimaler eller tusental."
+                ),
+                format!(
+                    "The numbers in the column “{name}” are written with “{new}”, but the decimal \
+                     mark was “{old}”. Check whether “{new}” separates decimals or thousands."
+                ),
+            ));
+        }
+        (schema, changes)
+    }
+}

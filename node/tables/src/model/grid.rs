@@ -1,0 +1,443 @@
+//! The raw rows of a file, before they are classified as titles, headers, data or notes.
+//!
+//! Invariants: memory use is proportional to the size of the file. Each distinct value in a column
+//! is stored once, and cells after a column's last value take no space. Values are stored in Unicode
+//! normalisation form C, without NUL padding.
+
+mod block;
+mod index;
+
+use core::ops::Range;
+use std::borrow::Cow;
+
+use unicode_normalization::{UnicodeNormalization as _, is_nfc};
+
+use crate::limits::{CELLS_MAX, CELLS_PER_BYTE_MAX, COLUMNS_MAX, VALUE_BYTES_MAX};
+use crate::model::column::Values;
+use crate::text::sentence::is_blank;
+pub(crate) use block::Block;
+use block::Run;
+use index::{Index, Vacancy};
+
+/// A column while rows are added.
+#[derive(Debug, Default)]
+pub(crate) struct Draft {
+    pub(crate) values: Values,
+    known: Index,
+    /// The latest values, if they are not in `known` yet.
+    run: Option<Run>,
+    /// For each row up to the last with a value the number of its value.
+    pub(crate) codes: Vec<u32>,
+    /// In a format with typed cells: whether a cell of type text begins like a number.
+    pub(crate) has_numbers_as_text: bool,
+}
+
+/// What the format of a file says about the decimal marks in it.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) enum Marks {
+    /// Text with tabs or bars between its cells, where both marks are usual.
+    Unknown,
+    /// Text with semicolons between its cells, or with one column, where a decimal comma is usual.
+    CommaLikely,
+    /// Text with commas between its cells, where a decimal point is usual.
+    PointLikely,
+    /// Cells are typed, and the reader writes numbers with a decimal point. Nothing is known
+    /// about a column that [has numbers as text](Draft::has_numbers_as_text).
+    #[default]
+    Typed,
+}
+
+/// The number of the empty value in every draft.
+const EMPTY: u32 = 0;
+
+/// Removes NUL padding, and composes letters such as `A` followed by a combining ring.
+#[inline]
+pub(crate) fn normalise(text: &str) -> Cow<'_, str> {
+    /// The first byte of U+0300 in UTF-8. Text of lower characters is always composed.
+    const FIRST_COMBINING: u8 = 0xcc;
+    let is_plain = |byte: u8| (1..FIRST_COMBINING).contains(&byte);
+    // Without an early exit, the loop compiles to vector instructions.
+    if text.bytes().fold(true, |are_plain, byte| are_plain & is_plain(byte)) {
+        return Cow::Borrowed(text);
+    }
+    normalise_any(text)
+}
+
+fn normalise_any(text: &str) -> Cow<'_, str> {
+    let mut text = text.trim_start_matches('\0');
+    if text.trim_end_matches(' ').ends_with('\0') {
+        text = text.trim_end_matches(['\0', ' ']);
+    }
+    if is_nfc(text) { Cow::Borrowed(text) } else { Cow::Owned(text.nfc().collect()) }
+}
+
+impl Draft {
+    fn new() -> Self {
+        let mut draft = Self::default();
+        draft.number("");
+        draft
+    }
+
+    /// Returns the number of a value, and adds it if it is new.
+    pub(crate) fn number(&mut self, text: &str) -> u32 {
+        self.end_run();
+        self.number_hashed(self.known.hash(text), text)
+    }
+
+    #[inline]
+    fn number_hashed(&mut self, hash: u32, text: &str) -> u32 {
+        // A known value is normalised already.
+        match self.known.find(hash, text, &self.values) {
+            Ok(number) => number,
+            Err(vacancy) => match normalise(text) {
+                Cow::Borrowed(same) if same.len() == text.len() => self.add(vacancy, text),
+                normalised => self.number_normalised(&normalised),
+            },
+        }
+    }
+
+    #[cold]
+    fn number_normalised(&mut self, text: &str) -> u32 {
+        let found = self.known.find(self.known.hash(text), text, &self.values);
+        found.unwrap_or_else(|vacancy| self.add(vacancy, text))
+    }
+
+    #[inline]
+    fn add(&mut self, vacancy: Vacancy, text: &str) -> u32 {
+        let Some(number) = self.values.add(text) else { return EMPTY };
+        self.known.insert(vacancy, number);
+        number
+    }
+
+    pub(crate) fn code(&self, row: usize) -> u32 {
+        self.codes.get(row).copied().unwrap_or(EMPTY)
+    }
+
+    pub(crate) fn text(&self, row: usize) -> &str {
+        self.values.text(self.code(row))
+    }
+
+    /// Keeps only some rows, which are in ascending order. Returns whether empty rows follow those
+    /// that have codes.
+    pub(crate) fn keep_rows(&mut self, rows: &[usize]) -> bool {
+        let (filled, empty) = rows.split_at(rows.partition_point(|row| *row < self.codes.len()));
+        if let (Some(first), Some(last)) = (filled.first(), filled.last())
+            && last + 1 == first + filled.len()
+        {
+            self.codes.truncate(last + 1);
+            self.codes.drain(..*first);
+        } else {
+            self.codes = filled.iter().map(|row| self.code(*row)).collect();
+        }
+        !empty.is_empty()
+    }
+}
+
+/// What the tables of one file may still take, all together: so many cells, and so many bytes
+/// of different values.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Left {
+    cells: usize,
+    bytes: usize,
+}
+
+impl Left {
+    /// Returns what a file whose text has so many bytes may take.
+    pub(crate) fn of(bytes: usize) -> Self {
+        let cells = bytes.saturating_mul(CELLS_PER_BYTE_MAX).saturating_add(1 << 20);
+        Self {
+            cells: cells.min(CELLS_MAX),
+            bytes: bytes.saturating_add(1 << 20).min(VALUE_BYTES_MAX),
+        }
+    }
+
+    /// Takes cells and bytes, if there are so many.
+    fn take(&mut self, cells: usize, bytes: usize) -> bool {
+        let left = self.cells.checked_sub(cells).zip(self.bytes.checked_sub(bytes));
+        (self.cells, self.bytes) = left.unwrap_or((0, self.bytes));
+        left.is_some()
+    }
+}
+
+/// Rows of cells.
+#[derive(Debug)]
+pub(crate) struct Grid {
+    pub(crate) drafts: Vec<Draft>,
+    pub(crate) rows: usize,
+    /// How many columns the widest row has, with or without values.
+    pub(crate) width: usize,
+    /// The rows that follow a blank row, in order.
+    pub(crate) below_gaps: Vec<usize>,
+    /// The number in the file of each row in `below_gaps`.
+    gap_numbers: Vec<usize>,
+    is_below_gap: bool,
+    /// How many rows were added, including blank ones.
+    rows_seen: usize,
+    pub(crate) left: Left,
+    /// Whether rows were left out, for want of room.
+    pub(crate) is_cut: bool,
+    /// Whether a row went on beyond the last column there can be.
+    pub(crate) is_narrowed: bool,
+}
+
+impl Grid {
+    /// Begins a grid that may take what is left to its file.
+    pub(crate) fn new(left: Left) -> Self {
+        Self {
+            drafts: Vec::new(),
+            rows: 0,
+            width: 0,
+            below_gaps: Vec::new(),
+            gap_numbers: Vec::new(),
+            is_below_gap: false,
+            rows_seen: 0,
+            left,
+            is_cut: false,
+            is_narrowed: false,
+        }
+    }
+
+    /// Adds a row of cells, each with its column. Returns whether there is room for more.
+    pub(crate) fn add<'a>(&mut self, cells: impl Iterator<Item = (usize, &'a str)>) -> bool {
+        if self.is_cut {
+            return false;
+        }
+        self.rows_seen = self.rows_seen.saturating_add(1);
+        let mut has_value = false;
+        // Where spaces were put, which are no values in a row that has nothing else.
+        let mut blanks = Vec::new();
+        for (column, text) in cells {
+            if column >= COLUMNS_MAX {
+                self.is_narrowed = true;
+                continue;
+            }
+            self.width = self.width.max(column + 1);
+            let Some(number) = self.put(column, text) else { break };
+            if number == EMPTY {
+                continue;
+            }
+            has_value = has_value || !is_blank(self.text(self.rows, column));
+            if !has_value {
+                blanks.push(column);
+            }
+        }
+        if self.is_cut {
+            // A row of which a part has no room is not shown.
+            self.drafts.iter_mut().for_each(|draft| draft.codes.truncate(self.rows));
+        } else if has_value {
+            self.close_gap(self.rows_seen);
+            self.rows += 1;
+        } else {
+            self.is_below_gap = true;
+            for column in blanks {
+                if let Some(draft) = self.drafts.get_mut(column) {
+                    draft.codes.truncate(self.rows);
+                }
+            }
+        }
+        !self.is_cut
+    }
+
+    /// Records any gap above the next row, which has this number in the file.
+    fn close_gap(&mut self, number: usize) {
+        if core::mem::take(&mut self.is_below_gap) {
+            self.below_gaps.push(self.rows);
+            self.gap_numbers.push(number);
+        }
+    }
+
+    /// Counts blank rows up to the one with this index, from 0, which is added next.
+    pub(crate) fn skip_to(&mut self, index: usize) {
+        if index > self.rows_seen {
+            self.is_below_gap = true;
+            self.rows_seen = index;
+        }
+    }
+
+    /// Returns the number of a row as a spreadsheet shows it: from 1, counting blank rows.
+    pub(crate) fn row_number(&self, row: usize) -> usize {
+        let gap = self.below_gaps.partition_point(|below| *below <= row).checked_sub(1);
+        let known = gap.and_then(|gap| self.below_gaps.get(gap).zip(self.gap_numbers.get(gap)));
+        known.map_or(row + 1, |(below, number)| number.saturating_add(row - below))
+    }
+
+    /// Returns the first non-blank row that has this number or a higher one.
+    pub(crate) fn row_from(&self, number: usize) -> Option<usize> {
+        let gap = self.gap_numbers.partition_point(|below| *below <= number);
+        let known = gap.checked_sub(1);
+        let known = known.and_then(|gap| self.below_gaps.get(gap).zip(self.gap_numbers.get(gap)));
+        let row = known.map_or(number.saturating_sub(1), |(below, first)| {
+            below.saturating_add(number - first)
+        });
+        let row = self.below_gaps.get(gap).map_or(row, |next| row.min(*next));
+        (row < self.rows).then_some(row)
+    }
+
+    /// Records that a cell of type text was added to a column, in a format with typed cells.
+    pub(crate) fn mark_text(&mut self, column: usize, text: &str) {
+        let digits = text.trim_start().trim_start_matches(['-', '+', '\u{2212}']);
+        if digits.starts_with(|first: char| first.is_ascii_digit()) && column < COLUMNS_MAX {
+            if self.drafts.len() <= column {
+                self.drafts.resize_with(column + 1, Draft::new);
+            }
+            self.drafts.get_mut(column).into_iter().for_each(|it| it.has_numbers_as_text = true);
+        }
+    }
+
+    /// Puts a value into a column of the next row. Returns its number, or `None` if there is no
+    /// room.
+    #[inline]
+    fn put(&mut self, column: usize, text: &str) -> Option<u32> {
+        if text.is_empty() {
+            return Some(EMPTY);
+        }
+        if self.drafts.len() <= column && !normalise(text).is_empty() {
+            self.drafts.resize_with(column + 1, Draft::new);
+        }
+        let Some(draft) = self.drafts.get_mut(column) else { return Some(EMPTY) };
+        let before = draft.values.text.len();
+        let number = draft.number(text);
+        if number == EMPTY {
+            return Some(EMPTY);
+        }
+        let added = (self.rows + 1).saturating_sub(draft.codes.len());
+        if !self.left.take(added, draft.values.text.len() - before) {
+            self.is_cut = true;
+            return None;
+        }
+        if draft.codes.len() != self.rows {
+            draft.codes.resize(self.rows, EMPTY);
+        }
+        draft.codes.push(number);
+        Some(number)
+    }
+
+    /// Reserves room for the rows of a file of `length` bytes, judging by those in its first `read`
+    /// bytes. Columns that grow by doubling take up to twice the memory, and are copied each time.
+    pub(crate) fn reserve(&mut self, length: usize, read: usize) {
+        let estimate = self.rows.saturating_mul(length) / read.max(1);
+        let more = (estimate + estimate / 16).saturating_sub(self.rows);
+        let more = more.min(self.left.cells / self.drafts.len().max(1));
+        for draft in self.drafts.iter_mut().filter(|draft| draft.codes.len() == self.rows) {
+            draft.codes.reserve_exact(more);
+            // A column whose first thousands of values are nearly all different will go on so.
+            let distinct = draft.values.ends.len();
+            if distinct >= (self.rows - self.rows / 32).max(4_096) {
+                let bytes = draft.values.text.len().saturating_mul(more) / distinct;
+                draft.values.text.reserve_exact(bytes.min(self.left.bytes));
+                draft.values.ends.reserve_exact(more);
+                if draft.run.is_none() {
+                    draft.known.reserve(distinct + more);
+                }
+            }
+        }
+    }
+
+    /// Gives rows the value that the first of them has in a column. Returns whether there was
+    /// room.
+    pub(crate) fn repeat(&mut self, rows: Range<usize>, column: usize) -> bool {
+        let code = self.drafts.get(column).map_or(EMPTY, |draft| draft.code(rows.start));
+        let Some(draft) = self.drafts.get_mut(column).filter(|_| code != EMPTY) else {
+            return true;
+        };
+        if !self.left.take(rows.len(), 0) {
+            self.is_cut = true;
+            return false;
+        }
+        draft.codes.resize(draft.codes.len().max(rows.end), EMPTY);
+        draft.codes.get_mut(rows).unwrap_or_default().fill(code);
+        true
+    }
+
+    /// Adds a row whose values have their numbers already.
+    pub(crate) fn add_codes(&mut self, codes: impl ExactSizeIterator<Item = u32>) -> bool {
+        if !self.left.take(codes.len(), 0) {
+            self.is_cut = true;
+            return false;
+        }
+        for (draft, code) in self.drafts.iter_mut().zip(codes) {
+            draft.codes.push(code);
+        }
+        self.rows += 1;
+        true
+    }
+
+    /// Makes room for columns that are filled by [`Grid::add_codes`].
+    pub(crate) fn with_columns(mut self, count: usize) -> Self {
+        self.drafts.resize_with(count.min(COLUMNS_MAX), Draft::new);
+        self.width = self.drafts.len();
+        self
+    }
+
+    /// Returns at least so many columns, when no more rows come.
+    pub(crate) fn into_drafts(self, count: usize) -> Vec<Draft> {
+        let mut drafts = self.with_columns(count).drafts;
+        for draft in &mut drafts {
+            draft.known = Index::default();
+        }
+        drafts
+    }
+
+    pub(crate) fn text(&self, row: usize, column: usize) -> &str {
+        self.drafts.get(column).map_or("", |draft| draft.text(row))
+    }
+
+    /// Returns in which columns a row has values.
+    pub(crate) fn filled(&self, row: usize) -> impl Iterator<Item = usize> {
+        let columns = self.drafts.iter().enumerate();
+        let filled = columns.filter(move |(_, draft)| !is_blank(draft.text(row)));
+        filled.map(|(column, _)| column)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn rows_of_uneven_length_take_no_more_than_their_file_allows() {
+        let mut grid = Grid::new(Left::of(1_000));
+        let wide: Vec<(usize, &str)> = (0..COLUMNS_MAX).map(|column| (column, "a")).collect();
+        assert!(grid.add(wide.iter().copied()));
+        let mut rows = 1;
+        while grid.add(wide.iter().copied()) {
+            rows += 1;
+        }
+        assert!(grid.is_cut);
+        assert!(rows * COLUMNS_MAX < 1_100_000, "{rows} rows");
+    }
+
+    #[test]
+    fn spellings_of_one_value_share_its_number() {
+        let mut grid = Grid::new(Left::of(100));
+        for text in ["A\u{30a}by", "Åby", "Åby\0 ", "A\u{30a}by"] {
+            grid.add([(0, text), (1, "\0\0")].into_iter());
+        }
+        let [draft] = grid.drafts.as_slice() else { panic!("padding made a column") };
+        assert_eq!((draft.codes.as_slice(), draft.values.text.as_str()), (&[1; 4][..], "Åby"));
+    }
+
+    #[test]
+    fn row_numbers_count_blank_rows() {
+        let mut grid = Grid::new(Left::of(100));
+        for index in [2, 3, 7, 9] {
+            grid.skip_to(index);
+            grid.add([(0, "a")].into_iter());
+        }
+        assert_eq!([0, 1, 2, 3].map(|row| grid.row_number(row)), [3, 4, 8, 10]);
+        let rows = [1, 3, 4, 5, 8, 9, 10, 11, usize::MAX].map(|number| grid.row_from(number));
+        let expected = [Some(0), Some(0), Some(1), Some(2), Some(2), Some(3), Some(3), None, None];
+        assert_eq!(rows, expected);
+    }
+
+    #[test]
+    fn empty_rows_are_remembered_as_gaps() {
+        let mut grid = Grid::new(Left::of(100));
+        for cells in [&["a"][..], &["", " "], &["b", "c"]] {
+            grid.add(cells.iter().copied().enumerate());
+        }
+        assert_eq!((grid.rows, grid.below_gaps.as_slice(), grid.width), (2, &[1][..], 2));
+        assert_eq!(grid.text(1, 0), "b");
+        assert_eq!(grid.text(0, 1), "", "a space in an empty row is no value");
+    }
+}

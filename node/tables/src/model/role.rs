@@ -1,0 +1,470 @@
+//! Proposes the role of a column, and finds values that look like totals.
+//!
+//! Invariants: a stated role always wins. Names and values are only evidence of a role; they never
+//! permit arithmetic. Codes, years, row numbers and coordinates are not proposed as measures.
+
+use crate::limits::TOTALS_SEARCHED_MAX;
+use crate::map;
+use crate::model::column::Column;
+use crate::schema::ColumnRole;
+use crate::text::kind::Kind;
+use crate::text::sentence::trim;
+
+/// The part that a column can play in a chart.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Role {
+    /// Days, months or years.
+    Time,
+    /// Ordered whole numbers, such as ages.
+    Scale,
+    /// Groups of rows.
+    Category,
+    /// Quantities.
+    Measure,
+    /// None: prose, row numbers, coordinates.
+    Other,
+}
+
+/// Text whose values are longer than this on average, in bytes, is prose.
+const CATEGORY_BYTES_MAX: usize = 80;
+
+/// Larger numbers lose digits as floats, and are identifiers rather than quantities.
+const DRAWN_MAX: f64 = 1e15;
+
+/// Names of periods.
+const PERIODS: &str = "år läsår termin kvartal månad vecka dag timme tid period \
+    year quarter month week day hour time";
+
+/// Words in the names of dates.
+const DATES: &str = "datum date dag day tid time tidpunkt timestamp tidsstämpel period månad month \
+    från till from to start slut end uppdaterad updated skapad created";
+
+/// Names of ordered whole numbers along which other things are measured.
+const SCALES: &str = "ålder age årskurs";
+
+/// Words for amounts, which are usually the subject of a table.
+const AMOUNTS: &str = "tot antal count number summa sum total totalt belopp amount kostnad \
+    kostnader cost kr sek tkr mkr mnkr eur intäkter utgifter utfall budget omsättning befolkning \
+    folkmängd invånare population personer persons resor trips passager påstigande besök visits \
+    fall cases döda deaths ton tonnes kg kwh mwh gwh ha värde value";
+
+/// Words for other quantities.
+const QUANTITIES: &str = "radius diameter avstånd distance per andel procent percent share medel \
+    snitt mean average median index kvot ratio rate temp temperature halt nivå level höjd height \
+    djup depth tjocklek thickness längd length bredd width hastighet speed tryck pressure price \
+    poäng score betyg ph grader kw mm cm m km inkomst income lön salary yta area";
+
+/// Swedish words for quantities that the spelling check would reject in the list above.
+const SWEDISH_QUANTITIES: &str = "temperatur pris"; // typos: svenska
+
+/// Names of things that are often written as a number.
+const CODED: &str = "konto account projekt project ansvar verksamhet kommun län region linje";
+
+/// Words in the names of row numbers.
+const ROW_NUMBERS: &str = "id nr no rad row index fid objectid";
+
+/// Names of columns whose values state what the number in each row measures.
+const CONTENTS: &str = "tabellinnehåll contents variable indikator indicator nyckeltal parameter \
+    mått enhet unit variabel parameeter"; // typos: svenska
+
+/// Names of columns that state the currency of each row.
+const CURRENCY_NAMES: &str = "valuta valutakod currency";
+
+/// Words that mark a total at either end of a value.
+const TOTALS: &str = "total totalt totala totals tot samtliga summa sum insgesamt gesamt riket \
+    delsumma totalsumma slutsumma subtotal subtotals totaal totale yhteensä";
+
+/// Words that mark a total at the beginning of a value.
+const TOTAL_BEGINNINGS: &str = "alla all hela whole båda bägge both";
+
+/// Whole values that usually are totals.
+const TOTAL_VALUES: [&str; 7] = [
+    "sverige",
+    "sweden",
+    "hela sverige",
+    "kvinnor och män",
+    "män och kvinnor",
+    "women and men",
+    "men and women",
+];
+
+fn split_words(text: &str) -> impl Iterator<Item = &str> {
+    text.split(|character: char| !character.is_alphanumeric()).filter(|word| !word.is_empty())
+}
+
+fn is_listed(word: &str, list: &str) -> bool {
+    list.split(' ').any(|known| known == word)
+}
+
+/// The properties of a column's cells from which its role is inferred. A column in memory derives
+/// them on demand, and a column that is streamed collects them.
+pub(crate) trait Contents {
+    /// Returns the number of rows up to the last with a value.
+    fn coded_rows(&self) -> usize;
+    /// Returns the total length of the distinct values.
+    fn text_bytes(&self) -> usize;
+    /// Returns the least and the greatest number.
+    fn range(&self) -> Option<(f64, f64)>;
+    /// Returns whether no number has a fraction.
+    fn are_whole(&self) -> bool;
+    /// Returns the length of the values, if all are plain digits of the same length.
+    fn common_length(&self) -> Option<usize>;
+    /// Returns whether every value has a number, or is a short name such as `september`.
+    fn may_be_periods(&self) -> bool;
+    /// Returns whether every value is a span of years.
+    fn are_year_spans(&self) -> bool;
+    /// Counts the values that do not look like `KS-2023-17`. The count may stop at `max`.
+    fn non_references(&self, max: usize) -> usize;
+}
+
+impl Contents for Column {
+    fn coded_rows(&self) -> usize {
+        self.codes.len()
+    }
+
+    fn text_bytes(&self) -> usize {
+        self.values.text.len()
+    }
+
+    fn range(&self) -> Option<(f64, f64)> {
+        self.extent()
+    }
+
+    fn are_whole(&self) -> bool {
+        self.is_whole()
+    }
+
+    fn common_length(&self) -> Option<usize> {
+        let length = self.values.text(0).trim().len();
+        self.trimmed_values()
+            .all(|text| text.len() == length && text.bytes().all(|byte| byte.is_ascii_digit()))
+            .then_some(length)
+    }
+
+    fn may_be_periods(&self) -> bool {
+        self.trimmed_values().all(|text| text.len() <= 12 || has_digit(text))
+    }
+
+    fn are_year_spans(&self) -> bool {
+        self.trimmed_values().all(is_year_span)
+    }
+
+    fn non_references(&self, max: usize) -> usize {
+        let is_reference = |text: &str| {
+            let has_capital = text.bytes().any(|byte| byte.is_ascii_uppercase());
+            text.len() > 5 && has_capital && has_digit(text) && text.bytes().all(|it| it != b' ')
+        };
+        self.trimmed_values().filter(|text| !is_reference(text)).take(max).count()
+    }
+}
+
+fn has_digit(text: &str) -> bool {
+    text.bytes().any(|byte| byte.is_ascii_digit())
+}
+
+fn are_years(cells: &impl Contents) -> bool {
+    cells.range().is_some_and(|(least, greatest)| least >= 1500.0 && greatest <= 2200.0)
+}
+
+impl Column {
+    /// Returns the part that it can play in a chart.
+    pub fn role(&self) -> Role {
+        self.role_with(self)
+    }
+
+    /// Returns the part that it can play with these cells.
+    pub(crate) fn role_with(&self, cells: &impl Contents) -> Role {
+        let is_stated = self.meaning().role.is_some();
+        let is_number = self.kind == Kind::Number;
+        match self.proposed_role_with(cells) {
+            ColumnRole::Measure if is_stated && self.is_drawable(cells) => Role::Measure,
+            _ if self.ranked < 2 => Role::Other,
+            ColumnRole::Measure if self.is_drawable(cells) => Role::Measure,
+            // The evidence is too weak to stop a reader from choosing it.
+            ColumnRole::Code if !is_stated && self.may_be_code(cells) => Role::Measure,
+            ColumnRole::Time if is_number && !are_years(cells) => Role::Scale,
+            ColumnRole::Time => Role::Time,
+            ColumnRole::Category if is_number && self.is_scale() => Role::Scale,
+            ColumnRole::Identifier if is_number => Role::Other,
+            ColumnRole::Category | ColumnRole::Code | ColumnRole::Identifier => Role::Category,
+            _ => Role::Other,
+        }
+    }
+
+    /// Returns the role that the file or a schema states, or else the inferred role.
+    pub fn proposed_role(&self) -> ColumnRole {
+        self.proposed_role_with(self)
+    }
+
+    pub(crate) fn proposed_role_with(&self, cells: &impl Contents) -> ColumnRole {
+        self.meaning().role.unwrap_or_else(|| match self.kind {
+            _ if self.ranked == 0 => ColumnRole::Other,
+            Kind::Date => ColumnRole::Time,
+            Kind::Geometry => ColumnRole::Coordinate,
+            Kind::Number => self.role_of_numbers(cells),
+            Kind::Boolean => ColumnRole::Category,
+            Kind::Text | Kind::Code => self.role_of_text(cells),
+        })
+    }
+
+    /// Returns the values that look like totals of other values, such as `Kommunen totalt`,
+    /// `Riket` or `00+`. This is a suggestion for the publisher, and permits no arithmetic.
+    pub fn likely_totals(&self) -> Vec<&str> {
+        self.likely_total_codes().into_iter().map(|code| self.values.text(code)).collect()
+    }
+
+    pub(crate) fn likely_total_codes(&self) -> Vec<u32> {
+        self.codes_like_totals(Likeness::Beginning)
+    }
+
+    /// Returns the codes of the values that look at least this much like totals.
+    pub(crate) fn codes_like_totals(&self, least: Likeness) -> Vec<u32> {
+        if !(2..=TOTALS_SEARCHED_MAX).contains(&self.values.len()) {
+            return Vec::new();
+        }
+        // In a column of numbers or dates, a total is one of the odd cells.
+        let first = if matches!(self.kind, Kind::Text | Kind::Code) { 0 } else { self.ranked };
+        let is_like = |code: &u32| self.is_like_total(self.values.text(*code), least);
+        (first..self.values.len()).filter(is_like).collect()
+    }
+
+    /// Returns whether one of its values looks at least this much like a total.
+    pub(crate) fn is_like_total(&self, text: &str, least: Likeness) -> bool {
+        let text = text.trim();
+        let is_sweden = ["sverige", "sweden"].iter().any(|it| text.eq_ignore_ascii_case(it));
+        !(is_sweden && self.is_named_country()) && likeness(text) >= Some(least)
+    }
+
+    fn trimmed_values(&self) -> impl Iterator<Item = &str> {
+        (0..self.ranked).map(|code| trim(self.values.text(code)))
+    }
+
+    /// Returns whether its name suggests countries, among which Sweden is a part.
+    fn is_named_country(&self) -> bool {
+        match self.words().as_slice() {
+            [word] => word.ends_with("land") || word == "country",
+            [first, second, ..] => first == "country" && (second == "of" || second == "name"),
+            [] => false,
+        }
+    }
+
+    fn role_of_text(&self, cells: &impl Contents) -> ColumnRole {
+        // More than nine in ten are references if fewer than this are not.
+        let others_max = (self.ranked as usize).div_ceil(10);
+        if cells.text_bytes() > self.ranked as usize * CATEGORY_BYTES_MAX {
+            ColumnRole::Other
+        } else if (self.is_called(PERIODS) && cells.may_be_periods()) || cells.are_year_spans() {
+            ColumnRole::Time
+        } else if self.kind == Kind::Code || cells.non_references(others_max) < others_max {
+            ColumnRole::Code
+        } else if self.is_unique(cells) {
+            ColumnRole::Identifier
+        } else {
+            ColumnRole::Category
+        }
+    }
+
+    fn role_of_numbers(&self, cells: &impl Contents) -> ColumnRole {
+        if map::is_coordinate(self) {
+            return ColumnRole::Coordinate;
+        }
+        let Some((least, greatest)) = cells.range().filter(|_| self.is_drawable(cells)) else {
+            return ColumnRole::Other;
+        };
+        if !cells.are_whole() {
+            return ColumnRole::Measure;
+        }
+        let is_gapless = greatest - least + 1.0 <= f64::from(self.ranked);
+        // So many quantities within so short a range would hardly all be different.
+        let is_dense = (greatest - least) * 8.0 <= f64::from(self.ranked).powi(2);
+        let is_amount = self.is_named_amount() || self.mentions("per");
+        let names_year = self
+            .words()
+            .iter()
+            .any(|word| ["år", "year", "jahr", "anno"].iter().any(|end| word.ends_with(end)));
+        let may_be_years = names_year || self.is_called(PERIODS) || (is_gapless && self.ranked > 2);
+        let is_period = self.is_called(PERIODS) && least >= 0.0;
+        let rows_with_each = cells.coded_rows() / self.ranked as usize;
+        if !is_amount && ((are_years(cells) && may_be_years && !self.has_unit()) || is_period) {
+            ColumnRole::Time
+        } else if !is_amount && self.is_scale() {
+            ColumnRole::Category
+        } else if self.is_named_quantity() {
+            ColumnRole::Measure
+        } else if self.is_unique(cells) && (is_gapless || is_dense || self.mentions(ROW_NUMBERS)) {
+            ColumnRole::Identifier
+        } else if least >= 1.0 && (2..=12).contains(&self.ranked) && rows_with_each >= 20 {
+            // Bus lines 1, 2 and 4: few values, and many rows with each.
+            ColumnRole::Category
+        } else if self.is_called(CODED)
+            || self.may_be_code(cells)
+            || (cells.common_length() >= Some(3) && rows_with_each >= 10)
+        {
+            ColumnRole::Code
+        } else {
+            ColumnRole::Measure
+        }
+    }
+
+    /// Returns whether all its values are long whole numbers of one length, as project numbers
+    /// and postcodes are.
+    fn may_be_code(&self, cells: &impl Contents) -> bool {
+        self.kind == Kind::Number
+            && self.ranked > 3
+            && !self.is_called(CODED)
+            && cells.common_length() >= Some(5)
+    }
+
+    /// Returns the words of its name and unit, in lower case.
+    fn words(&self) -> Vec<String> {
+        let text = format!("{} {}", self.name(), self.unit().unwrap_or_default()).to_lowercase();
+        split_words(&text).map(str::to_owned).collect()
+    }
+
+    /// Returns whether its whole name is in a list.
+    fn is_called(&self, list: &str) -> bool {
+        is_listed(&self.name().trim().to_lowercase(), list)
+    }
+
+    /// Returns whether its name or unit has a listed word, alone or as the end of a compound.
+    fn mentions(&self, list: &str) -> bool {
+        let is_match = |word: &str, known: &str| {
+            // An account is not a count.
+            word == known || (known.len() > 3 && word.ends_with(known) && !is_listed(word, CODED))
+        };
+        self.words().iter().any(|word| list.split(' ').any(|known| is_match(word, known)))
+    }
+
+    pub(crate) fn is_named_amount(&self) -> bool {
+        self.mentions(AMOUNTS)
+    }
+
+    pub(crate) fn is_named_quantity(&self) -> bool {
+        self.has_unit()
+            || self.named_period().is_some()
+            || [AMOUNTS, QUANTITIES, SWEDISH_QUANTITIES].iter().any(|list| self.mentions(list))
+    }
+
+    /// Returns whether its name suggests that its values state what each row measures.
+    pub(crate) fn is_named_contents(&self) -> bool {
+        self.is_called(CONTENTS)
+    }
+
+    /// Returns whether its name suggests that its values are the currency of each row.
+    pub(crate) fn is_named_currency(&self) -> bool {
+        self.is_called(CURRENCY_NAMES)
+    }
+
+    /// Returns the start of the period that is its name, in seconds since 1970.
+    pub(crate) fn named_period(&self) -> Option<i64> {
+        let name = self.name().trim();
+        let year = leading_year(name).filter(|_| name.len() == 4 || is_year_span(name));
+        let start =
+            year.and_then(|year| crate::text::date::days(year, 1, 1)).map(|days| days * 86_400);
+        start.or_else(|| crate::text::date::value(name, false))
+    }
+
+    /// Returns its greatest number if it is called a total. Of several totals, the greatest
+    /// usually includes the others.
+    pub(crate) fn greatest_if_total(&self) -> f64 {
+        let is_total = self.words().iter().any(|word| is_listed(word, "total totalt tot summa"));
+        self.extent().filter(|_| is_total).map_or(0.0, |(_, greatest)| greatest)
+    }
+
+    /// Returns whether its name suggests dates rather than amounts.
+    pub(crate) fn is_named_date(&self) -> bool {
+        self.mentions("datum date") || (self.mentions(DATES) && !self.is_named_quantity())
+    }
+
+    pub(crate) fn is_scale(&self) -> bool {
+        self.ranked <= 150 && self.words().iter().any(|word| is_listed(word, SCALES))
+    }
+
+    fn is_unique(&self, cells: &impl Contents) -> bool {
+        cells.coded_rows() > 5 && self.ranked as usize == cells.coded_rows()
+    }
+
+    /// Returns whether all its numbers can be years.
+    pub(crate) fn has_years(&self) -> bool {
+        are_years(self)
+    }
+
+    fn is_drawable(&self, cells: &impl Contents) -> bool {
+        let is_within =
+            |(least, greatest): (f64, f64)| -least <= DRAWN_MAX && greatest <= DRAWN_MAX;
+        self.kind == Kind::Number && cells.range().is_some_and(is_within)
+    }
+
+    /// Returns whether it has a unit, also in its name: `Längd (m)`.
+    fn has_unit(&self) -> bool {
+        self.unit().is_some() || self.name().trim_end().ends_with([')', ']'])
+    }
+
+    /// Returns its least and its greatest number.
+    pub(crate) fn extent(&self) -> Option<(f64, f64)> {
+        self.number(0).zip(self.number(self.ranked.checked_sub(1)?))
+    }
+
+    pub(crate) fn is_whole(&self) -> bool {
+        let text = self.values.text.as_bytes();
+        let has_no_fractions =
+            || memchr::memchr2(b',', b'.', text).or(memchr::memchr2(b'e', b'E', text)).is_none();
+        let is_whole = |code| self.number(code).is_some_and(|number| number.fract() == 0.0);
+        (self.kind == Kind::Number && is_whole(0) && has_no_fractions())
+            || (0..self.ranked).all(is_whole)
+    }
+}
+
+/// Returns the year with which a text such as `2023/24` begins.
+pub(crate) fn leading_year(text: &str) -> Option<i64> {
+    text.trim_start().get(..4)?.parse().ok().filter(|year| (1800..=2200).contains(year))
+}
+
+/// Returns whether a text is a school year or another span of years: `2023/24`, `2020–2024`.
+fn is_year_span(text: &str) -> bool {
+    let Some((first, last)) = text.trim().split_once(['/', '-', '–']) else { return false };
+    let Some(year) = leading_year(first).filter(|_| first.len() == 4) else { return false };
+    match (last.len(), last.parse::<i64>()) {
+        (2, Ok(last)) => last == (year + 1) % 100,
+        (4, Ok(last)) => (year + 1..year + 50).contains(&last),
+        _ => false,
+    }
+}
+
+/// How much a value looks like a total, from least to most.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Likeness {
+    /// `Summa Skolförvaltningen` and `TOTAL COSTS`, but also the firm `Total Måleri`.
+    Name,
+    /// `Båda könen` and `All ages`, but also `Hela huset` in a ledger's text.
+    Beginning,
+    /// `Totalt`, `Delsumma`, `00 Riket`, `00+`.
+    Label,
+}
+
+/// Returns how much a value looks like a total, if at all.
+pub(crate) fn likeness(text: &str) -> Option<Likeness> {
+    let text = text.trim();
+    let after_zeros = text.trim_start_matches('0');
+    let zeros = text.len() - after_zeros.len();
+    let is_open_range = zeros > 0 && after_zeros.starts_with('+');
+    let has_zero_code = zeros > 1
+        && after_zeros.strip_prefix(' ').is_some_and(|name| name.starts_with(char::is_alphabetic));
+    let lower = text.to_lowercase();
+    let mut words = split_words(&lower);
+    let first = words.next().unwrap_or_default();
+    // Capitals after the first word suggest a name, such as `Total Måleri`.
+    let is_name = split_words(text).skip(1).any(|word| word.starts_with(char::is_uppercase));
+    let is_label = is_open_range
+        || has_zero_code
+        || TOTAL_VALUES.contains(&lower.as_str())
+        || lower.split(' ').next() == Some("s:a")
+        || is_listed(words.last().unwrap_or(first), TOTALS);
+    if is_label {
+        Some(Likeness::Label)
+    } else if is_listed(first, TOTALS) {
+        Some(if is_name { Likeness::Name } else { Likeness::Label })
+    } else {
+        (!is_name && is_listed(first, TOTAL_BEGINNINGS)).then_some(Likeness::Beginning)
+    }
+}

@@ -1,0 +1,239 @@
+//! The typed values of cells, for sums and for formats that have types.
+//!
+//! Invariant: a column gets a type only if the type holds each of its values exactly. The exception
+//! is [`ValueType::Float`], for numbers that differ too much in size.
+
+use serde::{Deserialize, Serialize};
+
+use crate::limits::EXACT_DIGITS_MAX;
+use crate::model::column::Column;
+use crate::text::date::{self, DAY};
+use crate::text::kind::Kind;
+use crate::text::number;
+use crate::text::sentence::{is_blank, trim};
+
+/// The type of all values of a column.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum ValueType {
+    /// Text, codes, geometries, and dates that are neither days nor moments.
+    Text,
+    /// Whole numbers that fit 64 bits.
+    Integer,
+    /// Exact decimal numbers.
+    Decimal {
+        /// The most digits: up to 29 in a file's column, and up to 38 in an aggregate.
+        precision: u8,
+        /// How many of the digits are decimals.
+        scale: u8,
+    },
+    /// Numbers that no exact type holds.
+    Float,
+    /// Yes or no.
+    Boolean,
+    /// Calendar days.
+    Day,
+    /// Dates with a time of day.
+    Moment {
+        /// Whether all state a time zone. Otherwise none does.
+        is_utc: bool,
+    },
+}
+
+/// The value of a cell.
+#[derive(Debug, Clone, Copy, PartialEq)]
+#[non_exhaustive]
+pub enum Value<'a> {
+    /// A blank cell, or a marker for a missing value.
+    Missing,
+    /// A cell that is not of its column's type, such as `<0,5` among numbers.
+    Odd(&'a str),
+    /// A text, as written.
+    Text(&'a str),
+    /// A whole number.
+    Integer(i64),
+    /// A number multiplied by ten to the power of its column's scale.
+    Decimal(i128),
+    /// A number, rounded to 64 bits.
+    Float(f64),
+    /// Yes or no.
+    Boolean(bool),
+    /// Days since 1970.
+    Day(i32),
+    /// Microseconds since 1970.
+    Moment(i64),
+}
+
+impl ValueType {
+    /// Returns the type of numbers with `scale` decimals, none of which is further from zero than
+    /// `greatest` without its decimal mark.
+    pub(crate) fn exact(greatest: u128, scale: u8) -> Self {
+        if scale == 0 && i64::try_from(greatest).is_ok() {
+            return Self::Integer;
+        }
+        let digits = u8::try_from(greatest.max(1).ilog10() + 1).unwrap_or(u8::MAX);
+        Self::Decimal { precision: digits.max(scale), scale }
+    }
+
+    /// Returns the number of decimals, if the type is an exact number.
+    pub(crate) const fn scale(self) -> Option<u8> {
+        match self {
+            Self::Integer => Some(0),
+            Self::Decimal { scale, .. } => Some(scale),
+            _ => None,
+        }
+    }
+}
+
+/// A number in the form in which it is summed: multiplied by ten to the power of its column's
+/// scale, or else the bits of a float.
+pub(crate) type Amount = i128;
+
+/// The amount of a cell that has no number.
+pub(crate) const NO_AMOUNT: Amount = Amount::MIN;
+
+/// Returns the float in an amount of a column of [`ValueType::Float`].
+pub(crate) fn float(amount: Amount) -> f64 {
+    f64::from_bits(i64::try_from(amount).unwrap_or_default().cast_unsigned())
+}
+
+impl Column {
+    /// Returns the type of its values, and for numbers the amount of each ranked one.
+    pub(crate) fn typed_values(&self) -> (ValueType, Vec<Amount>) {
+        match self.kind {
+            Kind::Number => self.exact_amounts().unwrap_or_else(|| {
+                let amount = |text| self.amount(text, ValueType::Float).unwrap_or(NO_AMOUNT);
+                (ValueType::Float, self.ranked_values().map(amount).collect())
+            }),
+            Kind::Date => (self.date_type().unwrap_or(ValueType::Text), Vec::new()),
+            Kind::Boolean => (ValueType::Boolean, Vec::new()),
+            Kind::Text | Kind::Code | Kind::Geometry => (ValueType::Text, Vec::new()),
+        }
+    }
+
+    fn ranked_values(&self) -> impl Iterator<Item = &str> {
+        (0..self.ranked).map(|code| self.values.text(code))
+    }
+
+    fn exact_amounts(&self) -> Option<(ValueType, Vec<Amount>)> {
+        let count = self.ranked as usize;
+        let (mut amounts, mut scales) = (Vec::with_capacity(count), Vec::with_capacity(count));
+        for text in self.ranked_values() {
+            let (digits, scale) = self.decimal(text)?;
+            amounts.push(digits);
+            scales.push(scale);
+        }
+        let scale = scales.iter().copied().max().unwrap_or(0);
+        let mut greatest = 0;
+        for (amount, own) in amounts.iter_mut().zip(scales) {
+            *amount = shifted(*amount, scale - own)?;
+            greatest = greatest.max(amount.unsigned_abs());
+        }
+        let fits = scale <= EXACT_DIGITS_MAX && greatest < 10_u128.pow(EXACT_DIGITS_MAX.into());
+        fits.then(|| (ValueType::exact(greatest, scale), amounts))
+    }
+
+    /// Returns a number's digits, and how many of them are decimals.
+    fn decimal(&self, text: &str) -> Option<(i128, u8)> {
+        let comma = self.writing.decimal_comma;
+        simple_decimal(text, if comma { b',' } else { b'.' })
+            .or_else(|| decimal(&number::plain(number::without_unit(text, self.unit()), comma)?))
+    }
+
+    /// Returns the amount of a ranked cell in a column of numbers of this type.
+    pub(crate) fn amount(&self, text: &str, value_type: ValueType) -> Option<Amount> {
+        let Some(scale) = value_type.scale() else {
+            return Some(self.parse(text, self.writing)?.to_bits().cast_signed().into());
+        };
+        let (digits, own) = self.decimal(text)?;
+        shifted(digits, scale.checked_sub(own)?)
+    }
+
+    fn date_type(&self) -> Option<ValueType> {
+        let (mut has_time, mut has_zone, mut has_local) = (false, false, false);
+        for text in self.ranked_values() {
+            let span = date::span(text, self.writing.month_first)?;
+            let (nanos, is_zoned) = time_details(text);
+            if span.length > DAY || nanos % 1_000 != 0 {
+                return None;
+            }
+            has_time |= span.length == 1;
+            has_zone |= is_zoned;
+            has_local |= !is_zoned;
+        }
+        let moment = (has_zone != has_local).then_some(ValueType::Moment { is_utc: has_zone });
+        if has_time { moment } else { Some(ValueType::Day) }
+    }
+
+    /// Returns the value of a cell, given the type of the column.
+    pub(crate) fn typed<'a>(&self, text: &'a str, value_type: ValueType) -> Value<'a> {
+        if is_blank(text) || self.missing_values.contains(trim(text)) {
+            return Value::Missing;
+        }
+        if self.odd > 0 && self.is_odd(text) {
+            return Value::Odd(text);
+        }
+        let span = || date::span(text, self.writing.month_first);
+        let amount = || self.amount(text, value_type);
+        let value = match value_type {
+            ValueType::Text if self.kind == Kind::Date => span().map(|_| Value::Text(text)),
+            ValueType::Text => Some(Value::Text(text)),
+            ValueType::Integer => amount().and_then(|it| it.try_into().ok()).map(Value::Integer),
+            ValueType::Decimal { .. } => amount().map(Value::Decimal),
+            ValueType::Float => self.parse(text, self.writing).map(Value::Float),
+            ValueType::Boolean => self.parse(text, self.writing).map(|it| Value::Boolean(it > 0.0)),
+            ValueType::Day => {
+                span().and_then(|it| it.start.div_euclid(DAY).try_into().ok()).map(Value::Day)
+            }
+            ValueType::Moment { .. } => span().and_then(|span| {
+                let micros = time_details(text).0 / 1_000;
+                Some(Value::Moment((span.start - span.offset).checked_mul(1_000_000)? + micros))
+            }),
+        };
+        value.unwrap_or(Value::Missing)
+    }
+}
+
+/// Appends zeros to a number.
+fn shifted(digits: i128, zeros: u8) -> Option<i128> {
+    if zeros == 0 { Some(digits) } else { digits.checked_mul(10_i128.checked_pow(zeros.into())?) }
+}
+
+/// Parses a short number that has only digits, and perhaps a minus and a mark between them.
+fn simple_decimal(text: &str, mark: u8) -> Option<(i128, u8)> {
+    let bare = text.strip_prefix('-').unwrap_or(text).as_bytes();
+    if bare.len() > 18 || !bare.first()?.is_ascii_digit() || !bare.last()?.is_ascii_digit() {
+        return None;
+    }
+    let (mut digits, mut scale) = (0_i64, 0);
+    for (index, byte) in bare.iter().enumerate() {
+        if byte.is_ascii_digit() {
+            digits = digits * 10 + i64::from(byte - b'0');
+        } else if *byte == mark && scale == 0 {
+            scale = u8::try_from(bare.len() - index - 1).ok()?;
+        } else {
+            return None;
+        }
+    }
+    Some((if bare.len() < text.len() { -digits } else { digits }.into(), scale))
+}
+
+/// Parses the result of [`number::plain`].
+fn decimal(plain: &str) -> Option<(i128, u8)> {
+    let (mantissa, exponent) = plain.split_once('e').unwrap_or((plain, "0"));
+    let (whole, decimals) = mantissa.split_once('.').unwrap_or((mantissa, ""));
+    let digits = [whole, decimals].concat().parse().ok()?;
+    let scale = i32::try_from(decimals.len()).ok()?.checked_sub(exponent.parse().ok()?)?;
+    let count = u8::try_from(scale.unsigned_abs()).ok()?;
+    Some(if scale < 0 { (shifted(digits, count)?, 0) } else { (digits, count) })
+}
+
+/// Returns the nanoseconds of a timestamp, and whether it states a time zone.
+pub(crate) fn time_details(text: &str) -> (i64, bool) {
+    let time = trim(text).split_once(':').map_or("", |(_, time)| time);
+    let fraction = time.split_once(['.', ',']).map_or("", |(_, fraction)| fraction);
+    let mut digits = fraction.bytes().take_while(u8::is_ascii_digit).fuse();
+    let nanos =
+        (0..9).fold(0, |sum, _| sum * 10 + digits.next().map_or(0, |it| i64::from(it - b'0')));
+    (nanos, time.contains(['Z', 'z', '+', '-']))
+}

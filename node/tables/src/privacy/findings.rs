@@ -1,0 +1,131 @@
+//! Finds table content that a person should review before publishing: personal identity numbers and
+//! hidden content.
+//!
+//! Invariant: a finding gives the location of a number or name and never repeats it.
+
+use serde::{Deserialize, Serialize};
+
+use crate::model::column::Column;
+use crate::model::table::{Hidden, Table};
+use crate::privacy::mask_identity_numbers;
+use crate::privacy::tally::{Field, Judged, Sieve, Tally};
+use crate::text::kind::Kind;
+use crate::text::sentence::{Sentence, excerpt, say};
+
+/// Something that may have to stay at home.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Finding {
+    /// The table it is in, counted from zero. Zero also for a finding outside the tables.
+    pub table: usize,
+    /// The key of its column, where it is in one.
+    pub column: Option<String>,
+    /// What was found, and where.
+    pub message: Sentence,
+    /// What to do.
+    pub remedy: Sentence,
+}
+
+/// Looks through all tables of a file for what is often shared by mistake: personal identity
+/// numbers, and what workbooks hide. [`check_privacy`](crate::check_privacy) also covers the rest
+/// of the file.
+pub fn findings(tables: &[Table]) -> Vec<Finding> {
+    in_tables(tables).0
+}
+
+/// Returns the findings in the tables, and the numbers in their cells.
+pub(crate) fn in_tables(tables: &[Table]) -> (Vec<Finding>, Judged) {
+    let (mut findings, mut reported, mut seen) = (Vec::new(), Vec::new(), Vec::new());
+    for (index, table) in tables.iter().enumerate() {
+        let columns = table.columns.iter().filter(|column| column.kind() != Kind::Geometry);
+        findings
+            .extend(columns.filter_map(|column| persons(index, column, &mut reported, &mut seen)));
+        let title = excerpt(&mask_identity_numbers(table.title().unwrap_or_default()));
+        findings.extend(table.hidden().iter().map(|hidden| Finding {
+            table: index,
+            column: None,
+            message: found_hidden(hidden, &title),
+            remedy: say(
+                "Ta bort det som inte ska delas, eller visa det, och spara filen på nytt.",
+                "Delete the hidden content, or unhide it if it should be shared, and save the \
+                 file again.",
+            ),
+        }));
+    }
+    (findings, Judged::new(reported, seen))
+}
+
+fn found_hidden(hidden: &Hidden, title: &str) -> Sentence {
+    match hidden {
+        Hidden::Sheet(name) => {
+            let name = excerpt(&mask_identity_numbers(name));
+            say(
+                format!("Arbetsboken har ett dolt blad, ”{name}”."),
+                format!("The workbook has a hidden sheet, “{name}”."),
+            )
+        }
+        Hidden::Rows(count) => say(
+            format!("Bladet ”{title}” har dolda rader: {count}."),
+            format!("The sheet “{title}” has hidden rows: {count}."),
+        ),
+        Hidden::Columns(count) => say(
+            format!("Bladet ”{title}” har dolda kolumner: {count}."),
+            format!("The sheet “{title}” has hidden columns: {count}."),
+        ),
+        Hidden::Comments(count) => say(
+            format!("Bladet ”{title}” har kommentarer: {count}."),
+            format!("The sheet “{title}” has comments: {count}."),
+        ),
+    }
+}
+
+/// Finds identity numbers in a column. Appends them to `reported`, and other numbers to `seen`.
+fn persons(
+    table: usize,
+    column: &Column,
+    reported: &mut Vec<u64>,
+    seen: &mut Vec<u64>,
+) -> Option<Finding> {
+    let mut tally = Tally::recording(seen);
+    let field = Field { name: column.name(), ..Field::default() };
+    let sieve = Sieve::of(field.name);
+    let mut flags: Vec<bool> = column.different().map(|text| sieve.passes(text)).collect();
+    let mut left = flags.iter().filter(|flag| **flag).count();
+    // Each value is searched once, in the order of the rows.
+    for code in &column.codes {
+        if left == 0 {
+            break;
+        }
+        if flags.get_mut(*code as usize).is_some_and(core::mem::take) {
+            tally.add_sifted(column.values.text(*code), field, *code as usize);
+            left -= 1;
+        }
+    }
+    let hits = Some(tally.finish()).filter(|hits| !hits.is_empty())?;
+    flags.fill(false);
+    for hit in hits {
+        reported.push(hit.number);
+        flags.get_mut(hit.position).into_iter().for_each(|flag| *flag = true);
+    }
+    let is_one = |code: &u32| flags.get(*code as usize).copied().unwrap_or_default();
+    let first = column.codes.iter().position(is_one)? + 1;
+    let count = column.codes.iter().filter(|code| is_one(code)).count();
+    let key = mask_identity_numbers(column.key());
+    let name = excerpt(&key);
+    Some(Finding {
+        table,
+        column: Some(key),
+        message: say(
+            format!(
+                "Kolumnen ”{name}” har personnummer i {count} rader, den första är rad {first}."
+            ),
+            format!(
+                "The column “{name}” has personal identity numbers in {count} rows, starting at \
+                 row {first}."
+            ),
+        ),
+        remedy: say(
+            "Ta bort numren. En enskild firma har ägarens personnummer som organisationsnummer.",
+            "Delete the numbers. A sole trader's company number is the owner's identity number.",
+        ),
+    })
+}

@@ -1,0 +1,115 @@
+//! Reads some rows and columns of a table into a small table in memory.
+//!
+//! Invariant: the size of the cells is known, and checked, before their text is read.
+
+use core::ops::Range;
+
+use crate::model::table::Table;
+use crate::query::Page;
+use crate::store::scan::{Cells, Scan};
+
+/// Consecutive rows of a result.
+#[derive(Debug, Clone)]
+pub struct Batch {
+    table: Table,
+    places: Vec<u32>,
+}
+
+/// A column of a batch, before its text is read.
+struct Located<'s> {
+    cells: Cells<'s>,
+    /// The codes that the rows have in the source, in order and each once.
+    used: Vec<u32>,
+    spans: Vec<Range<u64>>,
+    /// For each row, the index of its code in `used`.
+    codes: Vec<u32>,
+}
+
+impl Batch {
+    /// Returns the rows and columns, in the order of the result.
+    pub const fn table(&self) -> &Table {
+        &self.table
+    }
+
+    /// Returns the number of each row in the table that was queried, from zero. In a grouped result
+    /// it is the number of the group.
+    pub fn places(&self) -> &[u32] {
+        &self.places
+    }
+
+    /// Returns all its rows as a page, whose [places](Page::places) are those of the batch.
+    pub fn page(&self) -> Page<'_> {
+        Page::whole(&self.table, self.places.clone())
+    }
+
+    /// Reads these rows. If their cells take more than `bytes_max` in all, returns instead how many
+    /// of the first rows would fit.
+    pub(crate) fn read(
+        scan: &Scan<'_>,
+        columns: &[usize],
+        rows: &[u32],
+        bytes_max: usize,
+    ) -> Result<Self, usize> {
+        let mut by_row: Vec<(u32, usize)> = rows.iter().copied().zip(0..).collect();
+        by_row.sort_unstable();
+        let sorted: Vec<u32> = by_row.iter().map(|(row, _)| *row).collect();
+        let mut row_bytes = vec![0; rows.len()];
+        let mut located = Vec::new();
+        for cells in columns.iter().filter_map(|index| scan.column(*index)) {
+            let mut codes = vec![0; rows.len()];
+            for ((_, position), code) in by_row.iter().zip(cells.codes_at(&sorted)) {
+                codes.get_mut(*position).into_iter().for_each(|slot| *slot = code);
+            }
+            let used = renumber(&mut codes, cells.len());
+            let spans = cells.spans(&used);
+            for (bytes, code) in row_bytes.iter_mut().zip(&codes) {
+                *bytes += spans.get(*code as usize).map_or(0, |it| it.end.saturating_sub(it.start));
+            }
+            located.push(Located { cells, used, spans, codes });
+        }
+        let mut total = 0;
+        let fits = |bytes: &&u64| {
+            total += **bytes;
+            total <= bytes_max as u64
+        };
+        let fitting = row_bytes.iter().take_while(fits).count();
+        if fitting < rows.len() {
+            return Err(fitting);
+        }
+        let columns = located.into_iter().map(|Located { cells, used, spans, codes }| {
+            cells.column.with_cells(cells.values(&spans), codes, cells.column.count_classes(&used))
+        });
+        let table = scan.table.with_columns(columns.collect(), rows.len());
+        Ok(Self { table, places: rows.to_vec() })
+    }
+}
+
+/// Returns the distinct codes in order, and replaces each code with its index among them. All
+/// codes are below `bound`.
+pub(crate) fn renumber(codes: &mut [u32], bound: u32) -> Vec<u32> {
+    let mut used = Vec::new();
+    if bound as usize <= 8 * codes.len() {
+        let mut indices = vec![None; bound as usize];
+        for code in &*codes {
+            indices.get_mut(*code as usize).into_iter().for_each(|index| *index = Some(0_u32));
+        }
+        let present = (0..).zip(&mut indices).filter(|(_, index)| index.is_some());
+        for ((code, index), next) in present.zip(0..) {
+            *index = Some(next);
+            used.push(code);
+        }
+        for code in codes {
+            *code = indices.get(*code as usize).copied().flatten().unwrap_or(0);
+        }
+    } else {
+        let mut slots: Vec<(u32, &mut u32)> = codes.iter_mut().map(|code| (*code, code)).collect();
+        slots.sort_unstable_by_key(|(code, _)| *code);
+        for (equal, index) in slots.chunk_by_mut(|one, next| one.0 == next.0).zip(0..) {
+            used.extend(equal.first().map(|(code, _)| *code));
+            for (_, slot) in equal {
+                **slot = index;
+            }
+        }
+    }
+    used
+}

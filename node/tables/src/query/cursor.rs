@@ -1,0 +1,260 @@
+//! The result of a request, whose rows are read in batches.
+//!
+//! Invariant: everything that can make a request invalid is checked before the first batch.
+
+use core::ops::Range;
+use std::io;
+
+use super::Batch;
+use super::sort::{Order, SortColumn, WINDOW};
+use crate::limits::{BATCH_BYTES, BATCH_CELLS, CELL_BYTES_MAX};
+use crate::model::table::Table;
+use crate::query::group::{self, Grouped};
+use crate::query::{Query, Request, Unanswerable, is_grouping_parameter};
+use crate::store::bits::Bits;
+use crate::store::field::Field;
+use crate::store::format::Damaged;
+use crate::store::scan::Scan;
+use crate::store::{QueryError, TableFile};
+use crate::text::warning::Warning;
+
+/// The rows that a request selects.
+#[derive(Debug, Clone)]
+pub struct Cursor {
+    source: Source,
+    selection: Selection,
+    fields: Vec<Field>,
+    warnings: Vec<Warning>,
+    /// How many of the warnings are about the table rather than the result.
+    table_warnings: usize,
+    matching_rows: usize,
+    left_out: usize,
+}
+
+#[derive(Debug, Clone)]
+enum Source {
+    Stored(TableFile),
+    Grouped(Box<Table>),
+}
+
+/// The rows of a source that are still to be returned.
+#[derive(Debug, Clone)]
+pub(crate) struct Selection {
+    rows: Bits,
+    columns: Vec<usize>,
+    order: Option<Order>,
+    total: usize,
+    /// How many rows come before the next one, and before the end of the page.
+    position: usize,
+    end: usize,
+    /// The next rows, as far as they have been found.
+    found: Vec<u32>,
+    /// The least key, or without an order the least row, that has not been found yet.
+    least: Option<u128>,
+    /// How many rows the next batch tries to take.
+    batch_rows: usize,
+}
+
+impl Source {
+    fn scan(&self) -> Scan<'_> {
+        match self {
+            Self::Stored(file) => file.scan(),
+            Self::Grouped(table) => Scan::in_memory(table),
+        }
+    }
+}
+
+impl Cursor {
+    pub(crate) fn new(file: &TableFile, request: &Request) -> Result<Self, QueryError> {
+        let scan = file.scan();
+        let cursor = Self::select(file, &scan, request);
+        scan.finish(cursor)
+    }
+
+    fn select(file: &TableFile, scan: &Scan<'_>, request: &Request) -> Result<Self, Unanswerable> {
+        let (mut before, mut after) = (request.query.clone(), Query::default());
+        if request.is_grouped() {
+            (after.filters, before.filters) = before.filters.into_iter().partition(|filter| {
+                is_grouping_parameter(&filter.column) && file.field(&filter.column).is_none()
+            });
+        }
+        let rows = scan.matching(&before)?;
+        let (matching_rows, left_out) = (rows.count(), scan.count_left_out(&before)?);
+        let mut warnings = file.outline().warnings.clone();
+        let table_warnings = warnings.len();
+        let (source, selection, fields);
+        if request.is_grouped() {
+            let Grouped { table, fields: all, cautions } = group::run(file, scan, request, &rows)?;
+            warnings.extend(cautions);
+            let groups = Scan::in_memory(&table);
+            selection = Selection::of_query(&groups, &request.query, groups.matching(&after)?)?;
+            (source, fields) = (Source::Grouped(Box::new(table)), selection.fields(&all));
+        } else {
+            selection = Selection::of_query(scan, &request.query, rows)?;
+            (source, fields) = (Source::Stored(file.clone()), selection.fields(file.fields()));
+        }
+        Ok(Self { source, selection, fields, warnings, table_warnings, matching_rows, left_out })
+    }
+
+    pub(crate) fn of_rows(file: &TableFile, selection: Selection) -> Self {
+        let warnings = file.outline().warnings.clone();
+        Self {
+            source: Source::Stored(file.clone()),
+            fields: selection.fields(file.fields()),
+            table_warnings: warnings.len(),
+            warnings,
+            matching_rows: selection.total,
+            left_out: 0,
+            selection,
+        }
+    }
+
+    /// Returns the number of matching rows, or of groups, on all pages.
+    pub const fn total(&self) -> usize {
+        self.selection.total
+    }
+
+    /// Returns how many rows the batches still have.
+    pub const fn remaining(&self) -> usize {
+        self.selection.end - self.selection.position
+    }
+
+    /// Returns how many rows to skip for the next page, if there is one.
+    pub const fn next_after(&self) -> Option<usize> {
+        if self.selection.end < self.selection.total { Some(self.selection.end) } else { None }
+    }
+
+    /// Returns how many rows of the table passed the filters, before any grouping.
+    pub const fn matching_rows(&self) -> usize {
+        self.matching_rows
+    }
+
+    /// Returns the same count as [`Page::left_out`](crate::Page::left_out).
+    pub const fn left_out(&self) -> usize {
+        self.left_out
+    }
+
+    /// Returns the table that the rows are from, unless they are groups.
+    pub(crate) const fn table(&self) -> Option<&TableFile> {
+        if let Source::Stored(file) = &self.source { Some(file) } else { None }
+    }
+
+    /// Returns the columns of the result.
+    pub fn fields(&self) -> &[Field] {
+        &self.fields
+    }
+
+    /// Returns the warnings about the table, then those about the aggregates.
+    pub fn warnings(&self) -> &[Warning] {
+        &self.warnings
+    }
+
+    /// Returns the warnings about the aggregates.
+    pub fn result_warnings(&self) -> &[Warning] {
+        self.warnings.get(self.table_warnings..).unwrap_or_default()
+    }
+
+    /// Reads the next rows: at least one, and otherwise at most [`BATCH_BYTES`] of text.
+    pub fn next_batch(&mut self) -> Result<Option<Batch>, QueryError> {
+        let mut count = self.remaining().min(self.selection.batch_rows);
+        if count == 0 {
+            return Ok(None);
+        }
+        let (scan, selection) = (self.source.scan(), &mut self.selection);
+        let batch = loop {
+            match selection.take(&scan, count, if count > 1 { BATCH_BYTES } else { CELL_BYTES_MAX })
+            {
+                Ok(batch) => break Some(batch),
+                Err(fitting) if count > 1 => count = fitting.max(1),
+                Err(_) => {
+                    scan.fail(io::ErrorKind::FileTooLarge);
+                    break None;
+                }
+            }
+        };
+        selection.batch_rows = (count + count / 8 + 1).min(batch_rows(selection.columns.len()));
+        scan.finish(Ok(batch))
+    }
+
+    /// Reads all remaining rows, of which there may be none. Returns `None` if their text takes
+    /// more than `bytes_max`, or if there are more cells than one for each 16 of those bytes.
+    pub fn into_batch(mut self, bytes_max: usize) -> Result<Option<Batch>, QueryError> {
+        let count = self.remaining();
+        if count.saturating_mul(self.fields.len().max(2)) > (bytes_max / 16).max(BATCH_CELLS) {
+            return Ok(None);
+        }
+        let scan = self.source.scan();
+        let batch = self.selection.take(&scan, count, bytes_max).ok();
+        scan.finish(Ok(batch))
+    }
+}
+
+/// Returns the most rows of a batch with this many columns.
+fn batch_rows(columns: usize) -> usize {
+    (BATCH_CELLS / columns.max(8)).max(1)
+}
+
+impl Selection {
+    fn of_query(scan: &Scan<'_>, query: &Query, rows: Bits) -> Result<Self, Unanswerable> {
+        let columns = scan.table.select_columns(&query.columns)?;
+        let sort =
+            query.sort.as_ref().map(|(name, descends)| SortColumn::new(name, *descends, false));
+        let order = sort.map(|sort| Order::new(scan, &[sort], false)).transpose()?;
+        Ok(Self::new(rows, columns, order, query.after..query.after.saturating_add(query.limit)))
+    }
+
+    /// Selects some columns of the rows at the positions in `page`.
+    pub(crate) fn new(
+        rows: Bits,
+        columns: Vec<usize>,
+        order: Option<Order>,
+        page: Range<usize>,
+    ) -> Self {
+        let total = rows.count();
+        let position = page.start.min(total);
+        let end = page.end.clamp(position, total);
+        let (found, least, batch_rows) = (Vec::new(), None, batch_rows(columns.len()));
+        Self { rows, columns, order, total, position, end, found, least, batch_rows }
+    }
+
+    fn fields(&self, all: &[Field]) -> Vec<Field> {
+        self.columns.iter().filter_map(|index| all.get(*index)).cloned().collect()
+    }
+
+    /// Reads the next `count` rows, or returns how many of them fit `bytes_max`.
+    fn take(&mut self, scan: &Scan<'_>, count: usize, bytes_max: usize) -> Result<Batch, usize> {
+        while self.found.len() < count {
+            let before = self.found.len();
+            self.find_more(scan, count - before);
+            if self.found.len() == before {
+                // The storage has changed or failed since the rows were counted.
+                scan.fail(Damaged::Content);
+                self.found.resize(count, 0);
+            }
+        }
+        let rows = self.found.get(..count).unwrap_or_default();
+        let batch = Batch::read(scan, &self.columns, rows, bytes_max)?;
+        self.found.drain(..count);
+        self.position += count;
+        Ok(batch)
+    }
+
+    fn find_more(&mut self, scan: &Scan<'_>, wanted: usize) {
+        let Some(order) = &self.order else {
+            let first =
+                self.least.map_or_else(|| self.rows.nth(self.position), |it| it.try_into().ok());
+            self.found.extend(self.rows.iter_from(first.unwrap_or(u32::MAX)).take(wanted));
+            self.least = self.found.last().map(|row| u128::from(*row) + 1);
+            return;
+        };
+        let count = (self.end - self.position - self.found.len()).min(WINDOW);
+        let (least, skipped) = match self.least {
+            Some(least) => (least, 0),
+            None if self.position == 0 || self.end <= WINDOW => (0, self.position),
+            None => (order.nth(scan, &self.rows, self.position), 0),
+        };
+        let keys = order.window(scan, &self.rows, least, skipped + count);
+        self.least = Some(keys.last().map_or(u128::MAX, |key| key.saturating_add(1)));
+        self.found.extend(keys.iter().skip(skipped).map(|key| order.row(*key)));
+    }
+}

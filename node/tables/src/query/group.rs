@@ -1,0 +1,166 @@
+//! Groups the selected rows of a stored table, and computes aggregates for each group.
+//!
+//! Rows are first grouped by their codes, in one pass. Groups that differ only in spelling, such as
+//! `1,5` and `1,50`, are then merged.
+//!
+//! Invariant: the result has all groups, in the order of their values, or it is refused.
+
+mod aggregate;
+mod cautions;
+mod key;
+
+use aggregate::Accumulator;
+use cautions::Checks;
+use key::Level;
+
+use crate::limits::{FILTERS_MAX, GROUP_CELLS_MAX, GROUP_TEXT_BYTES_MAX, GROUPS_MAX};
+use crate::model::column::Column;
+use crate::model::table::Table;
+use crate::query::{Aggregate, Function, Request, Unanswerable, too_many};
+use crate::schema::ChartChoice;
+use crate::store::TableFile;
+use crate::store::bits::Bits;
+use crate::store::field::Field;
+use crate::store::scan::{BLOCK, Cells, Scan};
+use crate::text::sentence::{Refusal, excerpt, say};
+use crate::text::warning::Warning;
+
+/// The result of grouping.
+pub(crate) struct Grouped {
+    /// One row for each group.
+    pub(crate) table: Table,
+    pub(crate) fields: Vec<Field>,
+    pub(crate) cautions: Vec<Warning>,
+}
+
+/// A column of the table that is grouped.
+#[derive(Clone, Copy)]
+struct Input<'s> {
+    field: &'s Field,
+    cells: Cells<'s>,
+}
+
+impl<'s> Input<'s> {
+    fn named(file: &'s TableFile, scan: &'s Scan<'s>, name: &str) -> Result<Self, Unanswerable> {
+        let field = file.field(name).ok_or_else(|| scan.table.no_column(name))?;
+        Ok(Self { field, cells: scan.named(name)? })
+    }
+}
+
+/// The groups of the first pass, and the group of the result that each belongs to.
+struct Merging {
+    targets: Vec<u32>,
+    groups: usize,
+}
+
+pub(crate) fn run<'s>(
+    file: &'s TableFile,
+    scan: &'s Scan<'s>,
+    request: &Request,
+    rows: &Bits,
+) -> Result<Grouped, Unanswerable> {
+    let columns = request.groups.len() + request.aggregates.len();
+    if columns > FILTERS_MAX {
+        return Err(too_many(FILTERS_MAX, "grupper och beräkningar", "groups and aggregates"));
+    }
+    let groups_max = GROUPS_MAX.min(GROUP_CELLS_MAX / columns.max(1));
+    let mut levels = levels(file, scan, request)?;
+    let mut accumulators = accumulators(file, scan, request)?;
+    let mut checks = Checks::new(file, scan, &accumulators, &levels);
+    let (mut ids, mut count) = (Vec::new(), usize::from(levels.is_empty()));
+    rows.each_block(BLOCK, |block, positions| {
+        ids.clear();
+        ids.resize(positions.len(), 0);
+        for level in &mut levels {
+            if count <= groups_max {
+                count = count.max(level.refine(block.clone(), positions, &mut ids));
+            }
+        }
+        if count <= groups_max {
+            for accumulator in &mut accumulators {
+                accumulator.add(block.clone(), positions, &ids, count);
+            }
+            checks.add(&block, positions, &ids, count);
+        }
+    });
+    if count > groups_max {
+        return Err(too_many_groups(groups_max));
+    }
+    let mut room = GROUP_TEXT_BYTES_MAX;
+    let (mut results, merging) = key::columns(levels, count, &mut room)?;
+    let cautions = checks.warnings(&accumulators, &merging, rows);
+    for accumulator in accumulators {
+        results.push(accumulator.into_column(&merging, rows.count(), &mut room)?);
+    }
+    let (columns, fields): (Vec<Column>, Vec<Field>) = results.into_iter().unzip();
+    let mut table = file.outline().with_columns(columns, merging.groups);
+    (table.primary_key, table.chart) = (Vec::new(), ChartChoice::Automatic);
+    Ok(Grouped { table, fields, cautions })
+}
+
+fn levels<'s>(
+    file: &'s TableFile,
+    scan: &'s Scan<'s>,
+    request: &Request,
+) -> Result<Vec<Level<'s>>, Unanswerable> {
+    let mut levels: Vec<Level<'_>> = Vec::new();
+    for group in &request.groups {
+        let input = Input::named(file, scan, &group.column)?;
+        match levels.iter().find(|level| level.input.field.key() == input.field.key()) {
+            Some(same) if same.period == group.period => {}
+            Some(_) => return Err(grouped_twice(input.field.key())),
+            None => levels.push(Level::new(input, group.period, &levels)?),
+        }
+    }
+    Ok(levels)
+}
+
+fn accumulators<'s>(
+    file: &'s TableFile,
+    scan: &'s Scan<'s>,
+    request: &Request,
+) -> Result<Vec<Accumulator<'s>>, Unanswerable> {
+    let mut accumulators: Vec<Accumulator<'_>> = Vec::new();
+    for Aggregate { column, function } in &request.aggregates {
+        let counts_rows = column.is_empty() && *function == Function::Count;
+        let input = (!counts_rows).then(|| Input::named(file, scan, column)).transpose()?;
+        let accumulator = Accumulator::new(input, *function)?;
+        if accumulators.iter().all(|other| other.aggregate != accumulator.aggregate) {
+            accumulators.push(accumulator);
+        }
+    }
+    Ok(accumulators)
+}
+
+fn too_many_groups(most: usize) -> Unanswerable {
+    Unanswerable(Refusal::with_hint(
+        say(
+            format!("Resultatet har fler än {most} grupper."),
+            format!("the result has more than {most} groups"),
+        ),
+        fewer_groups(),
+    ))
+}
+
+fn fewer_groups() -> crate::text::sentence::Sentence {
+    say(
+        "Filtrera raderna, gruppera efter färre kolumner eller längre perioder, eller hämta \
+         tabellen som Parquet.",
+        "filter the rows, group by fewer columns or longer periods, or download the table as \
+         Parquet",
+    )
+}
+
+fn grouped_twice(key: &str) -> Unanswerable {
+    let name = excerpt(key);
+    Unanswerable(Refusal::with_hint(
+        say(
+            format!("Kolumnen ”{name}” grupperas efter två olika perioder."),
+            format!("the column “{name}” is grouped by two different periods"),
+        ),
+        say(
+            "Välj den kortare: en månad skrivs med sitt år.",
+            "use the shorter one: a month is written with its year",
+        ),
+    ))
+}

@@ -1,0 +1,397 @@
+//! Computes one aggregate for each group, and builds its column of the result.
+//!
+//! Invariants: sums and means of decimals are exact. A group without a value has an empty cell,
+//! never a zero.
+
+use core::ops::Range;
+
+use super::key::read_within;
+use super::{Input, Merging};
+use crate::model::column::{Column, Heading, Values};
+use crate::model::infer::{Notation, Typing};
+use crate::model::role::Role;
+use crate::model::value::{Amount, NO_AMOUNT, ValueType, float};
+use crate::query::batch::renumber;
+use crate::query::{Aggregate, Function, Unanswerable, has_amounts_as_text};
+use crate::schema::{ColumnRole, Meaning};
+use crate::store::field::Field;
+use crate::text::kind::Kind;
+use crate::text::sentence::{Refusal, excerpt, say};
+
+/// How many more decimals a mean has than its column.
+const MEAN_DECIMALS: u8 = 6;
+
+/// The state of one aggregate while rows are added.
+pub(super) struct Accumulator<'s> {
+    pub(super) aggregate: Aggregate,
+    /// `None` if rows are counted.
+    pub(super) input: Option<Input<'s>>,
+    /// For each group, how many cells were included.
+    counts: Vec<u32>,
+    state: State,
+    /// The amount of each value, unless those of the rows are stored.
+    by_code: Vec<Amount>,
+}
+
+/// The value of each group so far.
+enum State {
+    Count,
+    Exact(Vec<i128>),
+    Approximate(Vec<FloatSum>),
+    /// The least or greatest code.
+    Extreme(Vec<u32>),
+}
+
+/// A sum that keeps its rounding errors, by Neumaier's method.
+#[derive(Clone, Copy, Default)]
+struct FloatSum {
+    sum: f64,
+    error: f64,
+}
+
+impl FloatSum {
+    fn add(&mut self, term: f64) {
+        let sum = self.sum + term;
+        let (large, small) =
+            if self.sum.abs() >= term.abs() { (self.sum, term) } else { (term, self.sum) };
+        (self.sum, self.error) = (sum, self.error + (large - sum + small));
+    }
+
+    fn value(self) -> f64 {
+        self.sum + self.error
+    }
+}
+
+impl<'s> Accumulator<'s> {
+    pub(super) fn new(input: Option<Input<'s>>, function: Function) -> Result<Self, Unanswerable> {
+        let mut by_code = Vec::new();
+        let state = match (input, function) {
+            (None, _) | (_, Function::Count) => State::Count,
+            (Some(Input { field, cells }), Function::Sum | Function::Avg) => {
+                if field.column.kind != Kind::Number {
+                    return Err(not_numbers(&field.column));
+                }
+                let parsed = if cells.has_amounts() { 0 } else { field.column.ranked };
+                cells.each(0..parsed, |_, text| {
+                    by_code
+                        .push(field.column.amount(text, field.value_type()).unwrap_or(NO_AMOUNT));
+                });
+                match field.value_type().scale() {
+                    Some(_) => State::Exact(Vec::new()),
+                    None => State::Approximate(Vec::new()),
+                }
+            }
+            (Some(input), _) if input.field.column.kind == Kind::Geometry => {
+                return Err(no_order(&input.field.column));
+            }
+            (Some(Input { field, cells }), _)
+                if field.column.kind == Kind::Text && has_amounts_as_text(cells) =>
+            {
+                return Err(read_as_text(&field.column));
+            }
+            (Some(_), Function::Min | Function::Max) => State::Extreme(Vec::new()),
+        };
+        let aggregate = Aggregate::new(input.map_or("", |input| input.field.key()), function);
+        Ok(Self { aggregate, input, counts: Vec::new(), state, by_code })
+    }
+
+    /// Adds the rows at some positions in a block. `ids` has the group of each, of `groups` in all.
+    pub(super) fn add(
+        &mut self,
+        block: Range<usize>,
+        positions: &[u32],
+        ids: &[u32],
+        groups: usize,
+    ) {
+        self.counts.resize(groups, 0);
+        let (counts, function) = (&mut self.counts, self.aggregate.function);
+        let Some(Input { field, cells }) = self.input else {
+            return fold(
+                counts,
+                &mut vec![(); groups],
+                ids.iter().map(|id| (*id, ())),
+                |(), (), _| {},
+            );
+        };
+        let (mut codes, mut amounts) = (Vec::new(), Vec::new());
+        if matches!(self.state, State::Exact(_) | State::Approximate(_)) && cells.has_amounts() {
+            cells.amounts_in(block, positions, &mut amounts);
+        } else {
+            cells.codes_in(block, positions, &mut codes);
+            let amount = |code: &u32| *self.by_code.get(*code as usize).unwrap_or(&NO_AMOUNT);
+            amounts.extend(codes.iter().filter(|_| !self.by_code.is_empty()).map(amount));
+        }
+        let amounts = ids.iter().copied().zip(amounts).filter(|(_, amount)| *amount != NO_AMOUNT);
+        let below = |end| ids.iter().copied().zip(codes).filter(move |(_, code)| *code < end);
+        match &mut self.state {
+            State::Count => {
+                let present = below(field.column.odd_codes().end);
+                fold(counts, &mut vec![(); groups], present, |(), _, _| {});
+            }
+            State::Exact(sums) => {
+                // Stored amounts have few enough digits for this never to wrap.
+                fold(counts, sums, amounts, |sum, amount, _| *sum = sum.wrapping_add(amount));
+            }
+            State::Approximate(sums) => {
+                fold(counts, sums, amounts, |sum, amount, _| sum.add(float(amount)));
+            }
+            State::Extreme(best) => {
+                fold(counts, best, below(field.column.ranked), |best, code, is_first| {
+                    *best = if is_first { code } else { extreme(function, *best, code) };
+                });
+            }
+        }
+    }
+
+    /// Returns how many cells were included.
+    pub(super) fn included(&self) -> usize {
+        self.counts.iter().map(|count| *count as usize).sum()
+    }
+
+    /// Returns the size of each group's sum, in no particular unit.
+    #[expect(clippy::cast_precision_loss, reason = "the sizes are only compared")]
+    pub(super) fn magnitudes(&self) -> Vec<f64> {
+        match &self.state {
+            State::Exact(sums) => sums.iter().map(|sum| sum.unsigned_abs() as f64).collect(),
+            State::Approximate(sums) => sums.iter().map(|sum| sum.value().abs()).collect(),
+            State::Count | State::Extreme(_) => Vec::new(),
+        }
+    }
+
+    /// Builds its column of the result, for a selection of `rows` rows.
+    pub(super) fn into_column(
+        self,
+        merging: &Merging,
+        rows: usize,
+        room: &mut u64,
+    ) -> Result<(Column, Field), Unanswerable> {
+        let (function, included) = (self.aggregate.function, self.included());
+        let source = self.input.map(|input| input.field).filter(|_| function != Function::Count);
+        let is_mean = function == Function::Avg;
+        let (mut column, value_type) = match (self.state, self.input) {
+            (State::Exact(sums), Some(Input { field, .. })) => {
+                let merged = merge(&self.counts, sums, merging, i128::wrapping_add);
+                let value = |(sum, count)| if is_mean { mean(sum, count) } else { sum };
+                let scale = field.value_type().scale().unwrap_or_default();
+                let scales = (scale, if is_mean { scale + MEAN_DECIMALS } else { scale });
+                decimals(&merged.map(|it| it.map(value)).collect::<Vec<_>>(), scales, source)
+            }
+            (State::Approximate(sums), Some(Input { field, .. })) => {
+                let merged = merge(&self.counts, sums, merging, |mut one, other| {
+                    one.add(other.value());
+                    one
+                });
+                let divisor = |count: u32| if is_mean { count.into() } else { 1.0 };
+                let values = merged.map(|it| it.map(|(sum, count)| sum.value() / divisor(count)));
+                (floats(&values.collect::<Vec<_>>(), field)?, ValueType::Float)
+            }
+            (State::Extreme(best), Some(input)) => {
+                let merged = merge(&self.counts, best, merging, |a, b| extreme(function, a, b));
+                let codes = merged.map(|it| it.map(|(code, _)| code));
+                (cells_of(input, &codes.collect::<Vec<_>>(), room)?, input.field.value_type())
+            }
+            _ => {
+                let merged = merge(&self.counts, vec![(); self.counts.len()], merging, |(), ()| ());
+                let counts = merged.map(|it| Some(it.map_or(0, |((), count)| count.into())));
+                decimals(&counts.collect::<Vec<_>>(), (0, 0), None)
+            }
+        };
+        let is_measure = column.kind == Kind::Number;
+        let role = if is_measure { ColumnRole::Measure } else { ColumnRole::Other };
+        column.heading.meaning = Meaning { role: Some(role), ..Meaning::default() };
+        (column.key, column.heading.name) = (self.aggregate.key(), self.aggregate.key());
+        (column.title, column.heading.description, column.header) = (None, None, None);
+        let role = if is_measure { Role::Measure } else { Role::Other };
+        let mut field = Field::of_result(&column, value_type, role);
+        (field.aggregate, field.cells_left_out) = (Some(self.aggregate), rows - included);
+        Ok((column, field))
+    }
+}
+
+/// Counts each item in its group, and calls `add` with the group's state, the item and whether it
+/// is the group's first.
+fn fold<S: Default + Clone, T>(
+    counts: &mut [u32],
+    states: &mut Vec<S>,
+    items: impl Iterator<Item = (u32, T)>,
+    mut add: impl FnMut(&mut S, T, bool),
+) {
+    states.resize(counts.len(), S::default());
+    for (id, item) in items {
+        if let Some((count, state)) = counts.get_mut(id as usize).zip(states.get_mut(id as usize)) {
+            add(state, item, *count == 0);
+            *count += 1;
+        }
+    }
+}
+
+/// Returns the state and the count of each row of the result; `None` if it includes no cell.
+fn merge<S: Copy, F: Fn(S, S) -> S>(
+    counts: &[u32],
+    states: Vec<S>,
+    merging: &Merging,
+    join: F,
+) -> impl Iterator<Item = Option<(S, u32)>> + use<S, F> {
+    let mut merged = vec![None; merging.groups];
+    let groups = states.into_iter().zip(counts).zip(&merging.targets);
+    for ((state, count), target) in groups.filter(|((_, count), _)| **count > 0) {
+        if let Some(slot) = merged.get_mut(*target as usize) {
+            let joined = slot.map(|(other, others)| (join(other, state), others + count));
+            *slot = Some(joined.unwrap_or((state, *count)));
+        }
+    }
+    merged.into_iter()
+}
+
+fn extreme(function: Function, one: u32, other: u32) -> u32 {
+    if function == Function::Min { one.min(other) } else { one.max(other) }
+}
+
+/// Divides to [`MEAN_DECIMALS`] more decimals, and rounds half away from zero.
+fn mean(sum: i128, count: u32) -> i128 {
+    let (count, factor) = (i128::from(count.max(1)), 10_i128.pow(MEAN_DECIMALS.into()));
+    let fraction = (2 * (sum % count) * factor + sum.signum() * count) / (2 * count);
+    (sum / count).saturating_mul(factor).saturating_add(fraction)
+}
+
+/// Builds a column of exact numbers. They have `most` decimals, and are written with at least
+/// `least`.
+fn decimals(
+    numbers: &[Option<i128>],
+    (least, most): (u8, u8),
+    source: Option<&Field>,
+) -> (Column, ValueType) {
+    let greatest = numbers.iter().flatten().map(|number| number.unsigned_abs()).max();
+    let column = number_column(numbers, i128::cmp, source, |number| {
+        let digits = format!("{:01$}", number.unsigned_abs(), usize::from(most) + 1);
+        let (whole, fraction) = digits.split_at(digits.len() - usize::from(most));
+        let (fraction, _) =
+            fraction.split_at(fraction.trim_end_matches('0').len().max(least.into()));
+        let (sign, mark) =
+            (if number < 0 { "-" } else { "" }, if fraction.is_empty() { "" } else { "." });
+        [sign, whole, mark, fraction].concat()
+    });
+    (column, ValueType::exact(greatest.unwrap_or(0), most))
+}
+
+fn floats(numbers: &[Option<f64>], source: &Field) -> Result<Column, Unanswerable> {
+    if numbers.iter().flatten().any(|number| !number.is_finite()) {
+        let name = excerpt(source.key());
+        return Err(Unanswerable(Refusal::with_hint(
+            say(
+                format!("Summan av ”{name}” är för stor för att beräknas."),
+                format!("the sum of “{name}” is too large to be computed"),
+            ),
+            say("Filtrera bort de största värdena.", "filter out the largest values"),
+        )));
+    }
+    Ok(number_column(numbers, f64::total_cmp, Some(source), |number| {
+        // An exponent without a sign would be read as a code, such as 1E5.
+        let text = format!("{number:?}");
+        if text.contains("e-") { text } else { text.replace('e', "e+") }
+    }))
+}
+
+/// Builds a column of numbers, with the unit and the decimal mark of `source`.
+fn number_column<T: Copy>(
+    numbers: &[Option<T>],
+    compare: impl Fn(&T, &T) -> core::cmp::Ordering,
+    source: Option<&Field>,
+    write: impl Fn(T) -> String,
+) -> Column {
+    let comma = source.is_some_and(|field| field.column.writing.decimal_comma);
+    let present = numbers.iter().enumerate().filter_map(|(row, number)| Some(((*number)?, row)));
+    let mut sorted: Vec<(T, usize)> = present.collect();
+    sorted.sort_unstable_by(|one, other| compare(&one.0, &other.0));
+    let (mut values, mut codes) = (Values::default(), vec![None; numbers.len()]);
+    for equal in sorted.chunk_by(|one, next| compare(&one.0, &next.0).is_eq()) {
+        let text = equal.first().map(|(number, _)| write(*number)).unwrap_or_default();
+        let code = values.add(&if comma { text.replace('.', ",") } else { text });
+        for (_, row) in equal {
+            codes.get_mut(*row).into_iter().for_each(|slot| *slot = code);
+        }
+    }
+    let (ranked, codes) = (values.len(), with_blank(&mut values, &codes));
+    let unit = source.and_then(|field| field.column.heading.unit.clone());
+    let mut column = Column::unsorted(Heading { unit, ..Heading::default() }, values, codes, false);
+    let notation = Notation { decimal_comma: Some(comma), ..Notation::default() };
+    column.set_notation(Typing { kind: Kind::Number, notation });
+    column.ranked = ranked;
+    column
+}
+
+/// Builds a column of some ranked cells of another.
+fn cells_of(
+    input: Input<'_>,
+    codes: &[Option<u32>],
+    room: &mut u64,
+) -> Result<Column, Unanswerable> {
+    let mut present: Vec<u32> = codes.iter().flatten().copied().collect();
+    let used = renumber(&mut present, input.cells.len());
+    let mut values = read_within(input, &used, room)?;
+    let mut present = present.into_iter();
+    let codes: Vec<_> = codes.iter().map(|code| code.and_then(|_| present.next())).collect();
+    let (ranked, codes) = (values.len(), with_blank(&mut values, &codes));
+    Ok(input.field.column.with_cells(values, codes, (ranked, 0)))
+}
+
+/// Gives the rows without a code that of a blank value, which is added if it is needed.
+fn with_blank(values: &mut Values, codes: &[Option<u32>]) -> Vec<u32> {
+    let blank = values.len();
+    if codes.contains(&None) {
+        values.add("");
+    }
+    codes.iter().map(|code| code.unwrap_or(blank)).collect()
+}
+
+fn not_numbers(column: &Column) -> Unanswerable {
+    let name = excerpt(column.key());
+    let hint = if column.notation.doubt.is_some() || column.kind == Kind::Code {
+        say(
+            "Om den har belopp kan utgivaren ange det, och hur de är skrivna, i tabellens schema.",
+            "if it has amounts, the publisher can state its type and decimal mark in the schema",
+        )
+    } else {
+        say(
+            "Välj en kolumn med tal, eller räkna antalet.",
+            format!("choose a column of numbers, or count its cells with {name}__count"),
+        )
+    };
+    let message = say(
+        format!("Kolumnen ”{name}” läses inte som tal och har ingen summa och inget medelvärde."),
+        format!("the column “{name}” is not read as numbers, so it has no sum or average"),
+    );
+    Unanswerable(Refusal::with_hint(message, hint))
+}
+
+fn read_as_text(column: &Column) -> Unanswerable {
+    let name = excerpt(column.key());
+    Unanswerable(Refusal::with_hint(
+        say(
+            format!(
+                "Kolumnen ”{name}” läses som text, så dess tal eller datum saknar minsta och \
+                 största värde."
+            ),
+            format!(
+                "the column “{name}” is read as text, so its numbers or dates have no minimum or \
+                 maximum"
+            ),
+        ),
+        say(
+            "Be utgivaren att ange kolumnens typ och hur dess tal eller datum är skrivna.",
+            "ask the publisher to state the column's type and its decimal mark or date order in the \
+             schema",
+        ),
+    ))
+}
+
+fn no_order(column: &Column) -> Unanswerable {
+    let name = excerpt(column.key());
+    Unanswerable(Refusal::with_hint(
+        say(
+            format!("Kolumnen ”{name}” har geometrier, som saknar minsta och största värde."),
+            format!("the column “{name}” has geometries, which have no minimum or maximum"),
+        ),
+        say("Välj en annan kolumn.", "choose another column"),
+    ))
+}

@@ -1,0 +1,297 @@
+//! Numbers the groups of rows, and builds the columns that name them.
+//!
+//! Invariant: two cells are in one group if a filter for one of them selects the other: numbers
+//! and dates by value, and text apart from surrounding spaces. Missing values are one group.
+
+use core::ops::Range;
+use std::borrow::Cow;
+use std::collections::HashMap;
+
+use foldhash::fast::RandomState;
+
+use super::{Input, Merging, fewer_groups, too_many_groups};
+use crate::limits::{GROUP_TEXT_BYTES_MAX, GROUPS_MAX};
+use crate::model::column::{Column, Heading, Values};
+use crate::model::exact::Exact;
+use crate::model::infer::{Notation, Typing};
+use crate::model::role::Role;
+use crate::query::batch::renumber;
+use crate::query::{Period, Unanswerable};
+use crate::schema::ColumnRole;
+use crate::store::field::Field;
+use crate::text::date::{self, DAY};
+use crate::text::kind::Kind;
+use crate::text::sentence::{Refusal, excerpt, say, trim};
+
+/// The most entries of a table that is indexed directly, which then takes 2 MB.
+const DIRECT_MAX: usize = 512 * 1024;
+
+/// One grouping column, which splits the groups of the columns before it.
+pub(super) struct Level<'s> {
+    pub(super) input: Input<'s>,
+    pub(super) period: Option<Period>,
+    /// With a period: the first code of each run of dates in one period.
+    runs: Vec<u32>,
+    /// The run of each code, unless there are too many codes.
+    run_of: Vec<u32>,
+    /// The number of codes, or of runs.
+    width: usize,
+    /// The most groups that it can have.
+    bound: usize,
+    /// Each group's number plus one, by its parent and its code. Empty if `hashed` is used.
+    direct: Vec<u32>,
+    hashed: HashMap<(u32, u32), u32, RandomState>,
+    /// The parent and the code, or run, of each group.
+    groups: Vec<(u32, u32)>,
+    codes: Vec<u32>,
+}
+
+impl<'s> Level<'s> {
+    pub(super) fn new(
+        input: Input<'s>,
+        period: Option<Period>,
+        before: &[Self],
+    ) -> Result<Self, Unanswerable> {
+        let runs = period.map(|period| runs(input, period)).transpose()?.unwrap_or_default();
+        let values = input.cells.len();
+        let mut run_of = Vec::new();
+        if values as usize <= DIRECT_MAX {
+            for (run, end) in (0..).zip(runs.iter().chain([&values]).skip(1)) {
+                run_of.resize(*end as usize, run);
+            }
+        }
+        let width = if period.is_some() { runs.len() } else { values as usize };
+        let bound = before.last().map_or(1, |level| level.bound).saturating_mul(width);
+        // Later levels get less room, since there can be many.
+        let room = if before.len() < 2 { DIRECT_MAX } else { DIRECT_MAX / 16 };
+        let direct = vec![0; if bound <= room { bound } else { 0 }];
+        let (hashed, groups, codes) = Default::default();
+        Ok(Self { input, period, runs, run_of, width, bound, direct, hashed, groups, codes })
+    }
+
+    /// Replaces the group of each row with its subgroup. Returns the number of subgroups so far.
+    pub(super) fn refine(
+        &mut self,
+        block: Range<usize>,
+        positions: &[u32],
+        ids: &mut [u32],
+    ) -> usize {
+        self.input.cells.codes_in(block, positions, &mut self.codes);
+        if self.period.is_some() {
+            for code in &mut self.codes {
+                *code = self.run_of.get(*code as usize).copied().unwrap_or_else(|| {
+                    let after = self.runs.partition_point(|first| first <= code);
+                    u32::try_from(after.saturating_sub(1)).unwrap_or_default()
+                });
+            }
+        }
+        for (id, code) in ids.iter_mut().zip(&self.codes) {
+            let slot = match self.direct.get_mut(*id as usize * self.width + *code as usize) {
+                Some(slot) => slot,
+                None => self.hashed.entry((*id, *code)).or_default(),
+            };
+            if *slot == 0 {
+                self.groups.push((*id, *code));
+                *slot = u32::try_from(self.groups.len()).unwrap_or(u32::MAX);
+            }
+            *id = *slot - 1;
+        }
+        self.groups.len()
+    }
+
+    /// Builds its column of the result, with one row for each of these codes or runs.
+    fn column(&self, mut codes: Vec<u32>, room: &mut u64) -> Result<Column, Unanswerable> {
+        let Input { field, cells } = self.input;
+        if self.period.is_some() {
+            for run in &mut codes {
+                *run = *self.runs.get(*run as usize).unwrap_or(&0);
+            }
+        }
+        let used = renumber(&mut codes, cells.len());
+        let texts = read_within(self.input, &used, room)?;
+        let (mut values, mut kept, mut known) =
+            (Values::default(), Vec::new(), HashMap::with_hasher(RandomState::default()));
+        let mut renamed = Vec::with_capacity(used.len());
+        for (index, code) in (0..).zip(&used) {
+            let (identity, name) = identify(&field.column, *code, texts.text(index), self.period);
+            renamed.push(*known.entry(identity).or_insert_with(|| {
+                kept.push(*code);
+                values.add(&name).unwrap_or_default()
+            }));
+        }
+        for code in &mut codes {
+            *code = *renamed.get(*code as usize).unwrap_or(&0);
+        }
+        let Some(period) = self.period else {
+            return Ok(field.column.with_cells(values, codes, field.column.count_classes(&kept)));
+        };
+        let mut heading = Heading { name: field.column.name().to_owned(), ..Heading::default() };
+        heading.meaning.role = Some(ColumnRole::Time);
+        let mut column = Column::unsorted(heading, values, codes, false);
+        (column.key, column.title) = (field.column.key.clone(), field.column.title.clone());
+        let kind = if period == Period::Year { Kind::Number } else { Kind::Date };
+        column.set_type(Typing { kind, notation: Notation::default() });
+        Ok(column)
+    }
+}
+
+/// Reads the values with these sorted codes, and takes their length from `room`.
+pub(super) fn read_within(
+    input: Input<'_>,
+    codes: &[u32],
+    room: &mut u64,
+) -> Result<Values, Unanswerable> {
+    let spans = input.cells.spans(codes);
+    let bytes = spans.iter().map(|span| span.end.saturating_sub(span.start)).sum();
+    *room = room.checked_sub(bytes).ok_or_else(|| {
+        let size = GROUP_TEXT_BYTES_MAX >> 20;
+        let message = say(
+            format!("Resultatet har mer än {size} MiB text."),
+            format!("the result has more than {size} MiB of text"),
+        );
+        Unanswerable(Refusal::with_hint(message, fewer_groups()))
+    })?;
+    Ok(input.cells.values(&spans))
+}
+
+/// The value that the cells of one group have in common.
+#[derive(PartialEq, Eq, Hash)]
+enum Identity<'a> {
+    Missing,
+    Text(Cow<'a, str>),
+    Number(Exact),
+    Pair(i64, i64),
+}
+
+/// Returns the identity of a cell's group, and the group's name.
+fn identify<'a>(
+    column: &Column,
+    code: u32,
+    text: &'a str,
+    period: Option<Period>,
+) -> (Identity<'a>, Cow<'a, str>) {
+    let (text, month_first) = (trim(text), column.writing.month_first);
+    if code >= column.odd_codes().end {
+        return (Identity::Missing, "".into());
+    }
+    if let Some(period) = period.filter(|_| code < column.ranked)
+        && let Some((year, part, day)) = period_of(text, month_first, period)
+    {
+        let name = match period {
+            Period::Year => format!("{year}"),
+            Period::Quarter => format!("{year}-Q{part}"),
+            Period::Month => format!("{year}-{part:02}"),
+            Period::Day => format!("{year}-{part:02}-{day:02}"),
+        };
+        return (Identity::Text(name.clone().into()), name.into());
+    }
+    let identity = match column.kind {
+        _ if code >= column.ranked => None,
+        Kind::Number => column.exact(text, column.writing).map(Identity::Number),
+        Kind::Boolean => {
+            column.parse(text, column.writing).map(|it| Identity::Pair((it > 0.0).into(), 0))
+        }
+        Kind::Date => date::span(text, month_first).map(|span| {
+            // A timestamp's fraction takes the place of its length.
+            let nanos = crate::model::value::time_details(text).0;
+            Identity::Pair(
+                span.start - span.offset,
+                if span.length > 1 { span.length } else { -nanos },
+            )
+        }),
+        Kind::Text | Kind::Code | Kind::Geometry => None,
+    };
+    (identity.unwrap_or(Identity::Text(text.into())), text.into())
+}
+
+/// Returns the year, the quarter or month, and the day of the period that a date lies in; `None` if
+/// the date is longer than the period.
+///
+/// As in filters, a timestamp belongs to the day that it is written with, and a week to the period
+/// of its Thursday.
+fn period_of(text: &str, month_first: bool, period: Period) -> Option<(i64, i64, i64)> {
+    let span = date::span(text, month_first)?;
+    let days = span.length / DAY;
+    let middle = if days == 7 { 3 } else { 0 };
+    let (year, month, day) = date::year_month_day(span.start.div_euclid(DAY) + middle);
+    match period {
+        Period::Year => (days <= 366).then_some((year, 0, 0)),
+        Period::Quarter => (days <= 92).then_some((year, (month + 2) / 3, 0)),
+        Period::Month => (days <= 31).then_some((year, month, 0)),
+        Period::Day => (days <= 1).then_some((year, month, day)),
+    }
+}
+
+/// Returns the first code of each run of cells in one period. Any other cell is a run of its own.
+fn runs(input: Input<'_>, period: Period) -> Result<Vec<u32>, Unanswerable> {
+    let column = &input.field.column;
+    if column.kind != Kind::Date {
+        let name = excerpt(column.key());
+        return Err(Unanswerable(Refusal::with_hint(
+            say(
+                format!("Kolumnen ”{name}” läses inte som datum och har inga perioder."),
+                format!("the column “{name}” is not read as dates, so it has no periods"),
+            ),
+            say(
+                "Gruppera efter dess värden i stället.",
+                format!("group by its values, with {name}__groupby alone"),
+            ),
+        )));
+    }
+    let (mut runs, mut last) = (Vec::new(), None);
+    input.cells.each(0..input.cells.len(), |code, text| {
+        let own = period_of(text, column.writing.month_first, period);
+        let own = own.filter(|_| code < column.ranked);
+        if (own.is_none() || own != last) && runs.len() <= 4 * GROUPS_MAX {
+            runs.push(code);
+        }
+        last = own;
+    });
+    if runs.len() > 4 * GROUPS_MAX { Err(too_many_groups(GROUPS_MAX)) } else { Ok(runs) }
+}
+
+/// Builds the columns that name the groups, and finds the row of the result for each of the `count`
+/// groups of the last level.
+pub(super) fn columns(
+    mut levels: Vec<Level<'_>>,
+    count: usize,
+    room: &mut u64,
+) -> Result<(Vec<(Column, Field)>, Merging), Unanswerable> {
+    let mut columns = Vec::new();
+    let mut ids: Vec<u32> = (0..).take(count).collect();
+    while let Some(level) = levels.pop() {
+        let step = |id: &mut u32| {
+            let code;
+            (*id, code) = level.groups.get(*id as usize).copied().unwrap_or_default();
+            code
+        };
+        let column = level.column(ids.iter_mut().map(step).collect(), room)?;
+        let source = level.input.field;
+        let (value_type, role) = match level.period {
+            Some(_) => (column.typed_values().0, Role::Time),
+            None => (source.value_type(), source.role()),
+        };
+        columns.push((column, value_type, role));
+    }
+    columns.reverse();
+    let key = |group: usize| columns.iter().map(move |(column, ..)| column.code(group));
+    let mut order: Vec<usize> = (0..count).collect();
+    order.sort_unstable_by(|one, other| key(*one).cmp(key(*other)));
+    let (mut targets, mut firsts) = (vec![0; count], Vec::new());
+    for (equal, target) in order.chunk_by(|one, next| key(*one).eq(key(*next))).zip(0..) {
+        firsts.extend(equal.first().copied());
+        for group in equal {
+            targets.get_mut(*group).into_iter().for_each(|slot| *slot = target);
+        }
+    }
+    let columns = columns.into_iter().map(|(mut column, value_type, role)| {
+        column.codes = firsts.iter().map(|group| column.code(*group)).collect();
+        // A chart of the result must see its groups as categories, whatever they look like.
+        if role != Role::Time {
+            column.heading.meaning.role = Some(ColumnRole::Category);
+        }
+        let field = Field::of_result(&column, value_type, role);
+        (column, field)
+    });
+    Ok((columns.collect(), Merging { targets, groups: firsts.len() }))
+}

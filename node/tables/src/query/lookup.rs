@@ -1,0 +1,54 @@
+//! Looks up single values and rows of a stored table, for a person who reviews how it was read.
+
+use crate::query::{Query, Request};
+use crate::store::{QueryError, TableFile};
+
+impl TableFile {
+    /// Returns the values of a column that are stated to be totals, or that look like totals.
+    pub fn possible_totals(&self, name: &str) -> Result<Vec<String>, QueryError> {
+        let scan = self.scan();
+        let cells = scan.named(name)?;
+        let facts = self.field(name).map(|field| &field.facts).into_iter();
+        let codes = facts.flat_map(|facts| facts.stated_totals.iter().chain(&facts.likely_totals));
+        let mut codes: Vec<u32> = codes.copied().collect();
+        codes.sort_unstable();
+        let values = codes.into_iter().map(|code| cells.text(code).into_owned()).collect();
+        scan.finish(Ok(values))
+    }
+
+    /// Finds a value in a column, ignoring letter case and surrounding spaces.
+    pub fn find_value(&self, name: &str, typed: &str) -> Result<Option<String>, QueryError> {
+        let scan = self.scan();
+        let (cells, typed, mut found) = (scan.named(name)?, typed.trim().to_lowercase(), None);
+        cells.each(0..cells.len(), |_, text| {
+            if found.is_none() && text.trim().to_lowercase() == typed {
+                found = Some(text.to_owned());
+            }
+        });
+        scan.finish(Ok(found))
+    }
+
+    /// Returns the cells of the last row, or none if the table has no rows.
+    pub fn last_row(&self) -> Result<Vec<String>, QueryError> {
+        let query = Query { after: self.rows().saturating_sub(1), limit: 1, ..Query::default() };
+        let batch = self.run(&Request::from(query))?.next_batch()?;
+        Ok(batch.iter().flat_map(|batch| batch.table().row(0)).map(str::to_owned).collect())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{Hint, read};
+
+    #[test]
+    fn totals_typed_values_and_the_last_row_are_found() {
+        let file = "Ort;Antal\nÅviken;1\nTotalt;6\nAlsjön;2\nEkudden;3\n";
+        let table = TableFile::of(&read(file.as_bytes(), Hint::default()).unwrap()[0]);
+        assert_eq!(table.possible_totals("Ort").unwrap(), ["Totalt"]);
+        assert_eq!(table.find_value("Ort", " åVIKEN").unwrap().as_deref(), Some("Åviken"));
+        assert_eq!(table.find_value("Ort", "Åvik").unwrap(), None);
+        assert_eq!(table.last_row().unwrap(), ["Ekudden", "3"]);
+        assert!(table.possible_totals("Län").is_err());
+    }
+}

@@ -1,0 +1,207 @@
+//! Selects the cell values by which a file can be found: the names in its short text columns.
+//!
+//! Invariants:
+//! - The values cost at most the given budget, which the columns share equally. A column that needs
+//!   less than its share leaves the rest to the others.
+//! - A value's number of rows is that of an exact filter on its column.
+//! - No value is a number, a date, a code, a URL or an email address, or has an identity number.
+
+use core::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use crate::store::scan::{BLOCK, Cells};
+use crate::store::{QueryError, TableFile};
+use crate::text::kind::{self, Kind, Writing};
+
+/// The cost of a value besides its text, in bytes: its number of rows and its place in an index.
+pub const VALUE_OVERHEAD_BYTES: usize = 16;
+
+/// The longest value. Names of firms and sites are shorter, and longer cells are prose.
+pub const VALUE_CHARS_MAX: usize = 80;
+
+/// The most words in a value, for the same reason.
+pub const VALUE_WORDS_MAX: usize = 12;
+
+/// The most text columns of a file that are read. Each takes memory until the budget is shared.
+pub const COLUMNS_MAX: usize = 64;
+
+/// The most distinct cells of a column that is read. The largest ledgers have 50,000 suppliers.
+pub const DISTINCT_MAX: usize = 200_000;
+
+/// The longest name of a column that is read. It is stored with the values and shown in a hit.
+const KEY_BYTES_MAX: usize = 200;
+
+/// The most digits in a value. Identity, organisation and phone numbers have more.
+const DIGITS_MAX: usize = 8;
+
+/// The searchable values of one column.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ColumnValues {
+    /// The index of the table in its file.
+    pub table: usize,
+    /// The column's name in queries.
+    pub column: String,
+    /// The values with their numbers of rows, the most frequent first.
+    pub values: Vec<(String, u32)>,
+}
+
+impl ColumnValues {
+    /// Returns how much of a budget the values take.
+    pub fn cost_bytes(&self) -> usize {
+        self.values.iter().map(|(text, _)| text.len() + VALUE_OVERHEAD_BYTES).sum()
+    }
+
+    /// Keeps the most frequent values that fit a budget.
+    fn shrink_to(&mut self, budget_bytes: usize) {
+        let mut cost = 0;
+        let fits = |(text, _): &&(String, u32)| {
+            cost += text.len() + VALUE_OVERHEAD_BYTES;
+            cost <= budget_bytes
+        };
+        let count = self.values.iter().take_while(fits).count();
+        self.values.truncate(count);
+        self.values.shrink_to_fit();
+    }
+}
+
+/// Returns the searchable values of a file's tables, in the order of their columns.
+pub fn values(tables: &[TableFile], budget_bytes: usize) -> Result<Vec<ColumnValues>, QueryError> {
+    let mut columns = Vec::new();
+    for (index, table) in tables.iter().enumerate() {
+        let scan = table.scan();
+        for cells in scan.columns().filter(may_have_names) {
+            if columns.len() == COLUMNS_MAX {
+                break;
+            }
+            let (column, values) = (cells.column.key().to_owned(), names(cells, table.rows()));
+            let mut found = ColumnValues { table: index, column, values };
+            found.shrink_to(budget_bytes);
+            columns.extend(Some(found).filter(|found| !found.values.is_empty()));
+        }
+        scan.finish(Ok(()))?;
+    }
+    let mut by_cost: Vec<&mut ColumnValues> = columns.iter_mut().collect();
+    by_cost.sort_by_cached_key(|column| column.cost_bytes());
+    let (mut left, count) = (budget_bytes, by_cost.len());
+    for (done, column) in by_cost.into_iter().enumerate() {
+        column.shrink_to(left / (count - done));
+        left -= column.cost_bytes();
+    }
+    columns.retain(|column| !column.values.is_empty());
+    Ok(columns)
+}
+
+/// Returns whether a column has text, and its cells are short on average.
+fn may_have_names(cells: &Cells<'_>) -> bool {
+    let distinct = cells.len() as usize;
+    cells.column.kind() == Kind::Text
+        && cells.column.key().len() <= KEY_BYTES_MAX
+        && distinct <= DISTINCT_MAX
+        && cells.text_bytes() <= distinct * VALUE_CHARS_MAX
+}
+
+/// Returns the names in a column: the most frequent first, and then the shortest.
+fn names(cells: Cells<'_>, rows: usize) -> Vec<(String, u32)> {
+    let (mut counts, mut codes) = (vec![0_u32; cells.len() as usize], Vec::new());
+    for start in (0..rows).step_by(BLOCK) {
+        cells.codes(start..rows.min(start + BLOCK), &mut codes);
+        for code in &codes {
+            if let Some(count) = counts.get_mut(*code as usize) {
+                *count += 1;
+            }
+        }
+    }
+    // Filters ignore the spaces around a cell.
+    let mut names: BTreeMap<String, u32> = BTreeMap::new();
+    cells.each(0..cells.len(), |code, text| {
+        let count = counts.get(code as usize).copied().unwrap_or(0);
+        if count > 0 && is_name(text.trim()) {
+            *names.entry(text.trim().to_owned()).or_default() += count;
+        }
+    });
+    let mut names = Vec::from_iter(names);
+    names.sort_by_key(|(text, rows)| (Reverse(*rows), text.len()));
+    names
+}
+
+fn is_name(text: &str) -> bool {
+    let digits = text.chars().filter(|c| c.is_numeric()).count();
+    let words = text.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty());
+    let longest = text.split(|c: char| !c.is_alphabetic()).map(|run| run.chars().count()).max();
+    // `KS-2023-17` is a code and `12 st` an amount, but `Ön` and `Skolgatan 23` are names.
+    let has_word = if digits == 0 {
+        longest >= Some(2)
+    } else {
+        longest >= Some(3) && text.contains(char::is_whitespace)
+    };
+    has_word
+        && digits <= DIGITS_MAX
+        && text.chars().count() <= VALUE_CHARS_MAX
+        && words.count() <= VALUE_WORDS_MAX
+        && !text.contains(|c: char| c == '@' || c.is_control())
+        && !text.contains("://")
+        && !text.to_ascii_lowercase().contains("www.")
+        && !kind::is_missing(text)
+        && (digits == 0 || kind::rank(text, Kind::Date, Writing::default()).is_none())
+}
+
+#[cfg(test)]
+mod tests {
+    use core::fmt::Write as _;
+
+    use super::*;
+    use crate::{Hint, read};
+
+    fn table(csv: &str) -> TableFile {
+        TableFile::of(&read(csv.as_bytes(), Hint::default()).unwrap()[0])
+    }
+
+    #[test]
+    fn names_are_kept_and_other_cells_are_not() {
+        for name in ["Ön", "Skolgatan 23", "Möbler & Miljö AB", "2480 Umeå", "Hotels.example"] {
+            assert!(is_name(name), "{name}");
+        }
+        let others = "B|12 st|KS-2023-17|ABC123|17 May 2024|N/A|https://provby.example/a|\
+            WWW.provby.example|anna@provby.example|Anna Prov 121212-1212|Ring 070-174 06 05|a\nbcd";
+        for other in others.split('|') {
+            assert!(!is_name(other), "{other}");
+        }
+        assert!(is_name(&"å".repeat(VALUE_CHARS_MAX)));
+        assert!(!is_name(&"å".repeat(VALUE_CHARS_MAX + 1)));
+        assert!(!is_name(&"ord ".repeat(VALUE_WORDS_MAX + 1)));
+    }
+
+    #[test]
+    fn a_value_has_the_rows_that_its_filter_returns() {
+        let file = table(
+            "Plats;Dag;Halt;Kod\nÅviken;2024-06-01;1;0164\n\" Åviken \";2024-06-02;2;0164\n\
+             åviken;2024-06-03;3;0020\nAlsjön;2024-06-04;4;0020\n;2024-06-05;5;0020\n",
+        );
+        let found = values(core::slice::from_ref(&file), 1_000).unwrap();
+        assert_eq!(found.len(), 1);
+        assert_eq!((found[0].values.len(), &found[0].values[0]), (3, &("Åviken".to_owned(), 2)));
+        for (value, rows) in &found[0].values {
+            let request = file.request([(found[0].column.as_str(), value.as_str())]).unwrap();
+            assert_eq!(file.run(&request).unwrap().total(), *rows as usize, "{value}");
+        }
+    }
+
+    #[test]
+    fn columns_share_the_budget_and_keep_their_most_frequent_values() {
+        let mut csv = "Firma;Text;Nämnd;Belopp\n".to_owned();
+        for row in 0..1_000 {
+            let firm = if row % 10 == 0 { 999 } else { row };
+            writeln!(csv, "Firma {firm:03};Varor {row:03};Nämnd {};{row}", row % 3).unwrap();
+        }
+        let tables = [table(&csv), table("Plats;Halt\nÅviken;1\nAlsjön;2\n")];
+        let found = values(&tables, 2_000).unwrap();
+        let sizes: Vec<_> = found.iter().map(|it| (it.table, it.values.len())).collect();
+        assert_eq!(sizes, [(0, 37), (0, 38), (0, 3), (1, 2)]);
+        assert_eq!(found[0].values[0], ("Firma 999".to_owned(), 101));
+        assert!(found.iter().map(ColumnValues::cost_bytes).sum::<usize>() <= 2_000);
+        assert_eq!(values(&tables, 0).unwrap(), []);
+    }
+}

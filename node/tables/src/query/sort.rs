@@ -1,0 +1,213 @@
+//! Returns selected rows in sorted order, one window at a time, without holding them all.
+//!
+//! Each row has one number as its key: the codes of its sort columns, then its own number. Keys are
+//! unique, so a window is the smallest keys from a given one, and takes one pass over the columns.
+//!
+//! Invariant: unless the caller asks otherwise, odd and missing cells come last in either
+//! direction, and ties keep the file's order.
+
+use crate::limits::SPELLINGS_MAX;
+use crate::query::Unanswerable;
+use crate::store::bits::Bits;
+use crate::store::scan::{BLOCK, Cells, Scan};
+use crate::text::kind::Kind;
+use crate::text::sentence::{Refusal, say};
+
+/// The most rows of one window, whose keys take 8 MB while they are selected.
+pub(crate) const WINDOW: usize = 256 * 1024;
+
+/// A column that rows are sorted by. Odd cells follow the values in either direction.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct SortColumn<'a> {
+    /// The key of the column.
+    pub column: &'a str,
+    /// Whether the values descend.
+    pub descends: bool,
+    /// Whether missing values come before all others, instead of after them.
+    pub missing_first: bool,
+}
+
+impl<'a> SortColumn<'a> {
+    /// Sorts by a column.
+    pub const fn new(column: &'a str, descends: bool, missing_first: bool) -> Self {
+        Self { column, descends, missing_first }
+    }
+}
+
+/// The order of a result.
+#[derive(Debug, Clone)]
+pub(crate) struct Order {
+    columns: Vec<Placing>,
+    row_bits: u32,
+    key_bits: u32,
+    /// The bits that are inverted in a row's number.
+    row_mask: u128,
+}
+
+/// How the codes of one column are ordered.
+#[derive(Debug, Clone)]
+struct Placing {
+    index: usize,
+    descends: bool,
+    missing_first: bool,
+    /// For each code, the first one with an equal number. Empty if spellings are kept apart.
+    firsts: Vec<u32>,
+}
+
+impl Placing {
+    /// Replaces each code with its place in the order.
+    fn place(&self, cells: Cells<'_>, codes: &mut [u32]) {
+        let (ranked, present, all) =
+            (cells.column.ranked, cells.column.odd_codes().end, cells.len());
+        for code in codes {
+            let first = self.firsts.get(*code as usize).copied().unwrap_or(*code);
+            let place = if self.descends && first < ranked { ranked - 1 - first } else { first };
+            *code = match place.checked_sub(present) {
+                _ if !self.missing_first => place,
+                Some(among_missing) => among_missing,
+                None => place + (all - present),
+            };
+        }
+    }
+}
+
+/// Returns how many bits the numbers below `count` take.
+const fn bits(count: usize) -> u32 {
+    usize::BITS - count.saturating_sub(1).leading_zeros()
+}
+
+impl Order {
+    /// Resolves sort columns. With `ties_descend`, ties are in the reverse order of the file.
+    pub(crate) fn new(
+        scan: &Scan<'_>,
+        sort: &[SortColumn<'_>],
+        ties_descend: bool,
+    ) -> Result<Self, Unanswerable> {
+        let row_bits = bits(scan.rows);
+        let row_mask = if ties_descend { (1 << row_bits) - 1 } else { 0 };
+        let mut order = Self { columns: Vec::new(), row_bits, key_bits: row_bits, row_mask };
+        for (position, SortColumn { column, descends, missing_first }) in
+            sort.iter().copied().enumerate()
+        {
+            let index = scan.table.demand_column(column)?;
+            if order.columns.iter().any(|column| column.index == index) {
+                continue;
+            }
+            order.key_bits += bits(scan.named(column)?.len() as usize);
+            if order.key_bits >= u128::BITS {
+                return Err(Unanswerable(Refusal::with_hint(
+                    say("För många kolumner att sortera efter.", "there are too many sort columns"),
+                    say(
+                        format!("Sortera efter de {position} första."),
+                        format!("sort by the first {position} only"),
+                    ),
+                )));
+            }
+            order.columns.push(Placing { index, descends, missing_first, firsts: Vec::new() });
+        }
+        Ok(order)
+    }
+
+    /// Makes the spellings of one number tie, which takes a pass over each column's values.
+    pub(crate) fn by_value(mut self, scan: &Scan<'_>) -> Self {
+        for placing in &mut self.columns {
+            placing.firsts = scan.column(placing.index).map(first_spellings).unwrap_or_default();
+        }
+        self
+    }
+
+    pub(super) fn row(&self, key: u128) -> u32 {
+        u32::try_from((key ^ self.row_mask) & ((1 << self.row_bits) - 1)).unwrap_or_default()
+    }
+
+    /// Calls `visit` with the keys of the selected rows, a block at a time.
+    fn each_block(&self, scan: &Scan<'_>, rows: &Bits, mut visit: impl FnMut(&[u128])) {
+        let (mut keys, mut codes) = (Vec::new(), Vec::new());
+        rows.each_block(BLOCK, |block, positions| {
+            keys.clear();
+            keys.resize(positions.len(), 0);
+            for column in &self.columns {
+                let Some(cells) = scan.column(column.index) else { continue };
+                cells.codes_in(block.clone(), positions, &mut codes);
+                column.place(cells, &mut codes);
+                let bits = bits(cells.len() as usize);
+                for (key, place) in keys.iter_mut().zip(&codes) {
+                    *key = *key << bits | u128::from(*place);
+                }
+            }
+            for (key, position) in keys.iter_mut().zip(positions) {
+                *key = *key << self.row_bits
+                    | ((block.start + *position as usize) as u128 ^ self.row_mask);
+            }
+            visit(&keys);
+        });
+    }
+
+    /// Returns the `count` smallest keys from `least` on, in order.
+    pub(super) fn window(
+        &self,
+        scan: &Scan<'_>,
+        rows: &Bits,
+        least: u128,
+        count: usize,
+    ) -> Vec<u128> {
+        let (mut kept, mut bound) = (Vec::new(), u128::MAX);
+        let room = (2 * count).max(1_024);
+        self.each_block(scan, rows, |keys| {
+            for key in keys {
+                if (least..bound).contains(key) {
+                    kept.push(*key);
+                    if kept.len() == room {
+                        bound = *kept.select_nth_unstable(count).1;
+                        kept.truncate(count);
+                    }
+                }
+            }
+        });
+        kept.sort_unstable();
+        kept.truncate(count);
+        kept
+    }
+
+    /// Returns the key that has `count` smaller ones. Each pass finds 16 of its bits.
+    pub(super) fn nth(&self, scan: &Scan<'_>, rows: &Bits, mut count: usize) -> u128 {
+        const DIGIT_BITS: u32 = 16;
+        let mut prefix = 0;
+        for shift in (0..self.key_bits.div_ceil(DIGIT_BITS)).rev().map(|digit| digit * DIGIT_BITS) {
+            let mut counts = vec![0_usize; 1 << DIGIT_BITS];
+            prefix <<= DIGIT_BITS;
+            self.each_block(scan, rows, |keys| {
+                let digits = keys.iter().filter_map(|key| (key >> shift).checked_sub(prefix));
+                for digit in digits.filter_map(|digit| usize::try_from(digit).ok()) {
+                    counts.get_mut(digit).into_iter().for_each(|rows| *rows += 1);
+                }
+            });
+            let mut digit = 0;
+            while let Some(left) = counts.get(digit).and_then(|rows| count.checked_sub(*rows)) {
+                (count, digit) = (left, digit + 1);
+            }
+            prefix |= digit as u128;
+        }
+        prefix
+    }
+}
+
+/// Returns for each number the code of its first spelling. Returns nothing for other kinds, and for
+/// more than [`SPELLINGS_MAX`] numbers.
+pub(crate) fn first_spellings(cells: Cells<'_>) -> Vec<u32> {
+    let (column, mut firsts) = (cells.column, Vec::new());
+    if column.kind == Kind::Number && column.ranked <= SPELLINGS_MAX {
+        let (mut first, mut spelling, mut rank) = (0, String::new(), None);
+        let exact = |text: &str| column.exact(text, column.writing);
+        cells.each(0..column.ranked, |code, text| {
+            let own = column.parse(text, column.writing);
+            if own != rank || exact(text) != exact(&spelling) {
+                (first, rank) = (code, own);
+                text.clone_into(&mut spelling);
+            }
+            firsts.push(first);
+        });
+    }
+    firsts
+}

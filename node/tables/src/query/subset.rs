@@ -1,0 +1,199 @@
+//! Sets of a stored table's rows, for query languages that have more than a [`Request`] can state:
+//! alternatives, conditions on row numbers, distinct rows, and a choice of where missing values sort.
+//!
+//! Invariant: spellings of one number, such as `1.5` and `1.50`, are equal in sorting and in
+//! distinct rows, in columns of up to [`SPELLINGS_MAX`] values.
+//!
+//! [`Request`]: crate::Request
+//! [`SPELLINGS_MAX`]: crate::limits::SPELLINGS_MAX
+
+use core::ops::Range;
+use std::collections::HashMap;
+
+use foldhash::fast::RandomState;
+
+use crate::limits::DISTINCT_ROWS_MAX;
+use crate::query::cursor::Selection;
+use crate::query::sort::{Order, SortColumn, first_spellings};
+use crate::query::{Cursor, Query, Unanswerable};
+use crate::store::bits::Bits;
+use crate::store::scan::{BLOCK, Scan};
+use crate::store::{QueryError, TableFile};
+use crate::text::sentence::{Refusal, say};
+
+/// Some rows of one table. It takes one bit for each of the table's rows.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct RowSet(Bits);
+
+impl RowSet {
+    /// Returns the number of rows.
+    pub fn count(&self) -> usize {
+        self.0.count()
+    }
+
+    /// Adds the rows of another set of the same table.
+    pub fn union(&mut self, other: &Self) {
+        self.0.union(&other.0);
+    }
+
+    /// Keeps the rows that another set of the same table has too.
+    pub fn intersect(&mut self, other: &Self) {
+        self.0.intersect(&other.0);
+    }
+}
+
+impl TableFile {
+    /// Returns the rows with these numbers, counted from zero.
+    pub fn numbered_rows(&self, ranges: impl IntoIterator<Item = Range<u32>>) -> RowSet {
+        let mut rows = Bits::none(self.rows());
+        for range in ranges {
+            rows.insert_range(range);
+        }
+        RowSet(rows)
+    }
+
+    /// Returns the rows that pass the filters and the search of a query.
+    pub fn matching_rows(&self, query: &Query) -> Result<RowSet, QueryError> {
+        let scan = self.scan();
+        let rows = scan.matching(query);
+        scan.finish(rows.map(RowSet))
+    }
+
+    /// Returns the rows that have an [odd](crate::Column::is_odd) cell in a column.
+    pub fn odd_rows(&self, column: &str) -> Result<RowSet, QueryError> {
+        let (scan, mut rows) = (self.scan(), Bits::all(self.rows()));
+        let cells = scan.named(column)?;
+        let mut wanted = Bits::none(cells.len() as usize);
+        wanted.insert_range(cells.column.odd_codes());
+        cells.keep_rows(&mut rows, &wanted);
+        scan.finish(Ok(RowSet(rows)))
+    }
+
+    /// Keeps the first of the rows that are equal in all of some columns. It takes four bytes for
+    /// each row of the set.
+    pub fn distinct_rows(&self, rows: &RowSet, columns: &[&str]) -> Result<RowSet, QueryError> {
+        let scan = self.scan();
+        let firsts = distinct(&scan, &rows.0, columns);
+        scan.finish(firsts.map(RowSet))
+    }
+
+    /// Prepares to read some columns of a set, in the order of `sort`. Ties are in the order of the
+    /// file, or in the reverse order with `ties_descend`. `page` has the positions to read.
+    pub fn read_rows(
+        &self,
+        rows: RowSet,
+        columns: &[&str],
+        (sort, ties_descend): (&[SortColumn<'_>], bool),
+        page: Range<usize>,
+    ) -> Result<Cursor, QueryError> {
+        let scan = self.scan();
+        let columns = columns.iter().map(|name| self.outline().demand_column(name));
+        let columns = columns.collect::<Result<Vec<usize>, _>>()?;
+        let order = (ties_descend || !sort.is_empty())
+            .then(|| Order::new(&scan, sort, ties_descend).map(|order| order.by_value(&scan)));
+        let order = scan.finish(order.transpose())?;
+        Ok(Cursor::of_rows(self, Selection::new(rows.0, columns, order, page)))
+    }
+}
+
+fn distinct(scan: &Scan<'_>, rows: &Bits, columns: &[&str]) -> Result<Bits, Unanswerable> {
+    // A group of equal rows is named by its first row, and each column splits the groups further.
+    let mut groups = vec![rows.iter_from(0).next().unwrap_or_default(); rows.count()];
+    let mut codes = Vec::new();
+    for name in columns {
+        let cells = scan.named(name)?;
+        let spellings = first_spellings(cells);
+        let mut firsts: HashMap<(u32, u32), u32, RandomState> = HashMap::default();
+        let mut members = groups.iter_mut().zip(rows.iter_from(0));
+        rows.each_block(BLOCK, |block, positions| {
+            if firsts.len() <= DISTINCT_ROWS_MAX {
+                cells.codes_in(block, positions, &mut codes);
+                for (code, (group, row)) in codes.iter().zip(&mut members) {
+                    let code = *spellings.get(*code as usize).unwrap_or(code);
+                    *group = *firsts.entry((*group, code)).or_insert(row);
+                }
+            }
+        });
+        if firsts.len() > DISTINCT_ROWS_MAX {
+            return Err(Unanswerable(Refusal::with_hint(
+                say(
+                    format!("Fler än {DISTINCT_ROWS_MAX} rader är olika."),
+                    format!("more than {DISTINCT_ROWS_MAX} rows are distinct"),
+                ),
+                say("Välj färre kolumner, eller filtrera.", "use fewer columns, or a filter"),
+            )));
+        }
+    }
+    let mut firsts = Bits::none(scan.rows);
+    for first in groups {
+        firsts.insert(first);
+    }
+    Ok(firsts)
+}
+
+#[cfg(test)]
+mod tests {
+    use core::fmt::Write as _;
+
+    use super::*;
+    use crate::query::sort::WINDOW;
+    use crate::{Hint, read};
+
+    fn stored(file: &str) -> TableFile {
+        TableFile::of(&read(file.as_bytes(), Hint::default()).unwrap()[0])
+    }
+
+    fn places(mut reader: Cursor) -> Vec<u32> {
+        let mut places = Vec::new();
+        while let Some(batch) = reader.next_batch().unwrap() {
+            places.extend(batch.places());
+        }
+        places
+    }
+
+    #[test]
+    fn spellings_of_one_number_are_equal() {
+        let file = stored("Plats;Halt\na;1,50\nb;10\nc;1,5\nd;\ne;100\nf;10,0\n");
+        let all = file.matching_rows(&Query::default()).unwrap();
+        for (descends, missing_first, ties_descend, expected) in [
+            (false, false, false, [0, 2, 1, 5, 4, 3]),
+            (true, false, true, [4, 5, 1, 2, 0, 3]),
+            (true, true, false, [3, 4, 1, 5, 0, 2]),
+        ] {
+            let sort = [SortColumn::new("Halt", descends, missing_first)];
+            let reader = file.read_rows(all.clone(), &["Plats"], (&sort, ties_descend), 0..9);
+            assert_eq!(places(reader.unwrap()), expected);
+        }
+        let sort = [SortColumn::new("Halt", false, false), SortColumn::new("Plats", true, false)];
+        let by_both = file.read_rows(all.clone(), &["Plats"], (&sort, false), 0..9);
+        assert_eq!(places(by_both.unwrap()), [2, 0, 5, 1, 4, 3]);
+        let distinct = file.distinct_rows(&all, &["Halt"]).unwrap();
+        assert_eq!(distinct, file.numbered_rows([0..2, 3..5]));
+    }
+
+    #[test]
+    fn pages_beyond_one_window_are_in_order() {
+        let count = u32::try_from(WINDOW).unwrap() + 1_000;
+        let mut text = "Plats;Halt\n".to_owned();
+        for row in 0..count {
+            writeln!(text, "a;{}", row % 7).unwrap();
+        }
+        let file = stored(&text);
+        let rows = file.numbered_rows([0..5, 9..u32::MAX]);
+        let by_amount = [SortColumn::new("Halt", true, false)];
+        for (sort, ties_descend) in [(&by_amount[..], true), (&[], true), (&[], false)] {
+            let mut expected: Vec<u32> = (0..5).chain(9..count).collect();
+            if ties_descend {
+                expected.reverse();
+            }
+            if !sort.is_empty() {
+                expected.sort_by_key(|row| 6 - row % 7);
+            }
+            for page in [3..usize::MAX, WINDOW + 10..WINDOW + 20] {
+                let wanted = &expected[page.start..page.end.min(expected.len())];
+                let reader = file.read_rows(rows.clone(), &[], (sort, ties_descend), page);
+                assert_eq!(places(reader.unwrap()), wanted);
+            }
+        }
+    }
+}

@@ -1,0 +1,250 @@
+//! A column without its cells, with the facts about them that queries and writers need.
+//!
+//! Invariant: the facts hold for the whole column, whichever rows a query returns.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use crate::limits::TOTALS_SEARCHED_MAX;
+use crate::model::column::{Column, Values};
+use crate::model::role::{Contents, Likeness, Role, likeness};
+use crate::model::value::{Amount, Value, ValueType};
+use crate::query::{Aggregate, first_where};
+use crate::schema::ColumnRole;
+use crate::store::format::is_default;
+use crate::text::kind::Kind;
+use crate::text::order;
+
+/// The places in a long dictionary where totals are searched for.
+pub(crate) const TOTAL_WORDS: [&str; 7] =
+    ["delsumma", "grand total", "s:a", "slutsumma", "subtotal", "sum", "tot"];
+
+/// How many values are searched at each of those places.
+pub(crate) const SEARCHED_AT_WORD: u32 = 100;
+
+/// A column of a stored table or of a result.
+#[derive(Debug, Clone)]
+pub struct Field {
+    /// Has no values and no codes, but counts its ranked and odd values.
+    pub(crate) column: Column,
+    pub(crate) facts: Facts,
+    pub(crate) aggregate: Option<Aggregate>,
+    pub(crate) cells_left_out: usize,
+}
+
+/// The facts that are derived from all cells of a column.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct Facts {
+    #[serde(with = "StoredRole")]
+    pub(crate) role: Role,
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) is_time: bool,
+    pub(crate) distinct: u32,
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) odd_cells: usize,
+    pub(crate) value_type: ValueType,
+    /// The codes of the values that the schema states to be totals.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) stated_totals: Vec<u32>,
+    /// The codes of other values that look at all like totals.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) likely_totals: Vec<u32>,
+    /// The row whose number is the sum of all the others, if it is the first or the last.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) sum_row: Option<u32>,
+    /// In a combined table, the rows that are such a sum within their own file.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) part_sum_rows: Vec<u32>,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(remote = "Role")]
+enum StoredRole {
+    Time,
+    Scale,
+    Category,
+    Measure,
+    Other,
+}
+
+impl Field {
+    /// Returns its name, kind, unit and meaning. The column has no cells.
+    pub const fn column(&self) -> &Column {
+        &self.column
+    }
+
+    /// Returns its name in queries.
+    pub fn key(&self) -> &str {
+        self.column.key()
+    }
+
+    /// Returns the part that it can play in a chart.
+    pub const fn role(&self) -> Role {
+        self.facts.role
+    }
+
+    /// Returns how many distinct cells it has.
+    pub const fn distinct(&self) -> usize {
+        self.facts.distinct as usize
+    }
+
+    /// Returns how many rows have an [odd](Column::is_odd) cell.
+    pub const fn odd_cells(&self) -> usize {
+        self.facts.odd_cells
+    }
+
+    /// Returns whether its numbers are written with a percent sign.
+    pub const fn is_percent(&self) -> bool {
+        self.column.notation.is_percent
+    }
+
+    /// Returns what it computes, if it is an aggregate in a grouped result.
+    pub const fn aggregate(&self) -> Option<&Aggregate> {
+        self.aggregate.as_ref()
+    }
+
+    /// For an aggregate, returns how many of the matching rows had no value to include.
+    pub const fn cells_left_out(&self) -> usize {
+        self.cells_left_out
+    }
+
+    /// Returns the type of its values.
+    pub const fn value_type(&self) -> ValueType {
+        self.facts.value_type
+    }
+
+    /// Returns the value of one of its cells. `12 %` has the value 12.
+    pub fn value<'a>(&self, cell: &'a str) -> Value<'a> {
+        self.column.typed(cell, self.facts.value_type)
+    }
+
+    pub(crate) const fn new(column: Column, facts: Facts) -> Self {
+        Self { column, facts, aggregate: None, cells_left_out: 0 }
+    }
+
+    /// Describes a column of a grouped result.
+    pub(crate) fn of_result(column: &Column, value_type: ValueType, role: Role) -> Self {
+        let mut heading = column.with_cells(Values::default(), Vec::new(), (0, 0));
+        (heading.ranked, heading.odd) = (column.ranked, column.odd);
+        Self::new(heading, Facts::counted(column, value_type, role))
+    }
+}
+
+impl Facts {
+    /// Derives the facts of a column. `amounts` has the amount of each ranked number.
+    pub(crate) fn of(column: &Column, value_type: ValueType, amounts: &[Amount]) -> Self {
+        let (role, is_time) = Self::role(column, column);
+        let stated: BTreeSet<&str> = column.meaning().totals.iter().map(|it| it.trim()).collect();
+        let is_stated = |code: &u32| stated.contains(column.values.text(*code).trim());
+        let codes = 0..if stated.is_empty() { 0 } else { column.values.len() };
+        Self {
+            is_time,
+            stated_totals: codes.filter(is_stated).take(TOTALS_SEARCHED_MAX as usize).collect(),
+            likely_totals: likely_totals(column).into_iter().filter(|it| !is_stated(it)).collect(),
+            sum_row: value_type.scale().and_then(|_| sum_row(&column.codes, amounts)),
+            ..Self::counted(column, value_type, role)
+        }
+    }
+
+    /// Returns the role of a column with these cells, and whether it dates the rows.
+    pub(crate) fn role(column: &Column, cells: &impl Contents) -> (Role, bool) {
+        let role = column.role_with(cells);
+        let is_time = column.kind == Kind::Date
+            || column.meaning().role == Some(ColumnRole::Time)
+            || role == Role::Time
+            || (role == Role::Scale && column.proposed_role_with(cells) == ColumnRole::Time);
+        (role, is_time)
+    }
+
+    fn counted(column: &Column, value_type: ValueType, role: Role) -> Self {
+        Self {
+            role,
+            is_time: false,
+            distinct: column.values.len(),
+            odd_cells: column.odd_cells(),
+            value_type,
+            stated_totals: Vec::new(),
+            likely_totals: Vec::new(),
+            sum_row: None,
+            part_sum_rows: Vec::new(),
+        }
+    }
+}
+
+/// Finds the values that look like totals. In a long dictionary, only those places are searched
+/// where a ledger's `Summa` or `Totalt` would be.
+fn likely_totals(column: &Column) -> Vec<u32> {
+    if column.values.len() <= TOTALS_SEARCHED_MAX {
+        return column.codes_like_totals(Likeness::Name);
+    }
+    let text = |code| column.values.text(code);
+    let words: &[&str] = if column.kind.has_ranks() { &[] } else { &TOTAL_WORDS };
+    let from = |word: &&str| {
+        let is_after = |code| order::compare(text(code), word).is_ge();
+        (first_where(column.ranked, is_after)..column.ranked).take(SEARCHED_AT_WORD as usize)
+    };
+    let odd = column.odd_codes().take(TOTALS_SEARCHED_MAX as usize);
+    let searched = words.iter().flat_map(from).chain(odd);
+    let found = searched.filter(|code| likeness(text(*code)).is_some());
+    Vec::from_iter(found.collect::<BTreeSet<u32>>())
+}
+
+/// Finds a total whatever its label is, as when a spreadsheet's `SUM` stands alone below a column.
+/// `amounts` are exact and in order.
+fn sum_row(codes: &[u32], amounts: &[Amount]) -> Option<u32> {
+    /// Fewer numbers, or a smaller sum, too often add up by chance.
+    const PARTS_MIN: usize = 3;
+    const SUM_MIN: u128 = 20;
+    /// A spreadsheet adds floats, so its sum may be off by one part in this many.
+    const ACCURACY: u128 = 1_000_000_000_000;
+    let has_number = |code: &u32| (*code as usize) < amounts.len();
+    let is_sum = |row: &usize| {
+        // Nearly every column is settled here, without a pass over its rows.
+        let is_extreme = |code: &&u32| **code == 0 || **code as usize + 1 == amounts.len();
+        let own = codes.get(*row).filter(is_extreme).and_then(|code| amounts.get(*code as usize));
+        own.is_some_and(|own| {
+            let (mut all, mut count): (Amount, usize) = (0, 0);
+            for amount in codes.iter().filter_map(|code| amounts.get(*code as usize)) {
+                (all, count) = (all.wrapping_add(*amount), count + usize::from(*amount != 0));
+            }
+            let (size, error) = (own.unsigned_abs(), all.wrapping_sub(*own).abs_diff(*own));
+            count > PARTS_MIN && size >= SUM_MIN && error <= size / ACCURACY
+        })
+    };
+    let ends = [codes.iter().rposition(has_number)?, codes.iter().position(has_number)?];
+    ends.into_iter().find(is_sum)?.try_into().ok()
+}
+
+impl Column {
+    /// Returns a column with the same heading and type, and other cells. `values` are in the
+    /// column's order, with this many ranked and odd ones.
+    pub(crate) fn with_cells(
+        &self,
+        values: Values,
+        codes: Vec<u32>,
+        (ranked, odd): (u32, u32),
+    ) -> Self {
+        Self {
+            key: self.key.clone(),
+            kind: self.kind,
+            writing: self.writing,
+            ranked,
+            odd,
+            notation: self.notation,
+            clues: self.clues,
+            header: self.header.clone(),
+            title: self.title.clone(),
+            maps_to: self.maps_to.clone(),
+            file_unit: self.file_unit.clone(),
+            missing_values: self.missing_values.clone(),
+            ..Self::unsorted(self.heading.clone(), values, codes, false)
+        }
+    }
+
+    /// Counts the ranked and the odd values among sorted codes.
+    pub(crate) fn count_classes(&self, codes: &[u32]) -> (u32, u32) {
+        let below = |end| u32::try_from(codes.partition_point(|code| *code < end)).unwrap_or(0);
+        (below(self.ranked), below(self.odd_codes().end) - below(self.ranked))
+    }
+}

@@ -1,0 +1,421 @@
+//! Reads the cells of a table in pieces, whether it is stored or in memory.
+//!
+//! Invariant: a read that fails gives empty cells and is remembered, and [`Scan::finish`] then
+//! replaces the result with the error. Algorithms therefore need no error paths of their own.
+
+use core::cell::OnceCell;
+use core::ops::Range;
+use std::borrow::Cow;
+use std::io;
+
+use super::{QueryError, Storage};
+use crate::limits::CELL_BYTES_MAX;
+use crate::model::column::{Column, Values};
+use crate::model::table::Table;
+use crate::model::value::{Amount, NO_AMOUNT};
+use crate::query::Unanswerable;
+use crate::store::bits::Bits;
+use crate::store::format::{Damaged, Extent, Layout};
+
+/// How many rows or values are read at a time. Their codes stay in the processor's cache.
+pub(crate) const BLOCK: usize = 16 * 1024;
+
+/// The most bytes of one read, unless a single value is longer.
+const READ_BYTES: u64 = 256 * 1024;
+
+/// Ranges that are closer than this are read together, which costs less than a system call.
+const GAP_BYTES: u64 = 2 * 1024;
+
+/// Access to a table for the duration of one operation.
+pub(crate) struct Scan<'t> {
+    /// The table, or its outline if it is stored.
+    pub(crate) table: &'t Table,
+    pub(crate) rows: usize,
+    stored: Option<(&'t Layout, &'t dyn Storage)>,
+    fault: OnceCell<io::Error>,
+}
+
+/// Access to one column.
+#[derive(Clone, Copy)]
+pub(crate) struct Cells<'s> {
+    /// Its heading, type and counts. It has values and codes only if the table is in memory.
+    pub(crate) column: &'s Column,
+    extent: Option<&'s Extent>,
+    scan: &'s Scan<'s>,
+}
+
+impl<'t> Scan<'t> {
+    pub(crate) const fn in_memory(table: &'t Table) -> Self {
+        Self { table, rows: table.rows, stored: None, fault: OnceCell::new() }
+    }
+
+    pub(crate) const fn stored(layout: &'t Layout, storage: &'t dyn Storage) -> Self {
+        let stored = Some((layout, storage));
+        Self { table: &layout.outline, rows: layout.rows, stored, fault: OnceCell::new() }
+    }
+
+    pub(crate) fn column(&self, index: usize) -> Option<Cells<'_>> {
+        Some(match self.stored {
+            Some((layout, _)) => Cells {
+                column: &layout.fields.get(index)?.column,
+                extent: Some(layout.extents.get(index)?),
+                scan: self,
+            },
+            None => Cells { column: self.table.columns.get(index)?, extent: None, scan: self },
+        })
+    }
+
+    /// Returns whether the table is combined from several publishers' files.
+    pub(crate) fn is_combined(&self) -> bool {
+        self.stored.is_some_and(|(layout, _)| !layout.part_ends.is_empty())
+    }
+
+    pub(crate) fn columns(&self) -> impl Iterator<Item = Cells<'_>> {
+        (0..).map_while(|index| self.column(index))
+    }
+
+    pub(crate) fn named(&self, name: &str) -> Result<Cells<'_>, Unanswerable> {
+        let found = self.table.column_index(name).and_then(|index| self.column(index));
+        found.ok_or_else(|| self.table.no_column(name))
+    }
+
+    pub(crate) fn into_fault(self) -> Option<io::Error> {
+        self.fault.into_inner()
+    }
+
+    /// Returns the result of the operation, unless a read failed.
+    pub(crate) fn finish<T>(self, result: Result<T, Unanswerable>) -> Result<T, QueryError> {
+        self.into_fault().map_or_else(|| Ok(result?), |error| Err(error.into()))
+    }
+
+    pub(crate) fn fail(&self, error: impl Into<io::Error>) {
+        self.fault.get_or_init(|| error.into());
+    }
+
+    /// Reads a range into a buffer. Returns no bytes if this or an earlier read failed.
+    fn read<'b>(&self, range: Range<u64>, buffer: &'b mut Vec<u8>) -> &'b [u8] {
+        let Some((_, storage)) = self.stored.filter(|_| self.fault.get().is_none()) else {
+            return &[];
+        };
+        let length = usize::try_from(range.end.saturating_sub(range.start)).unwrap_or(usize::MAX);
+        if length > CELL_BYTES_MAX {
+            self.fail(io::ErrorKind::FileTooLarge);
+            return &[];
+        }
+        buffer.resize(length, 0);
+        match storage.read_at(range.start, buffer) {
+            Ok(()) => buffer,
+            Err(error) => {
+                self.fail(error);
+                &[]
+            }
+        }
+    }
+
+    /// Calls `visit` with the bytes of each range, counted from `base`. The ranges are in order.
+    fn gather(&self, base: u64, mut ranges: &[Range<u64>], mut visit: impl FnMut(&[u8])) {
+        let mut buffer = Vec::new();
+        while let Some((first, others)) = ranges.split_first() {
+            let (start, mut end, mut count) = (first.start, first.end, 1);
+            for range in others {
+                if range.start > end + GAP_BYTES || range.end > start + READ_BYTES {
+                    break;
+                }
+                (end, count) = (end.max(range.end), count + 1);
+            }
+            let bytes = self.read(base + start..base + end, &mut buffer);
+            let within = |at: u64| usize::try_from(at.checked_sub(start)?).ok();
+            let (now, later) = ranges.split_at(count);
+            for range in now {
+                let part = within(range.start).zip(within(range.end));
+                let part = part.and_then(|(start, end)| bytes.get(start..end));
+                if part.is_none() {
+                    self.fail(Damaged::Content);
+                }
+                visit(part.unwrap_or_default());
+            }
+            ranges = later;
+        }
+    }
+
+    fn utf8<'b>(&self, bytes: &'b [u8]) -> &'b str {
+        core::str::from_utf8(bytes).unwrap_or_else(|_| {
+            self.fail(Damaged::Content);
+            ""
+        })
+    }
+}
+
+impl<'s> Cells<'s> {
+    /// Returns the number of distinct values.
+    pub(crate) fn len(&self) -> u32 {
+        self.extent.map_or_else(|| self.column.values.len(), |extent| extent.values)
+    }
+
+    /// Returns the total length of the distinct values.
+    pub(crate) fn text_bytes(&self) -> usize {
+        self.extent.map_or(self.column.values.text.len(), |extent| extent.text_bytes as usize)
+    }
+
+    /// Returns the value with a code; an empty text if there is none.
+    pub(crate) fn text(&self, code: u32) -> Cow<'s, str> {
+        if self.extent.is_none() || code >= self.len() {
+            return self.column.values.text(code).into();
+        }
+        self.values(&self.spans(&[code])).text.into()
+    }
+
+    /// Returns the sort key of a ranked value.
+    pub(crate) fn number(&self, code: u32) -> Option<f64> {
+        self.column.parse(&self.text(code), self.column.writing)
+    }
+
+    /// Calls `visit` with each of these codes and its value.
+    pub(crate) fn each(&self, codes: Range<u32>, mut visit: impl FnMut(u32, &str)) {
+        let codes = codes.start..codes.end.min(self.len());
+        let Some(extent) = self.extent else {
+            return codes.for_each(|code| visit(code, self.column.values.text(code)));
+        };
+        let (mut buffer, mut spans, mut code) = (Vec::new(), Vec::new(), codes.start);
+        for first in codes.clone().step_by(BLOCK).map(u64::from) {
+            let last = u64::from(codes.end).min(first + BLOCK as u64);
+            let range = extent.ends_at() + 4 * first.saturating_sub(1)..extent.ends_at() + 4 * last;
+            let (ends, _) = self.scan.read(range, &mut buffer).as_chunks();
+            let mut ends = ends.iter().map(|end| u64::from(u32::from_le_bytes(*end)));
+            let mut start = if first == 0 { 0 } else { ends.next().unwrap_or(0) };
+            spans.clear();
+            spans.extend(ends.map(|end| self.checked(core::mem::replace(&mut start, end)..end)));
+            self.scan.gather(extent.text_at(), &spans, |bytes| {
+                visit(code, self.scan.utf8(bytes));
+                code += 1;
+            });
+        }
+    }
+
+    /// Reads consecutive values: as many of `codes` as fit in `bytes_max`, and at least one unless
+    /// the read fails.
+    pub(crate) fn run(&self, codes: Range<u32>, bytes_max: u32) -> Values {
+        let (start, mut ends) = self.ends(codes);
+        let fitting = ends.partition_point(|end| end - start <= bytes_max);
+        ends.truncate(fitting.max(1));
+        let (Some(extent), Some(end)) = (self.extent, ends.last()) else {
+            return Values::default();
+        };
+        let mut bytes = Vec::new();
+        let at = |offset: u32| extent.text_at() + u64::from(offset);
+        let is_read =
+            self.scan.read(at(start)..at(*end), &mut bytes).len() == (end - start) as usize;
+        for end in &mut ends {
+            *end -= start;
+        }
+        match String::from_utf8(bytes) {
+            Ok(text) if is_read && ends.iter().all(|end| text.is_char_boundary(*end as usize)) => {
+                Values { text, ends }
+            }
+            _ => {
+                self.scan.fail(Damaged::Content);
+                Values::default()
+            }
+        }
+    }
+
+    /// Returns the length of the longest value.
+    pub(crate) fn longest(&self) -> u32 {
+        let mut longest = 0;
+        let mut first = 0;
+        loop {
+            let (mut start, ends) = self.ends(first..first.saturating_add(1 << 14));
+            if ends.is_empty() {
+                return longest;
+            }
+            for end in ends {
+                longest = longest.max(end - start);
+                (start, first) = (end, first + 1);
+            }
+        }
+    }
+
+    /// Returns where the first of these values of a stored table begins, and where each one ends.
+    /// The positions are in order.
+    fn ends(&self, codes: Range<u32>) -> (u32, Vec<u32>) {
+        let codes = codes.start..codes.end.min(self.len());
+        let Some(extent) = self.extent.filter(|_| !codes.is_empty()) else {
+            return (0, Vec::new());
+        };
+        let at = |code: u32| extent.ends_at() + 4 * u64::from(code);
+        let mut buffer = Vec::new();
+        let bytes = self.scan.read(at(codes.start.saturating_sub(1))..at(codes.end), &mut buffer);
+        let mut ends = bytes.as_chunks().0.iter().copied().map(u32::from_le_bytes);
+        let start = if codes.start == 0 { 0 } else { ends.next().unwrap_or(0) };
+        let ends: Vec<u32> = ends.collect();
+        let is_sound = ends.is_sorted()
+            && ends.first().is_some_and(|first| *first >= start)
+            && ends.last().is_some_and(|last| *last <= extent.text_bytes);
+        if !is_sound {
+            self.scan.fail(Damaged::Content);
+            return (0, Vec::new());
+        }
+        (start, ends)
+    }
+
+    /// Returns a span if it lies within the text of the values.
+    fn checked(&self, span: Range<u64>) -> Range<u64> {
+        if span.start <= span.end && span.end <= self.text_bytes() as u64 {
+            return span;
+        }
+        self.scan.fail(Damaged::Content);
+        0..0
+    }
+
+    /// Returns where the values with these sorted codes lie in the text of all values.
+    pub(crate) fn spans(&self, codes: &[u32]) -> Vec<Range<u64>> {
+        let Some(extent) = self.extent else {
+            let end = |code: u32| self.column.values.ends.get(code as usize).copied().unwrap_or(0);
+            let span = |code: &u32| code.checked_sub(1).map_or(0, end).into()..end(*code).into();
+            return codes.iter().map(span).collect();
+        };
+        let range = |code: u64| 4 * code.saturating_sub(1)..4 * code + 4;
+        let ranges: Vec<_> = codes.iter().map(|code| range(u64::from(*code))).collect();
+        let mut spans = Vec::with_capacity(codes.len());
+        self.scan.gather(extent.ends_at(), &ranges, |bytes| {
+            let (start, end) = bytes.split_at(bytes.len().saturating_sub(4));
+            spans.push(self.checked(little(start).into()..little(end).into()));
+        });
+        spans
+    }
+
+    /// Reads the values at these [spans](Cells::spans).
+    pub(crate) fn values(&self, spans: &[Range<u64>]) -> Values {
+        let mut values = Values::default();
+        let mut add = |bytes: &[u8]| {
+            values.add(self.scan.utf8(bytes));
+        };
+        if let Some(extent) = self.extent {
+            self.scan.gather(extent.text_at(), spans, add);
+        } else {
+            let (text, at) = (self.column.values.text.as_bytes(), |at| usize::try_from(at).ok());
+            let part = |span: &Range<u64>| text.get(at(span.start)?..at(span.end)?);
+            for span in spans {
+                add(part(span).unwrap_or_default());
+            }
+        }
+        values
+    }
+
+    /// Replaces `codes` with the codes of these rows.
+    pub(crate) fn codes(&self, rows: Range<usize>, codes: &mut Vec<u32>) {
+        codes.clear();
+        codes.reserve(rows.len());
+        let Some(extent) = self.extent else {
+            return codes.extend(rows.map(|row| self.column.code(row)));
+        };
+        let (end, width) = (rows.end.min(extent.coded_rows as usize), extent.code_width());
+        let at = |row: usize| extent.codes_at() + row as u64 * u64::from(width);
+        let mut buffer = Vec::new();
+        for start in (rows.start..end).step_by(BLOCK) {
+            let bytes = self.scan.read(at(start)..at(end.min(start + BLOCK)), &mut buffer);
+            match width {
+                1 => codes.extend(bytes.iter().copied().map(u32::from)),
+                2 => codes.extend(
+                    bytes.as_chunks().0.iter().map(|it| u32::from(u16::from_le_bytes(*it))),
+                ),
+                _ => codes.extend(bytes.as_chunks().0.iter().copied().map(u32::from_le_bytes)),
+            }
+        }
+        if codes.iter().map(|code| u32::from(*code >= extent.values)).fold(0, u32::max) > 0 {
+            self.scan.fail(Damaged::Content);
+            codes.clear();
+        }
+        codes.resize(rows.len(), extent.rest);
+    }
+
+    /// Replaces `codes` with the codes at some positions in a block of rows.
+    pub(crate) fn codes_in(&self, block: Range<usize>, positions: &[u32], codes: &mut Vec<u32>) {
+        self.codes(block, codes);
+        keep(codes, positions);
+    }
+
+    /// Returns the codes of these sorted rows.
+    pub(crate) fn codes_at(&self, rows: &[u32]) -> Vec<u32> {
+        let Some(extent) = self.extent else {
+            return rows.iter().map(|row| self.column.code(*row as usize)).collect();
+        };
+        let width = u64::from(extent.code_width());
+        let coded = rows.iter().take_while(|row| **row < extent.coded_rows);
+        let ranges: Vec<_> =
+            coded.map(|row| u64::from(*row) * width..u64::from(*row + 1) * width).collect();
+        let mut codes = Vec::with_capacity(rows.len());
+        self.scan.gather(extent.codes_at(), &ranges, |bytes| codes.push(little(bytes)));
+        if codes.iter().any(|code| *code >= extent.values) {
+            self.scan.fail(Damaged::Content);
+        }
+        codes.resize(rows.len(), extent.rest);
+        codes
+    }
+
+    /// Returns whether the amount in each row is stored.
+    pub(crate) fn has_amounts(&self) -> bool {
+        self.extent.is_some_and(|extent| extent.amount_width > 0)
+    }
+
+    /// Replaces `amounts` with the stored amounts at some positions in a block of rows.
+    pub(crate) fn amounts_in(
+        &self,
+        block: Range<usize>,
+        positions: &[u32],
+        amounts: &mut Vec<Amount>,
+    ) {
+        amounts.clear();
+        let Some(extent) = self.extent else { return };
+        let (end, width) = (block.end.min(extent.coded_rows as usize), extent.amount_width);
+        let at = |row: usize| extent.amounts_at() + row as u64 * u64::from(width);
+        let mut buffer = Vec::new();
+        let bytes = self.scan.read(at(block.start.min(end))..at(end), &mut buffer);
+        match width {
+            4 => widen(bytes, positions, amounts, |it| i32::from_le_bytes(it).into()),
+            8 => widen(bytes, positions, amounts, |it| i64::from_le_bytes(it).into()),
+            _ => widen(bytes, positions, amounts, i128::from_le_bytes),
+        }
+    }
+
+    /// Keeps the rows whose code is wanted.
+    pub(crate) fn keep_rows(&self, rows: &mut Bits, wanted: &Bits) {
+        let mut codes = Vec::new();
+        rows.narrow(BLOCK, |block, words| {
+            self.codes(block, &mut codes);
+            let live = words.iter_mut().zip(codes.chunks(64)).filter(|(word, _)| **word != 0);
+            for (word, codes) in live {
+                let bits = codes.iter().rev().map(|code| u64::from(wanted.contains(*code)));
+                *word &= bits.fold(0, |mask, bit| mask << 1 | bit);
+            }
+        });
+    }
+}
+
+/// Keeps the items at these ascending positions.
+fn keep(items: &mut Vec<u32>, positions: &[u32]) {
+    if positions.len() < items.len() {
+        for (to, from) in positions.iter().enumerate() {
+            items.swap(to, *from as usize);
+        }
+        items.truncate(positions.len());
+    }
+}
+
+fn widen<const WIDTH: usize>(
+    bytes: &[u8],
+    positions: &[u32],
+    amounts: &mut Vec<Amount>,
+    decode: impl Fn([u8; WIDTH]) -> Amount,
+) {
+    let (stored, none) = (bytes.as_chunks().0, Amount::MIN >> (128 - 8 * WIDTH));
+    amounts.extend(positions.iter().map(|position| {
+        let amount = stored.get(*position as usize).map(|bytes| decode(*bytes));
+        amount.filter(|amount| *amount != none).unwrap_or(NO_AMOUNT)
+    }));
+}
+
+/// Reads a little-endian number of up to four bytes.
+fn little(bytes: &[u8]) -> u32 {
+    bytes.iter().rev().fold(0, |number, byte| number << 8 | u32::from(*byte))
+}

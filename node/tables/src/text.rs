@@ -1,0 +1,9 @@
+//! Single texts: the parsing and ordering of cell values, and bilingual messages about them.
+
+pub(crate) mod bytes;
+pub(crate) mod date;
+pub(crate) mod kind;
+pub(crate) mod number;
+pub(crate) mod order;
+pub(crate) mod sentence;
+pub(crate) mod warning;

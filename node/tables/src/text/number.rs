@@ -1,0 +1,278 @@
+//! Parses numbers in local formats: `1 234,5`, `-0.7`, `12 %`, `1.234.567`.
+//!
+//! Invariant: a text is a number only if it is unambiguous for the given decimal mark. Digits are
+//! never added, dropped or rounded.
+
+mod usual;
+
+use crate::text::sentence::trim;
+use usual::Usual;
+
+/// Spaces and signs that divide thousands, beside a point or a comma.
+const GROUP_MARKS: [char; 8] =
+    [' ', '\u{a0}', '\u{202f}', '\u{2009}', '\'', '’', '\u{2008}', '\u{2007}'];
+
+/// What stands before an amount below zero: also the dash that text programs make of it.
+const MINUS: [char; 3] = ['-', '\u{2212}', '–'];
+
+/// Returns the number in its plain form, as JSON has it, if the text is one: digits
+/// as written, a point for decimals, nothing between thousands.
+pub(crate) fn plain(text: &str, decimal_comma: bool) -> Option<String> {
+    let text = trim(text);
+    let text = text.strip_suffix('%').map_or(text, str::trim_end);
+    let (decimal, other) = if decimal_comma { (',', '.') } else { ('.', ',') };
+    // Some ledgers have the sign behind. Behind a whole number it may be "since".
+    let behind = text.strip_suffix('-').filter(|rest| rest.contains(decimal));
+    let (sign, text) = match text.strip_prefix(MINUS).or(behind) {
+        Some(rest) => ("-", rest.trim_start_matches([' ', '\u{a0}'])),
+        None => ("", text.strip_prefix('+').unwrap_or(text)),
+    };
+    if !text.starts_with(|first: char| first.is_ascii_digit() || first == '.' || first == ',') {
+        return None;
+    }
+    let (text, exponent) = match text.split_once(['e', 'E']) {
+        Some((text, exponent)) => (text, Some(exponent)),
+        None => (text, None),
+    };
+    let (whole, decimals) = match text.split_once(decimal) {
+        Some((_, "")) => return None,
+        Some((whole, decimals)) => (whole, decimals),
+        None => (text, ""),
+    };
+    let all_digits = |text: &str| text.bytes().all(|byte| byte.is_ascii_digit());
+    if !all_digits(decimals) {
+        return None;
+    }
+    let mut number = String::with_capacity(text.len() + 4);
+    number.push_str(sign);
+    if whole.is_empty() {
+        number.push('0');
+    } else if all_digits(whole) {
+        // JSON has no zeros in front.
+        let short = whole.trim_start_matches('0');
+        number.push_str(if short.is_empty() { "0" } else { short });
+    } else {
+        push_groups(whole, other, &mut number)?;
+    }
+    if !decimals.is_empty() {
+        number.push('.');
+        number.push_str(decimals);
+    }
+    if let Some(exponent) = exponent {
+        let digits = exponent.strip_prefix(['+', '-']).unwrap_or(exponent);
+        // Programs write 1e+05 or 1.0E5. 1E5 is a room or a class.
+        if digits == exponent && decimals.is_empty() {
+            return None;
+        }
+        if digits.is_empty() || digits.len() > 3 || !all_digits(digits) {
+            return None;
+        }
+        number.push('e');
+        number.push_str(exponent);
+    }
+    Some(number)
+}
+
+/// Adds digits that are grouped by thousands, all by the same mark.
+fn push_groups(text: &str, other: char, number: &mut String) -> Option<()> {
+    let mark = text.chars().find(|character| !character.is_ascii_digit())?;
+    if mark != other && !GROUP_MARKS.contains(&mark) {
+        return None;
+    }
+    for (index, group) in text.split(mark).enumerate() {
+        let fits = if index == 0 {
+            (1..=3).contains(&group.len()) && !group.starts_with('0')
+        } else {
+            group.len() == 3
+        };
+        if !fits || !group.bytes().all(|byte| byte.is_ascii_digit()) {
+            return None;
+        }
+        number.push_str(group);
+    }
+    Some(())
+}
+
+/// Returns the value of a number.
+pub(crate) fn value(text: &str, decimal_comma: bool) -> Option<f64> {
+    match Usual::parse(text) {
+        Some(usual) => usual.value(text, decimal_comma),
+        None if is_ruled_out(text) => None,
+        None => any_value(text, decimal_comma),
+    }
+}
+
+/// Returns whether the first bytes of a text show that it is no number, as those of most words and
+/// dates do.
+fn is_ruled_out(text: &str) -> bool {
+    let is_foreign = |byte: u8| matches!(byte | 0x20, b'a'..=b'd' | b'f'..=b'z');
+    matches!(text.as_bytes(), [_, _, _, b'0'..=b'9', b'-', b'0'..=b'9', ..])
+        || text.bytes().take(12).any(|byte| is_foreign(byte) || byte == b'/' || byte == b':')
+}
+
+/// Returns the value of a number in any form.
+fn any_value(text: &str, decimal_comma: bool) -> Option<f64> {
+    plain(text, decimal_comma)?.parse::<f64>().ok().filter(|number| number.is_finite())
+}
+
+/// The values of a text with each decimal mark, and the marks that it has.
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub(crate) struct Readings {
+    pub(crate) with_comma: Option<f64>,
+    pub(crate) with_point: Option<f64>,
+    pub(crate) has_comma: bool,
+    pub(crate) has_point: bool,
+}
+
+/// Reads a text with both decimal marks. Returns `None` if it is a number with neither.
+pub(crate) fn readings(text: &str) -> Option<Readings> {
+    match Usual::parse(text) {
+        Some(usual) => Some(usual.readings(text)),
+        None if is_ruled_out(text) => None,
+        None => any_readings(text),
+    }
+}
+
+fn any_readings(text: &str) -> Option<Readings> {
+    let (with_comma, with_point) = (any_value(text, true), any_value(text, false));
+    with_comma.or(with_point)?;
+    let (has_comma, has_point) = (text.contains(','), text.contains('.'));
+    Some(Readings { with_comma, with_point, has_comma, has_point })
+}
+
+/// Currencies that spreadsheets write into the cells of a CSV file.
+const CURRENCIES: [&str; 13] =
+    ["tkr", "mkr", "mnkr", "kr", "kr.", "SEK", "EUR", "USD", "NOK", "DKK", "€", "$", "£"];
+
+/// Returns whether a text is a number with either decimal mark.
+pub(crate) fn is_number(text: &str) -> bool {
+    readings(text).is_some()
+}
+
+/// Removes a column's unit from a cell: `12 kr` becomes `12`.
+#[inline]
+pub(crate) fn without_unit<'a>(text: &'a str, unit: Option<&str>) -> &'a str {
+    let Some(unit) = unit else { return text };
+    let text = trim(text);
+    let bare = if CURRENCIES.contains(&unit) {
+        text.strip_suffix(unit).or_else(|| text.strip_prefix(unit))
+    } else if unit.starts_with(|first: char| first.is_alphabetic() || first == '°') {
+        text.strip_suffix(unit)
+    } else {
+        // A unit such as `1000` or `-` could be a part of the number.
+        None
+    };
+    bare.unwrap_or(text)
+}
+
+/// Returns the currency of an amount such as `1 200 kr` or `$5`.
+pub(crate) fn currency(text: &str) -> Option<&'static str> {
+    let text = trim(text);
+    if !text.starts_with(|first: char| !first.is_alphabetic() || "kSEUND".contains(first)) {
+        return None;
+    }
+    // An amount has a currency at one end, and every currency has one of these bytes at each.
+    let may_be_unit = |byte: &u8| !byte.is_ascii() || b"tmkr.SKERUDN$".contains(byte);
+    let bytes = text.as_bytes();
+    bytes.first().into_iter().chain(bytes.last()).find(|byte| may_be_unit(byte))?;
+    CURRENCIES.into_iter().find(|unit| {
+        text.strip_suffix(unit).or_else(|| text.strip_prefix(unit)).is_some_and(is_number)
+    })
+}
+
+/// Returns whether a text is a limit instead of a measurement, such as `<0,5`.
+pub(crate) fn is_bound(text: &str) -> bool {
+    let limit = trim(text).strip_prefix(['<', '>', '≤', '≥']);
+    limit.is_some_and(|limit| is_number(limit.trim_start_matches('=')))
+}
+
+/// Returns whether a number is a name, not an amount: another digit follows a zero in front,
+/// as in `0164` and `01.110`, or it is longer than numbers can be told apart.
+pub(crate) fn is_code(text: &str) -> bool {
+    let text = trim(text);
+    let has_sign = text.starts_with('+') && text.len() > 8;
+    let digits = text.strip_prefix('+').unwrap_or(text);
+    let has_zero = matches!(digits.as_bytes(), [b'0', next, ..] if next.is_ascii_digit());
+    has_zero
+        || ((has_sign || digits.len() > 15) && digits.bytes().all(|byte| byte.is_ascii_digit()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn numbers_are_read_as_people_write_them() {
+        for (text, plainly) in [
+            ("1 234,5", "1234.5"),
+            ("1\u{a0}234\u{a0}567", "1234567"),
+            ("\u{2212}0,70", "-0.70"),
+            (" 49,00", "49.00"),
+            ("12 %", "12"),
+            (",5", "0.5"),
+            ("1.234.567", "1234567"),
+            ("4,358e+02", "4.358e+02"),
+            ("+3", "3"),
+            ("–3", "-3"),
+            ("- 1", "-1"),
+            ("1.234,50-", "-1234.50"),
+            ("1,0E5", "1.0e5"),
+        ] {
+            assert_eq!(plain(text, true).as_deref(), Some(plainly), "{text}");
+        }
+        assert_eq!(plain("2,666", false).as_deref(), Some("2666"));
+        assert_eq!(plain("0.0001", false).as_deref(), Some("0.0001"));
+    }
+
+    #[test]
+    fn what_may_be_something_else_is_no_number() {
+        for text in [
+            "",
+            "-",
+            ".",
+            "1,",
+            "123 45",
+            "1 2345",
+            "5e",
+            "1e9999",
+            "12 34",
+            "1-2",
+            "nan",
+            "inf",
+            "0x10",
+            "0,123,456",
+            "1 234 567.8",
+            "1 234.567",
+            "1,5,5",
+            "٣",
+            "1.5",
+            "12 kr",
+            "1990-",
+            "1E5",
+        ] {
+            assert_eq!(plain(text, true), None, "{text}");
+        }
+        assert_eq!(plain("0,123", false), None, "a comma after a zero is no thousand");
+    }
+
+    #[test]
+    fn every_currency_is_recognised_after_an_amount() {
+        for unit in CURRENCIES {
+            assert_eq!(currency(&format!("1 200 {unit}")), Some(unit));
+        }
+        assert_eq!(
+            ["$5", "€5", "SEK 5", "5"].map(currency),
+            [Some("$"), Some("€"), Some("SEK"), None]
+        );
+    }
+
+    #[test]
+    fn codes_are_told_from_amounts() {
+        for code in ["0164", "00", "01.110", "1234567890123456", "+46701740605"] {
+            assert!(is_code(code), "{code}");
+        }
+        for amount in ["0", "164", "0,5", "+5", ""] {
+            assert!(!is_code(amount), "{amount}");
+        }
+    }
+}

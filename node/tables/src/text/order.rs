@@ -1,0 +1,130 @@
+//! Swedish collation with natural sorting of numbers.
+//!
+//! Invariants: å, ä and ö sort after z, and case and other accents are ignored. Numbers within text
+//! are compared numerically, so "Skola 9" comes before "Skola 10" and codes of equal length keep
+//! their order. The order is total.
+
+mod keys;
+
+use core::cmp::Ordering;
+
+pub(crate) use keys::{Keyed, by_rank, sort_texts};
+
+use crate::text::sentence::{beginning, trim};
+
+/// Compares two texts. Those that differ in accents, capitals and spaces around them
+/// only are equal here.
+pub(crate) fn compare(a: &str, b: &str) -> Ordering {
+    let (mut a, mut b) = after_shared(trim(a), trim(b));
+    loop {
+        let (Some(first), Some(second)) = (a.chars().next(), b.chars().next()) else {
+            return a.len().cmp(&b.len());
+        };
+        if first.is_ascii_digit() && second.is_ascii_digit() {
+            let ((one, rest), (two, other)) = (split_digits(a), split_digits(b));
+            let order = one.len().cmp(&two.len()).then_with(|| one.cmp(two));
+            if order.is_ne() {
+                return order;
+            }
+            (a, b) = (rest, other);
+        } else {
+            let order = weight(first).cmp(&weight(second));
+            if order.is_ne() {
+                return order;
+            }
+            a = a.get(first.len_utf8()..).unwrap_or_default();
+            b = b.get(second.len_utf8()..).unwrap_or_default();
+        }
+    }
+}
+
+/// Drops what two texts begin with, but for digits, which are compared together. Most texts
+/// of a column begin alike.
+fn after_shared<'a>(a: &'a str, b: &'a str) -> (&'a str, &'a str) {
+    let pairs = a.bytes().zip(b.bytes());
+    let shared = pairs.take_while(|(one, other)| one == other).count();
+    let before = a.as_bytes().get(..shared).unwrap_or_default();
+    let digits = before.iter().rev().take_while(|byte| byte.is_ascii_digit()).count();
+    let from = beginning(a, shared - digits).len();
+    (a.get(from..).unwrap_or_default(), b.get(from..).unwrap_or_default())
+}
+
+/// Divides a text after the digits it begins with, and drops zeros before them.
+#[inline]
+fn split_digits(text: &str) -> (&str, &str) {
+    let end = text.bytes().position(|byte| !byte.is_ascii_digit()).unwrap_or(text.len());
+    let (digits, rest) = text.split_at(end);
+    (digits.trim_start_matches('0'), rest)
+}
+
+/// Returns the place of a character: signs, digits, letters, then å, ä, ö and the
+/// letters of other alphabets.
+#[inline]
+fn weight(character: char) -> u32 {
+    match character {
+        'a'..='z' => letter(character),
+        'A'..='Z' => letter(character.to_ascii_lowercase()),
+        '\0'..='\u{7f}' => u32::from(character),
+        _ => weight_beyond_ascii(character),
+    }
+}
+
+/// Returns the weight of a letter from a to z.
+#[inline]
+fn letter(letter: char) -> u32 {
+    1_000 + 10 * (u32::from(letter) - u32::from('a'))
+}
+
+fn weight_beyond_ascii(character: char) -> u32 {
+    match character {
+        'å' | 'Å' => 1_300,
+        'ä' | 'Ä' | 'æ' | 'Æ' => 1_301,
+        'ö' | 'Ö' | 'ø' | 'Ø' => 1_302,
+        'à'..='ã' | 'À'..='Ã' | 'ă' | 'Ă' | 'ą' | 'Ą' => letter('a'),
+        'ç' | 'Ç' | 'ć' | 'Ć' | 'č' | 'Č' => letter('c'),
+        'ð' | 'Ð' | 'đ' | 'Đ' => letter('d'),
+        'è'..='ë' | 'È'..='Ë' | 'ę' | 'Ę' | 'ě' | 'Ě' => letter('e'),
+        'ì'..='ï' | 'Ì'..='Ï' => letter('i'),
+        'ł' | 'Ł' => letter('l'),
+        'ñ' | 'Ñ' | 'ń' | 'Ń' | 'ŋ' | 'Ŋ' => letter('n'),
+        'ò'..='õ' | 'Ò'..='Õ' | 'ő' | 'Ő' => letter('o'),
+        'ř' | 'Ř' => letter('r'),
+        'š' | 'Š' | 'ś' | 'Ś' | 'ß' => letter('s'),
+        'ŧ' | 'Ŧ' => letter('t'),
+        'ù'..='û' | 'Ù'..='Û' | 'ů' | 'Ů' => letter('u'),
+        'ü' | 'Ü' | 'ý' | 'Ý' | 'ÿ' => letter('y'),
+        'ž' | 'Ž' | 'ź' | 'Ź' | 'ż' | 'Ż' => letter('z'),
+        _ => 2_000 + character.to_lowercase().next().map_or(0, u32::from),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn texts_stand_as_in_a_swedish_list() {
+        let order = [
+            "",
+            "(okänd)",
+            "0114 Väsby",
+            "180 Stockholm",
+            "1480 Göteborg",
+            "Andersson",
+            "Skola 9",
+            "Skola 10",
+            "Zorn",
+            "Åmål",
+            "Älmhult",
+            "Örebro",
+            "Ω",
+        ];
+        for (index, a) in order.iter().enumerate() {
+            for (other, b) in order.iter().enumerate() {
+                assert_eq!(compare(a, b), index.cmp(&other), "{a} and {b}");
+            }
+        }
+        assert_eq!(compare(" IDÉ", "ide "), Ordering::Equal);
+        assert_eq!(compare("Müller", "Myller"), Ordering::Equal);
+    }
+}

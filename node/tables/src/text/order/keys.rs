@@ -1,0 +1,170 @@
+//! Sorts the values of a column by integer keys, which is many times faster than comparing texts.
+//!
+//! Invariant: texts end up in the order of [`compare`]. Values that it or their ranks leave equal
+//! are in the order of their bytes.
+
+use super::{compare, split_digits, weight};
+use crate::text::sentence::trim;
+
+/// How many bytes of a text's key are sorted at a time.
+const CHUNK_BYTES: usize = 12;
+
+/// How much of a key is used. Texts that agree this far are compared in full.
+const KEY_BYTES_MAX: usize = 10 * CHUNK_BYTES;
+
+/// A key of 96 bits above a number of 32.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Keyed(u128);
+
+impl Keyed {
+    /// Makes a key that has the order of [`f64::total_cmp`].
+    pub(crate) fn new(rank: f64, code: u32) -> Self {
+        let bits = rank.to_bits();
+        let key = if rank.is_sign_negative() { !bits } else { bits | 1 << 63 };
+        Self(u128::from(key) << 32 | u128::from(code))
+    }
+
+    const fn key(self) -> u128 {
+        self.0 >> 32
+    }
+
+    #[expect(clippy::cast_possible_truncation, reason = "the rest is the key")]
+    const fn number(self) -> u32 {
+        self.0 as u32
+    }
+}
+
+/// Sorts by key, and returns the runs that have several entries with one key.
+fn sort_into_ties(entries: &mut [Keyed]) -> impl Iterator<Item = &mut [Keyed]> {
+    entries.sort_unstable();
+    entries.chunk_by_mut(|one, next| one.key() == next.key()).filter(|run| run.len() > 1)
+}
+
+/// Returns the codes of ranked values in order. Those of equal rank are ordered by `tie_key`.
+pub(crate) fn by_rank<K: Ord>(
+    mut ranks: Vec<Keyed>,
+    tie_key: impl Fn(u32) -> K,
+) -> impl Iterator<Item = u32> {
+    for tie in sort_into_ties(&mut ranks) {
+        tie.sort_by_cached_key(|entry| tie_key(entry.number()));
+    }
+    ranks.into_iter().map(Keyed::number)
+}
+
+/// Sorts the codes of texts.
+pub(crate) fn sort_texts<'a>(codes: &mut Vec<u32>, text: impl Fn(u32) -> &'a str) {
+    let mut keys = Keys { bytes: Vec::new(), ends: Vec::with_capacity(codes.len()) };
+    for code in codes.iter() {
+        keys.add(text(*code));
+    }
+    // Every chunk can then be read as one integer.
+    keys.bytes.extend([0; size_of::<u128>()]);
+    let mut entries: Vec<Keyed> = (0..).take(codes.len()).map(Keyed).collect();
+    let code = |index: u32| codes.get(index as usize).copied().unwrap_or_default();
+    keys.sort(&mut entries, 0, &|index| text(code(index)));
+    drop(keys);
+    *codes = entries.iter().map(|entry| code(entry.number())).collect();
+}
+
+/// Strings of bytes that have the order of their texts, one after the other.
+struct Keys {
+    bytes: Vec<u8>,
+    ends: Vec<usize>,
+}
+
+impl Keys {
+    /// Adds the key of a text. No character begins with a zero, which stands for the end.
+    fn add(&mut self, text: &str) {
+        let (mut rest, limit) = (trim(text).chars(), self.bytes.len() + KEY_BYTES_MAX);
+        while self.bytes.len() < limit {
+            let from_here = rest.as_str();
+            let Some(character) = rest.next() else { break };
+            if !character.is_ascii_digit() {
+                self.add_character(character);
+                continue;
+            }
+            let (digits, after) = split_digits(from_here);
+            let length = u8::try_from(digits.len()).unwrap_or(u8::MAX);
+            self.add_character('0');
+            self.bytes.push(length);
+            if length == u8::MAX {
+                break;
+            }
+            let (pairs, last) = digits.as_bytes().as_chunks();
+            self.bytes.extend(pairs.iter().map(|[one, next]| one << 4 | next & 0xf));
+            self.bytes.extend(last.first());
+            rest = after.chars();
+        }
+        self.ends.push(self.bytes.len());
+    }
+
+    #[inline]
+    fn add_character(&mut self, character: char) {
+        let short = match weight(character) {
+            sign @ 0..128 => 1 + sign,
+            letter @ 1_000..1_300 => 129 + (letter - 1_000) / 10,
+            swedish @ 1_300..1_303 => 160 + (swedish - 1_300),
+            other => return self.bytes.extend((other | 0xff << 24).to_be_bytes()),
+        };
+        self.bytes.push(short.to_le_bytes()[0]);
+    }
+
+    /// Returns the chunk of a key that begins at `depth`, with zeros after the end of the key.
+    fn chunk(&self, index: u32, depth: usize) -> Keyed {
+        let end_of = |index: u32| self.ends.get(index as usize).copied().unwrap_or_default();
+        let start = index.checked_sub(1).map_or(0, end_of) + depth;
+        let length = end_of(index).saturating_sub(start).min(CHUNK_BYTES);
+        let bytes = self.bytes.get(start..).and_then(<[u8]>::first_chunk);
+        let chunk = bytes.copied().map_or(0, u128::from_be_bytes) & !(u128::MAX >> (8 * length));
+        Keyed(chunk | u128::from(index))
+    }
+
+    /// Sorts entries whose keys agree up to `depth`.
+    fn sort<'a>(&self, entries: &mut [Keyed], depth: usize, text: &impl Fn(u32) -> &'a str) {
+        for entry in entries.iter_mut() {
+            *entry = self.chunk(entry.number(), depth);
+        }
+        for tie in sort_into_ties(entries) {
+            let goes_on = tie.first().is_some_and(|entry| entry.key() != 0);
+            if goes_on && depth + CHUNK_BYTES < KEY_BYTES_MAX {
+                self.sort(tie, depth + CHUNK_BYTES, text);
+            } else {
+                tie.sort_unstable_by(|one, other| {
+                    let (one, other) = (text(one.number()), text(other.number()));
+                    compare(one, other).then_with(|| one.cmp(other))
+                });
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::text::bytes::random_texts;
+
+    #[test]
+    fn keys_give_the_order_of_the_comparison() {
+        let long = ["a".repeat(59), "0".repeat(30), "7".repeat(127), "Ω".repeat(15)];
+        let mut parts = vec!["a", "A", "á", "z", "å", "Ä", "ö", "Ω", "ω", "語", "😀", "ß", "İ"];
+        parts.extend([" ", "\0", "/", ":", "\u{7f}", "0", "1", "9", "10", "Skola nummer "]);
+        parts.extend(long.iter().map(String::as_str));
+        let few = ["1", "7", "a", &long[0], &long[1], &long[2]];
+        for mut texts in [random_texts(&parts, 6, 10_000), random_texts(&few, 7, 3_000)] {
+            let mut codes: Vec<u32> = (0..).take(texts.len()).collect();
+            sort_texts(&mut codes, |code| &texts[code as usize]);
+            let sorted: Vec<String> = codes.iter().map(|at| texts[*at as usize].clone()).collect();
+            texts.sort_by(|one, other| compare(one, other).then_with(|| one.cmp(other)));
+            assert_eq!(sorted, texts);
+        }
+    }
+
+    #[test]
+    fn equal_ranks_are_in_the_order_of_their_bytes() {
+        let texts = ["1.0", "-2", "1e+300", "01", "-0.5", "0", "1", "-1e+300"];
+        let ranks = (0..).zip(texts).map(|(code, text)| Keyed::new(text.parse().unwrap(), code));
+        let sorted = by_rank(ranks.collect(), |code| texts[code as usize]);
+        let sorted: Vec<&str> = sorted.map(|code| texts[code as usize]).collect();
+        assert_eq!(sorted, ["-1e+300", "-2", "-0.5", "0", "01", "1", "1.0", "1e+300"]);
+    }
+}

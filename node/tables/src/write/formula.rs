@@ -1,0 +1,54 @@
+//! Keeps text from running as a formula when a spreadsheet opens a CSV file.
+//!
+//! Invariant: the only change to a cell's value is an apostrophe in front of it, and a negative
+//! number never gets one.
+
+use std::borrow::Cow;
+
+use crate::text::number;
+
+/// The characters that start a formula: ASCII, then the full-width and small forms, which some
+/// spreadsheets convert to ASCII.
+const FORMULA_STARTS: [char; 12] = [
+    '=', '+', '-', '@', '\u{ff1d}', '\u{ff0b}', '\u{ff0d}', '\u{ff20}', '\u{fe66}', '\u{fe62}',
+    '\u{fe63}', '\u{fe6b}',
+];
+
+/// The delimiters at which a spreadsheet may split a line, whichever one the file uses.
+const DELIMITERS: [char; 3] = [',', ';', '\t'];
+
+/// Returns `text` as a CSV field that a spreadsheet does not run as a formula, quoted if needed.
+///
+/// Text that looks like a formula gets an apostrophe in front. Negative numbers, with either
+/// decimal mark, are unchanged.
+pub fn spreadsheet_field(text: &str, delimiter: char) -> Cow<'_, str> {
+    let prefix = if is_formula(text) { "'" } else { "" };
+    let hides_formula = || text.split(DELIMITERS).skip(1).any(is_formula);
+    if text.contains(['"', '\r', '\n', delimiter]) || hides_formula() {
+        format!("\"{prefix}{}\"", text.replace('"', "\"\"")).into()
+    } else if prefix.is_empty() {
+        text.into()
+    } else {
+        format!("{prefix}{text}").into()
+    }
+}
+
+fn is_formula(text: &str) -> bool {
+    if text.trim_start_matches(' ').starts_with(['\t', '\r', '\n']) {
+        return true;
+    }
+    let visible = text.trim_start_matches(is_invisible);
+    visible.starts_with(FORMULA_STARTS) && !is_negative_number(visible)
+}
+
+/// Returns whether a spreadsheet may skip this character at the start of a cell.
+fn is_invisible(character: char) -> bool {
+    character.is_whitespace()
+        || character.is_control()
+        || matches!(character, '\u{200b}'..='\u{200f}' | '\u{2060}' | '\u{feff}')
+}
+
+fn is_negative_number(text: &str) -> bool {
+    text.starts_with('-')
+        && [false, true].into_iter().any(|comma| number::plain(text, comma).is_some())
+}
