@@ -33,79 +33,78 @@ mod recovery;
 
 pub use recovery::{RecoveryDraft, RecoveryError, RecoveryKeys, RecoveryKeysError};
 
-/// Returns the IRI of an agency itself, under which it publishes its profile
+/// Returns the IRI of an agency, under which it publishes its profile
 /// ([`RecordKind::Profile`](crate::record::RecordKind::Profile)).
 pub fn profile_iri(agency: &AgencyId) -> String {
     format!("{PROFILE}{agency}")
 }
 
-/// Returns the agency that such an IRI is of.
+/// Returns the agency that a profile IRI refers to.
 pub fn agency_of_profile(iri: &str) -> Option<AgencyId> {
     iri.strip_prefix(PROFILE)?.parse().ok()
 }
 
 const PROFILE: &str = "urn:dela:agency:";
 
-/// Why statements do not establish an agency.
+/// Why a chain of key statements is invalid.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum AgencyError {
-    /// No statement at all.
+    /// There are no statements.
     #[error("an agency without an inception statement")]
     NoInception,
-    /// More statements than an agency may make.
+    /// There are more statements than an agency may make.
     #[error("{statements} key statements, where at most {STATEMENTS_MAX} are allowed")]
     TooMany {
         /// The number of statements.
         statements: usize,
     },
-    /// Longer statements than anybody keeps.
+    /// The statements exceed the limit on their total size.
     #[error("key statements of {bytes} bytes, where at most {STATEMENTS_BYTES_MAX} are kept")]
     TooLong {
-        /// The length of all.
+        /// Their total size in bytes.
         bytes: usize,
     },
-    /// A kind of statement this version does not know.
+    /// A statement is of a kind that this version does not know.
     #[error("a key statement of another version of Dela: it cannot be followed from here")]
     UnknownStatement,
-    /// A statement of another agency, or out of its place.
+    /// A statement belongs to another agency, or to another place in the chain.
     #[error("a key statement that does not follow from the one before it")]
     OutOfPlace,
-    /// A key that nobody committed to.
+    /// The previous statement did not commit to the new key.
     #[error("a new key that the statement before it did not commit to")]
     NotCommitted,
-    /// Fewer keys than it takes, or more.
+    /// A statement has too few or too many signatures.
     #[error("a key statement signed by {signed} of the {needed} keys that it takes")]
     Signatures {
-        /// How many there are.
+        /// The number of signatures.
         signed: usize,
-        /// How many there must be.
+        /// The required number.
         needed: usize,
     },
-    /// A statement that cannot be read.
+    /// A statement cannot be decoded.
     #[error("a key statement that cannot be read: {0}")]
     Codec(#[from] CodecError),
-    /// A statement with a wrong signature.
+    /// A statement has an invalid signature.
     #[error("a key statement whose {0}")]
     Signature(#[from] KeyError),
 }
 
-/// The keys an agency has from a statement on.
+/// The keys that one statement gives an agency.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Keys {
     /// The key that signs from now on.
     pub key: PublicKey,
-    /// The commitment to the key that follows ([`PublicKey::commitment`]).
+    /// The commitment to the next key ([`PublicKey::commitment`]).
     pub next_key_commitment: [u8; 32],
-    /// How many of the recovery keys must agree to recover the agency; 0 where
-    /// there are none.
+    /// The number of recovery keys that must sign a recovery, or 0 if there are none.
     pub recovery_threshold: u8,
-    /// The keys that can recover the agency; may be none.
+    /// The keys that can recover the agency. May be empty.
     pub recovery_keys: Vec<PublicKey>,
-    /// When the agency says it stated this.
+    /// The signing time, according to the agency.
     pub issued_at: Timestamp,
 }
 
-/// The keys on the wire: key, next key, threshold, recovery keys, time.
+/// The wire format of keys: key, next key, threshold, recovery keys, time.
 #[derive(Debug, PartialEq, Serialize, Deserialize)]
 struct KeysPayload(PublicKey, ByteArray<32>, u8, Vec<PublicKey>, Timestamp);
 
@@ -113,15 +112,15 @@ struct KeysPayload(PublicKey, ByteArray<32>, u8, Vec<PublicKey>, Timestamp);
 #[derive(Serialize, Deserialize)]
 struct InceptionPayload(u8, KeysPayload);
 
-/// The payload of a statement that changes the key: version, 1 for a rotation or 2
-/// for a recovery, agency, the number of the new key, keys.
+/// The payload of a key change: version, 1 for a rotation or 2 for a recovery, agency, index of the
+/// new key, keys.
 #[derive(Debug, PartialEq, Serialize, Deserialize)]
 struct ChangePayload(u8, u8, AgencyId, u32, KeysPayload);
 
-/// Version 1 held in one federation only.
+/// Statements of version 1 were valid in one federation only.
 const VERSION: u8 = 2;
 
-/// Where statements about keys hold.
+/// Key statements are valid in every federation.
 const SCOPE: &FederationId = &FederationId::ANY;
 
 impl KeysPayload {
@@ -170,27 +169,27 @@ impl Keys {
     }
 }
 
-/// An agency whose statements were verified.
+/// An agency with a verified chain of key statements.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Agency {
     id: AgencyId,
     statements: Vec<Vec<u8>>,
     inception: Keys,
-    /// What the statements after it say, in order.
+    /// The decoded statements after the inception, in order.
     later: Vec<Stated>,
 }
 
-/// What a statement after the inception says.
+/// A decoded rotation or recovery.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Stated {
     keys: Keys,
     change: Change,
-    /// What was signed.
+    /// The signed payload.
     payload: Vec<u8>,
 }
 
 impl Agency {
-    /// Verifies the statements of an agency, the inception first.
+    /// Verifies an agency's statements, which start with the inception.
     pub fn open(statements: Vec<Vec<u8>>) -> Result<Self, AgencyError> {
         if statements.len() > STATEMENTS_MAX {
             return Err(AgencyError::TooMany { statements: statements.len() });
@@ -204,12 +203,11 @@ impl Agency {
         Ok(agency)
     }
 
-    /// Takes in the next statement: a rotation or a recovery.
+    /// Appends the next statement, which is a rotation or a recovery.
     ///
     /// # Errors
     ///
-    /// When it does not follow from what the agency stated before; nothing is
-    /// changed then.
+    /// Fails if it does not follow from the previous statements. The agency is then unchanged.
     pub fn follow(&mut self, statement: Vec<u8>) -> Result<(), AgencyError> {
         if self.statements.len() >= STATEMENTS_MAX {
             return Err(AgencyError::TooMany { statements: self.statements.len() + 1 });
@@ -230,8 +228,8 @@ impl Agency {
         Ok(())
     }
 
-    /// Signs the statement by which `key`, to which the agency committed, becomes
-    /// its key in the place of `present`; `keys` says what comes after it.
+    /// Signs a rotation from `present` to `key`, to which the agency has committed. `keys` is the
+    /// content of the new statement.
     pub fn sign_rotation(&self, keys: &Keys, present: &SecretKey, key: &SecretKey) -> Vec<u8> {
         let payload = self.change(keys, Change::Rotation);
         let sign = |key| cose::sign(key, Domain::Rotation, SCOPE, &payload);
@@ -275,7 +273,7 @@ impl Agency {
         Ok((keys.read()?, change))
     }
 
-    /// Checks that the present key and the next one have signed, in that order.
+    /// Checks that the current key and the next one have signed, in that order.
     fn verify_rotation(&self, signed: &Signed, keys: &Keys) -> Result<(), AgencyError> {
         if keys.key.commitment() != self.current().next_key_commitment {
             return Err(AgencyError::NotCommitted);
@@ -287,9 +285,8 @@ impl Agency {
         Ok(holds.collect::<Result<(), _>>()?)
     }
 
-    /// Checks that exactly as many recovery keys have signed as it takes, in the
-    /// order of their bytes: there is one way to say who they are, and each key is
-    /// tried once.
+    /// Checks that exactly the required number of recovery keys have signed, in the order of their
+    /// bytes. This gives each set of signers one encoding, and each key is tried once.
     fn verify_recovery(&self, signed: &Signed) -> Result<(), AgencyError> {
         let needed = usize::from(self.current().recovery_threshold);
         signed.demand(needed.max(1))?;
@@ -316,31 +313,30 @@ impl Agency {
         &self.statements
     }
 
-    /// Returns its keys as they are now.
+    /// Returns its current keys.
     pub fn current(&self) -> &Keys {
         self.later.last().map_or(&self.inception, |stated| &stated.keys)
     }
 
-    /// Returns the number of the key it signs with now, counted from 0.
+    /// Returns the index of its current signing key, counted from 0.
     pub fn key_index(&self) -> u32 {
         self.next_index().saturating_sub(1)
     }
 
-    /// Returns its key of that index, counted from 0.
+    /// Returns the key with this index, counted from 0.
     pub fn key(&self, index: u32) -> Option<&PublicKey> {
         self.history().nth(usize::try_from(index).ok()?).map(|(keys, _)| &keys.key)
     }
 
-    /// Returns what each of its statements says, the inception first.
+    /// Returns the keys and kind of each statement, starting with the inception.
     pub fn history(&self) -> impl Iterator<Item = (&Keys, Change)> {
         let later = self.later.iter().map(|stated| (&stated.keys, stated.change));
         core::iter::once((&self.inception, Change::Inception)).chain(later)
     }
 
-    /// Returns which of two lines of statements of one agency all nodes prefer:
-    /// the longer one where one goes on from the other; else, where they part,
-    /// a recovery before a rotation, and otherwise the one that says what has the
-    /// greater bytes.
+    /// Compares two chains of one agency's statements. All nodes prefer the greater. If one chain
+    /// extends the other, the longer wins. Otherwise, at the first difference, a recovery beats a
+    /// rotation, and then the greater payload wins.
     pub fn preferred(&self, other: &Self) -> Ordering {
         let rank = |stated: &Stated| stated.change == Change::Recovery;
         for (ours, theirs) in self.later.iter().zip(&other.later) {
@@ -352,13 +348,13 @@ impl Agency {
         self.later.len().cmp(&other.later.len())
     }
 
-    /// Returns whether this line of statements goes on from `other`, or is it.
+    /// Returns whether this chain equals or extends `other`.
     pub fn continues(&self, other: &Self) -> bool {
         self.has_stated(&other.statements)
     }
 
-    /// Returns whether the agency has said what these statements say, whoever of
-    /// those who may signed them: no signature in them is looked at.
+    /// Returns whether this chain starts with the payloads of these statements. Their signatures
+    /// are ignored.
     pub fn has_stated(&self, statements: &[Vec<u8>]) -> bool {
         let says = |(place, statement): (usize, &Vec<u8>)| {
             let known = self.statements.get(place).is_some_and(|known| known == statement);
@@ -369,14 +365,14 @@ impl Agency {
     }
 }
 
-/// How an agency came to its keys.
+/// The kind of statement that gave an agency its keys.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Change {
-    /// It began with them.
+    /// Its first statement.
     Inception,
-    /// The first is the key it had committed to.
+    /// A change to the key that it had committed to.
     Rotation,
-    /// Its recovery keys gave them to it.
+    /// A change signed by its recovery keys.
     Recovery,
 }
 
@@ -384,7 +380,7 @@ pub enum Change {
 const ROTATION: u8 = 1;
 const RECOVERY: u8 = 2;
 
-/// What several keys have signed: an array of `COSE_Sign1` with one payload.
+/// A payload signed by several keys: an array of `COSE_Sign1` that all have the same payload.
 #[derive(Debug)]
 struct Signed {
     payload: Vec<u8>,
@@ -425,15 +421,15 @@ impl Signed {
     }
 }
 
-/// Returns what was signed by each as one statement.
+/// Combines several signatures of one payload into one statement.
 fn together(signed: Vec<Vec<u8>>) -> Vec<u8> {
     codec::encode(&signed.into_iter().map(ByteBuf::from).collect::<Vec<_>>())
 }
 
-/// The longest statement: a recovery by each of the keys.
+/// The maximum size of a statement: a recovery signed by every recovery key.
 const SIGNED_BYTES_MAX: usize = RECOVERY_KEYS_MAX * STATEMENT_BYTES_MAX;
 
-/// An agency together with the key it signs with: the right to publish.
+/// An agency's id and current secret key, which together allow publishing.
 #[derive(Debug, Clone)]
 pub struct Signer {
     pub(crate) agency: AgencyId,
@@ -442,14 +438,13 @@ pub struct Signer {
 }
 
 impl Signer {
-    /// Returns the right to publish as `agency`, unless `key` is not the key it
-    /// now signs with.
+    /// Returns a signer for `agency`, or `None` if `key` is not its current key.
     pub fn new(agency: &Agency, key: SecretKey) -> Option<Self> {
         let key_index = agency.key_index();
         (key.public() == agency.current().key).then_some(Self { agency: agency.id, key, key_index })
     }
 
-    /// Returns whom this signs for.
+    /// Returns the agency that this signs for.
     pub fn agency(&self) -> AgencyId {
         self.agency
     }
@@ -463,8 +458,8 @@ mod tests {
         SecretKey::from_bytes(&[byte; 32])
     }
 
-    /// Keys of that number, of which the next is committed to, with recovery keys
-    /// 101, 102 and 103 of which two must agree.
+    /// Returns key `number` with a commitment to the next, and the recovery keys 101, 102 and 103
+    /// with a threshold of two.
     pub(super) fn keys(number: u8) -> Keys {
         Keys {
             key: secret(number).public(),
@@ -522,7 +517,7 @@ mod tests {
     #[test]
     fn a_thief_of_one_key_cannot_state_it_once_more_with_others_after_it() {
         let began = agency();
-        // The key that was stated second, and so was its own first proof.
+        // The thief has the second key, and signs with it in both places.
         let elsewhere = Keys { next_key_commitment: [6; 32], ..keys(2) };
         let restated = began.sign_rotation(&elsewhere, &secret(2), &secret(2));
         assert_eq!(began.clone().follow(restated), Err(KeyError::BadSignature.into()));
@@ -557,7 +552,7 @@ mod tests {
         }
     }
 
-    /// What can be taken in can be saved.
+    /// Any chain that is accepted must fit in a saved catalogue.
     #[test]
     fn statements_end_where_a_catalogue_has_no_room_for_more() {
         let holders: Vec<SecretKey> = (100..116).map(secret).collect();
@@ -592,7 +587,7 @@ mod tests {
         one.follow(one.sign_rotation(&keys(51), &secret(50), &secret(51))).unwrap();
         assert_eq!(one.preferred(&other), Ordering::Greater, "whoever signed what is before");
         assert!(one.continues(&other) && !other.has_stated(one.statements()));
-        // In another order it is no statement at all.
+        // With its signatures in another order, the statement is invalid.
         let both: Vec<ByteBuf> = codec::decode(&other.statements()[1], SIGNED_BYTES_MAX).unwrap();
         let turned = codec::encode(&both.into_iter().rev().collect::<Vec<_>>());
         assert_eq!(agency().follow(turned), Err(KeyError::BadSignature.into()));

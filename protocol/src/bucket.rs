@@ -11,22 +11,23 @@ use crate::time::Timestamp;
 /// A bucket that holds `burst` tokens when full and regains `tokens` in each
 /// `period`.
 ///
-/// It counts in whole parts of a token, `period` milliseconds to one, so slow
-/// rates (one token an hour) lose nothing to rounding.
+/// It counts in fractions of a token, one for each millisecond of `period`, so slow rates such as
+/// one token an hour lose nothing to rounding.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Bucket {
     burst: u64,
     tokens: u64,
     period_millis: u64,
-    /// What is missing to the full bucket, in parts of a token; more than the
-    /// burst while there is a debt.
+    /// The shortfall from a full bucket, in fractions of a token. It exceeds the burst while there
+    /// is a debt.
     missing: u64,
-    /// When `missing` was reckoned.
+    /// When `missing` was computed.
     at: Timestamp,
 }
 
 impl Bucket {
-    /// Returns a full bucket. A period counts in milliseconds, at least one.
+    /// Returns a full bucket. The period is rounded down to whole milliseconds, and is at least
+    /// one.
     #[expect(clippy::cast_possible_truncation, reason = "584 million years of milliseconds")]
     pub const fn new(burst: u64, tokens: u64, period: Duration) -> Self {
         let millis = period.as_millis() as u64;
@@ -34,7 +35,7 @@ impl Bucket {
         Self { burst, tokens, period_millis, missing: 0, at: Timestamp::from_millis(0) }
     }
 
-    /// Takes so many tokens if they are there.
+    /// Takes this many tokens if they are available, and returns whether they were.
     pub fn take(&mut self, tokens: u64, now: Timestamp) -> bool {
         let there = self.level(now) >= tokens;
         if there {
@@ -43,8 +44,8 @@ impl Bucket {
         there
     }
 
-    /// Takes so many tokens whether they are there or not, for what is known
-    /// only afterwards. A debt is never more than one period gives back.
+    /// Takes this many tokens even if that causes a debt, for costs that are known only afterwards.
+    /// The debt is capped at one period's refill.
     pub fn charge(&mut self, tokens: u64, now: Timestamp) {
         let missing = self.missing_at(now).saturating_add(self.parts(tokens));
         let most = self.parts(self.burst.saturating_add(self.tokens));
@@ -52,18 +53,18 @@ impl Bucket {
         self.at = self.at.max(now);
     }
 
-    /// Returns how many whole tokens are there.
+    /// Returns the number of whole tokens available.
     pub fn level(&self, now: Timestamp) -> u64 {
         self.parts(self.burst).saturating_sub(self.missing_at(now)) / self.period_millis
     }
 
-    /// Returns whether nothing is missing.
+    /// Returns whether the bucket is full.
     pub fn is_full(&self, now: Timestamp) -> bool {
         self.missing_at(now) == 0
     }
 
-    /// Returns when so many tokens will be there, if nobody takes any; with
-    /// more than the burst, when it is full.
+    /// Returns when this many tokens will be available if none are taken. For more than the burst,
+    /// returns when the bucket will be full.
     pub fn ready_at(&self, tokens: u64, now: Timestamp) -> Timestamp {
         let wanted = self.parts(self.burst.saturating_sub(tokens));
         let parts = self.missing_at(now).saturating_sub(wanted);
@@ -99,7 +100,7 @@ mod tests {
             .prop_map(|(burst, tokens, period)| Bucket::new(burst, tokens, MILLI * period))
     }
 
-    /// Waits and costs.
+    /// Generates pairs of a delay and a cost.
     fn steps() -> impl Strategy<Value = Vec<(u64, u64)>> {
         vec((0_u64..5_000, 0_u64..1_200), 1..100)
     }

@@ -17,46 +17,45 @@ use crate::set_digest::SetDigest;
 /// The state of one agency's catalogue at one replica.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Catalogue {
-    /// Who publishes it.
+    /// The agency that publishes it.
     pub agency: Agency,
-    /// The newest head whose set we hold in full: the digests agreed.
+    /// The newest head whose digest the stored records have matched.
     pub head: Option<Head>,
-    /// A newer head whose signature holds, and whose records are not all here.
+    /// A newer, validly signed head whose records are not all here.
     pub claimed: Option<Head>,
-    /// How far the agency's changes have been taken in.
+    /// The position up to which the agency's changes have been received.
     pub cursor: Position,
-    /// How far the records' own signatures have been checked: whatever stands
-    /// up to here is verified, or known not to hold.
+    /// The position up to which every record's signature has been checked, and found valid or
+    /// invalid.
     pub checked: Position,
-    /// The newest proof that the agency contradicted itself, if it did.
+    /// The agency's newest fork proof, if it has forked.
     pub fork: Option<Fork>,
-    /// The running digest of the records held.
+    /// The running digest of the stored records.
     pub set: SetDigest,
-    /// How many of the records held are live.
+    /// The number of stored live records.
     pub live_count: u64,
-    /// How many of the records held are withdrawals.
+    /// The number of stored withdrawals.
     pub withdrawal_count: u64,
-    /// The bytes of all records held.
+    /// The total size of the stored records, in bytes.
     pub bytes: u64,
 }
 
 /// Why a saved catalogue could not be read.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum CatalogueError {
-    /// Bytes of another form.
+    /// The bytes cannot be decoded.
     #[error(transparent)]
     Codec(#[from] CodecError),
-    /// The agency's statements.
+    /// The agency's key statements are invalid.
     #[error(transparent)]
     Agency(#[from] AgencyError),
-    /// One of the heads.
+    /// One of the heads is invalid.
     #[error(transparent)]
     Head(#[from] HeadError),
 }
 
-/// The saved form: statements, head, claimed head (empty where there is none),
-/// cursor, how far checked, digest state, counts, the two heads of a fork (empty
-/// where there is none).
+/// The stored format: statements, head, claimed head, cursor, checked position, digest state,
+/// counts, and the two heads of a fork. An absent head is empty.
 #[derive(Serialize, Deserialize)]
 struct Saved(
     Vec<ByteBuf>,
@@ -72,11 +71,11 @@ struct Saved(
     ByteBuf,
 );
 
-/// The longest saved catalogue: statements, four heads and the digest state.
+/// The maximum size of a saved catalogue, with its statements, four heads and the digest state.
 const SAVED_BYTES_MAX: usize = 256 * 1024;
 
 impl Catalogue {
-    /// Returns the catalogue of an agency of which nothing is held yet.
+    /// Returns an empty catalogue for an agency.
     pub fn new(agency: Agency) -> Self {
         Self {
             agency,
@@ -92,20 +91,20 @@ impl Catalogue {
         }
     }
 
-    /// Returns whose catalogue it is.
+    /// Returns the id of the catalogue's agency.
     pub fn id(&self) -> AgencyId {
         self.agency.id()
     }
 
-    /// Takes over newer or better statements of the agency about its keys. Returns
-    /// whether heads were given up by that.
+    /// Adopts a longer or preferred chain of key statements. Returns whether that invalidated a
+    /// head.
     pub(crate) fn rekey(&mut self, agency: Agency, federation: &FederationId) -> bool {
         self.agency = agency;
-        // What an earlier key announced, and nobody has delivered, is void.
+        // A claimed head signed by an earlier key is void.
         let key_index = self.agency.key_index();
         let is_void = |head: &mut Head| head.key_index() < key_index;
         let is_changed = self.claimed.take_if(is_void).is_some();
-        // On another line of keys, what was signed on this one is worth nothing.
+        // Heads signed on an overruled chain are invalid.
         let signer = &self.agency;
         let is_foreign = |head: &mut Head| head.verify(signer, federation).is_err();
         let is_overruled = self.claimed.take_if(is_foreign).is_some();
@@ -137,7 +136,7 @@ impl Catalogue {
         }
     }
 
-    /// Returns whether the records held are exactly those `head` commits to.
+    /// Returns whether the stored records are exactly those that `head` commits to.
     pub fn fulfils(&self, head: &Head) -> bool {
         let commitment = head.commitment();
         commitment.live_count == self.live_count
@@ -145,9 +144,8 @@ impl Catalogue {
             && commitment.digest == self.set.digest()
     }
 
-    /// Notes that the agency's changes have been taken in up to `position`, with
-    /// records whose signatures all were checked, or not. Where some before them
-    /// were not, those come first.
+    /// Advances the cursor to `position`. `checked` is whether all the new records were verified.
+    /// If so, the checked position advances too, unless earlier records are still unverified.
     pub fn advance(&mut self, position: Position, checked: bool) {
         let is_checked = self.is_checked();
         self.cursor = self.cursor.max(position);
@@ -156,33 +154,30 @@ impl Catalogue {
         }
     }
 
-    /// Returns whether the own signature of every record held was checked.
+    /// Returns whether the signature of every stored record has been checked.
     pub fn is_checked(&self) -> bool {
         self.checked >= self.cursor
     }
 
-    /// Returns whether the agency has contradicted itself and has not begun a
-    /// new epoch since.
+    /// Returns whether the agency has forked and has not started a new epoch since.
     pub fn is_conflicting(&self) -> bool {
         self.open_fork().is_some()
     }
 
-    /// Returns the proof that the agency contradicted itself, if it has not begun
-    /// a new epoch since.
+    /// Returns the agency's fork proof, unless it has started a new epoch since.
     pub fn open_fork(&self) -> Option<&Fork> {
         let epoch = self.head.as_ref().map_or(0, |head| head.position().epoch);
         self.fork.as_ref().filter(|fork| fork.position().epoch >= epoch)
     }
 
-    /// Returns whether the catalogue may be taken as complete up to `head`: it
-    /// fulfils it, and nothing that was taken in stands after it. A head that
-    /// commits to what comes later is no honest one, and who has not got that by
-    /// chance could not complete it.
+    /// Returns whether the catalogue is complete at `head`: its records match, and the cursor is
+    /// not beyond the head. No honest head commits to later records, and only a node that happened
+    /// to have them could complete it.
     pub fn completes(&self, head: &Head) -> bool {
         self.cursor <= head.position() && self.fulfils(head)
     }
 
-    /// Returns whether all that the agency is known to have announced is held.
+    /// Returns whether the catalogue has a head, and no newer one is claimed.
     pub fn is_complete(&self) -> bool {
         self.claimed.is_none() && self.head.is_some()
     }
@@ -210,8 +205,8 @@ impl Catalogue {
         ))
     }
 
-    /// Reads what [`encode`](Self::encode) returned. Heads that do not verify, in
-    /// this federation and by these keys, are left out, as if nobody had shown them.
+    /// Decodes the output of [`encode`](Self::encode). Heads that are not valid for this federation
+    /// and these keys are dropped.
     pub fn decode(bytes: &[u8], federation: &FederationId) -> Result<Self, CatalogueError> {
         let Saved(statements, head, claimed, cursor, checked, set, live, withdrawn, total, a, b) =
             codec::decode(bytes, SAVED_BYTES_MAX)?;

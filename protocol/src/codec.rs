@@ -12,21 +12,21 @@ use std::io::{self, Write};
 use serde::{Deserialize, Serialize};
 use serde_cbor::ser::{IoWrite, Serializer};
 
-/// Why bytes could not be read.
+/// Why bytes could not be decoded.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum CodecError {
-    /// Longer than anything of its type may be.
+    /// The input exceeds the size limit for its type.
     #[error("{bytes} bytes, where at most {bytes_max} are allowed")]
     TooLarge {
-        /// The length that was offered.
+        /// The size of the input.
         bytes: usize,
-        /// The longest that is read.
+        /// The limit.
         bytes_max: usize,
     },
     /// Not CBOR, or not of the expected shape.
     #[error("malformed CBOR at byte {offset}")]
     Malformed {
-        /// Where reading stopped.
+        /// The offset at which decoding stopped.
         offset: u64,
     },
     /// CBOR of the expected shape that is not in its one deterministic form.
@@ -37,27 +37,27 @@ pub enum CodecError {
     Invalid(&'static str),
 }
 
-/// Encodes `value` in its one deterministic form.
+/// Encodes `value` in deterministic form.
 pub(crate) fn encode<T: Serialize>(value: &T) -> Vec<u8> {
     encode_within(value, 0)
 }
 
-/// Encodes `value`, where somebody knows how many bytes that takes: those of a record would be
-/// moved eight times while they grow.
+/// Encodes `value` into a buffer with a capacity of `bytes`. Without that, a record's buffer would
+/// be reallocated eight times.
 pub(crate) fn encode_within<T: Serialize>(value: &T, bytes: usize) -> Vec<u8> {
     let mut encoded = Vec::with_capacity(bytes);
     encode_to(value, |piece| encoded.extend_from_slice(piece));
     encoded
 }
 
-/// Returns how long the encoding of `value` is.
+/// Returns the length of the encoding of `value`.
 pub(crate) fn encoded_length<T: Serialize>(value: &T) -> usize {
     let mut length = 0;
     encode_to(value, |piece| length += piece.len());
     length
 }
 
-/// Hands the encoding of `value` over piece by piece.
+/// Passes the encoding of `value` to `take`, in pieces.
 fn encode_to<T: Serialize>(value: &T, take: impl FnMut(&[u8])) {
     struct Pieces<F>(F);
 
@@ -80,11 +80,11 @@ fn encode_to<T: Serialize>(value: &T, take: impl FnMut(&[u8])) {
 
     value
         .serialize(&mut Serializer::new(IoWrite::new(Pieces(take))))
-        .expect("encoding to memory has no way to fail for our types");
+        .expect("encoding our types to memory cannot fail");
 }
 
-/// Decodes `bytes`, refusing more than `bytes_max` of them, trailing bytes, and
-/// anything that is not the deterministic form of the value.
+/// Decodes `bytes`. Rejects input longer than `bytes_max`, trailing bytes, and any encoding that is
+/// not deterministic.
 pub(crate) fn decode<'a, T: Serialize + Deserialize<'a>>(
     bytes: &'a [u8],
     bytes_max: usize,
@@ -99,7 +99,7 @@ pub(crate) fn decode<'a, T: Serialize + Deserialize<'a>>(
     if rest.is_some_and(<[u8]>::is_empty) { Ok(value) } else { Err(CodecError::NotDeterministic) }
 }
 
-/// A data item; of an array only its length, and its elements follow.
+/// A CBOR data item. An array has only its length, and its elements follow as further items.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Item<'a> {
     Unsigned(u32),
@@ -108,7 +108,8 @@ pub(crate) enum Item<'a> {
     Null,
 }
 
-/// Reads the items that descriptions are made of, where they lie and in their shortest form alone.
+/// A zero-copy reader for the items that descriptions consist of. It accepts only the shortest form
+/// of each.
 #[derive(Debug)]
 pub(crate) struct Items<'a> {
     rest: &'a [u8],
@@ -116,7 +117,7 @@ pub(crate) struct Items<'a> {
 }
 
 impl<'a> Items<'a> {
-    /// Begins to read `bytes`, unless they are more than `bytes_max`.
+    /// Starts reading `bytes`, or fails if they are longer than `bytes_max`.
     pub(crate) const fn of(bytes: &'a [u8], bytes_max: usize) -> Result<Self, CodecError> {
         if bytes.len() > bytes_max {
             return Err(CodecError::TooLarge { bytes: bytes.len(), bytes_max });
@@ -154,29 +155,29 @@ impl<'a> Items<'a> {
         }
     }
 
-    /// Reads an item that must be this one.
+    /// Reads the next item, and fails unless it equals `item`.
     pub(crate) fn demand(&mut self, item: Item<'_>) -> Result<(), CodecError> {
         if self.item()? == item { Ok(()) } else { Err(self.malformed()) }
     }
 
-    /// Reads a text.
+    /// Reads a text string.
     pub(crate) fn text(&mut self) -> Result<&'a str, CodecError> {
         let Item::Text(text) = self.item()? else { return Err(self.malformed()) };
         Ok(text)
     }
 
-    /// Reads the length of an array that is not empty.
+    /// Reads the length of a non-empty array.
     pub(crate) fn filled_array(&mut self) -> Result<usize, CodecError> {
         let Item::Array(length @ 1..) = self.item()? else { return Err(self.malformed()) };
         Ok(length)
     }
 
-    /// Refuses trailing bytes.
+    /// Fails if there are trailing bytes.
     pub(crate) const fn end(self) -> Result<(), CodecError> {
         if self.rest.is_empty() { Ok(()) } else { Err(self.malformed()) }
     }
 
-    /// Returns the error for what was read last.
+    /// Returns an error at the current offset.
     pub(crate) const fn malformed(&self) -> CodecError {
         CodecError::Malformed { offset: (self.length - self.rest.len()) as u64 }
     }
@@ -207,7 +208,7 @@ mod tests {
             b"\x82\x18\x05\x61a",     // an integer that is not shortest
             b"\x9f\x05\x61a\xff",     // an array of indefinite length
             b"\x82\x05\x7f\x61a\xff", // a text of indefinite length
-            b"\x82\xc1\x05\x61a",     // a tag nobody asked for
+            b"\x82\xc1\x05\x61a",     // an unexpected tag
             b"\x82\x05\x78\x01a",     // a length that is not shortest
         ];
         for form in forms {

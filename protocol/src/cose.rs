@@ -17,13 +17,13 @@ use crate::codec::{self, CodecError};
 use crate::id::FederationId;
 use crate::key::{KeyError, PublicKey, SecretKey};
 
-/// CBOR's tag 18, which says that a `COSE_Sign1` follows.
+/// CBOR tag 18, which marks a `COSE_Sign1`.
 const TAG: u8 = 0xd2;
 
 /// The protected header `{1: -8}`: the algorithm is EdDSA (RFC 9053).
 const PROTECTED: [u8; 3] = [0xa1, 0x01, 0x27];
 
-/// The type and version of what is signed, for the external additional data.
+/// The type and version of a signed object, for the external additional data.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Domain {
     Inception,
@@ -65,32 +65,33 @@ impl Domain {
 #[derive(Serialize, Deserialize)]
 struct Sign1<'a>(#[serde(borrow)] &'a Bytes, BTreeMap<u8, u8>, &'a Bytes, ByteArray<64>);
 
-/// What stands around a payload takes less, where it is signed and where it is sent.
+/// An upper bound on the overhead around a payload, both in the `Sig_structure` and in the
+/// `COSE_Sign1`.
 const AROUND_BYTES: usize = 128;
 
-/// What follows the payload: the signature, and its length before it.
+/// The number of bytes after the payload: the signature and its length prefix.
 pub(crate) const AFTER_PAYLOAD_BYTES: usize = 2 + 64;
 
-/// The parts of a `COSE_Sign1` whose form was checked and whose signature was
-/// not.
+/// The parts of a well-formed `COSE_Sign1` whose signature has not been verified.
 #[derive(Debug)]
 pub(crate) struct Opened {
     pub(crate) payload: Vec<u8>,
     pub(crate) signature: [u8; 64],
 }
 
-/// Takes a `COSE_Sign1` apart without checking its signature.
+/// Parses a `COSE_Sign1` without verifying its signature.
 pub(crate) fn open(bytes: &[u8], bytes_max: usize) -> Result<Opened, CodecError> {
     let (payload, signature) = open_in_place(bytes, bytes_max)?;
     Ok(Opened { payload: payload.to_vec(), signature })
 }
 
-/// Returns payload and signature as [`open`] does, without a copy.
+/// Returns the payload and signature like [`open`], but without copying.
 pub(crate) fn open_in_place(
     bytes: &[u8],
     bytes_max: usize,
 ) -> Result<(&[u8], [u8; 64]), CodecError> {
-    // The tag counts too: what is a byte longer than a store unpacks is lost there.
+    // Count the tag too. A record that is one byte over the store's decompression limit would be
+    // lost.
     if bytes.len() > bytes_max {
         return Err(CodecError::TooLarge { bytes: bytes.len(), bytes_max });
     }

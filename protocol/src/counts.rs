@@ -21,11 +21,11 @@ use crate::record::{RecordKind, Statement};
 pub struct Counts {
     /// The month, as in `2026-12`.
     pub month: String,
-    /// The datasets that were opened or taken, as their agencies describe them.
+    /// The datasets that were viewed or downloaded, by the ids that their agencies gave them.
     pub datasets: Vec<DatasetCounts>,
-    /// What was counted of datasets that found no place in the list.
+    /// The combined counts of the datasets that did not fit in the list.
     pub others: Uses,
-    /// What people searched for without finding anything, where enough of them did.
+    /// Searches without results that were common enough to be listed.
     pub searches: Vec<SearchCount>,
 }
 
@@ -33,9 +33,9 @@ pub struct Counts {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct DatasetCounts {
-    /// Its id.
+    /// The dataset's id.
     pub dataset: EntityId,
-    /// How.
+    /// The counts by type of use.
     #[serde(flatten)]
     pub uses: Uses,
 }
@@ -56,9 +56,9 @@ pub struct Uses {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct SearchCount {
-    /// The words.
+    /// The search terms.
     pub words: String,
-    /// On how many days of the month they were asked for.
+    /// The number of days in the month on which they were searched for.
     pub days: u8,
 }
 
@@ -66,14 +66,14 @@ type WireUses = (u64, u64, u64);
 type WireCounts = (String, Vec<(EntityId, WireUses)>, WireUses, Vec<(String, u8)>);
 
 impl Uses {
-    /// Adds what was counted elsewhere.
+    /// Adds another set of counts.
     pub fn add(&mut self, other: Self) {
         self.opened = self.opened.saturating_add(other.opened);
         self.files = self.files.saturating_add(other.files);
         self.tables = self.tables.saturating_add(other.tables);
     }
 
-    /// Returns how often data were used, in any way.
+    /// Returns the sum of all types of use.
     pub const fn total(self) -> u64 {
         self.opened.saturating_add(self.files).saturating_add(self.tables)
     }
@@ -93,7 +93,7 @@ impl Counts {
         format!("urn:dela:counts:{month}")
     }
 
-    /// Returns the one encoding of it.
+    /// Returns the canonical encoding.
     pub fn encode(&self) -> Vec<u8> {
         let datasets = self.datasets.iter();
         let datasets: Vec<_> = datasets.map(|one| (one.dataset, one.uses.to_wire())).collect();
@@ -103,12 +103,12 @@ impl Counts {
         codec::encode(&counts)
     }
 
-    /// Reads it.
+    /// Decodes and validates counts.
     ///
     /// # Errors
     ///
-    /// Beside bytes that are none, when the month is none, or something is counted twice, not at
-    /// all, or beyond what is taken.
+    /// Fails if the bytes are malformed, the month is invalid, or an entry is duplicated, out of
+    /// order or outside its limits.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let (month, datasets, others, searches): WireCounts =
             codec::decode(bytes, RECORD_BYTES_MAX)?;
@@ -135,14 +135,14 @@ impl Counts {
         })
     }
 
-    /// Returns what an agency states by it.
+    /// Returns the statement that publishes these counts.
     pub fn statement(&self) -> Statement {
         let iri = Self::iri(&self.month);
         Statement { iri, kind: RecordKind::Counts, body: self.encode() }
     }
 }
 
-/// Returns whether that is a month as it is written here: `2026-12`.
+/// Returns whether `text` is a month in the format `2026-12`.
 fn is_month(text: &str) -> bool {
     let Some((year, month)) = text.split_once('-') else { return false };
     let are_digits = |part: &str| part.bytes().all(|byte| byte.is_ascii_digit());

@@ -199,21 +199,21 @@ impl Resource {
         }
     }
 
-    /// Returns the title in the first of `languages` there is one in, else any.
+    /// Returns the title in the first of `languages` that has one, or else any title.
     pub fn title_in(&self, languages: &[&str]) -> Option<&str> {
         Text::in_languages(&self.title, languages)
     }
 }
 
 impl Agent {
-    /// Reads an agency's profile: the entity of its description is the agent.
+    /// Reads an agency's profile, whose entity is the agent.
     pub fn of(description: &Description) -> Self {
         Graph(description).agent(&Node::Iri(description.iri().to_owned()))
     }
 }
 
 impl Text {
-    /// Returns what a literal says; `None` for what is none.
+    /// Converts a literal. Returns `None` for any other object.
     pub fn of(object: &Object) -> Option<Self> {
         let Object::Literal(Literal { text, kind }) = object else { return None };
         let language = match kind {
@@ -223,7 +223,7 @@ impl Text {
         Some(Self { text: text.clone(), language })
     }
 
-    /// Returns the literal that says it.
+    /// Converts the text to a literal.
     pub fn to_object(&self) -> Object {
         match &self.language {
             Some(language) => Object::in_language(&self.text, language),
@@ -231,8 +231,8 @@ impl Text {
         }
     }
 
-    /// Returns the text in the first of `languages` there is one in, else the
-    /// first that says no language, else any. `sv` finds `sv-SE`.
+    /// Returns the text in the first of `languages` that has one. Falls back to the first untagged
+    /// text, and then to any. `sv` matches `sv-SE`.
     pub fn in_languages<'a>(texts: &'a [Self], languages: &[&str]) -> Option<&'a str> {
         let speaks = |text: &Self, wanted: &str| {
             text.language
@@ -265,7 +265,8 @@ fn texts(objects: &[Object]) -> Vec<Text> {
 }
 
 impl<'a> Graph<'a> {
-    /// Returns the objects of a subject by predicate: it is looked up once for all of them.
+    /// Returns a function from a predicate to the subject's objects, so that the subject is looked
+    /// up only once.
     fn said_of(&self, subject: &Node) -> impl Fn(&str) -> &'a [Object] + use<'a> {
         let subject = self.0.subject(subject);
         move |predicate| subject.map_or(&[], |subject| subject.objects(predicate))
@@ -296,8 +297,8 @@ impl<'a> Graph<'a> {
 
     fn contact(&self, node: &Node) -> Contact {
         let said = self.said_of(node);
-        // A telephone or address may be an IRI, or a node with the value inside.
-        // The name of such a node tells nobody anything.
+        // A phone number or address is either an IRI or a node that contains the value. Such a
+        // node's own name is meaningless.
         let inner = |predicate| {
             let value = |object: &Object| {
                 let inside =
@@ -312,7 +313,7 @@ impl<'a> Graph<'a> {
         let without = |scheme: &str, values: Vec<String>| {
             values.iter().map(|v| v.strip_prefix(scheme).unwrap_or(v).to_owned()).collect()
         };
-        // Some give the address alone, where a contact with an address belongs.
+        // Some publishers give a bare email address in place of a contact.
         let alone = node.iri().filter(|iri| iri.starts_with("mailto:")).map(str::to_owned);
         let emails = inner(term::VCARD_HAS_EMAIL).into_iter().chain(alone);
         Contact {
@@ -377,7 +378,7 @@ impl<'a> Graph<'a> {
         }
     }
 
-    /// Values, where a blank node stands for its label or `rdf:value`.
+    /// Returns the values, with each blank node replaced by its label or `rdf:value`.
     fn labelled(&self, objects: &[Object]) -> Vec<String> {
         let mut values = values(objects);
         for object in objects {

@@ -2,7 +2,7 @@
 //! releases still compile. New code does not use them.
 
 pub(crate) mod card {
-    /// Returns whether a text has the form of a Swedish organisation number.
+    /// Returns whether a text has the format of a Swedish organisation number.
     #[doc(hidden)]
     #[deprecated(note = "use `federation::card::organisation_number`")]
     pub fn is_organisation_number(text: &str) -> bool {

@@ -23,8 +23,8 @@ use crate::limits::{DESCRIPTION_BYTES_MAX, IRI_BYTES_MAX, TRIPLES_MAX};
 
 mod read;
 
-/// So many properties are looked through one by one: most differ from what is looked for in their
-/// length, while halving has to compare the namespaces that they all begin with.
+/// The maximum number of properties for a linear search. Most predicates differ in length, whereas
+/// a binary search has to compare their common namespace prefix.
 const SCANNED_MAX: usize = 48;
 
 /// The subject of a triple.
@@ -52,14 +52,14 @@ pub enum Object {
 pub struct Literal {
     /// The lexical form, exactly as published.
     pub text: String,
-    /// What else the literal says.
+    /// Its language or datatype.
     pub kind: LiteralKind,
 }
 
-/// What a literal says beside its text.
+/// A literal's language or datatype.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum LiteralKind {
-    /// Nothing: an `xsd:string`.
+    /// Neither, which means `xsd:string`.
     Plain,
     /// Its language, a BCP 47 tag.
     Language(String),
@@ -70,7 +70,7 @@ pub enum LiteralKind {
 /// One subject of a description, with all its properties.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Subject {
-    /// What is described.
+    /// The node that is described.
     pub name: Node,
     /// Its properties, sorted by predicate.
     pub properties: Vec<Property>,
@@ -91,7 +91,7 @@ pub struct Description {
     subjects: Vec<Subject>,
 }
 
-/// Why triples do not make a description.
+/// Why triples do not form a description.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum DescriptionError {
     /// No triple has the entity as its subject.
@@ -100,16 +100,16 @@ pub enum DescriptionError {
     /// More triples than a description may have.
     #[error("the description has {triples} triples, but the limit is {TRIPLES_MAX}")]
     TooManyTriples {
-        /// The number of triples offered.
+        /// The number of triples.
         triples: usize,
     },
-    /// An IRI, language tag or datatype beyond the bound.
+    /// An IRI, language tag or datatype is too long.
     #[error("an IRI or language tag is {bytes} bytes long, but the limit is {IRI_BYTES_MAX}")]
     TooLongName {
         /// Its length.
         bytes: usize,
     },
-    /// More bytes than a record has room for.
+    /// The description does not fit in a record.
     #[error("the description is {bytes} bytes long, but the limit is {DESCRIPTION_BYTES_MAX}")]
     TooLarge {
         /// Its encoded length.
@@ -121,7 +121,7 @@ pub enum DescriptionError {
 pub type Triple = (Node, String, Object);
 
 impl Description {
-    /// Makes the description of the entity `iri` from triples in any order.
+    /// Builds the description of the entity `iri` from triples in any order.
     pub fn new(
         iri: &str,
         triples: impl IntoIterator<Item = Triple>,
@@ -156,18 +156,17 @@ impl Description {
         Ok(description)
     }
 
-    /// Reads a description, refusing every form but the one it is written in.
+    /// Decodes a description, and rejects any encoding that is not canonical.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         read::subjects(bytes).map(|subjects| Self { subjects })
     }
 
-    /// Refuses what [`Description::decode`] refuses, and returns the IRI of the entity. Nothing is
-    /// copied for that.
+    /// Validates like [`Description::decode`] but without copying, and returns the entity's IRI.
     pub fn validate(bytes: &[u8]) -> Result<&str, CodecError> {
         read::walk(bytes, |_| {})
     }
 
-    /// Returns the one encoding of this description.
+    /// Returns the canonical encoding.
     pub fn encode(&self) -> Vec<u8> {
         codec::encode_within(&self.subjects, codec::encoded_length(&self.subjects))
     }
@@ -185,7 +184,7 @@ impl Description {
         &self.subjects
     }
 
-    /// Returns all triples, in the order they are carried.
+    /// Returns all triples, in encoded order.
     pub fn triples(&self) -> impl Iterator<Item = (&Node, &str, &Object)> {
         self.subjects.iter().flat_map(|subject| {
             subject.properties.iter().flat_map(move |property| {
@@ -202,7 +201,7 @@ impl Description {
         self.subject(subject).map_or(&[], |subject| subject.objects(predicate))
     }
 
-    /// Returns all that is said of a node.
+    /// Returns the subject with this name, with all its properties.
     pub fn subject(&self, name: &Node) -> Option<&Subject> {
         let (first, rest) = self.subjects.split_first()?;
         if first.name == *name {
@@ -212,7 +211,7 @@ impl Description {
         rest.get(found)
     }
 
-    /// Checks all limits but that on its length.
+    /// Checks all limits except the encoded size.
     fn within_limits(&self) -> Result<(), DescriptionError> {
         let triples = self.triples().count();
         if triples > TRIPLES_MAX {
@@ -229,7 +228,7 @@ impl Description {
     }
 }
 
-/// Compares two predicates, which mostly differ in their last letter if not in their length.
+/// Compares two predicates. It checks the length and last byte first, because those usually differ.
 fn is_same(one: &str, other: &str) -> bool {
     one.len() == other.len() && one.as_bytes().last() == other.as_bytes().last() && one == other
 }
@@ -258,17 +257,17 @@ impl Node {
 }
 
 impl Object {
-    /// Makes a plain literal.
+    /// Creates a plain literal.
     pub fn plain(text: impl Into<String>) -> Self {
         Self::Literal(Literal { text: text.into(), kind: LiteralKind::Plain })
     }
 
-    /// Makes a literal in a language.
+    /// Creates a language-tagged literal.
     pub fn in_language(text: impl Into<String>, language: impl Into<String>) -> Self {
         Self::Literal(Literal { text: text.into(), kind: LiteralKind::Language(language.into()) })
     }
 
-    /// Makes a literal of a datatype.
+    /// Creates a typed literal.
     pub fn typed(text: impl Into<String>, datatype: impl Into<String>) -> Self {
         Self::Literal(Literal { text: text.into(), kind: LiteralKind::Typed(datatype.into()) })
     }
@@ -292,7 +291,7 @@ impl Object {
         }
     }
 
-    /// Returns what is bounded like an IRI: the IRI, language or datatype.
+    /// Returns the part that has an IRI's length limit: the IRI, language or datatype.
     fn name(&self) -> Option<&str> {
         match self {
             Self::Iri(iri) => Some(iri),

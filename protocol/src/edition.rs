@@ -19,7 +19,7 @@ use crate::time::Timestamp;
 /// The body of a record of kind [`RecordKind::Editions`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Editions {
-    /// The dataset, as its agency describes it.
+    /// The id of the dataset.
     pub dataset: EntityId,
     /// Its files.
     pub files: Vec<DataFile>,
@@ -88,33 +88,33 @@ type WireEdition = (FileId, Sha256, u64, String, Timestamp, Vec<WireTable>);
 type WireFile = (String, Vec<WireEdition>);
 
 impl Editions {
-    /// Returns the IRI of what says which files a dataset has.
+    /// Returns the IRI of the record that lists a dataset's files.
     pub fn iri(dataset: &EntityId) -> String {
         format!("urn:dela:editions:{dataset}")
     }
 
-    /// Returns the dataset that an IRI of that form is about.
+    /// Returns the dataset that such an IRI refers to.
     pub fn dataset_of(iri: &str) -> Option<EntityId> {
         iri.strip_prefix("urn:dela:editions:")?.parse().ok()
     }
 
-    /// Returns the tables in the files as they are now.
+    /// Returns the tables in the newest edition of each file.
     pub fn tables(&self) -> impl Iterator<Item = &TableOutline> {
         self.files.iter().filter_map(DataFile::newest).flat_map(|edition| &edition.tables)
     }
 
-    /// Returns the one encoding of it.
+    /// Returns the canonical encoding.
     pub fn encode(&self) -> Vec<u8> {
         let files: Vec<WireFile> = self.files.iter().map(DataFile::to_wire).collect();
         codec::encode(&(&self.dataset, files))
     }
 
-    /// Reads it.
+    /// Decodes and validates editions.
     ///
     /// # Errors
     ///
-    /// Beside bytes that are none, when a file has a name that no file may have, or no
-    /// edition, or more than are kept.
+    /// Fails if the bytes are malformed, there are no files, or a file has an invalid name, no
+    /// edition or too many.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let (dataset, files): (EntityId, Vec<WireFile>) = codec::decode(bytes, RECORD_BYTES_MAX)?;
         let files: Vec<DataFile> = files.into_iter().map(DataFile::of_wire).collect();
@@ -127,15 +127,15 @@ impl Editions {
         Ok(Self { dataset, files })
     }
 
-    /// Returns what an agency states by it.
+    /// Returns the statement that publishes these editions.
     pub fn statement(&self) -> Statement {
         let iri = Self::iri(&self.dataset);
         Statement { iri, kind: RecordKind::Editions, body: self.encode() }
     }
 }
 
-/// Returns whether a file may have this name: one that is the same on every system, and
-/// leads into no other folder.
+/// Returns whether a file name is valid: it must be portable to every system, and must not lead to
+/// another folder.
 pub fn is_file_name(name: &str) -> bool {
     let is_plain = |c: char| !c.is_control() && !r#"/\:*?"<>|"#.contains(c);
     (1..=FILE_NAME_BYTES_MAX).contains(&name.len())
@@ -170,7 +170,7 @@ impl DataFile {
         self.editions.first()
     }
 
-    /// Returns whether there is a table in it.
+    /// Returns whether the newest edition contains a table.
     pub fn has_table(&self) -> bool {
         self.newest().is_some_and(|edition| !edition.tables.is_empty())
     }

@@ -47,109 +47,107 @@ use crate::key::PublicKey;
 use crate::limits::{CHARTERS_MAX, MOTIONS_PER_SEAT_MAX};
 use crate::time::Timestamp;
 
-/// Why something is no act of this federation's council.
+/// Why an act is invalid in this federation.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum FederationError {
-    /// Bytes of no kind that is known.
+    /// The act cannot be decoded.
     #[error("an act of the council that cannot be read: {0}")]
     Codec(#[from] CodecError),
-    /// A charter.
+    /// The charter is invalid.
     #[error(transparent)]
     Charter(#[from] CharterError),
     /// The first charter of another federation.
     #[error("the first charter of another federation")]
     OtherFederation,
-    /// A motion or a vote.
+    /// The motion or vote is invalid.
     #[error(transparent)]
     Decision(#[from] DecisionError),
-    /// Signed by a key that holds no seat.
+    /// The act is signed by a key that holds no seat.
     #[error("a motion or vote by a key that has no seat on the council it names")]
     NoSeat,
-    /// A charter that does not follow from the one it is to replace.
+    /// The proposed charter is not a successor of the one that it would replace.
     #[error("a motion for a charter that does not follow from the present one")]
     OutOfPlace,
     /// An open federation has no council.
     #[error("an act of a council, in an open federation, which has none")]
     Open,
-    /// What only a later version can read.
+    /// The act is of a kind that only a later version can read.
     #[error("an act of a kind that only a later version knows")]
     Later,
 }
 
 impl FederationError {
-    /// Returns whether it is no fault of who passes the act on, but of our age.
+    /// Returns whether the act is from a later version, which is not the sender's fault.
     fn is_of_later(&self) -> bool {
         matches!(self, Self::Later | Self::Decision(DecisionError::Later))
     }
 }
 
-/// What became of an act that was shown to us.
+/// The outcome of adding an act.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Taken {
-    /// It is kept.
+    /// It was stored.
     New,
-    /// It was known.
+    /// It was already known.
     Known,
-    /// Not for us to judge yet: what it is about is not known.
+    /// It cannot be checked yet, because it refers to an unknown charter or motion.
     Unready,
-    /// It has no effect any more: its council was replaced, and its successor
-    /// does not carry it on.
+    /// It is obsolete: its council was replaced, and the next charter does not carry it over.
     Past,
 }
 
-/// What the council has decided about an agency.
+/// The council's decisions about an agency.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Member {
-    /// Who it says it is.
+    /// The agency's card.
     pub card: Card,
-    /// How often it was admitted, counted from 0 for a founder.
+    /// The number of times it has been admitted, which is 0 for a founder.
     pub generation: u32,
-    /// What it is now.
+    /// Its current standing.
     pub standing: Standing,
-    /// The most records it may publish.
+    /// Its quota of records.
     pub records_max: u64,
-    /// The decision by which it is what it is; `None` for a founder, and for who has
-    /// resigned.
+    /// The decision that gave it this standing, or `None` for a founder and after a resignation.
     pub by: Option<MotionId>,
 }
 
-/// What an agency is in a federation.
+/// An agency's standing in a federation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[expect(clippy::large_enum_variant, reason = "few of them are in memory at a time")]
 pub enum Standing {
     /// It publishes, and its node is served.
     Member,
-    /// It was a member and is to be one again: nothing new is taken from it.
+    /// It is suspended temporarily, and nothing new is accepted from it.
     Suspended,
-    /// It has left by itself, and taken its records along.
+    /// It has resigned, and its records are deleted.
     Resigned,
-    /// The council has put it out.
+    /// The council has revoked its membership.
     Revoked {
-        /// What becomes of its records.
+        /// How its records are treated.
         disposition: Disposition,
-        /// The last head that is believed, where they are kept.
+        /// The last valid head, if its records are kept.
         last_head: Option<Head>,
-        /// Who goes on with its work.
+        /// The agency that takes over its work.
         successor: Option<AgencyId>,
     },
 }
 
-/// What an agency may do here.
+/// How a node treats an agency's data.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Admittance<'a> {
-    /// Its heads and records are taken in.
+    /// Its heads and records are accepted.
     Full,
-    /// What is held of it stays, and nothing is taken in.
+    /// Its stored records remain, and nothing new is accepted.
     Frozen,
-    /// Its records stay as they were at this head.
+    /// Its catalogue is fixed at this head.
     Pinned(&'a Head),
-    /// What is held of it is kept, and neither shown nor passed on.
+    /// Its stored records are kept, but neither shown nor forwarded.
     Hidden,
-    /// Nothing of it is kept.
+    /// None of its data is stored.
     None,
 }
 
-/// A federation, as far as one node knows its council's acts.
+/// The state of a federation, according to the council acts that one node knows.
 #[derive(Debug, Clone)]
 pub struct Federation {
     id: FederationId,
@@ -157,52 +155,49 @@ pub struct Federation {
     first: Option<Charter>,
     motions: BTreeMap<MotionId, Motion>,
     votes: BTreeMap<MotionId, Ballot>,
-    /// The charters that have taken effect, the first first.
+    /// The charters that have taken effect, oldest first.
     chain: Vec<Charter>,
-    /// The motions by which they did.
+    /// The motions that adopted the charters after the first.
     amendments: Vec<MotionId>,
     members: BTreeMap<AgencyId, Member>,
-    /// Motions for two charters in one place that both have enough votes: a
-    /// council whose seats vote twice.
+    /// Passed motions for rival successors of one charter, which show that seats have voted twice.
     rivals: BTreeSet<MotionId>,
     digest: Digest,
     #[cfg(feature = "sim")]
     flaw: Option<Flaw>,
 }
 
-/// The votes on one motion, by who cast them and whether they are for it.
+/// The votes on one motion, keyed by the voter and whether the vote is in favour.
 type Ballot = BTreeMap<([u8; 32], bool), Vote>;
 
-/// A bug that can be planted in the counting, to see whether it is found.
+/// A bug that can be planted in the tally, to test that the simulator finds it.
 #[cfg(feature = "sim")]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Flaw {
-    /// Counts votes against as votes for.
+    /// Counts votes against as votes in favour.
     CountAgainst,
-    /// One vote fewer is enough.
+    /// Passes a motion with one vote too few.
     OneFewer,
-    /// Lets the old council alone decide on the next.
+    /// Adopts a charter without the consent of its own council.
     OldCouncilAlone,
-    /// Goes on counting decisions of a council that was replaced.
+    /// Keeps the decisions of a replaced council that were not carried over.
     CarryAll,
     /// Counts the votes of keys that hold no seat.
     CountAnyone,
-    /// Lets everybody do everything, whatever was decided.
+    /// Admits every agency, regardless of the decisions.
     AdmitAnyone,
-    /// Lets anybody resign for anybody.
+    /// Lets anyone resign on behalf of any agency.
     ResignAnyone,
 }
 
 impl Federation {
-    /// Returns an open federation, by an id that was made from its name
-    /// ([`FederationId::open`]): it has no council, and every agency belongs to
-    /// it.
+    /// Returns an open federation, whose id is derived from its name ([`FederationId::open`]). It
+    /// has no council, and every agency belongs to it.
     pub fn open(id: FederationId) -> Self {
         Self::new(id, true)
     }
 
-    /// Returns a federation with a charter, of which nothing is known yet but
-    /// its id.
+    /// Returns a federation with a charter, of which only the id is known so far.
     pub fn chartered(id: FederationId) -> Self {
         Self::new(id, false)
     }
@@ -247,30 +242,30 @@ impl Federation {
         self.is_open
     }
 
-    /// Returns the charter that is in force; `None` in an open federation, and
-    /// while the charter is not known here.
+    /// Returns the charter in force, or `None` if the federation is open or its charter is not yet
+    /// known.
     pub fn charter(&self) -> Option<&Charter> {
         self.chain.last()
     }
 
-    /// Returns all charters that were in force, the first first, each with the
-    /// motion by which it came.
+    /// Returns all charters that have been in force, oldest first, each with the motion that
+    /// adopted it.
     pub fn charters(&self) -> impl Iterator<Item = (&Charter, Option<MotionId>)> {
         let by = core::iter::once(None).chain(self.amendments.iter().copied().map(Some));
         self.chain.iter().zip(by)
     }
 
-    /// Returns whom the council has admitted, now or once.
+    /// Returns all current and former members.
     pub fn members(&self) -> impl Iterator<Item = (&AgencyId, &Member)> {
         self.members.iter()
     }
 
-    /// Returns what the council has decided about an agency.
+    /// Returns the council's decisions about an agency.
     pub fn member(&self, agency: &AgencyId) -> Option<&Member> {
         self.members.get(agency)
     }
 
-    /// Returns what an agency may do.
+    /// Returns how an agency's data must be treated.
     pub fn admittance(&self, agency: &AgencyId) -> Admittance<'_> {
         #[cfg(feature = "sim")]
         if self.has(Flaw::AdmitAnyone) {
@@ -293,17 +288,16 @@ impl Federation {
         }
     }
 
-    /// Returns whether a node that belongs to this agency, or to none, is told
-    /// what the federation publishes.
+    /// Returns whether a node of this agency, or of none, may read the federation's data.
     pub fn may_read(&self, agency: Option<&AgencyId>) -> bool {
         let is_member = agency.is_some_and(|agency| self.admittance(agency) == Admittance::Full);
         let reads = |charter: &Charter| charter.statement().guests == Guests::Read;
         self.is_open || is_member || self.charter().is_some_and(reads)
     }
 
-    /// Returns whom a decision turns down: an agency that applies is refused by a
-    /// revocation that comes before its first admission, so that it has no effect but to
-    /// say why. A founder was never admitted, and is revoked by it.
+    /// Returns the applicant that a decision refuses. A refusal is a revocation in generation 0,
+    /// before the first admission, so it has no effect except to record the reason. For a founder,
+    /// the same decision is a real revocation.
     pub fn refused_by(&self, decision: &Decision) -> Option<AgencyId> {
         let Decision::Revoke { agency, generation: 0, .. } = decision else { return None };
         let founders = self.first.iter().flat_map(|first| &first.statement().founders);
@@ -311,8 +305,8 @@ impl Federation {
         (!is_founder).then_some(*agency)
     }
 
-    /// Returns the newest decision by which the council has refused an agency that is no
-    /// member; none where it was never refused, or a later charter has begun anew.
+    /// Returns the newest refusal of an agency that is not a member. Returns `None` if it was never
+    /// refused, or if a later charter has not carried the refusal over.
     pub fn refusal(&self, agency: &AgencyId) -> Option<&Motion> {
         if self.members.contains_key(agency) {
             return None;
@@ -325,26 +319,24 @@ impl Federation {
         refusals.max_by_key(|motion| (motion.statement().issued_at, motion.id()))
     }
 
-    /// Returns the digest of all acts known: nodes for which it is equal know
-    /// the same.
+    /// Returns the digest of all known acts. Nodes with equal digests know the same acts.
     pub fn digest(&self) -> Digest {
         self.digest
     }
 
-    /// Returns motions for two charters in one place that both have enough
-    /// votes. Seats that voted for both have broken the rules.
+    /// Returns the passed motions for rival successors of one charter. Seats that voted for both
+    /// have broken the rules.
     pub fn rivals(&self) -> &BTreeSet<MotionId> {
         &self.rivals
     }
 
-    /// Takes in acts of the council, in whatever order they come, and returns
-    /// those that are new, in the order in which they can be taken in elsewhere. What
-    /// only a later version knows is passed over: it is not ours to judge.
+    /// Adds council acts in any order, and returns the new ones in an order in which another node
+    /// can add them. Acts of kinds that only a later version knows are skipped.
     ///
     /// # Errors
     ///
-    /// When one of them is provably none: whoever passed it on is to blame. What
-    /// stood before it is kept.
+    /// Fails if an act is provably invalid, which is the sender's fault. The acts before it are
+    /// kept.
     pub fn take(&mut self, acts: &[Vec<u8>]) -> Result<Vec<Act>, (Vec<Act>, FederationError)> {
         let (mut new, mut unready) = (Vec::new(), Vec::new());
         let mut take = |bytes: &Vec<u8>| match Act::decode(bytes, &self.id) {
@@ -352,7 +344,8 @@ impl Federation {
             act => self.take_or_put_off(act?, &mut new, &mut unready),
         };
         let mut refused = acts.iter().try_for_each(&mut take).err();
-        // A motion without its votes may be more than its mover may have waiting.
+        // Retry before evaluating: without its votes, a motion may exceed its mover's limit on
+        // pending motions.
         while refused.is_none() && !unready.is_empty() {
             let (before, put_off) = (new.len(), core::mem::take(&mut unready));
             let mut put_off = put_off.into_iter();
@@ -383,9 +376,8 @@ impl Federation {
         Ok(())
     }
 
-    /// Takes in acts that were kept, in the order in which they were taken in
-    /// before. What a later version of Dela kept, or a disk has changed, is passed
-    /// over: it comes again from others.
+    /// Adds stored acts, in the order in which they were first added. Acts that are corrupt or from
+    /// a later version are skipped, because peers will send them again.
     pub fn take_kept(&mut self, acts: &[Vec<u8>]) {
         let federation = self.id;
         for act in acts.iter().filter_map(|bytes| Act::decode(bytes, &federation).ok()) {
@@ -407,7 +399,7 @@ impl Federation {
             Act::Vote(vote) => {
                 let motion = vote.motion();
                 let taken = self.take_vote(vote)?;
-                // Without a motion, the vote may be on the first charter.
+                // A vote without a motion may be on the first charter.
                 (taken, self.motions.get(&motion).is_none_or(|one| proposed(one).is_some()))
             }
         };
@@ -488,9 +480,8 @@ impl Federation {
         Ok(Taken::New)
     }
 
-    /// Returns whether by this vote an agency takes back a card by which it was
-    /// admitted. What is no vote of that agency for it is nobody's fault: the card may
-    /// not be known here yet.
+    /// Returns whether this vote is an agency's retraction of a card with which it was admitted.
+    /// Any other vote is not an error, because the card may not be known here yet.
     fn resigns(&self, vote: &Vote) -> bool {
         let is_taken_back = |card: &Card| {
             let is_own = card.statement().council_key == *vote.voter() || self.resigns_anyone();
@@ -503,15 +494,14 @@ impl Federation {
             && (self.founders().iter().any(is_taken_back) || self.motions.values().any(admits))
     }
 
-    /// Returns when an agency took back its card, as it says; none where it has not. Who
-    /// says two things is heard differently by different nodes, so nothing follows from it.
+    /// Returns the time that an agency states for retracting its card, or `None` if it has not. The
+    /// time is informational, because nodes disagree on it if the agency signed two.
     pub fn resigned_at(&self, card: &Card) -> Option<Timestamp> {
         let ballot = self.votes.get(&card.resignation())?;
         ballot.values().next().map(Vote::issued_at)
     }
 
-    /// Of the motions of a seat that wait for votes only so many are kept; what
-    /// is over goes again, the newest first.
+    /// Drops new pending motions beyond each seat's limit, newest first.
     fn drop_surplus(&mut self, new: &[Act]) {
         let mut waiting: BTreeMap<[u8; 32], usize> = BTreeMap::new();
         for motion in self.motions.values().filter(|motion| !self.has_passed(motion)) {
@@ -530,15 +520,15 @@ impl Federation {
         self.votes.retain(|id, _| !dropped.contains(id));
     }
 
-    /// Counts all votes again, and returns those of the new acts that are kept.
+    /// Recounts all votes, and returns the new acts that are kept.
     fn evaluate(&mut self, mut new: Vec<Act>) -> Vec<Act> {
-        // First what ends: it takes no room from what was moved after it.
+        // Drop lapsed motions first, so that they do not count against the limit on pending ones.
         self.end_what_is_not_carried();
         self.drop_surplus(&new);
         self.rivals = self.found_rivals();
         self.members = self.decided();
         self.digest = self.digested();
-        // What was taken in may have ended what was taken in before it.
+        // A later act may have made an earlier one lapse.
         new.retain(|act| match act {
             Act::Charter(_) => true,
             Act::Motion(motion) => self.motions.contains_key(&motion.id()),
@@ -547,7 +537,8 @@ impl Federation {
         new
     }
 
-    /// Follows the charters on from the one in force: what took effect stays.
+    /// Extends the chain of charters from the one in force. A charter that has taken effect is
+    /// never removed.
     fn follow_charters(&mut self) {
         if self.chain.is_empty() {
             let founded = self.first.as_ref().filter(|first| self.is_founded(first));
@@ -569,8 +560,7 @@ impl Federation {
         })
     }
 
-    /// Returns whether a motion is for a charter that both councils agree is to
-    /// follow on that of `council`.
+    /// Returns whether a motion proposes a successor to `council` that both councils have approved.
     fn succeeds(&self, motion: &Motion, council: &Charter) -> bool {
         motion.statement().charter == council.id()
             && proposed(motion)
@@ -586,7 +576,7 @@ impl Federation {
         passed.into_values().filter(|motions| motions.len() > 1).flatten().collect()
     }
 
-    /// Returns whether the council of `next` agrees to sit by it.
+    /// Returns whether the council of `next` has approved the motion that proposes it.
     fn suits(&self, motion: &Motion, next: &Charter) -> bool {
         #[cfg(feature = "sim")]
         if self.has(Flaw::OldCouncilAlone) {
@@ -595,11 +585,11 @@ impl Federation {
         self.is_carried_by(motion, next)
     }
 
-    /// Lets go of what was put to a council that was replaced and is not carried
-    /// on: it can have no effect any more, whoever votes for it.
+    /// Drops the motions of replaced councils that were not carried over. No vote can give them any
+    /// effect.
     fn end_what_is_not_carried(&mut self) {
         let Some(first) = &self.first else { return };
-        // The votes that found it come one by one, before anything else.
+        // The founding votes arrive one by one, before anything else.
         let mut kept: BTreeSet<MotionId> = BTreeSet::from([founding(first)]);
         let carried_by = |next: &Charter| next.statement().carried.iter().copied().collect();
         let carried = self.chain.iter().skip(1).map(|next| Some(carried_by(next))).chain([None]);
@@ -614,20 +604,20 @@ impl Federation {
             }
         }
         self.motions.retain(|id, _| kept.contains(id));
-        // Who has resigned stays so while the admission holds that it is about; by the same rule
-        // it was taken in, or nodes would differ for ever.
+        // Keep a resignation while its admission is in force. This must be the rule by which it was
+        // accepted, or nodes would disagree for ever.
         let admitted = self.motions.values().filter(|motion| self.is_in_force(motion));
         let admitted = admitted.filter_map(Motion::admitted);
         kept.extend(self.founders().iter().chain(admitted).map(Card::resignation));
         self.votes.retain(|id, _| kept.contains(id));
     }
 
-    /// Returns the cards of those who founded the federation; none before it is.
+    /// Returns the founders' cards, or none until the federation is founded.
     fn founders(&self) -> &[Card] {
         self.chain.first().map_or(&[], |first| &first.statement().founders)
     }
 
-    /// Returns what the council's decisions make of each agency.
+    /// Computes each agency's membership from the council's decisions.
     fn decided(&self) -> BTreeMap<AgencyId, Member> {
         let Some(charter) = self.charter() else { return BTreeMap::new() };
         let records_max = charter.statement().records_max;
@@ -635,30 +625,29 @@ impl Federation {
         agencies.filter_map(|(id, decided)| Some((id, decided.member(records_max)?))).collect()
     }
 
-    /// Returns what counts of all that was decided about each agency.
+    /// Returns the prevailing decisions about each agency.
     fn prevailing(&self) -> BTreeMap<AgencyId, Prevailing<'_>> {
         let in_force: Vec<&Motion> =
             self.motions.values().filter(|motion| self.is_in_force(motion)).collect();
         prevailing(self.founders(), &in_force, |card| self.resigned_at(card).is_some())
     }
 
-    /// Returns whether a decision about a member holds.
+    /// Returns whether a decision about a member is in force.
     fn is_in_force(&self, motion: &Motion) -> bool {
         proposed(motion).is_none()
             && self.council_of(motion).is_some_and(|council| self.is_carried_by(motion, council))
     }
 
-    /// Returns the decisions of the council of `charter` that hold, also those that
-    /// others have made void.
+    /// Returns the decisions in force that the council of `charter` made, including superseded
+    /// ones.
     pub fn in_force(&self, charter: &Charter) -> Vec<MotionId> {
         let of = |motion: &&Motion| motion.statement().charter == charter.id();
         let holding = self.motions.values().filter(of).filter(|motion| self.is_in_force(motion));
         holding.map(Motion::id).collect()
     }
 
-    /// Returns the decisions of the council of `charter` that the next one has to carry
-    /// on for everything to stay as it is: those that hold, without those that others
-    /// after them have made void.
+    /// Returns the decisions of the council of `charter` that are in force and not superseded. The
+    /// next charter must carry these over to leave the membership unchanged.
     pub fn effective(&self, charter: &Charter) -> Vec<MotionId> {
         let agencies = self.prevailing();
         let lasting: BTreeSet<MotionId> =
@@ -668,16 +657,15 @@ impl Federation {
         ids
     }
 
-    /// Returns what a charter would end of the decisions that have an effect
-    /// ([`Self::effective`]), if it were to follow now: what it does not carry on. It
-    /// may have been decided since the charter was written.
+    /// Returns the [effective](Self::effective) decisions that would lapse if `next` took effect
+    /// now, because it does not carry them over. They may have passed after it was drafted.
     pub fn ended_by(&self, effective: &[MotionId], next: &Charter) -> Vec<&Motion> {
         let carried: BTreeSet<&MotionId> = next.statement().carried.iter().collect();
         let ends = effective.iter().filter(|id| !carried.contains(id));
         ends.filter_map(|id| self.motions.get(id)).collect()
     }
 
-    /// Returns whether a motion has all the votes it takes.
+    /// Returns whether a motion has all the votes it needs.
     fn has_passed(&self, motion: &Motion) -> bool {
         self.council_of(motion).is_some_and(|council| self.is_carried_by(motion, council))
             && proposed(motion).is_none_or(|next| self.suits(motion, next))
@@ -687,7 +675,7 @@ impl Federation {
         self.chain.iter().find(|charter| charter.id() == motion.statement().charter)
     }
 
-    /// Returns whether enough seats of `council` are for a motion.
+    /// Returns whether enough seats of `council` are in favour of a motion.
     fn is_carried_by(&self, motion: &Motion, council: &Charter) -> bool {
         let needed = motion.statement().decision.threshold(council);
         #[cfg(feature = "sim")]
@@ -722,7 +710,7 @@ impl Federation {
     }
 
     #[cfg(not(feature = "sim"))]
-    #[expect(clippy::unused_self, reason = "the same call with the simulator and without")]
+    #[expect(clippy::unused_self, reason = "the call is the same with and without the simulator")]
     const fn counts_anyone(&self) -> bool {
         false
     }
@@ -733,7 +721,7 @@ impl Federation {
     }
 
     #[cfg(not(feature = "sim"))]
-    #[expect(clippy::unused_self, reason = "the same call with the simulator and without")]
+    #[expect(clippy::unused_self, reason = "the call is the same with and without the simulator")]
     const fn resigns_anyone(&self) -> bool {
         false
     }
@@ -744,7 +732,7 @@ impl Federation {
     }
 
     #[cfg(not(feature = "sim"))]
-    #[expect(clippy::unused_self, reason = "the same call with the simulator and without")]
+    #[expect(clippy::unused_self, reason = "the call is the same with and without the simulator")]
     const fn carries_all(&self) -> bool {
         false
     }
@@ -754,7 +742,7 @@ fn founding(first: &Charter) -> MotionId {
     MotionId::founding(&first.id())
 }
 
-/// Returns the charter that a motion is for.
+/// Returns the charter that a motion proposes, if any.
 fn proposed(motion: &Motion) -> Option<&Charter> {
     match &motion.statement().decision {
         Decision::Amend(charter) => Some(charter),

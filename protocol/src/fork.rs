@@ -17,14 +17,13 @@ use crate::record::Position;
 pub struct Fork([Head; 2]);
 
 impl Fork {
-    /// Returns the proof, if two heads are one: of the same agency and epoch, by
-    /// the same key, different, and for the same position or after the same head.
+    /// Returns a proof if two different heads conflict: they have the same agency, epoch and key,
+    /// and either the same position or the same predecessor.
     ///
-    /// What two keys signed is no contradiction: only the later of them speaks
-    /// for the agency.
+    /// Heads signed by different keys do not conflict, because only the later key counts.
     ///
-    /// Across epochs there is no contradiction: an agency that recovers goes on
-    /// from what came back to it, and its last head may not have.
+    /// Nor do heads in different epochs. A recovering agency continues from the head that it got
+    /// back, which may not be its last.
     pub fn between(one: &Head, other: &Head) -> Option<Self> {
         let (a, b) = (one.commitment(), other.commitment());
         let same_place = a.position == b.position;
@@ -47,26 +46,25 @@ impl Fork {
         self.0.each_ref()
     }
 
-    /// Returns whose heads they are.
+    /// Returns the agency that signed the heads.
     pub fn agency(&self) -> AgencyId {
         let [one, _] = &self.0;
         one.agency()
     }
 
-    /// Returns the head that gives way.
+    /// Returns the losing head.
     pub fn loser(&self) -> &Head {
         let [loser, _] = &self.0;
         loser
     }
 
-    /// Returns the order among proofs about one agency: of many all replicas keep
-    /// the greatest.
+    /// Returns the sort key of proofs about one agency. All replicas keep the greatest.
     pub fn rank(&self) -> [Rank; 2] {
         let [loser, winner] = &self.0;
         [winner.rank(), loser.rank()]
     }
 
-    /// Returns where the winner stands.
+    /// Returns the position of the winning head.
     pub fn position(&self) -> Position {
         let [_, winner] = &self.0;
         winner.position()

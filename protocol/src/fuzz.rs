@@ -46,8 +46,7 @@ mod replica;
 pub use council::{act, card};
 pub use replica::replica;
 
-/// Every function here by its name, which is also the name of its fuzzer and of
-/// its corpus.
+/// Every harness with its name, which is also the name of its fuzzer and its corpus.
 pub const TARGETS: &[Target] = &[
     ("act", act),
     ("agency", agency),
@@ -75,14 +74,14 @@ pub const TARGETS: &[Target] = &[
 /// A name and its function.
 pub type Target = (&'static str, fn(&[u8]));
 
-/// When everything here is signed.
+/// The signing time of all fixtures.
 const NOW: Timestamp = Timestamp::from_millis(1_790_000_000_123);
 
-/// The IRI of the entity whose records are made of a fuzzer's bytes.
+/// The IRI of the entity whose records are built from a fuzzer's input.
 const IRI: &str = "https://data.example.se/luft";
 
-/// An agency with its key, and keys and a federation that are not its own. They
-/// are those of the golden files, so that what these hold verifies here.
+/// An agency with its key, and a foreign agency and federation. The keys are those of the golden
+/// files, so that their contents verify here.
 struct Scene {
     federation: FederationId,
     elsewhere: FederationId,
@@ -102,7 +101,7 @@ static SCENE: LazyLock<Scene> = LazyLock::new(|| {
     Scene { federation, elsewhere, agency, signer, key, foreign, foreign_key }
 });
 
-/// Returns the agency that begins with this key.
+/// Returns the agency whose first key this is.
 fn open(key: &SecretKey) -> (Agency, Signer) {
     let inception = Keys {
         key: key.public(),
@@ -117,7 +116,7 @@ fn open(key: &SecretKey) -> (Agency, Signer) {
     (agency, signer)
 }
 
-/// Returns the one form of a `COSE_Sign1`, whatever the signature is worth.
+/// Returns the canonical `COSE_Sign1` with this payload and signature, valid or not.
 fn envelope(payload: &[u8], signature: &[u8; 64]) -> Vec<u8> {
     let header: BTreeMap<u8, u8> = BTreeMap::new();
     let (protected, payload) = (ByteBuf::from([0xa1, 0x01, 0x27]), ByteBuf::from(payload));
@@ -125,14 +124,14 @@ fn envelope(payload: &[u8], signature: &[u8; 64]) -> Vec<u8> {
     [&[0xd2], &*sign1].concat()
 }
 
-/// Checks that what was read from `data` is written as the same bytes, and that
-/// `data` was not longer than it may be.
+/// Checks that the value decoded from `data` encodes to the same bytes, and that `data` is within
+/// its size limit.
 fn one_form(data: &[u8], written: &[u8], bytes_max: usize) {
     assert!(written == data, "read from one form and written in another");
     assert!(data.len() <= bytes_max, "{} bytes were read, of at most {bytes_max}", data.len());
 }
 
-/// What is said of a dataset's files has one form, and names that are names of files.
+/// Checks that editions have one encoding, and valid file names.
 pub fn editions(data: &[u8]) {
     if let Ok(editions) = Editions::decode(data) {
         one_form(data, &editions.encode(), RECORD_BYTES_MAX);
@@ -140,7 +139,7 @@ pub fn editions(data: &[u8]) {
     }
 }
 
-/// A specification has one encoding, and its record is valid whatever the body.
+/// Checks that a specification has one encoding, and that its record is valid whatever the body.
 pub fn specification(data: &[u8]) {
     let decoded = SpecificationBody::decode(data).ok();
     if let Some(body) = &decoded {
@@ -161,15 +160,15 @@ pub fn specification(data: &[u8]) {
     }
 }
 
-/// Counts have one form.
+/// Checks that counts have one encoding.
 pub fn counts(data: &[u8]) {
     if let Ok(counts) = Counts::decode(data) {
         one_form(data, &counts.encode(), RECORD_BYTES_MAX);
     }
 }
 
-/// Questions about files have one form, and only the true hashes of pieces fold into the name
-/// of a file.
+/// Checks that piece requests have one encoding, and that arbitrary leaves do not match a file's
+/// hash.
 pub fn pieces(data: &[u8]) {
     if let Ok(question) = PieceQuestion::decode(data) {
         one_form(data, &question.encode(), QUESTION_BYTES_MAX);
@@ -179,7 +178,8 @@ pub fn pieces(data: &[u8]) {
     assert!(read.is_none_or(|_| pieces <= 1), "leaves of a file that is none");
 }
 
-/// Offers and messages about replicas have one encoding, and no proof holds for a random hash.
+/// Checks that offers and messages about replicas have one encoding, and that no proof is valid for
+/// an arbitrary hash.
 pub fn file_replicas(data: &[u8]) {
     if let Ok(offer) = Offer::decode(data) {
         one_form(data, &offer.encode(), RECORD_BYTES_MAX);
@@ -200,22 +200,22 @@ pub fn file_replicas(data: &[u8]) {
     }
 }
 
-/// What a node says of itself.
+/// Checks that a presence message has one encoding.
 pub fn presence(data: &[u8]) {
     if let Ok(presence) = Presence::decode(data) {
         one_form(data, &presence.encode(), PRESENCE_BYTES_MAX);
     }
 }
 
-/// A request, as bytes.
+/// Checks that a request has one encoding, and that its lists are within their limits.
 pub fn request(data: &[u8]) {
     let Ok(request) = Request::decode(data) else { return };
     let own = request.encode();
     assert_eq!(own, data, "another form of the same request");
     if let Request::Membership(_) = request {
-        return; // Its fields come after two bytes that say the kind.
+        return; // Its fields follow two bytes for the kind.
     }
-    // The byte of the kind is not counted.
+    // The byte for the kind is not counted.
     one_form(data, &own, MESSAGE_BYTES_MAX + 1);
     let (count, count_max) = match &request {
         Request::Summaries { buckets } => (buckets.len(), BUCKETS),
@@ -229,13 +229,13 @@ pub fn request(data: &[u8]) {
     assert!(count <= count_max, "a list of {count}, of at most {count_max}");
 }
 
-/// A response, as bytes.
+/// Checks that a response has one encoding, and that its lists are within their limits.
 pub fn response(data: &[u8]) {
     let Ok(response) = Response::decode(data) else { return };
     let own = response.encode();
     assert_eq!(own, data, "another form of the same response");
     if let Response::Membership(_) = response {
-        return; // Its fields come after two bytes that say the kind.
+        return; // Its fields follow two bytes for the kind.
     }
     one_form(data, &own, MESSAGE_BYTES_MAX + 1);
     if let Response::Heads(heads) = &response {
@@ -246,7 +246,7 @@ pub fn response(data: &[u8]) {
     }
 }
 
-/// What comes by gossip, as bytes.
+/// Checks that a gossip message has one encoding, and is within its limits.
 pub fn announcement(data: &[u8]) {
     let Ok(gossip) = Gossip::decode(data) else { return };
     let (bytes, statements) = match &gossip {
@@ -259,12 +259,12 @@ pub fn announcement(data: &[u8]) {
     assert!(statements.len() <= STATEMENTS_MAX);
 }
 
-/// A record: the bytes as such, as what is signed in one, and as its body.
+/// Checks the input as a whole record, as a record's payload, and as its body.
 pub fn record(data: &[u8]) {
     record_as_sent(data);
     if record_as_sent(&envelope(data, &[0; 64])) {
         signed_by_one_key(Domain::Record, data, |bytes| {
-            let record = Record::decode(bytes).expect("the signature changes no form");
+            let record = Record::decode(bytes).expect("the signature does not affect decoding");
             record.verify(&SCENE.agency, &SCENE.federation).is_ok()
         });
     }
@@ -273,7 +273,7 @@ pub fn record(data: &[u8]) {
     }
 }
 
-/// Returns whether the bytes have the form of a record.
+/// Checks the bytes as a record, and returns whether they decode.
 fn record_as_sent(bytes: &[u8]) -> bool {
     let Ok(record) = Record::decode(bytes.to_vec()) else { return false };
     one_form(bytes, record.bytes(), RECORD_BYTES_MAX);
@@ -283,7 +283,7 @@ fn record_as_sent(bytes: &[u8]) -> bool {
     assert!(record.verify(&SCENE.agency, &SCENE.elsewhere).is_err());
     if record.verify(&SCENE.agency, &SCENE.federation).is_ok() {
         assert_eq!(record.agency(), SCENE.agency.id());
-        let iri = record.iri().expect("the body of what verifies can be read");
+        let iri = record.iri().expect("a verified body can be decoded");
         let is_named =
             iri.is_none_or(|iri| EntityId::of(&record.agency(), &iri) == record.entity());
         assert!(is_named, "a record about something else than its body");
@@ -291,11 +291,11 @@ fn record_as_sent(bytes: &[u8]) -> bool {
     true
 }
 
-/// Records of each form of body hold exactly where the body is of that form and
-/// about their entity.
+/// Checks that a record of each kind is valid exactly if the body has that kind's format and
+/// describes the record's entity.
 fn record_with_body(body: &[u8]) {
     let (description, withdrawal) = (Description::decode(body), Withdrawal::decode(body));
-    // Signing takes a hundred times as long as seeing that a body has no form.
+    // Signing takes a hundred times as long as rejecting a malformed body.
     if description.is_err() && withdrawal.is_err() && !body.len().is_multiple_of(16) {
         return;
     }
@@ -316,8 +316,8 @@ fn record_with_body(body: &[u8]) {
     }
 }
 
-/// Whether a payload holds may depend on much, but only our key, in our
-/// federation, over this type can make it hold.
+/// Checks that a payload can be valid only if it is signed with our key, for our federation and as
+/// this type.
 fn signed_by_one_key(domain: Domain, payload: &[u8], holds: impl Fn(Vec<u8>) -> bool) {
     let other = if domain == Domain::Head { Domain::Record } else { Domain::Head };
     let Scene { federation, elsewhere, key, foreign_key, .. } = &*SCENE;
@@ -337,12 +337,12 @@ fn signed_by_one_key(domain: Domain, payload: &[u8], holds: impl Fn(Vec<u8>) -> 
     }
 }
 
-/// A head: the bytes as such, and as what is signed in one.
+/// Checks the input as a whole head, and as a head's payload.
 pub fn head(data: &[u8]) {
     head_as_sent(data);
     if head_as_sent(&envelope(data, &[0; 64])) {
         signed_by_one_key(Domain::Head, data, |bytes| {
-            let head = Head::decode(bytes).expect("the signature changes no form");
+            let head = Head::decode(bytes).expect("the signature does not affect decoding");
             head.verify(&SCENE.agency, &SCENE.federation).is_ok()
         });
     }
@@ -359,8 +359,8 @@ fn head_as_sent(bytes: &[u8]) -> bool {
     true
 }
 
-/// The statements of an agency: one as such, one as what is signed in it, and
-/// several, each after its length in two bytes.
+/// Checks the input as one key statement, as a statement's payload, and as several statements with
+/// two-byte length prefixes.
 pub fn agency(data: &[u8]) {
     agency_as_sent(vec![data.to_vec()]);
     let anywhere = &FederationId::ANY;
@@ -401,7 +401,7 @@ fn agency_as_sent(statements: Vec<Vec<u8>>) -> bool {
     true
 }
 
-/// A description, and all that is read from one.
+/// Checks that a description has one encoding, and that all its readers accept it.
 pub fn description(data: &[u8]) {
     let Ok(description) = Description::decode(data) else { return };
     one_form(data, &description.encode(), DESCRIPTION_BYTES_MAX);
@@ -420,14 +420,14 @@ pub fn description(data: &[u8]) {
     drop((resource.title_in(&["sv", "en"]).map(str::to_owned), Agent::of(&description)));
 }
 
-/// The body of a withdrawal.
+/// Checks that a withdrawal's body has one encoding.
 pub fn withdrawal(data: &[u8]) {
     if let Ok(withdrawal) = Withdrawal::decode(data) {
         one_form(data, &withdrawal.encode(), RECORD_BYTES_MAX);
     }
 }
 
-/// A `COSE_Sign1` of any content.
+/// Checks that a `COSE_Sign1` with any payload has one encoding.
 pub fn cose(data: &[u8]) {
     for bytes_max in [HEAD_BYTES_MAX, RECORD_BYTES_MAX] {
         let Ok(opened) = cose::open(data, bytes_max) else { continue };
@@ -436,7 +436,7 @@ pub fn cose(data: &[u8]) {
     }
 }
 
-/// The codec, for values of all the forms we use.
+/// Checks the codec with each shape of value that the protocol uses.
 pub fn codec(data: &[u8]) {
     strict::<u64>(data);
     strict::<(u8, Option<String>, bool)>(data);
@@ -446,23 +446,23 @@ pub fn codec(data: &[u8]) {
     strict::<Vec<Vec<Option<AgencyId>>>>(data);
 }
 
-/// Each value has one form, and no form is the beginning of another.
+/// Checks that each value has one encoding, and that no encoding is a prefix of another.
 fn strict<T: Serialize + DeserializeOwned>(data: &[u8]) {
     const MAX: usize = 4096;
     let Ok(value) = codec::decode::<T>(data, MAX) else { return };
     one_form(data, &codec::encode(&value), MAX);
-    let (_, shorter) = data.split_last().expect("nothing is read from no bytes");
+    let (_, shorter) = data.split_last().expect("empty input does not decode");
     assert!(codec::decode::<T>(shorter, MAX).is_err(), "read without its last byte");
     assert!(codec::decode::<T>(&[data, &[0]].concat(), MAX + 1).is_err(), "read with one more");
     let too_large = codec::decode::<T>(data, data.len() - 1).err();
     assert!(matches!(too_large, Some(CodecError::TooLarge { .. })), "{too_large:?}");
 }
 
-/// A catalogue as it is saved.
+/// Checks that a saved catalogue survives a round trip.
 pub fn catalogue(data: &[u8]) {
     if let Ok(catalogue) = Catalogue::decode(data, &SCENE.federation) {
         let saved = catalogue.encode();
-        // Unless a head was left out, which does not verify.
+        // The encoding is shorter if an invalid head was dropped.
         assert!(saved == data || saved.len() < data.len(), "saved in another form");
         assert_eq!(Catalogue::decode(&saved, &SCENE.federation).as_ref(), Ok(&catalogue));
         let has_head = catalogue.head.is_some() || catalogue.claimed.is_some();
@@ -474,7 +474,7 @@ pub fn catalogue(data: &[u8]) {
     }
 }
 
-/// Identifiers and times, as text.
+/// Checks that identifiers and times survive a round trip through text.
 pub fn id(data: &[u8]) {
     let Ok(text) = core::str::from_utf8(data) else { return };
     let lower = text.to_ascii_lowercase();

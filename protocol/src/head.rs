@@ -15,49 +15,48 @@ use crate::limits::{HEAD_BYTES_MAX, RECORDS_PER_AGENCY_MAX};
 use crate::record::Position;
 use crate::time::Timestamp;
 
-/// Why a head was refused.
+/// Why a head was rejected.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum HeadError {
-    /// Bytes that are not a head.
+    /// The bytes cannot be decoded as a head.
     #[error("a head that cannot be read: {0}")]
     Codec(#[from] CodecError),
-    /// A head of another agency than the one it was sent for.
+    /// The head belongs to another agency than the expected one.
     #[error("a head of another agency")]
     OtherAgency,
-    /// A head signed by a key the agency did not announce.
+    /// The head is signed by a key that the agency has not announced.
     #[error("signed by key {0}, which the agency has not announced")]
     UnknownKey(u32),
-    /// A head that is not signed by its agency in this federation.
+    /// The head is not signed by its agency for this federation.
     #[error("a head whose {0}")]
     Signature(#[from] KeyError),
 }
 
-/// What a head commits to.
+/// The content of a head.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Commitment {
-    /// The head's own place in the agency's sequence; no record stands after
-    /// it. Every head takes a place of its own, also one that changes nothing.
+    /// The head's own position, which is after all its records. Every head takes a position, even
+    /// one that changes nothing.
     pub position: Position,
     /// Withdrawals up to this sequence number are no longer in the set.
     pub floor: u64,
-    /// How many records are live, withdrawals not counted.
+    /// The number of live records, excluding withdrawals.
     pub live_count: u64,
-    /// How many withdrawals are in the set.
+    /// The number of withdrawals in the set.
     pub withdrawal_count: u64,
     /// The bytes of all records in the set, withdrawals included.
     pub bytes: u64,
     /// The digest of the set: live records and withdrawals.
     pub digest: Digest,
-    /// The head before this one, [`HeadId::NONE`] for the first.
+    /// The previous head, or [`HeadId::NONE`] for the first.
     pub previous: HeadId,
-    /// When the agency says it signed.
+    /// The signing time, according to the agency.
     pub issued_at: Timestamp,
-    /// When the agency promises to have signed again.
+    /// The deadline for the agency's next head.
     pub heartbeat_by: Timestamp,
 }
 
-/// A signed head. Its form was checked; its signature is checked by
-/// [`Head::verify`].
+/// A well-formed signed head. [`Head::verify`] checks its signature.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Head {
     bytes: Vec<u8>,
@@ -66,22 +65,21 @@ pub struct Head {
     payload: Payload,
 }
 
-/// The order among heads of one agency: a later key before all that was signed
-/// with an earlier one, so that a thief of that has no say any more; then by
-/// position; and where an agency signed two heads for one position by id, so that
-/// all replicas choose the same.
+/// The sort key of one agency's heads. A later key wins, which disarms the thief of an earlier one.
+/// The position comes next. The id breaks ties, so that all replicas choose the same head of a
+/// fork.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Rank {
-    /// By which of the agency's keys it is signed.
+    /// The index of the key that signed the head.
     pub key_index: u32,
-    /// Its place in the agency's sequence.
+    /// The head's position.
     pub position: Position,
-    /// Its id.
+    /// The head's id.
     pub id: HeadId,
 }
 
-/// The payload on the wire: version, agency, key index, epoch, sequence number,
-/// floor, live count, withdrawal count, bytes, digest, previous head, times.
+/// The wire format: version, agency, key index, epoch, sequence number, floor, live count,
+/// withdrawal count, bytes, digest, previous head, times.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 struct Payload(
     u8,
@@ -120,10 +118,10 @@ impl Head {
             commitment.heartbeat_by,
         );
         let bytes = cose::sign(&signer.key, Domain::Head, federation, &codec::encode(&payload));
-        Self::read(bytes).expect("what we signed has the form we read")
+        Self::read(bytes).expect("an object that we just encoded is well-formed")
     }
 
-    /// Reads a head, without checking its signature.
+    /// Decodes a head without verifying its signature.
     pub fn decode(bytes: Vec<u8>) -> Result<Self, HeadError> {
         let head = Self::read(bytes)?;
         if !head.position().is_within_key(head.key_index()) {
@@ -132,7 +130,7 @@ impl Head {
         Ok(head)
     }
 
-    /// Reads one that is in form, whatever it claims.
+    /// Decodes a head without checking that its position is in its key's range.
     fn read(bytes: Vec<u8>) -> Result<Self, HeadError> {
         let opened = cose::open(&bytes, HEAD_BYTES_MAX)?;
         let payload: Payload = codec::decode(&opened.payload, HEAD_BYTES_MAX)?;
@@ -168,27 +166,27 @@ impl Head {
         self.id
     }
 
-    /// Returns whose head it is.
+    /// Returns the head's agency.
     pub fn agency(&self) -> AgencyId {
         self.payload.1
     }
 
-    /// Returns which of the agency's keys signed it.
+    /// Returns the index of the key that signed it.
     pub fn key_index(&self) -> u32 {
         self.payload.2
     }
 
-    /// Returns its place in the agency's sequence.
+    /// Returns its position.
     pub fn position(&self) -> Position {
         Position { epoch: self.payload.3, seq: self.payload.4 }
     }
 
-    /// Returns the order among heads of one agency.
+    /// Returns its sort key among the agency's heads.
     pub fn rank(&self) -> Rank {
         Rank { key_index: self.key_index(), position: self.position(), id: self.id }
     }
 
-    /// Returns what it commits to.
+    /// Returns its content.
     pub fn commitment(&self) -> Commitment {
         let payload = &self.payload;
         Commitment {

@@ -109,7 +109,7 @@ macro_rules! identifier {
     };
 }
 
-/// Returns the JSON Schema of an identifier of so many bytes.
+/// Returns the JSON Schema of an identifier with this many bytes.
 #[cfg(feature = "openapi")]
 fn hex_schema(what: &str, bytes: usize) -> utoipa::openapi::RefOr<utoipa::openapi::Schema> {
     utoipa::openapi::ObjectBuilder::new()
@@ -120,7 +120,7 @@ fn hex_schema(what: &str, bytes: usize) -> utoipa::openapi::RefOr<utoipa::openap
 }
 
 identifier!(
-    /// Names a federation: the nodes that share one charter.
+    /// Identifies a federation: the nodes that share one charter.
     ///
     /// Every signature is made over this identifier, so nothing signed in one
     /// federation is valid in another.
@@ -129,84 +129,82 @@ identifier!(
     "a federation id"
 );
 identifier!(
-    /// Names an agency: the hash of its inception statement, so that it
-    /// outlives every key the agency ever uses.
+    /// Identifies an agency. It is the hash of the inception statement, so it outlives all the
+    /// agency's keys.
     AgencyId,
     32,
     "an agency id"
 );
 identifier!(
-    /// Names a node on the network: the Ed25519 public key of its transport.
+    /// Identifies a node on the network. It is the node's Ed25519 transport key.
     NodeId,
     32,
     "a node id"
 );
 identifier!(
-    /// Names what a record describes (a dataset, a service, ...): the hash of
-    /// the agency and the IRI, the same for every version of the description.
+    /// Identifies the subject of a record, such as a dataset or a service. It is the hash of the
+    /// agency and the IRI, and is the same for every version of the description.
     EntityId,
     16,
     "a dataset id"
 );
 identifier!(
-    /// Names one signed record: the hash of its exact bytes.
+    /// Identifies a signed record by the hash of its exact bytes.
     RecordId,
     32,
     "a record id"
 );
 identifier!(
-    /// Names one signed head: the hash of its exact bytes.
+    /// Identifies a signed head by the hash of its exact bytes.
     HeadId,
     32,
     "a head id"
 );
 identifier!(
-    /// Names one signed node record: the hash of its exact bytes.
+    /// Identifies a signed node record by the hash of its exact bytes.
     NodeRecordId,
     32,
     "a node record id"
 );
 identifier!(
-    /// Names a charter: the hash of its bytes.
+    /// Identifies a charter by the hash of its bytes.
     CharterId,
     32,
     "a charter id"
 );
 identifier!(
-    /// Names what is voted on: a motion before the council by the hash of its exact
-    /// signed bytes, what founds a federation by its first charter
-    /// ([`MotionId::founding`]), or that an agency resigns
+    /// Identifies the subject of a vote: a motion, by the hash of its exact signed bytes; the
+    /// founding of a federation ([`MotionId::founding`]); or a resignation
     /// ([`MotionId::resignation`]).
     MotionId,
     32,
     "a motion id"
 );
 identifier!(
-    /// The digest of a set: of the live set of an agency (see
-    /// [`SetDigest`](crate::set_digest::SetDigest)), or of all heads a replica holds (its
-    /// root).
+    /// The digest of a set, such as an agency's records (see
+    /// [`SetDigest`](crate::set_digest::SetDigest)) or all heads that a replica holds (its root).
     Digest,
     32,
     "a digest"
 );
 
 identifier!(
-    /// Names the bytes of a file: their plain BLAKE3 hash, as `b3sum` prints it.
+    /// Identifies a file's content by its plain BLAKE3 hash, as `b3sum` prints it.
     FileId,
     32,
     "the BLAKE3 hash of a file"
 );
 identifier!(
-    /// The SHA-256 hash of a file, for those whose tools know no other.
+    /// The SHA-256 hash of a file, for tools that do not support BLAKE3.
     Sha256,
     32,
     "a SHA-256 hash"
 );
 
-/// Returns the BLAKE3 hash of `parts`, each with its length before it, in the
-/// hash domain named by `context`.
+/// Returns the BLAKE3 hash of the length-prefixed `parts`, in the domain `context`.
 pub(crate) fn hash(context: &'static str, parts: &[&[u8]]) -> [u8; 32] {
-    // Only of what it is given in one piece does BLAKE3 hash the first kilobytes side by side.
+    // Concatenate first, because BLAKE3 only hashes the first chunks in parallel if it gets them in
+    // one call.
     let mut all = Vec::with_capacity(parts.iter().map(|part| size_of::<u64>() + part.len()).sum());
     for part in parts {
         all.extend(u64::try_from(part.len()).unwrap_or(u64::MAX).to_be_bytes());
@@ -221,12 +219,12 @@ impl FederationId {
         Self(hash("dela 1 federation", &[bytes]))
     }
 
-    /// Stands for every federation, in what holds in all of them: who an agency
-    /// is.
+    /// The wildcard federation, for signed objects that are valid in all of them, such as key
+    /// statements.
     pub const ANY: Self = Self([0; 32]);
 
-    /// Returns the id of the open federation of that name: one without a
-    /// charter, which any node may join.
+    /// Returns the id of the open federation with this name. It has no charter, and any node may
+    /// join.
     pub fn open(name: &str) -> Self {
         Self(hash("dela 1 open federation", &[name.as_bytes()]))
     }
@@ -241,7 +239,7 @@ impl AgencyId {
 }
 
 impl EntityId {
-    /// Returns the id of what `agency` describes under `iri`.
+    /// Returns the id of the entity that `agency` describes under `iri`.
     pub fn of(agency: &AgencyId, iri: &str) -> Self {
         let full = hash("dela 1 entity", &[agency.as_bytes(), iri.as_bytes()]);
         let mut id = [0; Self::BYTES];
@@ -260,7 +258,7 @@ impl RecordId {
 }
 
 impl HeadId {
-    /// The id that stands where an agency has no earlier head.
+    /// The placeholder for the predecessor of an agency's first head.
     pub const NONE: Self = Self([0; 32]);
 
     /// Returns the id of the head with these exact signed bytes.
@@ -289,14 +287,13 @@ impl MotionId {
         Self(hash("dela 1 motion", &[bytes]))
     }
 
-    /// Returns what the founders vote for to found a federation by `charter`:
-    /// the motion that nobody had to move.
+    /// Returns the id that the founders vote for to adopt `charter`. No motion has this id.
     pub fn founding(charter: &CharterId) -> Self {
         Self(hash("dela 1 founding", &[charter.as_bytes()]))
     }
 
-    /// Returns what an agency votes for to resign, where it was admitted by the card
-    /// with these exact signed bytes: that alone can take the card back.
+    /// Returns the id that an agency votes for to resign, given the exact signed bytes of the card
+    /// with which it was admitted. Only this vote retracts the card.
     pub fn resignation(card: &[u8]) -> Self {
         Self(hash("dela 1 resignation", &[card]))
     }

@@ -11,7 +11,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::id::hash;
 
-/// Why a key or a signature was refused.
+/// Why a key or a signature was rejected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum KeyError {
     /// The 32 bytes are not a point on the curve.
@@ -20,12 +20,12 @@ pub enum KeyError {
     /// A point of small order, for which signatures can be forged.
     #[error("a weak Ed25519 public key, for which anyone can forge signatures")]
     Weak,
-    /// The signature is not one of these bytes by this key.
+    /// The signature is not valid for this message and key.
     #[error("the signature does not match")]
     BadSignature,
 }
 
-/// A public key that was checked to be a sound point of the curve.
+/// A public key that is a valid point on the curve, and not a weak one.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct PublicKey(ed25519_dalek::VerifyingKey);
 
@@ -33,7 +33,7 @@ impl PublicKey {
     /// The number of bytes in a public key.
     pub const BYTES: usize = 32;
 
-    /// Reads a public key, refusing weak ones.
+    /// Decodes a public key, and rejects weak ones.
     pub fn from_bytes(bytes: &[u8; 32]) -> Result<Self, KeyError> {
         let key = ed25519_dalek::VerifyingKey::from_bytes(bytes).map_err(|_| KeyError::NotAKey)?;
         if key.is_weak() {
@@ -47,8 +47,7 @@ impl PublicKey {
         self.0.as_bytes()
     }
 
-    /// Returns the commitment to this key that an inception statement makes for
-    /// the key to follow.
+    /// Returns the hash with which a key statement commits to this key as the next one.
     pub fn commitment(&self) -> [u8; 32] {
         hash("dela 1 next key", &[self.as_bytes()])
     }
@@ -92,8 +91,7 @@ impl<'de> Deserialize<'de> for PublicKey {
 pub struct SecretKey(ed25519_dalek::SigningKey);
 
 impl SecretKey {
-    /// Makes the key with this 32-byte secret (RFC 8032), which whoever calls
-    /// must have drawn from a secure source.
+    /// Creates a key from a 32-byte secret (RFC 8032), which must come from a secure random source.
     pub fn from_bytes(secret: &[u8; 32]) -> Self {
         Self(ed25519_dalek::SigningKey::from_bytes(secret))
     }
@@ -103,7 +101,7 @@ impl SecretKey {
         self.0.to_bytes()
     }
 
-    /// Returns the public half.
+    /// Returns the public key.
     pub fn public(&self) -> PublicKey {
         PublicKey(self.0.verifying_key())
     }

@@ -19,39 +19,37 @@ use crate::limits::{
 };
 use crate::time::Timestamp;
 
-/// Why a node record was refused.
+/// Why a node record was rejected.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum NodeRecordError {
-    /// Bytes that are not a node record.
+    /// The bytes cannot be decoded as a node record.
     #[error("cannot read the node record: {0}")]
     Codec(#[from] CodecError),
-    /// A record that its node did not sign in this federation.
+    /// The record is not signed by its node for this federation.
     #[error("invalid node record: {0}")]
     Signature(#[from] KeyError),
-    /// A record that has ended.
+    /// The record has expired.
     #[error("the node record expired at {0}")]
     Expired(Timestamp),
-    /// A record that is signed further in the future than clocks differ.
+    /// The record is dated further in the future than clock skew explains.
     #[error("the node record is dated in the future, at {0}")]
     Future(Timestamp),
 }
 
-/// What a node says about itself.
+/// The content of a node record.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NodeStatement {
-    /// The agency it publishes for. A claim of the node's, not of the agency's.
+    /// The agency that it publishes for. This is the node's claim, which the agency has not signed.
     pub agency: Option<AgencyId>,
-    /// Where it can be dialled: multiaddresses without `/p2p/`. None, where it
-    /// can only dial out.
+    /// Its dialable multiaddresses, without `/p2p/`. Empty if it can only dial out.
     pub addresses: Vec<String>,
-    /// When it says it signed.
+    /// The signing time, according to the node.
     pub issued_at: Timestamp,
-    /// When the record ends.
+    /// When the record expires.
     pub expires_at: Timestamp,
 }
 
-/// A signed node record. Its form was checked; its signature is checked by
-/// [`NodeRecord::verify`].
+/// A well-formed signed node record. [`NodeRecord::verify`] checks its signature.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NodeRecord {
     bytes: Vec<u8>,
@@ -60,19 +58,19 @@ pub struct NodeRecord {
     payload: Payload,
 }
 
-/// The payload on the wire: version, node, agency, addresses, times.
+/// The wire format: version, node, agency, addresses, times.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 struct Payload(u8, NodeId, Option<AgencyId>, Vec<String>, Timestamp, Timestamp);
 
 const VERSION: u8 = 1;
 
 impl NodeRecord {
-    /// Signs what the node of this key says.
+    /// Signs a record for the node that has this key.
     ///
     /// # Errors
     ///
-    /// When the statement is one that nobody would read: too many addresses,
-    /// too long ones, or times that do not fit.
+    /// Fails if the record would be invalid, because its addresses are too many or too long, or its
+    /// lifetime is out of range.
     pub fn sign(
         key: &SecretKey,
         federation: &FederationId,
@@ -89,7 +87,7 @@ impl NodeRecord {
         Self::decode(cose::sign(key, Domain::NodeRecord, federation, &codec::encode(&payload)))
     }
 
-    /// Reads a node record, without checking its signature.
+    /// Decodes a node record without verifying its signature.
     pub fn decode(bytes: Vec<u8>) -> Result<Self, NodeRecordError> {
         let opened = cose::open(&bytes, NODE_RECORD_BYTES_MAX)?;
         let payload: Payload = codec::decode(&opened.payload, NODE_RECORD_BYTES_MAX)?;
@@ -121,8 +119,8 @@ impl NodeRecord {
         Ok(())
     }
 
-    /// Checks that the record holds at this moment. One that does not is no
-    /// proof against whoever sent it: his clock may differ from ours.
+    /// Checks that the record is valid at `now`. A failure is not held against the sender, whose
+    /// clock may differ from ours.
     pub fn check_time(&self, now: Timestamp) -> Result<(), NodeRecordError> {
         if self.expires_at() <= now {
             return Err(NodeRecordError::Expired(self.expires_at()));
@@ -143,38 +141,37 @@ impl NodeRecord {
         self.id
     }
 
-    /// Returns whose record it is.
+    /// Returns the node that the record describes.
     pub fn node(&self) -> NodeId {
         self.payload.1
     }
 
-    /// Returns the agency the node says it publishes for.
+    /// Returns the agency that the node claims to publish for.
     pub fn agency(&self) -> Option<AgencyId> {
         self.payload.2
     }
 
-    /// Returns where the node can be dialled.
+    /// Returns the node's dialable addresses.
     pub fn addresses(&self) -> &[String] {
         &self.payload.3
     }
 
-    /// Returns when the node says it signed.
+    /// Returns the signing time, according to the node.
     pub fn issued_at(&self) -> Timestamp {
         self.payload.4
     }
 
-    /// Returns when the record ends.
+    /// Returns when the record expires.
     pub fn expires_at(&self) -> Timestamp {
         self.payload.5
     }
 
-    /// Returns the order among records of one node: the newer is the one that
-    /// counts.
+    /// Returns the sort key among one node's records. The newest wins.
     pub fn rank(&self) -> (Timestamp, NodeRecordId) {
         (self.issued_at(), self.id)
     }
 
-    /// Returns how long the record holds, counted from when it was signed.
+    /// Returns how long the record is valid, from its signing time.
     pub fn lifetime(&self) -> Duration {
         self.expires_at().since(self.issued_at())
     }

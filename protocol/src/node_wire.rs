@@ -27,59 +27,59 @@ pub const PROTOCOL: &str = "/dela/peers/2";
 /// The number of buckets that nodes are divided into when roots differ.
 pub const BUCKETS: usize = 256;
 
-/// What one node asks another.
+/// A request for node records.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum NodesRequest {
-    /// "This is the digest of all node records I would tell you. Is it yours?"
+    /// Compares the digest of all node records that the requester would send to this peer.
     Compare {
-        /// The root of the one who asks.
+        /// The requester's root.
         root: Digest,
     },
-    /// "Give me what you have in these buckets that is newer than this."
+    /// Requests the records in these buckets that are newer than the requester's.
     Newer {
-        /// The buckets: the first byte of the node ids in them.
+        /// The buckets, each given as the first byte of its node ids.
         buckets: Vec<u8>,
-        /// What the one who asks has there, at most [`NODES_MAX`].
+        /// The requester's records in those buckets, at most [`NODES_MAX`].
         known: Vec<Known>,
     },
 }
 
-/// What one node answers another.
+/// A response to a [`NodesRequest`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum NodesResponse {
-    /// To `Compare`: "The same as yours."
+    /// Responds to `Compare` if the roots are equal.
     Same,
-    /// To `Compare`: "Not the same; these are the digests of my buckets."
+    /// Responds to `Compare` with the digest of each bucket, if the roots differ.
     Buckets(Vec<[u8; 8]>),
-    /// To `Newer`.
+    /// Responds to `Newer`.
     Records {
         /// Signed node records.
         records: Vec<Vec<u8>>,
-        /// Whether there are more than fit.
+        /// Whether there are more records than fit in this response.
         more: bool,
     },
 }
 
-/// A node record in short: the first bytes of the node's id, when it was signed,
-/// and the first bytes of its own id.
+/// A summary of a node record: a prefix of the node's id, the signing time, and a prefix of the
+/// record's id.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Known(pub ByteArray<8>, pub Timestamp, pub ByteArray<8>);
 
 impl Known {
-    /// Returns a record in short.
+    /// Summarises a record.
     pub fn of(record: &NodeRecord) -> Self {
         let id = first_eight(record.id().as_bytes());
         Self(name(&record.node()), record.issued_at(), ByteArray::new(id))
     }
 
-    /// Whether `record` is newer than this one, which is of the same node.
+    /// Returns whether `record`, which must be of the same node, is newer than this one.
     pub fn is_older_than(&self, record: &NodeRecord) -> bool {
         let other = Self::of(record);
         (self.1, self.2.as_slice()).cmp(&(other.1, other.2.as_slice())) == Ordering::Less
     }
 }
 
-/// Returns the name of a node in a [`Known`].
+/// Returns the prefix that identifies a node in a [`Known`].
 pub fn name(node: &NodeId) -> ByteArray<8> {
     ByteArray::new(first_eight(node.as_bytes()))
 }
@@ -94,8 +94,8 @@ fn first_eight(bytes: &[u8; 32]) -> [u8; 8] {
     bytes.first_chunk().copied().unwrap_or_default()
 }
 
-/// Returns the digests of the buckets of node records, given in the order of
-/// the nodes' ids; zeros for an empty one.
+/// Returns the digest of each bucket, or zeros for an empty one. `records` must be ordered by node
+/// id.
 pub fn bucket_digests<'a>(
     records: impl Iterator<Item = (&'a NodeId, &'a NodeRecordId)>,
 ) -> Vec<[u8; 8]> {
@@ -128,7 +128,7 @@ impl NodesRequest {
         }
     }
 
-    /// Reads a request.
+    /// Decodes a request.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let (kind, fields) = split(bytes)?;
         match kind {
@@ -160,7 +160,7 @@ impl NodesResponse {
         }
     }
 
-    /// Reads a response.
+    /// Decodes a response.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let (kind, fields) = split(bytes)?;
         match kind {

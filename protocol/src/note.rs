@@ -127,8 +127,8 @@ impl NoteKind {
         }
     }
 
-    /// Returns the motivation that stands for it. The vocabulary has two of them, and leaves the
-    /// others to who needs them.
+    /// Returns the Web Annotation motivation for this kind. The vocabulary defines two of them, and
+    /// allows extensions for the rest.
     const fn motivation(self) -> &'static str {
         match self {
             Self::Use => "urn:dela:motivation:using",
@@ -140,7 +140,7 @@ impl NoteKind {
         }
     }
 
-    /// Returns the class by which others know such a thing.
+    /// Returns the class that other vocabularies use for this kind, if any.
     const fn class(self) -> Option<&'static str> {
         match self {
             Self::Use => Some(term::DUV_USAGE),
@@ -151,7 +151,7 @@ impl NoteKind {
 }
 
 impl RequestState {
-    /// All states, in the order of a request's way.
+    /// All states, in the order of a request's life cycle.
     pub const ALL: [Self; 4] = [Self::Seen, Self::Planned, Self::Published, Self::Declined];
 
     /// Returns its name in the API.
@@ -175,7 +175,7 @@ impl RequestState {
 }
 
 impl Note {
-    /// Makes a note that says nothing yet.
+    /// Creates an empty note.
     pub fn new(iri: impl Into<String>, kind: NoteKind) -> Self {
         Self {
             iri: iri.into(),
@@ -195,8 +195,8 @@ impl Note {
         }
     }
 
-    /// Returns the note in a description; `None` where it is none, or of a kind of a later
-    /// version.
+    /// Reads the note in a description. Returns `None` if it is not a note, or is of a kind from a
+    /// later version.
     pub fn of(description: &Description) -> Option<Self> {
         let entity = Node::Iri(description.iri().to_owned());
         let all = |node: &Node, predicate| -> Vec<String> {
@@ -245,7 +245,7 @@ impl Note {
     ///
     /// # Errors
     ///
-    /// When it says more than a record has room for.
+    /// Fails if the note does not fit in a record.
     pub fn describe(&self) -> Result<Description, DescriptionError> {
         let entity = Node::Iri(self.iri.clone());
         let mut triples: Vec<Triple> = Vec::new();
@@ -315,7 +315,7 @@ impl Note {
         Description::new(&self.iri, triples)
     }
 
-    /// Returns what an agency states by it.
+    /// Returns the statement that publishes the note.
     ///
     /// # Errors
     ///

@@ -17,21 +17,21 @@ use crate::limits::SHARED_FILE_BYTES_MAX;
 /// The name of the protocol, without its federation.
 pub const PROTOCOL: &str = "/dela/files/1";
 
-/// How many bytes a piece has, but for the last: a power of two, as the tree wants it.
+/// The size of every piece but the last. BLAKE3's tree requires a power of two.
 pub const PIECE_BYTES: u64 = 1024 * 1024;
 
-/// The most pieces that a file has.
+/// The maximum number of pieces in a file.
 pub const PIECES_MAX: u64 = SHARED_FILE_BYTES_MAX.div_ceil(PIECE_BYTES);
 
-/// The longest question.
+/// The maximum size of a request.
 pub const QUESTION_BYTES_MAX: usize = 64;
 
-/// Returns how many pieces a file of so many bytes has; an empty one has one.
+/// Returns the number of pieces in a file of this size. An empty file has one.
 pub const fn count(bytes: u64) -> u64 {
     if bytes == 0 { 1 } else { bytes.div_ceil(PIECE_BYTES) }
 }
 
-/// What a node asks another of a file.
+/// A request for part of a file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum PieceQuestion {
     /// The hashes of its pieces.
@@ -44,7 +44,7 @@ pub enum PieceQuestion {
 struct Wire(FileId, Option<u32>);
 
 impl PieceQuestion {
-    /// Returns the one encoding of it.
+    /// Returns the canonical encoding.
     pub fn encode(&self) -> Vec<u8> {
         codec::encode(&match self {
             Self::Leaves(file) => Wire(*file, None),
@@ -52,14 +52,14 @@ impl PieceQuestion {
         })
     }
 
-    /// Reads one.
+    /// Decodes a request.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let Wire(file, number) = codec::decode(bytes, QUESTION_BYTES_MAX)?;
         Ok(number.map_or(Self::Leaves(file), |number| Self::Piece(file, number)))
     }
 }
 
-/// The hashes of the pieces of a file, which fold into its name.
+/// The hashes of a file's pieces, which combine into the file's id.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Leaves(Vec<ChainingValue>);
 
@@ -70,8 +70,7 @@ impl Leaves {
         self.0.push(leaf(number, piece));
     }
 
-    /// Reads what a stranger says that they are, and checks it against the name and the
-    /// length of the file.
+    /// Decodes leaves from an untrusted peer, and verifies them against the file's id and length.
     pub fn read(bytes: &[u8], file: &FileId, length: u64) -> Option<Self> {
         let leaves: Vec<ChainingValue> =
             bytes.chunks_exact(32).filter_map(|leaf| leaf.try_into().ok()).collect();
@@ -79,7 +78,7 @@ impl Leaves {
         let is_whole = bytes.len() == leaves.0.len() * 32;
         let count = u64::try_from(leaves.0.len()).ok()?;
         let fits = is_whole && count == self::count(length) && count <= PIECES_MAX;
-        // Of a single piece the leaf says nothing that its name does not.
+        // A single piece is verified against the file's id directly, so its leaf is unused.
         let holds = count == 1 || leaves.root().is_some_and(|root| root == *file);
         (fits && holds).then_some(leaves)
     }
@@ -89,7 +88,7 @@ impl Leaves {
         self.0.concat()
     }
 
-    /// Returns whether a piece of the file is the one with this number.
+    /// Returns whether `piece` is the file's piece with this number.
     pub fn has(&self, number: usize, piece: &[u8], file: &FileId) -> bool {
         if self.0.len() == 1 {
             return number == 0 && blake3::hash(piece).as_bytes() == file.as_bytes();
@@ -98,7 +97,7 @@ impl Leaves {
         self.0.get(number).is_some_and(|known| *known == leaf(at, piece))
     }
 
-    /// Folds the hashes of at least two pieces.
+    /// Combines the leaves into the file's id. Returns `None` for fewer than two.
     fn root(&self) -> Option<FileId> {
         let (left, right) = halves(&self.0)?;
         let root = merge_subtrees_root(&fold(left), &fold(right), Mode::Hash);
@@ -106,8 +105,7 @@ impl Leaves {
     }
 }
 
-/// Returns the hash of a piece; zeros for what is no piece of a longer file, since the tree
-/// has no place for it.
+/// Returns a piece's chaining value, or zeros if it is empty or too long to be a leaf of the tree.
 fn leaf(number: u64, piece: &[u8]) -> ChainingValue {
     let length = u64::try_from(piece.len()).unwrap_or(u64::MAX);
     if piece.is_empty() || length > PIECE_BYTES {
@@ -119,7 +117,8 @@ fn leaf(number: u64, piece: &[u8]) -> ChainingValue {
     hasher.finalize_non_root()
 }
 
-/// Divides as the tree does: the left has the largest power of two that leaves something.
+/// Splits the leaves as BLAKE3's tree does. The left half has the largest power of two that is less
+/// than their number.
 fn halves(leaves: &[ChainingValue]) -> Option<(&[ChainingValue], &[ChainingValue])> {
     let left = leaves.len().next_power_of_two() / 2;
     (leaves.len() > 1).then(|| leaves.split_at(left))

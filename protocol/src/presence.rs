@@ -15,18 +15,18 @@ use crate::id::NodeId;
 use crate::limits::{DOUBLE_REMEMBERED, LIVES_MAX, PRESENCE_BYTES_MAX};
 use crate::time::Timestamp;
 
-/// The name and version of the protocol, followed on the network by the federation id.
-/// A node that does not speak it is none the worse for that.
+/// The name and version of the protocol, followed on the network by the federation id. A node is
+/// not penalised for lacking it.
 pub const PROTOCOL: &str = "/dela/presence/1";
 
-/// What a node says of itself to a peer, and of the peer.
+/// A node's report to a peer, about itself and about that peer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Presence {
-    /// What time it is where this is said.
+    /// The sender's current time.
     pub at: Timestamp,
-    /// A number that is drawn anew whenever a node starts.
+    /// The sender's instance number, which is chosen at random at each start.
     pub life: u64,
-    /// "There are two of you."
+    /// Whether the sender sees two nodes with the receiver's identity.
     pub is_double: bool,
 }
 
@@ -36,15 +36,15 @@ impl Presence {
         codec::encode(&(self.at, self.life, self.is_double))
     }
 
-    /// Reads what a peer says.
+    /// Decodes a presence message.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let (at, life, is_double) = codec::decode(bytes, PRESENCE_BYTES_MAX)?;
         Ok(Self { at, life, is_double })
     }
 }
 
-/// Notices two nodes with one identity: a life that has ended does not come back, so
-/// where it does, two go on side by side.
+/// Detects two nodes with one identity. An instance number is not reused after a restart, so if an
+/// earlier one reappears, two instances are running at once.
 #[derive(Debug, Default)]
 pub struct Lives(BTreeMap<NodeId, Life>);
 
@@ -57,7 +57,7 @@ struct Life {
 }
 
 impl Lives {
-    /// Notes that a node has shown itself; returns whether there are two of it.
+    /// Records a node's instance number, and returns whether two nodes have its identity.
     pub fn see(&mut self, node: NodeId, life: u64, now: Timestamp) -> bool {
         if !self.0.contains_key(&node) && self.0.len() >= LIVES_MAX {
             let oldest = self.0.iter().min_by_key(|(_, life)| life.seen_at);
@@ -86,18 +86,19 @@ impl Lives {
         self.0.get(node).is_some_and(|seen| now < seen.double_until)
     }
 
-    /// Forgets a node's lives, for when one of two nodes with its identity may have stopped.
+    /// Forgets a node's instance numbers, for when one of two nodes with its identity may have
+    /// stopped.
     pub fn forget(&mut self, node: &NodeId) {
         self.0.remove(node);
     }
 }
 
-/// How our clock stands beside those of others.
+/// The offset of our clock from another.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Clock {
-    /// It is later there than here.
+    /// Our clock is behind.
     Behind(Duration),
-    /// It is later here than there.
+    /// Our clock is ahead.
     Ahead(Duration),
 }
 
@@ -107,15 +108,15 @@ impl Clock {
         if own < other { Self::Behind(other.since(own)) } else { Self::Ahead(own.since(other)) }
     }
 
-    /// Returns how far it is off, whichever way.
+    /// Returns the absolute offset.
     pub const fn off(self) -> Duration {
         match self {
             Self::Behind(off) | Self::Ahead(off) => off,
         }
     }
 
-    /// Returns what most of several comparisons agree on: the one in the middle, and of
-    /// two the one that is less off, so that one of two peers says nothing alone.
+    /// Returns the median offset. Of two middle values it takes the smaller offset, so that one of
+    /// two peers cannot decide the result.
     pub fn median(compared: impl IntoIterator<Item = Self>) -> Option<Self> {
         let signed = |clock: Self| match clock {
             Self::Behind(off) => -i128::try_from(off.as_millis()).unwrap_or(i128::MAX),
@@ -129,8 +130,8 @@ impl Clock {
     }
 }
 
-/// "26 hours ahead of" or "26 hours behind", for people: in the largest unit of which
-/// there are two.
+/// Formats the offset as "26 hours ahead of" or "26 hours behind", in the largest unit that gives a
+/// number of at least two.
 impl fmt::Display for Clock {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         const UNITS: [(u128, &str); 4] =

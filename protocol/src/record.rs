@@ -42,9 +42,8 @@ impl Position {
     /// The position before everything.
     pub const START: Self = Self { epoch: 0, seq: 0 };
 
-    /// Returns the last position that a key of an agency can sign for. Each key goes further
-    /// than the one before it: whoever steals one and runs ahead to its end leaves room for the
-    /// next.
+    /// Returns the last position that an agency's key may sign for. Each key's range extends beyond
+    /// the previous one's, so a thief who exhausts one leaves room for the next.
     pub const fn last_of_key(key_index: u32) -> Self {
         let keys = key_index.saturating_add(1);
         Self {
@@ -66,7 +65,7 @@ impl Position {
     }
 }
 
-/// What a record is about. Numbers stand on the wire and never change meaning.
+/// The kind of a record. Kinds are numbers on the wire, and a number never changes its meaning.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum RecordKind {
     /// The entity is no longer offered: the body is a [`Withdrawal`].
@@ -83,16 +82,16 @@ pub enum RecordKind {
     Profile,
     /// The files of a dataset; the body is an [`Editions`].
     Editions,
-    /// What is known about data; the body is a [`Description`] of a [`Note`](crate::note::Note).
+    /// A note about data; the body is a [`Description`] of a [`Note`](crate::note::Note).
     Note,
-    /// How often data were used in a month; the body is a [`Counts`].
+    /// A month's usage counts; the body is a [`Counts`].
     Counts,
     /// A kind added after release 0.1.0, such as [`FileSchemas::KIND`]. Always kept and forwarded.
     Later(u8),
 }
 
 impl RecordKind {
-    /// Returns the number that stands for this kind on the wire.
+    /// Returns this kind's number on the wire.
     pub const fn number(self) -> u8 {
         match self {
             Self::Withdrawal => 0,
@@ -128,57 +127,56 @@ impl RecordKind {
 /// The body of a withdrawal.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Withdrawal {
-    /// The IRI of what is withdrawn.
+    /// The IRI of the withdrawn entity.
     pub iri: String,
-    /// Why, in the agency's own words; may be empty.
+    /// The reason, in the agency's own words. May be empty.
     pub reason: String,
 }
 
 impl Withdrawal {
-    /// Returns the one encoding of this withdrawal.
+    /// Returns the canonical encoding.
     pub fn encode(&self) -> Vec<u8> {
         codec::encode(&(&self.iri, &self.reason))
     }
 
-    /// Reads a withdrawal.
+    /// Decodes a withdrawal.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let (iri, reason) = codec::decode(bytes, RECORD_BYTES_MAX)?;
         Ok(Self { iri, reason })
     }
 }
 
-/// Why a record was refused.
+/// Why a record was rejected.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum RecordError {
-    /// Bytes that are not a record.
+    /// The bytes cannot be decoded as a record.
     #[error("a record that cannot be read: {0}")]
     Codec(#[from] CodecError),
-    /// A record of another agency than the one it was sent for.
+    /// The record belongs to another agency than the expected one.
     #[error("a record of another agency")]
     OtherAgency,
-    /// A record signed by a key the agency did not announce.
+    /// The record is signed by a key that the agency has not announced.
     #[error("signed by key {0}, which the agency has not announced")]
     UnknownKey(u32),
-    /// A record that is not signed by its agency in this federation.
+    /// The record is not signed by its agency for this federation.
     #[error("a record whose {0}")]
     Signature(#[from] KeyError),
-    /// A record about one entity whose body describes another.
+    /// The body describes another entity than the record names.
     #[error("a record whose body is about something else than the record")]
     OtherEntity,
 }
 
-/// A signed record. Its form was checked; its signature is checked by
-/// [`Record::verify`]. Copies share their bytes.
+/// A well-formed signed record. [`Record::verify`] checks its signature. Clones share their bytes.
 #[derive(Debug, Clone)]
 pub struct Record(Arc<Parts>);
 
 #[derive(Debug)]
 struct Parts {
     bytes: Vec<u8>,
-    /// Once somebody has asked: who serves, checks or searches a record does not.
+    /// Computed lazily, because serving, verifying and searching do not need it.
     id: OnceLock<RecordId>,
     signature: [u8; 64],
-    /// With the length of the body, which is the end of it.
+    /// The payload with the body's length in place of the body, which is its last field.
     payload: Payload<usize>,
     payload_bytes: usize,
 }
@@ -191,15 +189,14 @@ impl PartialEq for Record {
 
 impl Eq for Record {}
 
-/// The payload on the wire: version, agency, entity, epoch, sequence number,
-/// key index, kind, time, body.
+/// The wire format: version, agency, entity, epoch, sequence number, key index, kind, time, body.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 struct Payload<Body>(u8, AgencyId, EntityId, u32, u64, u32, u8, Timestamp, Body);
 
 const VERSION: u8 = 1;
 
 impl Record {
-    /// Signs a record about the entity `iri`.
+    /// Signs a statement as a record at `position`.
     pub fn sign(
         signer: &Signer,
         federation: &FederationId,
@@ -219,10 +216,10 @@ impl Record {
             Bytes::new(&statement.body),
         );
         let bytes = cose::sign(&signer.key, Domain::Record, federation, &codec::encode(&payload));
-        Self::read(bytes).expect("what we signed has the form we read")
+        Self::read(bytes).expect("an object that we just encoded is well-formed")
     }
 
-    /// Reads a record, without checking its signature.
+    /// Decodes a record without verifying its signature.
     pub fn decode(bytes: Vec<u8>) -> Result<Self, RecordError> {
         let record = Self::read(bytes)?;
         if !record.position().is_within_key(record.key_index()) {
@@ -231,7 +228,7 @@ impl Record {
         Ok(record)
     }
 
-    /// Reads one that is in form, whatever it claims.
+    /// Decodes a record without checking that its position is in its key's range.
     fn read(bytes: Vec<u8>) -> Result<Self, RecordError> {
         let (signed, signature) = cose::open_in_place(&bytes, RECORD_BYTES_MAX)?;
         let Payload::<&Bytes>(version, agency, entity, epoch, seq, key, kind, at, body) =
@@ -240,7 +237,7 @@ impl Record {
             return Err(CodecError::Invalid("a record of another version").into());
         }
         if seq == 0 {
-            // No scan that begins at the start would ever reach it.
+            // A scan from the start position would never return it.
             return Err(CodecError::Invalid("a record before the first position").into());
         }
         let id = OnceLock::new();
@@ -249,14 +246,14 @@ impl Record {
         Ok(Self(Arc::new(Parts { bytes, id, signature, payload, payload_bytes })))
     }
 
-    /// Returns the last so many bytes of the payload.
+    /// Returns the last `length` bytes of the payload.
     fn end_of_payload(&self, length: usize) -> &[u8] {
         let end = self.0.bytes.len() - cose::AFTER_PAYLOAD_BYTES;
-        self.0.bytes.get(end - length..end).expect("it was read from there")
+        self.0.bytes.get(end - length..end).expect("the payload was decoded from these bytes")
     }
 
-    /// Checks that `agency` signed this record in `federation`, and that its
-    /// body is what its kind demands and about its entity.
+    /// Checks that `agency` signed this record for `federation`, and that its body is valid for its
+    /// kind and describes its entity.
     pub fn verify(&self, agency: &Agency, federation: &FederationId) -> Result<(), RecordError> {
         if self.agency() != agency.id() {
             return Err(RecordError::OtherAgency);
@@ -290,32 +287,32 @@ impl Record {
         *self.0.id.get_or_init(|| RecordId::of(&self.0.bytes))
     }
 
-    /// Returns who says it.
+    /// Returns the agency that signed it.
     pub fn agency(&self) -> AgencyId {
         self.0.payload.1
     }
 
-    /// Returns what it is about.
+    /// Returns the entity that it describes.
     pub fn entity(&self) -> EntityId {
         self.0.payload.2
     }
 
-    /// Returns where it stands in the agency's sequence.
+    /// Returns its position in the agency's sequence.
     pub fn position(&self) -> Position {
         Position { epoch: self.0.payload.3, seq: self.0.payload.4 }
     }
 
-    /// Returns which of the agency's keys signed it.
+    /// Returns the index of the key that signed it.
     pub fn key_index(&self) -> u32 {
         self.0.payload.5
     }
 
-    /// Returns what kind of record it is.
+    /// Returns its kind.
     pub fn kind(&self) -> RecordKind {
         RecordKind::from_number(self.0.payload.6)
     }
 
-    /// Returns when the agency says it signed.
+    /// Returns the signing time, according to the agency.
     pub fn issued_at(&self) -> Timestamp {
         self.0.payload.7
     }
@@ -325,8 +322,8 @@ impl Record {
         self.end_of_payload(self.0.payload.8)
     }
 
-    /// Returns the description it carries; `None` for a withdrawal, for files, for counts and
-    /// for a kind of a later version.
+    /// Decodes its description. Returns `None` for withdrawals, editions, counts and later kinds,
+    /// which have none.
     pub fn description(&self) -> Result<Option<Description>, CodecError> {
         match self.kind() {
             RecordKind::Dataset
@@ -362,13 +359,13 @@ impl Record {
         })
     }
 
-    /// Returns the offer of room that it carries, if its body is that and is about its entity.
+    /// Returns its replica offer, if the body is a valid one for the record's entity.
     pub fn offer(&self) -> Option<Offer> {
         let is_offer = self.kind() == Offer::KIND && self.entity() == Offer::entity(&self.agency());
         is_offer.then(|| Offer::decode(self.body()).ok()).flatten()
     }
 
-    /// Returns the specification that it carries, if its body is one and is about its entity.
+    /// Returns its specification, if the body is a valid one for the record's entity.
     pub fn specification(&self) -> Option<SpecificationBody> {
         let body = Some(self.body()).filter(|_| self.kind() == SpecificationBody::KIND)?;
         let agency = self.agency();
@@ -376,7 +373,7 @@ impl Record {
         decoded.filter(|it| EntityId::of(&agency, &it.iri(&agency)) == self.entity())
     }
 
-    /// Returns the table schemas that it carries, if its body is that and is about its entity.
+    /// Returns its table schemas, if the body is a valid list of them for the record's entity.
     pub fn file_schemas(&self) -> Option<FileSchemas> {
         let body = Some(self.body()).filter(|_| self.kind() == FileSchemas::KIND)?;
         FileSchemas::decode(body).ok().filter(|schemas| {
@@ -386,31 +383,30 @@ impl Record {
     }
 }
 
-/// What an agency has to say about one entity: a record before it has a
-/// position and a signature.
+/// The content of a record, before it has a position and a signature.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Statement {
     /// The IRI of the entity.
     pub iri: String,
-    /// What kind of record it becomes.
+    /// The kind of the record.
     pub kind: RecordKind,
     /// The body of the record.
     pub body: Vec<u8>,
 }
 
 impl Statement {
-    /// States a description.
+    /// Returns the statement that publishes a description.
     pub fn describe(kind: RecordKind, description: &Description) -> Self {
         Self { iri: description.iri().to_owned(), kind, body: description.encode() }
     }
 
-    /// States that `iri` is withdrawn.
+    /// Returns the statement that withdraws `iri`.
     pub fn withdraw(iri: &str, reason: &str) -> Self {
         let withdrawal = Withdrawal { iri: iri.to_owned(), reason: reason.to_owned() };
         Self { iri: iri.to_owned(), kind: RecordKind::Withdrawal, body: withdrawal.encode() }
     }
 
-    /// Returns the id of the entity, as `agency` describes it.
+    /// Returns the entity's id, if `agency` publishes it.
     pub fn entity(&self, agency: &AgencyId) -> EntityId {
         EntityId::of(agency, &self.iri)
     }

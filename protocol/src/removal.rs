@@ -1,6 +1,6 @@
 //! Removals: an agency's signed statements that it has deleted editions of its files on purpose.
 //!
-//! A removal stands outside the agency's catalogue. It is valid in every federation and needs no
+//! A removal is not part of the agency's catalogue. It is valid in every federation and needs no
 //! position, so an agency can sign one while it is suspended or after it has moved.
 //!
 //! Invariants:
@@ -29,10 +29,10 @@ use wire::Bundle;
 
 const VERSION: u8 = 1;
 
-/// The part of a full set that is left to removals without a lasting effect.
+/// The part of a full set that is reserved for removals without a lasting effect.
 const ORDINARY_MIN: usize = REMOVALS_PER_AGENCY_MAX / 4;
 
-/// Why removals were refused.
+/// Why removals were rejected.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum RemovalError {
@@ -182,7 +182,7 @@ impl RemovalSet {
         (edition.issued_at <= entry.removal.through).then_some(&entry.removal)
     }
 
-    /// Takes the removed editions out of a list. Returns the names of the files that had any.
+    /// Drops the removed editions from a list. Returns the names of the files that had any.
     pub fn strip(&self, editions: &mut Editions) -> Vec<String> {
         let (dataset, mut names) = (editions.dataset, Vec::new());
         for file in &mut editions.files {
@@ -208,7 +208,7 @@ impl RemovalSet {
         })
     }
 
-    /// Returns whether the link that delivers the file `name` waits for a person.
+    /// Returns whether the link that delivers the file `name` is paused until a person resumes it.
     pub fn is_paused(&self, dataset: EntityId, name: &str) -> bool {
         let key = |byte| (dataset, name_hash(name), FileId::from_bytes([byte; FileId::BYTES]));
         let mut of_file = self.entries.range(key(0)..=key(u8::MAX));
@@ -259,7 +259,7 @@ impl RemovalSet {
         }
     }
 
-    /// Takes over newer key statements, which void the signatures so far. A node keeps its own
+    /// Adopts newer key statements, which invalidate the existing signatures. A node keeps its own
     /// agency's removals to sign them again, and drops those of others.
     pub fn rekey(&mut self, agency: &Agency, is_own: bool) {
         if agency.preferred(&self.agency).is_gt() {
@@ -357,7 +357,7 @@ impl RemovalSet {
         codec::encode(&(wire::to_wire(self.agency.statements()), entries))
     }
 
-    /// Reads what [`Self::encode`] returned. The signatures are not checked again.
+    /// Decodes the output of [`Self::encode`]. The signatures are not verified again.
     pub fn decode(bytes: &[u8]) -> Result<Self, RemovalError> {
         let (statements, stored): (Vec<ByteBuf>, Vec<StoredEntry>) =
             codec::decode(bytes, 2 * REMOVAL_MESSAGE_BYTES_MAX)?;

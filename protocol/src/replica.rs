@@ -85,181 +85,181 @@ use crate::store::{Batch, HighWater, Store};
 use crate::time::Timestamp;
 use crate::wire::{Request, Response};
 
-/// What the outside world tells a replica.
+/// An event that the driver passes to a replica.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Input {
     /// A peer is now connected.
     Connected(NodeId),
     /// A peer is no longer connected.
     Disconnected(NodeId),
-    /// An announcement came by gossip; it is not passed on before it is judged
+    /// A gossip message arrived. It is not forwarded until it has been validated
     /// ([`Output::Judge`]).
     Announced {
-        /// The peer that passed it to us.
+        /// The peer that forwarded it.
         from: NodeId,
-        /// Names the announcement in the judgement.
+        /// Identifies the message in [`Output::Judge`].
         token: u64,
         /// The bytes of a [`wire::Announcement`](crate::wire::Announcement).
         bytes: Vec<u8>,
     },
-    /// A peer asks.
+    /// A peer sent a request.
     Requested {
         /// The peer.
         from: NodeId,
-        /// Names the request in the answer.
+        /// Identifies the request in [`Output::Respond`].
         token: u64,
-        /// What it asks.
+        /// The request.
         request: Request,
     },
-    /// A peer has answered.
+    /// A peer responded to a request.
     Answered {
-        /// The request, as [`Output::Request`] named it.
+        /// The id from [`Output::Request`].
         id: u64,
-        /// The answer.
+        /// The response.
         response: Response,
     },
-    /// A peer did not answer, or not in a form that can be read.
+    /// A request got no response, or one that could not be decoded.
     Failed {
-        /// The request, as [`Output::Request`] named it.
+        /// The id from [`Output::Request`].
         id: u64,
-        /// Whether the peer sent what it must not.
+        /// Whether the response violated the protocol.
         malformed: bool,
     },
-    /// A peer sent what the network could see that it must not.
+    /// The network layer detected a protocol violation by a peer.
     Misbehaved {
         /// The peer.
         peer: NodeId,
-        /// What it sent.
+        /// A description of the violation.
         reason: String,
     },
-    /// Signatures were checked.
+    /// A batch of signatures has been verified.
     Verified {
-        /// The checks, as [`Output::Verify`] named them.
+        /// The id from [`Output::Verify`].
         id: u64,
-        /// For each of them, whether it holds ([`Check::holds`]).
+        /// The result of [`Check::holds`] for each check, in order.
         holds: Vec<bool>,
     },
-    /// The moment of [`Replica::wake_at`] has come.
+    /// The time returned by [`Replica::wake_at`] has been reached.
     Wake,
 }
 
-/// What a replica asks of the outside world.
+/// An action that the driver must perform for a replica.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Output {
-    /// Tell everybody, by gossip.
+    /// Broadcast these bytes by gossip.
     Announce(Vec<u8>),
-    /// Pass an announcement on, or not.
+    /// Report the validation result of a gossip message, which decides whether it is forwarded.
     Judge {
-        /// The announcement.
+        /// The token from [`Input::Announced`].
         token: u64,
-        /// What was found.
+        /// The validation result.
         verdict: Verdict,
     },
-    /// Ask a peer; [`Input::Answered`] or [`Input::Failed`] follows.
+    /// Send a request to a peer, and report back with [`Input::Answered`] or [`Input::Failed`].
     Request {
         /// The peer.
         to: NodeId,
-        /// Names the request.
+        /// Identifies the request in the resulting input.
         id: u64,
-        /// What is asked.
+        /// The request.
         request: Request,
     },
-    /// Answer a peer.
+    /// Respond to a peer's request.
     Respond {
-        /// The request.
+        /// The token from [`Input::Requested`].
         token: u64,
-        /// The answer.
+        /// The response.
         response: Response,
     },
-    /// Check signatures, where there is time and a thread for it;
-    /// [`Input::Verified`] follows.
+    /// Verify signatures in the background, and report back with [`Input::Verified`].
     Verify {
-        /// Names the checks.
+        /// Identifies the batch in the resulting input.
         id: u64,
-        /// What is to be checked.
+        /// The signatures to verify.
         checks: Vec<Check>,
     },
-    /// Something happened that operators or clients want to know.
+    /// Report an event to operators and clients.
     Event(Event),
 }
 
-/// What to do with an announcement.
+/// The result of validating a gossip message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Verdict {
-    /// Authentic and new: pass it on.
+    /// The message is authentic and new, and is forwarded.
     Accept,
-    /// Nothing wrong, nothing new or not for us to judge: let it rest.
+    /// The message is already known, outdated or not yet verifiable. It is dropped without a
+    /// strike.
     Ignore,
-    /// Provably wrong: whoever passed it on without checking is to blame.
+    /// The message is provably invalid. The peer that forwarded it gets a strike.
     Reject,
 }
 
-/// What happened in a replica.
+/// An event that a replica reports to operators and clients.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Event {
-    /// An agency's catalogue changed: records were taken in or removed.
+    /// Records were added to or removed from an agency's catalogue.
     Changed {
-        /// Whose.
+        /// The agency.
         agency: AgencyId,
-        /// How many records.
+        /// The number of records added or removed.
         records: usize,
-        /// The peer they came from; `None` for our own.
+        /// The peer that sent them, or `None` for a local change.
         from: Option<NodeId>,
     },
-    /// An agency's catalogue is complete up to a head: the digests agree.
+    /// An agency's catalogue now matches the digest of a head.
     Completed {
-        /// Whose.
+        /// The agency.
         agency: AgencyId,
-        /// Where it stands.
+        /// The position of that head.
         position: Position,
     },
     /// A round of reconciliation ended.
     Reconciled {
-        /// With whom.
+        /// The peer.
         peer: NodeId,
-        /// Whether it held the same as we did when we asked.
+        /// Whether the peer's heads were the same as ours at the time of the request.
         same: bool,
-        /// Whether it knew the newest that our own agency has published.
+        /// Whether the peer knew our own agency's newest head.
         knows_own: bool,
     },
-    /// Records were sent to a peer that asked.
+    /// Records were sent in response to a peer's request.
     Served {
         /// The peer.
         peer: NodeId,
-        /// How many.
+        /// The number of records.
         records: usize,
     },
-    /// A peer sent what it must not.
+    /// A peer violated the protocol and got a strike.
     Blamed {
         /// The peer.
         peer: NodeId,
-        /// What it sent.
+        /// A description of the violation.
         reason: String,
     },
-    /// A peer sent what it must not once too often: nothing is taken from it
-    /// any more, and the connection is to be closed.
+    /// A peer has too many strikes and is banned. Its messages are ignored, and the driver must
+    /// close the connection.
     CutOff {
         /// The peer.
         peer: NodeId,
     },
-    /// A peer is over a budget. It did nothing wrong; what it sends is not
-    /// looked at until there is budget again.
+    /// A peer has exceeded a budget. This is not a violation, but its messages are dropped unread
+    /// until the budget has refilled.
     Throttled {
         /// The peer.
         peer: NodeId,
-        /// Which one.
+        /// The exceeded budget.
         budget: Budget,
-        /// Not told again before then; gossip of the peer need not be listened
-        /// to meanwhile where the budget is that of announcements.
+        /// The event is not repeated before this time. If the budget is the one for announcements,
+        /// the driver may mute the peer's gossip until then.
         until: Timestamp,
     },
-    /// Records were checked by themselves; those that hold can be shown now.
+    /// Record signatures were verified, and the valid records can now be shown.
     Verified {
-        /// Whose.
+        /// The agency.
         agency: AgencyId,
-        /// How many hold.
+        /// The number of valid records.
         records: usize,
-        /// How many do not, and are quarantined or thrown away.
+        /// The number of invalid records, which are quarantined or discarded.
         refused: usize,
     },
     /// An agency contradicted itself ([`Fork`](crate::fork::Fork)).
@@ -268,46 +268,44 @@ pub enum Event {
         agency: AgencyId,
         /// The position of the head that all replicas choose.
         position: Position,
-        /// The two heads, the one that is chosen last.
+        /// The two heads, with the winning one last.
         heads: [HeadId; 2],
     },
-    /// Peers know a head of our own agency that we have not signed, or the
-    /// store holds less than we have published: nothing is signed until our
-    /// catalogue has come back.
+    /// Peers have a head of our own agency that was not signed here, or the store is behind the
+    /// high-water mark. Nothing is signed until our catalogue has been recovered.
     Recovering {
         /// The newest position that is known to have been signed.
         position: Position,
     },
-    /// Our own catalogue is whole again; publishing goes on, in a new epoch.
+    /// Our own catalogue is complete again, and publishing resumes in a new epoch.
     Recovered {
-        /// Where it stands.
+        /// The position of its head.
         position: Position,
-        /// How many records that only we held were published again.
+        /// The number of records that only this node had, and that were republished.
         restated: usize,
     },
-    /// The council of the federation has moved or voted.
+    /// New motions or votes of the council have arrived.
     Decided {
-        /// How many acts are new.
+        /// The number of new acts.
         acts: usize,
     },
-    /// An agency applies to become a member.
+    /// An agency has applied for membership.
     Applied {
-        /// Which.
+        /// The applicant.
         agency: AgencyId,
     },
-    /// An agency has another key.
+    /// An agency's key has changed.
     KeyChanged {
-        /// Whose.
+        /// The agency.
         agency: AgencyId,
-        /// The number of the key, counted from 0.
+        /// The index of the new key, counted from 0.
         key_index: u32,
     },
-    /// A peer that was away held more of our own catalogue than those it came
-    /// back from; that was published again.
+    /// A peer that was offline during recovery had more of our own records, which were republished.
     Rescued {
         /// The peer.
         peer: NodeId,
-        /// How many records.
+        /// The number of republished records.
         records: usize,
     },
 }
@@ -319,28 +317,26 @@ pub struct Replica<S> {
     federation: FederationId,
     council: Federation,
     reception: Applicants,
-    /// Agencies that are to be pinned when the input has been dealt with, and who
-    /// showed the head.
+    /// Agencies to pin once the current input has been handled, each with the peer that sent the
+    /// head.
     pins: BTreeMap<AgencyId, NodeId>,
-    /// Agencies of which more is held than their newest head can commit to, until what
-    /// stands after it is removed.
+    /// Agencies that have stored records beyond their newest head, until those records are removed.
     overrun: BTreeSet<AgencyId>,
     policy: Policy,
     own: Option<Own>,
     catalogues: Catalogues,
-    /// Heads that were superseded, the newest last: what contradicts one of them
-    /// proves a fork as well.
+    /// Superseded heads, newest last. A head that contradicts one of them also proves a fork.
     former: BTreeMap<AgencyId, VecDeque<Head>>,
     peers: BTreeMap<NodeId, Peer>,
     accounts: PeerBudgets,
     quotas: Quotas,
     asked: BTreeMap<u64, (NodeId, Asked)>,
     chases: Fetches,
-    /// How the room for agencies is used, where anybody can be one.
+    /// The agency slots that each network has used, which matters in an open federation.
     room: AgencySlots,
-    /// Whether nothing of others is taken in, for want of room on the disk.
+    /// Whether other agencies' data is refused because disk space is low.
     is_short_of_room: bool,
-    /// Agencies with records whose own signatures are still to be checked.
+    /// Agencies that have records with unverified signatures.
     to_check: BTreeSet<AgencyId>,
     checking: BTreeMap<u64, Checking>,
     next_request: u64,
@@ -352,56 +348,56 @@ pub struct Replica<S> {
     sabotage: Option<Sabotage>,
 }
 
-/// Our own agency: whom we publish for.
+/// The state of the agency for which this node publishes.
 #[derive(Debug)]
 struct Own {
     signer: Signer,
     gate: Gate,
-    /// Where the catalogue stood that we went on from, in a new epoch.
+    /// The position of the recovered head from which the current epoch continued.
     resumed: Option<Position>,
-    /// Whether a peer was asked for what it has beyond that.
+    /// Whether a request for our own records beyond `resumed` is in flight.
     is_rescuing: bool,
-    /// Whether somebody has signed for the last position of the key.
+    /// Whether the last position in the key's range has been used.
     is_key_used_up: bool,
 }
 
-/// What a replica remembers of a connected peer.
+/// The state of a connected peer.
 #[derive(Debug, Default)]
-#[expect(clippy::struct_excessive_bools, reason = "each holds whatever the others are")]
+#[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 struct Peer {
-    /// When we last began to compare with it.
+    /// When the last reconciliation round with it began.
     last_round: Option<Timestamp>,
-    /// When to compare with it again, before its turn comes by chance.
+    /// When its next round is due, apart from the periodic round with a random peer.
     round_at: Option<Timestamp>,
-    /// Requests it has not answered yet.
+    /// The number of requests that it has not yet answered.
     in_flight: usize,
-    /// Whether its bucket with our own agency was the same as ours in this round.
+    /// Whether its digest of our own agency's bucket matched ours in this round.
     has_own_bucket: bool,
-    /// Agencies whose heads are still to be asked for in this round.
+    /// Agencies whose heads have yet to be requested in this round.
     wanted: Vec<AgencyId>,
-    /// Changes that are still to be asked for in this round.
+    /// Prefetches that have yet to be requested in this round.
     promised: Vec<Prefetch>,
-    /// Whether a promise of the last round came to nothing, so that the next asks for heads.
+    /// Whether a prefetch failed in the last round, so that the next round requests heads instead.
     shows_heads_next: bool,
-    /// When we last said who we are.
+    /// When we last sent it a hello.
     greeted: Option<Timestamp>,
-    /// The agency it has shown to belong to.
+    /// The agency that has certified it.
     agency: Option<AgencyId>,
-    /// Whether it has applied to the federation, on this connection.
+    /// Whether it has applied for membership on this connection.
     has_applied: bool,
-    /// The acts it knew when we last compared them because it asked.
+    /// Its digest of acts, as of the last comparison that its request triggered.
     acts_compared: Option<Digest>,
-    /// The network it comes from; none where the operator has named it.
+    /// The network that it connects from, or `None` for a configured peer.
     network: Option<u64>,
-    /// Whether it has shown an agency that was new.
+    /// Whether it has introduced a new agency.
     has_brought: bool,
 }
 
 impl<S: Store> Replica<S> {
-    /// Opens the replica kept in `store`.
+    /// Opens the replica in `store`.
     ///
-    /// With `own`, it publishes for that agency. `seed` is all the chance there
-    /// is: which peer to compare with, and when.
+    /// With `own`, it publishes for that agency. `seed` is its only source of randomness, and
+    /// determines when it reconciles and with which peer.
     pub fn open(
         mut store: S,
         mut federation: Federation,
@@ -417,7 +413,7 @@ impl<S: Store> Replica<S> {
             Some((agency, signer)) => {
                 let id = agency.id();
                 catalogues.begin(Catalogue::new(agency.clone()));
-                // Its keys were changed, and the store has not heard of it.
+                // The agency's key may have changed without the store being updated.
                 let known = catalogues.get(&id);
                 is_rekeyed = known.is_some_and(|held| agency.preferred(&held.agency).is_gt());
                 if is_rekeyed && let Some(catalogue) = catalogues.change(&id) {
@@ -428,7 +424,7 @@ impl<S: Store> Replica<S> {
                 let held = head.map_or(Position::START, Head::position);
                 let HighWater { reserved, published } = store.high_water()?;
                 if held > published {
-                    // The mark was lost, or not written any more before a crash.
+                    // The mark was lost, or a crash prevented its last update.
                     let cursor = known.map_or(held, |catalogue| catalogue.cursor);
                     let reserved = reserved.max(held).max(cursor);
                     store.set_high_water(HighWater { reserved, published: held })?;
@@ -483,12 +479,11 @@ impl<S: Store> Replica<S> {
         Ok(replica)
     }
 
-    /// Takes in what happened at `now` and returns what is to be done, in order.
+    /// Handles an input that occurred at `now`, and returns the actions to perform, in order.
     ///
     /// # Errors
     ///
-    /// Only when the store fails; the replica must then be dropped and opened
-    /// again.
+    /// Fails only if the store does. The replica must then be dropped and reopened.
     pub fn handle(&mut self, input: Input, now: Timestamp) -> Result<Vec<Output>, S::Error> {
         self.now = now;
         self.notice_sleep();
@@ -500,7 +495,7 @@ impl<S: Store> Replica<S> {
         self.take_up_pins()?;
         self.cut_overrun()?;
         self.settle_doubt(doubt);
-        // First: that nothing is left to be checked may open the gate.
+        // This comes first, because the gate may open once nothing is left to verify.
         self.check_all()?;
         self.check_gate()?;
         self.save()?;
@@ -526,7 +521,7 @@ impl<S: Store> Replica<S> {
         Ok(())
     }
 
-    /// Returns when [`Input::Wake`] is next wanted.
+    /// Returns the time at which the driver must next send [`Input::Wake`].
     pub fn wake_at(&self) -> Timestamp {
         let rounds = self.peers.values().filter_map(|peer| peer.round_at);
         [Some(self.next_round), self.heartbeat_at(), self.gate_at()]
@@ -538,9 +533,8 @@ impl<S: Store> Replica<S> {
             .unwrap_or(self.next_round)
     }
 
-    /// Returns the digest of all heads held: replicas with equal roots hold
-    /// equal indexes, but for the records of agencies they block. Of those the
-    /// newest head known counts.
+    /// Returns the digest of all held heads. Replicas with equal roots have equal indexes, except
+    /// for the records of blocked agencies, for which the newest known head is used.
     pub fn root(&self) -> Digest {
         *self.catalogues.digests().held.get_or_init(|| {
             let heads: Vec<u8> = self
@@ -557,13 +551,13 @@ impl<S: Store> Replica<S> {
         })
     }
 
-    /// Returns the catalogues held, by agency.
+    /// Returns all catalogues, ordered by agency.
     pub fn catalogues(&self) -> impl Iterator<Item = &Catalogue> {
         self.catalogues.iter()
     }
 
-    /// Returns how many agencies have announced more than is held, and may still
-    /// be had.
+    /// Returns the number of agencies with a claimed head whose records may still arrive.
+    /// Withholding, blocked and over-quota agencies are not counted.
     pub fn behind(&self) -> usize {
         let wanted = self.catalogues.iter().filter(|catalogue| catalogue.claimed.is_some());
         let may_be_had = |catalogue: &&Catalogue| {
@@ -575,8 +569,7 @@ impl<S: Store> Replica<S> {
         wanted.filter(may_be_had).count()
     }
 
-    /// Returns the agencies that have announced more than anyone who was asked
-    /// would deliver, for minutes.
+    /// Returns the agencies with a claimed head whose records no peer has delivered for minutes.
     pub fn withheld(&self) -> Vec<AgencyId> {
         self.chases.in_vain().copied().collect()
     }
@@ -595,13 +588,13 @@ impl<S: Store> Replica<S> {
         &self.store
     }
 
-    /// Makes everything taken in so far durable. What we published ourselves
-    /// already is; the rest could be fetched again.
+    /// Makes all received data durable. Our own records are always durable, and the others could be
+    /// fetched again.
     pub fn flush(&mut self) -> Result<(), S::Error> {
         self.store.flush()
     }
 
-    /// Ends the replica and returns its store.
+    /// Consumes the replica and returns its store.
     pub fn into_store(self) -> S {
         self.store
     }
@@ -625,7 +618,7 @@ impl<S: Store> Replica<S> {
         Ok(())
     }
 
-    /// Signs a head over what there is, where one is due.
+    /// Signs a heartbeat if one is due.
     fn confirm_if_due(&mut self) -> Result<(), S::Error> {
         let is_due = self.heartbeat_at().is_some_and(|at| at <= self.now);
         if is_due { self.heartbeat() } else { Ok(()) }
@@ -639,17 +632,17 @@ impl<S: Store> Replica<S> {
         let catalogue = self.catalogues.get(&own.signer.agency())?;
         let head = catalogue.head.as_ref().filter(|_| catalogue.claimed.is_none())?;
         if head.key_index() < own.signer.key_index {
-            return Some(self.now); // The new key has yet to speak.
+            return Some(self.now); // The new key has not signed a head yet.
         }
         let issued_at = head.commitment().issued_at;
         if issued_at > self.now.after(CLOCK_SET_BACK) {
-            // Our clock was ahead, and nobody believes what was signed then.
+            // Our clock was ahead when the head was signed, so other nodes ignore it.
             return Some(self.now);
         }
         Some(issued_at.after(HEARTBEAT_INTERVAL))
     }
 
-    /// Commits a change to a catalogue and tells of it.
+    /// Commits a change to a catalogue and emits its events.
     fn commit(&mut self, batch: Batch, from: Option<NodeId>) -> Result<(), S::Error> {
         let catalogue = batch.catalogue.clone();
         let agency = catalogue.id();
@@ -677,7 +670,7 @@ impl<S: Store> Replica<S> {
         Ok(())
     }
 
-    /// Saves what changed in catalogues beside their records.
+    /// Saves catalogue metadata that has changed without any change of records.
     fn save(&mut self) -> Result<(), S::Error> {
         for catalogue in self.catalogues.take_unsaved() {
             self.store.commit(Batch::of(catalogue, self.now))?;

@@ -55,7 +55,7 @@ impl SetDigest {
         self.lanes.iter().flat_map(|lane| lane.to_le_bytes()).collect()
     }
 
-    /// Returns a saved state.
+    /// Restores a saved state.
     pub fn from_bytes(bytes: &[u8; STATE_BYTES]) -> Self {
         let mut state = Self::empty();
         for (lane, pair) in state.lanes.iter_mut().zip(bytes.as_chunks::<2>().0) {

@@ -51,12 +51,12 @@ use crate::limits::WITHDRAWAL_KEPT;
 use crate::replica::{Input, Sabotage};
 use crate::time::Timestamp;
 
-/// What a run showed.
+/// The result of a run that violated no invariant.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Outcome {
     /// The root over the honest agencies that all honest replicas ended with.
     pub root: Digest,
-    /// The digest of everything that happened.
+    /// The digest of all events.
     pub digest: Digest,
     /// How long healing took.
     pub healed_after: Duration,
@@ -68,7 +68,7 @@ pub struct Outcome {
     pub lost: u64,
     /// How many bytes were sent.
     pub bytes: u64,
-    /// What went wrong and what lies were told.
+    /// The faults and lies that occurred.
     pub tally: Tally,
 }
 
@@ -109,15 +109,15 @@ pub struct Simulation {
     chance: Rand64,
     federation: FederationId,
     now: Timestamp,
-    /// How much later it is by all clocks, in milliseconds.
+    /// The time skipped on all clocks, in milliseconds.
     ages: u64,
     chaotic: bool,
     crashes_after_publication: bool,
     nodes: Vec<Node>,
-    /// So many nodes are honest: the first ones.
+    /// The number of honest nodes, which come first.
     honest: usize,
     liars: Liars,
-    /// What there is to know of the charter, in a federation that has one.
+    /// The council's scenario, in a federation with a charter.
     charter: Option<Chartered>,
     network: Network,
     queue: BTreeMap<(Timestamp, u64), Happening>,
@@ -142,8 +142,7 @@ impl Simulation {
         let mut liars = Liars::new(seed, federation);
         let nodes = (0..faults.replicas)
             .map(|index| {
-                // Two dishonest nodes share one agency, and tell each its own
-                // truth in its name.
+                // Two dishonest nodes share one agency, and publish conflicting data in its name.
                 let has_twin = index >= honest && index + 2 >= faults.replicas;
                 let key_number = if has_twin { faults.replicas - 1 } else { index };
                 let mut node = Node::new(seed, (index, key_number), now);
@@ -186,7 +185,7 @@ impl Simulation {
         simulation
     }
 
-    /// Keeps a line about everything that happens.
+    /// Keeps a line for every event, for [`Simulation::trace`].
     #[must_use]
     pub fn traced(mut self) -> Self {
         self.trace.keep_lines();
@@ -200,7 +199,7 @@ impl Simulation {
         self
     }
 
-    /// Returns what [`traced`](Self::traced) kept.
+    /// Returns the events of a [traced](Self::traced) run.
     pub fn trace(&self) -> &[String] {
         self.trace.lines()
     }
@@ -209,7 +208,7 @@ impl Simulation {
     ///
     /// # Errors
     ///
-    /// What did not hold, with the seed to run it again.
+    /// The first violated invariant, with the seed that reproduces it.
     pub fn run(&mut self) -> Result<Outcome, Failure> {
         for node in 0..self.nodes.len() {
             self.start(node)?;
@@ -224,7 +223,7 @@ impl Simulation {
         self.demand(Whom::Honest)?;
         self.check_offers()?;
         self.publish_once_more()?;
-        // Whatever the lies of the healing did must show by then.
+        // Give the effects of lies during healing time to appear.
         let after = self.now.after(Duration::from_secs(20));
         self.run_until(after, None)?;
         self.run_until(end.max(self.now).after(self.faults.healing), Some(Whom::All))?;
@@ -245,7 +244,7 @@ impl Simulation {
         })
     }
 
-    /// Demands that all honest replicas hold the same of these agencies.
+    /// Fails unless all honest replicas agree on these agencies.
     fn demand(&self, whom: Whom) -> Run<Digest> {
         self.agreed(whom).ok_or_else(|| {
             let what = format!("not the same after healing: {}", self.differences());
@@ -307,7 +306,7 @@ impl Simulation {
         Ok(())
     }
 
-    /// Runs until `end`, or until all honest replicas hold the same.
+    /// Runs until `end`, or until all honest replicas agree.
     fn run_until(&mut self, end: Timestamp, common: Option<Whom>) -> Run {
         let mut steps = 0_u64;
         self.register.has_changed = true;
@@ -383,7 +382,7 @@ impl Simulation {
         }
     }
 
-    /// What happens to nodes without their replicas being told.
+    /// Applies a fault that gives the replicas no input.
     fn befall(&mut self, happening: &Happening) {
         self.note(|| format!("{happening:?}"));
         match *happening {
@@ -442,7 +441,7 @@ impl Simulation {
 
     #[expect(
         clippy::wildcard_enum_match_arm,
-        reason = "all that is rare is noted by its text, also what is still to come"
+        reason = "rare events, including future ones, are traced by their text"
     )]
     fn trace_of(&mut self, happening: &Happening) {
         let number = |index: usize| u64::try_from(index).unwrap_or(u64::MAX);
@@ -485,12 +484,12 @@ impl Simulation {
     }
 }
 
-/// Whose catalogues must be the same.
+/// The agencies whose catalogues must agree.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Whom {
-    /// Those of honest agencies.
+    /// The honest agencies.
     Honest,
-    /// All.
+    /// All agencies.
     All,
 }
 

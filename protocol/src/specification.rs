@@ -26,7 +26,8 @@ const IRI_PREFIX: &str = "urn:dela:specification:";
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct SpecificationBody {
-    /// Distinguishes it from the agency's other specifications, and stays across its versions.
+    /// The key that distinguishes it from the agency's other specifications, and is the same for
+    /// all its versions.
     pub key: [u8; 16],
     /// The title.
     pub title: String,
@@ -41,7 +42,7 @@ pub struct SpecificationBody {
 }
 
 impl SpecificationBody {
-    /// The record kind. It is no variant of its own, because programs match on [`RecordKind`].
+    /// The record kind. It is not a separate variant, because programs match on [`RecordKind`].
     pub const KIND: RecordKind = RecordKind::Later(11);
 
     /// Returns the key for a name that the author keeps across versions, such as the main IRI.

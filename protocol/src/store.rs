@@ -13,19 +13,18 @@ mod memory;
 
 pub use memory::MemoryStore;
 
-/// What a replica needs kept.
+/// Persistent storage for a replica.
 ///
 /// All calls are synchronous: the replica has one owner, and a call is a lookup
 /// or one transaction.
 pub trait Store {
-    /// Why the store could not answer.
+    /// The error of a failed operation.
     type Error: core::error::Error + Send + Sync + 'static;
 
     /// Returns the state of every agency's catalogue.
     fn catalogues(&self) -> Result<Vec<Catalogue>, Self::Error>;
 
-    /// Returns where the newest record about `entity` stands, be it a
-    /// withdrawal.
+    /// Returns the position of the newest record about `entity`, even if that is a withdrawal.
     fn position(
         &self,
         agency: &AgencyId,
@@ -35,8 +34,8 @@ pub trait Store {
     /// Returns the record at `position`.
     fn record(&self, agency: &AgencyId, position: Position) -> Result<Option<Record>, Self::Error>;
 
-    /// Returns the records after `after`, in order of position, until they
-    /// exceed `bytes_max`; at least one if there is one.
+    /// Returns the records after `after`, in order of position, up to a total of `bytes_max`. The
+    /// first record is returned even if it is larger.
     fn records_after(
         &self,
         agency: &AgencyId,
@@ -44,9 +43,8 @@ pub trait Store {
         bytes_max: usize,
     ) -> Result<Vec<Record>, Self::Error>;
 
-    /// Returns the records after `after` that are [`Standing::Unverified`], in
-    /// order of position, until they exceed `bytes_max`; at least one if there
-    /// is one.
+    /// Returns the [`Standing::Unverified`] records after `after`, in order of position, up to a
+    /// total of `bytes_max`. The first record is returned even if it is larger.
     fn unverified_after(
         &self,
         agency: &AgencyId,
@@ -54,8 +52,7 @@ pub trait Store {
         bytes_max: usize,
     ) -> Result<Vec<Record>, Self::Error>;
 
-    /// Returns the positions of the records of `agency` after `after`, in order, at most so
-    /// many.
+    /// Returns at most `count_max` positions of `agency`'s records after `after`, in order.
     fn positions_after(
         &self,
         agency: &AgencyId,
@@ -76,43 +73,41 @@ pub trait Store {
         seq: u64,
     ) -> Result<Vec<Position>, Self::Error>;
 
-    /// Takes in a batch, whole or not at all.
+    /// Applies a batch atomically.
     fn commit(&mut self, batch: Batch) -> Result<(), Self::Error>;
 
-    /// Returns how far the own agency's sequence is used.
+    /// Returns the high-water mark of this node's agency.
     fn high_water(&self) -> Result<HighWater, Self::Error>;
 
-    /// Keeps how far the own agency's sequence is used; durable when it
-    /// returns.
+    /// Stores the high-water mark of this node's agency. It is durable when this returns.
     fn set_high_water(&mut self, mark: HighWater) -> Result<(), Self::Error>;
 
-    /// Returns the acts of the federation's council that were kept, in the order
-    /// in which they came.
+    /// Returns the stored council acts, in the order in which they were added.
     fn acts(&self) -> Result<Vec<Vec<u8>>, Self::Error>;
 
-    /// Keeps acts of the federation's council; durable when it returns.
+    /// Stores council acts. They are durable when this returns.
     ///
-    /// Like the high-water mark they are kept apart from the records, so that
-    /// they survive the loss of the store: the first node of a federation has
-    /// nobody to ask for its charter.
+    /// Like the high-water mark, they are stored separately from the records, so that they survive
+    /// the loss of the store. The first node of a federation has no peer from which to fetch its
+    /// charter.
     fn add_acts(&mut self, acts: &[Vec<u8>]) -> Result<(), Self::Error>;
 
     /// Makes everything committed so far durable.
     fn flush(&mut self) -> Result<(), Self::Error>;
 }
 
-/// What is known of a record's own signature.
+/// The verification status of a record's signature.
 ///
-/// Whatever its standing, a record counts in the digest of its set and is served
-/// to peers; only a verified one is shown to people.
+/// A record of any status counts in its set's digest and is served to peers. Only a verified one is
+/// shown to users.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Standing {
-    /// It was checked by the one rule and holds.
+    /// The signature was verified and is valid.
     Verified,
-    /// It has yet to be checked. Where the catalogue is checked beyond the
-    /// record's position ([`Catalogue::checked`]), it was verified meanwhile.
+    /// The signature has not been verified yet. If [`Catalogue::checked`] is beyond the record's
+    /// position, it has been verified since.
     Unverified,
-    /// It does not hold, and yet the agency's head commits to it.
+    /// The signature is invalid, but the agency's head commits to the record.
     Quarantined,
 }
 
@@ -123,35 +118,33 @@ pub struct Batch {
     pub at: Timestamp,
     /// The state of the catalogue after the change.
     pub catalogue: Catalogue,
-    /// Positions whose records go. Where an entity's newest record goes, the
-    /// entity is no longer known.
+    /// The positions of the records to remove. Removing an entity's newest record makes the entity
+    /// unknown.
     pub remove: Vec<Position>,
-    /// Records that come, after the removal, with what is known of them; each
-    /// becomes the newest about its entity.
+    /// The records to add after the removals, with their status. Each becomes the newest record of
+    /// its entity.
     pub put: Vec<(Record, Standing)>,
-    /// Records that are held as unverified and were checked since, with all that
-    /// stand before them ([`Catalogue::checked`] of the catalogue): those that
-    /// hold can be shown from now on, the others are quarantined.
+    /// Stored unverified records that have now been checked, along with all earlier ones
+    /// ([`Catalogue::checked`]). The valid ones can now be shown, and the others are quarantined.
     pub judged: Vec<(Record, Standing)>,
 }
 
 impl Batch {
-    /// Returns a change that touches no record.
+    /// Returns a batch that changes only the catalogue's metadata.
     pub fn of(catalogue: Catalogue, at: Timestamp) -> Self {
         Self { at, catalogue, remove: Vec::new(), put: Vec::new(), judged: Vec::new() }
     }
 }
 
-/// How far the own agency's sequence is used.
+/// The high-water mark: how much of its sequence this node's agency has used.
 ///
-/// Kept apart from the records, so that it survives the loss of the store.
+/// It is stored separately from the records, so that it survives the loss of the store.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct HighWater {
-    /// No position up to this one may be signed again, whether or not anything
-    /// was: written before signing.
+    /// The last reserved position, which is written before signing. No position up to it may be
+    /// used again, even if nothing was signed for it.
     pub reserved: Position,
-    /// The position of the last head that was flushed, and so may be known to
-    /// others: written before it leaves the node. A store that holds less has
-    /// lost data.
+    /// The position of the last flushed head, which other nodes may know. It is written before the
+    /// head is sent. A store that is behind it has lost data.
     pub published: Position,
 }

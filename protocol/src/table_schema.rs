@@ -4,7 +4,7 @@
 //! interpret. Release 0.1.0 stores and forwards the record as one of an unknown kind.
 //!
 //! Invariant: a record of this kind is valid whatever its body, as it is in release 0.1.0, so that
-//! all nodes keep the same records. A body that cannot be decoded is ignored by whoever reads it.
+//! all nodes keep the same records. Readers ignore a body that cannot be decoded.
 
 use crate::codec::{self, CodecError};
 use crate::id::{EntityId, FileId};
@@ -26,10 +26,10 @@ pub struct FileSchemas {
 }
 
 impl FileSchemas {
-    /// The record kind. It is no variant of its own, because programs match on [`RecordKind`].
+    /// The record kind. It is not a separate variant, because programs match on [`RecordKind`].
     pub const KIND: RecordKind = RecordKind::Later(9);
 
-    /// Makes a body without editions.
+    /// Creates a body without editions.
     pub fn new(dataset: EntityId, name: &str) -> Self {
         Self { dataset, name: name.to_owned(), former_names: Vec::new(), editions: Vec::new() }
     }

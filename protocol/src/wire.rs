@@ -36,35 +36,32 @@ pub const TOPIC: &str = "dela/announcements/3";
 /// The number of buckets that agencies are divided into when roots differ.
 pub const BUCKETS: usize = 256;
 
-/// What an agency's node tells everybody: its new head and, while they are
-/// small, the records behind it.
+/// A gossip message with an agency's new head and, if they fit, its new records.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Announcement {
-    /// The agency's key statements, the inception first, so that an
-    /// announcement stands for itself.
+    /// The agency's key statements, starting with the inception, which make the announcement
+    /// self-contained.
     pub statements: Vec<Vec<u8>>,
     /// The head.
     pub head: Vec<u8>,
-    /// The records signed since the head before this one, or none where they
-    /// are too large to send to everybody.
+    /// The records signed since the previous head, or none if they are too large for gossip.
     pub records: Vec<Vec<u8>>,
 }
 
-/// What comes by gossip.
+/// A gossip message.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Gossip {
-    /// An agency has something new.
+    /// An agency's new head.
     Announcement(Announcement),
-    /// An agency has contradicted itself.
+    /// Proof that an agency has forked.
     Fork(ForkProof),
-    /// The council has moved or voted: acts ([`Act`](crate::federation::Act)),
-    /// each after what it is about.
+    /// New council acts ([`Act`](crate::federation::Act)), each after the acts that it refers to.
     Acts(Vec<Vec<u8>>),
-    /// An agency applies to become a member: its card.
+    /// The card of an agency that applies for membership.
     Application(Vec<u8>),
 }
 
-/// The proof of a fork, with what is needed to check it.
+/// The proof of a fork, with the key statements needed to verify it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ForkProof {
     /// The agency's key statements, the inception first.
@@ -73,92 +70,92 @@ pub struct ForkProof {
     pub heads: [Vec<u8>; 2],
 }
 
-/// What one node asks another.
+/// A sync request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Request {
-    /// "This is the digest of all heads I know. Is it yours?"
+    /// Compares the digest of all known heads.
     Status {
-        /// The digest of the one who asks.
+        /// The requester's digest.
         root: Digest,
     },
-    /// "Which heads do you hold in these buckets?"
+    /// Requests the summaries of the heads in these buckets.
     Summaries {
-        /// The buckets: the first byte of the agency ids in them.
+        /// The buckets, each given as the first byte of its agency ids.
         buckets: Vec<u8>,
     },
-    /// "Give me the statements and the head of these agencies."
+    /// Requests the key statements and heads of these agencies.
     Heads {
         /// At most [`AGENCIES_PER_MESSAGE_MAX`] agencies.
         agencies: Vec<AgencyId>,
     },
-    /// "Give me the agency's records after this position."
+    /// Requests an agency's records after a position.
     Since {
-        /// Whose records.
+        /// The agency.
         agency: AgencyId,
-        /// The last position that is held.
+        /// The requester's cursor.
         after: Position,
     },
-    /// "Which positions does your complete set of the agency have, after this
-    /// one?"
+    /// Requests the positions in an agency's complete set, after a given one.
     Map {
-        /// Whose set.
+        /// The agency.
         agency: AgencyId,
-        /// The last position that was told.
+        /// The last position received so far.
         after: Position,
     },
-    /// "Give me the agency's records at these positions."
+    /// Requests an agency's records at these positions.
     Records {
-        /// Whose records.
+        /// The agency.
         agency: AgencyId,
         /// At most [`POSITIONS_PER_REQUEST_MAX`] positions.
         positions: Vec<Position>,
     },
-    /// About the federation.
+    /// A membership request.
     Membership(membership::Question),
 }
 
-/// What one node answers another.
+/// A response to a [`Request`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Response {
-    /// To `Status`: "The same as yours."
+    /// Responds to `Status` if the digests are equal.
     Same,
-    /// To `Status`: "Not the same; these are the digests of my buckets."
+    /// Responds to `Status` with the digest of each bucket, if the digests differ.
     Buckets(Vec<[u8; 8]>),
-    /// To `Status` where there are few agencies, and to `Summaries`.
+    /// Responds to `Summaries`, and to `Status` if there are few agencies.
     Summaries(Vec<Summary>),
-    /// To `Heads`: of each agency the head that is held, then a newer one that
-    /// is known only by itself, then those of a fork.
+    /// Responds to `Heads` with each agency's held head, then a newer claimed head, then the heads
+    /// of a fork.
     Heads(Vec<AgencyHead>),
-    /// To `Since`.
+    /// Responds to `Since`.
     Page(Page),
-    /// To `Since`, `Map` and `Records`: "I do not hold that in full just now."
+    /// Responds to `Since`, `Map` or `Records` if the catalogue is incomplete, and to any request
+    /// that exceeds a budget.
     NotReady,
-    /// To `Map`.
+    /// Responds to `Map`.
     Map {
-        /// The head whose set this is.
+        /// The head that commits to this set.
         head: Vec<u8>,
         /// Positions of the set, in order.
         positions: Vec<Position>,
         /// Whether more follow, after the last of these.
         more: bool,
     },
-    /// To `Records`.
+    /// Responds to `Records`.
     Records {
-        /// The head whose set they belong to.
+        /// The head that commits to these records.
         head: Vec<u8>,
-        /// Those of the records asked for that are held, as many as fit.
+        /// As many of the requested records as the responder has and can fit.
         records: Vec<Vec<u8>>,
     },
-    /// About the federation.
+    /// A membership response.
     Membership(membership::Answer),
 }
 
-/// One agency's head, in short: the newest that is known.
+/// A summary of an agency's newest known head.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Summary(
-    /// Whose head.
+    /// The agency.
     pub AgencyId,
-    /// By which of its keys.
+    /// The index of the signing key.
     pub u32,
     /// Its epoch.
     pub u32,
@@ -171,17 +168,17 @@ pub struct Summary(
 /// An agency's head.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct AgencyHead {
-    /// The key statements, the inception first; none where a head of the same
-    /// agency stands before this one.
+    /// The key statements, starting with the inception. Empty if an earlier head in the list has
+    /// the same agency.
     pub statements: Vec<Vec<u8>>,
     /// The head.
     pub head: Vec<u8>,
 }
 
-/// A piece of an agency's feed of changes.
+/// A page of an agency's changes.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Page {
-    /// The head up to which the sender holds everything.
+    /// The head at which the sender's catalogue is complete.
     pub head: Vec<u8>,
     /// Records in order of position.
     pub records: Vec<Vec<u8>>,
@@ -190,7 +187,7 @@ pub struct Page {
 }
 
 impl Gossip {
-    /// Reads what came by gossip.
+    /// Decodes a gossip message.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         if bytes.len() > ANNOUNCEMENT_BYTES_MAX {
             let (bytes, bytes_max) = (bytes.len(), ANNOUNCEMENT_BYTES_MAX);
@@ -223,12 +220,12 @@ impl Gossip {
     }
 }
 
-/// Returns the bytes by which acts of the council are told to everybody.
+/// Encodes council acts as a gossip message.
 pub fn encode_acts(acts: &[Vec<u8>]) -> Vec<u8> {
     message(3, &(buffers::<ACTS_PER_MESSAGE_MAX>(acts),))
 }
 
-/// Returns the bytes by which an application is told to everybody.
+/// Encodes an application as a gossip message.
 pub fn encode_application(card: &[u8]) -> Vec<u8> {
     message(4, &(ByteBuf::from(card),))
 }
@@ -250,7 +247,7 @@ impl Announcement {
         message(1, &(statements, ByteBuf::from(&*self.head), records))
     }
 
-    /// Reads an announcement.
+    /// Decodes an announcement.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         match Gossip::decode(bytes)? {
             Gossip::Announcement(announcement) => Ok(announcement),
@@ -277,7 +274,7 @@ impl Request {
         }
     }
 
-    /// Reads a request.
+    /// Decodes a request.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let (kind, fields) = split(bytes)?;
         match kind {
@@ -340,7 +337,7 @@ impl Response {
         }
     }
 
-    /// Reads a response.
+    /// Decodes a response.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let (kind, fields) = split(bytes)?;
         match kind {
@@ -402,8 +399,8 @@ fn at_most(count: usize, count_max: usize) -> Result<(), CodecError> {
     Ok(())
 }
 
-/// A list that is read no further than the most it may have: an empty byte
-/// string takes one byte on the wire and 24 in memory.
+/// A list whose decoding stops at `MAX` items. An empty byte string takes one byte on the wire but
+/// 24 in memory.
 #[derive(Serialize)]
 #[serde(transparent)]
 struct List<T, const MAX: usize>(Vec<T>);

@@ -13,13 +13,12 @@ use dela_protocol::record::{Position, Record, RecordKind, Statement};
 use dela_protocol::time::Timestamp;
 use dela_protocol::wire::Announcement;
 
-/// When all stories begin.
+/// The start time of all scenarios.
 pub(crate) const START: Timestamp = Timestamp::from_millis(1_790_000_000_000);
 
-/// A day.
 pub(crate) const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 
-/// The federation all stories play in.
+/// Returns the federation of all scenarios.
 pub(crate) fn federation() -> FederationId {
     FederationId::open("stories")
 }
@@ -48,17 +47,17 @@ pub(crate) fn description(name: &str, title: &str) -> Description {
     Description::new(&iri(name), triples).unwrap()
 }
 
-/// States that there is a dataset with this title.
+/// Returns the statement of a dataset with this title.
 pub(crate) fn dataset(name: &str, title: &str) -> Statement {
     Statement::describe(RecordKind::Dataset, &description(name, title))
 }
 
-/// States that a dataset is withdrawn.
+/// Returns the statement that withdraws a dataset.
 pub(crate) fn withdrawal(name: &str) -> Statement {
     Statement::withdraw(&iri(name), "")
 }
 
-/// States something of a later version of the protocol, of so many bytes.
+/// Returns a statement of a later kind, with a body of this size.
 pub(crate) fn later(name: &str, bytes: usize) -> Statement {
     Statement { iri: iri(name), kind: RecordKind::Later(77), body: vec![7; bytes] }
 }
@@ -66,9 +65,7 @@ pub(crate) fn later(name: &str, bytes: usize) -> Statement {
 /// An agency and its key.
 #[derive(Debug, Clone)]
 pub(crate) struct Scribe {
-    /// The agency.
     pub(crate) agency: Agency,
-    /// Its key.
     pub(crate) signer: Signer,
 }
 
@@ -78,7 +75,7 @@ impl Scribe {
         Self::with_keys([number; 32], [number ^ 0x80; 32])
     }
 
-    /// Returns the agency that was founded with this key, and has that for its next.
+    /// Returns the agency with this first key and this next key.
     pub(crate) fn with_keys(key: [u8; 32], next: [u8; 32]) -> Self {
         let key = SecretKey::from_bytes(&key);
         let inception = Keys {
@@ -108,7 +105,7 @@ impl Scribe {
         Head::sign(&self.signer, &federation(), &self.commitment(at(seq), previous, records))
     }
 
-    /// Returns what a head over exactly these records commits to.
+    /// Returns the commitment of a head for exactly these records.
     pub(crate) fn commitment(
         &self,
         position: Position,

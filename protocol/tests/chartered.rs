@@ -5,7 +5,7 @@
 use dela_protocol::replica::Sabotage;
 use dela_protocol::sim::{Faults, Lie, Simulation, Tally, Turn, Violation};
 
-/// Runs seeds and returns what happened in them.
+/// Runs seeds and returns the counts of their events.
 fn run(seeds: impl Iterator<Item = u64>) -> Tally {
     let mut tally = Tally::default();
     for seed in seeds {
@@ -20,7 +20,7 @@ fn run(seeds: impl Iterator<Item = u64>) -> Tally {
 #[test]
 fn a_council_and_a_third_dishonest_00_to_12() {
     let tally = run(0..13);
-    // Without what is looked for here, a run would prove nothing about it.
+    // A run proves nothing about an event that did not occur in it.
     for turn in Turn::ALL {
         assert!(tally.turns.get(turn).is_some_and(|count| *count > 0), "nobody was {turn}");
     }
@@ -32,10 +32,12 @@ fn a_council_and_a_third_dishonest_13_to_19() {
     run(13..20);
 }
 
-/// What runs have found: an agency that was admitted again did not come back (41,
-/// 72), one that had lost everything replaced its key and with it what peers still
-/// held (145), or could not though it had given up what was lost (162); and one that
-/// had lost its disk took a thief at its word about itself, and passed that on (213).
+/// Regression seeds:
+///
+/// - 41, 72: a readmitted agency's records did not return.
+/// - 145: an agency that had lost everything replaced its key, superseding records that peers held.
+/// - 162: an agency could not replace its key although it had given up its lost records.
+/// - 213: an agency that had lost its disk accepted a thief's head as its own, and forwarded it.
 #[test]
 fn what_was_found_once_stays_found() {
     run([41, 72, 145, 162, 213].into_iter());
@@ -47,10 +49,10 @@ fn the_same_seed_gives_the_same_run_with_a_council_too() {
     assert_eq!(run(), run());
 }
 
-/// Seeds within which a planted bug must be found.
+/// The number of seeds within which a planted bug must be found.
 const SEEDS_TO_FIND_IT: u64 = 40;
 
-/// A simulator that finds no bug where one was planted proves nothing.
+/// Generates a test for each planted bug. A simulator that misses one proves nothing.
 macro_rules! planted {
     ($($name:ident: $sabotage:ident),* $(,)?) => {
         $(

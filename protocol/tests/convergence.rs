@@ -7,7 +7,7 @@
 use dela_protocol::replica::Sabotage;
 use dela_protocol::sim::{Fault, Faults, Lie, Simulation, Tally, Violation};
 
-/// Runs seeds and returns what happened in them.
+/// Runs seeds and returns the counts of their events.
 fn run(seeds: impl Iterator<Item = u64>, faults: &Faults) -> Tally {
     let mut tally = Tally::default();
     for seed in seeds {
@@ -24,8 +24,8 @@ fn honest_replicas_converge_under_every_fault() {
     run(10_000..10_010, &Faults::honest());
 }
 
-/// Losses that come one on top of another, and a publication whose last step
-/// failed: what a run found beyond the first thousand.
+/// Regression seeds from beyond the first thousand: overlapping losses, and a publication whose
+/// last step failed.
 #[test]
 fn losses_that_come_together_are_survived() {
     run([6_361, 6_437].into_iter(), &Faults::default());
@@ -70,11 +70,11 @@ fn the_same_seed_gives_the_same_run_to_the_byte() {
     assert_ne!(first.0.digest, other.digest);
 }
 
-/// Seeds within which a planted bug must be found. The first few find most, and the seventieth finds
-/// the rarest.
+/// The number of seeds within which a planted bug must be found. The first few find most, and the
+/// seventieth finds the rarest.
 const SEEDS_TO_FIND_IT: u64 = 200;
 
-/// A simulator that finds no bug where one was planted proves nothing.
+/// Generates a test for each planted bug. A simulator that misses one proves nothing.
 macro_rules! planted {
     ($($name:ident: $sabotage:ident breaks $violation:ident),* $(,)?) => {
         $(

@@ -4,7 +4,7 @@
 use dela_protocol::federation::Flaw;
 use dela_protocol::sim::council::{Deed, Failure, Simulation, Tally, Violation};
 
-/// Runs seeds and returns what happened in them.
+/// Runs seeds and returns the counts of their events.
 fn run(seeds: core::ops::Range<u64>) -> Tally {
     let mut tally = Tally::default();
     for seed in seeds {
@@ -22,7 +22,7 @@ fn a_dishonest_minority_decides_nothing() {
     run(0..20);
 }
 
-/// Without this, a run would prove nothing about what did not happen in it.
+/// A run proves nothing about an event that did not occur in it.
 #[test]
 fn all_that_a_council_can_do_is_done() {
     let tally = run(1_000..1_050);
@@ -39,7 +39,7 @@ fn the_same_seed_gives_the_same_council() {
     assert_eq!(Simulation::new(7).run(), Simulation::new(7).run());
 }
 
-/// Seeds within which a bug in the counting must be found.
+/// The number of seeds within which a bug in the tally must be found.
 const SEEDS_TO_FIND_IT: u64 = 30;
 
 fn is_found(flaw: Flaw, violation: Violation) {

@@ -75,7 +75,7 @@ impl Party {
     }
 }
 
-/// A council, and what it has said.
+/// A council that signs acts for a test.
 struct Hall {
     id: FederationId,
     first: Charter,
@@ -83,7 +83,7 @@ struct Hall {
 }
 
 impl Hall {
-    /// Five seats: it takes three to admit, four to revoke and to amend.
+    /// Creates five seats, of which three can admit, and four can revoke or amend.
     fn new() -> Self {
         let seats: Vec<Party> = (0..5).map(Party::new).collect();
         let first = Charter::write(&first_statement(&seats)).unwrap();
@@ -117,7 +117,7 @@ impl Hall {
         Motion::sign(&self.seats[mover].council_key, &self.id, &statement).unwrap()
     }
 
-    /// Returns a motion of the first seat, with so many seats for it.
+    /// Returns a motion by the first seat, with votes from enough others to make `seats` in favour.
     fn decided(&self, charter: &Charter, decision: Decision, seats: usize) -> Vec<Vec<u8>> {
         let motion = self.motion(0, charter, decision);
         let votes = self.seats[1..seats].iter().map(|seat| self.cast(seat, motion.id(), true));
@@ -147,7 +147,7 @@ fn first_statement(seats: &[Party]) -> CharterStatement {
     }
 }
 
-/// Writes a charter that follows on another.
+/// Drafts a successor to a charter.
 fn successor(of: &Charter, seats: &[Party], carried: Vec<MotionId>) -> Charter {
     let statement = CharterStatement {
         number: of.statement().number + 1,
@@ -186,7 +186,7 @@ fn evaluation(federation: &Federation) -> Evaluation {
     (members, charters, federation.digest())
 }
 
-/// Shows acts, one at a time, until nothing is new any more.
+/// Submits acts one at a time, repeatedly, until none is new.
 fn take_until_nothing_changes(federation: &mut Federation, acts: &[Vec<u8>]) {
     let mut is_changing = true;
     while is_changing {
@@ -339,8 +339,7 @@ fn what_is_not_carried_on_ends_and_no_late_vote_revives_it() {
     assert_eq!((is_left(&federation), federation.digest()), ([true, false, false], digest));
 }
 
-/// Otherwise a council could not be amended any more that has decided so much that a
-/// charter has no room to carry all of it on.
+/// Otherwise a council with more decisions than fit in a charter could never be amended.
 #[test]
 fn what_others_have_made_void_need_not_be_carried_on() {
     let hall = Hall::new();
@@ -392,7 +391,7 @@ fn motions_beyond_what_a_seat_may_move_are_let_go_until_there_is_room() {
     assert_eq!(federation.take(&acts).unwrap().len(), MOTIONS_PER_SEAT_MAX);
     let last = motions.last().unwrap();
     assert!(federation.motion(&last.id()).is_none());
-    // What others have agreed to comes with their votes, and is no surplus.
+    // A motion that arrives with enough votes is not pending, so the limit does not apply.
     let votes = [1, 2].map(|seat| hall.cast(&hall.seats[seat], last.id(), true));
     let passed = [acts.last().unwrap().clone(), votes[0].clone(), votes[1].clone()];
     assert_eq!(federation.take(&passed).unwrap().len(), 3);
@@ -417,8 +416,8 @@ fn acts_of_one_batch_may_come_in_any_order() {
     assert_eq!(evaluation(&other), evaluation(&reference));
 }
 
-/// A newcomer would never admit whom the others have, where who moved it has
-/// moved too much besides.
+/// Otherwise a new node would never learn of an admission whose mover also has too many pending
+/// motions.
 #[test]
 fn a_newcomer_finds_what_has_passed_among_a_flood() {
     let hall = Hall::new();
@@ -427,7 +426,7 @@ fn a_newcomer_finds_what_has_passed_among_a_flood() {
         Act::Motion(hall.motion(0, &hall.first, quota(&hall.seats[1], 0, serial, 1))).encode()
     };
     let flood: Vec<Vec<u8>> = (0..MOTIONS_PER_SEAT_MAX).map(motion).collect();
-    // The last of all motions, where acts come in reverse.
+    // Choose the admission that comes last when acts arrive in reverse.
     let first = flood.iter().map(|act| MotionId::of(&act[1..])).min().unwrap();
     let admissions = (20..).map(|number| {
         let party = Party::new(number);
@@ -439,7 +438,7 @@ fn a_newcomer_finds_what_has_passed_among_a_flood() {
     federation.take(&admitted).unwrap();
     let mut newcomer = Federation::chartered(hall.id);
     let mut acts: Vec<Vec<u8>> = federation.acts().iter().map(Act::encode).collect();
-    // Whatever is cut off, what has passed comes before what waits.
+    // Passed motions come before pending ones, wherever the list is truncated.
     let at = |act: &Vec<u8>| acts.iter().position(|one| one == act).unwrap();
     let last = admitted.iter().map(at).max().unwrap();
     assert!(flood.iter().all(|waiting| at(waiting) > last));
@@ -450,7 +449,7 @@ fn a_newcomer_finds_what_has_passed_among_a_flood() {
     assert_eq!(evaluation(&newcomer), evaluation(&federation));
 }
 
-/// Otherwise it would depend on how acts are bundled what a node keeps of them.
+/// Otherwise the acts that a node keeps would depend on how they are batched.
 #[test]
 fn what_ends_in_the_same_batch_takes_no_room_from_what_is_moved_after_it() {
     let hall = Hall::new();
@@ -585,7 +584,7 @@ fn a_motion_for_a_charter_out_of_its_place_is_refused() {
     }
 }
 
-/// What stood before what was refused is kept, and can be passed on.
+/// The acts before a rejected one are kept, and can be forwarded.
 #[test]
 fn an_error_keeps_what_stood_before_it() {
     let hall = Hall::new();
@@ -618,7 +617,7 @@ fn a_federation_of_two_thousand_members_is_read_again_from_its_acts() {
     assert_eq!(evaluation(&again), evaluation(&federation));
 }
 
-/// Returns the acts of a council that admits, suspends, amends twice and goes on.
+/// Returns the acts of a council that admits, suspends, amends twice and then continues.
 fn a_history(hall: &Hall) -> Vec<Vec<u8>> {
     let [one, two, three] = [20, 21, 22].map(Party::new);
     let mut acts = hall.founding();
@@ -638,7 +637,7 @@ fn a_history(hall: &Hall) -> Vec<Vec<u8>> {
     let gone = vec![
         resign(hall, &three, &three.card(hall.id)),
         resign(hall, &hall.seats[4], &founder),
-        // With its council ended by what it was a member.
+        // Its admission lapsed with the council that decided it.
         resign(hall, &two, &two.card(hall.id)),
     ];
     for part in [admitted, suspended, forgotten, amended, again, twice, last, gone, waiting] {
@@ -679,7 +678,7 @@ fn who_is_refused_is_told_why_and_can_be_admitted_all_the_same() {
     assert!(federation.refusal(&applicant.id()).is_none());
 }
 
-/// What an agency signs to leave, where it is a member by this card.
+/// Returns the vote with which an agency resigns, if it is a member by this card.
 fn resign(hall: &Hall, party: &Party, card: &Card) -> Vec<u8> {
     hall.cast(party, card.resignation(), true)
 }
@@ -787,7 +786,7 @@ proptest! {
         let mut bytes = acts[which].clone();
         let at = at.index(bytes.len());
         bytes[at] ^= 1 << bit;
-        // Everything that stands before it is known: it is what it is about.
+        // Add all earlier acts first, so that the act's subject is known.
         let mut federation = Federation::chartered(hall.id);
         federation.take(&acts[..which]).unwrap();
         let before = evaluation(&federation);

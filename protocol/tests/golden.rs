@@ -43,7 +43,7 @@ fn federation() -> FederationId {
     FederationId::open("golden")
 }
 
-/// Compares `bytes` with the golden file and returns what the file holds.
+/// Compares `bytes` with the golden file, and returns the file's contents.
 fn golden(name: &str, bytes: &[u8]) -> Vec<u8> {
     let file = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join(format!("tests/golden/{name}.hex"));
     let Ok(text) = fs::read_to_string(&file) else {
@@ -84,7 +84,7 @@ fn agency() -> (Agency, Signer) {
     (agency, signer)
 }
 
-/// A description with every form of name and value there is.
+/// Returns a description with every form of name and value.
 fn description() -> Description {
     let entity = Node::Iri(DATASET.to_owned());
     let triples = [
@@ -112,7 +112,7 @@ fn description() -> Description {
     Description::new(DATASET, triples).unwrap()
 }
 
-/// A file with a table and an earlier edition.
+/// Returns a file with a table and an earlier edition.
 fn editions() -> Editions {
     let column = ColumnOutline {
         name: "Halt".to_owned(),
@@ -139,7 +139,7 @@ fn editions() -> Editions {
     Editions { dataset: EntityId::of(&agency().0.id(), DATASET), files: vec![file] }
 }
 
-/// A note with all that a note can say.
+/// Returns a note with every field set.
 fn note() -> Note {
     let text = |text: &str| vec![Text { text: text.to_owned(), language: Some("sv".to_owned()) }];
     Note {

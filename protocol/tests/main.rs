@@ -1,6 +1,6 @@
 //! Integration tests of the protocol: scenarios, seeded simulations, properties and golden bytes.
 
-#![expect(clippy::unwrap_used, reason = "what fails in a test is to end the test")]
+#![expect(clippy::unwrap_used, reason = "a failure should end the test")]
 
 mod agencies;
 #[cfg(feature = "sim")]

@@ -29,8 +29,7 @@ use serde_bytes::{ByteArray, ByteBuf};
 
 use crate::agencies::{START, Scribe, at, dataset, description, federation, withdrawal};
 
-/// Reads bytes as everything a stranger can send or a disk can hold; all that
-/// may not happen is a panic.
+/// Runs every decoder of untrusted or stored data on the bytes. None may panic.
 fn read_as_everything(bytes: &[u8]) {
     let federation = federation();
     if let Ok(record) = Record::decode(bytes.to_vec()) {
@@ -54,20 +53,20 @@ fn read_as_everything(bytes: &[u8]) {
     same_bytes(bytes, Description::decode(bytes).map(|read| read.encode()));
     same_bytes(bytes, Withdrawal::decode(bytes).map(|read| read.encode()));
     if let Ok(read) = Catalogue::decode(bytes, &federation) {
-        // What does not verify was left out.
+        // Invalid heads were dropped.
         let again = Catalogue::decode(&read.encode(), &federation);
         assert!(again.is_ok_and(|again| again == read));
     }
 }
 
-/// Whatever can be read is written as the same bytes.
+/// Asserts that a decoded value encodes to the same bytes.
 fn same_bytes(bytes: &[u8], written: Result<Vec<u8>, CodecError>) {
     if let Ok(written) = written {
         assert_eq!(written, bytes, "read from one form and written in another");
     }
 }
 
-/// Returns the record of a node with these addresses, which holds for a week.
+/// Returns a node record with these addresses, which is valid for a week.
 fn node_record(key: u8, issued_at: Timestamp, addresses: &[String]) -> NodeRecord {
     let statement = NodeStatement {
         agency: Some(Scribe::new(1).agency.id()),
@@ -147,7 +146,7 @@ fn triples() -> impl Strategy<Value = Vec<Triple>> {
     })
 }
 
-/// What an agency does in a history: publish a dataset, or withdraw it.
+/// One change in an agency's history: it publishes a dataset, or withdraws it.
 #[derive(Debug, Clone)]
 enum Deed {
     Publish(u8, u8),
@@ -163,7 +162,7 @@ impl Deed {
     }
 }
 
-/// Returns publications, each of a few deeds.
+/// Generates publications of a few changes each.
 fn history() -> impl Strategy<Value = Vec<Vec<Deed>>> {
     let deed = prop_oneof![
         3 => (0..12_u8, 0..4_u8).prop_map(|(name, title)| Deed::Publish(name, title)),
@@ -394,8 +393,8 @@ fn a_signed_object_with_any_bit_flipped_is_refused() {
     flip_every_bit(&scribe.agency.statements()[0], |bytes| Agency::open(vec![bytes]).is_err());
 }
 
-/// Returns `bytes`, which begin with an array of fewer than 24 elements, with
-/// that array in the other forms that mean the same.
+/// Returns equivalent non-canonical encodings of `bytes`, which must start with an array of fewer
+/// than 24 elements.
 fn other_forms(bytes: &[u8]) -> Vec<Vec<u8>> {
     let (&first, rest) = bytes.split_first().unwrap();
     assert!((0x80..0x98).contains(&first), "{first:02x} does not begin a short array");
@@ -412,7 +411,7 @@ fn other_forms(bytes: &[u8]) -> Vec<Vec<u8>> {
 #[test]
 fn only_the_deterministic_form_of_an_object_is_read() {
     for bytes in specimens() {
-        // What goes before the array: COSE's tag, or a message's kind.
+        // The array may be preceded by COSE's tag or a message's kind.
         let before = usize::from(bytes[0] == 0xd2 || bytes[0] < 9);
         let (before, array) = bytes.split_at(before);
         if array == [0xf6] {
@@ -433,7 +432,7 @@ fn only_the_deterministic_form_of_an_object_is_read() {
     }
 }
 
-/// Returns a `COSE_Sign1` with its payload in the other forms.
+/// Returns copies of a `COSE_Sign1` with non-canonical encodings of its payload.
 fn other_payloads(bytes: &[u8]) -> Vec<Vec<u8>> {
     type Sign1 = (ByteBuf, BTreeMap<u8, u8>, ByteBuf, ByteBuf);
     let (protected, unprotected, payload, signature): Sign1 =
@@ -463,8 +462,8 @@ fn only_the_deterministic_form_of_a_signed_payload_is_read() {
     }
 }
 
-/// A signature whose scalar has the group's order added verifies by the loose
-/// rule: the same statement by other bytes, under another id.
+/// Adding the group order to a signature's scalar passes lax verification, which would give the
+/// same statement other bytes and another id.
 #[test]
 fn a_signature_cannot_be_turned_into_another_valid_one() {
     const ORDER: [u8; 32] = [
@@ -486,7 +485,7 @@ fn a_signature_cannot_be_turned_into_another_valid_one() {
 
 #[test]
 fn the_longest_map_fits_into_a_message() {
-    // No two of these follow each other, and every gap takes two bytes.
+    // No two of these are consecutive, and every gap takes two bytes.
     let positions: Vec<Position> =
         (0..POSITIONS_PER_MAP_MAX).map(|n| at(1 + 128 * u64::try_from(n).unwrap())).collect();
     let response = Response::Map { head: vec![0; 1024], positions, more: true };

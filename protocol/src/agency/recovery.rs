@@ -19,16 +19,16 @@ pub enum RecoveryError {
     /// The agency has named no recovery keys.
     #[error("the agency cannot be recovered because it has no recovery keys")]
     NoRecoveryKeys,
-    /// A key that may not sign.
+    /// The key is not one of the agency's recovery keys.
     #[error("key {0} is not one of the agency's recovery keys")]
     NotAHolder(Box<PublicKey>),
-    /// Drafts of two recoveries.
+    /// The drafts belong to different recoveries.
     #[error("the drafts belong to different recoveries")]
     OtherDraft,
-    /// Statements that do not hold, or too few signatures.
+    /// The key statements are invalid, or there are too few signatures.
     #[error(transparent)]
     Agency(#[from] AgencyError),
-    /// A draft that cannot be read.
+    /// The draft cannot be decoded.
     #[error("cannot read the recovery draft: {0}")]
     Codec(#[from] CodecError),
 }
@@ -36,29 +36,29 @@ pub enum RecoveryError {
 /// Why keys cannot be the recovery keys of an agency.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum RecoveryKeysError {
-    /// More than an agency may name.
+    /// There are more keys than the limit.
     #[error("too many recovery keys: got {keys}, but the limit is {RECOVERY_KEYS_MAX}")]
     TooMany {
-        /// How many there are.
+        /// The number of keys.
         keys: usize,
     },
-    /// The same key twice.
+    /// A key is listed twice.
     #[error("recovery key {0} is given twice, but each key counts only once")]
     Twice(Box<PublicKey>),
-    /// One that signs for the agency now, or is about to.
+    /// A key is the agency's current or next signing key.
     #[error("{0} is the agency's own key, so a thief could use it for recovery too")]
     Own(Box<PublicKey>),
-    /// A threshold that cannot be reached, or is none.
+    /// The threshold is zero, or exceeds the number of keys.
     #[error("recovery threshold {threshold} must be between 1 and the number of keys ({keys})")]
     Threshold {
-        /// How many must agree.
+        /// The threshold.
         threshold: u8,
-        /// How many there are.
+        /// The number of keys.
         keys: usize,
     },
 }
 
-/// Who can recover an agency: so many of these keys.
+/// An agency's recovery keys, and the number of them that must sign a recovery.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct RecoveryKeys {
     threshold: u8,
@@ -66,7 +66,7 @@ pub struct RecoveryKeys {
 }
 
 impl RecoveryKeys {
-    /// Returns the keys of which `threshold` must agree, if they can.
+    /// Validates a list of recovery keys and their threshold.
     pub fn new(threshold: u8, keys: Vec<PublicKey>) -> Result<Self, RecoveryKeysError> {
         if keys.len() > RECOVERY_KEYS_MAX {
             return Err(RecoveryKeysError::TooMany { keys: keys.len() });
@@ -82,16 +82,16 @@ impl RecoveryKeys {
         Ok(Self { threshold, keys })
     }
 
-    /// Returns that nobody can recover the agency.
+    /// Returns the empty list, with which the agency cannot be recovered.
     pub fn none() -> Self {
         Self::default()
     }
 
-    /// Writes them into an agency's keys.
+    /// Sets them as the recovery keys in `keys`.
     ///
     /// # Errors
     ///
-    /// When one of them is the agency's key, or the one to come.
+    /// Fails if one of them is the agency's current or next key.
     pub fn name_in(self, keys: &mut Keys) -> Result<(), RecoveryKeysError> {
         let is_own =
             |key: &&PublicKey| **key == keys.key || key.commitment() == keys.next_key_commitment;
@@ -111,23 +111,23 @@ pub struct RecoveryDraft {
     name: String,
     keys: Keys,
     payload: Vec<u8>,
-    /// Who has signed, and the `COSE_Sign1` of each.
+    /// Each signer so far, with its `COSE_Sign1`.
     signed: Vec<(PublicKey, Vec<u8>)>,
 }
 
-/// A draft as bytes: version, the statements before it, the agency's name, what is
-/// signed, and what each signed.
+/// The encoded draft: version, preceding statements, agency name, payload, signatures.
 #[derive(Serialize, Deserialize)]
 struct DraftBytes(u8, Vec<ByteBuf>, String, ByteBuf, Vec<ByteBuf>);
 
 const DRAFT_VERSION: u8 = 2;
 
-/// The longest draft: every statement a recovery by all keys, and this one.
+/// The maximum size of a draft, in which it and every earlier statement is a recovery signed by all
+/// keys.
 const DRAFT_BYTES_MAX: usize = (STATEMENTS_MAX + 1) * RECOVERY_KEYS_MAX * STATEMENT_BYTES_MAX;
 
 impl RecoveryDraft {
-    /// Begins the recovery by which `agency`, with the statements it has made up to
-    /// then, gets new keys. `name` says to the holders whose it is.
+    /// Starts a recovery that gives `agency` new keys after its existing statements. `name`
+    /// identifies the agency to the key holders.
     pub fn begin(agency: Agency, name: String, keys: Keys) -> Result<Self, RecoveryError> {
         if agency.current().recovery_threshold == 0 {
             return Err(RecoveryError::NoRecoveryKeys);
@@ -136,7 +136,7 @@ impl RecoveryDraft {
         Ok(Self { agency, name, keys, payload, signed: Vec::new() })
     }
 
-    /// Returns the draft as bytes, to be sent to who is to sign next.
+    /// Encodes the draft, to be sent to the next signer.
     pub fn encode(&self) -> Vec<u8> {
         let statements = self.agency.statements().iter().cloned().map(ByteBuf::from).collect();
         let signed = self.signed.iter().map(|(_, part)| ByteBuf::from(part.clone())).collect();
@@ -144,7 +144,7 @@ impl RecoveryDraft {
         codec::encode(&DraftBytes(DRAFT_VERSION, statements, self.name.clone(), payload, signed))
     }
 
-    /// Reads a draft, and verifies all that is in it.
+    /// Decodes a draft, and verifies its statements and signatures.
     pub fn decode(bytes: &[u8]) -> Result<Self, RecoveryError> {
         if bytes.get(1).copied() != Some(DRAFT_VERSION) {
             return Err(CodecError::Invalid("it was created by another version of Dela").into());
@@ -166,37 +166,37 @@ impl RecoveryDraft {
         Ok(draft)
     }
 
-    /// Returns the agency as it was before.
+    /// Returns the agency before the recovery.
     pub fn agency(&self) -> &Agency {
         &self.agency
     }
 
-    /// Returns the agency's name, as who began the draft wrote it.
+    /// Returns the agency's name, as written by the draft's author.
     pub fn name(&self) -> &str {
         &self.name
     }
 
-    /// Returns the keys that the agency is to have.
+    /// Returns the agency's new keys.
     pub fn keys(&self) -> &Keys {
         &self.keys
     }
 
-    /// Returns the number that the agency's new key is to have.
+    /// Returns the index of the agency's new key.
     pub fn key_index(&self) -> u32 {
         self.agency.next_index()
     }
 
-    /// Returns how many must sign.
+    /// Returns the number of signatures required.
     pub fn needed(&self) -> usize {
         usize::from(self.agency.current().recovery_threshold)
     }
 
-    /// Returns who has signed.
+    /// Returns the keys that have signed.
     pub fn signers(&self) -> impl Iterator<Item = &PublicKey> {
         self.signed.iter().map(|(key, _)| key)
     }
 
-    /// Signs, where `key` is one of the agency's recovery keys.
+    /// Signs the draft. Fails unless `key` is one of the agency's recovery keys.
     pub fn sign(&mut self, key: &SecretKey) -> Result<(), RecoveryError> {
         let by = key.public();
         if !self.agency.current().recovery_keys.contains(&by) {
@@ -207,7 +207,7 @@ impl RecoveryDraft {
         Ok(())
     }
 
-    /// Takes over what was signed in another copy of the draft.
+    /// Merges the signatures from another copy of the draft.
     pub fn join(&mut self, other: Self) -> Result<(), RecoveryError> {
         if self.payload != other.payload || self.agency != other.agency {
             return Err(RecoveryError::OtherDraft);
@@ -218,7 +218,7 @@ impl RecoveryDraft {
         Ok(())
     }
 
-    /// Returns the agency with its new keys, if enough have signed.
+    /// Returns the agency with its new keys, if there are enough signatures.
     pub fn finish(&self) -> Result<Agency, RecoveryError> {
         let needed = self.needed();
         let parts = self.signed.iter().take(needed).map(|(_, part)| part.clone()).collect();
@@ -275,7 +275,7 @@ mod tests {
         let recovered = passed_on(&all).finish().unwrap();
         assert_eq!((recovered.id(), recovered.key_index()), (agency().id(), 1));
         assert_eq!(recovered.current(), &keys(50));
-        // The same as if all had been at one table.
+        // The result is the same as when all holders sign at once.
         let table = agency().sign_recovery(&keys(50), &[secret(101), secret(103)]);
         let mut same = agency();
         same.follow(table).unwrap();
@@ -297,7 +297,7 @@ mod tests {
         for at in 0..bytes.len() {
             let mut damaged = bytes.clone();
             damaged[at] ^= 1;
-            // The name is not signed, and nothing is decided by it.
+            // The name is not signed, and nothing depends on it.
             let read = RecoveryDraft::decode(&damaged);
             assert!(read.is_err() || read.unwrap().payload == draft.payload, "byte {at}");
         }

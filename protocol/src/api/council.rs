@@ -280,7 +280,7 @@ pub struct MotionView {
 }
 
 impl MotionView {
-    /// Returns how many votes it lacks, of the council that lacks most.
+    /// Returns the number of votes that it still needs, in the council that needs the most.
     pub fn missing(&self) -> u64 {
         let lacks = |needed: u64, votes: &[VoteView]| {
             needed.saturating_sub(u64::try_from(votes.len()).unwrap_or(u64::MAX))
@@ -493,8 +493,8 @@ pub struct Foresight {
     pub loses: Option<String>,
 }
 
-/// Returns whether somebody has typed a name, in whatever case and spacing: what clients
-/// ask for before something is done that cannot be undone.
+/// Returns whether a user has typed a name, ignoring case and spacing. Clients require this
+/// confirmation before an irreversible action.
 pub fn is_typed(name: &str, typed: &str) -> bool {
     let plain = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ").to_lowercase();
     plain(name) == plain(typed)

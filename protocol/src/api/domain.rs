@@ -28,7 +28,7 @@ pub struct DomainCheck {
 }
 
 impl DomainCheck {
-    /// Returns whether the domain has said that the agency is its own.
+    /// Returns whether the domain has confirmed that the agency is its own.
     pub fn holds(&self) -> bool {
         [&self.web, &self.dns].iter().any(|it| it.outcome == DomainOutcome::Confirmed)
     }

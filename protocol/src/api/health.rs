@@ -17,7 +17,7 @@ pub struct HealthReport {
 }
 
 impl HealthReport {
-    /// Returns the worst there is.
+    /// Returns the worst state of any part.
     pub fn worst(&self) -> HealthState {
         self.parts.iter().map(|part| part.state).max().unwrap_or(HealthState::Good)
     }
@@ -174,7 +174,7 @@ pub enum HealthPart {
 }
 
 impl HealthPart {
-    /// All there are.
+    /// All parts.
     pub const ALL: [Self; 12] = [
         Self::Service,
         Self::Clock,

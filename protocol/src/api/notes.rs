@@ -152,7 +152,7 @@ pub struct NewNote {
 }
 
 impl NewNote {
-    /// Makes a note that says nothing yet.
+    /// Creates an empty note.
     pub fn new(kind: NoteKind) -> Self {
         Self {
             kind,

@@ -100,19 +100,19 @@ pub struct IndicatorShare {
 }
 
 impl IndicatorShare {
-    /// Returns what those give at most of which the node does not know, where it knows of others.
+    /// Returns the maximum points that the untested datasets could add.
     pub fn points_untested(&self) -> f64 {
         #[expect(clippy::cast_precision_loss, reason = "counts of datasets are far below 2^52")]
         let share = self.untested as f64 / self.total.max(1) as f64;
         f64::from(self.points_max) * share
     }
 
-    /// Returns what mending all that miss it would give.
+    /// Returns the points that fixing all failing datasets would add.
     pub fn gain(&self) -> f64 {
         f64::from(self.points_max) - self.points - self.points_untested()
     }
 
-    /// Returns how many miss it.
+    /// Returns the number of datasets that fail the indicator.
     pub fn missed(&self) -> u64 {
         self.total.saturating_sub(self.met + self.untested)
     }

@@ -53,7 +53,7 @@ pub struct SpecificationSummary {
 }
 
 impl SpecificationSummary {
-    /// Makes a summary with empty texts.
+    /// Creates a summary with empty texts.
     pub const fn new(id: EntityId, agency: AgencyId, issued_at: Timestamp) -> Self {
         Self {
             id,
@@ -192,7 +192,7 @@ pub struct FileConformance {
 }
 
 impl FileConformance {
-    /// Makes the entry for a file without a usable table.
+    /// Creates the entry for a file without a usable table.
     pub const fn new(specification: EntityId, title: String) -> Self {
         Self {
             specification,

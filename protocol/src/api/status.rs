@@ -113,7 +113,7 @@ pub enum TroubleKind {
 }
 
 impl TroubleKind {
-    /// All there are.
+    /// All kinds.
     pub const ALL: [Self; 4] = [Self::Clock, Self::Disk, Self::Identity, Self::Agencies];
 
     /// Returns its name, as in JSON.

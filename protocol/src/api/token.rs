@@ -33,7 +33,7 @@ pub enum Role {
 }
 
 impl Role {
-    /// All there are, what may least first.
+    /// All roles, from least to most privileged.
     pub const ALL: [Self; 3] = [Self::Read, Self::Publish, Self::Govern];
 
     /// Returns its name in the API.

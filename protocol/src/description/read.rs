@@ -13,7 +13,8 @@ use crate::codec::{CodecError, Item, Items};
 use crate::dcat::term;
 use crate::limits::{DESCRIPTION_BYTES_MAX, IRI_BYTES_MAX, TRIPLES_MAX};
 
-/// The predicates of nearly all triples, the most frequent first. They are not copied for each.
+/// The predicates of nearly all triples, most frequent first. They are borrowed instead of
+/// allocated.
 const COMMON: &[&str] = &[
     term::RDF_TYPE,
     term::DCTERMS_TITLE,
@@ -49,26 +50,26 @@ const COMMON: &[&str] = &[
     term::VCARD_HAS_EMAIL,
 ];
 
-/// Room is made for so many properties or values before they are seen, whatever the bytes claim.
+/// The maximum number of properties or values to preallocate, whatever count the input claims.
 const BELIEVED_MAX: usize = 64;
 
 const BEYOND_LIMITS: CodecError = CodecError::Invalid("a description beyond its limits");
 
-/// A [`Node`] where it lies. These three sort as what they stand for does.
+/// A borrowed [`Node`]. Each of the three borrowed types sorts like its owned form.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum NodeRef<'a> {
     Iri(&'a str),
     Blank(u32),
 }
 
-/// An [`Object`] where it lies.
+/// A borrowed [`Object`].
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum ObjectRef<'a> {
     Node(NodeRef<'a>),
     Literal(&'a str, KindRef<'a>),
 }
 
-/// A [`LiteralKind`] where it lies.
+/// A borrowed [`LiteralKind`].
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum KindRef<'a> {
     Plain,
@@ -76,14 +77,15 @@ pub(super) enum KindRef<'a> {
     Typed(&'a str),
 }
 
-/// What a walk meets; subjects and predicates with how many properties or values are said to follow.
+/// A parser event. Subjects and predicates include the claimed number of properties or values.
 pub(super) enum Step<'a> {
     Subject(NodeRef<'a>, usize),
     Predicate(&'a str, usize),
     Object(ObjectRef<'a>),
 }
 
-/// Tells of all that a description has, and returns the IRI of its entity.
+/// Validates a description, passes each of its parts to a callback, and returns the IRI of its
+/// entity.
 pub(super) fn walk<'a>(
     bytes: &'a [u8],
     mut meet: impl FnMut(Step<'a>),
@@ -122,7 +124,7 @@ pub(super) fn walk<'a>(
     Ok(iri)
 }
 
-/// Goes on to `next`, which must come after the last.
+/// Checks that `next` sorts after `last`, and replaces `last` with it.
 fn ascend<T: Ord + Copy>(last: &mut Option<T>, next: T) -> Result<(), CodecError> {
     if last.replace(next) < Some(next) { Ok(()) } else { Err(CodecError::NotDeterministic) }
 }
@@ -233,7 +235,7 @@ mod tests {
         }
     }
 
-    /// Reads with the CBOR crate, and by the words of the invariant.
+    /// Decodes with the CBOR crate, following the module's invariant literally.
     fn by_definition(bytes: &[u8]) -> Option<Description> {
         let graph: Graph = codec::decode(bytes, DESCRIPTION_BYTES_MAX).ok()?;
         let (Said::Iri(entity), _) = graph.first()? else { return None };
@@ -252,7 +254,7 @@ mod tests {
         Description::new(entity, triples).ok().filter(|made| made.encode() == bytes)
     }
 
-    /// Returns whether bytes are a description, on which all three ways to read must agree.
+    /// Returns whether the bytes are a description, and asserts that all three decoders agree.
     fn is_accepted(bytes: &[u8]) -> bool {
         let expected = by_definition(bytes);
         assert_eq!(Description::decode(bytes).ok(), expected, "{bytes:02x?}");

@@ -9,11 +9,11 @@ use super::decision::{Motion, Vote};
 use crate::codec::CodecError;
 use crate::id::{FederationId, MotionId, hash};
 
-/// One act of a council, as nodes pass it on.
+/// One act of a council, as nodes forward it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[expect(clippy::large_enum_variant, reason = "few of them are in memory at a time")]
 pub enum Act {
-    /// The first charter; later ones come in the motion that proposes them.
+    /// The first charter. Later ones are part of the motion that proposes them.
     Charter(Charter),
     /// A motion.
     Motion(Motion),
@@ -21,13 +21,12 @@ pub enum Act {
     Vote(Vote),
 }
 
-/// The first bytes of the name of an act: enough to say which one has, and so
-/// many that a dishonest seat cannot find two motions with the same.
+/// A truncated hash that identifies an act. It is long enough that a dishonest seat cannot find two
+/// motions with the same key.
 pub type ActKey = [u8; 16];
 
 impl Act {
-    /// Returns the bytes to send and keep: one that says which kind it is, and
-    /// those of the act.
+    /// Returns the encoding for sending and storing: one byte for the kind, then the act's bytes.
     pub fn encode(&self) -> Vec<u8> {
         let (kind, bytes) = match self {
             Self::Charter(charter) => (1, charter.bytes()),
@@ -37,12 +36,12 @@ impl Act {
         [&[kind], bytes].concat()
     }
 
-    /// Reads an act, and verifies the signature if it has one.
+    /// Decodes an act, and verifies its signature if it has one.
     ///
     /// # Errors
     ///
-    /// When it is none. One of a kind that only a later version knows is
-    /// [`FederationError::Later`], which is nobody's fault.
+    /// Fails if the act is invalid. A kind that only a later version knows gives
+    /// [`FederationError::Later`], which is not the sender's fault.
     pub fn decode(bytes: &[u8], federation: &FederationId) -> Result<Self, FederationError> {
         let (kind, rest) = bytes.split_first().ok_or(CodecError::Malformed { offset: 0 })?;
         let rest = rest.to_vec();
@@ -54,8 +53,8 @@ impl Act {
         })
     }
 
-    /// Returns what names it among all acts: of a vote it is what it says and
-    /// who says it, so that nobody can vote twice in two ways.
+    /// Returns the act's key. A vote's key depends only on its motion, voter and direction, so a
+    /// seat cannot create many distinct copies of one vote.
     pub fn key(&self) -> ActKey {
         match self {
             Self::Charter(charter) => shortened(charter.id().as_bytes()),

@@ -19,37 +19,37 @@ use crate::time::Timestamp;
 #[doc(hidden)]
 pub use crate::deprecated::card::*;
 
-/// Why a card was refused.
+/// Why a card was rejected.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum CardError {
-    /// Bytes that are not a card.
+    /// The bytes cannot be decoded as a card.
     #[error("a card that cannot be read: {0}")]
     Codec(#[from] CodecError),
-    /// The agency's statements do not hold.
+    /// The agency's key statements are invalid.
     #[error("a card with {0}")]
     Agency(#[from] AgencyError),
-    /// Not signed by the agency's key.
+    /// The card is not signed by the agency's key.
     #[error("a card whose {0}")]
     Signature(#[from] KeyError),
 }
 
-/// What a card says.
+/// The content of a card.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CardStatement {
-    /// The federation it applies to; [`FederationId::ANY`] in a card for
-    /// founding one.
+    /// The federation that the agency applies to, or [`FederationId::ANY`] in a card for founding
+    /// one.
     pub federation: FederationId,
     /// The name of the agency.
     pub name: String,
-    /// Its organisation number, as it writes it; may be empty. It is shown, and
-    /// checked for its form only ([`organisation_number`]).
+    /// Its organisation number as written, which may be empty. It is displayed, and only its format
+    /// is checked ([`organisation_number`]).
     pub organisation_number: String,
-    /// The domain it says is its own, `exempelby.se`; may be empty. Whether it
-    /// is can be checked on the web, and nothing in replication asks for it.
+    /// The domain that it claims, such as `exempelby.se`, which may be empty. The claim can be
+    /// verified on the web. Replication does not depend on it.
     pub domain: String,
-    /// The key it would vote with, had it a seat on the council.
+    /// The key with which it votes if it has a seat on the council.
     pub council_key: PublicKey,
-    /// When it says it signed.
+    /// The signing time, according to the agency.
     pub issued_at: Timestamp,
 }
 
@@ -62,20 +62,20 @@ pub struct Card {
     resignation: MotionId,
 }
 
-/// The payload on the wire: version, federation, the agency's statements, name,
-/// organisation number, domain, council key, time.
+/// The wire format: version, federation, key statements, name, organisation number, domain, council
+/// key, time.
 #[derive(Serialize, Deserialize)]
 struct Payload(u8, FederationId, Vec<ByteBuf>, String, String, String, PublicKey, Timestamp);
 
 const VERSION: u8 = 1;
 
 impl Card {
-    /// Signs a card with the agency's present key.
+    /// Signs a card with the agency's current key.
     ///
     /// # Errors
     ///
-    /// When nobody would read it: a text is empty or too long, or the key is not
-    /// the agency's.
+    /// Fails if the card would be invalid, for example because the name is empty, a text is too
+    /// long, or the key is not the agency's.
     pub fn sign(
         agency: &Agency,
         key: &SecretKey,
@@ -98,7 +98,7 @@ impl Card {
         Self::decode(cose::sign(key, Domain::Card, &FederationId::ANY, &payload))
     }
 
-    /// Reads a card and verifies it: it stands for itself.
+    /// Decodes and verifies a card, which contains the key statements needed for that.
     pub fn decode(bytes: Vec<u8>) -> Result<Self, CardError> {
         let opened = cose::open(&bytes, CARD_BYTES_MAX)?;
         let payload: Payload = codec::decode(&opened.payload, CARD_BYTES_MAX)?;
@@ -143,7 +143,7 @@ impl Card {
         &self.bytes
     }
 
-    /// Returns whose card it is.
+    /// Returns the id of the card's agency.
     pub fn id(&self) -> AgencyId {
         self.agency.id()
     }
@@ -153,22 +153,22 @@ impl Card {
         &self.agency
     }
 
-    /// Returns what it says.
+    /// Returns the card's content.
     pub fn statement(&self) -> &CardStatement {
         &self.statement
     }
 
-    /// Returns what its agency votes for to take it back.
+    /// Returns the id that the agency votes for to retract this card.
     pub fn resignation(&self) -> MotionId {
         self.resignation
     }
 }
 
-/// Returns the ten digits of a Swedish organisation number: `212000-0142` with or
-/// without the hyphen, of which the third is at least 2, with the check digit of Luhn's
-/// formula (lag 1974:174; Skatteverket, SKV 709).
+/// Validates a Swedish organisation number, such as `212000-0142` with or without the hyphen, and
+/// returns its ten digits. The third digit must be at least 2, and the last is a Luhn check digit
+/// (lag 1974:174; Skatteverket, SKV 709).
 ///
-/// What has a lower third digit is the number of a person, and nobody's to publish.
+/// A lower third digit indicates a personal identity number, which must not be published.
 pub fn organisation_number(text: &str) -> Option<String> {
     let bare = match text.split_once('-') {
         Some((six, four)) if six.len() == 6 && four.len() == 4 => format!("{six}{four}"),

@@ -14,42 +14,44 @@ use crate::key::KeyError;
 use crate::limits::{CERTIFICATE_BYTES_MAX, CERTIFICATE_LIFETIME, CLOCK_SKEW_MAX};
 use crate::time::Timestamp;
 
-/// Why a certificate was refused.
+/// Why a certificate was rejected.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum CertificateError {
-    /// Bytes that are not a certificate.
+    /// The bytes cannot be decoded as a certificate.
     #[error("a certificate that cannot be read: {0}")]
     Codec(#[from] CodecError),
-    /// Made for another node than the one that shows it, or by another agency.
+    /// It was issued for another node than the one that presents it, or by another agency.
     #[error("a certificate for another node or of another agency")]
     Another,
-    /// Ended, or not begun.
+    /// It has expired or is not yet valid.
     #[error("a certificate that holds from {from} to {until}, and not now")]
     NotNow {
         /// When it was signed.
         from: Timestamp,
-        /// When it ends.
+        /// When it expires.
         until: Timestamp,
     },
-    /// Not signed by the agency's present key.
+    /// It is not signed by the agency's current key.
     #[error("a certificate whose {0}")]
     Signature(#[from] KeyError),
 }
 
-/// The payload on the wire: version, agency, node, times.
+/// The wire format: version, agency, node, start and end of validity.
 #[derive(Serialize, Deserialize)]
 struct Payload(u8, AgencyId, NodeId, Timestamp, Timestamp);
 
 const VERSION: u8 = 1;
 
-/// Signs that `node` belongs to the agency, from `now` on for some days.
+/// Signs a certificate that `node` belongs to the agency, valid for [`CERTIFICATE_LIFETIME`] from
+/// `now`.
 pub fn sign(signer: &Signer, federation: &FederationId, node: NodeId, now: Timestamp) -> Vec<u8> {
     let until = now.after(CERTIFICATE_LIFETIME);
     let payload = codec::encode(&Payload(VERSION, signer.agency, node, now, until));
     cose::sign(&signer.key, Domain::Certificate, federation, &payload)
 }
 
-/// Checks that `agency` says with its present key that `node` is its own.
+/// Checks that the certificate is for `node`, is signed with `agency`'s current key, and is valid
+/// at `now`.
 pub fn verify(
     bytes: &[u8],
     agency: &Agency,

@@ -21,16 +21,17 @@ use crate::limits::{
 };
 use crate::time::Timestamp;
 
-/// Why a charter was refused.
+/// Why a charter was rejected.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum CharterError {
-    /// Bytes that are not a charter.
+    /// The bytes cannot be decoded as a charter.
     #[error("a charter that cannot be read: {0}")]
     Codec(#[from] CodecError),
-    /// A council that cannot decide, or could decide two things at once.
+    /// The charter breaks a rule, for example because its council could decide nothing, or two
+    /// conflicting things.
     #[error("a charter that {0}")]
     Unsound(&'static str),
-    /// One of the founders' cards.
+    /// A founder's card is invalid.
     #[error("a founder with {0}")]
     Founder(#[from] CardError),
 }
@@ -42,7 +43,7 @@ pub struct Seat {
     pub agency: AgencyId,
     /// The key that votes for it.
     pub key: PublicKey,
-    /// The agency's name, for people.
+    /// The agency's display name.
     pub name: String,
 }
 
@@ -54,20 +55,20 @@ impl Seat {
     }
 }
 
-/// How many seats it takes to decide.
+/// The number of seats needed to pass each kind of motion.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Thresholds {
-    /// To admit a member, or to change what it may publish.
+    /// To admit a member or change its quota.
     pub admit: u16,
     /// To suspend or revoke a member.
     pub revoke: u16,
-    /// To change the charter: of the old council, and of the new one.
+    /// To amend the charter. This applies to both the old council and the new one.
     pub amend: u16,
 }
 
 impl Thresholds {
-    /// Returns the usual ones for a council of so many seats: more than half to
-    /// admit, two thirds to revoke and to amend.
+    /// Returns the default thresholds for a council of this size: a majority to admit, and two
+    /// thirds to revoke or amend.
     pub fn usual(seats: usize) -> Self {
         let seats = u16::try_from(seats).unwrap_or(u16::MAX);
         let most = (seats.saturating_mul(2)).div_ceil(3).max(seats / 2 + 1);
@@ -75,47 +76,45 @@ impl Thresholds {
     }
 }
 
-/// What nodes that belong to no member get.
+/// The access granted to nodes that belong to no member.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Guests {
-    /// Nothing but what it takes to apply: the charter, the council's decisions,
-    /// and a place to leave an application.
+    /// They can only read the charter and the council's decisions, and submit an application.
     Apply,
-    /// All records too.
+    /// They can also read all records.
     Read,
 }
 
-/// What a charter says.
+/// The content of a charter.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CharterStatement {
     /// The name of the federation.
     pub name: String,
-    /// What it is for, or the address of a page that says so.
+    /// Its purpose, or the URL of a page that describes it.
     pub purpose: String,
-    /// Counted from 1.
+    /// The charter's number in the chain, counted from 1.
     pub number: u32,
-    /// The charter before it; `None` in the first.
+    /// The previous charter, or `None` in the first.
     pub previous: Option<CharterId>,
     /// The council.
     pub seats: Vec<Seat>,
-    /// How many of it decide.
+    /// The number of seats needed for each kind of decision.
     pub thresholds: Thresholds,
-    /// The most records of a member whose quota the council did not set.
+    /// The default quota of records for a member.
     pub records_max: u64,
-    /// What strangers get.
+    /// The access granted to guests.
     pub guests: Guests,
-    /// The cards of the members that founded the federation, in the first
-    /// charter; none in later ones.
+    /// The founders' cards. Only the first charter has any.
     pub founders: Vec<Card>,
-    /// The decisions of the council before it that go on to hold.
+    /// The previous council's decisions that stay in force.
     pub carried: Vec<MotionId>,
-    /// When it is to be renewed: nobody is stopped after that, but all are told.
+    /// When the charter should be renewed. After that time nodes warn, but nothing stops working.
     pub review_by: Timestamp,
     /// When it was written.
     pub issued_at: Timestamp,
 }
 
-/// A charter. Its form was checked; whether it takes effect is a matter of votes.
+/// A well-formed charter. Votes determine whether it takes effect.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Charter {
     bytes: Vec<u8>,
@@ -123,8 +122,8 @@ pub struct Charter {
     statement: CharterStatement,
 }
 
-/// The bytes: version, name, purpose, number, previous charter, seats,
-/// thresholds, records, guests, founders, carried, times.
+/// The wire format: version, name, purpose, number, previous charter, seats, thresholds, quota,
+/// guests, founders, carried decisions, times.
 #[derive(Serialize, Deserialize)]
 struct Payload(
     u8,
@@ -144,11 +143,11 @@ struct Payload(
 const VERSION: u8 = 1;
 
 impl Charter {
-    /// Writes a charter.
+    /// Encodes a charter.
     ///
     /// # Errors
     ///
-    /// When nobody would read it: see [`decode`](Self::decode).
+    /// Fails if [`decode`](Self::decode) would reject it.
     pub fn write(statement: &CharterStatement) -> Result<Self, CharterError> {
         let seat = |seat: &Seat| (seat.agency, seat.key, seat.name.clone());
         let founders = statement.founders.iter().map(|card| ByteBuf::from(card.bytes())).collect();
@@ -170,13 +169,12 @@ impl Charter {
         Self::decode(codec::encode(&payload))
     }
 
-    /// Reads a charter.
+    /// Decodes and validates a charter.
     ///
     /// # Errors
     ///
-    /// When its form is another, or its council could not decide: no seats, one
-    /// key in two of them, a threshold that nobody reaches, or one so low that
-    /// two charters could reach it.
+    /// Fails if it is malformed or its council is unworkable: it has no seats, two seats with one
+    /// key, an unreachable threshold, or one so low that two rival charters could pass.
     pub fn decode(bytes: Vec<u8>) -> Result<Self, CharterError> {
         let payload: Payload = codec::decode(&bytes, CHARTER_BYTES_MAX)?;
         let Payload(
@@ -236,17 +234,17 @@ impl Charter {
         self.id
     }
 
-    /// Returns the federation whose first charter this is or would be.
+    /// Returns the id of the federation that has, or would have, this as its first charter.
     pub fn federation(&self) -> FederationId {
         FederationId::of_charter(&self.bytes)
     }
 
-    /// Returns what it says.
+    /// Returns the charter's content.
     pub fn statement(&self) -> &CharterStatement {
         &self.statement
     }
 
-    /// Returns the seat that a key votes for.
+    /// Returns the seat that votes with this key.
     pub fn seat(&self, key: &PublicKey) -> Option<&Seat> {
         self.statement.seats.iter().find(|seat| seat.key == *key)
     }

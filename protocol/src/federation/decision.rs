@@ -20,25 +20,25 @@ use crate::key::{KeyError, PublicKey, SecretKey};
 use crate::limits::{MOTION_BYTES_MAX, REASON_BYTES_MAX, RECORDS_PER_AGENCY_MAX, VOTE_BYTES_MAX};
 use crate::time::Timestamp;
 
-/// Why a motion or a vote was refused.
+/// Why a motion or a vote was rejected.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum DecisionError {
-    /// Bytes of another form.
+    /// The bytes cannot be decoded.
     #[error("a motion or vote that cannot be read: {0}")]
     Codec(#[from] CodecError),
-    /// A card in it.
+    /// The card in the motion is invalid.
     #[error("a motion to admit by {0}")]
     Card(#[from] CardError),
-    /// A charter in it.
+    /// The charter in the motion is invalid.
     #[error("a motion for {0}")]
     Charter(#[from] CharterError),
-    /// A head in it.
+    /// The head in the motion is invalid.
     #[error("a motion that pins {0}")]
     Head(#[from] HeadError),
-    /// Signed, and about something that only a later version can decide.
+    /// The motion is validly signed, but of a kind that only a later version knows.
     #[error("a motion of a kind that only a later version knows")]
     Later,
-    /// Not signed by the key it names, in this federation.
+    /// It is not signed for this federation by the key that it names.
     #[error("a motion or vote whose {0}")]
     Signature(#[from] KeyError),
 }
@@ -57,54 +57,55 @@ pub enum Disposition {
     Purge,
 }
 
-/// What a motion is about.
+/// The decision that a motion proposes.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[expect(clippy::large_enum_variant, reason = "few of them are in memory at a time")]
 pub enum Decision {
-    /// An agency becomes a member, or one again.
+    /// Admits or readmits an agency.
     Admit {
-        /// Who it is.
+        /// The agency's card.
         card: Card,
-        /// Counted from 1; of what is decided about a member the highest counts.
+        /// The generation, counted from 1. Of the decisions about a member, those of the highest
+        /// generation prevail.
         generation: u32,
     },
-    /// A member's node is not listened to for now.
+    /// Suspends a member, so that nothing new is accepted from it.
     Suspend {
         /// The member.
         agency: AgencyId,
         /// The generation that this ends or interrupts.
         generation: u32,
     },
-    /// A member is one no longer.
+    /// Revokes a membership.
     Revoke {
         /// The member.
         agency: AgencyId,
         /// The generation that this ends or interrupts.
         generation: u32,
-        /// What becomes of its records.
+        /// How its records are treated.
         disposition: Disposition,
-        /// The last head that is believed, where its records are kept.
+        /// The last valid head, if its records are kept.
         last_head: Option<Head>,
-        /// The member that goes on with its work.
+        /// The member that takes over its work.
         successor: Option<AgencyId>,
     },
-    /// A member may publish so many records.
+    /// Sets a member's quota of records.
     Quota {
         /// The member.
         agency: AgencyId,
-        /// The generation it counts in.
+        /// The generation to which the quota applies.
         generation: u32,
-        /// Of several quotas in one generation that with the highest counts.
+        /// Orders the quotas within a generation. The highest prevails.
         serial: u32,
-        /// The most records.
+        /// The maximum number of records.
         records_max: u64,
     },
-    /// The federation has another charter.
+    /// Replaces the charter.
     Amend(Charter),
 }
 
 impl Decision {
-    /// Returns whom it is about.
+    /// Returns the agency that the decision concerns, or `None` for an amendment.
     pub fn agency(&self) -> Option<AgencyId> {
         match self {
             Self::Admit { card, .. } => Some(card.id()),
@@ -115,7 +116,7 @@ impl Decision {
         }
     }
 
-    /// Returns how many seats of a council it takes.
+    /// Returns the number of seats of `council` that must be in favour.
     pub fn threshold(&self, council: &Charter) -> usize {
         let thresholds = council.statement().thresholds;
         usize::from(match self {
@@ -126,20 +127,20 @@ impl Decision {
     }
 }
 
-/// What a seat of the council proposes.
+/// The content of a motion.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct MotionStatement {
-    /// The charter whose council is to decide.
+    /// The charter whose council decides.
     pub charter: CharterId,
-    /// What is to be decided.
+    /// The proposed decision.
     pub decision: Decision,
-    /// Why, for people; may be empty.
+    /// A human-readable reason, which may be empty.
     pub reason: String,
     /// When it was moved.
     pub issued_at: Timestamp,
 }
 
-/// A signed motion: who moves it has voted for it.
+/// A signed motion. It counts as its mover's vote in favour.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Motion {
     bytes: Vec<u8>,
@@ -148,8 +149,8 @@ pub struct Motion {
     statement: MotionStatement,
 }
 
-/// The payload of a motion: version, charter, mover, kind, agency, generation,
-/// three numbers and what else the kind needs, reason, time.
+/// The wire format of a motion: version, charter, mover, kind, agency, generation, the fields that
+/// depend on the kind, reason, time.
 #[derive(Serialize, Deserialize)]
 struct MotionPayload(
     u8,
@@ -165,14 +166,14 @@ struct MotionPayload(
     Timestamp,
 );
 
-/// The payload of a vote: version, motion, voter, for or against, time.
+/// The wire format of a vote: version, motion, voter, for or against, time.
 #[derive(Serialize, Deserialize)]
 struct VotePayload(u8, MotionId, PublicKey, bool, Timestamp);
 
 const VERSION: u8 = 1;
 
 impl Motion {
-    /// Returns the card of who is to be admitted, where it is about that.
+    /// Returns the applicant's card, if this is a motion to admit.
     pub fn admitted(&self) -> Option<&Card> {
         let Decision::Admit { card, .. } = &self.statement().decision else { return None };
         Some(card)
@@ -182,7 +183,7 @@ impl Motion {
     ///
     /// # Errors
     ///
-    /// When nobody would read it: a reason that is too long, say.
+    /// Fails if the motion would be invalid, for example because the reason is too long.
     pub fn sign(
         key: &SecretKey,
         federation: &FederationId,
@@ -214,7 +215,7 @@ impl Motion {
             statement.charter,
             key.public(),
             kind,
-            // A card says itself whose it is.
+            // A card already identifies its agency.
             decision.agency().filter(|_| kind != 1),
             generation,
             numbers,
@@ -227,7 +228,7 @@ impl Motion {
         Self::decode(bytes, federation)
     }
 
-    /// Reads a motion and verifies its signature.
+    /// Decodes a motion and verifies its signature.
     pub fn decode(bytes: Vec<u8>, federation: &FederationId) -> Result<Self, DecisionError> {
         let opened = cose::open(&bytes, MOTION_BYTES_MAX)?;
         let payload: MotionPayload = codec::decode(&opened.payload, MOTION_BYTES_MAX)?;
@@ -274,7 +275,7 @@ impl Motion {
         &self.mover
     }
 
-    /// Returns what it says.
+    /// Returns the motion's content.
     pub fn statement(&self) -> &MotionStatement {
         &self.statement
     }
@@ -352,8 +353,8 @@ pub struct Vote {
 }
 
 impl Vote {
-    /// Signs a vote for or against a motion, for a first charter, or by which an agency
-    /// resigns ([`Card::resignation`]).
+    /// Signs a vote on a motion, on a first charter, or on an agency's own resignation
+    /// ([`Card::resignation`]).
     pub fn sign(
         key: &SecretKey,
         federation: &FederationId,
@@ -367,7 +368,7 @@ impl Vote {
         Self { bytes, motion, voter, is_for, issued_at }
     }
 
-    /// Reads a vote and verifies its signature.
+    /// Decodes a vote and verifies its signature.
     pub fn decode(bytes: Vec<u8>, federation: &FederationId) -> Result<Self, DecisionError> {
         let opened = cose::open(&bytes, VOTE_BYTES_MAX)?;
         let VotePayload(version, motion, voter, is_for, issued_at) =
@@ -384,7 +385,7 @@ impl Vote {
         &self.bytes
     }
 
-    /// Returns what it is about.
+    /// Returns the id of the motion that it is on.
     pub fn motion(&self) -> MotionId {
         self.motion
     }
@@ -394,12 +395,12 @@ impl Vote {
         &self.voter
     }
 
-    /// Returns whether it is for it.
+    /// Returns whether the vote is in favour.
     pub fn is_for(&self) -> bool {
         self.is_for
     }
 
-    /// Returns when it was cast, as the voter says.
+    /// Returns when it was cast, according to the voter.
     pub fn issued_at(&self) -> Timestamp {
         self.issued_at
     }

@@ -9,12 +9,12 @@ use super::{Act, Federation, founding};
 use crate::id::{Digest, MotionId, hash};
 
 impl Federation {
-    /// Returns all acts, each after what it is about.
+    /// Returns all acts, each after the acts that it refers to.
     pub fn acts(&self) -> Vec<Act> {
         self.acts_named(|_| true)
     }
 
-    /// Returns the acts whose names are wanted, each after what it is about.
+    /// Returns the acts whose keys satisfy `wanted`, each after the acts that it refers to.
     pub fn acts_named(&self, wanted: impl Fn(&ActKey) -> bool) -> Vec<Act> {
         let Some(first) = &self.first else { return Vec::new() };
         let mut acts = Vec::new();
@@ -36,16 +36,15 @@ impl Federation {
         acts
     }
 
-    /// Returns all that is voted on, with its motion where it has one: first the charter,
-    /// then what has an effect. A list that is cut somewhere must not leave out what has
-    /// passed for what somebody moves without end.
+    /// Returns every subject of a vote, with its motion if it has one: the first charter, then
+    /// those with an effect, then the pending ones. A flood of pending motions therefore cannot
+    /// push passed ones out of a truncated list.
     fn subjects(&self, founding: MotionId) -> impl Iterator<Item = (MotionId, Option<&Motion>)> {
-        // By the amendments the charters follow one another; the rest may need
-        // them.
+        // Amendments come first and in order, because other motions refer to their charters.
         let amendments = self.amendments.iter().filter_map(|id| self.motions.get(id));
         let rest = self.motions.values().filter(|one| !self.amendments.contains(&one.id()));
         let (passed, waiting): (Vec<_>, Vec<_>) = rest.partition(|one| self.has_passed(one));
-        // Votes on what nobody moved are of agencies that resign.
+        // Votes without a motion are resignations.
         let is_resignation = move |id: &MotionId| *id != founding && !self.motions.contains_key(id);
         let resignations = self.votes.keys().copied().filter(is_resignation);
         core::iter::once((founding, None))
@@ -54,7 +53,7 @@ impl Federation {
             .chain(waiting.into_iter().map(moved))
     }
 
-    /// Returns the names of all acts, in the order of [`Self::acts`].
+    /// Returns the keys of all acts, in the order of [`Self::acts`].
     pub fn keys(&self) -> Vec<ActKey> {
         let Some(first) = &self.first else { return Vec::new() };
         let mut keys = vec![shortened(first.id().as_bytes())];

@@ -11,7 +11,7 @@ use super::decision::{Decision, Disposition, Motion};
 use super::{Member, Standing};
 use crate::id::{AgencyId, MotionId};
 
-/// How hard a decision is on a member. Of two in one generation the harder counts.
+/// The severity of a decision against a member. Within a generation, the more severe one prevails.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Severity {
     Suspended,
@@ -20,16 +20,16 @@ enum Severity {
     RecordsDeleted,
 }
 
-/// What makes one decision against a member go before another.
+/// The sort key that determines which decision against a member prevails.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Precedence {
     generation: u32,
     severity: Severity,
-    /// Between equals it must be the same one everywhere.
+    /// The tie-breaker, so that all nodes choose the same decision.
     motion: MotionId,
 }
 
-/// How much an agency may publish, by the newest decision about that.
+/// An agency's quota, according to the newest decision on it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Quota {
     serial: u32,
@@ -37,24 +37,24 @@ struct Quota {
     motion: MotionId,
 }
 
-/// Decisions about one agency that are in force, each the last of its kind.
+/// The prevailing decision of each kind about one agency.
 #[derive(Debug, Default)]
 pub(super) struct Prevailing<'a> {
-    /// As whom it was admitted; `None` if it never was.
+    /// The card with which it was admitted, or `None` if it never was.
     card: Option<&'a Card>,
-    /// How often it was admitted.
+    /// The number of times it has been admitted.
     generation: u32,
-    /// The decision that did; `None` for a founder.
+    /// The motion that admitted it, or `None` for a founder.
     admission: Option<MotionId>,
-    /// What has suspended or revoked it since.
+    /// The suspension or revocation since then, if any.
     ending: Option<(Precedence, &'a Motion)>,
     quota: Option<Quota>,
-    /// Whether it took back the card by which it was admitted last.
+    /// Whether it has retracted the card with which it was last admitted.
     has_resigned: bool,
 }
 
-/// Returns what prevails for each agency that decisions are about, of those in force;
-/// `resigned` tells whether an agency took back a card.
+/// Returns the prevailing decisions for each agency, out of those in force. `resigned` returns
+/// whether a card has been retracted.
 pub(super) fn prevailing<'a>(
     founders: &'a [Card],
     in_force: &[&'a Motion],
@@ -63,7 +63,7 @@ pub(super) fn prevailing<'a>(
     let founded =
         |card: &'a Card| (card.id(), Prevailing { card: Some(card), ..Prevailing::default() });
     let mut agencies: BTreeMap<AgencyId, Prevailing<'_>> = founders.iter().map(founded).collect();
-    // Admissions first: what else was decided is about one of them.
+    // Apply admissions first, because every other decision refers to one.
     for motion in in_force {
         if let Decision::Admit { card, generation } = &motion.statement().decision {
             agencies.entry(card.id()).or_default().admit(card, *generation, motion.id());
@@ -87,7 +87,7 @@ impl<'a> Prevailing<'a> {
         }
     }
 
-    /// Weighs a decision about who was admitted, in whatever order they come.
+    /// Applies a suspension, revocation or quota. The order of the calls does not matter.
     fn weigh(&mut self, motion: &'a Motion) {
         match &motion.statement().decision {
             Decision::Suspend { generation, .. } => {
@@ -120,7 +120,7 @@ impl<'a> Prevailing<'a> {
         }
     }
 
-    /// Returns the decisions that make the agency what it is; none of one that was never
+    /// Returns the decisions that determine the agency's membership, or none if it was never
     /// admitted.
     pub(super) fn decisions(&self) -> impl Iterator<Item = MotionId> {
         let ending = self.ending.map(|(_, motion)| motion.id());
@@ -129,12 +129,12 @@ impl<'a> Prevailing<'a> {
         all.into_iter().flatten().filter(|_| self.card.is_some())
     }
 
-    /// Returns the member that it is or was, where all may publish `records_max`
-    /// records of whom nothing else was decided; `None` if it was never admitted.
+    /// Returns the agency's current or former membership, or `None` if it was never admitted.
+    /// `records_max` is the default quota.
     pub(super) fn member(&self, records_max: u64) -> Option<Member> {
         let decided = self.ending.map_or(Standing::Member, |(_, motion)| standing(motion));
-        // What the council has said of the records of who was put out stays: whoever finds
-        // the keys of an agency that is no more must not undo it.
+        // A revocation outranks a resignation, so that someone who finds a dissolved agency's keys
+        // cannot undo the council's decision about its records.
         let (standing, by) = match (decided, self.has_resigned) {
             (Standing::Member | Standing::Suspended, true) => (Standing::Resigned, None),
             (decided, _) => {

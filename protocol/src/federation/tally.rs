@@ -6,15 +6,14 @@ use super::{Federation, Standing, founding, proposed};
 use crate::id::MotionId;
 use crate::time::Timestamp;
 
-/// What has become of a motion.
+/// The status of a motion.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Progress {
-    /// It waits for votes.
+    /// It is waiting for votes.
     Open,
-    /// It has the votes it takes, and holds.
+    /// It has the votes it needs, and is in force.
     Passed,
-    /// So many are against it that it cannot pass any more, unless they vote
-    /// again.
+    /// So many seats are against it that it cannot pass, unless they vote again in favour.
     Refused,
 }
 
@@ -25,45 +24,44 @@ pub struct MotionState<'a> {
     pub motion: &'a Motion,
     /// The charter whose council decides.
     pub council: &'a Charter,
-    /// What has become of it.
+    /// The motion's status.
     pub progress: Progress,
-    /// How many seats must be for it.
+    /// The number of seats that must be in favour.
     pub needed: usize,
-    /// Where another council must agree as well, how many of its seats.
+    /// For an amendment, the number of seats of the next council that must be in favour.
     pub needed_of_next: Option<usize>,
-    /// The seats for it, with when they voted.
+    /// The seats in favour, with the times of their votes.
     pub seats_for: Vec<(&'a Seat, Timestamp)>,
-    /// The seats of the next council for it.
+    /// The seats of the next council in favour.
     pub next_for: Vec<(&'a Seat, Timestamp)>,
-    /// The seats against it.
+    /// The seats against.
     pub seats_against: Vec<(&'a Seat, Timestamp)>,
-    /// While it waits for votes, the seats that have cast none, of each council whose
-    /// votes it lacks.
+    /// While the motion is open, the seats that have not voted, in each council whose approval is
+    /// missing.
     pub awaited: Vec<&'a Seat>,
 }
 
 impl Federation {
-    /// Returns all motions that are known and can still have an effect, in the
-    /// order in which their movers say they moved them.
+    /// Returns all known motions that can still have an effect, ordered by their stated time.
     pub fn motions(&self) -> Vec<MotionState<'_>> {
         let mut motions: Vec<&Motion> = self.motions.values().collect();
         motions.sort_by_key(|motion| (motion.statement().issued_at, motion.id()));
         motions.into_iter().filter_map(|motion| self.state(motion)).collect()
     }
 
-    /// Returns how one motion stands.
+    /// Returns the tally of one motion.
     pub fn motion(&self, id: &MotionId) -> Option<MotionState<'_>> {
         self.motions.get(id).and_then(|motion| self.state(motion))
     }
 
-    /// Returns the votes that founded the federation, with whose they are.
+    /// Returns the votes that founded the federation, each with its seat.
     pub fn founding_votes(&self) -> Vec<(&Seat, &Vote)> {
         let Some(first) = &self.first else { return Vec::new() };
         let votes = self.votes.get(&founding(first)).into_iter().flat_map(|votes| votes.values());
         votes.filter_map(|vote| Some((first.seat(vote.voter())?, vote))).collect()
     }
 
-    /// Returns the first charter, also while it lacks votes.
+    /// Returns the first charter, even if it still lacks votes.
     pub fn first_charter(&self) -> Option<&Charter> {
         self.first.as_ref()
     }
@@ -103,8 +101,8 @@ impl Federation {
         })
     }
 
-    /// Returns the seats that have not voted on a motion, of those of these councils
-    /// that lack votes for it. Nobody waits for an agency that has left.
+    /// Returns the seats that have not voted on a motion, in the councils that have not yet
+    /// approved it. Agencies that have resigned are left out.
     fn awaited<'a>(
         &'a self,
         motion: &'a Motion,
@@ -126,8 +124,8 @@ impl Federation {
         awaited
     }
 
-    /// Returns the seats of a council that are for a motion, or those that are
-    /// against it and not for it as well.
+    /// Returns the seats of a council that are in favour of a motion, or else those that have only
+    /// voted against it.
     fn seats_who<'a>(
         &'a self,
         motion: &'a Motion,

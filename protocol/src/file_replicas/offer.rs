@@ -1,7 +1,7 @@
 //! An agency's signed offer of room for other agencies' files, and the local rules behind it.
 //!
 //! Invariant: a record of this kind is valid whatever its body, as it is in release 0.1.0, which
-//! stores and forwards it. A body that cannot be decoded is no offer.
+//! stores and forwards it. A body that cannot be decoded is ignored.
 
 use std::collections::BTreeSet;
 
@@ -37,10 +37,10 @@ pub struct Offer {
 type WireOffer = (NodeId, u64, u8, Vec<AgencyId>, Vec<EntityId>);
 
 impl Offer {
-    /// The record kind. It is no variant of its own, because programs match on [`RecordKind`].
+    /// The record kind. It is not a separate variant, because programs match on [`RecordKind`].
     pub const KIND: RecordKind = RecordKind::Later(10);
 
-    /// Makes an offer without pins.
+    /// Creates an offer without pins.
     pub const fn new(node: NodeId, room_bytes: u64, is_for_everyone: bool) -> Self {
         Self { node, room_bytes, is_for_everyone, pins: BTreeSet::new() }
     }
@@ -97,7 +97,7 @@ impl Offer {
     }
 }
 
-/// The operator's decisions about what a node holds. Exclusions are not published.
+/// The operator's rules for which files a node holds. Exclusions are not published.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Rules {

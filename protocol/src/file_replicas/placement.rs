@@ -2,7 +2,8 @@
 //!
 //! Invariant: the relative order of two agencies depends only on them and the file. Nodes that know
 //! different offers therefore agree on the rest, and a join or a departure moves only the files
-//! that the agency itself gains or loses. The offered room is no weight, since it is only a claim.
+//! that the agency itself gains or loses. The ranking is not weighted by the offered room, since
+//! that is only a claim.
 
 use core::cmp::Reverse;
 use std::collections::BTreeMap;

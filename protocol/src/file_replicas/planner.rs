@@ -1,8 +1,8 @@
-//! The state machine that decides what one node holds, audits and releases.
+//! The state machine that decides which files one node holds, audits and releases.
 //!
 //! The caller reports catalogues, offers and the results of earlier actions, and then calls
-//! [`Planner::step`] for the next actions. `copies` decides about this node's own disk, `walk`
-//! about the other holders of a file, and `audits` exchanges the messages.
+//! [`Planner::step`] for the next actions. `copies` manages this node's own disk, `walk` manages
+//! the other holders of a file, and `audits` exchanges the messages.
 //!
 //! Invariant: nothing here has to be stored. After a restart, the copies on the disk are restored
 //! and every holder is audited again.
@@ -43,9 +43,10 @@ const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 pub struct Timing {
     /// Each holder is audited for each file once in every such interval, at a random time.
     pub audit_every: Duration,
-    /// How often a holder that has no audit due is checked for being up.
+    /// How often a holder with no audit due gets a liveness probe.
     pub probe_every: Duration,
-    /// How long a holder may be away before it is replaced, if enough other copies are reachable.
+    /// How long a holder may be offline before it is replaced, if enough other copies are
+    /// reachable.
     pub replace_after: Duration,
 }
 
@@ -62,8 +63,9 @@ impl Timing {
         self.replace_after.min(MINUTE)
     }
 
-    /// Returns how long a holder that has lied, or keeps losing a file, takes no place in a target.
-    /// One audit proves little of such a node: a replayed proof is right for one chunk.
+    /// Returns how long a holder that has lied, or keeps losing a file, does not count towards a
+    /// target. One audit proves little about such a node, because a replayed proof is valid for one
+    /// chunk.
     fn probation(&self) -> Duration {
         self.audit_every.saturating_mul(30)
     }
@@ -143,12 +145,12 @@ pub enum FetchOutcome {
     DiskFull,
 }
 
-/// The proofs in one answer.
+/// The results of the proofs in one response.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Audited {
-    /// The number of right proofs.
+    /// The number of valid proofs.
     pub passed: u64,
-    /// The number of wrong proofs.
+    /// The number of invalid proofs.
     pub failed: u64,
 }
 
@@ -175,7 +177,7 @@ pub struct Planner {
     rules: Rules,
     timing: Timing,
     offers: Arc<Offers>,
-    /// The time from which the known offers are taken to be all of them.
+    /// The time from which the known offers are assumed to be complete.
     settled_at: Timestamp,
     listings: Listings,
     copies: Copies,
@@ -194,7 +196,7 @@ pub struct Planner {
 }
 
 impl Planner {
-    /// Makes a planner without files. The `seed` must be secret, or holders can predict audits.
+    /// Creates a planner without files. The `seed` must be secret, or holders can predict audits.
     pub fn new(
         own: AgencyId,
         rules: Rules,
@@ -296,8 +298,9 @@ impl Planner {
         }
     }
 
-    /// Returns the next actions. An unlisted copy is deleted only if `is_complete` says that its
-    /// publisher's files are all listed, so that a store that is being refilled deletes nothing.
+    /// Returns the next actions. An unlisted copy is deleted only if `is_complete` confirms that
+    /// all its publisher's files are listed, so that nothing is deleted while a store is being
+    /// refilled.
     pub fn step(&mut self, now: Timestamp, is_complete: impl Fn(&AgencyId) -> bool) -> Vec<Action> {
         self.now = now;
         self.rebalance();

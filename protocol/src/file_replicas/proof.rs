@@ -37,8 +37,8 @@ impl Proof {
         u32::try_from(u64::from(chunk) / CHUNKS_PER_PIECE).unwrap_or(u32::MAX)
     }
 
-    /// Makes the proof of a chunk from the piece that contains it. Returns `None` if a file of this
-    /// size has no such chunk, or if the piece or the leaves are too short.
+    /// Builds the proof of a chunk from the piece that contains it. Returns `None` if a file of
+    /// this size has no such chunk, or if the piece or the leaves are too short.
     pub fn build(leaves: &Leaves, bytes: u64, chunk: u32, piece: &[u8]) -> Option<Self> {
         let leaves = leaves.bytes();
         let (leaves, _) = leaves.as_chunks::<32>();

@@ -63,7 +63,7 @@ pub(super) struct Room {
 }
 
 impl Room {
-    /// Makes an empty room for the files of so many agencies.
+    /// Creates an empty room for the files of this many agencies.
     pub(super) fn new(bytes: u64, agencies: usize) -> Self {
         let (replicas, small_copies) =
             (Shares::new(bytes - bytes / 10, agencies), Shares::new(bytes / 10, agencies));
@@ -105,7 +105,7 @@ impl Room {
         fits
     }
 
-    /// Returns the space of an admitted copy.
+    /// Frees the space of an admitted copy.
     pub(super) fn release(&mut self, role: Role, agency: &AgencyId, bytes: u64) {
         self.used -= cost(bytes);
         if let Some(shares) = self.shares(role) {

@@ -25,29 +25,30 @@ use source::{Source, State};
 use verifier::Verdict;
 pub use verifier::{Checked, Verifier};
 
-/// Requests in flight to one node. A connection carries eight streams of the file protocol.
+/// The maximum number of requests in flight to one node. A connection carries eight streams of the
+/// file protocol.
 pub const IN_FLIGHT_MAX: usize = 6;
 
 /// How far beyond the first missing piece requests may go. This bounds the pieces in memory, and
-/// keeps the start of the file ahead for those who read it while it arrives.
+/// prioritises the start of the file for clients that read it while it arrives.
 pub const WINDOW_PIECES: u32 = 32;
 
-/// Probes that start together: the publisher and the best-placed holders.
+/// The number of probes that start together at first: the publisher and the best-placed holders.
 const PROBES_AT_FIRST: usize = 3;
 
-/// Probes that start together once many have found nothing.
+/// The number of probes that start together once many have found nothing.
 const PROBES_AT_ONCE_MAX: usize = 16;
 
-/// Unanswered probes, each of which may be a connection attempt.
+/// The maximum number of unanswered probes, each of which may be a connection attempt.
 const PROBES_PENDING_MAX: usize = 64;
 
 /// How long a probe delays the next ones.
 const PROBE_PATIENCE: Duration = Duration::from_secs(1);
 
-/// The holders that a transfer looks for: the publisher and three replicas.
+/// The number of holders that a transfer looks for: the publisher and three replicas.
 const HOLDERS_WANTED: usize = 4;
 
-/// The sources among which it looks for them. Later ones are probed only if these are no good.
+/// The number of sources among which it looks for them. Later ones are probed only if these fail.
 const LIKELY_SOURCES: usize = 8;
 
 /// The pause before all sources are tried again, after an interruption.
@@ -171,8 +172,8 @@ impl Transfer {
         self.limited_requests(usize::MAX, now)
     }
 
-    /// Like [`Self::requests`], but for at most so many pieces. The caller decides when to call
-    /// again for the others.
+    /// Like [`Self::requests`], but for at most `pieces_max` pieces. The caller decides when to
+    /// call again for the others.
     pub fn limited_requests(
         &mut self,
         pieces_max: usize,
@@ -269,7 +270,7 @@ impl Transfer {
         }
     }
 
-    /// Counts a piece from an earlier attempt, if [`Self::verifier`] found it right. Pieces of a
+    /// Counts a piece from an earlier attempt, if [`Self::verifier`] found it valid. Pieces of a
     /// longer file can be checked once the first [`Received::Leaves`] has arrived.
     pub fn resume(&mut self, checked: Checked) {
         if let Verdict::Piece(number, leaves) = checked.verdict {
@@ -295,7 +296,7 @@ impl Transfer {
         is_new
     }
 
-    /// Puts the holders in reserve that got the request before `winner`, and have not responded.
+    /// Demotes to reserves the holders that got the request before `winner` and have not responded.
     fn settle_race(&mut self, winner: NodeId, number: u32, sent: Timestamp) {
         let mut has_overtaken = false;
         for source in &mut self.sources {
@@ -357,7 +358,7 @@ impl Transfer {
         let wanted = if self.holders().all(|holder| holder.is_doubtful(now)) {
             (PROBES_AT_FIRST + tried / 2).min(PROBES_AT_ONCE_MAX).saturating_sub(recent)
         } else if self.holders().all(|holder| holder.is_slow(now)) {
-            // The slow link may be this node's own, so the search goes on at a slow pace.
+            // The slow link may be this node's own, so the search continues at a slow pace.
             usize::from(now.since(self.probed_at) >= source::SLOW_FROM)
         } else if self.count > 1 {
             let lacking = HOLDERS_WANTED.saturating_sub(self.holders().count() + recent);

@@ -1,4 +1,4 @@
-//! The questions that nodes ask each other about replicas, and their answers.
+//! The requests and responses that nodes exchange about replicas.
 //!
 //! Invariant: a decoded message has at most [`CHALLENGES_MAX`] entries, and one encoding.
 

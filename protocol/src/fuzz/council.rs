@@ -27,10 +27,10 @@ use crate::limits::{
     VOTE_BYTES_MAX,
 };
 
-/// The most steps of one run.
+/// The maximum number of steps in one run.
 const STEPS_MAX: usize = 48;
 
-/// A card: the bytes as such, and as what is signed in one.
+/// Checks the input as a whole card, and as a card's payload.
 pub fn card(data: &[u8]) {
     card_as_sent(data);
     card_as_sent(&envelope(data, &[0; 64]));
@@ -58,11 +58,11 @@ fn card_as_sent(bytes: &[u8]) -> bool {
     true
 }
 
-/// A council that was founded, and who signs in its name or without.
+/// A founded federation, with the keys of its seats and of outsiders.
 struct Council {
     first: Charter,
     founded: Federation,
-    /// Three hold a seat, the fourth may get one, the fifth is a stranger.
+    /// Three hold a seat, the fourth may get one, and the fifth is an outsider.
     keys: Vec<SecretKey>,
     agencies: Vec<Agency>,
     cards: Vec<Card>,
@@ -115,7 +115,7 @@ static COUNCIL: LazyLock<Council> = LazyLock::new(|| {
     Council { first, founded, keys, agencies, cards }
 });
 
-/// Returns the seats of those whose bit is set.
+/// Returns the seats of the agencies whose bit is set in `mask`.
 fn seats(agencies: &[Agency], keys: &[SecretKey], mask: u8) -> Vec<Seat> {
     let everybody = agencies.iter().zip(keys).enumerate();
     let sits = everybody.filter(|(bit, _)| mask >> bit & 1 == 1);
@@ -127,7 +127,7 @@ fn seats(agencies: &[Agency], keys: &[SecretKey], mask: u8) -> Vec<Seat> {
     .collect()
 }
 
-/// Acts of a council: as they come, and signed.
+/// Checks the input as a raw act, and as a script of signed acts.
 pub fn act(data: &[u8]) {
     act_as_sent(data, &mut COUNCIL.founded.clone());
     if let Ok(charter) = Charter::decode(data.to_vec()) {
@@ -146,7 +146,7 @@ pub fn act(data: &[u8]) {
     let keys: BTreeSet<_> = federation.keys().into_iter().collect();
     assert_eq!(keys.len(), acts.len(), "an act that is named twice, or by nothing");
     let mut again = Federation::chartered(federation.id());
-    let taken = again.take(&acts).expect("what is kept can be passed on");
+    let taken = again.take(&acts).expect("stored acts are valid");
     assert_eq!(taken.len(), acts.len());
     assert_eq!(again.digest(), federation.digest());
     assert!(again.members().eq(federation.members()), "other members after a restart");
@@ -160,7 +160,7 @@ pub fn act(data: &[u8]) {
     assert!(waiting.values().all(|count| *count <= MOTIONS_PER_SEAT_MAX));
 }
 
-/// Shows bytes to a federation: what it refuses changes nothing.
+/// Submits bytes to a federation, and checks that a rejected act changes nothing.
 fn act_as_sent(bytes: &[u8], federation: &mut Federation) {
     if let Ok(act) = Act::decode(bytes, &federation.id()) {
         let bytes_max = match &act {
@@ -168,7 +168,7 @@ fn act_as_sent(bytes: &[u8], federation: &mut Federation) {
             Act::Motion(_) => MOTION_BYTES_MAX,
             Act::Vote(_) => VOTE_BYTES_MAX,
         };
-        // The byte of the kind is not counted.
+        // The byte for the kind is not counted.
         one_form(bytes, &act.encode(), bytes_max + 1);
         assert!(!matches!(&act, Act::Motion(_) | Act::Vote(_)) || !is_elsewhere(bytes));
     }
@@ -180,12 +180,12 @@ fn act_as_sent(bytes: &[u8], federation: &mut Federation) {
     }
 }
 
-/// Returns whether an act holds in another federation.
+/// Returns whether an act is valid in another federation.
 fn is_elsewhere(bytes: &[u8]) -> bool {
     Act::decode(bytes, &SCENE.elsewhere).is_ok()
 }
 
-/// Returns the act that a step is about.
+/// Returns the act for the script's next step.
 fn step(script: &mut Script<'_>, federation: &Federation) -> Vec<u8> {
     let Council { first, keys, .. } = &*COUNCIL;
     let (id, kind) = (federation.id(), script.byte());
@@ -275,7 +275,7 @@ mod tests {
         federation
     }
 
-    /// Otherwise no fuzzer would get to where the counting is.
+    /// Otherwise no fuzzer would reach the vote counting.
     #[test]
     fn the_corpus_tells_of_members_charters_and_rivals() {
         let told_in = |story| {

@@ -28,21 +28,21 @@ use crate::time::Timestamp;
 use crate::wire::membership::Answer;
 use crate::wire::{AgencyHead, Announcement, Page, Request, Response, Summary};
 
-/// The most steps of one run: more than the longest story takes, and few enough
-/// for thousands of runs a second.
+/// The maximum number of steps in one run. It exceeds the longest scenario, and still allows
+/// thousands of runs a second.
 const STEPS_MAX: usize = 96;
 
-/// The most a replica may ask for in one step: it has four peers here, and the
-/// agencies are three.
+/// The maximum number of outputs in one step, given four peers and three agencies.
 const OUTPUTS_MAX: usize = 64;
 
-/// Who signs whatever a step says, and what was signed before the first.
+/// The agencies that sign anything a step specifies, and the objects that exist before the first
+/// step.
 struct Liars {
     agencies: [(Agency, Signer); 2],
     records: Vec<Record>,
     heads: Vec<Head>,
-    /// What the replica holds at the beginning: the catalogue of the first
-    /// agency up to its first head, and its own.
+    /// The replica's initial store, with its own catalogue and the first agency's up to its first
+    /// head.
     store: MemoryStore,
     own: (Agency, Signer),
 }
@@ -54,7 +54,7 @@ static LIARS: LazyLock<Liars> = LazyLock::new(|| {
     let own = open(&SecretKey::from_bytes(&[8; 32]));
     let mut replica = opened(MemoryStore::default(), &own, federation);
     let published = replica.publish(vec![statement(0, RecordKind::Dataset, 9)], NOW);
-    published.expect("memory is always there");
+    published.expect("the memory store cannot fail");
 
     let record = |seq, entity, kind| {
         let position = Position { epoch: 0, seq };
@@ -80,7 +80,7 @@ static LIARS: LazyLock<Liars> = LazyLock::new(|| {
     };
     let from = peer(0);
     let input = Input::Announced { from, token: 0, bytes: announced.encode() };
-    replica.handle(input, NOW).expect("memory is always there");
+    replica.handle(input, NOW).expect("the memory store cannot fail");
     assert_eq!(replica.catalogues().filter(|held| held.is_complete()).count(), 2);
     Liars {
         agencies: [first, second],
@@ -98,14 +98,14 @@ fn opened(
 ) -> Replica<MemoryStore> {
     let own = Some((agency.clone(), signer.clone()));
     Replica::open(store, Federation::open(*federation), own, 1, NOW)
-        .expect("memory is always there")
+        .expect("the memory store cannot fail")
 }
 
 fn peer(number: u8) -> NodeId {
     NodeId::from_bytes([number % 4; 32])
 }
 
-/// Returns a statement that differs by `body`, about one of a few entities.
+/// Returns a statement about one of a few entities, whose content depends on `body`.
 fn statement(entity: u8, kind: RecordKind, body: u8) -> Statement {
     let iri = format!("urn:{}", entity % 4);
     match kind {
@@ -147,7 +147,7 @@ fn statement(entity: u8, kind: RecordKind, body: u8) -> Statement {
     }
 }
 
-/// Returns what an honest head over exactly these records commits to.
+/// Returns the commitment of an honest head for exactly these records.
 fn commitment(
     agency: &Agency,
     position: Position,
@@ -171,7 +171,7 @@ fn commitment(
     }
 }
 
-/// The bytes, read from the front; zeros where there are none left.
+/// The fuzzer's input, consumed from the front. It yields zeros once it is exhausted.
 pub(super) struct Script<'a>(pub(super) &'a [u8]);
 
 impl Script<'_> {
@@ -181,7 +181,7 @@ impl Script<'_> {
         first
     }
 
-    /// Returns bytes whose length stands before them, in two bytes.
+    /// Returns a byte string with a two-byte length prefix.
     pub(super) fn chunk(&mut self) -> Vec<u8> {
         let length = usize::from(u16::from_be_bytes([self.byte(), self.byte()]));
         let (chunk, rest) = self.0.split_at(length.min(self.0.len()));
@@ -204,18 +204,18 @@ impl Script<'_> {
 
     fn position(&mut self) -> Position {
         let [epoch, seq] = [self.byte(), self.byte()];
-        // The highest positions there are, beside low ones.
+        // Include the highest possible positions as well as low ones.
         let seq = if seq == u8::MAX { u64::MAX } else { seq.into() };
         Position { epoch: if epoch == u8::MAX { u32::MAX } else { (epoch % 3).into() }, seq }
     }
 }
 
-/// A replica and all that happens to it.
+/// A replica and the state of its scenario.
 struct Story {
     replica: Replica<MemoryStore>,
     now: Timestamp,
     connected: BTreeSet<NodeId>,
-    /// What the replica asked and nobody has answered.
+    /// The replica's unanswered requests.
     asked: Vec<(u64, NodeId, Request)>,
     records: Vec<Record>,
     heads: Vec<Head>,
@@ -223,7 +223,7 @@ struct Story {
     token: u64,
 }
 
-/// Steps of strangers and of dishonest agencies.
+/// Runs the input as a script of steps by untrusted peers and dishonest agencies.
 pub fn replica(data: &[u8]) {
     let liars = &*LIARS;
     let mut story = Story {
@@ -314,13 +314,15 @@ impl Story {
     }
 
     fn tell(&mut self, input: Input) -> Vec<Output> {
-        let mut outputs = self.replica.handle(input, self.now).expect("memory is always there");
+        let mut outputs =
+            self.replica.handle(input, self.now).expect("the memory store cannot fail");
         while let Some(at) =
             outputs.iter().position(|output| matches!(output, Output::Verify { .. }))
         {
             let Output::Verify { id, checks } = outputs.remove(at) else { break };
             let verified = Input::Verified { id, holds: checks.iter().map(Check::holds).collect() };
-            let more = self.replica.handle(verified, self.now).expect("memory is always there");
+            let more =
+                self.replica.handle(verified, self.now).expect("the memory store cannot fail");
             outputs.extend(more);
         }
         assert!(outputs.len() <= OUTPUTS_MAX, "{} outputs in one step", outputs.len());
@@ -358,7 +360,7 @@ impl Story {
         assert_eq!(answers, 1, "a request is answered once");
     }
 
-    /// Takes one of the requests that wait for an answer.
+    /// Picks and removes an unanswered request.
     fn answering(&mut self, script: &mut Script<'_>) -> Option<(u64, Request)> {
         let number = usize::from(script.byte()).checked_rem(self.asked.len())?;
         let (id, _, request) = self.asked.remove(number);
@@ -433,7 +435,7 @@ impl Story {
         }
     }
 
-    /// Answers what was asked, or another question where the script says so.
+    /// Builds a response to a request, which the script may make wrong.
     fn response(&self, request: &Request, script: &mut Script<'_>) -> Response {
         let head = self.head(script).map_or_else(Vec::new, |head| head.bytes().to_vec());
         let mut records = script.some(&self.records);
@@ -472,14 +474,14 @@ impl Story {
         }
     }
 
-    /// Checks what must hold after every step.
+    /// Checks the invariants after a step.
     fn check(&mut self) {
         let store = self.replica.store();
         for catalogue in self.replica.catalogues() {
             let agency = catalogue.id();
             let mut again = Catalogue::new(catalogue.agency.clone());
             let records = store.records_after(&agency, Position::START, usize::MAX);
-            let records = records.expect("memory is always there");
+            let records = records.expect("the memory store cannot fail");
             for record in &records {
                 again.add(record);
                 let position = store.position(&agency, &record.entity());

@@ -1,4 +1,4 @@
-//! The messages by which two nodes bring their removals level.
+//! The messages with which two nodes synchronise their removals.
 //!
 //! They have a protocol name of their own. Nodes of earlier releases reject it when the stream is
 //! opened, and that counts against neither side.
@@ -24,8 +24,8 @@ pub struct Bundle {
 
 /// A request or a response.
 ///
-/// A request without a bundle asks for the peer's digests. A request with a bundle, which may be
-/// empty, hands it over and asks for the peer's bundle of the same agency.
+/// A request without a bundle fetches the peer's digests. A request with a bundle, which may be
+/// empty, delivers it and fetches the peer's bundle for the same agency.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Message {

@@ -19,38 +19,37 @@ use crate::limits::{AGENCIES_MAX, AGENCIES_PER_NETWORK_MAX, AGENCY_UNIT_BYTES};
 use crate::store::Store;
 use crate::time::Timestamp;
 
-/// How the room for agencies is used.
+/// The use of agency slots.
 #[derive(Debug, Default)]
 pub(super) struct AgencySlots {
-    /// What those that came from each network take, since we were opened.
+    /// The slots that each network has used since the replica was opened.
     taken: BTreeMap<u64, usize>,
     turned_away: TurnedAway,
 }
 
-/// Agencies that were not let in for want of room.
+/// Statistics on new agencies that were refused because no slot was free.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct TurnedAway {
-    /// How often that happened.
+    /// The number of refusals.
     pub times: u64,
-    /// When it last did.
+    /// The time of the last refusal.
     pub last_at: Option<Timestamp>,
 }
 
 impl<S: Store> Replica<S> {
-    /// Says from which network a peer comes that is about to connect, by any number;
-    /// without one, it can bring as many agencies as there is room for. That is for
-    /// peers that the operator has named.
+    /// Sets the network of a peer that is about to connect, as an opaque number. `None` is for
+    /// configured peers, which may introduce agencies up to the global limit.
     pub fn locate(&mut self, peer: NodeId, network: Option<u64>) {
         self.peers.entry(peer).or_default().network = network;
     }
 
-    /// Returns how often agencies were not let in for want of room.
+    /// Returns how often new agencies were refused because no slot was free.
     pub fn turned_away(&self) -> TurnedAway {
         self.room.turned_away
     }
 
-    /// Returns whether there is room for an agency that `from` is the first to show, and
-    /// that says this of its keys.
+    /// Returns whether there are enough free slots for a new agency with these key statements,
+    /// introduced by `from`.
     pub(super) fn has_room(&mut self, from: &NodeId, statements: &[Vec<u8>]) -> bool {
         if self.is_short_of_room {
             return false;
@@ -62,21 +61,21 @@ impl<S: Store> Replica<S> {
         has_room
     }
 
-    /// Notes that there was no room for an agency.
+    /// Counts a refused agency.
     pub(super) fn turn_away(&mut self) {
         let TurnedAway { times, last_at } = &mut self.room.turned_away;
         (*times, *last_at) = (times.saturating_add(1), Some(self.now));
     }
 
-    /// Returns whether an agency is worth asking for that nobody but `from` has shown: where
-    /// there is no room, it would be turned away each time.
+    /// Returns whether to request an agency that only `from` has advertised. Without a free slot,
+    /// it would be fetched and refused in every round.
     pub(super) fn may_bring(&self, from: &NodeId) -> bool {
         !self.is_short_of_room && self.has_share(from, 1)
     }
 
     fn has_share(&self, from: &NodeId, room: usize) -> bool {
         let share = self.peers.get(from).and_then(|peer| {
-            // Nodes cost nothing either.
+            // Node identities are free too, so the allowance for a node's first agency is limited.
             let shares = if peer.has_brought { 1 } else { 2 };
             Some((peer.network?, shares * AGENCIES_PER_NETWORK_MAX))
         });
@@ -88,7 +87,7 @@ impl<S: Store> Replica<S> {
         has_share && self.catalogues.len() < AGENCIES_MAX
     }
 
-    /// Takes the room for an agency that is let in.
+    /// Charges an accepted agency to the network of `from`.
     pub(super) fn take_room(&mut self, from: &NodeId, statements: &[Vec<u8>]) {
         let Some(peer) = self.peers.get_mut(from) else { return };
         peer.has_brought = true;
@@ -98,7 +97,7 @@ impl<S: Store> Replica<S> {
     }
 }
 
-/// Returns the room that an agency takes which says this of its keys.
+/// Returns the number of slots that an agency with these key statements uses.
 fn room_of(statements: &[Vec<u8>]) -> usize {
     1 + statements.iter().map(Vec::len).sum::<usize>() / AGENCY_UNIT_BYTES
 }

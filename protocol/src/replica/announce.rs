@@ -11,8 +11,8 @@ use crate::store::{Batch, Standing, Store};
 use crate::wire::{Announcement, ForkProof, Gossip};
 
 impl<S: Store> Replica<S> {
-    /// Judges what came by gossip. Only what is provably wrong is rejected; what is
-    /// old, unknown or not for us to judge rests without blame.
+    /// Validates a gossip message. Only provably invalid messages are rejected. Outdated, unknown
+    /// and unverifiable ones are ignored without a strike.
     pub(super) fn judge(&mut self, from: NodeId, bytes: &[u8]) -> Result<Verdict, S::Error> {
         match Gossip::decode(bytes) {
             Ok(Gossip::Acts(acts)) => self.judge_acts(from, &acts),
@@ -37,14 +37,14 @@ impl<S: Store> Replica<S> {
         };
         let verdict =
             match self.receive_head(from, Way::Gossip, announcement.statements, head.clone()) {
-                // Its head is known now; its records are not for us to pass on.
+                // The head is now known, but a blocked agency's records are not forwarded.
                 Ok(_) if self.is_blocked(&head.agency()) => return Ok(Verdict::Ignore),
                 Ok(Judgement::Newer) if !self.spend_head(head.agency()) => {
                     return Ok(Verdict::Ignore);
                 }
                 Ok(Judgement::Newer) => Verdict::Accept,
-                // The head was here before its records: someone passed it on without
-                // them. They are welcome, and need not travel twice.
+                // The head arrived earlier without its records. Apply them, but do not forward the
+                // announcement.
                 Ok(Judgement::Known)
                     if self.is_claimed(&head) && self.may_fetch_at(&head.agency()) <= self.now =>
                 {
@@ -69,8 +69,7 @@ impl<S: Store> Replica<S> {
         Ok(verdict)
     }
 
-    /// Judges the proof that an agency contradicted itself. One proof is kept of
-    /// each agency, so only what is newer than that travels.
+    /// Validates a fork proof. One proof is kept for each agency, so only a newer one is forwarded.
     fn judge_fork(&mut self, from: NodeId, proof: ForkProof) -> Verdict {
         let [one, other] = proof.heads.map(Head::decode);
         let heads = match (one, other) {
@@ -88,7 +87,7 @@ impl<S: Store> Replica<S> {
         let epoch = fork.position().epoch;
         let known = known.and_then(|known| known.fork.as_ref());
         let is_news = known.is_none_or(|known| known.position().epoch < epoch);
-        // Only what its agency has signed counts against it.
+        // Only a proof that the agency really signed is charged to its budget.
         let is_signed = || {
             let known = self.catalogues.get(&fork.agency());
             known.is_some_and(|known| fork.verify(&known.agency, &self.federation).is_ok())
@@ -103,7 +102,7 @@ impl<S: Store> Replica<S> {
                 Err(reason) => return self.reject(from, reason),
             }
         }
-        // Seen one after the other, they may have proved it already.
+        // Receiving the two heads may already have recorded the fork.
         self.forked(fork);
         if is_news { Verdict::Accept } else { Verdict::Ignore }
     }
@@ -118,9 +117,8 @@ impl<S: Store> Replica<S> {
         Verdict::Reject
     }
 
-    /// Takes in the records of an announcement if they lead exactly from the
-    /// head we hold to the head announced, as no records do at a heartbeat;
-    /// otherwise they are fetched.
+    /// Applies an announcement's records if they lead exactly from the held head to the announced
+    /// one. A heartbeat needs none. Otherwise the records are left to be fetched.
     fn take_in_whole(
         &mut self,
         from: NodeId,
@@ -153,8 +151,8 @@ impl<S: Store> Replica<S> {
     }
 }
 
-/// Reads a record and checks that it belongs under `head`. Its own signature
-/// is another matter.
+/// Decodes a record and checks its agency and position against `head`. Does not verify its
+/// signature.
 pub(super) fn read_record(head: &Head, bytes: Vec<u8>) -> Result<Record, String> {
     let record = Record::decode(bytes).map_err(|error| error.to_string())?;
     if record.agency() != head.agency() {

@@ -9,27 +9,26 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::catalogue::Catalogue;
 use crate::id::{AgencyId, Digest};
 
-/// The catalogues a replica knows, one for each agency.
+/// The known catalogues, one for each agency.
 #[derive(Debug, Default)]
 pub(super) struct Catalogues {
     known: BTreeMap<AgencyId, Catalogue>,
-    /// Those that have changed beside their records, and not in the store yet.
+    /// Catalogues whose metadata has changed and has not yet been saved.
     unsaved: BTreeSet<AgencyId>,
     digests: Digests,
 }
 
-/// Digests over the heads of all agencies, while none has changed since they were
-/// asked for.
+/// Cached digests of all agencies' heads, which are cleared when a catalogue changes.
 #[derive(Debug, Default)]
 pub(super) struct Digests {
-    /// Of the heads that are held.
+    /// The digest of the held heads.
     pub(super) held: OnceCell<Digest>,
-    /// Of all that are known.
+    /// The digest of all known heads.
     pub(super) known: OnceCell<Digest>,
 }
 
 impl Catalogues {
-    /// Returns what a store has kept.
+    /// Creates the collection from the catalogues in the store.
     pub(super) fn stored(catalogues: Vec<Catalogue>) -> Self {
         let known = catalogues.into_iter().map(|one| (one.id(), one)).collect();
         Self { known, ..Self::default() }
@@ -59,21 +58,20 @@ impl Catalogues {
         &self.digests
     }
 
-    /// Begins the catalogue of an agency that was not known. It is saved with the
-    /// first that is taken in of it.
+    /// Adds the catalogue of a new agency. It is saved with its first change.
     pub(super) fn begin(&mut self, catalogue: Catalogue) {
         self.known.entry(catalogue.id()).or_insert(catalogue);
     }
 
-    /// Replaces a catalogue by what the store has just committed, and returns what it
-    /// was before.
+    /// Replaces a catalogue with the one that the store has just committed, and returns the old
+    /// one.
     pub(super) fn committed(&mut self, catalogue: Catalogue) -> Option<Catalogue> {
         self.unsaved.remove(&catalogue.id());
         self.forget_digests();
         self.known.insert(catalogue.id(), catalogue)
     }
 
-    /// Gives a catalogue out to be changed in what must outlive a restart.
+    /// Returns a catalogue for a change that must survive a restart, and marks it as unsaved.
     pub(super) fn change(&mut self, agency: &AgencyId) -> Option<&mut Catalogue> {
         let catalogue = self.known.get_mut(agency)?;
         self.unsaved.insert(*agency);
@@ -81,19 +79,19 @@ impl Catalogues {
         Some(catalogue)
     }
 
-    /// Gives a catalogue out to be changed in what is learned again after a restart:
-    /// a head that is only announced, how far signatures were checked.
+    /// Returns a catalogue for a change that need not be saved because it is rediscovered after a
+    /// restart, such as a claimed head or the progress of verification.
     pub(super) fn note(&mut self, agency: &AgencyId) -> Option<&mut Catalogue> {
         self.forget_digests();
         self.known.get_mut(agency)
     }
 
-    /// Has the digests made anew: which agencies count has changed.
+    /// Clears the cached digests, for example because the set of included agencies has changed.
     pub(super) fn forget_digests(&mut self) {
         self.digests = Digests::default();
     }
 
-    /// Returns what is to be saved, each once.
+    /// Returns the unsaved catalogues and marks them as saved.
     pub(super) fn take_unsaved(&mut self) -> Vec<Catalogue> {
         let unsaved = core::mem::take(&mut self.unsaved);
         unsaved.iter().filter_map(|agency| self.known.get(agency).cloned()).collect()

@@ -23,14 +23,14 @@ impl Chance {
         first.first().map_or(0, |chunk| u64::from_be_bytes(*chunk))
     }
 
-    /// Returns one of `choices`, each as likely.
+    /// Returns one of `choices`, with equal probability.
     pub(super) fn pick<'a, T>(&mut self, choices: &'a [T]) -> Option<&'a T> {
         let count = u64::try_from(choices.len()).ok().filter(|count| *count > 0)?;
         choices.get(usize::try_from(self.number() % count).ok()?)
     }
 
-    /// Returns `duration`, more or less a quarter, so that nodes that started
-    /// together do not stay in step.
+    /// Returns `duration` with ±25% jitter, so that nodes that started together do not stay in
+    /// step.
     pub(super) fn jittered(&mut self, duration: Duration) -> Duration {
         let millis = u64::try_from(duration.as_millis()).unwrap_or(u64::MAX);
         let spread = (millis / 2).max(1);

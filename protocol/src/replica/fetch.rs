@@ -29,52 +29,49 @@ use super::quota::NEVER;
 use super::reconcile::{Asked, Part};
 use super::verify::Sifted;
 
-/// How long a chase waits, at first and at most, when its source is no further
-/// than we are. Sources are usually fetching the same thing at that moment.
+/// The initial and maximum backoff when a source has nothing newer than we do. The source is
+/// usually fetching the same records at that moment.
 const WAIT_MIN: Duration = Duration::from_millis(100);
 const WAIT_MAX: Duration = Duration::from_secs(30);
 
-/// After so many waits in a row, some two minutes, nobody seems to have what an
-/// agency announced.
+/// The number of consecutive backoffs, about two minutes, after which the records count as
+/// withheld.
 const WAITS_IN_VAIN: u32 = 12;
 
-/// How long a chase waits at most that nobody can help: anybody can sign heads that
-/// commit to records nobody has, and each question for them costs two nodes time.
+/// The maximum backoff for withheld records. Anyone can sign a head for records that do not exist,
+/// and every request for them costs two nodes time.
 const VAIN_WAIT_MAX: Duration = Duration::from_secs(60 * 60);
 
-/// How many chases are tried for one input where their sources are busy: the others
-/// come with the next.
+/// The maximum number of fetches tried for one input when their sources are busy. The rest are
+/// tried with the next input.
 const TRIES_MAX: usize = 64;
 
-/// The fetching of one agency's catalogue.
+/// The state of fetching one agency's catalogue.
 #[derive(Debug, Default)]
 pub(super) struct Fetch {
-    /// Peers that said they hold more than we do; the first is asked next.
+    /// Peers that advertised a newer head. The first gets the next request.
     sources: Vec<NodeId>,
-    /// The request that has not been answered yet.
+    /// The id of the outstanding request.
     in_flight: Option<u64>,
-    /// What is being mended, when the digest did not agree.
+    /// The repair in progress, if the digest did not match.
     repair: Option<Repair>,
-    /// Not before then, after a source had nothing, or while a quota is used up.
+    /// The earliest time for the next request, because of a backoff or an exhausted quota.
     retry_at: Timestamp,
-    /// Whether it waits for a change that no time brings: the agency offers more than
-    /// it may have.
+    /// Whether the agency's head exceeds its quota, so that waiting alone will not help.
     is_parked: bool,
-    /// How often in a row sources had nothing.
+    /// The number of consecutive times that a source had nothing.
     waits: u32,
-    /// Whether we learnt of it by a round, so that gossip may have missed
-    /// others too.
+    /// Whether reconciliation found this change, which suggests that gossip has missed others too.
     found_by_round: bool,
 }
 
 impl Fetch {
-    /// Returns when it can go on; `None` where that is not a matter of time.
+    /// Returns when the next request is due, or `None` if one is in flight or the fetch is parked.
     fn due_at(&self) -> Option<Timestamp> {
         (self.in_flight.is_none() && !self.is_parked).then_some(self.retry_at)
     }
 
-    /// Does not ask this peer again, until it says anew what it holds; returns
-    /// whether it would have been asked.
+    /// Drops `peer` as a source until it advertises a head again. Returns whether it was in use.
     fn forget(&mut self, peer: NodeId) -> bool {
         let repaired = self.repair.take_if(|repair| repair.peer == peer).is_some();
         let before = self.sources.len();
@@ -97,7 +94,7 @@ impl Fetch {
         self.waits = (self.waits + 1).min(2 * WAITS_IN_VAIN);
     }
 
-    /// Returns whether nobody has had anything for minutes.
+    /// Returns whether no source has delivered anything for minutes.
     pub(super) fn is_in_vain(&self) -> bool {
         self.waits >= WAITS_IN_VAIN
     }
@@ -108,23 +105,23 @@ impl Fetch {
     }
 }
 
-/// All that is being fetched.
+/// All fetches in progress.
 ///
-/// Invariant: what is due is found by its time, however much waits: only here is a
-/// chase changed, and noted under the time at which it can go on.
+/// Invariant: `due` indexes the fetches by their due time, so finding the next one is cheap however
+/// many are waiting. Only this type changes a fetch, and it updates the index when it does.
 #[derive(Debug, Default)]
 pub(super) struct Fetches {
     all: BTreeMap<AgencyId, Fetch>,
     due: BTreeSet<(Timestamp, AgencyId)>,
     in_flight: usize,
-    /// The last that was tried and could not go on, so that the others have their turn.
+    /// The last fetch that was tried. The next scan continues after it, so that each gets a turn.
     tried: Option<(Timestamp, AgencyId)>,
-    /// Whether there are more than were tried.
+    /// Whether the last scan stopped at [`TRIES_MAX`].
     has_more: bool,
 }
 
 impl Fetches {
-    /// Begins to fetch an agency's catalogue, if that is not being done.
+    /// Starts fetching an agency's catalogue, unless that is already in progress.
     pub(super) fn begin(&mut self, agency: AgencyId) {
         if !self.all.contains_key(&agency) {
             self.put(agency, Fetch::default());
@@ -137,7 +134,6 @@ impl Fetches {
         self.all.insert(agency, chase);
     }
 
-    /// Ends one.
     pub(super) fn remove(&mut self, agency: &AgencyId) -> Option<Fetch> {
         let chase = self.all.remove(agency)?;
         self.in_flight -= usize::from(chase.in_flight.is_some());
@@ -147,7 +143,7 @@ impl Fetches {
         Some(chase)
     }
 
-    /// Changes one, if there is one.
+    /// Modifies an agency's fetch, if it has one, and updates the index.
     fn change<T>(&mut self, agency: &AgencyId, change: impl FnOnce(&mut Fetch) -> T) -> Option<T> {
         let mut chase = self.remove(agency)?;
         let changed = change(&mut chase);
@@ -159,13 +155,13 @@ impl Fetches {
         self.all.get(agency)
     }
 
-    /// Returns the repair of a catalogue; it has no part in when a chase goes on.
+    /// Returns an agency's repair state, which does not affect the due time.
     pub(super) fn repair_mut(&mut self, agency: &AgencyId) -> Option<&mut Option<Repair>> {
         self.all.get_mut(agency).map(|chase| &mut chase.repair)
     }
 
-    /// Returns whether one more set may be mended, which a peer says has that head: what is
-    /// told of it is in memory until all has come, and a peer can take its time.
+    /// Returns whether another repair may start, towards this head from this peer. Repairs are
+    /// limited because each keeps its positions in memory until it ends, and a peer can be slow.
     pub(super) fn has_room_to_mend(&self, peer: NodeId, head: &Head) -> bool {
         let mended = || self.all.values().filter_map(|chase| chase.repair.as_ref());
         let of_peer = mended().filter(|repair| repair.peer == peer).count();
@@ -175,32 +171,32 @@ impl Fetches {
         is_first || (has_room && of_peer < REPAIRS_PER_PEER_MAX && mended().count() < REPAIRS_MAX)
     }
 
-    /// Has one wait that could go on, but for want of room: its sources are not to blame.
+    /// Delays a fetch because of a local limit, without counting it against the sources.
     pub(super) fn postpone(&mut self, agency: &AgencyId, now: Timestamp) {
         self.change(agency, |chase| chase.retry_at = now.after(WAIT_MAX));
     }
 
-    /// Returns the agencies whose records nobody seems to have.
+    /// Returns the agencies whose records no peer seems to have.
     pub(super) fn in_vain(&self) -> impl Iterator<Item = &AgencyId> {
         self.all.iter().filter(|(_, chase)| chase.is_in_vain()).map(|(agency, _)| agency)
     }
 
-    /// Notes that a request for an agency has been answered, or has failed.
+    /// Records that a request for an agency has been answered or has failed.
     pub(super) fn settled(&mut self, agency: &AgencyId, id: u64) {
         if self.get(agency).is_some_and(|chase| chase.in_flight == Some(id)) {
             self.change(agency, |chase| chase.in_flight = None);
         }
     }
 
-    /// Does not ask a peer that has left.
+    /// Removes a disconnected peer from all fetches.
     pub(super) fn left(&mut self, peer: NodeId) {
         for chase in self.all.values_mut() {
             chase.forget(peer);
         }
     }
 
-    /// Does not ask a peer again, since it is to blame. Where it was the last source,
-    /// any peer is asked next, also this one: so only after a wait.
+    /// Removes a misbehaving peer from all fetches. A fetch without sources picks a random peer,
+    /// possibly the same one, so it backs off first.
     pub(super) fn abandon(&mut self, peer: NodeId, now: Timestamp) {
         let mut alone = Vec::new();
         for (agency, chase) in &mut self.all {
@@ -213,7 +209,7 @@ impl Fetches {
         }
     }
 
-    /// Looks again at those that wait for no time: what agencies may have has changed.
+    /// Resumes the parked fetches, after the quotas have changed.
     pub(super) fn unpark(&mut self) {
         let parked = self.all.iter().filter(|(_, chase)| chase.is_parked);
         let parked: Vec<AgencyId> = parked.map(|(agency, _)| *agency).collect();
@@ -222,7 +218,7 @@ impl Fetches {
         }
     }
 
-    /// Returns when the next can go on that cannot yet, or has not been tried.
+    /// Returns when the next fetch is due, which is immediately if some were not tried.
     pub(super) fn next_after(&self, now: Timestamp) -> Option<Timestamp> {
         let later = now.after(Duration::from_millis(1));
         if self.has_more {
@@ -231,7 +227,7 @@ impl Fetches {
         self.due.range((later, AgencyId::from_bytes([0; 32]))..).next().map(|(at, _)| *at)
     }
 
-    /// Returns the next that can go on, of those that follow what was tried last.
+    /// Returns the next due fetch after the one that was tried last.
     fn next_due(&mut self, now: Timestamp) -> Option<AgencyId> {
         use core::ops::Bound::{Excluded, Included, Unbounded};
         let end = Included((now, AgencyId::from_bytes([u8::MAX; 32])));
@@ -243,23 +239,23 @@ impl Fetches {
 }
 
 impl<S: Store> Replica<S> {
-    /// Notes that `peer` holds something of `agency` that we may lack.
+    /// Records `peer` as a source of records that we may lack for `agency`.
     pub(super) fn source(&mut self, agency: AgencyId, peer: NodeId) {
         let claimed = self.catalogues.get(&agency).is_some_and(|held| held.claimed.is_some());
         if !claimed || self.is_blocked(&agency) {
             return;
         }
-        // Where the peer has left meanwhile, others may have it too.
+        // Start even if the peer has disconnected, because others may have the records.
         self.chases.begin(agency);
         if !self.peers.contains_key(&peer) {
             return;
         }
         let soon = self.now.after(WAIT_MAX);
         self.chases.change(&agency, |chase| {
-            // What it claims may be less than before.
+            // The claimed head may now be within the quota.
             chase.is_parked = false;
             if chase.sources.contains(&peer) || chase.sources.len() >= SOURCES_PER_AGENCY_MAX {
-                // It may have got what nobody had.
+                // The peer may have obtained the withheld records since.
                 chase.retry_at = chase.retry_at.min(soon);
             } else {
                 chase.sources.push(peer);
@@ -268,12 +264,12 @@ impl<S: Store> Replica<S> {
         });
     }
 
-    /// Notes that gossip did not tell us of what is being chased.
+    /// Records that reconciliation found this change, and gossip did not.
     pub(super) fn found_by_round(&mut self, agency: AgencyId) {
         self.chases.change(&agency, |chase| chase.found_by_round = true);
     }
 
-    /// Sends the next requests of chases that can go on, as many as may run.
+    /// Sends the next request of each due fetch, up to the concurrency limit.
     pub(super) fn chase_all(&mut self) {
         self.chases.has_more = false;
         for _ in 0..TRIES_MAX {
@@ -294,8 +290,8 @@ impl<S: Store> Replica<S> {
         self.chases.has_more = true;
     }
 
-    /// Sends the next request of one chase, if a source has room for it. Where
-    /// no source is left, any peer may have what its agency announced.
+    /// Sends a fetch's next request, unless its sources are busy. If it has no source left, a
+    /// random peer is tried.
     fn chase(&mut self, agency: AgencyId) {
         if self.chases.get(&agency).is_some_and(|chase| chase.sources.is_empty()) {
             let peers: Vec<NodeId> = self.peers.keys().copied().collect();
@@ -308,8 +304,7 @@ impl<S: Store> Replica<S> {
             self.peers.get(peer).is_some_and(|peer| peer.in_flight < REQUESTS_PER_PEER_MAX)
         };
         let (peer, part, request) = match &chase.repair {
-            // What does not hold is thrown out first, or it would be searched
-            // for by fetching everything.
+            // Invalid records must be discarded first, or finding them would take a full fetch.
             Some(_) if !catalogue.is_checked() => return,
             Some(repair) if has_room(&repair.peer) => {
                 let (part, request) = repair.request(agency);
@@ -328,10 +323,9 @@ impl<S: Store> Replica<S> {
         self.chases.change(&agency, |chase| chase.in_flight = Some(id));
     }
 
-    /// Takes in a page of an agency's changes.
+    /// Handles a page of an agency's changes.
     ///
-    /// Where something has come by gossip since it was asked for, it is no longer
-    /// what comes next, and nobody is to blame.
+    /// If gossip has moved the cursor since the request, the page is dropped without a strike.
     pub(super) fn page(
         &mut self,
         peer: NodeId,
@@ -344,7 +338,7 @@ impl<S: Store> Replica<S> {
         }
         let more = page.more;
         let read = self.read_page(peer, agency, page);
-        // What was asked for does not follow any more, where something had to be removed.
+        // If records had to be removed, the page no longer follows the cursor.
         let is_overrun = self.cut_overrun()?;
         let (head, records) = match read {
             Ok(Some(read)) if !is_overrun => read,
@@ -370,7 +364,7 @@ impl<S: Store> Replica<S> {
         let Sifted { good, bad } = self.sift(&held, records)?;
         let head = Some(&head).filter(|_| !more);
         if let Some(head) = head.filter(|_| !bad.is_empty()) {
-            // The agency may have signed for what it did not sign.
+            // The head may commit to records with invalid signatures.
             let bad = bad.into_iter().map(|record| (record, Standing::Quarantined));
             let mut all: Vec<(Record, Standing)> = good.iter().cloned().chain(bad).collect();
             all.sort_by_key(|(record, _)| record.position());
@@ -385,7 +379,7 @@ impl<S: Store> Replica<S> {
         let (mut batch, is_whole) = self.taken_in(&held, good, last, head)?;
         let Catalogue { live_count, withdrawal_count, .. } = batch.catalogue;
         if live_count.saturating_add(withdrawal_count) > RECORDS_PER_AGENCY_MAX {
-            // The peer is not to blame: the agency has signed them all.
+            // The peer gets no strike, because the agency signed all these records.
             self.not_ready(agency);
             return Ok(());
         }
@@ -396,15 +390,14 @@ impl<S: Store> Replica<S> {
             self.completed(agency);
             return Ok(());
         }
-        // What came is kept while the set is mended.
+        // Keep the received records during the repair.
         batch.catalogue.advance(head.position(), true);
         self.commit(batch, Some(peer))?;
         self.begin_repair(peer, agency, head.clone());
         Ok(())
     }
 
-    /// Returns the change that takes in records up to `last`, and whether it
-    /// makes the catalogue what `head` commits to.
+    /// Returns the batch that adds the records up to `last`, and whether it completes `head`.
     fn taken_in(
         &self,
         held: &Catalogue,
@@ -450,8 +443,9 @@ impl<S: Store> Replica<S> {
         Ok(Some((head, records)))
     }
 
-    /// Reads the head that stands for what a peer holds of `agency`; `None` if
-    /// it is not for us to judge, and the peer neither to follow nor to blame.
+    /// Decodes and processes the head in a peer's response about `agency`. Returns `None` if the
+    /// head cannot be verified yet or the agency is blocked, in which case the response is ignored
+    /// without a strike.
     pub(super) fn read_head(
         &mut self,
         peer: NodeId,
@@ -469,11 +463,11 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    /// Takes out of `catalogue` what `records` supersede, and the withdrawals
-    /// that the agency has pruned up to `head`; returns their positions.
+    /// Removes from `catalogue` the records that `records` supersede, and the withdrawals pruned by
+    /// `head`. Returns their positions.
     ///
-    /// A record goes once, whatever the reasons: an older one about the same
-    /// entity, another one at the same position, a pruned one.
+    /// Each record is removed once, even if several reasons apply: a newer record for its entity,
+    /// another record at its position, or pruning.
     pub(super) fn replaced(
         &self,
         catalogue: &mut Catalogue,
@@ -500,7 +494,7 @@ impl<S: Store> Replica<S> {
         Ok(replaced)
     }
 
-    /// Takes `head` as the head of a catalogue that fulfils it.
+    /// Makes `head` the current head of a catalogue whose records match it.
     pub(super) fn settle(catalogue: &mut Catalogue, head: &Head) {
         catalogue.advance(head.position(), true);
         if catalogue.claimed.as_ref().is_some_and(|claimed| claimed.rank() <= head.rank()) {
@@ -509,7 +503,7 @@ impl<S: Store> Replica<S> {
         catalogue.head = Some(head.clone());
     }
 
-    /// The source of a chase is no further than we are: try another, or wait.
+    /// Backs off and moves to the next source, because the current one has nothing newer.
     pub(super) fn not_ready(&mut self, agency: AgencyId) {
         let now = self.now;
         self.chases.change(&agency, |chase| {
@@ -518,8 +512,7 @@ impl<S: Store> Replica<S> {
         });
     }
 
-    /// An agency's catalogue is complete up to a head: the end of the chase,
-    /// unless a newer head is known by now.
+    /// Ends the fetch of a catalogue that has reached a head, unless a newer head is now claimed.
     pub(super) fn completed(&mut self, agency: AgencyId) {
         if self.catalogues.get(&agency).is_some_and(|held| held.claimed.is_some()) {
             self.not_ready(agency);
@@ -528,7 +521,7 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    /// An agency's catalogue is complete: the end of the chase.
+    /// Ends an agency's fetch. If gossip had missed the change, reconciles with the peers.
     pub(super) fn ended(&mut self, agency: AgencyId) {
         if self.chases.remove(&agency).is_some_and(|chase| chase.found_by_round) {
             self.begin_rounds();
@@ -536,8 +529,7 @@ impl<S: Store> Replica<S> {
     }
 }
 
-/// Checks that no two of `records` are about the same entity, or stand at the
-/// same position: of a live set only one can.
+/// Checks that no two of `records` have the same entity or position, which is impossible in a set.
 pub(super) fn distinct(records: &[Record]) -> Result<(), String> {
     let positions: BTreeSet<Position> = records.iter().map(Record::position).collect();
     if positions.len() < records.len() {

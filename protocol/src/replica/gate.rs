@@ -30,29 +30,28 @@ use crate::wire::{AgencyHead, Page, Request};
 /// Whether our own agency may sign.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum GateState {
-    /// It may.
+    /// Signing is allowed.
     Open,
-    /// What is held looks whole; a peer has yet to confirm that nothing newer
-    /// was signed.
+    /// The catalogue looks complete, but a peer has yet to confirm that nothing newer was signed.
     Confirming,
-    /// More was signed than is held: it is being fetched from peers.
+    /// The catalogue is behind a head that was signed earlier, and is being fetched from peers.
     Recovering,
 }
 
-/// How far the way back to our own catalogue is.
+/// The progress of recovering our own catalogue.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Recovery {
-    /// What is being done.
+    /// The state of the gate.
     pub state: GateState,
-    /// How many peers have said what they know of our catalogue.
+    /// The number of peers that have reported their heads for our agency.
     pub answers: usize,
-    /// Where the catalogue stands that we hold in full.
+    /// The position of the held head.
     pub held: Position,
     /// The newest position that is known to have been signed.
     pub newest: Position,
-    /// How many records are held of it.
+    /// The number of live records held.
     pub records: u64,
-    /// How many there are, by the newest head that is known.
+    /// The number of live records according to the newest known head.
     pub records_wanted: Option<u64>,
 }
 
@@ -60,23 +59,23 @@ pub struct Recovery {
 #[derive(Debug)]
 pub(super) struct Gate {
     state: GateState,
-    /// Whether what is held was known to be whole, before somebody showed more.
+    /// Whether the catalogue was known to be complete before a peer presented a newer head.
     was_open: bool,
-    /// Peers that said what they know, since the gate was closed.
+    /// Peers that have reported their heads since the gate closed.
     answered: BTreeSet<NodeId>,
-    /// Peers that were asked and have not answered yet.
+    /// Peers with an outstanding request for their heads.
     asked: BTreeSet<NodeId>,
     first_answer: Option<Timestamp>,
-    /// When something of our own last came back.
+    /// When some of our own records were last recovered.
     progressed: Option<Timestamp>,
-    /// When to ask those again who did not answer.
+    /// When to retry the peers that did not respond.
     retry_at: Option<Timestamp>,
-    /// The newest position of our own that anybody has shown us.
+    /// The newest position of our own agency that a peer has presented.
     newest: Position,
-    /// Records of our own that were replaced by what peers hold.
+    /// Our own records that recovery has removed, and that may need to be republished.
     salvaged: BTreeMap<EntityId, Record>,
     salvaged_bytes: usize,
-    /// A fork of our own agency was seen, which a new epoch is to end.
+    /// Whether our own agency has forked, which requires a new epoch.
     forked: bool,
 }
 
@@ -117,13 +116,13 @@ impl Gate {
         self.state == GateState::Recovering
     }
 
-    /// Returns whether what is held was known to be whole since the node started:
-    /// what others show beyond that was signed elsewhere.
+    /// Returns whether the catalogue has been known to be complete since the node started. If so,
+    /// any newer head was signed elsewhere.
     pub(super) fn was_open(&self) -> bool {
         self.was_open
     }
 
-    /// Waits as much longer as nobody was awake.
+    /// Extends the timeouts by the time for which the machine slept.
     fn prolong(&mut self, asleep: Duration) {
         for at in [&mut self.first_answer, &mut self.progressed].into_iter().flatten() {
             *at = at.after(asleep);
@@ -136,9 +135,9 @@ impl Gate {
 }
 
 impl<S: Store> Replica<S> {
-    /// Closes the gate until a peer has confirmed that nothing newer of our own
-    /// was signed than is held: for a node that starts again, with data that may
-    /// be a copy put back, and knows other nodes.
+    /// Closes the gate until a peer has confirmed that our agency has signed nothing newer than the
+    /// held head. Call it when a node that knows other nodes restarts, because its data may be a
+    /// restored backup.
     pub fn confirm(&mut self) {
         if self.has(Sabotage::SkipGate) {
             return;
@@ -148,12 +147,11 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    /// Goes on in a new epoch without waiting for our own catalogue to come back
-    /// from our peers, or for them to confirm it; does nothing if neither is
-    /// waited for.
+    /// Opens the gate and starts a new epoch, without waiting for recovery or confirmation. Does
+    /// nothing if the gate is open.
     ///
-    /// What was published before and no peer holds is given up by this, and what
-    /// peers still hold of it is replaced by what is published next.
+    /// Earlier records that no peer holds are lost, and the next head supersedes those that peers
+    /// still hold.
     pub fn begin_anew(&mut self) -> Result<(), S::Error> {
         let Some(own) = self.own.as_mut().filter(|own| !own.gate.is_open()) else { return Ok(()) };
         let newest = own.gate.newest;
@@ -162,8 +160,8 @@ impl<S: Store> Replica<S> {
         self.begin_epoch(agency, newest)
     }
 
-    /// Returns how far the way back to our own catalogue is; `None` where we may
-    /// publish, or publish for no agency.
+    /// Returns the progress of recovery, or `None` if the gate is open or the replica has no
+    /// agency.
     pub fn recovery(&self) -> Option<Recovery> {
         let own = self.own.as_ref().filter(|own| !own.gate.is_open())?;
         let catalogue = self.catalogues.get(&own.signer.agency())?;
@@ -180,9 +178,8 @@ impl<S: Store> Replica<S> {
         })
     }
 
-    /// Where the clock has gone on by far more than we asked to be woken after,
-    /// as when the machine was asleep, our peers had no chance to answer
-    /// meanwhile: that time does not count.
+    /// Extends the gate's timeouts if the clock has jumped far past the requested wake-up time. The
+    /// machine was probably asleep, so peers had no chance to respond.
     pub(super) fn notice_sleep(&mut self) {
         if self.own.as_ref().is_none_or(|own| own.gate.is_open()) {
             return;
@@ -193,12 +190,12 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    /// Returns whether more was signed for our own agency than is held.
+    /// Returns whether our own catalogue is behind a head that was signed earlier.
     pub fn is_recovering(&self) -> bool {
         self.own.as_ref().is_some_and(|own| own.gate.is_recovering())
     }
 
-    /// A peer came: it may know more of our own catalogue than we do.
+    /// Requests a peer's heads for our own agency, if the gate is closed.
     pub(super) fn ask_peer_for_own_head(&mut self, peer: NodeId) {
         let Some(own) = self.own.as_mut().filter(|own| !own.gate.is_open()) else { return };
         let agency = own.signer.agency();
@@ -207,7 +204,7 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    /// Asks those again who did not answer, when it is time.
+    /// Retries the peers that have not reported their heads, if the retry is due.
     pub(super) fn ask_for_own_head(&mut self) {
         let now = self.now;
         let Some(own) = self.own.as_mut().filter(|own| !own.gate.is_open()) else { return };
@@ -222,7 +219,7 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    /// A peer has said what it knows of our own catalogue.
+    /// Handles a peer's heads for our own agency.
     pub(super) fn own_head_answered(&mut self, peer: NodeId, heads: Vec<AgencyHead>) {
         let own = self.own_agency();
         let foreign = |one: &AgencyHead| {
@@ -241,7 +238,7 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    /// A peer did not answer what it knows of our own catalogue, or is gone.
+    /// Schedules a retry after a request for our own heads has failed or the peer has disconnected.
     pub(super) fn own_head_failed(&mut self, peer: NodeId) {
         let at = self.now.after(self.chance.jittered(RECONCILE_RETRY));
         if let Some(own) = self.own.as_mut().filter(|own| !own.gate.is_open()) {
@@ -250,9 +247,8 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    /// Somebody has shown a newer head of `agency` than was known. If that is
-    /// our own agency, we have not signed it here: it was signed before our data
-    /// were lost, or by another node that has our key.
+    /// Starts recovery if `agency`, for which a peer has presented a newer head, is our own. That
+    /// head was signed before our data was lost, or by another node with our key.
     pub(super) fn own_head_elsewhere(&mut self, agency: AgencyId, newest: Position) {
         if self.has(Sabotage::SkipGate) {
             return;
@@ -273,16 +269,15 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    /// Our own agency turned out to have contradicted itself: what it signs next
-    /// stands in a new epoch, which ends the fork.
+    /// Records a fork if `agency` is our own. Its next head will be in a new epoch, which resolves
+    /// the fork.
     pub(super) fn own_forked(&mut self, agency: AgencyId) {
         if let Some(own) = self.own.as_mut().filter(|own| own.signer.agency() == agency) {
             own.gate.forked = true;
         }
     }
 
-    /// Keeps what is about to be replaced in our own catalogue by what peers
-    /// hold, unless that is newer.
+    /// Saves our own records that `batch` removes during recovery, unless it supersedes them.
     pub(super) fn salvage(&mut self, batch: &Batch) -> Result<(), S::Error> {
         let Some(own) = self.own.as_mut() else { return Ok(()) };
         let agency = own.signer.agency();
@@ -310,7 +305,7 @@ impl<S: Store> Replica<S> {
         Ok(())
     }
 
-    /// Returns when the gate must be looked at again.
+    /// Returns when the gate must next be checked.
     pub(super) fn gate_at(&self) -> Option<Timestamp> {
         let gate = &self.own.as_ref()?.gate;
         if gate.is_open() {
@@ -322,8 +317,7 @@ impl<S: Store> Replica<S> {
         [gate.retry_at, settled, given_up].into_iter().flatten().min()
     }
 
-    /// Opens the gate, if all that can be known is known and all that can be had
-    /// is here.
+    /// Opens the gate once enough peers have responded and all obtainable records have arrived.
     pub(super) fn check_gate(&mut self) -> Result<(), S::Error> {
         let Some(own) = self.own.as_ref() else { return Ok(()) };
         let (gate, agency) = (&own.gate, own.signer.agency());
@@ -361,8 +355,7 @@ impl<S: Store> Replica<S> {
         if is_all || in_vain { self.recovered(agency) } else { Ok(()) }
     }
 
-    /// Goes on publishing, in a new epoch, with what came back and what only we
-    /// held.
+    /// Ends recovery: starts a new epoch and republishes the records that only this node had.
     fn recovered(&mut self, agency: AgencyId) -> Result<(), S::Error> {
         let is_claimed = self.catalogues.get(&agency).is_some_and(|own| own.claimed.is_some());
         if is_claimed && let Some(own) = self.catalogues.change(&agency) {
@@ -379,8 +372,8 @@ impl<S: Store> Replica<S> {
         let statements = self.restated(&agency, gate.salvaged)?;
         let restated = if statements.is_empty() { 0 } else { self.sign_again(statements)? };
         if restated == 0 && is_claimed {
-            // Nobody has what was announced last. A head of the new epoch
-            // supersedes it everywhere, or it would be shown to us for ever.
+            // No peer has the records of the claimed head. Supersede it with a head in the new
+            // epoch, or peers would keep presenting it.
             self.heartbeat()?;
         }
         self.confirm_if_due()?;
@@ -390,11 +383,10 @@ impl<S: Store> Replica<S> {
         Ok(())
     }
 
-    /// Returns what only we held and nothing newer supersedes, as statements.
+    /// Returns the salvaged records that nothing supersedes, as statements to sign again.
     ///
-    /// A withdrawal that supersedes a record stands after it; so what is newer
-    /// than all withdrawals that were pruned, and of which nothing is known, was
-    /// never withdrawn.
+    /// A withdrawal has a higher position than the record that it supersedes. A record above the
+    /// floor whose entity is not in the set was therefore never withdrawn.
     fn restated(
         &self,
         agency: &AgencyId,
@@ -419,9 +411,9 @@ impl<S: Store> Replica<S> {
         Ok(statements)
     }
 
-    /// A peer holds a head of our own agency of an epoch before ours. If it is
-    /// newer than what we went on from, that peer was away when our catalogue
-    /// came back: what only it has is asked for, before it drops it.
+    /// Handles a peer that holds a head of our own agency from an earlier epoch. If that head is
+    /// newer than the one we recovered, the peer was offline during recovery, so its extra records
+    /// are requested before it drops them.
     pub(super) fn rescue(&mut self, peer: NodeId, agency: AgencyId, held: Position) {
         let Some(own) = self.own.as_mut().filter(|own| own.signer.agency() == agency) else {
             return;
@@ -442,8 +434,7 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    /// Publishes once more what a peer still had of our own before the new epoch,
-    /// unless something newer supersedes it.
+    /// Republishes a page of our own records from an earlier epoch, except for the superseded ones.
     pub(super) fn rescued(
         &mut self,
         peer: NodeId,
@@ -460,7 +451,7 @@ impl<S: Store> Replica<S> {
                     last = record.position();
                     found.insert(record.entity(), record);
                 }
-                // It is not ours, or is not what was asked for.
+                // The record is not ours, or is outside the requested range.
                 Ok(_) | Err(_) => {
                     self.blame(peer, "records of ours that we did not sign");
                     return Ok(());
@@ -483,7 +474,7 @@ impl<S: Store> Replica<S> {
         Ok(())
     }
 
-    /// Signs with another key from now on, in an epoch of its own.
+    /// Switches to another signing key, in a new epoch.
     pub(super) fn renew_signer(
         &mut self,
         agency: AgencyId,
@@ -504,8 +495,7 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    /// Goes on in a new epoch, well clear of everything that may have been signed
-    /// before.
+    /// Starts a new epoch, well beyond every position that may have been used.
     pub(super) fn begin_epoch(
         &mut self,
         agency: AgencyId,
@@ -521,7 +511,7 @@ impl<S: Store> Replica<S> {
 }
 
 impl Gate {
-    /// Returns since when nothing has come back any more.
+    /// Returns the time of the last progress, from which [`RECOVERY_PATIENCE`] is measured.
     fn patience(&self) -> Option<Timestamp> {
         self.first_answer.max(self.progressed)
     }

@@ -17,29 +17,28 @@ use crate::record::Position;
 use crate::store::{Batch, Store};
 use crate::wire::ForkProof;
 
-/// What a head that was shown to us turned out to be.
+/// How a received head compares with the known ones.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Judgement {
-    /// Newer than any we knew: it is now the claimed head.
+    /// It is newer than any known head, and is now the claimed head.
     Newer,
-    /// Known, or older than one we know.
+    /// It is already known, or older than a known head.
     Known,
-    /// Not for us to judge: signed in the future, or by a key or in a version
-    /// we have not heard of.
+    /// It cannot be verified yet: it is dated in the future, or has an unknown key or version.
     Undecided,
 }
 
-/// By which way a head was shown.
+/// How a head reached this node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Way {
     /// By gossip.
     Gossip,
-    /// In an answer.
+    /// In a response.
     Answer,
 }
 
 impl Way {
-    /// Returns the bug that lets everybody in by this way.
+    /// Returns the planted bug that admits every agency through this channel.
     fn sabotage(self) -> Sabotage {
         match self {
             Self::Gossip => Sabotage::AdmitByGossip,
@@ -49,24 +48,22 @@ impl Way {
 }
 
 impl<S: Store> Replica<S> {
-    /// Takes in statements about an agency's keys, and returns whether they are of
-    /// a line that we know to have been overruled.
+    /// Processes an agency's key statements, and returns whether they belong to an overruled chain.
     fn is_overruled(&mut self, id: AgencyId, statements: &[Vec<u8>]) -> Result<bool, String> {
         let is_known = |replica: &Self| {
             let held = replica.catalogues.get(&id).map(|held| &held.agency);
             held.is_none_or(|held| held.has_stated(statements))
         };
         if is_known(self) {
-            return Ok(false); // As most heads have it: nothing is copied.
+            return Ok(false); // The common case, which needs no copy.
         }
         self.follow_keys(id, statements.to_vec())?;
         Ok(!is_known(self))
     }
 
-    /// Takes in the keys by which an agency is pinned to a head, if we did not know
-    /// them: its key was replaced since we heard of it last, and the statements that
-    /// say so come with the head. The head itself is taken up when the input has been
-    /// dealt with ([`Replica::take_up_pins`]). Returns whether it will be.
+    /// Adopts the key statements that come with a pinned head, if the known ones cannot verify it
+    /// because the agency's key has changed since. Returns whether it did. In that case
+    /// [`Replica::take_up_pins`] applies the pin once the input has been handled.
     fn learns_pin(&mut self, from: NodeId, statements: &[Vec<u8>], head: &Head) -> bool {
         let id = head.agency();
         let is_pin = matches!(self.admittance(&id), Admittance::Pinned(pin) if pin == head);
@@ -75,7 +72,7 @@ impl<S: Store> Replica<S> {
             return false;
         }
         let Ok(theirs) = Agency::open(statements.to_vec()) else { return false };
-        // On whichever line: the council has chosen it.
+        // Any chain of keys is accepted, because the council chose this head.
         if theirs.id() != id || head.verify(&theirs, &self.federation).is_err() {
             return false;
         }
@@ -86,8 +83,7 @@ impl<S: Store> Replica<S> {
         true
     }
 
-    /// Takes up the heads that agencies are pinned to and whose keys have just been
-    /// learned.
+    /// Applies the pins whose keys have just been learnt.
     pub(super) fn take_up_pins(&mut self) -> Result<(), S::Error> {
         for (id, from) in core::mem::take(&mut self.pins) {
             if let Admittance::Pinned(head) = self.admittance(&id) {
@@ -104,26 +100,27 @@ impl<S: Store> Replica<S> {
         Ok(())
     }
 
-    /// Returns what a head is of which the council lets nothing more be taken in.
+    /// Returns the judgement on a head whose agency the council has restricted, or `None` if it
+    /// should be processed normally.
     fn kept_out(&self, head: &Head, way: Way) -> Option<Judgement> {
         match self.admittance(&head.agency()) {
             Admittance::Full => None,
             Admittance::Pinned(pin) if pin == head => Some(Judgement::Known),
             Admittance::Pinned(_) if self.has(Sabotage::IgnorePin) => None,
             Admittance::None if self.has(way.sabotage()) => None,
-            // Who shows it may not know yet.
+            // The sender may not know of the decision yet.
             Admittance::Pinned(_) | Admittance::Frozen | Admittance::Hidden | Admittance::None => {
                 Some(Judgement::Undecided)
             }
         }
     }
 
-    /// Refuses by gossip what those would refuse to whom it is passed on, and who know
-    /// nothing of the agency yet: without all its statements, or with some that are not
-    /// signed, though we know by others what they say.
+    /// Rejects a gossiped head whose statements are incomplete or wrongly signed, even if the valid
+    /// ones are known here. A node that does not know the agency would reject it if we forwarded
+    /// it.
     fn demand_sound(&self, statements: &[Vec<u8>], head: &Head, way: Way) -> Result<(), String> {
         let known = self.catalogues.get(&head.agency()).map(|held| held.agency.statements());
-        // Of an agency that is new they are opened anyway.
+        // A new agency's statements are verified later anyway.
         let is_other = known.is_some_and(|known| !known.starts_with(statements));
         if way == Way::Gossip && is_other {
             match Agency::open(statements.to_vec()) {
@@ -139,19 +136,19 @@ impl<S: Store> Replica<S> {
         Ok(())
     }
 
-    /// Returns whether a head may be signed with a key that was replaced. An agency's
-    /// own node has the statements of a recovery before anybody else, and what it is
-    /// to get back is signed with the key before. That is asked for; what comes by
-    /// itself is a thief's.
+    /// Returns whether to accept a head signed with a replaced key. An agency's own node is the
+    /// first to have the statements of a key recovery, and the catalogue that it must fetch back is
+    /// signed with the old key. Such a head is accepted only in a response, because an unsolicited
+    /// one is a thief's.
     fn takes_former_keys(&self, id: &AgencyId, way: Way) -> bool {
         let own = self.own.as_ref().filter(|own| own.signer.agency() == *id);
         let is_asked_for = way == Way::Answer && own.is_some_and(|own| !own.gate.is_open());
         is_asked_for || self.has(Sabotage::AcceptOldKeys)
     }
 
-    /// Takes in a head that a peer showed us, and its agency.
+    /// Processes a head from a peer, and registers its agency if that is new.
     ///
-    /// Returns what it is, or why the peer is to blame.
+    /// Returns the judgement, or the reason for a strike.
     pub(super) fn receive_head(
         &mut self,
         from: NodeId,
@@ -178,8 +175,8 @@ impl<S: Store> Replica<S> {
         Ok(self.weigh(from, head))
     }
 
-    /// Returns whether the agency of a head is known, by the keys we go by, or has
-    /// just become so.
+    /// Returns whether the head's agency is known or could be registered, and its statements are
+    /// not overruled.
     fn knows_signer(
         &mut self,
         from: NodeId,
@@ -187,14 +184,15 @@ impl<S: Store> Replica<S> {
         head: &Head,
     ) -> Result<bool, String> {
         if self.catalogues.contains(&head.agency()) {
-            // Who shows what was overruled may not know: it is not to blame.
+            // The sender of an overruled chain may not know that it is, and gets no strike.
             Ok(!self.is_overruled(head.agency(), &statements)?)
         } else {
             self.meet(from, statements, head)
         }
     }
 
-    /// Returns whether a head was known before; its records can be had of who shows it.
+    /// Returns whether a head is already known. If it is current, the sender becomes a source of
+    /// its records.
     fn knows_head(&mut self, from: NodeId, head: &Head) -> bool {
         let agency = head.agency();
         let held = self.catalogues.get(&agency);
@@ -206,28 +204,28 @@ impl<S: Store> Replica<S> {
         self.former.get(&agency).is_some_and(|former| former.contains(head))
     }
 
-    /// Returns whether a head is signed as it must be, or why who shows it is to blame;
-    /// `false` where that is not for us to judge.
+    /// Verifies a head. Returns `false` if it cannot be accepted now, or the reason for a strike if
+    /// it is provably invalid.
     fn is_valid(&self, head: &Head, way: Way) -> Result<bool, String> {
         let agency = head.agency();
         let Some(catalogue) = self.catalogues.get(&agency) else { return Ok(false) };
         match head.verify(&catalogue.agency, &self.federation) {
             Ok(()) => {}
             Err(HeadError::UnknownKey(_)) => return Ok(false),
-            // On another line of keys it is another key, and who answers with what it holds
-            // need not know that its line was overruled. Statements come with the first head
-            // of an answer alone. The first key is that of every line.
+            // The same index is another key on another chain, and the responder may not know that
+            // its chain is overruled. We cannot tell, because only the first head in a response has
+            // statements. Key 0 is the same on every chain.
             Err(_) if way == Way::Answer && head.key_index() > 0 => return Ok(false),
             Err(error) => return Err(error.to_string()),
         }
         let is_of_now = head.commitment().issued_at <= self.now.after(CLOCK_SKEW_MAX);
-        // Where a key was replaced, the one after it speaks.
+        // Only the agency's current key may sign heads.
         let is_by_key = head.key_index() == catalogue.agency.key_index();
         Ok(is_of_now && (is_by_key || self.takes_former_keys(&agency, way)))
     }
 
-    /// Compares a valid head with those that are known: a newer one is followed, and
-    /// one that contradicts another proves a fork.
+    /// Compares a valid head with the known ones. Follows it if it is newer, and records a fork if
+    /// it contradicts one.
     fn weigh(&mut self, from: NodeId, head: Head) -> Judgement {
         let agency = head.agency();
         let Some(catalogue) = self.catalogues.get(&agency) else { return Judgement::Undecided };
@@ -246,21 +244,20 @@ impl<S: Store> Replica<S> {
         if is_newer { Judgement::Newer } else { Judgement::Known }
     }
 
-    /// Takes a head as the agency's newest: completed, where all that it commits to is
-    /// here, and else announced.
+    /// Adopts a head as the agency's newest: as the held head if all its records are here, and
+    /// otherwise as the claimed head.
     fn follow_head(&mut self, from: NodeId, head: Head) {
         let (agency, position) = (head.agency(), head.position());
         let is_blocked = self.is_blocked(&agency);
         self.accounts.note_news();
         let Some(catalogue) = self.catalogues.note(&agency) else { return };
         if position < catalogue.cursor {
-            // The key before this one was used to run ahead. Until what stands after the head
-            // is gone, the set is not taken for complete.
+            // The previous key signed records beyond this head. The set is not complete until they
+            // have been removed.
             self.overrun.insert(agency);
         }
         let superseded = if catalogue.completes(&head) && !is_blocked {
-            // It changes nothing in the set: whichever heads were missed before it, all
-            // that it commits to is here.
+            // The set already matches, whichever heads were missed in between.
             let Some(catalogue) = self.catalogues.change(&agency) else { return };
             let superseded = catalogue.head.clone();
             Self::settle(catalogue, &head);
@@ -277,9 +274,9 @@ impl<S: Store> Replica<S> {
         self.own_head_elsewhere(agency, position);
     }
 
-    /// Removes what stands after the heads that were just followed, where more was held: no
-    /// honest head commits to that, and who has not got it could not complete one that does.
-    /// Returns whether there was any.
+    /// Removes stored records beyond the heads that were just adopted. No honest head commits to
+    /// them, and a node without them could not complete a head that did. Returns whether any agency
+    /// had such records.
     pub(super) fn cut_overrun(&mut self) -> Result<bool, S::Error> {
         let overrun = core::mem::take(&mut self.overrun);
         for agency in &overrun {
@@ -302,10 +299,9 @@ impl<S: Store> Replica<S> {
         Ok(!overrun.is_empty())
     }
 
-    /// Keeps the proof of a fork. The first of an epoch is told of and passed on
-    /// at once; of an agency that goes on contradicting itself in that epoch the
-    /// greatest proof is kept, and spreads by rounds alone. Returns whether it is
-    /// the first.
+    /// Stores a fork proof, and returns whether it is the first of its epoch. The first is reported
+    /// and gossiped immediately. Of further forks in that epoch, the greatest proof is kept, and
+    /// spreads only by reconciliation.
     pub(super) fn forked(&mut self, fork: Fork) -> bool {
         let agency = fork.agency();
         let Some(catalogue) = self.catalogues.get(&agency) else { return false };
@@ -325,7 +321,8 @@ impl<S: Store> Replica<S> {
         }
         if is_first {
             self.outputs.push(Output::Event(Event::Forked { agency, position, heads }));
-            // Where an agency contradicts itself without end, rounds tell of it.
+            // An agency that forks endlessly exhausts its budget. Reconciliation then spreads the
+            // proof.
             if self.spend_head(agency) {
                 self.outputs.push(Output::Announce(proof.encode()));
             }
@@ -335,8 +332,8 @@ impl<S: Store> Replica<S> {
         is_first
     }
 
-    /// Takes note of an agency nobody has told us of before, by a head of its own;
-    /// returns whether there is room for it, and this version understands it.
+    /// Registers a new agency from one of its heads. Returns `false` if there is no free slot, or
+    /// if the head cannot be verified with the statements or by this version.
     fn meet(
         &mut self,
         from: NodeId,
@@ -354,7 +351,7 @@ impl<S: Store> Replica<S> {
         };
         match head.verify(&agency, &self.federation) {
             Ok(()) => {}
-            // There are statements that did not come with it.
+            // Some of the agency's statements did not come with the head.
             Err(HeadError::UnknownKey(_)) => return Ok(false),
             Err(error) => return Err(error.to_string()),
         }
@@ -363,8 +360,8 @@ impl<S: Store> Replica<S> {
         Ok(true)
     }
 
-    /// Forgets all but the last heads of an agency that were superseded; of our
-    /// own we remember more, since nobody else may have seen them.
+    /// Drops all but the most recent superseded heads of an agency. More are kept for our own
+    /// agency, because no other node may have seen them.
     pub(super) fn forget_former(&mut self, agency: AgencyId) {
         let kept_max =
             if self.own_agency() == Some(agency) { OWN_FORMER_HEADS_MAX } else { FORMER_HEADS_MAX };
@@ -373,8 +370,8 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    /// Returns the digest of all heads known, held or only announced: replicas
-    /// for which it is equal have nothing to tell each other.
+    /// Returns the digest of all known heads, whether held or claimed. Replicas with equal digests
+    /// have nothing to exchange.
     pub fn known(&self) -> Digest {
         *self.catalogues.digests().known.get_or_init(|| {
             let counted = self.catalogues.iter().filter(|held| self.counts(&held.id()));
@@ -383,10 +380,10 @@ impl<S: Store> Replica<S> {
         })
     }
 
-    /// Returns what is known of an agency's heads, as it is digested: the one that
-    /// is held, the one that is announced, and the one that gave way in a fork that
-    /// has not ended; zeros where there is none; nothing of an agency that has
-    /// signed none, since nobody else can know of it.
+    /// Returns an agency's input to the digest of known heads: its id, then the ids of the held
+    /// head, the claimed head and the losing head of an unresolved fork, with zeros for an absent
+    /// head. It is empty if the agency has signed no head, because no other node can know of that
+    /// agency.
     pub(super) fn known_of(&self, catalogue: &Catalogue) -> Vec<u8> {
         let (held, claimed) = self.counted_heads(catalogue);
         if held.is_none() && claimed.is_none() {

@@ -30,41 +30,40 @@ use crate::time::Timestamp;
 use crate::wire::membership::{Answer, Introduction, Question};
 use crate::wire::{Request, Response, encode_acts, encode_application};
 
-/// How a node introduces itself, and who has come to it to apply.
+/// This node's identity and application, and the applications of other agencies.
 #[derive(Debug, Default)]
 pub(super) struct Applicants {
-    /// This node's id, which its agency signs for.
+    /// This node's id, which its agency certifies.
     node: Option<NodeId>,
-    /// The card our agency applies with, while it is no member.
+    /// The card with which our agency applies, until it is a member.
     card: Option<Card>,
-    /// Agencies that apply, with when we first heard of it.
+    /// Pending applications, each with the time it was first received.
     applications: BTreeMap<AgencyId, (Card, Timestamp)>,
 }
 
-/// How many acts were new, or why one is none.
+/// The number of new acts, or the reason why one was invalid.
 pub type TakenHere = Result<usize, FederationError>;
 
-/// Acts that are new, and why one after them is none.
+/// The new acts, and the error if an invalid act stopped the processing.
 type Kept = (Vec<Vec<u8>>, Option<FederationError>);
 
-/// Why our own agency's key was not replaced. Nothing was changed, then.
+/// Why our own agency's key was not replaced. Nothing has been changed.
 #[derive(Debug, thiserror::Error)]
 pub enum ChangeKeyError<E> {
     /// This replica publishes for no agency.
     #[error("this node does not publish for an agency")]
     NoAgency,
-    /// Our own catalogue is not whole: the first head by the new key would leave
-    /// out the rest.
+    /// Our own catalogue is incomplete, so the first head under the new key would omit records.
     #[error("the node lacks some of its agency's records; wait until they are restored from peers")]
     Recovering,
-    /// No peer has confirmed yet that nothing newer of our own was signed, which
-    /// that head would leave out.
+    /// No peer has yet confirmed that our agency has signed nothing newer, which that head would
+    /// omit.
     #[error("the node has restarted and no peer has confirmed yet that its catalogue is complete")]
     Unconfirmed,
     /// The statement does not follow from the agency's statements.
     #[error("the new key was rejected: {0}")]
     Statement(#[from] AgencyError),
-    /// The key is not the one of the statement.
+    /// The key does not match the statement.
     #[error("the key does not match the key statement")]
     OtherKey,
     /// The store failed.
@@ -73,13 +72,12 @@ pub enum ChangeKeyError<E> {
 }
 
 impl<S: Store> Replica<S> {
-    /// Tells the replica which node it is, so that it can say whose.
+    /// Sets this node's id, which the replica certifies in its hellos.
     pub fn introduce_as(&mut self, node: NodeId) {
         self.reception.node = Some(node);
     }
 
-    /// Applies to the federation with this card at every node it meets, while
-    /// its agency is no member.
+    /// Submits this card as an application to every peer, until our agency is a member.
     pub fn apply_with(&mut self, card: Card) {
         self.reception.card = Some(card);
         let peers: Vec<NodeId> = self.peers.keys().copied().collect();
@@ -88,25 +86,25 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    /// Returns the federation, as far as its council's acts are known here.
+    /// Returns the federation, according to the acts known here.
     pub fn federation(&self) -> &Federation {
         &self.council
     }
 
-    /// Returns whether our own agency takes part in full: it is a member, or the
-    /// federation is open.
+    /// Returns whether our own agency takes part in full, because it is a member or the federation
+    /// is open.
     pub fn belongs(&self) -> bool {
         let own = self.own_agency();
         own.is_some_and(|own| self.council.admittance(&own) == Admittance::Full)
     }
 
-    /// Returns the agencies that apply, with when that was first heard of.
+    /// Returns the pending applications, each with the time it was first received.
     pub fn applications(&self) -> impl Iterator<Item = (&Card, Timestamp)> {
         self.reception.applications.values().map(|(card, since)| (card, *since))
     }
 
-    /// Returns what an agency may do here. Our own is always listened to by
-    /// ourselves.
+    /// Returns how an agency's data is treated here. Our own agency is always fully admitted
+    /// locally.
     pub(super) fn admittance(&self, agency: &AgencyId) -> Admittance<'_> {
         if self.own_agency() == Some(*agency) {
             return Admittance::Full;
@@ -114,13 +112,12 @@ impl<S: Store> Replica<S> {
         self.council.admittance(agency)
     }
 
-    /// Returns whether what is held of an agency counts in what nodes compare.
+    /// Returns whether an agency is included in the digests that nodes compare.
     pub(super) fn counts(&self, agency: &AgencyId) -> bool {
         matches!(self.council.admittance(agency), Admittance::Full | Admittance::Pinned(_))
     }
 
-    /// Returns whether a peer belongs to a member, as all do where there are
-    /// none.
+    /// Returns whether a peer belongs to a member. In an open federation, every peer does.
     pub(super) fn is_member(&self, peer: &NodeId) -> bool {
         let of = self.peers.get(peer).and_then(|peer| peer.agency);
         let is_full = |agency| {
@@ -129,18 +126,18 @@ impl<S: Store> Replica<S> {
         self.council.is_open() || of.is_some_and(is_full)
     }
 
-    /// Returns whether a peer may read what the federation publishes: records and files alike.
+    /// Returns whether a peer may read the federation's records and files.
     pub fn may_read(&self, peer: &NodeId) -> bool {
         let of = self.peers.get(peer).and_then(|peer| peer.agency);
         self.council.may_read(of.as_ref()) && !of.is_some_and(|agency| self.is_blocked(&agency))
     }
 
-    /// Takes in acts of the council that were signed here, and returns what is to
-    /// be done for others to hear of them, and how many are new.
+    /// Adds council acts that were signed on this node. Returns the number of new acts, and the
+    /// actions that distribute them.
     ///
     /// # Errors
     ///
-    /// When one of them is none; what stood before it is kept.
+    /// The inner result is an error if an act is invalid. The acts before it are kept.
     pub fn take_acts(
         &mut self,
         acts: &[Vec<u8>],
@@ -153,7 +150,7 @@ impl<S: Store> Replica<S> {
         Ok((taken, core::mem::take(&mut self.outputs)))
     }
 
-    /// Takes in acts of the council, and does what they say to what is held.
+    /// Stores council acts, and applies their decisions to the stored data.
     fn keep_acts(&mut self, acts: &[Vec<u8>]) -> Result<Kept, S::Error> {
         let (new, refused) = match self.council.take(acts) {
             Ok(new) => (new, None),
@@ -168,8 +165,8 @@ impl<S: Store> Replica<S> {
         Ok((new, refused))
     }
 
-    /// Tells everybody of acts: by gossip, where they are small, and otherwise by
-    /// having peers ask for them.
+    /// Distributes new acts by gossip if they fit. Otherwise compares acts with each peer, so that
+    /// it requests them.
     fn tell_acts(&mut self, new: &[Vec<u8>]) {
         if new.is_empty() {
             return;
@@ -185,8 +182,7 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    /// Does to all that is held what the council has decided, and the operator of
-    /// this node.
+    /// Applies the council's decisions and the operator's policy to all stored data.
     pub(super) fn enforce(&mut self) -> Result<(), S::Error> {
         self.meet_members();
         let held: Vec<AgencyId> = self.catalogues.agencies().copied().collect();
@@ -217,8 +213,8 @@ impl<S: Store> Replica<S> {
         Ok(())
     }
 
-    /// A member whose records stay has to be known before anybody shows a head of
-    /// it: the one it is pinned to is all there will be.
+    /// Registers pinned agencies from their cards. They must be known before a peer presents a
+    /// head, because the pinned head is the only one that will ever be accepted.
     fn meet_members(&mut self) {
         let pinned = self
             .council
@@ -233,8 +229,8 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    /// What is held without a head is what was hidden: the agency is a member
-    /// again, and its records come anew.
+    /// Deletes records that have no head. They were hidden, and must be fetched again now that the
+    /// agency is readmitted.
     fn drop_orphans(&mut self, agency: AgencyId) -> Result<(), S::Error> {
         let is_orphaned = self.catalogues.get(&agency).is_some_and(|held| {
             held.head.is_none() && held.claimed.is_none() && held.cursor > Position::START
@@ -245,7 +241,7 @@ impl<S: Store> Replica<S> {
         Ok(())
     }
 
-    /// Keeps an agency's records as they were at a head.
+    /// Fixes an agency's catalogue at a head.
     pub(super) fn pin(&mut self, agency: AgencyId, head: &Head) -> Result<(), S::Error> {
         let Some(held) = self.catalogues.get(&agency) else { return Ok(()) };
         if held.head.as_ref() == Some(head) && held.claimed.is_none() {
@@ -255,12 +251,12 @@ impl<S: Store> Replica<S> {
             return Ok(());
         }
         if head.verify(&held.agency, &self.federation).is_err() {
-            // Nobody can have it, or its key has not been heard of yet.
+            // Either the head is invalid, or its key is not known yet.
             return Ok(());
         }
-        // What is held without a head was hidden, and is quarantined.
+        // Records without a head were hidden, and are quarantined.
         self.drop_orphans(agency)?;
-        // First: what is then removed bit by bit is no head's set any more.
+        // Clear the heads first, because the set matches none of them during the removal.
         self.without_heads(agency)?;
         self.chases.remove(&agency);
         self.remove_after(agency, head.position())?;
@@ -277,7 +273,7 @@ impl<S: Store> Replica<S> {
         self.commit(Batch::of(catalogue, self.now), None)
     }
 
-    /// Keeps what is held of an agency from being shown or served.
+    /// Quarantines an agency's records, so that they are neither shown nor served.
     fn hide(&mut self, agency: AgencyId) -> Result<(), S::Error> {
         let Some(held) = self.catalogues.get(&agency) else { return Ok(()) };
         if held.head.is_none() && held.claimed.is_none() {
@@ -300,7 +296,7 @@ impl<S: Store> Replica<S> {
         self.without_heads(agency)
     }
 
-    /// Deletes what is held of an agency.
+    /// Deletes an agency's heads and records.
     fn purge(&mut self, agency: AgencyId) -> Result<(), S::Error> {
         let is_empty = self
             .catalogues
@@ -318,7 +314,7 @@ impl<S: Store> Replica<S> {
         let Some(held) = self.catalogues.get(&agency) else { return Ok(()) };
         let catalogue = Catalogue { head: None, claimed: None, fork: None, ..held.clone() };
         self.commit(Batch::of(catalogue, self.now), None)?;
-        // Admitted again, the agency comes back with them.
+        // If the agency is readmitted, these heads must count as new.
         self.former.remove(&agency);
         Ok(())
     }
@@ -328,7 +324,7 @@ impl<S: Store> Replica<S> {
         self.remove_after(agency, Position::START)
     }
 
-    /// Removes an agency's records from a position on.
+    /// Removes an agency's records at or after a position.
     pub(super) fn remove_after(
         &mut self,
         agency: AgencyId,
@@ -355,14 +351,14 @@ impl<S: Store> Replica<S> {
         Ok(())
     }
 
-    /// Takes in what is stated about an agency's keys, if it is more than we
-    /// know, or better. Returns why the peer is to blame, if it is.
+    /// Adopts an agency's key statements if they extend or overrule the known ones. Returns the
+    /// reason for a strike if they are invalid.
     pub(super) fn follow_keys(
         &mut self,
         agency: AgencyId,
         statements: Vec<Vec<u8>>,
     ) -> Result<(), String> {
-        // Of who is frozen or pinned, nothing may change any more.
+        // The keys of a frozen or pinned agency must not change.
         let is_full = self.admittance(&agency) == Admittance::Full;
         let held = self.catalogues.get(&agency).filter(|_| is_full);
         let Some(held) = held else { return Ok(()) };
@@ -389,7 +385,7 @@ impl<S: Store> Replica<S> {
         Ok(())
     }
 
-    /// Returns whether our own agency has a newer key than this node signs with.
+    /// Returns whether our own agency has a newer key than the one this node signs with.
     pub(super) fn is_superseded(&self) -> bool {
         let Some(own) = &self.own else { return false };
         let held = self.catalogues.get(&own.signer.agency());
@@ -399,9 +395,8 @@ impl<S: Store> Replica<S> {
         })
     }
 
-    /// Replaces our own agency's key: takes in the statement about it, and signs
-    /// what is published with the new key from now on, in a new epoch. Whatever
-    /// the old key signs after that is worth nothing.
+    /// Replaces our own agency's key. Applies the key statement, and signs with the new key from
+    /// now on, in a new epoch. Anything that the old key signs afterwards is invalid.
     pub fn change_key(
         &mut self,
         statement: Vec<u8>,
@@ -419,13 +414,13 @@ impl<S: Store> Replica<S> {
         if gate.is_some_and(|gate| gate.state() == GateState::Confirming) {
             return Err(ChangeKeyError::Unconfirmed);
         }
-        // Where the gate is open, what was lost before is given up.
+        // An open gate means that any earlier loss has been accepted.
         let is_open = gate.is_some_and(Gate::is_open);
         let is_whole = match &held.head {
             Some(head) => held.fulfils(head) && (is_open || head.position() >= published),
             None => is_open || published == Position::START,
         };
-        // What a thief shows does not keep us from it; what we may have lost does.
+        // A thief's newer head must not block the change, but a possible loss of data does.
         if !is_whole || !gate.is_some_and(Gate::was_open) {
             return Err(ChangeKeyError::Recovering);
         }
@@ -443,10 +438,9 @@ impl<S: Store> Replica<S> {
         Ok(core::mem::take(&mut self.outputs))
     }
 
-    // Between two nodes.
+    // Messages between two nodes.
 
-    /// Says who we are to a peer that is new, or to which we have not said so
-    /// for a day.
+    /// Sends a hello to a peer that is new, or that last got one a day ago.
     pub(super) fn greet(&mut self, peer: NodeId) {
         if let Some(state) = self.peers.get_mut(&peer) {
             state.greeted = Some(self.now);
@@ -455,14 +449,14 @@ impl<S: Store> Replica<S> {
         self.ask(peer, Asked::Membership, Request::Membership(question));
     }
 
-    /// Says who we are again with the next round: the peer may not have heard it.
+    /// Repeats the hello in the next round, because the peer may have missed it.
     pub(super) fn greet_again(&mut self, peer: NodeId) {
         if let Some(state) = self.peers.get_mut(&peer) {
             state.greeted = None;
         }
     }
 
-    /// Returns whether a peer has to be greeted before anything else.
+    /// Returns whether a peer must get a hello before any other request.
     pub(super) fn must_greet(&self, peer: &NodeId) -> bool {
         let greeted = self.peers.get(peer).and_then(|peer| peer.greeted);
         let is_due = greeted.is_none_or(|at| at.after(GREETED_AGAIN_AFTER) <= self.now);
@@ -479,7 +473,7 @@ impl<S: Store> Replica<S> {
         Introduction { statements, certificate }
     }
 
-    /// Takes note of who a peer says it is.
+    /// Records the agency that a peer's hello proves it belongs to.
     fn introduced(&mut self, peer: NodeId, theirs: Introduction) -> Result<(), String> {
         let of = self.certified(peer, theirs)?;
         if let Some(state) = self.peers.get_mut(&peer) {
@@ -488,8 +482,8 @@ impl<S: Store> Replica<S> {
         Ok(())
     }
 
-    /// Returns the agency that has signed for a peer; `None` where it shows none,
-    /// or none that we can judge: it is a stranger then, until it says better.
+    /// Returns the agency that has certified a peer, or `None` if its certificate is absent or
+    /// cannot be verified. The peer is then a guest until it presents a valid one.
     fn certified(
         &mut self,
         peer: NodeId,
@@ -509,14 +503,14 @@ impl<S: Store> Replica<S> {
         let known = self.catalogues.get(&id).map_or(&agency, |held| &held.agency);
         match certificate::verify(&certificate, known, &self.federation, peer, self.now) {
             Ok(()) => Ok(Some(id)),
-            // Our clock may be wrong, or its key was replaced.
+            // Our clock may be wrong, or the agency's key may have been replaced.
             Err(CertificateError::NotNow { .. }) => Ok(None),
             Err(_) if *known != agency => Ok(None),
             Err(error) => Err(error.to_string()),
         }
     }
 
-    /// Answers a question about the federation.
+    /// Responds to a membership request.
     pub(super) fn tell(&mut self, from: NodeId, question: &Question) -> Answer {
         match question {
             Question::Hello(theirs) => {
@@ -562,10 +556,10 @@ impl<S: Store> Replica<S> {
             .collect()
     }
 
-    /// Asks a peer whether it knows the same acts of the council.
+    /// Sends a peer our digest of the council's acts, for comparison.
     pub(super) fn compare_acts(&mut self, peer: NodeId) {
-        // Who makes us ask without end is asked no more than it answers; the next
-        // round asks again.
+        // A peer could trigger this endlessly, so limit the requests in flight. The next round
+        // retries.
         let has_room = |peer: &Peer| peer.in_flight < REQUESTS_PER_PEER_MAX;
         if self.council.is_open() || !self.peers.get(&peer).is_some_and(has_room) {
             return;
@@ -575,7 +569,7 @@ impl<S: Store> Replica<S> {
         self.ask(peer, Asked::Membership, Request::Membership(question));
     }
 
-    /// Takes in what a peer has answered about the federation.
+    /// Handles a peer's membership response.
     pub(super) fn told(&mut self, peer: NodeId, answer: Answer) -> Result<(), S::Error> {
         match answer {
             Answer::Hello(theirs) => match self.introduced(peer, theirs) {
@@ -606,7 +600,7 @@ impl<S: Store> Replica<S> {
         if new.is_empty() {
             return Ok(());
         }
-        // There may be more than fits an answer, and others may lack it too.
+        // There may be more acts than fit in one response, and other peers may lack them too.
         let peers: Vec<NodeId> = self.peers.keys().copied().collect();
         for peer in peers {
             self.compare_acts(peer);
@@ -615,7 +609,7 @@ impl<S: Store> Replica<S> {
         Ok(())
     }
 
-    /// Judges acts of the council that came by gossip.
+    /// Validates council acts that arrived by gossip.
     pub(super) fn judge_acts(
         &mut self,
         from: NodeId,
@@ -640,7 +634,7 @@ impl<S: Store> Replica<S> {
         Ok(Verdict::Accept)
     }
 
-    /// Judges an application that came by gossip.
+    /// Validates an application that arrived by gossip.
     pub(super) fn judge_application(&mut self, from: NodeId, card: Vec<u8>) -> Verdict {
         match self.applied(card) {
             Ok(true) => Verdict::Accept,
@@ -652,9 +646,8 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    /// Takes note that the agency of a peer applies; returns whether that is
-    /// news. Of each connection one application is taken, and for nobody else: a
-    /// stranger must not fill the list, and everybody's.
+    /// Records a peer's application, and returns whether it is new. Each connection may submit one,
+    /// and only for the peer's own agency, so that a stranger cannot fill every node's list.
     fn applied_at_us(&mut self, from: NodeId, card: Vec<u8>) -> Result<bool, String> {
         let whose = Card::decode(card.clone()).map_err(|error| error.to_string())?.id();
         let Some(state) = self.peers.get_mut(&from) else { return Ok(false) };
@@ -665,7 +658,7 @@ impl<S: Store> Replica<S> {
         self.applied(card)
     }
 
-    /// Takes note that an agency applies; returns whether that is news.
+    /// Records an application, and returns whether it is new.
     fn applied(&mut self, card: Vec<u8>) -> Result<bool, String> {
         let card = Card::decode(card).map_err(|error| error.to_string())?;
         if card.statement().federation != self.federation {
@@ -690,7 +683,7 @@ impl<S: Store> Replica<S> {
         Ok(true)
     }
 
-    /// Applies at a peer, while our agency is no member.
+    /// Sends our application to a peer, if our agency is not yet a member.
     fn apply_at(&mut self, peer: NodeId) {
         let Some(card) = &self.reception.card else { return };
         if self.council.is_open() || self.peers.get(&peer).is_none_or(|peer| peer.greeted.is_none())
@@ -701,7 +694,7 @@ impl<S: Store> Replica<S> {
         self.ask(peer, Asked::Membership, Request::Membership(question));
     }
 
-    /// A peer has said who it is: now everything else can begin.
+    /// Starts all other exchanges with a peer, once it has answered our hello.
     fn met(&mut self, peer: NodeId) {
         self.compare_acts(peer);
         self.apply_at(peer);
@@ -710,7 +703,7 @@ impl<S: Store> Replica<S> {
     }
 }
 
-/// Returns the answer for whom the charter lets nothing be told.
+/// Returns the response for a peer that may not read.
 pub(super) fn denied() -> Response {
     Response::Membership(Answer::Denied)
 }

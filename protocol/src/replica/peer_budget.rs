@@ -34,71 +34,70 @@ use crate::wire::{Request, Response};
 const SECOND: Duration = Duration::from_secs(1);
 const MINUTE: Duration = Duration::from_secs(60);
 
-/// Positions looked up and found missing for one unit of work; a lookup costs
-/// some microseconds.
+/// The number of position lookups in one unit of work. A lookup that finds nothing takes a few
+/// microseconds.
 const LOOKUPS_A_UNIT: usize = 32;
 
-/// Positions of a map for one unit of work: a scan passes a microsecond each.
+/// The number of map positions in one unit of work. A scan takes a microsecond for each.
 const POSITIONS_A_UNIT: usize = 64;
 
-/// Heads for one unit of work: they are in memory.
+/// The number of heads in one unit of work. Heads are in memory.
 const HEADS_A_UNIT: usize = 16;
 
-/// The shortest signed thing: what an announcement can cost in checks is at
-/// most one for each so many bytes.
+/// The minimum size of a signed object, which bounds the number of signatures in a message.
 const SIGNED_BYTES_MIN: usize = 200;
 
-/// What a peer is short of.
+/// A budget that a peer can exceed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Budget {
-    /// Announcements, or their bytes.
+    /// The number or size of its announcements.
     Announcements,
-    /// The work of answering it, or the bytes served.
+    /// The work of responding to it, or the bytes served.
     Requests,
-    /// Signatures checked in vain.
+    /// Signature checks that yielded nothing new.
     Checks,
 }
 
 /// A strike and its reason.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Strike {
-    /// When.
+    /// The time of the strike.
     pub at: Timestamp,
-    /// What the peer sent.
+    /// A description of the violation.
     pub reason: String,
 }
 
-/// A peer that was cut off.
+/// A peer that was banned.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CutOff {
     /// The peer.
     pub node: NodeId,
-    /// When.
+    /// The time of the ban.
     pub at: Timestamp,
     /// Its last strikes, the newest last.
     pub strikes: Vec<Strike>,
 }
 
-/// What is counted over all peers, also those that left.
+/// Traffic counters, for one peer or for all peers including disconnected ones.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Totals {
-    /// Announcements that came.
+    /// Announcements received.
     pub announcements: u64,
-    /// Requests that came.
+    /// Requests received.
     pub requests: u64,
-    /// Records taken in.
+    /// Records received and stored.
     pub records_received: u64,
     /// Records served.
     pub records_sent: u64,
-    /// Announcements, requests and answers that were over a budget.
+    /// Announcements, requests and responses that exceeded a budget.
     pub throttled: u64,
     /// Strikes.
     pub strikes: u64,
-    /// Peers cut off.
+    /// Bans.
     pub cut_offs: u64,
 }
 
-/// One peer's account.
+/// One peer's budgets, strikes and counters.
 #[derive(Debug, Clone)]
 pub struct Account {
     totals: Totals,
@@ -146,19 +145,17 @@ impl Default for Account {
 }
 
 impl Account {
-    /// Returns what was counted since the peer first came, or came back with
-    /// nothing owed.
+    /// Returns the counters since the peer first connected, or since it reconnected without debts.
     pub fn totals(&self) -> Totals {
         self.totals
     }
 
-    /// Returns since when the peer is throttled, if it is.
+    /// Returns when the current throttling began, or `None` if the peer is not throttled.
     pub fn throttled_since(&self, now: Timestamp) -> Option<Timestamp> {
         self.throttled_since.filter(|_| self.is_throttled(now))
     }
 
-    /// Returns how many strikes count against the peer; some may have been
-    /// forgiven.
+    /// Returns the number of unexpired strikes.
     pub fn strikes(&self, now: Timestamp) -> u64 {
         STRIKES_MAX.saturating_sub(self.pardon.level(now))
     }
@@ -168,7 +165,7 @@ impl Account {
         self.strikes.iter()
     }
 
-    /// Returns whether nothing is taken from the peer any more.
+    /// Returns whether the peer is banned.
     pub fn is_cut_off(&self, now: Timestamp) -> bool {
         self.pardon.level(now) == 0
     }
@@ -177,7 +174,7 @@ impl Account {
         self.throttled_last.is_some_and(|last| now < last.after(THROTTLED_SHOWN_FOR))
     }
 
-    /// Returns whether forgetting the account would give anything away.
+    /// Returns whether the account has debts or strikes, which deleting it would clear.
     fn owes(&self, now: Timestamp) -> bool {
         let budgets = [
             &self.announcements,
@@ -190,8 +187,8 @@ impl Account {
         budgets.into_iter().any(|bucket| !bucket.is_full(now))
     }
 
-    /// Takes note of a refusal; returns whether that is worth telling, which it
-    /// is once for as long as the peer would be hushed.
+    /// Counts a throttled message, and returns whether to report it. It is reported once for each
+    /// period of muting.
     fn throttle(&mut self, now: Timestamp) -> bool {
         if !self.is_throttled(now) {
             self.throttled_since = Some(now);
@@ -232,13 +229,13 @@ pub(super) struct PeerBudgets {
     by_peer: BTreeMap<NodeId, Account>,
     cut_off: VecDeque<CutOff>,
     totals: Totals,
-    /// Counts what was good and new, from whomever: what did not move it was
-    /// checked in vain.
+    /// Counts valid new data from any peer. If an input leaves it unchanged, that input's signature
+    /// checks were wasted.
     news: u64,
 }
 
 impl PeerBudgets {
-    /// Opens an account, or finds the one that was left open.
+    /// Opens a peer's account, or resumes the one that was kept.
     fn connected(&mut self, peer: NodeId, now: Timestamp) {
         self.forget_departed(now);
         self.by_peer.entry(peer).or_default().departed = None;
@@ -251,8 +248,8 @@ impl PeerBudgets {
         self.forget_departed(now);
     }
 
-    /// Closes the accounts of peers that left and owe nothing, and of who left
-    /// longest ago where there are too many.
+    /// Deletes the accounts of disconnected peers without debts, and then the oldest beyond the
+    /// limit.
     fn forget_departed(&mut self, now: Timestamp) {
         self.by_peer.retain(|_, account| account.departed.is_none() || account.owes(now));
         let mut departed: Vec<(Timestamp, NodeId)> = self
@@ -267,7 +264,7 @@ impl PeerBudgets {
         }
     }
 
-    /// Notes a strike; returns whether it is the one that cuts the peer off.
+    /// Records a strike, and returns whether it bans the peer.
     pub(super) fn strike(&mut self, peer: NodeId, reason: &str, now: Timestamp) -> bool {
         let Some(account) = self.by_peer.get_mut(&peer) else { return false };
         if account.is_cut_off(now) {
@@ -293,12 +290,12 @@ impl PeerBudgets {
         true
     }
 
-    /// Notes that something good and new came.
+    /// Records that valid new data has arrived.
     pub(super) fn note_news(&mut self) {
         self.news = self.news.saturating_add(1);
     }
 
-    /// Notes records taken in from a peer.
+    /// Counts records stored from a peer.
     pub(super) fn note_received(&mut self, peer: Option<NodeId>, records: usize) {
         self.note_news();
         let records = count(records);
@@ -308,7 +305,7 @@ impl PeerBudgets {
         self.totals.records_received = self.totals.records_received.saturating_add(records);
     }
 
-    /// Charges a peer for an answer.
+    /// Charges a peer for a response.
     pub(super) fn note_served(
         &mut self,
         peer: NodeId,
@@ -335,7 +332,7 @@ impl PeerBudgets {
         self.totals.records_sent = self.totals.records_sent.saturating_add(records);
     }
 
-    /// Charges a peer for signatures that were checked in vain.
+    /// Charges a peer for signature checks that yielded nothing new.
     pub(super) fn charge_checks(&mut self, peer: NodeId, checks: u64, now: Timestamp) {
         if let Some(account) = self.by_peer.get_mut(&peer) {
             account.checks.charge(checks, now);
@@ -343,7 +340,7 @@ impl PeerBudgets {
     }
 }
 
-/// What a message may turn out to have cost in vain.
+/// The signature checks to charge for a message if it yields nothing new.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct PendingCost {
     peer: NodeId,
@@ -352,24 +349,24 @@ pub(super) struct PendingCost {
 }
 
 impl<S: Store> Replica<S> {
-    /// Returns the account of a peer that is connected, or that left and owes
-    /// something.
+    /// Returns the account of a peer that is connected, or that has disconnected with debts or
+    /// strikes.
     pub fn account(&self, peer: &NodeId) -> Option<&Account> {
         self.accounts.by_peer.get(peer)
     }
 
-    /// Returns who was cut off last, the newest last.
+    /// Returns the most recent bans, newest last.
     pub fn cut_offs(&self) -> impl Iterator<Item = &CutOff> {
         self.accounts.cut_off.iter()
     }
 
-    /// Returns what was counted over all peers since the replica was opened.
+    /// Returns the counters for all peers since the replica was opened.
     pub fn totals(&self) -> Totals {
         self.accounts.totals
     }
 
-    /// Lets in what its peer has a budget for; what it has none for is answered
-    /// here, in the way that blames nobody.
+    /// Returns the input if it is within its peer's budgets. Otherwise disposes of it without a
+    /// strike.
     pub(super) fn admit(&mut self, input: Input) -> Option<Input> {
         let now = self.now;
         let (peer, admitted) = match &input {
@@ -414,8 +411,8 @@ impl<S: Store> Replica<S> {
         peer: &NodeId,
         admits: impl FnOnce(&mut Account) -> Result<(), Budget>,
     ) -> Result<(), Option<Budget>> {
-        // Whoever is not connected has no account: its last words may arrive
-        // after it, and there are few of them.
+        // A disconnected peer may have no account. Its last messages can arrive late, and there are
+        // few of them.
         let Some(account) = self.accounts.by_peer.get_mut(peer) else { return Ok(()) };
         if account.is_cut_off(self.now) {
             return Err(None);
@@ -423,8 +420,7 @@ impl<S: Store> Replica<S> {
         admits(account).map_err(Some)
     }
 
-    /// Answers what is not let in. Without a budget to name, the peer is cut
-    /// off.
+    /// Disposes of an input that was not admitted. `budget` is `None` if the peer is banned.
     fn refuse(&mut self, peer: NodeId, budget: Option<Budget>, input: Input) -> Option<Input> {
         let now = self.now;
         if let Some(budget) = budget {
@@ -444,7 +440,8 @@ impl<S: Store> Replica<S> {
                 self.outputs.push(Output::Respond { token, response: Response::NotReady });
                 None
             }
-            // Unread: what was asked is asked again later, or of another.
+            // The response is dropped unread, and the request is retried later or with another
+            // peer.
             Input::Answered { id, .. } => Some(Input::Failed { id, malformed: false }),
             Input::Connected(_)
             | Input::Disconnected(_)
@@ -455,7 +452,7 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    /// Returns what an input may cost in vain, to be settled after it was
+    /// Returns the signature checks that an input can cause, to be settled once it has been
     /// handled.
     pub(super) fn doubt(&self, input: &Input) -> Option<PendingCost> {
         let (peer, checks) = match input {
@@ -475,7 +472,7 @@ impl<S: Store> Replica<S> {
         Some(PendingCost { peer, checks: count(checks), news: self.accounts.news })
     }
 
-    /// Charges for checks that brought nothing new.
+    /// Charges for an input's signature checks if it yielded nothing new.
     pub(super) fn settle_doubt(&mut self, doubt: Option<PendingCost>) {
         if let Some(PendingCost { peer, checks, news }) = doubt
             && self.accounts.news == news
@@ -485,15 +482,14 @@ impl<S: Store> Replica<S> {
     }
 }
 
-/// Units of work to look through all acts of a council: 2 ms, for those of 2,000
-/// members.
+/// The units of work to scan all acts of a council, which takes 2 ms with 2,000 members.
 const LOOKED_THROUGH: usize = 20;
 
-/// Runs of positions that make a unit of work: a store unpacks neighbours together.
+/// The number of runs of positions in one unit of work. The store decompresses adjacent records
+/// together.
 const RUNS_A_UNIT: usize = 3;
 
-/// Returns the units of work that an answer took. Bytes of records are counted
-/// by themselves.
+/// Returns the units of work that a response took. The bytes of records are charged separately.
 fn work(request: &Request, response: &Response) -> u64 {
     let asked = match request {
         Request::Records { positions, .. } => {
@@ -501,7 +497,7 @@ fn work(request: &Request, response: &Response) -> u64 {
             positions.len() / LOOKUPS_A_UNIT + runs / RUNS_A_UNIT
         }
         Request::Heads { agencies } => agencies.len() / HEADS_A_UNIT,
-        // Half a unit for each signature, and one to sign for ourselves.
+        // Half a unit for each signature verified, and one for signing our own certificate.
         Request::Membership(Question::Hello(theirs)) => 2 + signatures(&theirs.statements) / 2,
         Request::Membership(Question::Apply { card }) => 1 + card.len() / (2 * SIGNED_BYTES_MIN),
         Request::Membership(Question::Give { .. }) => LOOKED_THROUGH,
@@ -514,7 +510,7 @@ fn work(request: &Request, response: &Response) -> u64 {
     let answered = match response {
         Response::Summaries(summaries) => summaries.len() / HEADS_A_UNIT,
         Response::Map { positions, .. } => positions.len() / POSITIONS_A_UNIT,
-        // Every agency was gone through.
+        // Computing the buckets scans every agency.
         Response::Buckets(buckets) => buckets.len() / HEADS_A_UNIT,
         Response::Membership(Answer::Keys(_)) => LOOKED_THROUGH,
         Response::Membership(Answer::Acts(acts)) => acts.len() / HEADS_A_UNIT,
@@ -528,7 +524,7 @@ fn work(request: &Request, response: &Response) -> u64 {
     count(1 + asked + answered)
 }
 
-/// Returns the signatures that an answer can make us check.
+/// Returns the maximum number of signature checks that a response can cause.
 fn checks(response: &Response) -> usize {
     match response {
         Response::Page(page) => 1 + page.records.len(),
@@ -545,8 +541,7 @@ fn checks(response: &Response) -> usize {
     }
 }
 
-/// Returns how many signatures there can be to check in what was signed: a recovery
-/// has many in one statement.
+/// Returns an upper bound on the signatures in these objects. One recovery statement can have many.
 fn signatures(signed: &[Vec<u8>]) -> usize {
     signed.iter().map(|one| one.len().div_ceil(SIGNED_BYTES_MIN)).sum()
 }

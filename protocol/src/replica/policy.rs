@@ -21,37 +21,36 @@ use crate::id::AgencyId;
 use crate::store::{Batch, Store};
 use crate::time::Timestamp;
 
-/// What an operator has decided for one node.
+/// An operator's block list and allow list for one node.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Policy {
-    /// Agencies of which nothing is shown, kept or passed on.
+    /// Agencies whose records are not shown, stored or forwarded.
     pub blocked: BTreeSet<AgencyId>,
-    /// In an open federation: of these agencies alone anything is taken, beside
-    /// our own; of all, where there is no such list. Whoever is also blocked is
-    /// blocked.
+    /// In an open federation, the only agencies that are accepted besides our own. `None` accepts
+    /// all. The block list takes precedence.
     pub allowed: Option<BTreeSet<AgencyId>>,
 }
 
 impl Policy {
-    /// Returns whether it lets nothing of an agency in. Of our own agency that is
-    /// never so, whatever stands here.
+    /// Returns whether the policy excludes an agency. The replica never applies this to its own
+    /// agency.
     pub fn blocks(&self, agency: &AgencyId) -> bool {
         let is_allowed = self.allowed.as_ref().is_none_or(|allowed| allowed.contains(agency));
         self.blocked.contains(agency) || !is_allowed
     }
 }
 
-/// Why a policy was refused. The one before it stays in force, then.
+/// Why a policy was rejected. The previous policy stays in force.
 #[derive(Debug, thiserror::Error)]
 pub enum PolicyError<E> {
-    /// Who belongs to a federation with a charter is decided by its council; a
-    /// node can only block.
+    /// The policy has an allow list, but in a federation with a charter the council decides on
+    /// membership. A node can only block.
     #[error(
         "an allow list only applies to open federations, and here the council decides on \
          membership; block the agencies whose records you do not want"
     )]
     CouncilDecides,
-    /// Our own agency is to be blocked.
+    /// The policy blocks our own agency.
     #[error("a node cannot block its own agency")]
     OwnAgency,
     /// The store failed.
@@ -60,13 +59,11 @@ pub enum PolicyError<E> {
 }
 
 impl<S: Store> Replica<S> {
-    /// Takes up a policy in place of the one before, and returns what is to be
-    /// done.
+    /// Replaces the policy, and returns the actions to perform.
     ///
-    /// What is held of the agencies that are now blocked is deleted before this
-    /// returns; what was not kept of those that no longer are is fetched again.
-    /// The replica does not write the policy down: whoever opens it sets it before
-    /// anything else happens.
+    /// The records of newly blocked agencies are deleted before this returns, and those of
+    /// unblocked agencies are fetched again. The policy is not persisted, so the caller must set it
+    /// straight after opening the replica.
     pub fn set_policy(
         &mut self,
         policy: Policy,
@@ -103,14 +100,12 @@ impl<S: Store> Replica<S> {
         &self.policy
     }
 
-    /// Returns whether nothing of an agency is shown, kept or passed on here
-    /// though the federation would have it.
+    /// Returns whether the local policy blocks an agency, regardless of the council's decisions.
     pub fn is_blocked(&self, agency: &AgencyId) -> bool {
         self.own_agency() != Some(*agency) && self.policy.blocks(agency)
     }
 
-    /// Deletes what is held of an agency, all but the newest head that is known
-    /// of it.
+    /// Deletes an agency's records, and keeps only its newest known head.
     pub(super) fn keep_head_only(&mut self, agency: AgencyId) -> Result<(), S::Error> {
         let Some(held) = self.catalogues.get(&agency) else { return Ok(()) };
         let newest = match self.council.admittance(&agency) {
@@ -132,8 +127,7 @@ impl<S: Store> Replica<S> {
         self.remove_all(agency)
     }
 
-    /// Returns the head that counts as held in what nodes compare and tell, and the
-    /// one that counts as only announced.
+    /// Returns the heads that count as held and as claimed, in digests and in responses to peers.
     pub(super) fn counted_heads<'a>(
         &'a self,
         catalogue: &'a Catalogue,
@@ -142,9 +136,9 @@ impl<S: Store> Replica<S> {
         let claimed = catalogue.claimed.as_ref();
         match self.council.admittance(&agency) {
             _ if self.is_blocked(&agency) => (claimed.or(held), None),
-            // What it goes on to sign for itself is no matter of others.
+            // Anything that our pinned agency signs later does not concern other nodes.
             Admittance::Pinned(pin) if self.own_agency() == Some(agency) => (Some(pin), None),
-            // What our own was before a recovery is asked for, and not told on: it may
+            // Our own head from before a key recovery is fetched but not advertised, because it may
             // be a thief's.
             _ if self.own_agency() == Some(agency) => {
                 let key_index = catalogue.agency.key_index();
@@ -158,11 +152,10 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    /// Returns the proof that an agency contradicted itself, if no head that
-    /// counts as held has ended that.
+    /// Returns an agency's fork proof, unless the head that counts as held has resolved the fork.
     pub(super) fn open_fork<'a>(&self, catalogue: &'a Catalogue) -> Option<&'a Fork> {
         if matches!(self.council.admittance(&catalogue.id()), Admittance::Pinned(_)) {
-            return None; // Not all know of it, and nobody is told any more.
+            return None; // Not all nodes know of the fork, and it no longer spreads.
         }
         let (held, _) = self.counted_heads(catalogue);
         let epoch = held.map_or(0, |head| head.position().epoch);

@@ -19,18 +19,18 @@ use crate::record::Position;
 use crate::store::Store;
 use crate::wire::{Page, Request};
 
-/// Changes that a peer says it has.
+/// A small change that a peer has advertised in a summary.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Prefetch {
     pub(super) agency: AgencyId,
-    /// Where the head stands that we hold, and the one it told of.
+    /// The position of the held head. `until` is that of the advertised head.
     after: Position,
     until: Position,
 }
 
 impl<S: Store> Replica<S> {
-    /// Returns the promise in a head that a peer told of, if that goes on a little from one that
-    /// is held in full. One position further is a head alone, and those come many in an answer.
+    /// Returns a prefetch if the advertised head is slightly ahead of a complete one. A difference
+    /// of one position is a head without records, and those are cheaper to request in bulk.
     pub(super) fn promise(
         &self,
         held: &Catalogue,
@@ -48,8 +48,8 @@ impl<S: Store> Replica<S> {
         (goes_on && is_wanted).then_some(Prefetch { agency, after, until })
     }
 
-    /// Asks a peer for what it has promised, as much as there is room for; and for the heads of
-    /// the rest, where no answer is on its way that would make room.
+    /// Sends a peer's pending prefetch requests, up to the concurrency limits. If none of its
+    /// prefetches is in flight to free a slot, requests the heads of the rest instead.
     pub(super) fn ask_promised(&mut self, peer: NodeId) {
         loop {
             let asked = || {
@@ -71,8 +71,8 @@ impl<S: Store> Replica<S> {
             let coming = asked().find(|(_, other)| other.agency == agency);
             match coming.map(|(_, other)| other.until).or(held) {
                 Some(known) if known >= until => {
-                    // Records must not come from every peer. The other one may lie, so this one
-                    // is asked again, and then waits for nobody.
+                    // Do not fetch the same records from every peer. The other peer may be lying,
+                    // so compare with this one again soon, and then request its heads regardless.
                     state.shows_heads_next = true;
                     self.plan_round(peer, self.now.after(RECONCILE_INTERVAL_MIN));
                 }
@@ -84,8 +84,8 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    /// Takes in the page that was promised: its head as any other, and then its records as those
-    /// of the chase that the head has begun.
+    /// Handles a prefetched page. Its head is processed like any other, and its records as part of
+    /// the fetch that this head starts.
     pub(super) fn promised_page(
         &mut self,
         peer: NodeId,
@@ -114,12 +114,12 @@ impl<S: Store> Replica<S> {
         Ok(())
     }
 
-    /// Asks a peer for the heads of all it has promised, and for that of one agency more.
+    /// Abandons a peer's pending prefetches, and requests their heads and that of `agency` instead.
     pub(super) fn ask_heads_instead(&mut self, peer: NodeId, agency: Option<AgencyId>) {
         let Some(state) = self.peers.get_mut(&peer) else { return };
         let promised = state.promised.drain(..).map(|promise| promise.agency);
         state.wanted.extend(promised.chain(agency));
-        // Else the rest is asked for when that is answered.
+        // If a request for heads is in flight, the rest are requested after its response.
         if !self.asked.values().any(|asked| *asked == (peer, Asked::Heads)) {
             self.ask_heads(peer);
         }

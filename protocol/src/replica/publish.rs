@@ -18,64 +18,64 @@ use crate::store::{Batch, HighWater, Standing, Store};
 use crate::time::Timestamp;
 use crate::wire::Announcement;
 
-/// What publishing did.
+/// The result of publishing.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Published {
-    /// Where the agency's catalogue stands now.
+    /// The position of the agency's head afterwards.
     pub position: Position,
-    /// How many statements became records.
+    /// The number of statements that were signed as records.
     pub signed: usize,
-    /// How many said what was published already.
+    /// The number of statements that changed nothing.
     pub unchanged: usize,
 }
 
-/// Why nothing was published. Nothing was changed, then.
+/// Why nothing was published. Nothing has been changed.
 #[derive(Debug, thiserror::Error)]
 pub enum PublishError<E> {
     /// This replica publishes for no agency.
     #[error("this node publishes for no agency")]
     NoAgency,
-    /// Our own catalogue has not come back from our peers yet.
+    /// Our own catalogue has not yet been recovered from peers.
     #[error(
         "the node holds less than its agency has published; it is fetching the rest from its peers"
     )]
     Recovering,
-    /// No peer has confirmed yet that nothing newer of our own was signed.
+    /// No peer has yet confirmed that our agency has signed nothing newer.
     #[error(
         "the node has started again and has yet to hear from a peer that its catalogue is whole"
     )]
     Unconfirmed,
-    /// Our agency has another key by now, which is not here.
+    /// Our agency has a newer key, which this node does not have.
     #[error(
         "the agency has replaced the key that this node signs with; give it the new one, or stop it"
     )]
     KeyReplaced,
-    /// Somebody else has signed with our agency's key, as far as positions go.
+    /// Someone else has used our agency's key to sign for the last position in its range.
     #[error(
         "somebody has signed with the agency's key for the last position it has: replace the key, \
          with `dela federation rotate`"
     )]
     KeyUsedUp,
-    /// More records than the agency may have, withdrawals counted.
+    /// The agency would exceed its quota of records, which includes withdrawals.
     #[error("{records} records, where the agency may have at most {records_max}")]
     TooMany {
-        /// How many there would be.
+        /// The number of records that it would have.
         records: u64,
-        /// How many there may be.
+        /// The quota.
         records_max: u64,
     },
-    /// More bytes than an agency may have: others would not fetch them.
+    /// The agency would exceed the limit on bytes, so other nodes would not fetch its records.
     #[error("{bytes} bytes of records, where an agency may have at most {BYTES_PER_AGENCY_MAX}")]
     TooMuch {
-        /// How many there would be.
+        /// The number of bytes that it would have.
         bytes: u64,
     },
-    /// A statement that does not fit into a record.
+    /// A statement does not fit in a record.
     #[error(
         "the description of {iri} takes {bytes} bytes, where a record has room for {RECORD_BYTES_MAX}"
     )]
     TooLarge {
-        /// What it is about.
+        /// The IRI of its entity.
         iri: String,
         /// The length of its body.
         bytes: usize,
@@ -85,16 +85,16 @@ pub enum PublishError<E> {
     Store(#[from] E),
 }
 
-/// Statements that say something new, and the records they supersede.
+/// The statements that change something, and the records that they supersede.
 type News = (Vec<Statement>, Vec<Record>);
 
-/// What a signed record needs beside its body.
+/// The maximum size of a signed record apart from its body.
 const ENVELOPE_BYTES_MAX: usize = 1024;
 
 impl<S: Store> Replica<S> {
-    /// Publishes statements, and returns what is to be done for others to hear
-    /// of it. What is published already is not signed again; of several
-    /// statements about one entity the last counts.
+    /// Publishes statements, and returns the actions that announce them. A statement that is
+    /// already published is not signed again. Of several statements about one entity, the last
+    /// wins.
     pub fn publish(
         &mut self,
         statements: Vec<Statement>,
@@ -111,12 +111,12 @@ impl<S: Store> Replica<S> {
         Ok((published, core::mem::take(&mut self.outputs)))
     }
 
-    /// Publishes once more what only we held, and returns how much of it.
+    /// Republishes records that only this node had, and returns their number.
     pub(super) fn sign_again(&mut self, statements: Vec<Statement>) -> Result<usize, S::Error> {
         match self.publish_now(statements) {
             Ok(published) => Ok(published.signed),
             Err(PublishError::Store(error)) => Err(error),
-            // Of what was signed before nothing is too large or of nobody.
+            // These records were signed before, so they have an agency and are not too large.
             Err(_) => Ok(0),
         }
     }
@@ -158,8 +158,7 @@ impl<S: Store> Replica<S> {
         Ok(Published { position, signed, unchanged: offered - signed })
     }
 
-    /// Signs a new head over the set as it is, and prunes withdrawals that have
-    /// been kept long enough.
+    /// Signs a new head for the current set, and prunes expired withdrawals.
     pub(super) fn heartbeat(&mut self) -> Result<(), S::Error> {
         let Some(agency) = self.own_agency() else { return Ok(()) };
         let Some(held) = self.catalogues.get(&agency) else { return Ok(()) };
@@ -177,13 +176,12 @@ impl<S: Store> Replica<S> {
         }
         match self.sign(catalogue, remove, &[], floor) {
             Err(PublishError::Store(error)) => Err(error),
-            // With the next key there is more to say.
+            // If the key's range is exhausted, heartbeats resume with the next key.
             Ok(_) | Err(_) => Ok(()),
         }
     }
 
-    /// Returns the statements that say something new, and the records they
-    /// supersede.
+    /// Returns the statements that change something, and the records that they supersede.
     fn news(
         &self,
         agency: &AgencyId,
@@ -220,8 +218,8 @@ impl<S: Store> Replica<S> {
         Ok((news.into_iter().map(|(_, statement)| statement).collect(), replaced))
     }
 
-    /// Signs statements and the head over them, commits, flushes and announces.
-    /// `catalogue` is the catalogue without the records in `remove`.
+    /// Signs the statements and a head, then commits, flushes and announces them. `catalogue` must
+    /// already exclude the records in `remove`.
     fn sign(
         &mut self,
         mut catalogue: Catalogue,
@@ -266,8 +264,8 @@ impl<S: Store> Replica<S> {
         };
         let head = Head::sign(&signer, &self.federation, &commitment);
         Self::settle(&mut catalogue, &head);
-        // Gossip reaches whoever listens: where strangers may not read, it carries
-        // no records, and members ask for them.
+        // Anyone can listen to gossip. If guests may not read, it carries no records, and members
+        // request them.
         let told: &[Record] = if self.federation().may_read(None) { &records } else { &[] };
         let announcement = announcement(&catalogue, &head, told);
         let changed = records.len();
@@ -292,7 +290,7 @@ impl<S: Store> Replica<S> {
     }
 }
 
-/// Returns what to tell everybody: the records too, where they are small.
+/// Encodes the announcement of a head, with the records if they fit.
 fn announcement(catalogue: &Catalogue, head: &Head, records: &[Record]) -> Vec<u8> {
     let mut announcement = Announcement {
         statements: catalogue.agency.statements().to_vec(),

@@ -29,31 +29,31 @@ use crate::time::Timestamp;
 
 const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 
-/// To find the withdrawals that an agency has pruned, all its records are looked through: as
-/// many as this take the time of a change.
+/// The number of scanned records that is charged as one change. Finding an agency's pruned
+/// withdrawals scans all its records.
 const LOOKED_THROUGH_A_CHANGE: u64 = 1_000;
 
-/// The end of time: what is too much does not become less by waiting.
+/// The end of time, for a quota that waiting does not restore.
 pub(super) const NEVER: Timestamp = Timestamp::from_millis(u64::MAX);
 
 /// Why an agency is throttled.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum Quota {
-    /// Its newest head offers more records than it may have.
+    /// Its newest head commits to more records than its quota.
     #[error("the agency has {offered} records, but its quota is {records_max}")]
     Records {
-        /// How many it offers.
+        /// The number of records in the head.
         offered: u64,
-        /// How many it may: what any agency may, or its council lets it.
+        /// The quota: the global limit, or the one that the council has set.
         records_max: u64,
     },
-    /// Its newest head offers more bytes than one agency may have.
+    /// Its newest head commits to more bytes than one agency may have.
     #[error("the agency has {0} bytes of records, but the limit is {BYTES_PER_AGENCY_MAX}")]
     Bytes(u64),
     /// It signs heads faster than they are fetched.
     #[error("the agency signs more than one head every two seconds; only the newest is fetched")]
     Heads,
-    /// There is no room for what others publish, as [`Replica::set_short_of_room`] said.
+    /// Disk space is low, as set by [`Replica::set_short_of_room`].
     #[error("this node is low on disk space")]
     Disk,
     /// It has changed or withdrawn more records than it may in a day.
@@ -61,27 +61,27 @@ pub enum Quota {
     Changes,
 }
 
-/// An agency that has to wait.
+/// An agency whose fetch is delayed by a quota.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ThrottledAgency {
     /// The agency.
     pub agency: AgencyId,
-    /// Why.
+    /// The exceeded quota.
     pub quota: Quota,
-    /// Since when.
+    /// When the throttling began.
     pub since: Timestamp,
-    /// When it is fetched again; `None` where that depends on the agency.
+    /// When fetching resumes, or `None` if waiting alone will not help.
     pub until: Option<Timestamp>,
 }
 
 #[derive(Debug)]
 struct Usage {
-    /// Heads passed on by gossip.
+    /// The budget for heads forwarded by gossip.
     passed: Bucket,
-    /// Heads whose sets were completed. Apart from those passed on, so that
-    /// gossip at full speed cannot keep the fetching from its turn.
+    /// The budget for completed heads. It is separate so that gossip at the full rate cannot starve
+    /// fetching.
     completed: Bucket,
-    /// Records changed or withdrawn.
+    /// The budget for changed or withdrawn records.
     changes: Bucket,
     throttled_since: Option<Timestamp>,
 }
@@ -105,7 +105,7 @@ impl Usage {
     }
 }
 
-/// What agencies have used of late.
+/// Each agency's recent use of its budgets.
 #[derive(Debug, Default)]
 pub(super) struct Quotas(BTreeMap<AgencyId, Usage>);
 
@@ -119,15 +119,15 @@ impl Quotas {
 }
 
 impl<S: Store> Replica<S> {
-    /// Says whether there is room for what others publish. While there is not, nothing of
-    /// it is taken in; what is here stays and is served, and our own agency goes on.
+    /// Sets whether disk space is low. While it is, no records of other agencies are accepted.
+    /// Stored records are still served, and our own agency can still publish.
     pub fn set_short_of_room(&mut self, is_short_of_room: bool) {
         if core::mem::replace(&mut self.is_short_of_room, is_short_of_room) != is_short_of_room {
             self.chases.unpark();
         }
     }
 
-    /// Returns the agencies that have to wait.
+    /// Returns the agencies whose fetch is delayed by a quota.
     pub fn throttled_agencies(&self) -> Vec<ThrottledAgency> {
         let waiting = self.catalogues.iter().filter_map(|catalogue| {
             let (quota, at) = self.over_quota(catalogue)?;
@@ -139,16 +139,16 @@ impl<S: Store> Replica<S> {
         waiting.collect()
     }
 
-    /// Returns when what an agency claims may be fetched: now, unless it is
-    /// over a quota.
+    /// Returns when an agency's claimed head may be fetched, which is now unless it exceeds a
+    /// quota.
     pub(super) fn may_fetch_at(&self, agency: &AgencyId) -> Timestamp {
         let catalogue = self.catalogues.get(agency);
         let over = catalogue.and_then(|catalogue| self.over_quota(catalogue));
         over.map_or(self.now, |(_, at)| at)
     }
 
-    /// Spends one of an agency's heads on a new one that came by gossip;
-    /// returns whether it may be passed on and its records be taken in.
+    /// Charges an agency for a new gossiped head. Returns whether the head may be forwarded and its
+    /// records applied.
     pub(super) fn spend_head(&mut self, agency: AgencyId) -> bool {
         let now = self.now;
         if self.own_agency() == Some(agency) {
@@ -165,7 +165,7 @@ impl<S: Store> Replica<S> {
         may_pass
     }
 
-    /// Notes what a commit used of its agency's quota.
+    /// Charges a commit to its agency's budgets.
     pub(super) fn note_commit(&mut self, catalogue: &Catalogue, changes: usize, completed: bool) {
         let (agency, now) = (catalogue.id(), self.now);
         if self.own_agency() == Some(agency) || (changes == 0 && !completed) {
@@ -186,8 +186,7 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    /// Returns the quota that keeps what an agency claims from being fetched,
-    /// and until when.
+    /// Returns the quota that delays fetching an agency's claimed head, and when the delay ends.
     fn over_quota(&self, catalogue: &Catalogue) -> Option<(Quota, Timestamp)> {
         let (agency, now) = (catalogue.id(), self.now);
         let claimed = catalogue.claimed.as_ref()?;
@@ -205,19 +204,19 @@ impl<S: Store> Replica<S> {
         let changes = (Quota::Changes, usage.changes.ready_at(1, now));
         let heads = (Quota::Heads, usage.completed.ready_at(1, now));
         let over = [changes, heads].into_iter().filter(|(_, at)| *at > now);
-        // What was begun is brought to its end; looked at last, since it hashes.
+        // A fetch in progress is always finished. This is checked last because it computes a hash.
         over.max_by_key(|(_, at)| *at).filter(|_| catalogue.fulfils(held))
     }
 
-    /// Returns whether what an agency claims is more than it may have, so that it
-    /// is not waited for.
+    /// Returns whether an agency's claimed head exceeds its quota, so that its records are not
+    /// expected.
     pub(super) fn offers_too_much(&self, catalogue: &Catalogue) -> bool {
         let records_max = self.records_max(&catalogue.id());
         let claimed = catalogue.claimed.as_ref();
         claimed.is_some_and(|claimed| quota_of_offer(claimed, records_max).is_some())
     }
 
-    /// Returns the most records an agency may have, withdrawals counted.
+    /// Returns an agency's quota of records, which includes withdrawals.
     pub(super) fn records_max(&self, agency: &AgencyId) -> u64 {
         let member = self.federation().member(agency);
         member.map_or(RECORDS_PER_AGENCY_MAX, |member| member.records_max)

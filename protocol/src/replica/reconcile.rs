@@ -24,41 +24,41 @@ use crate::time::Timestamp;
 use crate::wire::membership::Answer;
 use crate::wire::{AgencyHead, BUCKETS, Request, Response, Summary};
 
-/// What a request in flight is for.
+/// The purpose of a request in flight.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Asked {
-    /// Whether the roots are equal.
+    /// Comparing the digests of known heads.
     Status,
-    /// The heads in buckets that differ.
+    /// The summaries of the buckets that differ.
     Summaries,
-    /// Heads we want in full.
+    /// Signed heads.
     Heads,
-    /// Changes whose head we have not seen.
+    /// A page of changes whose head we have not seen.
     Promised(Prefetch),
-    /// What the peer knows of our own catalogue.
+    /// The peer's heads for our own agency.
     OwnHead,
-    /// What the peer has of our own of before the epoch we are in.
+    /// The peer's records of our own agency from an earlier epoch.
     Rescue {
-        /// After which position.
+        /// The position after which they start.
         after: Position,
     },
-    /// Something about the federation.
+    /// A membership request.
     Membership,
-    /// Something of one agency's catalogue.
+    /// A step in fetching one agency's catalogue.
     Catalogue(AgencyId, Part),
 }
 
-/// What of an agency's catalogue a request asks for.
+/// A step in fetching or repairing a catalogue.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Part {
     /// A page of changes.
     Page {
-        /// After which position.
+        /// The position after which it starts.
         after: Position,
     },
     /// The positions of its records.
     Map,
-    /// Single records.
+    /// Individual records.
     Records,
 }
 
@@ -83,7 +83,7 @@ impl<S: Store> Replica<S> {
         self.chases.left(peer);
     }
 
-    /// Begins to compare with a peer, or plans to if that was just done.
+    /// Starts a round with a peer, or schedules one if the last was too recent.
     pub(super) fn begin_round(&mut self, peer: NodeId) {
         let root = self.known();
         let now = self.now;
@@ -145,15 +145,14 @@ impl<S: Store> Replica<S> {
         self.plan_round(peer, at);
     }
 
-    /// Has a round with a peer begin at `at`, unless one is planned for before.
+    /// Schedules a round with a peer for `at`, unless an earlier one is scheduled.
     pub(super) fn plan_round(&mut self, peer: NodeId, at: Timestamp) {
         if let Some(state) = self.peers.get_mut(&peer) {
             state.round_at = Some(state.round_at.map_or(at, |planned| planned.min(at)));
         }
     }
 
-    /// Compares with every peer: what we have just fetched after a round, and
-    /// not by gossip, others may lack as well.
+    /// Starts a round with every peer. If gossip failed to bring us a change, they may lack it too.
     pub(super) fn begin_rounds(&mut self) {
         let peers: Vec<NodeId> = self.peers.keys().copied().collect();
         for peer in peers {
@@ -205,8 +204,8 @@ impl<S: Store> Replica<S> {
         Ok(())
     }
 
-    /// The peer does not answer this just now: it has no budget for us, does not
-    /// hold it, or does not take us for a member, or not yet.
+    /// Handles a peer that declined a request, because we exceeded its budget, it lacks the data,
+    /// or it does not consider us a member.
     fn put_off(&mut self, peer: NodeId, asked: Asked) {
         match asked {
             Asked::Catalogue(agency, _) => self.not_ready(agency),
@@ -214,7 +213,7 @@ impl<S: Store> Replica<S> {
             Asked::Rescue { .. } => self.rescue_failed(),
             Asked::Membership => self.greet_again(peer),
             Asked::Promised(promise) => self.ask_heads_instead(peer, Some(promise.agency)),
-            // The next round comes.
+            // The next round retries.
             Asked::Status | Asked::Summaries | Asked::Heads => {}
         }
     }
@@ -227,7 +226,7 @@ impl<S: Store> Replica<S> {
             if digest(&heads) == *theirs {
                 continue;
             }
-            // What a peer has of our own matters also where it is old.
+            // A peer's heads for our own agency matter even if they are old.
             let is_own = own.is_some_and(|[first, ..]| first == bucket);
             (knows_own, same) = (knows_own && !is_own, false);
             if is_own || !self.was_ours(&held, heads, *theirs) {
@@ -244,10 +243,10 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    /// Returns whether a peer's bucket is ours without the heads that were signed last. Then it has
-    /// no head that we have not seen, and its summaries would tell nothing.
+    /// Returns whether a peer's bucket equals ours without the most recent heads. If so, the peer
+    /// has no head that we have not seen, and its summaries would add nothing.
     fn was_ours(&self, held: &[&Catalogue], mut heads: Vec<Vec<u8>>, theirs: [u8; 8]) -> bool {
-        // Where something is still to be fetched, they tell who can be asked.
+        // While a fetch is pending, summaries show which peers are sources.
         if held.iter().any(|held| held.claimed.is_some()) {
             return false;
         }
@@ -270,14 +269,15 @@ impl<S: Store> Replica<S> {
         })
     }
 
-    /// Returns whether these heads have the newest of our own agency.
+    /// Returns whether these summaries include our own agency's newest head.
     fn has_newest_own(&self, theirs: &[Summary]) -> bool {
         let own = self.own_agency().and_then(|own| self.catalogues.get(&own));
         let newest = own.and_then(|own| Some(summary(&own.id(), own.head.as_ref()?)));
         newest.is_some_and(|newest| theirs.contains(&newest))
     }
 
-    /// Returns the digests of the heads known, by the first byte of the agency.
+    /// Returns the digest of each bucket of known heads. A bucket is the first byte of an agency's
+    /// id.
     pub(super) fn buckets(&self) -> Vec<[u8; 8]> {
         let of = |held: &Vec<&Catalogue>| {
             digest(&held.iter().map(|held| self.known_of(held)).collect::<Vec<_>>())
@@ -296,8 +296,8 @@ impl<S: Store> Replica<S> {
         buckets
     }
 
-    /// Asks for the heads that are newer than ours, and for those of the same
-    /// epoch that we have never seen: they may contradict what we have.
+    /// Requests the heads that are newer than ours, and unknown heads of the same epoch, which may
+    /// prove a fork.
     fn compare_summaries(&mut self, peer: NodeId, theirs: &[Summary]) {
         let (mut wanted, mut promised) = (Vec::new(), Vec::new());
         for Summary(agency, key_index, epoch, seq, id) in theirs {
@@ -324,7 +324,7 @@ impl<S: Store> Replica<S> {
             if let Admittance::Pinned(pin) = self.admittance(agency)
                 && !self.has(Sabotage::IgnorePin)
             {
-                // Nothing else of it is wanted, whatever goes before what.
+                // Only the pinned head is wanted, however the heads rank.
                 let is_here =
                     [&known.head, &known.claimed].into_iter().flatten().any(|it| it == pin);
                 if is_it(pin) && !is_here {
@@ -334,7 +334,7 @@ impl<S: Store> Replica<S> {
             }
             let former = self.former.get(agency).into_iter().flatten();
             let newest = known.head.iter().chain(&known.claimed).map(Head::rank).max();
-            // A key before ours may be of a line that overrules the one we follow.
+            // A head with a lower key index may belong to a chain that overrules ours.
             let is_earlier = |newest: Rank| {
                 newest.key_index == *key_index && newest.position.epoch > position.epoch
             };
@@ -351,7 +351,7 @@ impl<S: Store> Replica<S> {
             }
         }
         let Some(state) = self.peers.get_mut(&peer) else { return };
-        // Two heads of one agency are a fork, whose proof comes with no page.
+        // Two summaries for one agency indicate a fork, and a page would not include its proof.
         let has_fork = !theirs.is_sorted_by(|one, next| one.0 < next.0);
         if core::mem::take(&mut state.shows_heads_next)
             || has_fork
@@ -373,8 +373,7 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    /// Takes note of heads that a peer has shown; returns whose, if all were
-    /// sound.
+    /// Processes the heads in a response. Returns their agencies, or `None` if a head was invalid.
     pub(super) fn heads(
         &mut self,
         peer: NodeId,
@@ -387,7 +386,7 @@ impl<S: Store> Replica<S> {
                 let judgement = self.receive_head(peer, Way::Answer, statements, head.clone())?;
                 let agency = head.agency();
                 if judgement != Judgement::Undecided {
-                    // Of a fork neither may be the newest head.
+                    // Neither head of a fork need be the newest.
                     if let Some(fork) = before.iter().find_map(|other| Fork::between(other, &head))
                     {
                         self.forked(fork);
@@ -413,27 +412,27 @@ impl<S: Store> Replica<S> {
         Some(answered)
     }
 
-    /// Asks for the heads that did not fit into the answer.
+    /// Requests the heads that did not fit in the response.
     fn ask_for_the_rest(&mut self, peer: NodeId, answered: &BTreeSet<AgencyId>) {
         let Some(state) = self.peers.get_mut(&peer) else { return };
         let before = state.wanted.len();
         state.wanted.retain(|agency| !answered.contains(agency));
         if state.wanted.len() == before {
-            // The peer has none of those it was asked for any more.
+            // The peer no longer has any of the requested heads.
             state.wanted.drain(..before.min(AGENCIES_PER_MESSAGE_MAX));
         }
         self.ask_heads(peer);
     }
 }
 
-/// Returns a head as a summary has it.
+/// Returns the summary of a head.
 pub(super) fn summary(agency: &AgencyId, head: &Head) -> Summary {
     let position = head.position();
     let id = serde_bytes::ByteArray::new(first_eight(head.id().as_bytes()));
     Summary(*agency, head.key_index(), position.epoch, position.seq, id)
 }
 
-/// Returns the digest of a bucket, by what is known of each agency in it.
+/// Returns the digest of a bucket, from the digest input of each agency in it.
 fn digest(heads: &[Vec<u8>]) -> [u8; 8] {
     if heads.is_empty() { [0; 8] } else { first_eight(&hash("dela 2 bucket", &[&heads.concat()])) }
 }

@@ -1,6 +1,6 @@
 //! The replica's part in removals: signing them, and dropping records that they cover.
 //!
-//! Invariant: a catalogue that lacks a dropped record no longer fulfils its head, so it is not
+//! Invariant: a catalogue that lacks a dropped record no longer matches its head, so it is not
 //! served to peers until its agency has replaced that record.
 
 use super::{Output, Replica};
@@ -12,7 +12,7 @@ use crate::store::{Batch, Store};
 use crate::time::Timestamp;
 
 impl<S: Store> Replica<S> {
-    /// Signs the own agency's removals, unless this node's key has been replaced. A removal takes
+    /// Signs our own agency's removals, unless this node's key has been replaced. A removal takes
     /// no position, so this does not wait for the gate.
     #[doc(hidden)]
     pub fn sign_removals(&self, set: &mut RemovalSet) {

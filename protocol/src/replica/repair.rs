@@ -18,26 +18,27 @@ use crate::record::{Position, Record};
 use crate::store::{Batch, Standing, Store};
 use crate::wire::Request;
 
-/// The mending of one agency's set, with the help of one peer.
+/// The state of repairing one agency's set from one peer.
 #[derive(Debug)]
 pub(super) struct Repair {
     pub(super) peer: NodeId,
-    /// The head whose set is wanted.
+    /// The head that the set must match.
     head: Head,
-    /// The positions of that set, as far as the peer has told.
+    /// The positions in that head's set, as received so far.
     map: BTreeSet<Position>,
-    /// Whether that is all of them.
+    /// Whether all positions have been received.
     map_is_whole: bool,
-    /// Positions that are still to be asked for.
+    /// Positions that have yet to be fetched.
     wanted: BTreeSet<Position>,
-    /// Records that came, and that we do not hold, with whether they hold.
+    /// Received records that are not stored, each with the result of verifying it.
     found: Vec<(Record, Standing)>,
-    /// Whether every record is compared, since the positions alone agreed.
+    /// Whether all records are being compared, because the positions matched but the digest did
+    /// not.
     compares_all: bool,
 }
 
 impl Repair {
-    /// Returns how many positions the wanted set has.
+    /// Returns the number of positions in the target set.
     pub(super) fn positions(&self) -> u64 {
         positions_of(&self.head)
     }
@@ -52,14 +53,14 @@ impl Repair {
     }
 }
 
-/// Returns how many positions the set of a head has, as far as its agency is to be believed.
+/// Returns the number of positions in a head's set, according to the head.
 pub(super) fn positions_of(head: &Head) -> u64 {
     let commitment = head.commitment();
     commitment.live_count.saturating_add(commitment.withdrawal_count)
 }
 
 impl<S: Store> Replica<S> {
-    /// Begins to mend, or waits for its turn.
+    /// Starts a repair, or postpones the fetch if too many are in progress.
     pub(super) fn begin_repair(&mut self, peer: NodeId, agency: AgencyId, head: Head) {
         if !self.chases.has_room_to_mend(peer, &head) {
             self.chases.postpone(&agency, self.now);
@@ -78,7 +79,7 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    /// Takes in which positions the set has, by what the peer says.
+    /// Handles a page of the peer's map of positions.
     pub(super) fn map(
         &mut self,
         peer: NodeId,
@@ -102,7 +103,7 @@ impl<S: Store> Replica<S> {
         let Some(repair) = self.repair(&agency) else { return Ok(()) };
         let is_first = repair.map.is_empty();
         if head.rank() < repair.head.rank() || (!is_first && head != repair.head) {
-            // The set has moved on since the peer began to tell.
+            // The set has changed since the first page of the map.
             self.not_ready(agency);
             return Ok(());
         }
@@ -128,7 +129,7 @@ impl<S: Store> Replica<S> {
         self.go_on(agency)
     }
 
-    /// Takes in records that were missing.
+    /// Handles the records that the repair requested.
     pub(super) fn mended(
         &mut self,
         peer: NodeId,
@@ -138,7 +139,7 @@ impl<S: Store> Replica<S> {
     ) -> Result<(), S::Error> {
         let Some(repair) = self.repair(&agency) else { return Ok(()) };
         if head != repair.head.bytes() {
-            // The set has moved on since the peer told its positions.
+            // The set has changed since the peer sent its map.
             self.not_ready(agency);
             return Ok(());
         }
@@ -176,13 +177,13 @@ impl<S: Store> Replica<S> {
         self.chases.repair_mut(agency)?.as_mut()
     }
 
-    /// Once all that is wanted has come, sees whether the digest agrees.
+    /// Checks the digest once all requested records have arrived.
     fn go_on(&mut self, agency: AgencyId) -> Result<(), S::Error> {
         let Some(repair) = self.repair(&agency) else { return Ok(()) };
         let found_bytes: usize = repair.found.iter().map(|(record, _)| record.bytes().len()).sum();
         if found_bytes > REPAIR_BYTES_MAX {
-            // More differs than can be kept aside: what its agency signed is
-            // taken in, and what then remains is looked at again.
+            // The difference is too large to buffer. Store the validly signed records now, and
+            // compare the rest later.
             let is_signed = |found: &mut (Record, Standing)| found.1 == Standing::Verified;
             let records: Vec<Record> =
                 repair.found.extract_if(.., is_signed).map(|(record, _)| record).collect();
@@ -209,7 +210,7 @@ impl<S: Store> Replica<S> {
             self.blame(peer, "a set that does not have the digest its agency signed");
             return Ok(());
         }
-        // The positions agree and the digest does not: a record differs.
+        // The positions match but the digest does not, so some record differs.
         repair.compares_all = true;
         repair.wanted = map;
         for (record, _) in &repair.found {
@@ -218,8 +219,8 @@ impl<S: Store> Replica<S> {
         Ok(())
     }
 
-    /// Makes the set exactly `map`, if that gives it the digest of `head`, and
-    /// is a set: with one record about each entity.
+    /// Makes the set exactly `map`, provided that it then matches `head` and has one record for
+    /// each entity. Returns whether it did.
     fn mend(
         &mut self,
         peer: NodeId,

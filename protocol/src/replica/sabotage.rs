@@ -13,35 +13,33 @@ use super::Replica;
     expect(unreachable_pub, reason = "public for the simulator, which plants them")
 )]
 pub enum Sabotage {
-    /// Takes an older head for a newer one.
+    /// Treats an older head as newer.
     AcceptOlderHeads,
-    /// Calls a set complete without looking at its digest.
+    /// Treats a set as complete without checking its digest.
     SkipDigest,
-    /// Takes every record's signature for good.
+    /// Treats every record's signature as valid.
     SkipSignatures,
-    /// Takes in what stands before what was taken in already, also what a
-    /// withdrawal superseded.
+    /// Accepts records from before the cursor, including those that a withdrawal superseded.
     TakeInSuperseded,
-    /// Signs without having written down which positions are used.
+    /// Signs without first reserving the positions on disk.
     ForgetPositions,
-    /// Acknowledges what is not on the disk yet.
+    /// Acknowledges a publication before it is on disk.
     SkipFlush,
-    /// Signs without having asked peers what was signed before.
+    /// Signs without checking with peers for newer heads.
     SkipGate,
-    /// Takes in by gossip what the council has not admitted.
+    /// Accepts gossip from agencies that the council has not admitted.
     AdmitByGossip,
-    /// Takes in what the council has not admitted when it compares with peers, and
-    /// fetches it.
+    /// Fetches agencies that the council has not admitted, during reconciliation.
     AdmitByRound,
-    /// Takes in what an agency signs after the head it is pinned to.
+    /// Accepts heads that an agency signs after its pinned head.
     IgnorePin,
-    /// Takes in what is signed with a key that was replaced.
+    /// Accepts heads signed with a replaced key.
     AcceptOldKeys,
 }
 
 #[cfg(feature = "sim")]
 impl Sabotage {
-    /// Those that can be planted in any federation.
+    /// The bugs that have an effect in any federation.
     pub const ANYWHERE: &[Self] = &[
         Self::AcceptOlderHeads,
         Self::SkipDigest,
@@ -52,7 +50,7 @@ impl Sabotage {
         Self::SkipGate,
     ];
 
-    /// Those that break something only in a federation with a charter.
+    /// The bugs that have an effect only in a federation with a charter.
     pub const CHARTERED: &[Self] =
         &[Self::AdmitByGossip, Self::AdmitByRound, Self::IgnorePin, Self::AcceptOldKeys];
 }
@@ -70,9 +68,9 @@ impl<S> Replica<S> {
         self.sabotage == Some(sabotage)
     }
 
-    /// Returns whether this bug was planted: never, without the simulator.
+    /// Returns `false`, because no bug can be planted without the simulator.
     #[cfg(not(feature = "sim"))]
-    #[expect(clippy::unused_self, reason = "the same call with the simulator and without")]
+    #[expect(clippy::unused_self, reason = "the call is the same with and without the simulator")]
     pub(super) const fn has(&self, _: Sabotage) -> bool {
         false
     }

@@ -84,10 +84,9 @@ impl<S: Store> Replica<S> {
             .collect()
     }
 
-    /// Returns of each agency the head we hold, one that is newer and whose
-    /// records we have not, so that nobody can hide it, and the proof that the
-    /// agency contradicted itself. As many as fit into an answer; whoever asks
-    /// takes what comes, and asks again.
+    /// Returns each agency's held head, its claimed head, so that nobody can hide it, and its fork
+    /// proof. The list is cut off at the size of a response, and the requester then requests the
+    /// rest.
     fn heads_of(&self, agencies: &[AgencyId]) -> Vec<AgencyHead> {
         let mut bytes = 0;
         let counted = agencies.iter().filter(|agency| self.counts(agency));
@@ -117,7 +116,7 @@ impl<S: Store> Replica<S> {
             .collect()
     }
 
-    /// Returns the head of an agency whose set we hold exactly.
+    /// Returns an agency's head if its catalogue is complete and may be served.
     fn complete(&self, agency: &AgencyId) -> Option<&Head> {
         let is_served = self.counts(agency) && !self.is_blocked(agency);
         let catalogue: &Catalogue = self.catalogues.get(agency).filter(|_| is_served)?;

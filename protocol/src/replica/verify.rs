@@ -19,7 +19,7 @@ use crate::limits::{CHECKED_AT_ONCE_MAX, CHECKS_BYTES, CHECKS_MAX};
 use crate::record::Record;
 use crate::store::{Batch, Standing, Store};
 
-/// One signature to be checked, with all that is needed for it.
+/// A record to verify, with the keys and federation id needed to do so on any thread.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Check {
     record: Record,
@@ -28,32 +28,31 @@ pub struct Check {
 }
 
 impl Check {
-    /// Returns whether the agency signed the record, and it says what a record
-    /// of its kind must ([`Record::verify`]). Takes some 50 microseconds.
+    /// Returns whether the agency signed the record and its content is valid for its kind
+    /// ([`Record::verify`]). Takes about 50 microseconds.
     pub fn holds(&self) -> bool {
         self.record.verify(&self.agency, &self.federation).is_ok()
     }
 }
 
-/// Records of one agency that are being checked, in order of position.
+/// A batch of one agency's records that is being verified, in order of position.
 #[derive(Debug)]
 pub(super) struct Checking {
     pub(super) agency: AgencyId,
     records: Vec<Record>,
 }
 
-/// Records of a page, divided.
+/// The records of a page, split by validity.
 #[derive(Debug)]
 pub(super) struct Sifted {
-    /// Those that can be taken in.
+    /// Records that are valid or not yet verified.
     pub(super) good: Vec<(Record, Standing)>,
-    /// Those whose signature is known not to hold.
+    /// Records with an invalid signature.
     pub(super) bad: Vec<Record>,
 }
 
 impl<S: Store> Replica<S> {
-    /// Gives out what is still to be checked, of each agency in order and one
-    /// part at a time.
+    /// Hands unverified records to the driver, in order and in one batch at a time for each agency.
     pub(super) fn check_all(&mut self) -> Result<(), S::Error> {
         while self.checking.len() < CHECKS_MAX {
             let being = |agency: &AgencyId| self.checking.values().any(|job| job.agency == *agency);
@@ -87,18 +86,18 @@ impl<S: Store> Replica<S> {
         Ok(())
     }
 
-    /// Lets go of what is being checked of an agency: what is found says nothing
-    /// any more about what is held. What is left to be checked is given out again.
+    /// Abandons the verification of an agency's records, because the results would no longer apply
+    /// to the stored ones. Records that are still unverified are handed out again.
     pub(super) fn stop_checks(&mut self, agency: AgencyId) {
         self.checking.retain(|_, job| job.agency != agency);
     }
 
-    /// Takes in what the checks found.
+    /// Applies the results of a batch of signature checks.
     pub(super) fn verified(&mut self, id: u64, holds: &[bool]) -> Result<(), S::Error> {
         let Some(Checking { agency, records }) = self.checking.remove(&id) else { return Ok(()) };
         let Some(held) = self.catalogues.get(&agency) else { return Ok(()) };
         if holds.len() != records.len() {
-            return Ok(()); // Given out again: the agency is still to be checked.
+            return Ok(()); // The agency is still queued, so the batch is retried.
         }
         let mut catalogue = held.clone();
         let is_whole = catalogue.head.as_ref().is_some_and(|head| catalogue.fulfils(head));
@@ -130,18 +129,17 @@ impl<S: Store> Replica<S> {
         Ok(())
     }
 
-    /// Returns whether the signature of a record holds, by the one rule.
+    /// Returns whether a record is valid, by the same rule as [`Check::holds`].
     pub(super) fn holds(&self, record: &Record) -> bool {
         let catalogue = self.catalogues.get(&record.agency());
         catalogue.is_some_and(|held| record.verify(&held.agency, &self.federation).is_ok())
             || self.has(Sabotage::SkipSignatures)
     }
 
-    /// Divides records of a page into those that can be taken in and those that
-    /// are known not to hold.
+    /// Splits the records of a page into those that can be stored and those known to be invalid.
     ///
-    /// Checked at once are records that supersede one that is shown, so that a
-    /// lie makes nothing disappear, and all of a page that is short.
+    /// All records of a short page are verified immediately. So is a record that supersedes a
+    /// visible one, so that a forgery cannot hide a genuine record.
     pub(super) fn sift(
         &self,
         catalogue: &Catalogue,

@@ -26,8 +26,8 @@ impl Simulation {
         Err(self.broken(Violation::Intruded, what))
     }
 
-    /// What a node holds of another agency is what the council, as far as the node
-    /// knows its acts, lets it hold.
+    /// Checks that a node holds no more of another agency than the council's acts known to it
+    /// allow.
     pub(super) fn check_holding(&self, index: usize, agency: &AgencyId) -> Run {
         let Some(replica) = self.honest_replica(index) else { return Ok(()) };
         let Some(held) = replica.catalogues().find(|one| one.id() == *agency) else {
@@ -58,16 +58,16 @@ impl Simulation {
         self.intruded(&format!("{index} holds of {agency} what it must not: {admittance:?}"))
     }
 
-    /// Returns a head that stands though its key was replaced, and the node knows,
-    /// and that is no honest one of before.
+    /// Returns a thief's claimed head that the node keeps even though it knows that the key was
+    /// replaced.
     fn outdated<'a>(&self, held: &'a Catalogue) -> Option<&'a Head> {
         let key_index = held.agency.key_index();
         let heads = held.claimed.iter().filter(|head| head.key_index() < key_index);
         heads.into_iter().find(|head| self.is_stolen(head))
     }
 
-    /// What a node answers is of agencies that it may tell of, and goes to who may
-    /// know.
+    /// Checks that a response covers only agencies that may be served, and goes to a node that may
+    /// read.
     pub(super) fn check_answer(&self, from: usize, to: usize, response: &Response) -> Run {
         let Some(replica) = self.honest_replica(from) else { return Ok(()) };
         let heads: Vec<&[u8]> = match response {
@@ -116,8 +116,8 @@ impl Simulation {
         }
         let held = replica.catalogues().find(|one| one.id() == agency);
         let key_index = held.map_or(0, |held| held.agency.key_index());
-        // What was taken in before the new key was heard of is told until that
-        // speaks, and so is that the old key contradicted itself.
+        // A head accepted before the new key was known is served until the new key signs one. So is
+        // a fork proof for the old key.
         let mut excused = held
             .into_iter()
             .flat_map(|held| held.head.iter().chain(held.fork.iter().flat_map(Fork::heads)));
@@ -128,7 +128,7 @@ impl Simulation {
         Ok(())
     }
 
-    /// What a node passes on by gossip is of members, and by keys that hold.
+    /// Checks that a node forwards only members' gossip, signed with valid keys.
     pub(super) fn check_passed_on(&self, index: usize, bytes: &[u8]) -> Run {
         let Some(replica) = self.honest_replica(index) else { return Ok(()) };
         let heads = match Gossip::decode(bytes) {
@@ -154,7 +154,7 @@ impl Simulation {
         Ok(())
     }
 
-    /// In the end nothing is left anywhere of what the council did not let in.
+    /// Checks at the end that no node has data that the council did not admit.
     pub(super) fn check_fates(&self) -> Run {
         for (agency, fate) in self.fates() {
             for index in 0..self.honest {
@@ -211,13 +211,13 @@ impl Simulation {
         Ok(())
     }
 
-    /// Returns whether all honest nodes count the council's votes to the same, and
-    /// to what it has decided.
+    /// Returns whether all planned decisions have passed, and every honest node has counted them.
     pub(super) fn agree_on_members(&self) -> bool {
         self.is_all_decided() && self.council_differences().is_empty()
     }
 
-    /// Says at which honest nodes an agency is not what the council has made it.
+    /// Describes each case in which an honest node's view of an agency differs from the council's
+    /// decision.
     pub(super) fn council_differences(&self) -> Vec<String> {
         let fates = self.fates();
         let mut lines = Vec::new();
@@ -237,13 +237,13 @@ impl Simulation {
         lines
     }
 
-    /// Returns whether all are to hold the same of an agency.
+    /// Returns whether all nodes must converge on an agency's catalogue.
     pub(super) fn is_common(&self, agency: &AgencyId) -> bool {
         self.charter.is_none() || self.fates().get(agency) == Some(&Fate::Member)
     }
 
-    /// A node that heard from the council begins anew with those it has ended:
-    /// what is held of them may go back.
+    /// Resets the checks' history of the agencies that a node no longer admits in full, because
+    /// their catalogues may go backwards.
     pub(super) fn forget_ended(&mut self, index: usize) {
         let Some(replica) = self.honest_replica(index) else { return };
         let ended = replica

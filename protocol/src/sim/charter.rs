@@ -25,32 +25,32 @@ use crate::limits::RECORDS_PER_AGENCY_MAX;
 use crate::replica::{ChangeKeyError, Replica};
 use crate::time::Timestamp;
 
-/// How many seats the council has, at most.
+/// The maximum number of seats on the council.
 const SEATS: usize = 3;
 
-/// How long somebody waits who could not do something just now.
+/// The delay before retrying a step that is not yet possible.
 const LATER: Duration = Duration::from_secs(3);
 
-/// What a run with a charter knows of it.
+/// The state of the scenario in a run with a charter.
 #[derive(Debug)]
 pub(super) struct Chartered {
-    /// The acts that founded it.
+    /// The acts that founded the federation.
     founding: Vec<Vec<u8>>,
-    /// So many nodes, the first, belong to agencies that founded it.
+    /// The number of nodes that belong to founders. They come first.
     founders: usize,
-    /// What the council decides, in turn about each agency, and who leaves by itself.
+    /// The planned decisions and resignations, in order for each agency.
     steps: Vec<Step>,
-    /// What its seats have signed since.
+    /// The acts signed since the founding.
     signed: Vec<Vec<u8>>,
-    /// Which honest node replaces its agency's key.
+    /// The honest node that rotates its agency's key.
     rotating: usize,
     pub(super) theft: Option<Theft>,
 }
 
-/// A decision of the council, or of an agency to leave.
+/// A planned decision of the council, or a resignation.
 #[derive(Debug)]
 struct Step {
-    /// The node of the agency it is about.
+    /// The node of the agency concerned.
     node: usize,
     change: Change,
     generation: u32,
@@ -58,7 +58,7 @@ struct Step {
     is_carried: bool,
 }
 
-/// What is decided about an agency.
+/// A change to an agency's membership.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Change {
     Admit,
@@ -69,7 +69,7 @@ enum Change {
 }
 
 impl Change {
-    /// Returns what has happened when it is carried.
+    /// Returns the event to count when the change takes effect.
     fn turn(self, generation: u32) -> Turn {
         match self {
             Self::Admit if generation > 1 => Turn::AdmittedAgain,
@@ -83,21 +83,21 @@ impl Change {
     }
 }
 
-/// What is to become of an agency in the end.
+/// An agency's expected membership at the end of the run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Fate {
-    /// It belongs, and all hold what it publishes.
+    /// It is a member, and all nodes hold its records.
     Member,
     /// It was never admitted.
     Stranger,
     Suspended,
-    /// It has left, and nobody keeps anything of it.
+    /// It has resigned, and no other node keeps its data.
     Resigned,
     Revoked(Disposition),
 }
 
 impl Fate {
-    /// Returns whether this is what a node has counted.
+    /// Returns whether a node's tally agrees with this.
     pub(super) fn is(self, counted: &Admittance<'_>) -> bool {
         match self {
             Self::Member => *counted == Admittance::Full,
@@ -116,9 +116,9 @@ impl Fate {
 pub(super) struct Theft {
     pub(super) agency: AgencyId,
     pub(super) signer: Signer,
-    /// What the agency has stated, before it replaced the key and after.
+    /// The agency's key statements before and after the rotation.
     pub(super) statements: [Vec<Vec<u8>>; 2],
-    /// What the thief has signed.
+    /// The heads that the thief has signed.
     pub(super) heads: BTreeSet<HeadId>,
     pub(super) records: BTreeSet<RecordId>,
 }
@@ -145,8 +145,8 @@ fn card(seed: u64, index: usize, node: &Node, federation: FederationId, now: Tim
 impl Simulation {
     /// Prepares a run in a federation with a charter.
     ///
-    /// Healing may take twice as long: what was put out and is admitted again is
-    /// asked for where nobody has it yet, and then after ever longer waits.
+    /// Healing may take twice as long, because a readmitted agency's records are requested before
+    /// any peer has them, and the retries then back off.
     pub fn chartered(seed: u64, faults: super::Faults) -> Self {
         let mut simulation = Self::new(seed, faults);
         simulation.faults.healing *= 2;
@@ -181,7 +181,7 @@ impl Simulation {
             review_by: now,
             issued_at: now,
         })
-        .expect("a sound charter");
+        .expect("the charter is valid");
         let id = charter.federation();
         let motion = MotionId::founding(&charter.id());
         let votes = (0..seats.len())
@@ -201,7 +201,7 @@ impl Simulation {
         });
     }
 
-    /// Draws what the council decides, and when.
+    /// Draws the council's decisions and their times.
     fn plan_council(&mut self) {
         let chaos = millis(self.faults.chaos);
         let Some(founders) = self.charter.as_ref().map(|charter| charter.founders) else { return };
@@ -216,7 +216,7 @@ impl Simulation {
         for node in founders..self.honest {
             plan(self, node, Change::Admit, 1, early);
         }
-        // One honest agency is put out for a while.
+        // One honest agency is suspended or revoked for a while.
         let ending = match self.below(4) {
             0 => Change::Suspend,
             1 => Change::Revoke(Disposition::Keep),
@@ -227,7 +227,7 @@ impl Simulation {
             plan(self, self.honest - 1, ending, 1, middle);
             plan(self, self.honest - 1, Change::Admit, 2, late);
         }
-        // Another leaves by itself, and applies again.
+        // Another resigns, and applies again.
         if founders + 1 < self.honest {
             plan(self, founders, Change::Resign, 1, middle);
             plan(self, founders, Change::Admit, 2, late);
@@ -239,7 +239,7 @@ impl Simulation {
             if !agency.is_some_and(|agency| agencies.insert(agency)) {
                 continue;
             }
-            // One after the other, so that they are not all the same.
+            // Cycle through the fates, so that they differ.
             fate = (fate + 1) % 6;
             if fate > 0 {
                 plan(self, node, Change::Admit, 1, early);
@@ -261,7 +261,7 @@ impl Simulation {
         }
     }
 
-    /// Returns what a node knows of its federation when it starts with nothing.
+    /// Returns the federation state of a node that starts without any acts.
     pub(super) fn federation_of(&self, index: usize) -> Federation {
         if self.charter.is_none() {
             return Federation::open(self.federation);
@@ -273,8 +273,8 @@ impl Simulation {
         federation
     }
 
-    /// Tells a replica that was just opened which node it is, and lets it apply;
-    /// the founders bring the charter when they first come.
+    /// Gives a newly opened replica its node id and its application. A founder gets the founding
+    /// acts at its first start instead.
     pub(super) fn introduce(&mut self, index: usize) -> Run {
         let (seed, federation, now) = (self.seed, self.federation, self.local(index));
         let Some(charter) = &self.charter else { return Ok(()) };
@@ -293,7 +293,7 @@ impl Simulation {
         Ok(())
     }
 
-    /// A seat moves what is next to be decided about an agency, or that resigns.
+    /// Starts a step: a seat moves the decision, or the agency resigns.
     pub(super) fn propose(&mut self, number: usize) -> Run {
         let steps = self.charter.as_ref().map(|charter| &charter.steps);
         let step = steps.and_then(|steps| steps.get(number));
@@ -323,7 +323,7 @@ impl Simulation {
         Ok(())
     }
 
-    /// The agency of a step leaves by itself, once its node knows that it is a member.
+    /// Makes the agency of a step resign, once its node knows that it is a member.
     fn resign(&mut self, number: usize) -> Run {
         let steps = self.charter.as_ref().map(|charter| &charter.steps);
         let Some(node) = steps.and_then(|steps| steps.get(number)).map(|step| step.node) else {
@@ -349,7 +349,7 @@ impl Simulation {
         Ok(())
     }
 
-    /// Notes that what a step is about has come about, by what was voted on.
+    /// Records that a step has taken effect, and through which motion.
     fn carried(&mut self, number: usize, by: MotionId) {
         let step = self.charter.as_mut().and_then(|charter| charter.steps.get_mut(number));
         if let Some(step) = step {
@@ -360,14 +360,14 @@ impl Simulation {
         self.register.has_changed = true;
     }
 
-    /// Returns whether the agency of a node was to be put out or has left, at
-    /// whatever time.
+    /// Returns whether a suspension, revocation or resignation of a node's agency has ever been
+    /// started.
     pub(super) fn is_put_out(&self, node: usize) -> bool {
         let mut steps = self.charter.iter().flat_map(|charter| &charter.steps);
         steps.any(|step| step.node == node && step.change != Change::Admit && step.motion.is_some())
     }
 
-    /// Returns the motion for a step, if its turn has come and the mover can know.
+    /// Returns the motion for a step, if the earlier steps are done and the mover's node is ready.
     fn motion(&mut self, number: usize) -> Option<Motion> {
         let (seed, federation, now) = (self.seed, self.federation, self.now);
         let charter = self.charter.as_ref()?;
@@ -392,7 +392,7 @@ impl Simulation {
                 let head = held.and_then(|held| held.head.clone());
                 let (disposition, last_head) = match (disposition, head) {
                     (Disposition::Keep, Some(head)) => (Disposition::Keep, Some(head)),
-                    // Nothing can be kept that the mover does not hold.
+                    // The mover cannot pin a head that it does not hold.
                     (Disposition::Keep, None) => (Disposition::Hide, None),
                     (other, _) => (other, None),
                 };
@@ -408,7 +408,7 @@ impl Simulation {
         Motion::sign(&seat_key(seed, 0), &federation, &statement).ok()
     }
 
-    /// Another seat votes for a motion, once its node knows it.
+    /// Makes another seat vote for a motion, once its node knows it.
     pub(super) fn second(&mut self, number: usize) -> Run {
         let steps = self.charter.as_ref().map(|charter| &charter.steps);
         let Some(step) = steps.and_then(|steps| steps.get(number)) else { return Ok(()) };
@@ -430,9 +430,8 @@ impl Simulation {
         }
     }
 
-    /// Gives an act to the node of a seat. Returns how many acts were new there:
-    /// none where the node is down or has not got what the act is about, and
-    /// nothing where it took the act and went down over it.
+    /// Submits an act to a node, and returns the number of new acts. That is 0 if the node is down
+    /// or lacks the act's subject, and `None` if the node failed while storing it.
     fn hand_in(&mut self, index: usize, act: &[u8]) -> Run<Option<usize>> {
         let now = self.local(index);
         let Some(node) = self.nodes.get_mut(index) else { return Ok(Some(0)) };
@@ -448,7 +447,7 @@ impl Simulation {
         Ok(Some(count))
     }
 
-    /// Those who signed for the council bring again what a loss may have taken.
+    /// Resubmits all signed acts, in case a disk loss has destroyed them.
     pub(super) fn remind(&mut self) -> Run {
         let Some(charter) = &self.charter else { return Ok(()) };
         let acts: Vec<Vec<u8>> = charter.founding.iter().chain(&charter.signed).cloned().collect();
@@ -458,7 +457,7 @@ impl Simulation {
         Ok(())
     }
 
-    /// An honest agency replaces its key; from then on a thief has the old one.
+    /// Rotates an honest agency's key. From then on a thief has the old one.
     pub(super) fn rotate(&mut self) -> Run {
         let Some(index) = self.charter.as_ref().map(|charter| charter.rotating) else {
             return Ok(());
@@ -487,7 +486,7 @@ impl Simulation {
             self.schedule(LATER, Happening::Rotate);
             return Ok(());
         }
-        // The keys are written down before anything is told.
+        // The keys are saved before anything is announced.
         let statements = [node.agency.statements().to_vec(), agency.statements().to_vec()];
         let signer = Signer::new(&agency, key).expect("the key of the statement");
         let old = core::mem::replace(&mut node.signer, signer);
@@ -508,7 +507,7 @@ impl Simulation {
         }
     }
 
-    /// Returns what is to become of each agency.
+    /// Returns each agency's expected membership.
     pub(super) fn fates(&self) -> BTreeMap<AgencyId, Fate> {
         let Some(charter) = &self.charter else { return BTreeMap::new() };
         let mut fates = BTreeMap::new();
@@ -529,8 +528,8 @@ impl Simulation {
         fates
     }
 
-    /// Returns whether all that was to be decided is, and the key replaced, unless
-    /// its agency waits for what nobody has any more.
+    /// Returns whether all steps have taken effect and the key has been rotated. The rotation is
+    /// excused if its agency is waiting for records that no node has any more.
     pub(super) fn is_all_decided(&self) -> bool {
         self.charter.as_ref().is_none_or(|charter| {
             let rotating = self.nodes.get(charter.rotating).and_then(Node::replica);
@@ -540,7 +539,7 @@ impl Simulation {
         })
     }
 
-    /// Lets a thief sign with the key that was replaced; returns what to announce.
+    /// Makes a thief sign with the replaced key, and returns the announcement.
     pub(super) fn steal(&mut self, thief: usize) -> Option<Vec<u8>> {
         let theft = self.charter.as_mut()?.theft.as_mut()?;
         let replica = self.nodes.get(thief)?.replica()?;

@@ -14,27 +14,26 @@ use crate::record::{Position, Record, RecordKind};
 use crate::set_digest::SetDigest;
 use crate::store::Store as _;
 
-/// What the checks know of everything that was ever signed.
+/// The checks' record of everything that was ever signed.
 #[derive(Debug, Default)]
 pub(super) struct Register {
     /// Records whose signature was checked.
     authentic: BTreeSet<RecordId>,
     /// The record of an honest agency at each position.
     signed: BTreeMap<(AgencyId, Position), RecordId>,
-    /// Honest agencies that signed twice for one position, as a node that came
-    /// back from an old copy may if nobody could tell it.
+    /// Honest agencies that signed twice for one position. That is allowed after a restore from a
+    /// backup, if no peer could report the newer head.
     forked: BTreeSet<AgencyId>,
-    /// Honest agencies of which one honest node held two heads that contradict
-    /// each other.
+    /// Honest agencies of which one honest node has held two conflicting heads.
     provable: BTreeSet<AgencyId>,
-    /// Agencies that were said to have forked.
+    /// Agencies for which a fork was reported.
     forks_told: BTreeSet<AgencyId>,
-    /// Whether any catalogue of an honest node changed since this was asked.
+    /// Whether any honest node's catalogue has changed since the last check.
     pub(super) has_changed: bool,
 }
 
 impl Simulation {
-    /// Checks what a step changed at an honest node.
+    /// Checks the changes that a step made at an honest node.
     pub(super) fn check_step(&mut self, index: usize) -> Run {
         let Some(node) = self.nodes.get(index) else { return Ok(()) };
         let is_honest = node.is_honest();
@@ -43,7 +42,7 @@ impl Simulation {
             self.tally.fault(Fault::FullDisk);
         }
         if !is_honest {
-            // What it keeps itself, the dishonest can lie with too.
+            // A dishonest node can also use its own stored records in lies.
             for record in &written.verified {
                 self.liars.loot.record(record.clone());
             }
@@ -62,8 +61,8 @@ impl Simulation {
         Ok(())
     }
 
-    /// A record is accepted only if its agency signed it in this federation,
-    /// and an honest agency signs one for each position.
+    /// Checks that an accepted record was signed by its agency for this federation, and that an
+    /// honest agency signs only one for each position.
     fn check_record(&mut self, index: usize, record: &Record) -> Run {
         if !self.register.authentic.contains(&record.id()) {
             let agency = self.nodes.iter().find(|node| node.agency.id() == record.agency());
@@ -80,7 +79,7 @@ impl Simulation {
         let author = self.nodes.iter().position(|node| node.agency.id() == record.agency());
         let Some(author) = author.filter(|author| *author < self.honest) else { return Ok(()) };
         if self.is_robbed(&record.agency()) {
-            return Ok(()); // A thief may have signed it, for who does not know yet.
+            return Ok(()); // A thief may have signed it, and this node may not know yet.
         }
         let seen = self.nodes.get(index).and_then(|node| node.shown.get(&record.agency()));
         let gone = seen.and_then(|seen| seen.gone.get(&record.entity()));
@@ -95,7 +94,7 @@ impl Simulation {
         let key = (record.agency(), record.position());
         let known = *self.register.signed.entry(key).or_insert(record.id());
         if known != record.id() && !self.register.forked.contains(&record.agency()) {
-            // Whoever held anything of that epoch would have led it to the next.
+            // Any responding peer with data from that epoch would have made it start the next.
             let could_know = self.nodes.get(author).is_none_or(|node| {
                 let back = &node.comeback;
                 let told = |peer: &usize| {
@@ -115,8 +114,8 @@ impl Simulation {
         Ok(())
     }
 
-    /// A head is taken only with exactly its set, never again a lower one, and
-    /// nothing comes back that was gone.
+    /// Checks that a held head matches its set exactly and is not lower than an earlier one, and
+    /// that no removed record reappears.
     fn check_catalogue(&mut self, index: usize, agency: &AgencyId) -> Run {
         let is_author_honest = self.is_honest_agency(agency);
         let is_excused = self.is_excused(agency);
@@ -176,7 +175,7 @@ impl Simulation {
         Ok(())
     }
 
-    /// Notes that a node said that an agency forked.
+    /// Records that a node has reported a fork.
     pub(super) fn told_of_fork(&mut self, index: usize, agency: AgencyId) -> Run {
         if !self.is_honest(index) {
             return Ok(());
@@ -191,8 +190,8 @@ impl Simulation {
         Ok(())
     }
 
-    /// Every fork that honest agencies could not help, and that somebody had the
-    /// proof of, was told of.
+    /// Checks that every unavoidable fork of an honest agency was reported, if a node had the
+    /// proof.
     pub(super) fn check_forks(&self) -> Run {
         match self.register.provable.difference(&self.register.forks_told).next() {
             None => Ok(()),
@@ -202,8 +201,7 @@ impl Simulation {
         }
     }
 
-    /// Returns the root over the honest agencies, if all honest nodes are up and
-    /// hold the same of them.
+    /// Returns the root over the honest agencies, if all honest nodes are up and agree on them.
     pub(super) fn common_root(&self) -> Option<Digest> {
         let agencies: BTreeSet<AgencyId> =
             self.nodes.iter().take(self.honest).map(|node| node.agency.id()).collect();
@@ -223,10 +221,10 @@ impl Simulation {
         })
     }
 
-    /// Returns whether all honest nodes know the same newest head of every
-    /// dishonest agency, and where one holds its set, all do.
+    /// Returns whether all honest nodes know the same newest head of every dishonest agency, and
+    /// either all or none of them hold its set.
     ///
-    /// An agency may announce what it never shows: then nobody can hold it.
+    /// An agency can announce records that it never delivers, in which case no node holds them.
     pub(super) fn agree_on_dishonest(&self) -> bool {
         let dishonest = self.nodes.iter().skip(self.honest).map(|node| node.agency.id());
         dishonest.filter(|agency| self.is_common(agency)).all(|agency| {
@@ -247,7 +245,7 @@ impl Simulation {
         replicas.all(|replica| replica.catalogues().all(Catalogue::is_checked))
     }
 
-    /// Says in which agency the honest nodes differ, and how.
+    /// Describes the agencies on which the honest nodes differ.
     pub(super) fn differences(&self) -> String {
         let mut lines = self.council_differences();
         if !self.is_all_decided() {
@@ -272,7 +270,7 @@ impl Simulation {
         lines.join("; ")
     }
 
-    /// All honest nodes hold the same records of every agency.
+    /// Checks that all honest nodes hold the same records of every agency.
     pub(super) fn check_equality(&self) -> Run {
         for agency in self.nodes.iter().map(|node| node.agency.id()) {
             let held = |index: usize| -> Option<Vec<(RecordId, bool)>> {
@@ -289,7 +287,7 @@ impl Simulation {
             let is_withheld =
                 (0..self.honest).any(|index| !complete(index)) && !self.is_honest_agency(&agency);
             if is_withheld || !self.is_common(&agency) {
-                // Its agency announced what it never showed, or is none of theirs.
+                // The agency withholds its records, or is not a member.
                 continue;
             }
             if let Some(other) = (1..self.honest).find(|index| held(*index) != held(0)) {
@@ -305,8 +303,8 @@ impl Simulation {
         Ok(())
     }
 
-    /// Returns whether an honest agency may contradict itself, since its node
-    /// came back without knowing what it lost, or its only copies are gone.
+    /// Returns whether an honest agency may contradict itself, because its node restarted unaware
+    /// of a loss, its only copies are gone, or its key was stolen.
     fn is_excused(&self, agency: &AgencyId) -> bool {
         let author = self.nodes.iter().find(|node| node.agency.id() == *agency);
         let is_excused =
@@ -324,8 +322,8 @@ impl Simulation {
     }
 }
 
-/// Compares what is shown at a head with what was shown before; returns what
-/// came back though it was gone.
+/// Compares the records at a head with those shown before, and describes any superseded record that
+/// has reappeared.
 fn resurrected(seen: &mut Seen, head: Position, records: &[Record]) -> Option<String> {
     let live: BTreeMap<_, _> = records
         .iter()

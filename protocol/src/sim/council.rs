@@ -32,50 +32,50 @@ use crate::federation::{Act, Federation, Flaw, Member};
 use crate::id::{AgencyId, CharterId, FederationId};
 use crate::time::Timestamp;
 
-/// The honest nodes, each of another agency.
+/// The number of honest nodes, each of a different agency.
 const NODES: usize = 10;
 
-/// The steps of chaos.
+/// The number of steps of chaos.
 const STEPS: u64 = 140;
 
-/// The most rounds of exchanges that healing may take.
+/// The maximum number of rounds of exchanges during healing.
 const ROUNDS_MAX: usize = 40;
 
-/// The most times a newcomer is shown everything: 64 motions of a seat that
-/// floods fit in one, and each charter takes a few.
+/// The maximum number of times that a new node is sent all acts. It accepts 64 motions of a
+/// flooding seat each time, and each charter takes a few times.
 const SHOWINGS_MAX: usize = 100;
 
-/// The kind of promise that was broken.
+/// The invariant that was violated.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Violation {
-    /// Something is in force that too few seats signed.
+    /// A decision or charter is in force that too few seats signed.
     TooFewVotes,
-    /// Something is in force that nobody moved, or that says something else.
+    /// A decision or charter is in force that nobody moved, or that differs from its motion.
     Forged,
-    /// A decision of a replaced council is in force that was not carried on.
+    /// A replaced council's decision is in force although it was not carried over.
     NotCarried,
-    /// Two charters of one number are in force.
+    /// Two charters with the same number are in force.
     TwoCharters,
-    /// What an honest node passed on was refused by another.
+    /// An honest node rejected an act that another forwarded.
     HonestRefused,
-    /// A node evaluates otherwise after a restart.
+    /// A node's result changed after a restart.
     ChangedByRestart,
-    /// What has enough votes is not in force, or in the wrong order.
+    /// A motion with enough votes is not in force, or has the wrong precedence.
     Miscounted,
-    /// The nodes did not come to evaluate the same.
+    /// The nodes did not reach the same result.
     Diverged,
     /// The exchanges did not end.
     Livelock,
 }
 
-/// Which promise was broken, and the seed that shows it again.
+/// A violated invariant, with the seed that reproduces it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Failure {
     /// The seed.
     pub seed: u64,
-    /// The promise.
+    /// The invariant.
     pub violation: Violation,
-    /// What happened.
+    /// A description of the violation.
     pub what: String,
 }
 
@@ -103,7 +103,7 @@ struct Mail {
     acts: Vec<Vec<u8>>,
 }
 
-/// Who sent something.
+/// The sender of a message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Sender {
     Node(usize),
@@ -127,14 +127,14 @@ pub struct Simulation {
     step: u64,
     floods: bool,
     ledger: Ledger,
-    /// The charter of each number that was in force anywhere honest.
+    /// The charter with each number that has been in force at any honest node.
     in_force: BTreeMap<u32, CharterId>,
-    /// What the dishonest have signed and keep for later.
+    /// The acts that dishonest seats have signed and are keeping for later.
     withheld: Vec<Vec<u8>>,
     tally: Tally,
 }
 
-/// What a federation evaluates to.
+/// A node's result: the members and the chain of charters.
 type Evaluation = (BTreeMap<AgencyId, Member>, Vec<CharterId>);
 
 fn evaluation(federation: &Federation) -> Evaluation {
@@ -191,11 +191,11 @@ impl Simulation {
         self
     }
 
-    /// Runs chaos and healing, and returns what happened.
+    /// Runs chaos and healing, and returns the counts of events.
     ///
     /// # Errors
     ///
-    /// What did not hold, with the seed to run it again.
+    /// The first violated invariant, with the seed that reproduces it.
     pub fn run(&mut self) -> Result<Tally, Failure> {
         let now = self.now();
         self.people.iter_mut().for_each(|person| person.apply(&self.id, now));
@@ -266,12 +266,12 @@ impl Simulation {
         }
     }
 
-    /// A node takes in what its own seat signed, and passes it on.
+    /// Gives a node the acts that its own seat has signed, and lets it forward them.
     fn hand_in(&mut self, node: usize, acts: &[Vec<u8>]) -> Run {
         self.give(Sender::Node(node), node, acts)
     }
 
-    /// Shows acts to a node, which passes on what is new.
+    /// Delivers acts to a node, which forwards the new ones.
     fn give(&mut self, from: Sender, to: usize, acts: &[Vec<u8>]) -> Run {
         let Some(node) = self.nodes.get_mut(to) else { return Ok(()) };
         let was_in = node.digest();
@@ -334,7 +334,7 @@ impl Simulation {
         Ok(())
     }
 
-    /// Each gets from the other what it lacks, and passes on what is new to it.
+    /// Lets two nodes fetch the acts that they lack from each other, and forward the new ones.
     fn exchange(&mut self, one: usize, other: usize) -> Run<bool> {
         let before = (self.node(one).digest(), self.node(other).digest());
         if before.0 == before.1 {
@@ -392,8 +392,7 @@ impl Simulation {
         Ok(())
     }
 
-    /// Lets all nodes exchange until nothing changes, and demands that they
-    /// evaluate the same.
+    /// Lets all nodes exchange acts until nothing changes, and checks that their results agree.
     fn heal(&mut self) -> Run {
         self.mail.clear();
         self.side = None;
@@ -430,7 +429,7 @@ impl Simulation {
         Ok(())
     }
 
-    /// A newcomer gets everything, the last first, until nothing changes.
+    /// Sends all acts to a new node in reverse order until nothing changes, and checks its result.
     fn join(&mut self) -> Run {
         let mut newcomer = Federation::chartered(self.id);
         if let Some(flaw) = self.flaw {
@@ -463,8 +462,7 @@ fn lacking(from: &Federation, to: &Federation) -> Vec<Vec<u8>> {
     from.acts().iter().filter(|act| !has.contains(&act.key())).map(Act::encode).collect()
 }
 
-/// Writes the charter that the first honest people and all dishonest ones found
-/// a federation with.
+/// Returns the first charter, whose founders are the first honest agencies and all dishonest ones.
 fn first_charter(people: &[Person], honest: usize, dishonest: usize) -> Charter {
     let founders = people.iter().take(honest).chain(people.iter().skip(NODES).take(dishonest));
     let founders: Vec<&Person> = founders.collect();
@@ -485,5 +483,5 @@ fn first_charter(people: &[Person], honest: usize, dishonest: usize) -> Charter 
         review_by: Timestamp::from_millis(1_900_000_000_000),
         issued_at,
     };
-    Charter::write(&statement).expect("a charter of sound councils")
+    Charter::write(&statement).expect("the charter is valid")
 }

@@ -17,23 +17,23 @@ pub(super) struct Full;
 #[derive(Debug, Clone, Default)]
 pub(super) struct Disk {
     memory: MemoryStore,
-    /// What the simulator reads and turns while a replica owns the disk.
+    /// The state that the simulator reads and changes while a replica owns the disk.
     outside: RefCell<Outside>,
 }
 
 #[derive(Debug, Clone, Default)]
 struct Outside {
-    /// How many more writes succeed, where the disk is nearly full.
+    /// The number of writes that will still succeed, if the disk is nearly full.
     writes_left: Option<u32>,
     written: Written,
     /// How many commits have not been flushed.
     unflushed: u64,
 }
 
-/// What was written since the checks last asked.
+/// The writes since the last check.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Written {
-    /// Records that can be shown from then on.
+    /// Records that became visible.
     pub(super) verified: Vec<Record>,
     /// Agencies whose catalogue was written.
     pub(super) agencies: BTreeSet<AgencyId>,
@@ -42,7 +42,7 @@ pub(super) struct Written {
 }
 
 impl Disk {
-    /// Lets so many more writes succeed, and refuses all after them.
+    /// Lets this many more writes succeed, and refuses all later ones.
     pub(super) fn fill(&self, writes_left: u32) {
         self.outside.borrow_mut().writes_left = Some(writes_left);
     }
@@ -51,7 +51,7 @@ impl Disk {
         self.outside.borrow_mut().writes_left = None;
     }
 
-    /// Returns what was written since this was last asked.
+    /// Returns the writes since the last call.
     pub(super) fn written(&self) -> Written {
         core::mem::take(&mut self.outside.borrow_mut().written)
     }
@@ -61,7 +61,7 @@ impl Disk {
         self.outside.borrow().unflushed
     }
 
-    /// Forgets what was not flushed.
+    /// Discards unflushed writes.
     pub(super) fn crash(&mut self) {
         self.memory.crash();
         self.outside.borrow_mut().unflushed = 0;
@@ -77,19 +77,19 @@ impl Disk {
         self.memory = MemoryStore::default();
     }
 
-    /// Returns a copy of what has been flushed, as a backup is.
+    /// Returns a copy of the flushed data, like a backup.
     pub(super) fn flushed(&self) -> MemoryStore {
         let mut copy = self.memory.clone();
         copy.crash();
         copy
     }
 
-    /// Puts back a copy.
+    /// Restores a backup.
     pub(super) fn restore(&mut self, copy: MemoryStore) {
         self.memory = copy;
     }
 
-    /// Returns whether a record is one that is shown to people.
+    /// Returns whether a record is visible to users.
     pub(super) fn shows(&self, record: &Record) -> bool {
         self.memory.shown(&record.agency(), &record.entity()).as_ref() == Some(record)
     }

@@ -15,16 +15,16 @@ use crate::wire::{Request, Response};
 /// How long a request may take before it counts as failed.
 pub(super) const TIMEOUT: Duration = Duration::from_secs(10);
 
-/// How long gossip is remembered, so that it is judged once.
+/// How long gossip is remembered, so that it is validated only once.
 const SEEN: Duration = Duration::from_secs(5 * 60);
 
-/// What is known of a request while it is being served.
+/// The state of a request while it is being served.
 #[derive(Debug)]
 pub(super) struct Serving {
     pub(super) to: usize,
     start: u64,
     id: u64,
-    /// The question, where the one who answers may lie.
+    /// The request, if the responder is dishonest.
     question: Option<Request>,
 }
 
@@ -84,7 +84,7 @@ impl Simulation {
         self.tell(to, Input::Announced { from: sender, token, bytes: bytes.to_vec() })
     }
 
-    /// Gives an input to a replica that is up, and does what it asks for.
+    /// Passes an input to a replica that is up, and performs its outputs.
     pub(super) fn tell(&mut self, index: usize, input: Input) -> Run {
         let flushes = self.below(10) == 0;
         let now = self.local(index);
@@ -121,7 +121,7 @@ impl Simulation {
         Ok(())
     }
 
-    /// Checks signatures, half of the time a little later, as other threads do.
+    /// Verifies signatures. Half of the time the result is delayed, as if by another thread.
     fn verify(&mut self, index: usize, id: u64, checks: &[Check]) -> Run {
         let holds: Vec<bool> = checks.iter().map(Check::holds).collect();
         if self.below(2) == 0 {
@@ -159,7 +159,7 @@ impl Simulation {
         }
     }
 
-    /// Notes that a node blamed a peer.
+    /// Records that a node gave a peer a strike.
     fn strike(&mut self, index: usize, peer: NodeId, reason: &str) -> Run {
         if !self.is_honest(index) {
             return Ok(());
@@ -173,7 +173,7 @@ impl Simulation {
         Ok(())
     }
 
-    /// Closes the link to a peer that a node has heard enough lies from.
+    /// Closes the link to a peer that a node has banned.
     fn cut_off(&mut self, index: usize, peer: NodeId) -> Run {
         let Some(other) = self.index_of(peer) else { return Ok(()) };
         if self.is_honest(index) && self.is_honest(other) {
@@ -184,14 +184,14 @@ impl Simulation {
         if node.cut.insert(peer) {
             self.tally.cut_offs += u64::from(self.is_honest(index));
             let own = self.node_id(index);
-            // At once, as a driver would with the events that follow.
+            // Disconnect immediately after the current outputs, as the real driver does.
             self.schedule(Duration::ZERO, Happening::Gone { node: index, peer });
             self.schedule(Duration::ZERO, Happening::Gone { node: other, peer: own });
         }
         Ok(())
     }
 
-    /// Notes that a node does not look at what a peer sends for a while.
+    /// Records that a node has throttled a peer.
     fn throttled(&mut self, index: usize, peer: NodeId) {
         let Some(other) = self.index_of(peer).filter(|_| self.is_honest(index)) else { return };
         if self.is_honest(other) {
@@ -243,8 +243,8 @@ impl Simulation {
         Ok(())
     }
 
-    /// The disk failed: the node goes down, as the driver does, and comes back
-    /// a little later, perhaps only to find it still full.
+    /// Stops a node whose disk has failed, as the real driver does. It restarts a little later,
+    /// when the disk may still be full.
     pub(super) fn fail(&mut self, index: usize) -> Run {
         self.note(|| format!("{index}: goes down, its disk is full"));
         self.check_step(index)?;
@@ -281,7 +281,7 @@ impl Simulation {
         if let Some(fault) = fault {
             self.tally.fault(fault);
             if let Some(node) = self.nodes.get_mut(index) {
-                // What was lost before it started again is not there either.
+                // Earlier losses since the last start still apply.
                 node.lost = node.lost.max(Some(loss));
             }
             self.lower_expectations();
@@ -307,8 +307,8 @@ impl Simulation {
         let Some(node) = self.nodes.get_mut(index) else { return Ok(()) };
         let State::Down(disk) = &mut node.state else { return Ok(()) };
         let own = Some((node.agency.clone(), node.signer.clone()));
-        // A publication whose very last step failed is whole on the disk all the
-        // same, and told to peers from now on.
+        // A publication whose very last step failed is still complete on the disk, and will be
+        // served to peers.
         let whole = complete_at(&disk.flushed(), &node.agency.id());
         node.published = whole.map_or(node.published, |whole| node.published.max(whole));
         let Ok(mut replica) = Replica::open((**disk).clone(), federation, own, seed, now) else {
@@ -324,8 +324,7 @@ impl Simulation {
             replica.confirm();
         }
         for catalogue in replica.catalogues() {
-            // It need not have the set of this head any more: it may have been
-            // fetching a newer one.
+            // It may no longer have this head's set, if it was fetching a newer one.
             node.shown.insert(catalogue.id(), Seen::at(catalogue.head.as_ref()));
         }
         node.state = State::Up(Box::new(replica));

@@ -5,7 +5,7 @@ use core::time::Duration;
 use super::node::Loss;
 use super::{Happening, Simulation, millis};
 
-/// What goes wrong, how often, and for how long.
+/// The kinds, frequencies and durations of the faults in a run.
 #[derive(Debug, Clone)]
 pub struct Faults {
     /// How many replicas there are, each with an agency of its own.
@@ -19,45 +19,44 @@ pub struct Faults {
     /// How many of 1,000 messages are held up for longer than a request may
     /// take.
     pub delay_per_mille: u64,
-    /// The longest time a message is usually on its way; each takes a random
-    /// time up to that, so messages overtake each other.
+    /// The maximum normal latency. Each message takes a random time up to this, so messages
+    /// overtake each other.
     pub latency_max: Duration,
     /// How often the network splits in two, over the whole chaos.
     pub partitions: u64,
-    /// How often one replica no longer hears another that still hears it.
+    /// How often a link fails in one direction.
     pub deafnesses: u64,
     /// How often a replica crashes, losing what was not flushed.
     pub crashes: u64,
-    /// How many crashes come right after a publication was acknowledged, before
-    /// anybody else heard of it.
+    /// How many crashes come right after a publication was acknowledged, before any other node has
+    /// received it.
     pub sudden_crashes: u64,
     /// How many crashes also lose the disk, all but the high-water mark.
     pub disk_losses: u64,
     /// How many crashes lose everything but the keys.
     pub total_losses: u64,
-    /// How many crashes end with an old copy of the disk put back.
+    /// How many crashes end with an old backup being restored.
     pub old_copies: u64,
     /// How often a disk is full for a while.
     pub full_disks: u64,
-    /// How far the clocks are off at most, each by a random time.
+    /// The maximum clock skew. Each clock is off by a random amount.
     pub skew_max: Duration,
     /// How often a clock jumps ahead, by up to [`skew_max`](Self::skew_max).
     pub clock_jumps: u64,
-    /// How many of 1,000 runs have a quarter of a year pass in the middle of
-    /// everything, so that withdrawals are pruned while some are away.
+    /// How many of 1,000 runs skip a quarter of a year in the middle, so that withdrawals are
+    /// pruned while some nodes are offline.
     pub ages_per_mille: u64,
     /// How often an agency publishes.
     pub publications: u64,
     /// How long the chaos lasts.
     pub chaos: Duration,
-    /// How long the healing may take at most.
+    /// The maximum duration of healing.
     pub healing: Duration,
 }
 
 impl Default for Faults {
-    /// Twelve replicas, a third of them dishonest, under a fifth of loss and
-    /// everything else that goes wrong; to heal within two reconciliation
-    /// periods.
+    /// Twelve replicas, a third of them dishonest, with 20% message loss and every other kind of
+    /// fault. They must heal within two reconciliation periods.
     fn default() -> Self {
         Self {
             replicas: 12,
@@ -85,7 +84,7 @@ impl Default for Faults {
 }
 
 impl Faults {
-    /// The same, with nobody dishonest.
+    /// Returns the default faults, without dishonest replicas.
     pub fn honest() -> Self {
         Self { dishonest_per_mille: 0, ..Self::default() }
     }
@@ -99,7 +98,7 @@ impl Faults {
 }
 
 impl Simulation {
-    /// Draws when what goes wrong.
+    /// Draws the times and targets of all faults.
     pub(super) fn plan(&mut self) {
         let chaos = millis(self.faults.chaos);
         for number in 0..self.faults.publications {
@@ -135,7 +134,7 @@ impl Simulation {
             let node = self.index(self.nodes.len());
             let at = self.below(chaos * 3 / 4);
             let length = self.below(chaos / 6);
-            // Which write is the first to fail matters: it may be in the middle.
+            // Vary which write fails first, so that it can be in the middle of an operation.
             let writes_left = u32::try_from(self.below(4)).unwrap_or(0);
             let full = Happening::Full { node, writes_left };
             let publish = || Happening::Publish { node, then_crash: false };

@@ -69,7 +69,8 @@ const CHAOS: u64 = 3 * DAY;
 /// The time after which a request counts as unanswered.
 const TIMEOUT: u64 = 30 * SECOND;
 
-/// The most events in a run. An ordinary run needs less than a tenth; more means a busy loop.
+/// The maximum number of events in a run. An ordinary run needs less than a tenth; more means a
+/// busy loop.
 const HAPPENINGS_MAX: u64 = 5_000_000;
 
 /// A bug to plant in every honest node.
@@ -132,7 +133,7 @@ enum Happening {
     Stop {
         node: usize,
     },
-    /// A node scrubs its disk and fetches the own files that it lacks.
+    /// A node scrubs its disk and fetches its own files that it lacks.
     Upkeep {
         node: usize,
     },

@@ -5,7 +5,7 @@
 
 #![expect(
     clippy::wildcard_enum_match_arm,
-    reason = "what is not lied about is left as it is, also what is still to come"
+    reason = "all other messages, including future ones, are left unchanged"
 )]
 
 mod forgery;
@@ -28,7 +28,7 @@ use forgery::Forger;
 pub(super) use forgery::stolen;
 use tampering::{Told, tamper};
 
-/// The dishonest peers, all of them.
+/// The shared state of all dishonest peers.
 #[derive(Debug)]
 pub(super) struct Liars {
     pub(super) chance: Rand64,
@@ -36,7 +36,7 @@ pub(super) struct Liars {
     pub(super) loot: Loot,
 }
 
-/// Lies that nobody can prove: they look like loss, delay or another state.
+/// Lies that cannot be proved, because they look like loss, delay or a different state.
 const SUBTLE: &[Lie] = &[
     Lie::WithholdHeads,
     Lie::WithholdRecords,
@@ -53,7 +53,7 @@ const SUBTLE: &[Lie] = &[
     Lie::CommitToForged,
 ];
 
-/// Lies that give away who tells them.
+/// Lies that expose the sender.
 const GROSS: &[Lie] = &[
     Lie::EndlessPages,
     Lie::Graft,
@@ -65,7 +65,7 @@ const GROSS: &[Lie] = &[
     Lie::Oversize,
 ];
 
-/// What is done unasked.
+/// Lies that are sent unsolicited.
 const SPONTANEOUS: &[Lie] = &[
     Lie::ReplayAnnouncement,
     Lie::Equivocate,
@@ -78,18 +78,18 @@ const SPONTANEOUS: &[Lie] = &[
     Lie::FloodRequests,
 ];
 
-/// How many messages a flood has. Enough to see that nothing is counted on
-/// their being few, and few enough to run thousands of seeds.
+/// The number of messages in a flood. It is enough to show that nothing relies on there being few,
+/// and small enough to run thousands of seeds.
 const FLOOD: usize = 12;
 
 impl Liars {
     pub(super) fn new(seed: u64, federation: FederationId) -> Self {
-        // Apart from the other chance, so that lies change nothing else.
+        // Use a separate generator, so that lies do not affect other random choices.
         Self { chance: Rand64::new(u128::from(seed) << 64 | 1), federation, loot: Loot::default() }
     }
 
-    /// Draws which lies a node tells: one in three tells gross ones too, and is
-    /// soon found out.
+    /// Draws a node's repertoire of lies. One node in three also uses provable lies, and is soon
+    /// banned.
     pub(super) fn character(&mut self, has_twin: bool) -> Vec<Lie> {
         let is_gross = below(&mut self.chance, 3) == 0;
         let mut lies: Vec<Lie> =
@@ -110,8 +110,8 @@ impl Liars {
 }
 
 impl Simulation {
-    /// Lets a dishonest node see what it is told, and forget what does not fit
-    /// its story; an honest one takes it as it is.
+    /// Lets a dishonest node collect the data in an input, and filter out anything that contradicts
+    /// its own story. An honest node's input is returned unchanged.
     pub(super) fn overhear(&mut self, index: usize, input: Input) -> Option<Input> {
         let Some(node) = self.nodes.get(index).filter(|node| !node.is_honest()) else {
             return Some(input);
@@ -124,7 +124,7 @@ impl Simulation {
         if node.has_twin { unlearn(node, input) } else { Some(input) }
     }
 
-    /// Returns whether a node does not pass on what it should.
+    /// Draws whether a node withholds gossip that it should forward.
     pub(super) fn keeps_to_itself(&mut self, from: usize, to: usize) -> bool {
         let Some(node) = self.nodes.get(from) else { return false };
         let withholds =
@@ -135,8 +135,7 @@ impl Simulation {
         withholds
     }
 
-    /// Returns what a dishonest node answers, and how late; nothing if it does
-    /// not answer at all.
+    /// Returns a dishonest node's response and its delay, or `None` if it does not respond.
     pub(super) fn answer_falsely(
         &mut self,
         from: usize,
@@ -168,7 +167,7 @@ impl Simulation {
         Some(truth)
     }
 
-    /// Lets a dishonest node do something unasked, now and then.
+    /// Makes a dishonest node send an unsolicited lie, and schedules the next.
     pub(super) fn lie(&mut self, index: usize) -> Run {
         let wait = 1000 + self.liars.chance.rand_range(0..3000);
         self.schedule(Duration::from_millis(wait), Happening::Lie { node: index });
@@ -185,8 +184,8 @@ impl Simulation {
         let Some(victim) = self.nodes.get(below(&mut self.liars.chance, self.honest)) else {
             return Ok(());
         };
-        // After healing began, their agencies sign nothing new, so that one can
-        // see whether all came to hold the same of them.
+        // Dishonest agencies sign nothing new during healing, so that convergence on their
+        // catalogues can be checked.
         let Liars { chance, loot, federation } = &mut self.liars;
         let forger = Forger { node, victim, federation, now: self.now, ages: self.ages };
         let start = node.starts;
@@ -235,8 +234,8 @@ impl Simulation {
         }
     }
 
-    /// Puts a record whose own signature does not hold into the set of a
-    /// dishonest agency, and signs for that set.
+    /// Adds a record with an invalid signature to a dishonest agency's set, and signs a head for
+    /// that set.
     pub(super) fn commit_to_forged(&mut self, index: usize) -> Run {
         let is_so_minded = self
             .nodes
@@ -259,7 +258,7 @@ impl Simulation {
         self.start(index)
     }
 
-    /// Starts a node again under another name once most have cut it off.
+    /// Restarts a node with a new identity once all its running honest neighbours have banned it.
     fn come_back_renamed(&mut self, index: usize) -> Run {
         let Some(node) = self.nodes.get(index) else { return Ok(()) };
         if !node.lies.contains(&Lie::NewName) || !node.is_up() {
@@ -293,8 +292,8 @@ impl Simulation {
     }
 }
 
-/// Takes out what a node hears of its own agency, so that it goes on with its
-/// own truth though its twin tells another.
+/// Filters a node's own agency out of an input, so that it continues its own chain while its twin
+/// publishes another.
 fn unlearn(node: &Node, input: Input) -> Option<Input> {
     let own = node.agency.id();
     let is_own = |head: &[u8]| {
@@ -322,13 +321,13 @@ fn unlearn(node: &Node, input: Input) -> Option<Input> {
     }
 }
 
-/// Returns a number below a length, zero where that is zero.
+/// Returns a random number below `bound`, or zero if `bound` is zero.
 pub(super) fn below(chance: &mut Rand64, bound: usize) -> usize {
     let bound = u64::try_from(bound).unwrap_or(u64::MAX).max(1);
     usize::try_from(chance.rand_range(0..bound)).unwrap_or(0)
 }
 
-/// Returns bytes without meaning.
+/// Returns random bytes.
 fn noise(chance: &mut Rand64, length_max: usize) -> Vec<u8> {
     let length = below(chance, length_max);
     (0..length).map(|_| u8::try_from(below(chance, 256)).unwrap_or(0)).collect()

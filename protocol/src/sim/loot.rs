@@ -79,8 +79,8 @@ impl Loot {
         records.insert((record.position(), record.id()), record);
     }
 
-    /// Returns all that was ever seen of an agency between two positions, of
-    /// which only a part can be in any one set.
+    /// Returns every record of an agency ever seen between two positions. No single set has them
+    /// all.
     pub(super) fn between(
         &self,
         agency: &AgencyId,

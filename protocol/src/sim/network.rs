@@ -15,21 +15,21 @@ use crate::replica::Input;
 /// How many neighbours a replica dials.
 const DIALS: usize = 3;
 
-/// Who is linked with whom, and who hears whom.
+/// The links between nodes, and their faults.
 #[derive(Debug)]
 pub(super) struct Network {
     /// The links, by lower and higher index.
     links: BTreeSet<(usize, usize)>,
     /// Which side of a split each node is on.
     side: Option<Vec<bool>>,
-    /// Whom a node does not hear though they are linked: it and the other.
+    /// The one-way failures, as pairs of a receiver and the sender that it does not hear.
     deaf: BTreeSet<(usize, usize)>,
-    /// How many messages were sent, and the last that arrived, each way.
+    /// The number of messages sent. `arrived` has the highest number delivered in each direction.
     sent: u64,
     arrived: BTreeMap<(usize, usize), u64>,
 }
 
-/// What is sent from one node to another.
+/// A message from one node to another.
 #[derive(Debug, Clone)]
 pub(super) enum Message {
     Gossip { bytes: Arc<[u8]> },
@@ -48,8 +48,8 @@ impl Message {
 }
 
 impl Network {
-    /// A ring of the honest, so that they are connected whatever the dishonest
-    /// do, and some links across to anybody.
+    /// Links the honest nodes in a ring, so that they stay connected whatever the dishonest ones
+    /// do, and adds random links between all nodes.
     pub(super) fn new(chance: &mut Rand64, nodes: usize, honest: usize) -> Self {
         let mut links = BTreeSet::new();
         for index in 0..nodes {
@@ -94,7 +94,7 @@ impl Network {
         !self.deaf.contains(&(node, other))
     }
 
-    /// Notes that a message arrived; returns whether a later one was faster.
+    /// Records a message's arrival, and returns whether a later one overtook it.
     pub(super) fn arrives(&mut self, from: usize, to: usize, number: u64) -> bool {
         let last = self.arrived.entry((from, to)).or_default();
         let overtaken = number < *last;
@@ -104,13 +104,12 @@ impl Network {
 }
 
 impl Simulation {
-    /// Sends a message through the network as it is just now.
+    /// Sends a message, subject to the network's current faults.
     pub(super) fn send(&mut self, from: usize, to: usize, message: &Message) {
         self.send_late(from, to, message, Duration::ZERO);
     }
 
-    /// Sends a message some time from now, through the network as it is just
-    /// now.
+    /// Sends a message with an extra delay, subject to the network's current faults.
     pub(super) fn send_late(&mut self, from: usize, to: usize, message: &Message, late: Duration) {
         self.messages += 1;
         self.bytes += u64::try_from(message.bytes().len()).unwrap_or(0);
@@ -167,8 +166,7 @@ impl Simulation {
         self.nodes.get(index).is_some_and(super::node::Node::is_up)
     }
 
-    /// Returns whether two nodes are linked, up, and neither has cut the other
-    /// off.
+    /// Returns whether two nodes are linked and up, and neither has banned the other.
     pub(super) fn are_linked(&self, a: usize, b: usize) -> bool {
         let has_cut = |one: usize, other: usize| {
             let other = self.node_id(other);

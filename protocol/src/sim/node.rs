@@ -20,11 +20,11 @@ pub(super) struct Node {
     pub(super) id: NodeId,
     pub(super) agency: Agency,
     pub(super) signer: Signer,
-    /// The key its agency began with.
+    /// Its agency's first key.
     pub(super) first_key: SecretKey,
-    /// Whether a thief signs with that.
+    /// Whether a thief signs with that key.
     pub(super) is_robbed: bool,
-    /// The lies it tells; an honest node tells none.
+    /// Its repertoire of lies, which is empty for an honest node.
     pub(super) lies: Vec<Lie>,
     /// Whether another dishonest node publishes for the same agency.
     pub(super) has_twin: bool,
@@ -37,25 +37,25 @@ pub(super) struct Node {
     pub(super) wakes: Option<Timestamp>,
     /// Gossip already seen, and when.
     pub(super) seen: BTreeMap<[u8; 32], Timestamp>,
-    /// Announcements being judged: where they came from, and their bytes.
+    /// The announcements being validated, each with its sender.
     pub(super) judging: BTreeMap<u64, (usize, Vec<u8>)>,
     pub(super) next_token: u64,
-    /// Whom it cut off since it started.
+    /// The peers that it has banned since it started.
     pub(super) cut: BTreeSet<NodeId>,
     /// An old copy of its disk.
     pub(super) copy: Option<MemoryStore>,
-    /// What the checks remember of it while it is up.
+    /// The checks' history of each catalogue since the node started.
     pub(super) shown: BTreeMap<AgencyId, Seen>,
-    /// What was acknowledged to its publisher.
+    /// The statements submitted and acknowledged for each entity.
     pub(super) offers: BTreeMap<EntityId, Offer>,
     /// The newest position acknowledged to its publisher.
     pub(super) published: Position,
-    /// What it lost when it last went down.
+    /// The data that it lost when it last went down.
     pub(super) lost: Option<Loss>,
     pub(super) comeback: Comeback,
 }
 
-/// What the checks remember of one agency's catalogue at one node.
+/// The checks' history of one agency's catalogue at one node.
 #[derive(Debug, Default)]
 pub(super) struct Seen {
     /// The newest head that was complete.
@@ -69,22 +69,22 @@ pub(super) struct Seen {
 }
 
 impl Seen {
-    /// Begins anew with a head whose set need not be there any more.
+    /// Starts a new history at a head whose set may no longer be stored.
     pub(super) fn at(head: Option<&Head>) -> Self {
         Self { head: head.map(Head::rank), ..Self::default() }
     }
 }
 
-/// How a node came back from a loss it does not know of.
+/// The circumstances in which a node restarted unaware of a loss.
 #[derive(Debug, Default)]
 pub(super) struct Comeback {
-    /// Whether it may have forgotten what it signed.
+    /// Whether it may have lost track of heads that it signed.
     pub(super) is_forgetful: bool,
-    /// Honest peers that held more of its catalogue than it did, and how far.
+    /// The honest peers that held more of its catalogue than it did, each with its position.
     pub(super) knew: BTreeMap<usize, Position>,
     /// Honest peers that have answered it since.
     pub(super) answered: BTreeSet<usize>,
-    /// Whether something that was acknowledged to its publisher may be nowhere.
+    /// Whether an acknowledged publication may have no copy left.
     pub(super) is_bereft: bool,
 }
 
@@ -94,22 +94,21 @@ pub(super) enum State {
     Down(Box<Disk>),
 }
 
-/// What a crash costs, the least first.
+/// The data that a crash destroys, from least to most.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Loss {
-    /// What was not flushed.
+    /// Unflushed writes.
     Unflushed,
     /// The disk, all but the high-water mark.
     Disk,
-    /// What came after an old copy, which is put back.
+    /// Everything since an old backup, which is restored.
     OldCopy,
     /// Everything but the keys.
     Everything,
 }
 
 impl Node {
-    /// Makes a node that is down and has nothing on its disk. The number of its
-    /// key is usually its own.
+    /// Creates a stopped node with an empty disk. Its key number is usually its own number.
     pub(super) fn new(seed: u64, (number, key_number): (usize, usize), now: Timestamp) -> Self {
         let secret = |what| Self::secret(seed, what, key_number);
         let key = secret("simulated agency");
@@ -148,7 +147,7 @@ impl Node {
         }
     }
 
-    /// Returns a key of the agency of that number.
+    /// Derives a key of the agency with this number.
     pub(super) fn secret(seed: u64, what: &'static str, number: usize) -> SecretKey {
         SecretKey::from_bytes(&hash(what, &[&seed.to_be_bytes(), &bytes(number)]))
     }
@@ -175,7 +174,7 @@ impl Node {
         }
     }
 
-    /// Takes the node down and lets `change` do something to its disk.
+    /// Stops the node and applies `change` to its disk.
     pub(super) fn take_down(&mut self, change: impl FnOnce(&mut Disk)) {
         let placeholder = State::Down(Box::default());
         let mut disk = match core::mem::replace(&mut self.state, placeholder) {
@@ -201,7 +200,7 @@ pub(super) fn records_of<S: crate::store::Store>(store: &S, agency: &AgencyId) -
     store.records_after(agency, Position::START, usize::MAX).unwrap_or_default()
 }
 
-/// Returns where an agency's complete set stands in a store, if it is complete.
+/// Returns the position of an agency's head in a store, if its set is complete.
 pub(super) fn complete_at(store: &MemoryStore, agency: &AgencyId) -> Option<Position> {
     let Ok(catalogues) = store.catalogues();
     let catalogue = catalogues.into_iter().find(|one| one.id() == *agency)?;

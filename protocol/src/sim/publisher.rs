@@ -11,14 +11,14 @@ use crate::record::{Position, RecordKind, Statement};
 use crate::replica::PublishError;
 use crate::store::MemoryStore;
 
-/// What a publisher may expect to be offered about one entity: a body, or
-/// nothing where it is withdrawn or was never published.
+/// The values that replicas may serve for one entity. Each is a body, or `None` if the entity is
+/// withdrawn or was never published.
 #[derive(Debug)]
 pub(super) struct Offer {
-    /// All that was ever stated, in order; nothing at first.
+    /// Every value ever submitted, in order, starting with `None`.
     stated: Vec<Option<Vec<u8>>>,
-    /// From which on any may be true: the last that was acknowledged, unless
-    /// its only copy was lost.
+    /// The index of the oldest acceptable value: the last acknowledged one, unless its only copy
+    /// was lost.
     from: usize,
 }
 
@@ -36,7 +36,7 @@ impl Offer {
         }
     }
 
-    /// Lowers the expectation to what is kept somewhere.
+    /// Lowers the expectation to the newest value that some node still has.
     fn lower(&mut self, kept: &[Option<Vec<u8>>]) {
         let newest = self.stated.iter().rposition(|body| kept.contains(body)).unwrap_or(0);
         self.from = self.from.min(newest);
@@ -47,7 +47,7 @@ impl Offer {
     }
 }
 
-/// Returns what is offered about each entity.
+/// Returns the body of each live record of an agency.
 pub(super) fn offered<S: crate::store::Store>(
     store: &S,
     agency: &crate::id::AgencyId,
@@ -60,8 +60,8 @@ pub(super) fn offered<S: crate::store::Store>(
 }
 
 impl Simulation {
-    /// Publishes something at a node, and lets it crash before anything leaves
-    /// it, if so asked.
+    /// Publishes random statements at a node. With `then_crash`, the node crashes before it sends
+    /// anything.
     pub(super) fn publish(&mut self, index: usize, then_crash: bool) -> Run {
         let statements = self.statements(index);
         self.crashes_after_publication = then_crash;
@@ -71,7 +71,7 @@ impl Simulation {
     }
 
     fn statements(&mut self, index: usize) -> Vec<Statement> {
-        // Two agencies are large, so that not all is checked at once.
+        // Two agencies are large, so that their records are not all verified immediately.
         let is_large = index == 0 || index == self.honest;
         let entities = if is_large { 200 } else { 20 };
         let count = if is_large && self.below(3) == 0 { 100 } else { 1 + self.below(4) };
@@ -87,7 +87,7 @@ impl Simulation {
             .collect()
     }
 
-    /// Publishes; returns whether it was acknowledged.
+    /// Publishes statements, and returns whether they were acknowledged.
     pub(super) fn publish_these(&mut self, index: usize, statements: Vec<Statement>) -> Run<bool> {
         let now = self.local(index);
         let Some(node) = self.nodes.get_mut(index) else { return Ok(false) };
@@ -96,7 +96,7 @@ impl Simulation {
         let is_store_failure = matches!(result, Err(PublishError::Store(_)));
         if result.is_ok() || is_store_failure {
             let agency = node.agency.id();
-            // Of several statements about one entity the last counts.
+            // Of several statements about one entity, the last wins.
             let last: BTreeMap<EntityId, Statement> =
                 statements.into_iter().map(|one| (one.entity(&agency), one)).collect();
             for (entity, statement) in last {
@@ -135,8 +135,8 @@ impl Simulation {
         }
     }
 
-    /// Lowers what publishers may expect after a loss to what is kept by
-    /// anybody honest, flushed and complete.
+    /// After a loss, lowers each publisher's expectations to the complete, flushed copies that
+    /// honest nodes still have.
     pub(super) fn lower_expectations(&mut self) {
         for publisher in 0..self.honest {
             self.lower_expectations_of(publisher, (0..self.honest).collect());
@@ -144,7 +144,7 @@ impl Simulation {
     }
 
     pub(super) fn lower_expectations_of(&mut self, publisher: usize, keepers: Vec<usize>) {
-        // What the council has put out others drop, when they hear of it.
+        // Other nodes drop an expelled agency's records once they learn of the decision.
         let is_put_out = self.is_put_out(publisher);
         let keepers = keepers.into_iter().filter(|keeper| !is_put_out || *keeper == publisher);
         let copies: Vec<MemoryStore> =
@@ -160,7 +160,8 @@ impl Simulation {
             node.comeback.is_bereft = true;
         }
         for (entity, offer) in &mut node.offers {
-            // What stands in older copies may be older than it looks.
+            // Use only the newest copies, because a value in an older one may be older than it
+            // looks.
             let kept = complete.iter().filter(|(position, _)| Some(*position) == newest);
             let kept: Vec<Option<Vec<u8>>> =
                 kept.map(|(_, bodies)| bodies.get(entity).cloned()).collect();
@@ -168,7 +169,7 @@ impl Simulation {
         }
     }
 
-    /// Notes who could tell a node that came back without knowing what it lost.
+    /// Records which peers could correct a node that restarted unaware of a loss.
     pub(super) fn returns(&mut self, index: usize, loss: Loss) {
         if !matches!(loss, Loss::Everything | Loss::OldCopy) {
             return;
@@ -198,14 +199,14 @@ impl Simulation {
         self.lower_expectations_of(index, reach.into_iter().chain([index]).collect());
     }
 
-    /// Returns whether every honest node may publish again. One whose catalogue
-    /// nobody has any more gives up waiting for it in time, too.
+    /// Returns whether every honest node may publish again. A node whose newest records no peer has
+    /// eventually stops waiting for them.
     pub(super) fn gates_are_open(&self) -> bool {
         let mut honest = self.nodes.iter().take(self.honest);
         honest.all(|node| node.replica().is_some_and(|replica| replica.recovery().is_none()))
     }
 
-    /// Everybody publishes once more: nobody may be stuck after healing.
+    /// Makes every honest node publish once more, to check that none is stuck after healing.
     pub(super) fn publish_once_more(&mut self) -> Run {
         for index in 0..self.honest {
             let statements = self.statements(index);
@@ -217,7 +218,7 @@ impl Simulation {
             if let State::Up(replica) = &mut node.state
                 && is_bereft
             {
-                // What its operator does where nobody has its catalogue any more.
+                // This is the operator's remedy when no peer has the catalogue any more.
                 let begun = replica.begin_anew();
                 self.note(|| format!("{index}: begins anew: {begun:?}"));
                 if self.publish_these(index, statements)? {
@@ -232,7 +233,7 @@ impl Simulation {
         Ok(())
     }
 
-    /// Every replica offers exactly what was acknowledged to each publisher.
+    /// Checks that every replica serves exactly the data that was acknowledged to each publisher.
     pub(super) fn check_offers(&self) -> Run {
         for (number, publisher) in self.nodes.iter().take(self.honest).enumerate() {
             let agency = publisher.agency.id();

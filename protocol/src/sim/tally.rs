@@ -12,7 +12,7 @@ macro_rules! named {
         }
 
         impl $name {
-            /// All there are.
+            /// All variants.
             pub const ALL: &[Self] = &[$(Self::$variant),*];
         }
 
@@ -27,11 +27,11 @@ macro_rules! named {
 pub(super) use named;
 
 named!(
-    /// Something that goes wrong without anybody meaning it.
+    /// An accidental fault.
     Fault {
         /// A message was lost.
         Loss => "loss",
-        /// A message was held up beyond the time a request may take.
+        /// A message was delayed beyond the request timeout.
         Delay => "delay",
         /// A message arrived twice.
         Duplication => "duplication",
@@ -39,7 +39,7 @@ named!(
         Reordering => "reordering",
         /// The network split in two.
         Partition => "partition",
-        /// A message was lost where the other direction works.
+        /// A message was lost on a link that works in the other direction.
         Deafness => "asymmetric partition",
         /// A node started with a clock that is off.
         ClockSkew => "clock skew",
@@ -57,7 +57,7 @@ named!(
         DiskLoss => "disk loss",
         /// Everything was lost but the keys.
         TotalLoss => "total loss",
-        /// An old copy of a disk was put back.
+        /// An old backup of a disk was restored.
         OldCopy => "old copy restored",
         /// A full disk refused a write.
         FullDisk => "full disk",
@@ -65,51 +65,51 @@ named!(
 );
 
 named!(
-    /// Something a dishonest peer does.
+    /// An attack by a dishonest peer.
     Lie {
-        /// Leaves out heads it knows, or says that there is nothing new.
+        /// Omits heads that it knows, or claims that there is nothing new.
         WithholdHeads => "withhold heads",
-        /// Leaves out records.
+        /// Omits records.
         WithholdRecords => "withhold records",
         /// Ends a page early, as if there were no more.
         TruncatePage => "truncate pages",
         /// Promises more, page after page without records.
         EndlessPages => "endless pages",
-        /// Shows an old head as the newest.
+        /// Presents an old head as the newest.
         ReplayHead => "replay old heads",
-        /// Announces again what was announced before.
+        /// Repeats an earlier announcement.
         ReplayAnnouncement => "replay announcements",
         /// Serves records that were superseded, withdrawn or pruned.
         Resurrect => "resurrect records",
-        /// Signs two truths for one position, each for other peers.
+        /// Signs two heads for one position, and sends them to different peers.
         Equivocate => "equivocate",
-        /// Sends what was signed for another federation.
+        /// Sends data that was signed for another federation.
         Graft => "graft between federations",
         /// Signs in the name of another agency.
         Forge => "forge",
-        /// Signs a head over a record whose own signature does not hold.
+        /// Signs a head that commits to a record with an invalid signature.
         CommitToForged => "commit to a forged record",
-        /// Tells a wrong map of positions.
+        /// Sends a false map of positions.
         FalseMap => "false maps",
-        /// Speaks of heads that do not exist.
+        /// Advertises heads that do not exist.
         Boast => "boast of heads",
-        /// Signs heads in the far future, or at the last position there is.
+        /// Signs heads in the far future, or at the last possible position.
         FastForward => "fast-forward",
-        /// Answers another question.
+        /// Sends a response of the wrong kind.
         WrongAnswer => "answer another question",
-        /// Sends bytes without meaning.
+        /// Sends random bytes.
         Garbage => "garbage",
         /// Changes a byte.
         FlipBit => "flip bits",
         /// Sends lists and messages beyond every limit.
         Oversize => "oversize",
-        /// Answers at the last moment, too late or never.
+        /// Responds at the last moment, too late or never.
         SlowLoris => "slow-loris",
-        /// Announces without end.
+        /// Sends a flood of announcements.
         FloodAnnouncements => "flood announcements",
-        /// Asks without end.
+        /// Sends a flood of requests.
         FloodRequests => "flood requests",
-        /// Comes back under a new name after it was cut off.
+        /// Returns with a new identity after a ban.
         NewName => "come back renamed",
         /// Signs with a key that its agency has replaced.
         StolenKey => "use a stolen key",
@@ -117,7 +117,7 @@ named!(
 );
 
 named!(
-    /// What becomes of agencies in a federation with a charter.
+    /// A change to an agency's membership or key in a federation with a charter.
     Turn {
         /// The council admitted an agency.
         Admitted => "admitted",
@@ -125,7 +125,7 @@ named!(
         AdmittedAgain => "admitted again",
         /// It suspended one.
         Suspended => "suspended",
-        /// One left by itself.
+        /// An agency resigned.
         Resigned => "resigned",
         /// It revoked one, whose records are kept.
         Kept => "revoked, records kept",
@@ -133,33 +133,33 @@ named!(
         Hidden => "revoked, records hidden",
         /// It revoked one, whose records are deleted.
         Purged => "revoked, records purged",
-        /// One replaced its key.
+        /// An agency replaced its key.
         KeyReplaced => "key replaced",
     }
 );
 
-/// How often what happened.
+/// The counts of events in one or more runs.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Tally {
     /// How often each fault struck.
     pub faults: BTreeMap<Fault, u64>,
     /// How often each lie was told.
     pub lies: BTreeMap<Lie, u64>,
-    /// How often agencies were admitted, put out, and the like.
+    /// How often each change of membership occurred.
     pub turns: BTreeMap<Turn, u64>,
-    /// How often an honest node blamed a dishonest one.
+    /// How often an honest node gave a dishonest one a strike.
     pub blames: u64,
-    /// How often an honest node cut off a dishonest one.
+    /// How often an honest node banned a dishonest one.
     pub cut_offs: u64,
     /// How often an honest node throttled a dishonest one.
     pub throttled: u64,
     /// How often an honest node throttled another.
     pub honest_throttled: u64,
-    /// How often an honest node told of a fork.
+    /// How often an honest node reported a fork.
     pub forks: u64,
     /// How many publications were acknowledged to honest publishers.
     pub acknowledged: u64,
-    /// How many were refused while a node was making sure of its own state.
+    /// How many were refused because the node's gate was closed.
     pub refused: u64,
 }
 
@@ -176,7 +176,7 @@ impl Tally {
         *self.turns.entry(turn).or_default() += 1;
     }
 
-    /// Adds what happened in another run.
+    /// Adds the counts of another run.
     pub fn add(&mut self, other: &Self) {
         for (fault, count) in &other.faults {
             *self.faults.entry(*fault).or_default() += count;

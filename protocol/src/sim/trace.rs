@@ -3,7 +3,7 @@
 use crate::id::Digest;
 use crate::time::Timestamp;
 
-/// What happened, in order.
+/// The events of a run, in order.
 #[derive(Debug)]
 pub(super) struct Trace {
     hasher: blake3::Hasher,
@@ -23,7 +23,7 @@ impl Trace {
         self.lines.as_deref().unwrap_or_default()
     }
 
-    /// Notes what happened by its kind, whom it concerns and its bytes.
+    /// Adds an event to the digest: its kind, the numbers that identify it, and its bytes.
     pub(super) fn happened(&mut self, now: Timestamp, kind: u8, numbers: [u64; 3], bytes: &[u8]) {
         self.hasher.update(&[kind]);
         self.hasher.update(&now.as_millis().to_be_bytes());
@@ -40,7 +40,7 @@ impl Trace {
         }
     }
 
-    /// Returns the digest of all that happened.
+    /// Returns the digest of all events.
     pub(super) fn digest(&self) -> Digest {
         Digest::from_bytes(*self.hasher.finalize().as_bytes())
     }

@@ -2,48 +2,46 @@
 
 use core::fmt;
 
-/// The kind of promise that was broken.
+/// The invariant that was violated.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Violation {
-    /// A record was taken in that its agency did not sign in this federation.
+    /// A record was accepted that its agency did not sign for this federation.
     Forged,
     /// A replica that stayed up went back to an older head.
     RolledBack,
-    /// A record that was gone was shown again.
+    /// A removed record was shown again.
     Resurrected,
     /// An honest agency signed two records for one position.
     SignedTwice,
-    /// A set was called complete that is not what its head commits to, or
-    /// something that was acknowledged is missing.
+    /// A set was treated as complete although it does not match its head, or acknowledged data is
+    /// missing.
     Omission,
-    /// An honest replica blamed another.
+    /// An honest replica gave another a strike.
     HonestBlamed,
-    /// An honest agency was said to have forked though it had not, or had and
-    /// nobody said so.
+    /// A fork was reported for an honest agency that had not forked, or a real one went unreported.
     Fork,
-    /// A node did not come to publish again.
+    /// A node never became able to publish again.
     Stuck,
-    /// The replicas did not come to hold the same of honest agencies.
+    /// The replicas did not converge on the honest agencies.
     Diverged,
-    /// The replicas did not come to agree on the newest of a dishonest agency.
+    /// The replicas did not agree on a dishonest agency's newest head.
     Torn,
-    /// Something was held, served or passed on of an agency that the council has
-    /// not let in, or beyond what it let it.
+    /// An agency's data was stored, served or forwarded beyond the terms of its admission.
     Intruded,
     /// The run did not end.
     Livelock,
 }
 
-/// Which promise was broken, and the seed that shows it again.
+/// A violated invariant, with the seed that reproduces it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Failure {
     /// The seed.
     pub seed: u64,
     /// Whether the federation had a charter.
     pub is_chartered: bool,
-    /// The promise.
+    /// The invariant.
     pub violation: Violation,
-    /// What happened.
+    /// A description of the violation.
     pub what: String,
 }
 

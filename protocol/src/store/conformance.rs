@@ -18,12 +18,12 @@ use crate::key::SecretKey;
 use crate::record::{Position, Record, RecordKind, Statement};
 use crate::time::Timestamp;
 
-/// Runs every check. `fresh` opens an empty store; `reopen` closes one without
-/// any farewell and opens it again with what was flushed.
+/// Runs every check. `fresh` opens an empty store. `reopen` closes one without a clean shutdown,
+/// and reopens it with the flushed data.
 ///
 /// # Panics
 ///
-/// Where the store breaks a promise.
+/// Panics if the store breaks the trait's contract.
 pub fn check<S: Store>(mut fresh: impl FnMut() -> S, mut reopen: impl FnMut(S) -> S) {
     an_empty_store_knows_nothing(&fresh());
     a_batch_is_taken_whole(&mut fresh());
@@ -46,14 +46,13 @@ pub fn check<S: Store>(mut fresh: impl FnMut() -> S, mut reopen: impl FnMut(S) -
 pub struct Publisher {
     /// The federation it publishes in.
     pub federation: FederationId,
-    /// Who it is.
+    /// The agency.
     pub agency: Agency,
     signer: Signer,
 }
 
 impl Publisher {
-    /// Returns the agency of that number, of the open federation
-    /// `conformance`.
+    /// Returns the agency with this number, in the open federation `conformance`.
     pub fn numbered(number: u64) -> Self {
         let mut secret = [7; 32];
         for (to, from) in secret.iter_mut().zip(number.to_be_bytes()) {
@@ -105,8 +104,8 @@ impl Publisher {
         self.sign(position, &Statement::withdraw(iri, "ersatt"))
     }
 
-    /// Returns the change to `catalogue` that removes and puts these records,
-    /// with the digest and the counts kept.
+    /// Returns a batch that removes and adds these records, with the digest and counts of
+    /// `catalogue` updated.
     pub fn batch(&self, catalogue: &Catalogue, remove: &[Record], put: &[Record]) -> Batch {
         let mut catalogue = catalogue.clone();
         for record in remove {
@@ -125,7 +124,7 @@ impl Publisher {
         }
     }
 
-    /// Signs a head over what `catalogue` holds.
+    /// Signs a head for the records in `catalogue`.
     pub fn head(&self, catalogue: &Catalogue, position: Position) -> Head {
         let commitment = Commitment {
             position,
@@ -147,8 +146,7 @@ pub const fn at(seq: u64) -> Position {
     Position { epoch: 0, seq }
 }
 
-/// Returns the digest, recomputed record by record, of what a store holds of an
-/// agency.
+/// Recomputes the digest of an agency's stored records.
 pub fn digest_of<S: Store>(store: &S, agency: &AgencyId) -> Digest {
     let mut set = crate::set_digest::SetDigest::empty();
     for record in all(store, agency) {
@@ -204,7 +202,7 @@ fn a_batch_is_taken_whole<S: Store>(store: &mut S) {
     assert_eq!(must(store.catalogues()), core::slice::from_ref(&held));
     assert_eq!(all(store, &id), [first.clone(), second.clone()]);
 
-    // One batch both removes and puts: the state after it has all of it.
+    // A batch that both removes and adds records applies all of its changes.
     let newer = publisher.dataset(at(3), ONE, "Luftkvalitet i Norrvik");
     let gone = publisher.withdrawal(at(4), OTHER);
     let put = [newer.clone(), gone.clone()];
@@ -270,7 +268,7 @@ fn removal_of_what_is_not_held_changes_nothing<S: Store>(store: &mut S) {
 fn pages_follow_the_order_of_positions<S: Store>(store: &mut S) {
     let publisher = Publisher::numbered(1);
     let id = publisher.id();
-    // Sequence numbers on both sides of a byte, and an epoch on top of them.
+    // Sequence numbers on both sides of byte boundaries, and then later epochs.
     let mut positions = vec![at(1), at(2), at(255), at(256), at(65_536), at(1 << 40)];
     positions.push(Position { epoch: 1, seq: 3 });
     positions.push(Position { epoch: 256, seq: 1 });
@@ -364,7 +362,7 @@ fn what_is_unverified_is_found_until_it_is_judged<S: Store>(store: &mut S) {
 }
 
 fn agencies_are_kept_apart<S: Store>(store: &mut S) {
-    // The same IRIs and positions, over more agencies than one byte can number.
+    // The same IRIs and positions, for more agencies than one byte can count.
     let publishers: Vec<Publisher> = (0..260).map(Publisher::numbered).collect();
     for publisher in &publishers {
         let record = publisher.dataset(at(1), ONE, "Luftkvalitet");
@@ -385,8 +383,8 @@ fn agencies_are_kept_apart<S: Store>(store: &mut S) {
         "an entity was found under another agency"
     );
 
-    // An agency may sign a record of a later kind about an entity of another:
-    // that must not move where the other's newest record stands.
+    // An agency can sign a record of a later kind about another agency's entity. That must not
+    // change the position of the other agency's newest record.
     let mut stolen = Statement::withdraw(ONE, "");
     stolen.kind = RecordKind::Later(200);
     let intruder = second.sign(at(2), &stolen);
@@ -447,7 +445,7 @@ fn what_was_flushed_survives<S: Store>(mut store: S, reopen: &mut impl FnMut(S) 
     assert_eq!(all(&store, &publisher.id()), core::slice::from_ref(&record));
     assert_eq!(must(store.position(&publisher.id(), &record.entity())), Some(at(1)));
 
-    // And it goes on: another agency, apart from the first.
+    // The reopened store accepts another agency, and keeps it separate from the first.
     let theirs = other.dataset(at(1), ONE, "Luftkvalitet");
     let empty = Catalogue::new(other.agency.clone());
     commit(&mut store, &other, &empty, &[], core::slice::from_ref(&theirs));

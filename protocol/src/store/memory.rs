@@ -26,20 +26,19 @@ struct State {
 }
 
 impl MemoryStore {
-    /// Forgets everything that was not flushed, as a power cut does.
+    /// Discards all unflushed writes, as a power cut does.
     pub fn crash(&mut self) {
         self.now = self.flushed.clone();
     }
 
-    /// Returns the record about an entity, if it is one that may be shown: the
-    /// newest, verified.
+    /// Returns an entity's newest record, if it is verified and so may be shown.
     pub fn shown(&self, agency: &AgencyId, entity: &EntityId) -> Option<Record> {
         let position = self.now.entities.get(&(*agency, *entity))?;
         let (record, standing) = self.now.records.get(&(*agency, *position))?;
         (*standing == Standing::Verified).then(|| record.clone())
     }
 
-    /// Loses everything but the high-water mark, as a damaged disk does.
+    /// Discards everything but the high-water mark and the acts, as a damaged disk does.
     pub fn lose(&mut self) {
         let (high_water, acts) = (self.now.high_water, core::mem::take(&mut self.now.acts));
         self.now = State { high_water, acts, ..State::default() };
@@ -61,7 +60,7 @@ impl State {
     }
 }
 
-/// Returns the first of `records`, until they exceed `bytes_max`.
+/// Returns the first `records` up to a total of `bytes_max`, but at least one.
 fn up_to<'a>(records: impl Iterator<Item = &'a Record>, bytes_max: usize) -> Vec<Record> {
     let mut bytes = 0;
     let mut first: Vec<Record> = Vec::new();

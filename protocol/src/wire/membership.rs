@@ -9,51 +9,51 @@ use crate::federation::ActKey;
 use crate::id::Digest;
 use crate::limits::{ACTS_PER_MESSAGE_MAX, STATEMENTS_MAX};
 
-/// What one node asks another about the federation.
+/// A membership request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Question {
-    /// "This is who I am. Who are you?"
+    /// Introduces the requester, and requests the responder's introduction.
     Hello(Introduction),
-    /// "This is the digest of all acts of the council that I know. Is it yours?"
+    /// Compares the digest of all known council acts.
     Acts {
-        /// The digest of the one who asks.
+        /// The requester's digest.
         digest: Digest,
     },
-    /// "Give me these acts."
+    /// Requests acts.
     Give {
-        /// Which; at most [`ACTS_PER_MESSAGE_MAX`].
+        /// Their keys, at most [`ACTS_PER_MESSAGE_MAX`].
         keys: Vec<ActKey>,
     },
-    /// "This agency applies to become a member."
+    /// Submits an application for membership.
     Apply {
-        /// Its card.
+        /// The applicant's card.
         card: Vec<u8>,
     },
 }
 
-/// What one node answers another about the federation.
+/// A membership response.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Answer {
-    /// To `Hello`.
+    /// Responds to `Hello`.
     Hello(Introduction),
-    /// To `Acts`, where the digests are equal, and to `Apply`.
+    /// Responds to `Apply`, and to `Acts` if the digests are equal.
     Noted,
-    /// To `Acts`: "Not the same; these are the acts that I know."
+    /// Responds to `Acts` with the keys of all known acts, if the digests differ.
     Keys(Vec<ActKey>),
-    /// To `Give`: those that are known, as many as fit, each after what it is
-    /// about.
+    /// Responds to `Give` with as many of the known acts as fit, each after the acts that it refers
+    /// to.
     Acts(Vec<Vec<u8>>),
-    /// To anything else: "You belong to no member of this federation, and its
-    /// charter lets nobody else read."
+    /// Responds to any other request if the requester belongs to no member and the charter does not
+    /// let guests read.
     Denied,
 }
 
-/// Who a node is.
+/// A node's proof of the agency that it belongs to.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Introduction {
-    /// The key statements of its agency; none where it belongs to none.
+    /// The key statements of its agency, or none if it has no agency.
     pub statements: Vec<Vec<u8>>,
-    /// The agency's certificate for it; empty where it belongs to none.
+    /// The agency's certificate for the node, or empty if it has no agency.
     pub certificate: Vec<u8>,
 }
 

@@ -13,14 +13,14 @@ use crate::record::Position;
 
 const MALFORMED: CodecError = CodecError::Invalid("a list of positions that cannot be read");
 
-/// Some numbers that follow each other.
+/// A run of consecutive sequence numbers.
 struct Run {
     epoch: u32,
     first: u64,
     count: u64,
 }
 
-/// Encodes positions that are in order, each once.
+/// Encodes sorted, distinct positions.
 pub(super) fn encode(positions: &[Position]) -> Vec<u8> {
     let mut runs: Vec<Run> = Vec::new();
     for position in positions {
@@ -51,7 +51,7 @@ pub(super) fn encode(positions: &[Position]) -> Vec<u8> {
     bytes
 }
 
-/// Reads positions, at most `count_max` of them.
+/// Decodes at most `count_max` positions.
 pub(super) fn decode(mut bytes: &[u8], count_max: usize) -> Result<Vec<Position>, CodecError> {
     let whole = bytes;
     let count_max = u64::try_from(count_max).unwrap_or(u64::MAX);
@@ -62,7 +62,7 @@ pub(super) fn decode(mut bytes: &[u8], count_max: usize) -> Result<Vec<Position>
         epoch = epoch.checked_add(take(&mut bytes)?).ok_or(MALFORMED)?;
         let of = u32::try_from(epoch).map_err(|_| MALFORMED)?;
         let runs = take(&mut bytes)?;
-        // Where the next run may begin; nowhere after the highest number.
+        // The earliest start of the next run, or `None` after the highest number.
         let mut next = Some(0_u64);
         for _ in 0..runs {
             let left_out = take(&mut bytes)?;
@@ -78,7 +78,7 @@ pub(super) fn decode(mut bytes: &[u8], count_max: usize) -> Result<Vec<Position>
             next = last.checked_add(1);
         }
     }
-    // Empty runs, runs that touch and long numbers are other forms of the same.
+    // Reject non-canonical forms: empty runs, adjacent runs and overlong numbers.
     if encode(&positions) == whole { Ok(positions) } else { Err(CodecError::NotDeterministic) }
 }
 

@@ -37,13 +37,13 @@ fn throttled(town: &Town) -> Vec<Budget> {
     throttled.collect()
 }
 
-/// An announcement that is authentic, and old news from the second time on.
+/// Returns an authentic announcement, which is no longer new after the first time.
 fn old_news() -> Vec<u8> {
     let skog = scribe(SKOG);
     skog.announcement(&skog.head(9, HeadId::NONE, &[]), &[])
 }
 
-/// Lets the stranger announce the same thing so often.
+/// Makes the stranger send the same announcement `count` times.
 fn flood(town: &mut Town, count: u64) {
     let bytes = old_news();
     for _ in 0..count {
@@ -81,7 +81,7 @@ fn a_flood_of_announcements_is_throttled_without_blame_and_forgotten_after_a_whi
     assert_eq!(account.totals().throttled, 1_000);
     assert_eq!(account.strikes(town.now), 0);
 
-    // What is over the budget is not looked at, be it good or bad.
+    // Messages over the budget are dropped unread, whether valid or not.
     let berg = Scribe::new(50);
     let news = berg.announcement(&berg.head(9, HeadId::NONE, &[]), &[]);
     assert_eq!(town.announced(LUFT, news.clone()), Verdict::Ignore);
@@ -110,7 +110,7 @@ fn checking_signatures_in_vain_has_a_budget_and_good_news_costs_nothing_of_it() 
         sent += 1;
         assert!(sent <= ANNOUNCEMENTS_PER_PEER_BURST);
     }
-    // The first was news, and the last was refused.
+    // The first was new, and the last was throttled.
     assert_eq!(sent - 2, VAIN_CHECKS_PER_PEER_BURST.div_ceil(checks));
     assert_eq!(throttled(&town), [Budget::Checks]);
     town.now = town.now.after(Duration::from_secs(1));
@@ -136,7 +136,7 @@ fn small_questions_without_end_are_answered_with_not_ready_and_nobody_is_blamed_
     town.now = town.now.after(Duration::from_secs(1));
     assert_eq!(asks(&mut town, question), Response::Same);
 
-    // And from the other side: whoever is told so waits for the next round.
+    // In the other direction, a node that gets `NotReady` waits for the next round.
     town.log.clear();
     town.tell(
         LUFT,
@@ -180,7 +180,7 @@ fn the_third_strike_cuts_off_and_nothing_more_is_taken_from_the_peer() {
         misbehaved(&mut town, stranger());
     }
     assert_eq!(cut_off(&town), []);
-    // Leaving and coming back forgives nothing.
+    // Reconnecting does not clear strikes.
     town.tell(LUFT, Input::Disconnected(stranger()));
     town.tell(LUFT, Input::Connected(stranger()));
     misbehaved(&mut town, stranger());

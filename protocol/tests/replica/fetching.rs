@@ -66,8 +66,7 @@ fn catalogues_that_wait_for_their_turn_do_not_keep_the_replica_awake() {
         outputs.collect()
     };
     let mut town = Town::of(1);
-    // So many peers that all the pulls there may be are in flight, and one
-    // catalogue more.
+    // Use enough peers to fill every fetch slot, and add one more catalogue.
     for number in 0..=PULLS_MAX {
         let from = node(100 + number);
         town.tell(LUFT, Input::Connected(from));
@@ -78,7 +77,7 @@ fn catalogues_that_wait_for_their_turn_do_not_keep_the_replica_awake() {
     }
     let asked = pulls(&town);
     assert_eq!(asked.len(), PULLS_MAX);
-    // One source is not ready; the catalogue that waited takes the turn.
+    // One source is not ready, so the waiting catalogue takes its slot.
     town.tell(LUFT, Input::Answered { id: asked[0], response: Response::NotReady });
     assert_eq!(pulls(&town).len(), PULLS_MAX + 1);
     town.now = town.replicas[LUFT].wake_at();
@@ -132,11 +131,11 @@ fn a_peer_that_shows_a_head_from_the_future_is_waited_for_and_not_blamed() {
 fn a_set_of_which_more_is_missing_than_a_repair_holds_is_mended_too() {
     let mut town = Town::connected(2);
     let each = RECORD_BYTES_MAX - 2048;
-    // The repair holds two too many with the last that is missing.
+    // With the last missing record, the repair's buffer is two records over its limit.
     let count = REPAIR_BYTES_MAX / each + 3;
     let statements = |count: usize| (0..count).map(move |n| later(&n.to_string(), each)).collect();
     town.publish(LUFT, statements(count));
-    // Of all this one page arrives, and it hides that there is more.
+    // Only the last record of a page arrives, and the page claims that no more follow.
     town.lie(LUFT, |response| match response {
         Response::Page(mut page) => {
             page.records = page.records.split_off(page.records.len() - 1);
@@ -151,8 +150,8 @@ fn a_set_of_which_more_is_missing_than_a_repair_holds_is_mended_too() {
     assert!(town.blamed(SKOG).is_empty(), "{:?}", town.blamed(SKOG));
 }
 
-/// The agency signed two sets for one position: of the other one a record is
-/// missing here, and another differs at a position that both have.
+/// The agency signed two conflicting sets. This node lacks one record of the other set, and has a
+/// different record at a position that both share.
 #[test]
 fn a_fork_in_which_records_are_missing_and_others_differ_is_mended() {
     let mut town = Town::of(1);

@@ -12,7 +12,7 @@ use dela_protocol::wire::ForkProof;
 use super::harness::{BERG, LUFT, SKOG, Town, VATTEN, scribe};
 use crate::agencies::{at, dataset, withdrawal};
 
-/// The titles of what a replica holds of an agency, in order.
+/// Returns the sorted titles of an agency's datasets at a replica.
 fn titles(town: &Town, index: usize, agency: usize) -> Vec<String> {
     let title = |record: &dela_protocol::record::Record| {
         let description = record.description().unwrap().unwrap();
@@ -89,9 +89,9 @@ fn an_old_backup_put_back_does_not_fork() {
     assert!((0..3).all(|index| town.events(index).find(forked).is_none()));
 }
 
-/// Two nodes sign with one key, apart from each other. When they meet, everybody
-/// chooses the same, the fork is proved and told, what either published is
-/// there, and one more publication ends it.
+/// Two disconnected nodes sign with one key. Once they are connected, all nodes choose the same
+/// head, the fork is proved and reported, both nodes' records survive, and one more publication
+/// resolves it.
 #[test]
 fn a_forced_fork_ends_in_one_state_and_nothing_published_is_lost() {
     let mut town = Town::of(4);
@@ -112,8 +112,8 @@ fn a_forced_fork_ends_in_one_state_and_nothing_published_is_lost() {
     town.connect(SKOG, VATTEN);
     town.pass(Duration::from_secs(120));
     assert!(town.agrees());
-    // Every branch's news is there: what both kept is once, what one withdrew is
-    // gone.
+    // The changes of both branches survive. Records that both kept appear once, and those that
+    // either withdrew are gone.
     assert_eq!(titles(&town, VATTEN, LUFT), ["A hos Luft", "Berg", "Luft"]);
     for index in 0..4 {
         assert_eq!(town.held(index, LUFT), town.held(SKOG, LUFT), "{index}");
@@ -121,7 +121,7 @@ fn a_forced_fork_ends_in_one_state_and_nothing_published_is_lost() {
         let told = town.events(index).filter(|event| matches!(event, Event::Forked { .. }));
         assert_eq!(told.count(), 1, "{index} is told once");
     }
-    // Whoever had to give way published what only it held in a new epoch.
+    // The losing node republished its own records in a new epoch.
     let head = town.head(SKOG, LUFT).unwrap();
     assert_ne!(head.position().epoch, 0);
     let catalogue = |town: &Town, index: usize| {
@@ -130,7 +130,7 @@ fn a_forced_fork_ends_in_one_state_and_nothing_published_is_lost() {
     };
     assert!(catalogue(&town, VATTEN).fork.is_some(), "the proof is kept");
     assert!(!catalogue(&town, VATTEN).is_conflicting(), "and it is over");
-    // Both can publish, if by turns; a newcomer learns of the fork as well.
+    // Publishing still works after the fork.
     town.publish(LUFT, vec![dataset("e", "E")]);
     town.pass(Duration::from_secs(60));
     assert!(town.agrees());
@@ -143,7 +143,7 @@ fn a_fork_whose_loser_is_gone_is_shown_until_the_winner_publishes() {
     town.publish(LUFT, vec![dataset("a", "A")]);
     town.settle();
     let skog = scribe(LUFT);
-    // Somebody else signed for the same place, long ago.
+    // Someone else signed a head for the same position, long ago.
     let record = skog.record(1, &dataset("x", "X"));
     let other = skog.head(2, HeadId::NONE, &[record]);
     let ours = town.head(LUFT, LUFT).unwrap();
@@ -168,7 +168,7 @@ fn a_fork_whose_loser_is_gone_is_shown_until_the_winner_publishes() {
     assert_eq!(titles(&town, SKOG, LUFT), ["A2"]);
 }
 
-/// Whoever was away when the proof went round by gossip learns of it by rounds.
+/// A node that missed the gossiped proof learns of it through reconciliation.
 #[test]
 fn who_missed_the_proof_of_a_fork_learns_of_it_by_rounds() {
     let mut town = Town::of(3);
@@ -218,7 +218,7 @@ fn what_nobody_can_deliver_any_more_does_not_hold_up_its_agency_for_ever() {
     let mut town = Town::connected(2);
     town.publish(LUFT, vec![dataset("a", "A")]);
     town.settle();
-    // The next head is heard of, and its records are lost with the disk.
+    // The next head is announced, and its records are lost with the disk.
     let large: Vec<_> = (0..40).map(|n| dataset(&n.to_string(), &"x".repeat(2000))).collect();
     let lost = town.publish(LUFT, large);
     while town.head(SKOG, LUFT).is_some() && town.replicas[SKOG].behind() == 0 {
@@ -242,8 +242,8 @@ fn what_nobody_can_deliver_any_more_does_not_hold_up_its_agency_for_ever() {
     assert_eq!(titles(&town, SKOG, LUFT), ["A", "B"]);
 }
 
-/// The disk is lost, mark and all, and the only peer that is reached has not
-/// heard of the last publication. The one that has comes back later.
+/// The disk is lost along with the high-water mark, and the only reachable peer has missed the last
+/// publication. A peer that has it returns later.
 #[test]
 fn what_a_peer_that_was_away_still_has_of_ours_is_published_again() {
     let mut town = Town::connected(3);
@@ -274,7 +274,7 @@ fn what_a_peer_that_was_away_still_has_of_ours_is_published_again() {
     }
 }
 
-/// While the catalogue comes back the machine sleeps, or its clock is set.
+/// The machine sleeps, or its clock is set, during recovery.
 #[test]
 fn time_that_nobody_lived_through_does_not_end_a_recovery() {
     let mut town = Town::connected(2);
@@ -283,7 +283,7 @@ fn time_that_nobody_lived_through_does_not_end_a_recovery() {
     town.settle();
     town.restart(LUFT, MemoryStore::lose);
     town.connect(LUFT, SKOG);
-    // The heads have come, and nothing else.
+    // Deliver the heads, and nothing else.
     while town.replicas[LUFT].recovery().is_some_and(|it| it.answers == 0) {
         assert!(town.deliver());
     }

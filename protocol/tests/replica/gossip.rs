@@ -207,7 +207,7 @@ fn a_head_alone_from_someone_who_left_is_fetched_from_another() {
     town.connect(LUFT, SKOG);
     town.lose_messages();
     town.look_away();
-    // The stranger is not connected any more when its announcement is judged.
+    // The stranger is no longer connected when its announcement is validated.
     let head = town.head(LUFT, LUFT).unwrap();
     let alone = scribe(LUFT).announcement(&head, &[]);
     assert_eq!(town.announced(SKOG, alone), Verdict::Accept);

@@ -15,13 +15,13 @@ use dela_protocol::wire::{Request, Response};
 
 use crate::agencies::{START, Scribe, federation};
 
-/// The three agencies most stories are about, and one that comes later.
+/// The three agencies in most scenarios, and one that joins later.
 pub(crate) const LUFT: usize = 0;
 pub(crate) const SKOG: usize = 1;
 pub(crate) const VATTEN: usize = 2;
 pub(crate) const BERG: usize = 3;
 
-/// Turns what a replica answers into what its peer receives; `None` is silence.
+/// Rewrites a replica's response before its peer receives it. `None` drops it.
 type Lie = Box<dyn FnMut(Response) -> Option<Response>>;
 
 #[derive(Debug)]
@@ -31,23 +31,22 @@ enum Message {
     Response { from: usize, to: usize, id: u64, response: Response },
 }
 
-/// Replicas, each of an agency of its own, and everything between them.
+/// A group of replicas, each of its own agency, and the network between them.
 pub(crate) struct Town {
     pub(crate) now: Timestamp,
     pub(crate) replicas: Vec<Replica<MemoryStore>>,
-    /// What all know of the federation from the start.
+    /// The federation state with which every replica starts.
     federation: Federation,
-    /// All that replicas asked for, since the story last looked away.
+    /// All outputs of the replicas since the log was last cleared.
     pub(crate) log: Vec<(usize, Output)>,
-    /// What a stranger, who is no replica, was asked.
+    /// The requests sent to the stranger, which is not a replica.
     pub(crate) asked: Vec<(usize, u64, Request)>,
     links: BTreeSet<(usize, usize)>,
     messages: VecDeque<Message>,
     lies: Vec<Option<Lie>>,
     serving: Vec<(usize, u64)>,
     judging: Vec<(usize, Vec<u8>)>,
-    /// What was found of signatures and is not told yet, where that takes its
-    /// time.
+    /// Verification results that are being held back, if verification is slow.
     pub(crate) slow_checks: Option<Vec<(usize, Input)>>,
 }
 
@@ -56,7 +55,7 @@ pub(crate) fn node(index: usize) -> NodeId {
     NodeId::from_bytes([u8::try_from(index).unwrap(); 32])
 }
 
-/// The node of someone who is played by the story.
+/// Returns the id of the stranger: a peer that the test plays itself.
 pub(crate) fn stranger() -> NodeId {
     NodeId::from_bytes([99; 32])
 }
@@ -67,12 +66,12 @@ pub(crate) fn scribe(index: usize) -> Scribe {
 }
 
 impl Town {
-    /// Returns so many replicas that nobody has connected yet.
+    /// Returns this many unconnected replicas.
     pub(crate) fn of(count: usize) -> Self {
         Self::in_federation(count, Federation::open(federation()))
     }
 
-    /// Returns so many replicas that know this of their federation.
+    /// Returns this many unconnected replicas that start with this federation state.
     pub(crate) fn in_federation(count: usize, federation: Federation) -> Self {
         let mut town = Self {
             now: START,
@@ -94,7 +93,7 @@ impl Town {
         town
     }
 
-    /// Opens the node with that number, for the agency of that number.
+    /// Opens node `index` for agency `of`.
     fn open(&self, index: usize, of: usize, store: MemoryStore) -> Replica<MemoryStore> {
         self.open_as(index, scribe(of), store)
     }
@@ -106,14 +105,14 @@ impl Town {
         replica
     }
 
-    /// Returns so many replicas, all connected with all.
+    /// Returns this many fully connected replicas.
     pub(crate) fn connected(count: usize) -> Self {
         let mut town = Self::of(count);
         town.connect_all();
         town
     }
 
-    /// Connects all with all.
+    /// Connects every pair of replicas.
     pub(crate) fn connect_all(&mut self) {
         for one in 0..self.replicas.len() {
             for other in 0..one {
@@ -132,7 +131,7 @@ impl Town {
     /// Connects the stranger with a replica.
     pub(crate) fn stranger_connects(&mut self, to: usize) {
         self.tell(to, Input::Connected(stranger()));
-        // What a newcomer is asked first is not what stories are about.
+        // Answer the initial requests to a new peer, which no test is about.
         for (asker, id, _) in core::mem::take(&mut self.asked) {
             self.tell(asker, Input::Answered { id, response: Response::Same });
         }
@@ -145,7 +144,7 @@ impl Town {
         }
     }
 
-    /// Tells a replica what happened, and takes note of what it asks for.
+    /// Passes an input to a replica, and performs its outputs.
     pub(crate) fn tell(&mut self, index: usize, input: Input) {
         let outputs = self.replicas[index].handle(input, self.now).unwrap();
         self.carry_out(index, outputs);
@@ -202,7 +201,7 @@ impl Town {
         }
     }
 
-    /// Lets a replica lie, or fall silent, in all it answers from now on.
+    /// Makes a replica alter or drop all its responses from now on.
     pub(crate) fn lie(
         &mut self,
         index: usize,
@@ -211,7 +210,7 @@ impl Town {
         self.lies[index] = Some(Box::new(lie));
     }
 
-    /// Delivers the oldest message; returns whether there was one.
+    /// Delivers the oldest message, and returns whether there was one.
     pub(crate) fn deliver(&mut self) -> bool {
         let Some(message) = self.messages.pop_front() else { return false };
         match message {
@@ -246,7 +245,7 @@ impl Town {
         true
     }
 
-    /// Delivers all messages, and those that follow from them.
+    /// Delivers messages until none are left.
     pub(crate) fn settle(&mut self) {
         for _ in 0..10_000 {
             if !self.deliver() {
@@ -256,12 +255,12 @@ impl Town {
         panic!("ten thousand messages, and no end");
     }
 
-    /// Loses all messages that are on their way.
+    /// Drops all messages in flight.
     pub(crate) fn lose_messages(&mut self) {
         self.messages.clear();
     }
 
-    /// Lets time pass: wakes every replica when it wants to be woken.
+    /// Advances time, and wakes each replica when it is due.
     pub(crate) fn pass(&mut self, time: Duration) {
         let end = self.now.after(time);
         for _ in 0..100_000 {
@@ -279,7 +278,7 @@ impl Town {
         panic!("a hundred thousand wakes, and no end");
     }
 
-    /// Lets days pass in which nobody is awake.
+    /// Skips ahead without waking any replica, and then lets 90 seconds pass.
     pub(crate) fn sleep(&mut self, time: Duration) {
         self.now = self.now.after(time);
         self.pass(Duration::from_secs(90));
@@ -300,7 +299,7 @@ impl Town {
         self.try_publish(index, statements).unwrap().position
     }
 
-    /// A power cut: what was not flushed is gone, connections too.
+    /// Disconnects a replica, applies `accident` to its store, and reopens it.
     pub(crate) fn restart(&mut self, index: usize, accident: impl FnOnce(&mut MemoryStore)) {
         for other in 0..self.replicas.len() {
             if self.links.contains(&(index, other)) {
@@ -312,18 +311,17 @@ impl Town {
         self.replicas[index] = self.open(index, index, store);
     }
 
-    /// Starts a replica again as an agency that was given another key meanwhile.
+    /// Reopens a replica with an agency whose key has changed in the meantime.
     pub(crate) fn rekey(&mut self, index: usize, own: Scribe, store: MemoryStore) {
         self.replicas[index] = self.open_as(index, own, store);
     }
 
-    /// Lets a replica publish for another's agency, with a copy of its store.
+    /// Makes a replica publish for another's agency, with a copy of its store.
     pub(crate) fn impersonate(&mut self, index: usize, of: usize, store: MemoryStore) {
         self.replicas[index] = self.open(index, of, store);
     }
 
-    /// Checks what must hold after every step: the running digests are those of
-    /// the records held.
+    /// Checks after every step that the running digests match the stored records.
     fn check(&self, index: usize) {
         let replica = &self.replicas[index];
         for catalogue in replica.catalogues() {
@@ -338,14 +336,14 @@ impl Town {
         }
     }
 
-    /// Tells what was found of signatures meanwhile, and from now on at once.
+    /// Delivers the held-back verification results, and stops holding them back.
     pub(crate) fn end_checks(&mut self) {
         for (index, found) in self.slow_checks.take().unwrap_or_default() {
             self.tell(index, found);
         }
     }
 
-    /// Gives the operator of a node a policy, and settles.
+    /// Sets a node's policy, and settles.
     pub(crate) fn decide_alone(&mut self, index: usize, policy: Policy) {
         let outputs = self.replicas[index].set_policy(policy, self.now).unwrap();
         self.carry_out(index, outputs);
@@ -353,13 +351,13 @@ impl Town {
         self.settle();
     }
 
-    /// Lets a node block these agencies, and no others.
+    /// Makes a node block exactly these agencies.
     pub(crate) fn block(&mut self, index: usize, agencies: &[usize]) {
         let blocked = agencies.iter().map(|agency| scribe(*agency).agency.id()).collect();
         self.decide_alone(index, Policy { blocked, allowed: None });
     }
 
-    /// Returns how many messages were sent while time passed.
+    /// Advances time, and returns the number of messages sent meanwhile.
     pub(crate) fn sent_while(&mut self, time: Duration) -> usize {
         self.look_away();
         self.pass(time);
@@ -390,7 +388,7 @@ impl Town {
         catalogue.head.clone().filter(|head| catalogue.fulfils(head))
     }
 
-    /// Returns whether all replicas hold the same, and nobody lacks anything.
+    /// Returns whether all replicas have the same root, and none is behind.
     pub(crate) fn agrees(&self) -> bool {
         let root = self.replicas[0].root();
         self.replicas.iter().all(|replica| replica.root() == root && replica.behind() == 0)
@@ -401,7 +399,7 @@ impl Town {
         self.asked.clear();
     }
 
-    /// Returns whom a replica blamed, and for what.
+    /// Returns the strikes that a replica has given, each with its peer and reason.
     pub(crate) fn blamed(&self, index: usize) -> Vec<(NodeId, String)> {
         self.events(index)
             .filter_map(|event| match event {
@@ -420,7 +418,7 @@ impl Town {
         })
     }
 
-    /// Returns what a replica asked others.
+    /// Returns the requests that a replica has sent.
     pub(crate) fn requests(&self, index: usize) -> Vec<&Request> {
         self.log
             .iter()
@@ -432,12 +430,12 @@ impl Town {
             .collect()
     }
 
-    /// Lets the stranger pass an announcement on, and returns the verdict.
+    /// Delivers an announcement from the stranger, and returns the verdict.
     pub(crate) fn announced(&mut self, to: usize, bytes: Vec<u8>) -> Verdict {
         self.announced_by(stranger(), to, bytes)
     }
 
-    /// Lets anybody pass an announcement on, and returns the verdict.
+    /// Delivers an announcement from any peer, and returns the verdict.
     pub(crate) fn announced_by(&mut self, from: NodeId, to: usize, bytes: Vec<u8>) -> Verdict {
         let before = self.log.len();
         self.tell(to, Input::Announced { from, token: u64::MAX - 1, bytes });
@@ -448,7 +446,7 @@ impl Town {
         verdict.unwrap()
     }
 
-    /// Lets the stranger answer what it was asked last.
+    /// Makes the stranger answer its latest request.
     pub(crate) fn stranger_answers(&mut self, response: Response) {
         let (asker, id, _) = self.asked.pop().expect("the stranger was not asked");
         self.tell(asker, Input::Answered { id, response });

@@ -16,7 +16,8 @@ use dela_protocol::wire::{Page, Request, Response};
 use super::harness::{LUFT, SKOG, Town, VATTEN, node, scribe, stranger};
 use crate::agencies::{START, Scribe, at, dataset, federation};
 
-/// The stranger has announced three datasets of an agency, and is asked.
+/// Sets up a town in which the stranger has announced three datasets of an agency, and has a
+/// request for them.
 fn asked() -> (Town, Scribe, Vec<u8>, Vec<Record>) {
     let mut town = Town::of(1);
     town.stranger_connects(LUFT);
@@ -74,7 +75,7 @@ fn a_record_of_another_agency_in_a_page_is_blamed() {
     is_blamed_for(bytes(&[&foreign]), false, reason);
 }
 
-/// Returns the bytes of a record whose signature does not hold.
+/// Returns the bytes of a record with its signature corrupted.
 fn forged(record: &Record) -> Vec<u8> {
     let mut bytes = record.bytes().to_vec();
     *bytes.last_mut().unwrap() ^= 1;
@@ -94,7 +95,7 @@ fn a_forged_record_in_a_page_is_left_out_and_who_insists_on_it_is_blamed() {
     town.stranger_answers(Response::Map { head: head.clone(), positions, more: false });
     let found = vec![forged(&records[0])];
     town.stranger_answers(Response::Records { head: head.clone(), records: found });
-    // The positions agree: all the others are compared.
+    // The positions match, so all the other records are compared.
     let others = bytes(&[&records[1], &records[2]]);
     town.stranger_answers(Response::Records { head, records: others });
     let reason = "a set that does not have the digest its agency signed";
@@ -103,9 +104,9 @@ fn a_forged_record_in_a_page_is_left_out_and_who_insists_on_it_is_blamed() {
     assert_eq!(town.head(LUFT, SKOG), None);
 }
 
-/// An agency signs for a record that it did not sign: whichever way that comes,
-/// in one page or by repair, with few or with many, all replicas hold the same
-/// set, nobody is to blame, and the record is not shown.
+/// An agency's head commits to a record with an invalid signature. Whether it arrives in a page or
+/// by repair, among few or many, every replica holds the same set, no peer gets a strike, and the
+/// record is not shown.
 #[test]
 fn what_an_agency_signed_for_and_did_not_sign_is_quarantined_by_every_path() {
     for count in [3, 200] {
@@ -168,7 +169,7 @@ fn one_who_withholds_records_is_blamed_and_another_heals() {
         town.disconnect(VATTEN, LUFT);
         town.publish(LUFT, (0..5).map(|n| dataset(&n.to_string(), "Luft")).collect());
         town.settle();
-        // The second record is kept back, wherever it would appear.
+        // Withhold the second record from every response.
         town.lie(SKOG, move |response| match response {
             Response::Page(mut page) => {
                 page.records.retain(|bytes| position(bytes) != at(2));
@@ -280,7 +281,7 @@ fn an_answer_of_another_kind_than_was_asked_for_is_blamed() {
         || Response::Map { head: head.clone(), positions: vec![at(1), at(2), at(3)], more: false };
     let found = || Response::Records { head: head.clone(), records: all() };
     let page = |records| Response::Page(Page { head: head.clone(), records, more: false });
-    // Each answers the last question in another way than it was put.
+    // The last response of each scenario is of the wrong kind.
     let stories = [
         vec![map()],
         vec![found()],
@@ -328,9 +329,9 @@ fn no_page_is_taken_once_an_agency_has_as_many_records_as_it_may() {
     assert_eq!(kept.unwrap(), []);
 }
 
-/// An agency signs a head that commits to a record which stands after it. Who
-/// has the record from elsewhere must not take the set for complete: nobody who
-/// has it not could complete it, and would blame whoever serves it.
+/// An agency signs a head that commits to a record beyond it. A node that happens to have that
+/// record must not treat the set as complete. Other nodes could never complete it, and would give a
+/// strike to the node that serves it.
 #[test]
 fn a_head_that_commits_to_what_comes_after_it_is_fulfilled_by_nobody() {
     let mut town = Town::of(1);
@@ -350,7 +351,7 @@ fn a_head_that_commits_to_what_comes_after_it_is_fulfilled_by_nobody() {
     assert_eq!(town.blamed(LUFT), []);
 }
 
-/// What a peer says of a set that is to be mended is in memory until all has come.
+/// A repair keeps the peer's map in memory until it ends.
 #[test]
 fn a_peer_helps_to_mend_few_sets_at_a_time() {
     let mut town = Town::of(1);
@@ -376,7 +377,7 @@ fn a_peer_helps_to_mend_few_sets_at_a_time() {
                     let response = Response::Page(page);
                     town.tell(asker, Input::Answered { id, response });
                 }
-                // It takes its time.
+                // The peer never responds.
                 Request::Map { agency, .. } => drop(mended.insert(agency)),
                 _ => town.tell(asker, Input::Answered { id, response: Response::Same }),
             }

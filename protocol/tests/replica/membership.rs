@@ -48,7 +48,7 @@ fn card(index: usize, federation: FederationId) -> Card {
     Card::sign(&scribe(index).agency, &publishing(index), statement).unwrap()
 }
 
-/// A federation of LUFT, SKOG and VATTEN, of which two decide.
+/// Returns a federation of LUFT, SKOG and VATTEN, in which two seats can decide.
 fn founded(guests: Guests) -> Federation {
     let founders: Vec<Card> = (0..3).map(|index| card(index, FederationId::ANY)).collect();
     let charter = Charter::write(&CharterStatement {
@@ -84,7 +84,7 @@ pub(crate) fn town(count: usize, guests: Guests) -> Town {
     town
 }
 
-/// LUFT moves, and SKOG votes for it.
+/// Passes a decision: LUFT moves it, and SKOG votes for it.
 fn decide(town: &mut Town, decision: Decision) {
     let known = town.replicas[LUFT].federation();
     let (federation, charter) = (known.id(), known.charter().unwrap().id());
@@ -115,7 +115,7 @@ pub(crate) fn revoke(town: &mut Town, index: usize, disposition: Disposition) {
     );
 }
 
-/// Returns the titles a node shows of an agency's datasets.
+/// Returns the number of an agency's datasets that a node shows.
 pub(crate) fn shown(town: &Town, index: usize, of: usize) -> usize {
     let agency = scribe(of).agency.id();
     let store = town.replicas[index].store();
@@ -228,7 +228,7 @@ fn hidden_stays_hidden_and_purged_unchecked_where_signatures_were_being_checked_
         admit(&mut town, BERG, 1);
         let agency = scribe(BERG).agency.id();
         decide(&mut town, Decision::Quota { agency, generation: 1, serial: 1, records_max: 1000 });
-        // So many that they are not checked at once.
+        // Enough records that they are not verified immediately.
         let many = (0..200).map(|one| dataset(&format!("d{one}"), "D")).collect();
         town.slow_checks = Some(Vec::new());
         town.publish(BERG, many);
@@ -280,7 +280,7 @@ fn a_member_whose_records_are_kept_and_whoever_keeps_them_have_nothing_to_compar
     town.publish(BERG, vec![dataset("berg", "Berg")]);
     town.pass(MINUTES);
     revoke(&mut town, BERG, Disposition::Keep);
-    // It goes on by itself.
+    // The revoked agency keeps publishing.
     town.publish(BERG, vec![dataset("mer", "Mer")]);
     town.pass(MINUTES);
     assert!(town.agrees(), "at what is kept");
@@ -304,7 +304,7 @@ fn kept_is_frozen_at_the_head_that_was_named_also_where_more_was_held() {
     town.publish(BERG, vec![dataset("berg", "Berg"), dataset("dal", "Dal")]);
     town.pass(MINUTES);
     let pinned = town.head(LUFT, BERG).unwrap();
-    // LUFT is away while BERG goes on; the council pins what LUFT held.
+    // LUFT is offline while BERG keeps publishing. The council then pins LUFT's head.
     for other in [SKOG, VATTEN, BERG] {
         town.disconnect(LUFT, other);
     }
@@ -327,8 +327,8 @@ fn kept_is_frozen_at_the_head_that_was_named_also_where_more_was_held() {
     town.pass(MINUTES);
     let held: Vec<Option<Head>> = [LUFT, SKOG, VATTEN].map(|index| town.head(index, BERG)).to_vec();
     for (index, head) in held.into_iter().enumerate() {
-        // Whoever had taken in what came after the head cannot have back what
-        // that replaced, unless somebody still holds it.
+        // A node that accepted later records cannot get back those that they replaced, unless a
+        // peer still holds them.
         assert!(head.is_none_or(|head| head == pinned), "{index}");
         assert!(town.held(index, BERG).iter().all(|one| one.position() < pinned.position()));
     }
@@ -409,7 +409,7 @@ fn a_member_publishes_no_more_than_the_council_lets_it() {
     town.publish(LUFT, many(6));
     town.pass(MINUTES);
     assert_eq!(town.live(SKOG, LUFT).len(), 6);
-    // Where less is allowed than is offered, others wait for the agency.
+    // If the quota is lowered below the agency's size, other nodes wait for it to shrink.
     for other in [SKOG, VATTEN] {
         town.disconnect(LUFT, other);
     }
@@ -423,7 +423,7 @@ fn a_member_publishes_no_more_than_the_council_lets_it() {
     assert_eq!(throttled[0].quota.to_string(), "the agency has 6 records, but its quota is 3");
 }
 
-/// The same as `decide`, where LUFT is away: all of it is told at SKOG.
+/// Passes a decision while LUFT is offline, by submitting both acts at SKOG.
 fn decide_apart(town: &mut Town, decision: Decision) {
     let known = town.replicas[SKOG].federation();
     let (federation, charter) = (known.id(), known.charter().unwrap().id());
@@ -444,7 +444,7 @@ fn a_key_is_not_replaced_before_what_was_lost_has_come_back() {
     let mut town = town(3, Guests::Read);
     town.publish(LUFT, vec![dataset("luft", "Luft")]);
     town.pass(MINUTES);
-    // Of all there was it has nothing but its keys.
+    // It has lost everything but its keys.
     town.restart(LUFT, |store| *store = MemoryStore::default());
     town.replicas[LUFT].confirm();
     let (statement, _) = rotation(&town, LUFT);
@@ -465,7 +465,7 @@ fn a_key_is_not_replaced_before_what_was_lost_has_come_back() {
     assert!(town.agrees());
 }
 
-/// Returns the statement by which an agency replaces its key, and the agency then.
+/// Returns an agency's rotation statement, and the agency after it.
 fn rotation(town: &Town, index: usize) -> (Vec<u8>, Agency) {
     let mut agency = scribe(index).agency;
     let keys = Keys {
@@ -506,7 +506,7 @@ fn a_thief_of_a_key_that_was_replaced_adds_nothing_however_far_it_runs_ahead() {
             records: Vec::new(),
         }
     };
-    // Before the key was replaced, the thief's head is believed at SKOG.
+    // SKOG accepts the thief's head before the key is replaced.
     let token = 1_000_000;
     let bytes = forged(HeadId::NONE).encode();
     town.tell(SKOG, Input::Announced { from: node(VATTEN), token, bytes: bytes.clone() });
@@ -544,7 +544,7 @@ fn the_old_key_adds_nothing_either_where_the_new_one_has_not_been_heard_yet() {
     let commitment = thief.commitment(next, before.id(), &[]);
     let federation = town.replicas[LUFT].federation().id();
     let head = Head::sign(&thief.signer, &federation, &commitment);
-    // All that the thief needs to know is what the agency has stated since.
+    // The thief only needs the agency's later key statements.
     let told = Announcement {
         statements: rotated.statements().to_vec(),
         head: head.bytes().to_vec(),
@@ -651,7 +651,7 @@ fn what_was_made_for_another_federation_is_refused() {
     assert_eq!(town.replicas[LUFT].applications().count(), 0);
 }
 
-/// Returns what a node answers to somebody.
+/// Sends a request to a node, and returns its response.
 fn answer(town: &mut Town, index: usize, from: NodeId, request: Request) -> Response {
     let before = town.log.len();
     town.tell(index, Input::Requested { from, token: 9_999, request });
@@ -691,7 +691,7 @@ fn a_hello_that_is_not_its_own_gives_no_rights() {
         let is_refused = matches!(told, Response::Membership(Answer::Denied) | Response::NotReady);
         assert!(is_refused, "a certificate {what} was believed: {told:?}");
         town.tell(LUFT, Input::Disconnected(stranger()));
-        // Strikes are forgiven in time.
+        // Let the strikes expire.
         town.now = town.now.after(Duration::from_secs(3 * 3600));
     }
 }
@@ -723,7 +723,7 @@ fn where_guests_may_only_apply_they_get_the_way_in_and_nothing_else() {
 #[test]
 fn a_head_and_a_record_made_for_another_federation_with_a_charter_are_refused() {
     let mut town = town(3, Guests::Read);
-    // The same founders, of another federation that differs in one word.
+    // Another federation with the same founders, whose charter differs in one field.
     let elsewhere = founded(Guests::Apply).id();
     assert_ne!(elsewhere, town.replicas[LUFT].federation().id());
     let here = town.replicas[LUFT].federation().id();

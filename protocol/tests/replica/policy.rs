@@ -24,7 +24,7 @@ fn only(agencies: &[usize]) -> Policy {
     Policy { blocked: BTreeSet::new(), allowed: Some(allowed) }
 }
 
-/// Three nodes that hold a dataset of each other.
+/// Returns three nodes that hold one dataset from each other.
 fn town() -> Town {
     let mut town = Town::connected(3);
     for (index, name) in [(LUFT, "luft"), (SKOG, "skog"), (VATTEN, "vatten")] {
@@ -35,7 +35,7 @@ fn town() -> Town {
     town
 }
 
-/// Returns what a node answers another.
+/// Sends a request from one node to another, and returns the response.
 fn asked(town: &mut Town, index: usize, from: usize, request: Request) -> Response {
     town.look_away();
     town.tell(index, Input::Requested { from: node(from), token: 0, request });
@@ -104,7 +104,7 @@ fn a_blocking_node_costs_no_more_messages_than_another() {
 
 #[test]
 fn gossip_of_who_is_blocked_is_not_passed_on_and_its_head_is_told_all_the_same() {
-    // SKOG stands between the two.
+    // SKOG is the only link between the other two.
     let mut town = Town::of(3);
     town.connect(LUFT, SKOG);
     town.connect(SKOG, VATTEN);
@@ -160,7 +160,7 @@ fn a_policy_is_set_again_after_a_restart_before_anything_comes() {
     town.pass(MINUTES);
     assert!(town.held(SKOG, LUFT).is_empty());
     assert!(town.agrees());
-    // Also where the list was written while the node was down.
+    // The same applies if the list was changed while the node was down.
     town.restart(SKOG, |_| {});
     town.block(SKOG, &[VATTEN]);
     assert!(town.held(SKOG, VATTEN).is_empty());
@@ -239,7 +239,7 @@ fn the_node_of_a_blocked_member_gets_no_more_than_a_stranger() {
         let denied = asked(&mut town, SKOG, LUFT, request.clone());
         assert!(matches!(denied, Response::Membership(_)), "{denied:?}");
         assert!(matches!(asked(&mut town, SKOG, VATTEN, request), Response::Page(_)));
-        // What it passes on of others is not listened to either.
+        // Gossip that it forwards for other agencies is ignored too.
         town.publish(VATTEN, vec![dataset("vatten", "Vatten")]);
         town.lose_messages();
         let head = town.head(VATTEN, VATTEN).unwrap();
@@ -251,7 +251,7 @@ fn the_node_of_a_blocked_member_gets_no_more_than_a_stranger() {
     }
 }
 
-/// Lets a node pass on the head of another's agency, and returns the verdict.
+/// Makes a node forward another agency's head, and returns the verdict.
 fn passed_on(town: &mut Town, to: usize, from: usize, of: usize, head: &Head) -> Verdict {
     let statements = scribe(of).agency.statements().to_vec();
     let announced =

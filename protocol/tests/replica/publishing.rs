@@ -140,7 +140,7 @@ fn an_agency_that_lost_its_mark_takes_it_from_its_own_catalogue() {
     town.restart(LUFT, |store| store.set_high_water(HighWater::default()).unwrap());
     let mark = town.replicas[LUFT].store().high_water().unwrap();
     assert_eq!(mark, HighWater { reserved: before, published: before });
-    // Also the disk is lost before anything else is published: the mark knows.
+    // The store is lost too before anything else is published, which the mark reveals.
     town.restart(LUFT, MemoryStore::lose);
     assert!(town.replicas[LUFT].is_recovering());
     town.connect(LUFT, SKOG);
@@ -203,7 +203,7 @@ fn withdrawals_are_pruned_everywhere_after_ninety_days() {
     let mut town = Town::connected(3);
     town.publish(LUFT, vec![dataset("a", "A"), dataset("b", "B"), dataset("c", "C")]);
     town.settle();
-    // One replica goes away before anything is withdrawn.
+    // One replica goes offline before anything is withdrawn.
     town.disconnect(VATTEN, LUFT);
     town.disconnect(VATTEN, SKOG);
     town.publish(LUFT, vec![withdrawal("a")]);
@@ -224,8 +224,7 @@ fn withdrawals_are_pruned_everywhere_after_ninety_days() {
     assert!(town.agrees());
 }
 
-/// A withdrawal that goes for two reasons at once, since its entity is
-/// published again and since it is pruned, goes once.
+/// A withdrawal that is both superseded by a new record and pruned is removed only once.
 #[test]
 fn a_withdrawal_that_is_superseded_and_pruned_is_taken_away_once() {
     let mut town = Town::connected(3);

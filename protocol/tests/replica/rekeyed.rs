@@ -19,17 +19,17 @@ use crate::agencies::{Scribe, at, dataset};
 
 const MINUTES: Duration = Duration::from_secs(200);
 
-/// The key that LUFT began with.
+/// Returns LUFT's first key.
 fn first() -> SecretKey {
     SecretKey::from_bytes(&[u8::try_from(LUFT).unwrap() + 1; 32])
 }
 
-/// The key that LUFT has committed to.
+/// Returns the key that LUFT has committed to.
 fn next() -> SecretKey {
     SecretKey::from_bytes(&[(u8::try_from(LUFT).unwrap() + 1) ^ 0x80; 32])
 }
 
-/// LUFT with its next key in place.
+/// Returns LUFT after rotating to its next key.
 fn rotated() -> Scribe {
     let mut agency = scribe(LUFT).agency;
     let keys = keys(&next(), Vec::new());
@@ -52,8 +52,8 @@ fn keys(key: &SecretKey, recovery_keys: Vec<PublicKey>) -> Keys {
     }
 }
 
-/// An agency that can be recovered: as it began, as a thief of the next key makes it,
-/// and as its recovery key does.
+/// Returns three versions of an agency with a recovery key: the original, after a thief's rotation,
+/// and after a recovery.
 fn began_stolen_and_recovered() -> [Scribe; 3] {
     let inception = keys(&secret(201), vec![secret(203).public()]);
     let began = Agency::open(vec![inception.sign_inception(&secret(201))]).unwrap();
@@ -72,15 +72,14 @@ fn began_stolen_and_recovered() -> [Scribe; 3] {
     })
 }
 
-/// A store of a machine that is new: all that is known is that something was
-/// published.
+/// Returns the store of a new machine, which knows only that something was published.
 fn new_machine() -> MemoryStore {
     let mut store = MemoryStore::default();
     store.set_high_water(HighWater { reserved: at(1), published: at(1) }).unwrap();
     store
 }
 
-/// What a replica holds of an agency.
+/// Returns a replica's catalogue of an agency.
 fn held(town: &Town, index: usize, id: AgencyId) -> Catalogue {
     town.replicas[index].catalogues().find(|catalogue| catalogue.id() == id).unwrap().clone()
 }
@@ -123,7 +122,7 @@ fn what_a_thief_has_signed_since_is_worth_nothing_and_honest_peers_are_not_blame
     town.connect_all();
     town.publish(LUFT, vec![dataset("luft", "Luft")]);
     town.settle();
-    // The thief states another key and publishes, on LUFT's own machine.
+    // The thief rotates the key and publishes, on LUFT's own machine.
     let (agency, now) = (stolen.agency.clone(), town.now);
     let statement = agency.statements().last().unwrap().clone();
     let outputs = town.replicas[LUFT].change_key(statement, secret(202), now).unwrap();
@@ -133,7 +132,7 @@ fn what_a_thief_has_signed_since_is_worth_nothing_and_honest_peers_are_not_blame
     assert_eq!(held(&town, SKOG, id).agency, agency);
     assert_eq!(held(&town, SKOG, id).live_count, 2);
 
-    // The machine is taken back, with all that is on it.
+    // The agency regains the machine, with all its data.
     for other in [SKOG, VATTEN] {
         town.disconnect(LUFT, other);
     }
@@ -146,7 +145,7 @@ fn what_a_thief_has_signed_since_is_worth_nothing_and_honest_peers_are_not_blame
     town.pass(MINUTES);
     let refused = town.try_publish(LUFT, vec![dataset("nytt", "Nytt")]);
     assert!(matches!(refused, Err(PublishError::Recovering)), "{refused:?}");
-    // Nobody has a catalogue that is signed with a key that holds.
+    // No peer has a catalogue that is signed with a valid key.
     town.replicas[LUFT].begin_anew().unwrap();
     town.publish(LUFT, vec![dataset("luft", "Luft"), dataset("nytt", "Nytt")]);
     town.pass(MINUTES);
@@ -159,8 +158,8 @@ fn what_a_thief_has_signed_since_is_worth_nothing_and_honest_peers_are_not_blame
     }
 }
 
-/// A later key ranks above an earlier one wherever its head stands: it could make all who hold a
-/// set serve what stands after the head of that set, and be blamed for it by every newcomer.
+/// A later key outranks an earlier one at any position. It must not be able to make nodes serve
+/// records beyond their head, for which every new node would give them a strike.
 #[test]
 fn a_later_key_commits_to_nothing_that_stands_after_its_head() {
     let [began, stolen, _] = began_stolen_and_recovered();
@@ -182,7 +181,7 @@ fn a_later_key_commits_to_nothing_that_stands_after_its_head() {
     town.pass(MINUTES);
     assert!(town.blamed(SKOG).is_empty(), "{:?}", town.blamed(SKOG));
 
-    // What remains may be all that an honest head commits to.
+    // An honest head can commit to exactly the remaining records.
     let honest = stolen.head(60, head.id(), &records[..1]);
     town.announced(LUFT, stolen.announcement(&honest, &[]));
     town.pass(MINUTES);
@@ -192,7 +191,7 @@ fn a_later_key_commits_to_nothing_that_stands_after_its_head() {
     }
 }
 
-/// Lets the stranger show heads of an agency by a round.
+/// Makes the stranger present an agency's heads through reconciliation.
 fn shown_by_a_round(town: &mut Town, of: AgencyId, heads: Vec<AgencyHead>) {
     let newest = Head::decode(heads[0].head.clone()).unwrap();
     let position = newest.position();

@@ -15,7 +15,7 @@ use crate::agencies::{DAY, START, Scribe, dataset, federation};
 /// The network of the strangers.
 const NETWORK: u64 = 4;
 
-/// A replica that strangers tell of agencies, each in its own time.
+/// A replica to which strangers announce agencies, one at a time.
 struct Told {
     replica: Replica<MemoryStore>,
     now: Timestamp,
@@ -36,7 +36,7 @@ impl Told {
     fn hears(&mut self, from: NodeId, of: &Scribe, records: &[Record]) -> Head {
         let head = of.head(9, HeadId::NONE, records);
         let bytes = of.announcement(&head, records);
-        // No budget is what this is about.
+        // Advance time to stay within the budgets, which are not under test.
         self.now = self.now.after(core::time::Duration::from_secs(1));
         self.replica.handle(Input::Announced { from, token: 1, bytes }, self.now).unwrap();
         head
@@ -47,7 +47,7 @@ impl Told {
     }
 }
 
-/// One of as many made-up agencies as one likes.
+/// Returns one of an unlimited number of made-up agencies.
 fn made_up(number: usize) -> Scribe {
     let mut key = [200; 32];
     key[..8].copy_from_slice(&number.to_be_bytes());
@@ -65,14 +65,14 @@ fn a_network_that_makes_up_agencies_without_end_takes_its_share_and_nobody_elses
     assert_eq!(told.replica.turned_away().times, 10);
     assert_eq!(told.replica.turned_away().last_at, Some(told.now));
 
-    // A newcomer behind the same address is let in, once.
+    // A new node on the same network may introduce one agency.
     told.connect(node(1), Some(NETWORK));
     told.hears(node(1), &made_up(90_000), &[]);
     told.hears(node(1), &made_up(90_001), &[]);
     assert!(told.knows(&made_up(90_000)));
     assert!(!told.knows(&made_up(90_001)));
 
-    // Other networks, and peers that the operator named, have never noticed.
+    // Other networks and configured peers are unaffected.
     for (peer, network) in [(node(2), Some(NETWORK + 1)), (node(3), None)] {
         told.connect(peer, network);
         for number in 0..3 {

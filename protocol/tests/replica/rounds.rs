@@ -8,8 +8,8 @@ use dela_protocol::wire::{Request, Response};
 use super::harness::{LUFT, SKOG, Town, VATTEN};
 use crate::agencies::{Scribe, dataset};
 
-/// Returns a town that knows so many agencies that it compares by buckets, in which Vatten was
-/// away while Luft published twice.
+/// Returns a town with enough agencies to compare by buckets, in which Vatten was offline while
+/// Luft published twice.
 fn after_an_absence() -> Town {
     let mut town = Town::connected(3);
     (0..3).for_each(|index| town.stranger_connects(index));
@@ -33,7 +33,7 @@ fn after_an_absence() -> Town {
     town
 }
 
-/// Returns how often a replica asked for summaries, for heads and for pages.
+/// Returns the number of a replica's requests for summaries, heads and pages.
 fn asked(town: &Town, index: usize) -> [usize; 3] {
     let count = |is: fn(&&Request) -> bool| town.requests(index).into_iter().filter(is).count();
     [

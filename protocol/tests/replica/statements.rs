@@ -24,8 +24,8 @@ fn secret(byte: u8) -> SecretKey {
     SecretKey::from_bytes(&[byte; 32])
 }
 
-/// Whoever knows the agency knows what the statements say, and could take them as they
-/// come; a newcomer to whom it passed them on could not, and would blame it.
+/// A node that knows the agency could accept its statements without verifying them. A new node to
+/// which it forwarded them could not, and would give it a strike.
 #[test]
 fn what_a_newcomer_would_refuse_is_not_passed_on_by_who_knows_better() {
     let mut town = town(3, Guests::Read);
@@ -100,8 +100,8 @@ fn who_blocks_a_member_that_is_kept_agrees_with_the_others_about_it() {
     assert_eq!(town.replicas[VATTEN].root(), town.replicas[LUFT].root());
 }
 
-/// Otherwise who signs two heads and then lets its recovery keys speak makes every
-/// node put its store aside at its next start.
+/// Otherwise an agency that forks and then recovers its key would make every node set its store
+/// aside at the next start.
 #[test]
 fn a_catalogue_opens_without_what_its_agency_has_signed_with_keys_that_gave_way() {
     let keys = |key: &SecretKey| Keys {

@@ -17,7 +17,7 @@ use crate::id::{AgencyId, NodeId};
 use crate::limits::CHALLENGES_MAX;
 use crate::time::Timestamp;
 
-/// The audits in flight at once. Each may need a connection of its own.
+/// The maximum number of audits in flight. Each may need a connection of its own.
 const AUDITS_AT_ONCE: usize = 8;
 
 /// Chooses chunks that a holder cannot predict.
@@ -54,7 +54,7 @@ impl Planner {
         AUDITS_AT_ONCE.saturating_sub(in_flight)
     }
 
-    /// Returns the agencies that can be asked, each with the earliest time.
+    /// Returns the agencies that can be audited or probed, each with the earliest time.
     fn askable(&self) -> impl Iterator<Item = (Timestamp, AgencyId)> {
         self.peers.iter().filter_map(|(agency, peer)| {
             let distrusted_until = peer.distrusted_until(self.now, &self.timing);
@@ -142,7 +142,7 @@ impl Planner {
         audited
     }
 
-    /// Returns the meaning of a reply, or `None` if it is a wrong proof.
+    /// Returns the outcome of a reply, or `None` if it is an invalid proof.
     fn judge(&self, challenge: &Challenge, reply: &Reply) -> Option<Outcome> {
         match (reply, self.listings.get(&challenge.key)) {
             (Reply::Proof(proof), Some(listing)) if proof.bytes == listing.bytes => {
@@ -218,8 +218,9 @@ impl Planner {
         self.now = now;
         let timing = self.timing;
         for agency in self.agencies_of(node) {
-            // Even if no file depends on it yet: this node may soon be asked to replace it.
-            // That need is brief, or the closing of each probe's connection would renew it.
+            // Track the peer even if no file depends on it yet, because this node may soon be asked
+            // to replace it. The tracking is brief, or closing each probe's connection would renew
+            // it.
             let peer = self.peers.entry(agency).or_insert_with(|| Peer::new(now, &timing));
             peer.disconnected(now, &timing);
         }

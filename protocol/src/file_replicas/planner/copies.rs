@@ -18,14 +18,14 @@ use crate::id::{AgencyId, FileId};
 use crate::limits::{REPLICAS_TARGET, SHARED_FILE_BYTES_MAX};
 use crate::time::Timestamp;
 
-/// The downloads in flight at once.
+/// The maximum number of downloads in flight.
 const FETCHES_AT_ONCE: usize = 4;
 
-/// Of these, the downloads of one agency's files, whose sources may be slow on purpose.
+/// The maximum for one agency's files, whose sources may be slow on purpose.
 const FETCHES_PER_AGENCY: usize = 3;
 
-/// The wait after a failed download. It grows fourfold each time, because an attempt asks every
-/// node that might have the file.
+/// The backoff after a failed download. It grows fourfold each time, because an attempt contacts
+/// every node that might have the file.
 const RETRY_MIN: Duration = Duration::from_secs(5);
 
 /// The number of failed downloads after which the node reports the file as unobtainable.
@@ -69,8 +69,8 @@ impl LocalCopy {
         matches!(self.state, State::Held | State::Leaving)
     }
 
-    /// Brings a postponed download forward, because a source has shown itself. The pause still
-    /// grows with the failures, since that source may be the one that does not deliver.
+    /// Brings a postponed download forward, because a source has appeared. The backoff still grows
+    /// with the failures, since that source may be the one that does not deliver.
     fn retry(&mut self, now: Timestamp) {
         if let (State::Wanted(at), Some(failed_at)) = (self.state, self.checked_at) {
             let pause = MINUTE.saturating_mul(self.failures.saturating_sub(2).saturating_pow(2));
@@ -263,7 +263,7 @@ impl Planner {
         Ok(())
     }
 
-    /// Records that a node with the file counts on this node's copy.
+    /// Records that a node with the file relies on this node's copy.
     pub(super) fn requested(&mut self, key: &FileKey, is_by_publisher: bool) {
         let now = self.now;
         if self.copies.get(key).is_some_and(|copy| copy.role == Role::SmallCopy) {

@@ -19,7 +19,7 @@ const DATASETS_PER_FILE_MAX: usize = 1_000;
 const FIRST: EntityId = EntityId::from_bytes([0; EntityId::BYTES]);
 const LAST: EntityId = EntityId::from_bytes([u8::MAX; EntityId::BYTES]);
 
-/// Everything that a publisher's datasets say about one file.
+/// The combined listing of one file in all its publisher's datasets.
 #[derive(Debug)]
 pub(super) struct Listing {
     pub(super) bytes: u64,

@@ -9,7 +9,8 @@ use crate::file_replicas::FileKey;
 use crate::file_replicas::wire::Challenge;
 use crate::time::Timestamp;
 
-/// The pause between two audits of one node. It lets challenges gather, and bounds the node's load.
+/// The pause between two audits of one node. It lets challenges accumulate, and bounds the node's
+/// load.
 const AUDIT_GAP: Duration = Duration::from_millis(250);
 
 /// The first wait before an unreachable node is tried again. Later waits grow with its absence.
@@ -33,7 +34,8 @@ pub(super) struct Peer {
     /// Results from before this time are in doubt, and are checked again at `recheck_at`.
     doubted_at: Timestamp,
     recheck_at: Timestamp,
-    /// The time of the last probe because of a closed connection, unless the node was really away.
+    /// The time of the last probe caused by a closed connection, unless the node was really
+    /// offline.
     suspected_at: Option<Timestamp>,
 }
 
@@ -54,7 +56,8 @@ impl Peer {
         }
     }
 
-    /// Returns the end of the time in which the node is not asked or counted, if it has lied.
+    /// Returns the end of the period in which the node is neither audited nor counted, if it has
+    /// lied.
     pub(super) fn distrusted_until(&self, now: Timestamp, timing: &Timing) -> Option<Timestamp> {
         self.failed_at.map(|at| at.after(timing.audit_every)).filter(|until| *until > now)
     }
@@ -63,7 +66,7 @@ impl Peer {
         self.in_flight.is_some() || self.distrusted_until(now, timing).is_some()
     }
 
-    /// Returns when the next question may be sent. `None` while one is in flight.
+    /// Returns when the next request may be sent, or `None` while one is in flight.
     pub(super) fn next_question(&self) -> Option<Timestamp> {
         let is_idle = self.queue.is_empty() || self.away_since.is_some();
         let wanted = if is_idle { self.probe_at } else { Timestamp::default() };
@@ -82,8 +85,8 @@ impl Peer {
         (checked_at < self.doubted_at).then_some(self.recheck_at)
     }
 
-    /// Has all earlier results checked again, at most once in each probe interval. Returns whether
-    /// this has changed the time of the recheck.
+    /// Schedules a recheck of all earlier results, at most once in each probe interval. Returns
+    /// whether the time of the recheck has changed.
     pub(super) fn doubt(&mut self, now: Timestamp, timing: &Timing) -> bool {
         self.doubted_at = now;
         if self.recheck_at > now {
@@ -97,7 +100,7 @@ impl Peer {
         (self.doubted_at, self.recheck_at, self.probe_at) = (now, now, now);
     }
 
-    /// Records an answer. Returns whether the node was away.
+    /// Records a response. Returns whether the node had been offline.
     pub(super) fn reached(&mut self, now: Timestamp, timing: &Timing) -> bool {
         self.probe_at = now.after(timing.probe_every);
         let was_away = self.away_since.take().is_some();
@@ -108,7 +111,7 @@ impl Peer {
         was_away
     }
 
-    /// Records a question without an answer. Returns whether the node was thought to be up.
+    /// Records a request without a response. Returns whether the node was thought to be up.
     pub(super) fn missed(&mut self, now: Timestamp, timing: &Timing) -> bool {
         let was_up = self.away_since.is_none();
         let away = now.since(*self.away_since.get_or_insert(now));

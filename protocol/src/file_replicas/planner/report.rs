@@ -1,6 +1,6 @@
-//! Reports what the planner knows: the holders of a file, and this node's own copies.
+//! Reports on the planner's state: the holders of a file, and this node's own copies.
 //!
-//! Invariant: a count is computed from the latest audits each time that it is asked for.
+//! Invariant: a count is computed from the latest audits each time that it is requested.
 
 use super::Planner;
 use super::copies::State;
@@ -46,7 +46,7 @@ impl Planner {
         })
     }
 
-    /// Has the holders of a file checked for a visitor, unless that was done recently.
+    /// Schedules a check of a file's holders for a visitor, unless that was done recently.
     pub fn inspect(&mut self, key: &FileKey, now: Timestamp) {
         self.now = now;
         if self.listings.get(key).is_some() {
@@ -68,7 +68,7 @@ impl Planner {
         }
     }
 
-    /// Returns what this node has checked about the holders of a file, if it is listed.
+    /// Returns this node's audit results for the holders of a file, if it is listed.
     pub fn status(&self, key: &FileKey) -> Option<FileStatus> {
         let listing = self.listings.get(key)?;
         let watch = self.watches.get(key);
@@ -128,7 +128,7 @@ impl Planner {
         }
     }
 
-    /// Returns how this node stands as a holder, unless it is no candidate.
+    /// Returns this node's own state as a holder, or `None` if it is not a candidate.
     fn own_state(&self, key: &FileKey) -> Option<Result<Timestamp, HolderState>> {
         let listing = self.listings.get(key).filter(|_| key.agency != self.own)?;
         let reply = match self.copies.get(key) {

@@ -1,5 +1,5 @@
-//! The times at which this node asks one holder. All files of the holder share them, and so share a
-//! connection.
+//! The times at which this node audits one holder. All files of the holder share them, and so share
+//! a connection.
 //!
 //! Invariant: a holder cannot predict them. Otherwise it could keep nothing, and fetch each file just
 //! before its audit.

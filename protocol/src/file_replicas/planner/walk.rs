@@ -2,8 +2,8 @@
 //! whether this node must fetch it or may release it.
 //!
 //! A place in the target is taken by a verified holder. For a limited time, it is also taken by an
-//! agency that has not answered yet, that is fetching the file, or that is away. An agency that has
-//! lied, or that keeps losing the file, takes no place for a month.
+//! agency that has not answered yet, that is fetching the file, or that is offline. An agency that
+//! has lied, or that keeps losing the file, takes no place for a month.
 //!
 //! Invariant: a copy is released only if the publisher has just passed an audit of the file. The
 //! exception is a node that holds more than its room, for which enough other holders suffice.
@@ -19,26 +19,27 @@ use crate::id::AgencyId;
 use crate::limits::REPLICAS_TARGET;
 use crate::time::Timestamp;
 
-/// The agencies at the start of the order, and the pinning agencies, that are audited for the count
-/// although the target is met. More would cost audits and tell a reader little.
+/// The number of agencies at the start of the order, and of pinning agencies, that are audited for
+/// the count even though the target is met. More would cost audits and add little information.
 const COUNTED_MAX: usize = 8;
 
-/// The candidates that are asked on behalf of a visitor, who must not cause a dial to every node.
+/// The maximum number of candidates audited on behalf of a visitor, who must not cause a dial to
+/// every node.
 const INSPECTED_MAX: usize = 16;
 
-/// The candidates without a source or without a reason to hold the file, after which a walk ends.
-/// So many are practically never all dishonest, even if a third of the agencies are.
+/// The number of candidates without a source or without a reason to hold the file after which a
+/// walk ends. That many are practically never all dishonest, even if a third of the agencies are.
 const STALLED_MAX: usize = 16;
 
 /// The longest time between the audits of an attempt and the release.
 const FRESH_FOR: Duration = Duration::from_secs(2 * 60);
 
-/// How an agency stands for one file.
+/// An agency's state for one file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Standing {
     /// It passed its last audit.
     Verified,
-    /// It is waited for.
+    /// Its answer or its copy is awaited.
     Expected,
     /// It could hold the file, but does not fetch it.
     Stalled,
@@ -63,7 +64,8 @@ struct Walk {
 }
 
 impl Walk {
-    /// Returns whether a time has not come yet, and if so reviews the file then.
+    /// Returns whether a time is still in the future, and if so schedules a review of the file for
+    /// then.
     fn is_before(&mut self, time: Timestamp, now: Timestamp) -> bool {
         if time > now {
             self.wake = self.wake.min(time);
@@ -160,7 +162,8 @@ impl Planner {
             if *agency == self.own {
                 walk.is_needed_here = true;
                 if is_proposed {
-                    // The proposer goes on with the order. This node joins in once it has the file.
+                    // The proposer continues through the order. This node joins in once it has the
+                    // file.
                     if self.copies.get(&walk.key).is_some() {
                         self.reassign(&walk.key, Role::Replica);
                     } else {
@@ -202,7 +205,7 @@ impl Planner {
         }
     }
 
-    /// Returns how an agency stands, and queues a challenge for it if one is due.
+    /// Returns an agency's state, and queues a challenge for it if one is due.
     fn visit(&mut self, walk: &mut Walk, agency: AgencyId, is_wanted: bool) -> Standing {
         let (now, timing, schedule) = (self.now, self.timing, self.schedules.of(agency));
         let peer = self.peer(agency);

@@ -14,8 +14,8 @@ use crate::id::AgencyId;
 use crate::limits::SHARED_FILE_BYTES_MAX;
 use crate::time::Timestamp;
 
-/// The files that are watched for visitors, and those that other nodes have proposed, each. A watch
-/// takes up to 1 KB.
+/// The maximum number of files watched for visitors, and separately for other nodes' proposals. A
+/// watch takes up to 1 KB.
 const REQUESTS_MAX: usize = 10_000;
 
 /// The slowest link on which a promised file arrives in time: 1.2 Mbit/s.
@@ -33,7 +33,7 @@ pub(super) enum Outcome {
 }
 
 impl Outcome {
-    /// Returns the meaning of a reply. A proof counts for nothing until it is verified.
+    /// Returns the outcome of a reply. A proof does not count until it is verified.
     pub(super) const fn of(reply: &Reply) -> Self {
         Self::Refused(match reply {
             Reply::Fetching => return Self::Fetching,
@@ -73,7 +73,7 @@ impl Check {
         let due = match self.outcome {
             Outcome::Passed => schedule.round_after(self.at, timing.audit_every),
             Outcome::Unconfirmed => self.at,
-            // Nobody waits for a holder that has broken its promise, or that keeps losing the file.
+            // Do not wait for a holder that has broken its promise, or that keeps losing the file.
             Outcome::Fetching | Outcome::Unlisted
                 if self.keeps_losing(timing)
                     || (waited >= HOUR
@@ -92,8 +92,8 @@ impl Check {
         peer.recheck_of(self.at).map_or(due, |recheck| recheck.min(due))
     }
 
-    /// Returns until when a holder that does not have the file yet is waited for. A long queue
-    /// extends this while the holder delivers other files, up to a day.
+    /// Returns how long to wait for a holder that does not have the file yet. A long queue extends
+    /// the deadline by up to a day, while the holder delivers other files.
     pub(super) fn promised_until(&self, peer: &Peer, bytes: u64) -> Option<Timestamp> {
         let patience = HOUR + Duration::from_secs(bytes / BYTES_PER_SECOND_MIN);
         match self.outcome {
@@ -168,7 +168,7 @@ impl Watches {
         self.files.get(key).map(|(watch, _)| watch)
     }
 
-    /// Has a file reviewed at `at` or earlier, and watches it until then.
+    /// Schedules a review of a file for `at` or earlier, and watches it until then.
     pub(super) fn review(&mut self, key: FileKey, at: Timestamp) -> &mut Watch {
         let (watch, due) = self.files.entry(key).or_insert_with(|| (Watch::default(), at));
         self.due.remove(&(*due, key));

@@ -22,10 +22,11 @@ const PATIENCE_AT_FIRST: Duration = Duration::from_secs(1);
 /// The pause after a holder has failed a request.
 const REST: Duration = Duration::from_secs(1);
 
-/// Failures in a row after which a holder is given up. A busy connection drops single requests.
+/// The number of consecutive failures after which a holder is dropped. A busy connection drops
+/// single requests.
 const FAILURES_MAX: u32 = 3;
 
-/// How far a source has come.
+/// The state of a source.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum State {
     Untried,

@@ -10,16 +10,16 @@ use crate::federation::decision::{Decision, Disposition, Motion, Vote};
 use crate::federation::{Act, Federation, Member, Standing};
 use crate::id::{AgencyId, CharterId, MotionId};
 
-/// What does not hold, and where.
+/// A violated invariant, with a description.
 #[derive(Debug)]
 pub(super) struct Broken(pub(super) Violation, pub(super) String);
 
 type Checked<T = ()> = Result<T, Broken>;
 
-/// Who is for what.
+/// The keys in favour of each motion.
 type Supporters = BTreeMap<MotionId, BTreeSet<[u8; 32]>>;
 
-/// All that was signed in this federation, by whomever.
+/// Everything that anyone has signed in this federation.
 #[derive(Debug, Default)]
 pub(super) struct Ledger {
     motions: BTreeMap<MotionId, Motion>,
@@ -44,7 +44,7 @@ impl Ledger {
         &self.motions
     }
 
-    /// Returns how many motions put to a council ended with it.
+    /// Returns the number of a council's motions that lapsed with it.
     pub(super) fn ended(&self, charter: CharterId, carried: &[MotionId]) -> usize {
         let ends = |motion: &&Motion| {
             motion.statement().charter == charter
@@ -54,7 +54,7 @@ impl Ledger {
         self.motions.values().filter(ends).count()
     }
 
-    /// Checks that enough seats signed for all that is in force at a node.
+    /// Checks that enough seats signed everything that is in force at a node.
     pub(super) fn check(&self, node: &Federation) -> Checked {
         let chain: Vec<(&Charter, Option<MotionId>)> = node.charters().collect();
         let Some((first, _)) = chain.first() else {
@@ -120,14 +120,14 @@ impl Ledger {
     }
 }
 
-/// What a node holds, as the ledger counts it.
+/// A node's acts, as the ledger counts them.
 struct Held<'a> {
     chain: Vec<&'a Charter>,
     motions: Vec<Motion>,
     supporters: Supporters,
 }
 
-/// Evaluates the acts that a node holds, and compares.
+/// Recounts the acts that a node holds, and compares the result with the node's.
 pub(super) fn recount(node: &Federation) -> Checked {
     let held = Held::of(node);
     let Some((first, last)) = held.chain.first().zip(held.chain.last()) else { return Ok(()) };
@@ -172,7 +172,7 @@ impl<'a> Held<'a> {
         Self { chain, motions, supporters }
     }
 
-    /// Returns the charter of a motion that has all it takes to follow on `last`.
+    /// Returns the charter that a motion proposes, if it has the votes to succeed `last`.
     fn succeeds<'b>(&self, motion: &'b Motion, last: &Charter) -> Option<&'b Charter> {
         let Decision::Amend(next) = &motion.statement().decision else { return None };
         let agreed = |council: &Charter| {
@@ -195,13 +195,13 @@ impl<'a> Held<'a> {
     }
 }
 
-/// Returns whether the agency of a card has signed itself that it takes it back.
+/// Returns whether a card's own agency has signed its retraction.
 fn has_resigned(supporters: &Supporters, card: &Card) -> bool {
     let by = supporters.get(&card.resignation());
     by.is_some_and(|by| by.contains(card.statement().council_key.as_bytes()))
 }
 
-/// What a member is: its generation, how harshly it was ended, its quota.
+/// A member's generation, the severity of its suspension or revocation, and its quota.
 type Seen = (u32, u8, u64);
 
 fn seen(member: &Member) -> Seen {
@@ -216,15 +216,15 @@ fn seen(member: &Member) -> Seen {
     (member.generation, harshness, member.records_max)
 }
 
-/// Returns what follows from the decisions about an agency, and from its own.
+/// Computes an agency's expected state from the council's decisions and its own resignation.
 fn expected(
     founder: Option<&Card>,
     about: &[&Motion],
     usual: u64,
     supporters: &Supporters,
 ) -> Seen {
-    // In the highest generation the harshest counts, also where nobody was
-    // admitted in it.
+    // The most severe decision in the highest generation prevails, even if that generation has no
+    // admission.
     let (mut ending, mut quota) = ((0, 0), None);
     let admissions = about.iter().filter_map(|motion| {
         let Decision::Admit { card, generation } = &motion.statement().decision else {
@@ -272,7 +272,7 @@ fn needed(decision: &Decision, council: &Charter) -> usize {
     })
 }
 
-/// Returns how many agencies with a seat are for something.
+/// Returns the number of agencies with a seat that are in favour of a motion.
 fn count(supporters: &Supporters, motion: MotionId, council: &Charter) -> usize {
     let Some(by) = supporters.get(&motion) else { return 0 };
     let seats = council.statement().seats.iter().filter(|seat| by.contains(seat.key.as_bytes()));

@@ -9,10 +9,10 @@ use crate::id::{AgencyId, CharterId, FederationId, MotionId};
 use crate::key::{PublicKey, SecretKey};
 use crate::time::Timestamp;
 
-/// The agencies that have neither node nor seat, and apply.
+/// The number of applicants, which have neither a node nor a seat.
 const APPLICANTS: usize = 4;
 
-/// The keys that an agency votes with, one after another.
+/// The number of successive council keys that each agency has.
 const SEAT_KEYS: u8 = 3;
 
 /// An agency.
@@ -25,19 +25,19 @@ pub(super) struct Person {
     pub(super) application: Option<Card>,
     /// The motions it has voted on.
     pub(super) voted: BTreeSet<MotionId>,
-    /// The one successor of each charter that it is for.
+    /// The one successor that it supports for each charter.
     pub(super) chosen: BTreeMap<CharterId, MotionId>,
 }
 
-/// Returns how many seats may be dishonest without two charters in one place, or
-/// a decision that no honest seat is for.
+/// Returns the maximum number of dishonest seats with which rival charters cannot pass, and no
+/// decision passes without an honest seat.
 pub(super) fn dishonest_max(seats: usize, thresholds: Thresholds) -> usize {
     let least = thresholds.admit.min(thresholds.revoke).min(thresholds.amend);
     let twice = (usize::from(thresholds.amend) * 2).saturating_sub(seats);
     usize::from(least).min(twice).saturating_sub(1)
 }
 
-/// Returns the honest people with a node, the dishonest, and the applicants.
+/// Returns the honest agencies with a node, then the dishonest ones, then the applicants.
 pub(super) fn people(seed: u64, honest: usize, dishonest: usize) -> Vec<Person> {
     (0..honest + dishonest + APPLICANTS).map(|index| Person::new(seed, index)).collect()
 }
@@ -88,7 +88,7 @@ impl Person {
         Seat { agency: self.id(), key, name: String::new() }
     }
 
-    /// Returns its seat with the key that comes after this one, if any is left.
+    /// Returns its seat with the next key after this one, if there is one.
     pub(super) fn rotated(&self, key: &PublicKey) -> Option<Seat> {
         let at = self.seat_keys.iter().position(|one| one.public() == *key)?;
         (at + 1 < self.seat_keys.len()).then(|| self.seat(at + 1))
@@ -119,7 +119,7 @@ impl Person {
         self.application = Some(self.card(*federation, now));
     }
 
-    /// Returns its own key with this public half.
+    /// Returns its secret key for this public key.
     pub(super) fn key(&self, public: &PublicKey) -> Option<&SecretKey> {
         self.seat_keys.iter().find(|key| key.public() == *public)
     }

@@ -10,25 +10,24 @@ use crate::key::SecretKey;
 use crate::limits::MOTIONS_PER_SEAT_MAX;
 
 impl Simulation {
-    /// Returns the dishonest people: those between the nodes and the applicants
-    /// that sat on the first council.
+    /// Returns the dishonest agencies: those without a node that sat on the first council.
     fn dishonest(&self) -> impl Iterator<Item = &Person> {
         self.people.iter().skip(NODES).filter(|person| person.key_on(&self.first).is_some())
     }
 
-    /// Returns the key with which one of them sits or sat.
+    /// Returns the council key of a random dishonest agency.
     fn plotter(&mut self) -> Option<SecretKey> {
         let count = self.dishonest().count();
         let at = self.index(count);
         self.dishonest().nth(at).and_then(|person| person.key_on(&self.first)).cloned()
     }
 
-    /// Returns all their keys.
+    /// Returns the council keys of all dishonest agencies.
     fn keys(&self) -> Vec<SecretKey> {
         self.dishonest().filter_map(|person| person.key_on(&self.first)).cloned().collect()
     }
 
-    /// Sends to some nodes, which may differ from one act to the next.
+    /// Sends acts to a random subset of the nodes.
     fn send(&mut self, acts: &[Vec<u8>]) {
         for to in 0..NODES {
             if self.per_mille(200) {
@@ -37,7 +36,7 @@ impl Simulation {
         }
     }
 
-    /// Returns the charter that some node holds in force.
+    /// Returns the charter in force at a random node.
     fn some_charter(&mut self) -> Option<Charter> {
         let node = self.index(NODES);
         self.node(node).charter().cloned()
@@ -48,7 +47,7 @@ impl Simulation {
         self.ledger.motions().values().nth(at).cloned()
     }
 
-    /// One of them does something.
+    /// Makes a dishonest seat attempt a random attack.
     pub(super) fn plot(&mut self) {
         let Some(key) = self.plotter() else {
             return self.intrude();
@@ -90,7 +89,7 @@ impl Simulation {
         }
     }
 
-    /// Somebody without a seat votes and moves.
+    /// Votes and moves with a key that has no seat.
     fn intrude(&mut self) {
         self.tally.did(Deed::Seatless);
         let number = self.below(4);
@@ -113,7 +112,7 @@ impl Simulation {
         }
     }
 
-    /// Moves two charters for one place, and they all vote for both.
+    /// Moves two rival charters, and has all dishonest seats vote for both.
     fn move_rivals(&mut self, key: &SecretKey) {
         let Some(council) = self.some_charter() else { return };
         let mut packed = council.statement().seats.clone();
@@ -133,7 +132,7 @@ impl Simulation {
         }
     }
 
-    /// Shows what was signed for another federation.
+    /// Replays acts that were signed for another federation.
     fn replay(&mut self, key: &SecretKey) {
         let elsewhere = FederationId::open("elsewhere");
         let Some(motion) = self.some_motion() else { return };
@@ -147,12 +146,12 @@ impl Simulation {
             reason: String::new(),
             issued_at: self.now(),
         };
-        let moved = Motion::sign(key, &elsewhere, &statement).expect("a motion of a sound form");
+        let moved = Motion::sign(key, &elsewhere, &statement).expect("the motion is well-formed");
         self.send(&[Act::Vote(vote).encode()]);
         self.send(&[Act::Motion(moved).encode()]);
     }
 
-    /// Goes on under a charter that was replaced somewhere.
+    /// Moves and votes under a charter that some node has replaced.
     fn go_on(&mut self, key: &SecretKey) {
         let node = self.index(NODES);
         let replaced: Vec<Charter> =
@@ -212,7 +211,7 @@ impl Simulation {
         reversed.reverse();
         self.post(Sender::Plotter, to, &acts);
         self.post(Sender::Plotter, (to + 1) % NODES, &reversed);
-        // What a node keeps of it is no more than it may.
+        // Count the case in which a node drops the motions beyond its limit.
         let mut node = self.node(to).clone();
         if node.take(&acts).is_ok_and(|new| new.len() < acts.len()) {
             self.tally.did(Deed::FloodRefused);
@@ -247,7 +246,7 @@ impl Simulation {
         self.send(&acts);
     }
 
-    /// Signs with the own key that somebody else resigns.
+    /// Signs another agency's resignation with the attacker's own key.
     fn resign_others(&mut self, key: &SecretKey) {
         let node = self.index(NODES);
         let at = self.index(self.node(node).members().count());
@@ -275,13 +274,14 @@ impl Simulation {
         self.send(&acts);
     }
 
-    /// They vote for what others moved, so that it is in force where they like.
+    /// Votes for other seats' motions and sends the votes to one node, so that they pass only
+    /// there.
     fn support(&mut self) {
         let node = self.index(NODES);
         let open = self.node(node).motions().into_iter();
         let open = open.filter(|state| state.progress == Progress::Open);
         let mut open: Vec<Motion> = open.map(|state| state.motion.clone()).collect();
-        // An amendment is rare, and takes most of the seats.
+        // Prefer amendments, which are rare and need most of the seats.
         open.sort_by_key(|motion| motion.statement().decision.agency().is_some());
         let keys = self.keys();
         let mut acts = Vec::new();

@@ -11,7 +11,7 @@ use crate::key::{PublicKey, SecretKey};
 
 impl Simulation {
     pub(super) fn honest_turn(&mut self) -> Run {
-        // Most of those that sit on the first council come first.
+        // Favour the first nodes, which hold most seats on the first council.
         let of = if self.per_mille(500) { NODES / 2 } else { NODES };
         let node = self.index(of);
         self.found(node)?;
@@ -25,7 +25,7 @@ impl Simulation {
         Ok(())
     }
 
-    /// The agency of a node leaves by itself, and applies again.
+    /// Makes a node's agency resign, and apply again.
     fn resign_at(&mut self, index: usize) -> Run {
         let (id, now) = (self.id, self.now());
         let Some(person) = self.people.get(index) else { return Ok(()) };
@@ -40,7 +40,7 @@ impl Simulation {
         self.hand_in(index, &[vote])
     }
 
-    /// Signs a motion and notes it in the ledger.
+    /// Signs a motion and records it in the ledger.
     pub(super) fn moved(
         &mut self,
         key: &SecretKey,
@@ -53,12 +53,12 @@ impl Simulation {
             reason: String::new(),
             issued_at: self.now(),
         };
-        let motion = Motion::sign(key, &self.id, &statement).expect("a motion of a sound form");
+        let motion = Motion::sign(key, &self.id, &statement).expect("the motion is well-formed");
         self.ledger.moved(&motion);
         motion
     }
 
-    /// Signs a vote and notes it in the ledger.
+    /// Signs a vote and records it in the ledger.
     pub(super) fn voted(&mut self, key: &SecretKey, motion: MotionId, is_for: bool) -> Vec<u8> {
         let vote = Vote::sign(key, &self.id, motion, is_for, self.now());
         self.ledger.voted(&vote);
@@ -73,13 +73,13 @@ impl Simulation {
         self.people.iter().skip(NODES).any(|person| person.owns(key))
     }
 
-    /// Returns whether so few of a council are dishonest that it can be trusted.
+    /// Returns whether a council has few enough dishonest seats to be trusted.
     fn is_sound(&self, seats: &[Seat], thresholds: Thresholds) -> bool {
         let dishonest = seats.iter().filter(|seat| !self.is_honest(&seat.key)).count();
         dishonest <= dishonest_max(seats.len(), thresholds)
     }
 
-    /// A founder votes for the first charter when it sees it.
+    /// Makes a founder vote for the first charter, once its node has it.
     fn found(&mut self, index: usize) -> Run {
         let Some(first) = self.node(index).first_charter() else { return Ok(()) };
         let founding = MotionId::founding(&first.id());
@@ -99,7 +99,7 @@ impl Simulation {
         }
     }
 
-    /// The agency of a node votes on what waits there.
+    /// Makes a node's agency vote on the motions that are open there.
     fn vote_at(&mut self, index: usize) -> Run {
         let waiting: Vec<(Motion, Charter)> = self
             .node(index)
@@ -152,7 +152,7 @@ impl Simulation {
             let chosen = self.people.get(index).and_then(|person| person.chosen.get(&charter));
             let may = chosen.is_none_or(|chosen| *chosen == motion.id());
             let (seats, thresholds) = (&next.statement().seats, next.statement().thresholds);
-            // Some are convinced by the dishonest as well.
+            // Honest seats sometimes support a dishonest seat's motion too.
             return may
                 && self.is_sound(seats, thresholds)
                 && self.per_mille(if is_honest { 950 } else { 150 });
@@ -166,7 +166,7 @@ impl Simulation {
         }
     }
 
-    /// The agency of a node moves something, if it sits on the council.
+    /// Makes a node's agency move a motion, if it has a seat.
     fn move_at(&mut self, index: usize) -> Run {
         let Some(council) = self.node(index).charter().cloned() else { return Ok(()) };
         let key = self.people.get(index).and_then(|person| person.key_on(&council)).cloned();
@@ -185,8 +185,7 @@ impl Simulation {
         let Some(decision) = decision else { return Ok(()) };
         let motion = self.moved(&key, &council, decision);
         if is_amendment {
-            // It may sit on the next council with another key, with which it is
-            // still to vote.
+            // It may have another key on the next council, with which it has yet to vote.
             self.choose(index, &motion);
         } else {
             self.has_voted(index, motion.id());
@@ -203,7 +202,7 @@ impl Simulation {
         })
     }
 
-    /// Returns a decision about somebody.
+    /// Returns a random decision about an agency.
     fn decision(&mut self, index: usize) -> Option<Decision> {
         let ended = self.node(index).members();
         let ended = ended.filter(|(_, member)| member.standing != Standing::Member);
@@ -239,8 +238,7 @@ impl Simulation {
         })
     }
 
-    /// Returns another charter for a council, which carries on what is in force
-    /// here.
+    /// Returns a successor charter that carries over the decisions in force at this node.
     fn amendment(&mut self, index: usize, council: &Charter) -> Option<Decision> {
         let mut seats = council.statement().seats.clone();
         let at = self.index(seats.len());
@@ -281,7 +279,7 @@ impl Simulation {
         self.successor(council, seats, carried, "").map(Decision::Amend)
     }
 
-    /// Writes a charter that follows from another.
+    /// Drafts a successor to a charter.
     pub(super) fn successor(
         &self,
         council: &Charter,
@@ -303,7 +301,7 @@ impl Simulation {
         Charter::write(&statement).ok()
     }
 
-    /// Counts what was in force at the end.
+    /// Counts the decisions that are in force at the end.
     pub(super) fn sum_up(&mut self) {
         let node = self.node(0);
         let mut deeds = Vec::new();
@@ -343,7 +341,7 @@ impl Simulation {
     }
 }
 
-/// Returns what the council of a charter has decided, as far as a node knows.
+/// Returns the passed decisions of a charter's council that a node knows.
 fn carried(node: &Federation, council: &Charter) -> Vec<MotionId> {
     let states = node.motions().into_iter().filter(|state| {
         state.progress == Progress::Passed

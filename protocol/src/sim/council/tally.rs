@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use crate::sim::tally::named;
 
 named!(
-    /// Something that happened, or that somebody did.
+    /// An event or an attack in a council simulation.
     Deed {
         /// A message was lost.
         Loss => "loss",
@@ -13,9 +13,9 @@ named!(
         Duplication => "duplication",
         /// The network split in two.
         Partition => "partition",
-        /// A node was built anew from its own acts.
+        /// A node was rebuilt from its own acts.
         Restart => "restart",
-        /// A node refused what a dishonest seat sent it.
+        /// A node rejected an act from a dishonest seat.
         Refused => "refused",
         /// An admission was in force at the end.
         Admission => "admission in force",
@@ -23,21 +23,21 @@ named!(
         Suspension => "suspension in force",
         /// A revocation was in force at the end.
         Revocation => "revocation in force",
-        /// An agency had left by itself at the end.
+        /// A resignation was in force at the end.
         Resignation => "resignation in force",
         /// A quota was in force at the end.
         Quota => "quota in force",
-        /// A member admitted in a higher generation was one at the end.
+        /// A readmission was in force at the end.
         Readmission => "readmission in force",
         /// An amendment took effect.
         Amendment => "amendment in force",
-        /// A charter took effect that gives a dishonest seat to somebody else.
+        /// A charter took effect that removes a dishonest seat.
         ThrownOut => "dishonest seat thrown out",
         /// A charter took effect that gives a seat another key.
         Rotation => "seat's key rotated",
-        /// A decision was carried on by the next charter.
+        /// The next charter carried a decision over.
         Carried => "decision carried on",
-        /// A motion ended because the next charter does not carry it on.
+        /// A motion lapsed because the next charter did not carry it over.
         Ended => "motion ended",
         /// A seat voted for and against at once.
         DoubleVote => "vote for and against",
@@ -45,35 +45,35 @@ named!(
         Seatless => "sign without a seat",
         /// A seat moved two charters at once and voted for both.
         RivalCharters => "rival charters",
-        /// Something of another federation was replayed.
+        /// An act from another federation was replayed.
         Elsewhere => "replay from another federation",
-        /// A seat went on under a charter that was replaced.
+        /// A seat acted under a replaced charter.
         Stale => "act under a replaced charter",
         /// Bytes were changed.
         Mutation => "mutate bytes",
-        /// A seat moved more than it may.
+        /// A seat exceeded its limit on pending motions.
         Flood => "flood",
-        /// A node kept no more of a flood than it may.
+        /// A node dropped the motions beyond that limit.
         FloodRefused => "flood refused",
-        /// A seat named the highest generation there is.
+        /// A seat used the highest possible generation.
         LastGeneration => "name the last generation",
         /// A vote was signed and kept for later.
         Withheld => "withhold",
-        /// A vote that had been kept was sent.
+        /// A withheld vote was sent.
         Late => "send what was withheld",
         /// Different nodes were sent different acts.
         TwoFaced => "tell nodes different things",
-        /// A seat signed that another agency resigns.
+        /// A seat signed another agency's resignation.
         ResignOther => "resign for others",
-        /// A dishonest seat voted for what an honest one moved.
+        /// A dishonest seat voted for an honest seat's motion.
         Support => "support",
     }
 );
 
-/// How often what happened.
+/// The counts of events in one or more runs.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Tally {
-    /// How often each of them.
+    /// The count of each event.
     pub deeds: BTreeMap<Deed, u64>,
 }
 
@@ -82,7 +82,7 @@ impl Tally {
         *self.deeds.entry(deed).or_default() += 1;
     }
 
-    /// Adds what happened in another run.
+    /// Adds the counts of another run.
     pub fn add(&mut self, other: &Self) {
         for (deed, count) in &other.deeds {
             *self.deeds.entry(*deed).or_default() += count;

@@ -2,7 +2,7 @@
 
 use oorandom::Rand64;
 
-/// The only source of chance in a run.
+/// The only source of randomness in a run.
 #[derive(Debug)]
 pub(super) struct Chance(Rand64);
 

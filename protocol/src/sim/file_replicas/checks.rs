@@ -113,7 +113,8 @@ impl Simulation {
             && self.nodes[self.by_agency[&key.agency]].is_honest()
             && self.catalogue.listing(key).next().is_some();
         let has_other = node.own.contains_key(&key.file) || self.holders(&key.file).count() > 1;
-        // A node over its room must let go some time, and can do no better than audit others.
+        // A node over its room must release the copy eventually, and can do no better than audit
+        // others.
         let passed = node.passed.iter().filter(|(audited, _)| *audited == key).count();
         let is_forced =
             self.space_of(node.copies.keys()) > node.rules.room_bytes && passed >= REPLICAS_TARGET;

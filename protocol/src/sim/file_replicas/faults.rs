@@ -8,7 +8,8 @@ use super::{CHAOS, DAY, Fault, HOUR, Happening, MINUTE, Run, SECOND, START, Simu
 use crate::file_replicas::{Role, Scope};
 use crate::id::FileId;
 
-/// The most times that each fault is injected in a run. The others result from these.
+/// The maximum number of times that each fault is injected in a run. The other faults result from
+/// these.
 const PLAN: &[(Fault, u64)] = &[
     (Fault::Disconnection, 10),
     (Fault::Restart, 8),

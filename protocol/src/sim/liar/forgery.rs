@@ -20,7 +20,7 @@ use crate::store::{Batch, HighWater, Standing, Store as _};
 use crate::time::Timestamp;
 use crate::wire::{Announcement, ForkProof, Request};
 
-/// One dishonest node, and an honest one in whose name it would like to speak.
+/// A dishonest node, and an honest one that it tries to impersonate.
 #[derive(Debug)]
 pub(super) struct Forger<'a> {
     pub(super) node: &'a Node,
@@ -39,13 +39,13 @@ impl Forger<'_> {
         FederationId::open("another simulation")
     }
 
-    /// The signature of the victim's agency, made with our own key.
+    /// Returns a signer for the victim's agency that uses our own key.
     fn false_signer(&self) -> Signer {
         let agency = self.victim.agency.id();
         Signer { agency, key: self.node.signer.key.clone(), key_index: 0 }
     }
 
-    /// Our agency's head, as our replica has it.
+    /// Returns our agency's head in our replica.
     fn own_head(&self) -> Option<Head> {
         let own = self.node.agency.id();
         let replica = self.node.replica()?;
@@ -58,8 +58,7 @@ impl Forger<'_> {
         Announcement { statements, head: head.bytes().to_vec(), records }.encode()
     }
 
-    /// Heads that change nothing, one after the other: all are in order, and
-    /// all have to be looked at.
+    /// Returns a chain of heads that change nothing. All are valid, and all must be verified.
     pub(super) fn heartbeats(&self, count: usize) -> Vec<Vec<u8>> {
         let mut announcements = Vec::new();
         let Some(mut head) = self.own_head() else { return announcements };
@@ -77,7 +76,7 @@ impl Forger<'_> {
         announcements
     }
 
-    /// Another head for the position of the last.
+    /// Returns a different head for the position of the last one.
     pub(super) fn equivocate(&self, chance: &mut Rand64) -> Option<Vec<u8>> {
         let head = self.own_head()?;
         let digest = if below(chance, 2) == 0 {
@@ -91,8 +90,8 @@ impl Forger<'_> {
         Some(Self::announcement(self.node, &head, &[]))
     }
 
-    /// A head far in the future, or as far on as positions go. Rare: it is the
-    /// last its agency can sign.
+    /// Returns a head dated far in the future or, rarely, at the key's last position, after which
+    /// its agency can sign no more.
     pub(super) fn fast_forward(&self, chance: &mut Rand64) -> Option<Vec<u8>> {
         let mut commitment = self.own_head()?.commitment();
         match below(chance, 8) {
@@ -109,7 +108,7 @@ impl Forger<'_> {
         Some(Self::announcement(self.node, &head, &[]))
     }
 
-    /// An old announcement, whole or without its records.
+    /// Returns an old announcement, with or without its records.
     pub(super) fn replay(chance: &mut Rand64, loot: &Loot) -> Option<Vec<u8>> {
         let mut announcement = loot.announcement(chance)?;
         match below(chance, 3) {
@@ -123,7 +122,7 @@ impl Forger<'_> {
         Some(announcement.encode())
     }
 
-    /// What the victim signed for another federation.
+    /// Returns a head and a record that the victim signed for another federation.
     pub(super) fn graft(&self, chance: &mut Rand64, loot: &Loot) -> Option<Vec<u8>> {
         let head = self.grafted_head(chance, loot)?;
         let position = Position { seq: head.position().seq - 1, ..head.position() };
@@ -136,8 +135,8 @@ impl Forger<'_> {
         Some(Head::sign(&self.victim.signer, &Self::elsewhere(), &commitment))
     }
 
-    /// A head of the victim's agency that we signed, or a record of ours under
-    /// a head of its own.
+    /// Returns a forged head of the victim's agency, a false fork proof, or a forged record under a
+    /// genuine head.
     pub(super) fn forge(&self, chance: &mut Rand64, loot: &Loot) -> Option<Vec<u8>> {
         match below(chance, 3) {
             0 => {
@@ -193,7 +192,7 @@ impl Forger<'_> {
         })
     }
 
-    /// A question that makes work.
+    /// Returns a request that is expensive to serve.
     pub(super) fn question(&self, chance: &mut Rand64, loot: &Loot) -> Request {
         let agencies: Vec<_> = loot.agencies().copied().collect();
         let agency = agencies.get(below(chance, agencies.len())).copied();
@@ -211,13 +210,13 @@ impl Forger<'_> {
         }
     }
 
-    /// A request with more than may be asked for at once.
+    /// Returns a request that exceeds the limit on agencies.
     pub(super) fn too_many(&self) -> Vec<u8> {
         let agencies = vec![self.victim.agency.id(); AGENCIES_PER_MESSAGE_MAX + 1];
         Request::Heads { agencies }.encode()
     }
 
-    /// Bytes of one of several kinds of nothing.
+    /// Returns random bytes after a plausible message kind.
     pub(super) fn garbage(chance: &mut Rand64) -> Vec<u8> {
         let mut bytes = noise(chance, 200);
         bytes.insert(0, u8::try_from(below(chance, 12)).unwrap_or(0));
@@ -225,8 +224,8 @@ impl Forger<'_> {
     }
 }
 
-/// Adds a record whose signature does not hold to the catalogue of the agency
-/// that signs, and a head over it whose signature does.
+/// Adds a record with an invalid signature to the signer's catalogue, with a validly signed head
+/// that commits to it.
 pub(super) fn put_forged(
     disk: &mut Disk,
     signer: &Signer,
@@ -273,10 +272,9 @@ pub(super) fn put_forged(
     disk.flush()
 }
 
-/// What a thief signs with a key that its agency has replaced: right after the head
-/// that it knows, or far ahead, dated before the key was replaced, and with the
-/// statement about the new key or without. Returns the announcement, its head and
-/// its record.
+/// Signs a record and a head with a stolen key that the agency has replaced, and returns them with
+/// their announcement. They come right after the known head or far ahead, and are dated before the
+/// rotation. The announcement may include the statement of the new key.
 pub(in crate::sim) fn stolen(
     theft: &Theft,
     held: &Catalogue,
@@ -315,5 +313,5 @@ pub(in crate::sim) fn stolen(
     Some((announcement.encode(), head, record))
 }
 
-/// The last position there is.
+/// The highest possible position.
 pub(super) const LAST: Position = Position { epoch: u32::MAX, seq: u64::MAX };

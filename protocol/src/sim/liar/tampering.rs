@@ -16,18 +16,17 @@ use crate::sim::loot::Loot;
 use crate::sim::tally::Lie;
 use crate::wire::{AgencyHead, Page, Request, Response, Summary};
 
-/// What is answered in the end.
+/// The response that is actually sent.
 #[derive(Debug)]
 pub(super) enum Told {
     Response(Response),
     Bytes(Vec<u8>),
-    /// The truth, but so late.
+    /// The true response, after this delay.
     Late(Duration),
     Never,
 }
 
-/// Changes an answer in the way of one lie; nothing if that lie does not fit
-/// the question.
+/// Applies one lie to a response. Returns `None` if the lie does not apply to this request.
 pub(super) fn tamper(
     lie: Lie,
     chance: &mut Rand64,
@@ -149,7 +148,7 @@ fn replay_head(chance: &mut Rand64, loot: &Loot, mut response: Response) -> Opti
     Some(response)
 }
 
-/// Serves all that was ever signed, also what is long withdrawn or pruned.
+/// Serves every record ever seen, including those long withdrawn or pruned.
 fn resurrect(
     chance: &mut Rand64,
     loot: &Loot,
@@ -161,7 +160,7 @@ fn resurrect(
     match (question, &mut response) {
         (Request::Since { agency, after }, Response::Page(page)) => {
             let until = until(&page.head);
-            // Now and then also what it could tell to be old at sight.
+            // Sometimes include records from before the cursor, which are obviously old.
             let after = if below(chance, 4) == 0 { Position::START } else { *after };
             page.records = one_each(loot.between(agency, after, until)).map(bytes).collect();
             page.more = false;
@@ -181,8 +180,8 @@ fn resurrect(
     Some(response)
 }
 
-/// The oldest record about each entity, in order of position: what is refused
-/// at sight would show nothing.
+/// Returns the oldest record of each entity, in order of position. A page with duplicates would be
+/// rejected outright, and test nothing.
 fn one_each<'a>(records: impl Iterator<Item = &'a Record>) -> impl Iterator<Item = &'a Record> {
     let mut entities = BTreeSet::new();
     let mut positions = BTreeSet::new();
@@ -199,7 +198,7 @@ fn false_map(chance: &mut Rand64, mut response: Response) -> Option<Response> {
     Some(response)
 }
 
-/// Speaks of newer heads than there are.
+/// Advertises newer heads than exist.
 fn boast(chance: &mut Rand64, loot: &Loot, response: Response) -> Option<Response> {
     match response {
         Response::Summaries(mut list) => {
@@ -218,7 +217,7 @@ fn boast(chance: &mut Rand64, loot: &Loot, response: Response) -> Option<Respons
     }
 }
 
-/// Puts what the agency did not sign, or not here, in place of what it signed.
+/// Replaces genuine data with forged data, or with data signed for another federation.
 fn replace(
     chance: &mut Rand64,
     loot: &Loot,
@@ -262,8 +261,8 @@ fn wrong_answer(chance: &mut Rand64, response: &Response) -> Option<Response> {
     (core::mem::discriminant(&other) != core::mem::discriminant(response)).then_some(other)
 }
 
-/// Lists and messages beyond their limits. The longest are rare, since they
-/// cost the simulator most.
+/// Makes a list or message exceed its limit. The largest are rare, because they cost the simulator
+/// most.
 fn oversize(chance: &mut Rand64, mut response: Response) -> Option<Told> {
     if below(chance, 16) == 0 {
         let mut bytes = response.encode();
