@@ -35,7 +35,7 @@ pub(crate) mod succession;
 #[cfg(test)]
 mod tests;
 
-use entry::{DeclaredLink, Entry};
+use entry::{DeclaredLink, LinkEntry};
 use servers::CachedServer;
 use succession::FormerFile;
 
@@ -75,8 +75,8 @@ pub(crate) struct Inner {
 struct State {
     is_on: bool,
     /// Incremented whenever the links must be listed again at once.
-    turns: u64,
-    entries: BTreeMap<String, Entry>,
+    revision: u64,
+    entries: BTreeMap<String, LinkEntry>,
     /// The hosts that are paused, each with the end of its pause.
     resting: BTreeMap<String, Timestamp>,
     /// PxWeb servers, by the URL of their configuration.
@@ -103,7 +103,7 @@ impl Links {
             if path.file_name().is_some_and(|name| name == ON) {
                 state.is_on = true;
             } else if path.extension().is_none() {
-                match state_file::read::<Entry>(&path, FORM) {
+                match state_file::read::<LinkEntry>(&path, FORM) {
                     Ok(entry) => drop(state.entries.insert(entry.id.clone(), entry)),
                     Err(error) => tracing::warn!(
                         file = %path.display(), %error,
@@ -127,9 +127,9 @@ impl Links {
     }
 
     /// Returns whether link checking is enabled, and the current revision.
-    pub(crate) fn turns(&self) -> (bool, u64) {
+    pub(crate) fn revision(&self) -> (bool, u64) {
         let state = self.state();
-        (state.is_on, state.turns)
+        (state.is_on, state.revision)
     }
 
     /// Enables link checking, which makes every link due at once, or disables it, which withdraws
@@ -143,10 +143,10 @@ impl Links {
             state_file::remove(&path)?;
         }
         state.is_on = is_on;
-        state.turns += 1;
+        state.revision += 1;
         state.resting.clear();
         state.servers.clear();
-        state.entries.values_mut().for_each(|entry| entry.begin_anew(now));
+        state.entries.values_mut().for_each(|entry| entry.make_due(now));
         self.inner.changed.notify_one();
         Ok(())
     }
@@ -154,7 +154,7 @@ impl Links {
     /// Returns all links, with those that have problems first.
     pub fn list(&self) -> LinkList {
         let state = self.state();
-        let mut links: Vec<_> = state.entries.values().map(Entry::view).collect();
+        let mut links: Vec<_> = state.entries.values().map(LinkEntry::view).collect();
         links.sort_by(|a, b| (a.state, &a.title, &a.address).cmp(&(b.state, &b.title, &b.address)));
         let bytes_max = self.inner.bytes_max;
         LinkList { is_on: state.is_on, bytes: state.bytes(), bytes_max, links }
@@ -175,13 +175,13 @@ impl Links {
 
     /// Makes the checker list the links again at once, because a dataset with files has changed.
     pub(crate) fn refresh(&self) {
-        self.state().turns += 1;
+        self.state().revision += 1;
         self.inner.changed.notify_one();
     }
 
     /// Returns whether these bytes were fetched from a link, as the file `name` of a dataset.
-    pub(crate) fn has_read(&self, dataset: &EntityId, name: &str, file: &FileId) -> bool {
-        self.state().entries.values().any(|Entry { wanted, ours, .. }| {
+    pub(crate) fn has_fetched(&self, dataset: &EntityId, name: &str, file: &FileId) -> bool {
+        self.state().entries.values().any(|LinkEntry { wanted, ours, .. }| {
             wanted.dataset == *dataset && wanted.file_name == name && ours.contains(file)
         })
     }
@@ -189,7 +189,7 @@ impl Links {
     /// Returns whether a dataset's URL works, or `None` if that is not known.
     pub(crate) fn answers(&self, dataset: &EntityId, address: &str) -> Option<bool> {
         let state = self.state();
-        state.entries.get(&entry::id_of(dataset, address)).and_then(Entry::answers)
+        state.entries.get(&entry::id_of(dataset, address)).and_then(LinkEntry::answers)
     }
 
     /// Counts the distributions whose URLs are known to work or to be broken.
@@ -218,7 +218,7 @@ impl Links {
         &self,
         wanted: Vec<DeclaredLink>,
         now: Timestamp,
-    ) -> io::Result<Vec<Entry>> {
+    ) -> io::Result<Vec<LinkEntry>> {
         if wanted.len() > LINKS_MAX {
             tracing::warn!(
                 links = wanted.len(),
@@ -244,8 +244,8 @@ impl Links {
                 None => gone.push(entry.clone()),
             }
         }
-        let mut new: Vec<Entry> =
-            wanted.into_iter().map(|(id, wanted)| Entry::new(id, wanted, now)).collect();
+        let mut new: Vec<LinkEntry> =
+            wanted.into_iter().map(|(id, wanted)| LinkEntry::new(id, wanted, now)).collect();
         succession::hand_over(&gone, &mut new);
         state.entries.extend(gone.iter().map(|entry| (entry.id.clone(), entry.clone())));
         for entry in new {
@@ -259,7 +259,7 @@ impl Links {
 
     /// Returns the files that no link needs any more, with their datasets: those of `gone` links
     /// that were not handed over, and those whose successors have delivered.
-    pub(crate) fn obsolete_files(&self, gone: &[Entry]) -> Vec<(EntityId, FormerFile)> {
+    pub(crate) fn obsolete_files(&self, gone: &[LinkEntry]) -> Vec<(EntityId, FormerFile)> {
         let gone_ids: BTreeSet<&str> = gone.iter().map(|entry| entry.id.as_str()).collect();
         let state = self.state();
         let current = || state.entries.values().filter(|entry| !gone_ids.contains(&*entry.id));
@@ -276,12 +276,12 @@ impl Links {
 
     /// Returns the datasets and the file names of the links that are checked.
     pub(crate) fn file_names(&self) -> BTreeSet<(EntityId, String)> {
-        let name = |entry: &Entry| (entry.wanted.dataset, entry.wanted.file_name.clone());
-        self.state().entries.values().filter(|entry| entry.is_asked()).map(name).collect()
+        let name = |entry: &LinkEntry| (entry.wanted.dataset, entry.wanted.file_name.clone());
+        self.state().entries.values().filter(|entry| entry.is_checked()).map(name).collect()
     }
 
     /// Forgets links, and the former files of the links that have delivered.
-    pub(crate) fn forget(&self, gone: &[Entry], retired: &[FormerFile]) -> io::Result<()> {
+    pub(crate) fn forget(&self, gone: &[LinkEntry], retired: &[FormerFile]) -> io::Result<()> {
         let mut state = self.state();
         for entry in gone {
             match std::fs::remove_file(self.inner.folder.join(&entry.id)) {
@@ -299,15 +299,15 @@ impl Links {
     }
 
     /// Returns the next link to check, or else the time until one is due.
-    pub(crate) fn due(&self, now: Timestamp) -> Result<Entry, Duration> {
+    pub(crate) fn due(&self, now: Timestamp) -> Result<LinkEntry, Duration> {
         let mut state = self.state();
         let State { is_on, entries, resting, .. } = &mut *state;
         resting.retain(|_, until| *until > now);
-        let mut next: Option<(Timestamp, &Entry)> = None;
-        for entry in entries.values().filter(|entry| *is_on && entry.is_asked()) {
+        let mut next: Option<(Timestamp, &LinkEntry)> = None;
+        for entry in entries.values().filter(|entry| *is_on && entry.is_checked()) {
             let at = if backoff::is_due(now, entry.next_at, EVERY) { now } else { entry.next_at };
             let at = resting.get(entry.host()).map_or(at, |until| at.max(*until));
-            let order = |one: &Entry| one.next_at;
+            let order = |one: &LinkEntry| one.next_at;
             if next.is_none_or(|(first, other)| (at, order(entry)) < (first, order(other))) {
                 next = Some((at, entry));
             }
@@ -327,7 +327,7 @@ impl Links {
     }
 
     /// Changes and saves the state of a link, if it still exists.
-    pub(crate) fn update(&self, id: &str, update: impl FnOnce(&mut Entry)) -> io::Result<()> {
+    pub(crate) fn update(&self, id: &str, update: impl FnOnce(&mut LinkEntry)) -> io::Result<()> {
         let mut state = self.state();
         let Some(entry) = state.entries.get_mut(id) else { return Ok(()) };
         update(entry);
@@ -339,10 +339,10 @@ impl Links {
         &self,
         dataset: &EntityId,
         name: &str,
-        update: impl FnOnce(&mut Entry),
+        update: impl FnOnce(&mut LinkEntry),
     ) -> io::Result<()> {
         let delivers =
-            |it: &&Entry| it.wanted.dataset == *dataset && it.file_names().any(|it| it == name);
+            |it: &&LinkEntry| it.wanted.dataset == *dataset && it.file_names().any(|it| it == name);
         let id = self.state().entries.values().find(delivers).map(|entry| entry.id.clone());
         id.map_or(Ok(()), |id| self.update(&id, update))
     }

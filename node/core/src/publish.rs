@@ -84,7 +84,7 @@ pub use held::{HeldEdition, PendingEdition, UnreviewedChange};
 pub(crate) use linked::{LinkedFile, Supplier};
 pub use notes::NoteOutcome;
 pub(crate) use plan::is_marked;
-pub use plan::{Held, Part, UploadPolicy, Withdraw, is_suspicious, title_of};
+pub use plan::{Held, ImportScope, UploadPolicy, Withdraw, is_suspicious, title_of};
 pub use postponed::Withdrawals;
 pub use prepare::{EditionOptions, EditionPlan, EditionSource, Submitter};
 pub use reading::{FileOptions, ReadFile};
@@ -387,7 +387,7 @@ impl Publisher {
         if request.strict {
             refuse_errors(reading.account.findings(), request.check.profile)?;
         }
-        let part = Part { left: self.shares.all(), withdraw, hold_new: false, uploads };
+        let part = ImportScope { left: self.shares.all(), withdraw, hold_new: false, uploads };
         let mut planned = turn.plan(held, Arc::clone(&reading), part, request.dry_run).await?;
         let private =
             blocking(move || Ok(identity_numbers::warnings(&reading.statements, language)));

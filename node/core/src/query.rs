@@ -101,12 +101,12 @@ pub struct IndexParts {
 #[derive(Debug, Clone)]
 pub struct Index {
     parts: Erased<IndexParts>,
-    seen: Erased<Mutex<IndexingProgress>>,
-    newest: Erased<Mutex<feed::LatestChanges>>,
+    progress: Erased<Mutex<IndexingProgress>>,
+    latest_changes: Erased<Mutex<feed::LatestChanges>>,
     news: Erased<Mutex<Option<start_page::CachedNews>>>,
     profiles: Erased<agencies::Profiles>,
-    added: Erased<Mutex<usage::CachedTotals>>,
-    sought: Erased<Mutex<usage::CachedSearches>>,
+    usage_totals: Erased<Mutex<usage::CachedTotals>>,
+    failed_searches: Erased<Mutex<usage::CachedSearches>>,
     unanswered: Erased<Mutex<notes::CachedUnanswered>>,
     directory: Erased<specifications::Directory>,
 }
@@ -241,12 +241,12 @@ impl Index {
     pub fn new(parts: IndexParts) -> Self {
         Self {
             parts: Erased::new(parts),
-            seen: Erased::default(),
-            newest: Erased::default(),
+            progress: Erased::default(),
+            latest_changes: Erased::default(),
             news: Erased::default(),
             profiles: Erased::default(),
-            added: Erased::default(),
-            sought: Erased::default(),
+            usage_totals: Erased::default(),
+            failed_searches: Erased::default(),
             unanswered: Erased::default(),
             directory: Erased::default(),
         }
@@ -329,7 +329,7 @@ impl Index {
     /// behind later changes does not count. If the index is rebuilt, this is `false` again until it
     /// has caught up with the store as it was at the start of the rebuild.
     pub fn is_ready(&self) -> Result<bool, IndexError> {
-        let mut seen = self.seen.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut seen = self.progress.lock().unwrap_or_else(PoisonError::into_inner);
         let indexed = self.parts.indexer.indexed().change;
         let fell_back = indexed < seen.indexed;
         seen.indexed = indexed;

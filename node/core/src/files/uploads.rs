@@ -112,13 +112,13 @@ impl FromStr for UploadId {
 
     fn from_str(text: &str) -> Result<Self, UploadError> {
         let (name, bytes) = text.split_once('-').ok_or(UploadError::NotFound)?;
-        let is_made_up = HEXLOWER.decode(name.as_bytes()).is_ok_and(|it| it.len() == NAME_BYTES);
+        let is_random = HEXLOWER.decode(name.as_bytes()).is_ok_and(|it| it.len() == NAME_BYTES);
         let id = Self {
             name: name.to_owned(),
             bytes: bytes.parse().map_err(|_| UploadError::NotFound)?,
         };
         // Only the canonical spelling is accepted, so that each upload has one id.
-        let is_one = (is_made_up || id.file().is_some()) && id.to_string() == text;
+        let is_one = (is_random || id.file().is_some()) && id.to_string() == text;
         if is_one { Ok(id) } else { Err(UploadError::NotFound) }
     }
 }
@@ -161,7 +161,7 @@ impl Uploads {
         if bytes > SHARED_FILE_BYTES_MAX {
             return Err(UploadError::TooLarge);
         }
-        let name = file.map_or_else(made_up, |file| Ok(file.to_string()))?;
+        let name = file.map_or_else(random_name, |file| Ok(file.to_string()))?;
         let id = UploadId { name, bytes };
         let _alone = self.beginning.lock().unwrap_or_else(PoisonError::into_inner);
         if self.arrived(&id).is_ok() {
@@ -292,7 +292,7 @@ impl Uploads {
 }
 
 /// Generates a random name.
-fn made_up() -> io::Result<String> {
+fn random_name() -> io::Result<String> {
     let mut bytes = [0; NAME_BYTES];
     getrandom::fill(&mut bytes).map_err(io::Error::other)?;
     Ok(HEXLOWER.encode(&bytes))
@@ -316,7 +316,7 @@ mod tests {
     }
 
     #[test]
-    fn an_upload_goes_on_where_it_broke_off_also_after_a_restart() {
+    fn an_interrupted_upload_resumes_even_after_a_restart() {
         let (folder, uploads) = uploads();
         let id = uploads.begin(Some(hash("abcdef")), 6).unwrap();
         uploads.go_on(&id, 0).unwrap().write_all(b"abc").unwrap();
@@ -349,7 +349,7 @@ mod tests {
     }
 
     #[test]
-    fn other_bytes_than_were_announced_are_not_taken() {
+    fn content_that_does_not_match_its_hash_is_rejected() {
         let (_folder, uploads) = uploads();
         let id = uploads.begin(Some(hash("abc")), 3).unwrap();
         uploads.go_on(&id, 0).unwrap().write_all(b"xyz").unwrap();
@@ -358,7 +358,7 @@ mod tests {
     }
 
     #[test]
-    fn thousands_that_are_begun_take_no_more_than_there_is_and_old_ones_give_way() {
+    fn pending_uploads_are_limited_and_idle_ones_are_evicted() {
         let (folder, uploads) = uploads();
         let begun = (0..2_000).filter_map(|_| uploads.begin(None, 1).ok()).count();
         assert_eq!(begun, 64, "as docs/reference/http-api.md promises");
@@ -378,7 +378,7 @@ mod tests {
     }
 
     #[test]
-    fn a_name_leads_to_no_other_file() {
+    fn an_upload_id_cannot_name_another_file() {
         let name = "0".repeat(32);
         for wrong in
             ["", "-", "../key-1", "0-1", &name, &format!("{name}-01"), &format!("{name}-+1")]

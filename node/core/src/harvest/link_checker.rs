@@ -24,32 +24,32 @@ use super::link_fetch::{LinkContent, LinkRequest};
 use super::link_share::{FetchedFile, linked_file, not_shared, share};
 use crate::fetch::{Limits, Networks, Outbound, Robots, RobotsCache, Web, is_proxy_down};
 use crate::links::Links;
-use crate::links::entry::{CheckOutcome, DeclaredLink, Entry};
+use crate::links::entry::{CheckOutcome, DeclaredLink, LinkEntry};
 use crate::links::paging::is_paged;
 use crate::publish::{HeldEdition, PublishError, Publisher, blocking};
 use crate::query::{Index, IndexError};
 
 /// The minimum time between listings of the links after a publication. New links are fetched within
 /// minutes of an import, and listing thousands takes a tenth of a second.
-const FOLLOWED_EVERY: Duration = Duration::from_secs(5 * 60);
+const LISTED_EVERY: Duration = Duration::from_secs(5 * 60);
 
 /// The longest sleep, so that changes of the clock are noticed.
-const LOOK_EVERY: Duration = Duration::from_secs(60);
+const SLEEP_MAX: Duration = Duration::from_secs(60);
 
 /// A link that takes longer could starve the others, so its host is then paused for as long as it
 /// took.
 const SLOW: Duration = Duration::from_secs(10);
 
 /// The pause for an unreachable host, whose other links would fail too.
-const UNREACHABLE_REST: Duration = Duration::from_secs(10 * 60);
+const UNREACHABLE_PAUSE: Duration = Duration::from_secs(10 * 60);
 
 /// How long a table with unchanged metadata is assumed to be unchanged. Its numbers are then
 /// fetched anyway, since they are sometimes corrected.
-const TABLE_KNOWN_FOR: Duration = Duration::from_secs(7 * 24 * 60 * 60);
+const TABLE_CACHED_FOR: Duration = Duration::from_secs(7 * 24 * 60 * 60);
 
 /// How long conditional requests are used for a file. It is then downloaded anyway, in case the
 /// server's validators are wrong.
-const FILE_KNOWN_FOR: Duration = Duration::from_secs(30 * 24 * 60 * 60);
+const FILE_CACHED_FOR: Duration = Duration::from_secs(30 * 24 * 60 * 60);
 
 /// The network settings for fetching links.
 #[derive(Debug, Clone)]
@@ -80,7 +80,7 @@ pub struct LinkChecker {
     links: Links,
     index: Index,
     publisher: Publisher,
-    reach: Arc<LinkAccess>,
+    access: Arc<LinkAccess>,
     outbound: Outbound,
     robots: RobotsCache,
     followed: Arc<Mutex<Option<LastLookup>>>,
@@ -94,7 +94,7 @@ struct LastLookup {
     /// The position of the agency's head.
     position: Option<Position>,
     /// The revision of [`Links`]. A change triggers a new listing at once.
-    turns: u64,
+    revision: u64,
 }
 
 impl LinkChecker {
@@ -103,14 +103,14 @@ impl LinkChecker {
         links: Links,
         index: Index,
         publisher: Publisher,
-        reach: LinkAccess,
+        access: LinkAccess,
         stop: CancellationToken,
     ) -> Self {
         Self {
             links,
             index,
             publisher,
-            reach: Arc::new(reach),
+            access: Arc::new(access),
             outbound: Outbound::default(),
             robots: RobotsCache::default(),
             followed: Arc::default(),
@@ -138,7 +138,7 @@ impl LinkChecker {
                 tokio::select! {
                     () = reader.stop.cancelled() => {}
                     () = reader.links.inner.changed.notified() => {}
-                    () = tokio::time::sleep(wait.min(LOOK_EVERY)) => {}
+                    () = tokio::time::sleep(wait.min(SLEEP_MAX)) => {}
                 }
             }
         });
@@ -148,11 +148,11 @@ impl LinkChecker {
     /// returns how long to wait.
     pub async fn step(&self, now: Timestamp) -> Option<Duration> {
         if self.publisher.refuse_while_recovering().is_err() {
-            return Some(LOOK_EVERY);
+            return Some(SLEEP_MAX);
         }
-        if let Err(error) = self.follow(now).await {
+        if let Err(error) = self.list_links(now).await {
             tracing::warn!(%error, "could not list the links in the agency's datasets");
-            return Some(LOOK_EVERY);
+            return Some(SLEEP_MAX);
         }
         match self.links.due(now) {
             Err(wait) => Some(wait),
@@ -164,21 +164,21 @@ impl LinkChecker {
     }
 
     /// Lists the links again if they may have changed, and retires the files that none needs.
-    async fn follow(&self, now: Timestamp) -> Result<(), PublishError> {
+    async fn list_links(&self, now: Timestamp) -> Result<(), PublishError> {
         let mut followed = self.followed.lock().await;
         let index = self.index.clone();
         let position = blocking(move || Ok(index.own_position()?)).await?;
-        let (is_on, turns) = self.links.turns();
+        let (is_on, revision) = self.links.revision();
         let is_known = |last: &LastLookup| {
-            let is_soon = now.since(last.at) < FOLLOWED_EVERY;
-            last.turns == turns && (last.position == position || is_soon)
+            let is_soon = now.since(last.at) < LISTED_EVERY;
+            last.revision == revision && (last.position == position || is_soon)
         };
         if followed.as_ref().is_some_and(is_known) {
             return Ok(());
         }
         let (index, links) = (self.index.clone(), self.links.clone());
         let gone = blocking(move || {
-            let wanted = if is_on { wanted(&index)? } else { Vec::new() };
+            let wanted = if is_on { declared_links(&index)? } else { Vec::new() };
             links.follow(wanted, now).map_err(PublishError::Disk)
         });
         let gone = gone.await?;
@@ -193,40 +193,40 @@ impl LinkChecker {
             held.is_linked && !names.contains(&(held.dataset, held.name.clone()))
         };
         self.publisher.drop_held(has_no_link).await?;
-        *followed = Some(LastLookup { at: now, position, turns });
+        *followed = Some(LastLookup { at: now, position, revision });
         Ok(())
     }
 
     /// Checks a link, pauses its host and saves the result.
-    async fn visit(&self, entry: Entry, now: Timestamp) {
+    async fn visit(&self, entry: LinkEntry, now: Timestamp) {
         let begun = Instant::now();
-        let seen = self.see(&entry, now).await;
+        let outcome = self.check(&entry, now).await;
         if self.stop.is_cancelled() {
             // A check that shutdown interrupted must not count against the link.
             return;
         }
-        let rest = match &seen {
+        let rest = match &outcome {
             // A pause after each of thousands of tables would delay their successors for weeks. The
             // cache of `robots.txt` limits the requests to the unreachable host instead.
             CheckOutcome::Failed(FetchError::Unreachable { .. })
                 if self.robots.note_failure(&entry.wanted.address)
                     && !entry.has_successor_elsewhere() =>
             {
-                UNREACHABLE_REST
+                UNREACHABLE_PAUSE
             }
             CheckOutcome::NotNow(wait) => *wait,
             // A slow host leaves as much time to the others as it took.
             _ if begun.elapsed() > SLOW => begun.elapsed(),
-            _ => self.reach.pause,
+            _ => self.access.pause,
         };
         if !rest.is_zero() {
             self.links.rest(entry.host(), now.after(begun.elapsed() + rest));
         }
-        tracing::debug!(address = entry.wanted.address, ?seen, "checked a link");
+        tracing::debug!(address = entry.wanted.address, seen = ?outcome, "checked a link");
         let chance = getrandom::u64().unwrap_or_default();
         let links = self.links.clone();
         let noted = blocking(move || {
-            let noted = links.update(&entry.id, |entry| entry.see(seen, now, chance));
+            let noted = links.update(&entry.id, |entry| entry.record_check(outcome, now, chance));
             noted.map_err(PublishError::Disk)
         });
         if let Err(error) = noted.await {
@@ -234,14 +234,14 @@ impl LinkChecker {
         }
     }
 
-    async fn see(&self, entry: &Entry, now: Timestamp) -> CheckOutcome {
+    async fn check(&self, entry: &LinkEntry, now: Timestamp) -> CheckOutcome {
         if entry.file_names().any(|name| self.publisher.is_link_paused(entry.wanted.dataset, name))
         {
             return CheckOutcome::NotNow(Duration::ZERO);
         }
         let room = self.links.room();
         let bytes_max = room.min(SHARED_FILE_BYTES_MAX);
-        match self.ask(entry, bytes_max, now).await {
+        match self.fetch(entry, bytes_max, now).await {
             Ok(Ok(LinkContent::Same)) => CheckOutcome::Unchanged(None),
             Ok(Ok(LinkContent::NoFile(validators))) => {
                 CheckOutcome::Other(LinkState::Page, None, validators)
@@ -267,11 +267,11 @@ impl LinkChecker {
                 Validators::default(),
             ),
             Ok(Err(FetchError::Status { status: 429, retry_after, .. })) => {
-                CheckOutcome::NotNow(retry_after.map_or(UNREACHABLE_REST, Duration::from_secs))
+                CheckOutcome::NotNow(retry_after.map_or(UNREACHABLE_PAUSE, Duration::from_secs))
             }
             Ok(Err(error)) if is_proxy_down(&error) => {
                 tracing::warn!(%error, "could not check a link; will retry");
-                CheckOutcome::NotNow(UNREACHABLE_REST)
+                CheckOutcome::NotNow(UNREACHABLE_PAUSE)
             }
             Ok(Err(error)) => CheckOutcome::Failed(error),
             Err(error) => {
@@ -285,21 +285,21 @@ impl LinkChecker {
     }
 
     /// Fetches a link, with a conditional request if possible. The outer error is a local failure.
-    async fn ask(
+    async fn fetch(
         &self,
-        entry: &Entry,
+        entry: &LinkEntry,
         bytes_max: u64,
         now: Timestamp,
     ) -> std::io::Result<Result<LinkContent, FetchError>> {
         let files = self.publisher.files().clone();
         files.demand_room(0)?;
         let is_table = entry.wanted.leads_to == LeadsTo::Table;
-        let known_for = if is_table { TABLE_KNOWN_FOR } else { FILE_KNOWN_FOR };
+        let known_for = if is_table { TABLE_CACHED_FOR } else { FILE_CACHED_FOR };
         // A page may be unchanged although its table has grown.
         let known =
             entry.known(now, known_for).filter(|_| !is_paged(&entry.wanted.address)).cloned();
         let address = entry.wanted.address.clone();
-        let LinkAccess { networks, limits, pause, contact } = &*self.reach;
+        let LinkAccess { networks, limits, pause, contact } = &*self.access;
         let (networks, stop, contact) = (networks.clone(), self.stop.clone(), contact.as_deref());
         let deadline = Instant::now() + limits.document;
         let web = Web::new(&address, networks, *limits, deadline, stop, contact);
@@ -312,12 +312,12 @@ impl LinkChecker {
     fn robots_at(&self, now: Timestamp) -> Robots {
         let sandbox = self.publisher.readers().clone();
         let evaluate = Box::new(move |file: &[u8], path: &str| sandbox.robots_allow(file, path));
-        Robots { cache: self.robots.clone(), evaluate, now, pause: self.reach.pause }
+        Robots { cache: self.robots.clone(), evaluate, now, pause: self.access.pause }
     }
 }
 
 /// Returns the links of the agency's datasets, except those with restricted access.
-fn wanted(index: &Index) -> Result<Vec<DeclaredLink>, PublishError> {
+fn declared_links(index: &Index) -> Result<Vec<DeclaredLink>, PublishError> {
     let mut above = Vec::new();
     for record in index.reader().records(&index.own()) {
         let record = record.map_err(IndexError::from)?;
@@ -333,14 +333,14 @@ fn wanted(index: &Index) -> Result<Vec<DeclaredLink>, PublishError> {
         if record.kind() == RecordKind::Dataset
             && let Ok(description) = Description::decode(record.body())
         {
-            of_dataset(record.entity(), &description, &marks, &mut all);
+            add_links(record.entity(), &description, &marks, &mut all);
         }
     }
     Ok(all)
 }
 
 /// Adds the distinct links of a dataset to `all`.
-fn of_dataset(
+fn add_links(
     dataset: EntityId,
     description: &Description,
     marks: &Marks,

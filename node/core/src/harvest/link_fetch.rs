@@ -19,7 +19,7 @@ use dela_protocol::time::Timestamp;
 use self::pxweb::PxWebClient;
 use crate::fetch::Web;
 use crate::links::Links;
-use crate::links::entry::Entry;
+use crate::links::entry::LinkEntry;
 use crate::publish::content_kind::ContentKind;
 use crate::sandbox::{Sandbox, on_thread};
 
@@ -40,7 +40,7 @@ pub(crate) struct LinkRequest {
     /// The folder for downloads.
     pub(crate) files: Files,
     /// The link's state before this check.
-    pub(crate) entry: Entry,
+    pub(crate) entry: LinkEntry,
     pub(crate) links: Links,
     pub(crate) now: Timestamp,
 }
@@ -61,7 +61,7 @@ pub(crate) enum LinkContent {
 }
 
 /// Runs blocking network I/O on a detached thread, so that it cannot delay the end of the process.
-async fn apart<T: Send + 'static>(
+async fn on_detached_thread<T: Send + 'static>(
     work: impl FnOnce() -> io::Result<T> + Send + 'static,
 ) -> io::Result<T> {
     let died = || Err(io::Error::other("the download thread ended unexpectedly"));
@@ -83,7 +83,7 @@ impl LinkRequest {
             return Ok(content);
         }
         let has_file = visit.entry.shared_at.is_some() || visit.entry.former.is_some();
-        let (draft, document) = match apart(move || visit.download()).await? {
+        let (draft, document) = match on_detached_thread(move || visit.download()).await? {
             Ok(Some(downloaded)) => downloaded,
             Ok(None) => return Ok(Ok(LinkContent::Same)),
             Err(error) => return Ok(Err(error)),
@@ -101,7 +101,7 @@ impl LinkRequest {
         let media_type = document.media_type.as_deref().unwrap_or_default();
         let media_type = media_type.split(';').next().unwrap_or_default().trim().to_owned();
         let media_type = Some(media_type).filter(|media_type| media_type.contains('/'));
-        let received = apart(move || Files::received(draft)).await?;
+        let received = on_detached_thread(move || Files::received(draft)).await?;
         Ok(Ok(LinkContent::File(received, media_type, document.validators)))
     }
 

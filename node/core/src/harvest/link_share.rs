@@ -14,7 +14,7 @@ use dela_protocol::limits::EDITIONS_PER_FILE_MAX;
 use dela_protocol::time::Timestamp;
 
 use crate::links::Links;
-use crate::links::entry::{CheckOutcome, DeclaredLink, Entry, SharedLinkFile};
+use crate::links::entry::{CheckOutcome, DeclaredLink, LinkEntry, SharedLinkFile};
 use crate::links::paging::is_paged;
 use crate::links::succession::FormerFile;
 use crate::publish::{
@@ -37,7 +37,7 @@ pub(super) fn linked_file(dataset: EntityId, file: &FormerFile) -> LinkedFile {
 pub(super) async fn share(
     publisher: &Publisher,
     links: &Links,
-    entry: &Entry,
+    entry: &LinkEntry,
     fetched: FetchedFile,
     now: Timestamp,
 ) -> Result<CheckOutcome, CommitError> {

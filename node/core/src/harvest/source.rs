@@ -35,7 +35,7 @@ mod private;
 mod run;
 mod scheduler;
 mod shrink_guard;
-use entry::Entry;
+use entry::SourceEntry;
 pub use scheduler::{READ_MAX, Scheduler, SourceAccess};
 
 use crate::fetch::backoff;
@@ -130,7 +130,7 @@ struct Inner {
 
 #[derive(Debug, Default)]
 struct State {
-    entries: BTreeMap<String, Entry>,
+    entries: BTreeMap<String, SourceEntry>,
     running: BTreeMap<String, ActiveRun>,
 }
 
@@ -153,7 +153,7 @@ impl Sources {
             if path.extension().is_some() {
                 continue;
             }
-            match state_file::read::<Entry>(&path, FORM) {
+            match state_file::read::<SourceEntry>(&path, FORM) {
                 Ok(entry) if path.file_name() == Some(entry.id.as_ref()) => {
                     if entry.unended > 0 {
                         tracing::warn!(
@@ -174,7 +174,7 @@ impl Sources {
                 ),
             }
         }
-        let mut oldest: Vec<&Entry> = entries.values().collect();
+        let mut oldest: Vec<&SourceEntry> = entries.values().collect();
         oldest.sort_by_key(|entry| (entry.added_at, entry.id.clone()));
         for entry in oldest {
             shares.set(&entry.id, Arc::new(entry.share.clone()));
@@ -236,13 +236,13 @@ impl Sources {
         let latest = state.entries.values().map(|entry| entry.added_at).max();
         let tick = core::time::Duration::from_millis(1);
         let added_at = latest.map_or(now, |latest| now.max(latest.after(tick)));
-        let mut entry = Entry::new(id, new.address.clone(), now);
+        let mut entry = SourceEntry::new(id, new.address.clone(), now);
         entry.added_at = added_at;
         entry.kind = new.kind.unwrap_or_default();
         entry.every_minutes = every(new.every_minutes.unwrap_or(EVERY_MINUTES))?;
         entry.grace_hours = grace(new.grace_hours.unwrap_or(GRACE_HOURS))?;
         entry.strict = new.strict.unwrap_or_default();
-        self.keep(&mut state, entry).map(|entry| state.view(&entry))
+        self.save(&mut state, entry).map(|entry| state.view(&entry))
     }
 
     /// Changes the settings of a source.
@@ -272,7 +272,7 @@ impl Sources {
             entry.grace_hours = grace(hours)?;
         }
         entry.paused = change.paused.unwrap_or(entry.paused);
-        self.keep(&mut state, entry).map(|entry| state.view(&entry))
+        self.save(&mut state, entry).map(|entry| state.view(&entry))
     }
 
     /// Adds to a source its setting for uploaded files, and the datasets that it keeps for them.
@@ -295,7 +295,7 @@ impl Sources {
         let mut state = self.state();
         let mut entry = state.find(name)?.clone();
         entry.withdraw_files = is_set;
-        self.keep(&mut state, entry).map(|entry| state.view(&entry))
+        self.save(&mut state, entry).map(|entry| state.view(&entry))
     }
 
     /// Accepts the pending withdrawals of a source. The entries that are still missing at the next
@@ -307,7 +307,7 @@ impl Sources {
             return Err(SourceFault::NothingWaits(entry.id));
         }
         entry.memory.agree();
-        self.keep(&mut state, entry).map(|entry| state.view(&entry))
+        self.save(&mut state, entry).map(|entry| state.view(&entry))
     }
 
     /// Removes a source. Its entries stay published, and count as published manually.
@@ -334,7 +334,7 @@ impl Sources {
     }
 
     /// Saves a source to disk, and then updates the state in memory.
-    fn keep(&self, state: &mut State, entry: Entry) -> Result<Entry, SourceFault> {
+    fn save(&self, state: &mut State, entry: SourceEntry) -> Result<SourceEntry, SourceFault> {
         state_file::write(&self.file(&entry.id), FORM, &entry)?;
         self.inner.shares.set(&entry.id, Arc::new(entry.share.clone()));
         state.entries.insert(entry.id.clone(), entry.clone());
@@ -362,8 +362,8 @@ impl Sources {
     }
 
     /// Saves that a run is starting, with the time of the retry in case the process dies during it.
-    fn will_read(&self, id: &str, now: Timestamp, chance: u64) -> Result<(), SourceFault> {
-        let postpone = |entry: &mut Entry| {
+    fn record_start(&self, id: &str, now: Timestamp, chance: u64) -> Result<(), SourceFault> {
+        let postpone = |entry: &mut SourceEntry| {
             entry.unended = entry.unended.saturating_add(1);
             let failures = entry.failures.saturating_add(entry.unended);
             let ended = backoff::RunResult::Badly { failures, may_pass: true, retry_after: None };
@@ -387,11 +387,15 @@ impl Sources {
 
     /// Changes and saves the current state of a source, so concurrent changes are kept. Fails if it
     /// has been removed.
-    fn update(&self, id: &str, update: impl FnOnce(&mut Entry)) -> Result<Source, SourceFault> {
+    fn update(
+        &self,
+        id: &str,
+        update: impl FnOnce(&mut SourceEntry),
+    ) -> Result<Source, SourceFault> {
         let mut state = self.state();
         let mut entry = state.find(id)?.clone();
         update(&mut entry);
-        self.keep(&mut state, entry).map(|entry| state.view(&entry))
+        self.save(&mut state, entry).map(|entry| state.view(&entry))
     }
 
     /// Delays a source's next run in memory only, for when its file cannot be written.
@@ -404,7 +408,7 @@ impl Sources {
     /// Returns the ids of the sources that are due, the most overdue first.
     fn due(&self, now: Timestamp) -> Vec<String> {
         let state = self.state();
-        let mut due: Vec<&Entry> = state
+        let mut due: Vec<&SourceEntry> = state
             .entries
             .values()
             .filter(|entry| !entry.paused && !state.running.contains_key(&entry.id))
@@ -426,13 +430,13 @@ impl Sources {
 }
 
 impl State {
-    fn find(&self, name: &str) -> Result<&Entry, SourceFault> {
+    fn find(&self, name: &str) -> Result<&SourceEntry, SourceFault> {
         let found = self.entries.get(name);
         let found = found.or_else(|| self.entries.values().find(|entry| entry.address == name));
         found.ok_or_else(|| SourceFault::NotFound(name.chars().take(80).collect()))
     }
 
-    fn view(&self, entry: &Entry) -> Source {
+    fn view(&self, entry: &SourceEntry) -> Source {
         entry.view(self.running.get(&entry.id).map(|running| running.since))
     }
 }
@@ -442,7 +446,7 @@ impl State {
 struct RunGuard {
     sources: Sources,
     /// The source's state at the start of the run.
-    entry: Entry,
+    entry: SourceEntry,
     started_at: Timestamp,
     stop: CancellationToken,
     ended: CancellationToken,

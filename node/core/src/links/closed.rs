@@ -7,7 +7,7 @@ use dela_protocol::id::EntityId;
 use dela_protocol::time::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::entry::Entry;
+use super::entry::LinkEntry;
 use super::{EVERY, Links};
 
 /// How long a verified URL is offered before it is verified again.
@@ -45,7 +45,7 @@ pub(super) struct SuccessorSearch {
     successor: Option<Successor>,
 }
 
-impl Entry {
+impl LinkEntry {
     /// Returns whether it is time to look for a successor.
     pub(crate) fn is_search_due(&self, now: Timestamp) -> bool {
         let Some(SuccessorSearch { searched_at: Some(at), successor }) = &self.search else {
@@ -90,7 +90,8 @@ impl Entry {
 impl Links {
     /// Returns the PxWeb version 1 links that do not work, those with a successor first.
     pub fn closed(&self) -> Vec<ClosedLink> {
-        let mut closed: Vec<_> = self.state().entries.values().filter_map(Entry::closed).collect();
+        let mut closed: Vec<_> =
+            self.state().entries.values().filter_map(LinkEntry::closed).collect();
         closed.sort_by(|a, b| {
             (a.successor.is_none(), &a.address).cmp(&(b.successor.is_none(), &b.address))
         });

@@ -70,7 +70,7 @@ pub(crate) struct DeclaredLink {
 
 /// The stored state of a link.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Entry {
+pub(crate) struct LinkEntry {
     pub(crate) id: String,
     pub(crate) wanted: DeclaredLink,
     state: LinkState,
@@ -159,7 +159,7 @@ impl DeclaredLink {
     }
 }
 
-impl Entry {
+impl LinkEntry {
     /// Creates the state of a new link. It is due at once, unless it is a service or is held.
     pub(super) fn new(id: String, wanted: DeclaredLink, now: Timestamp) -> Self {
         let (state, reason) = match &wanted.held {
@@ -187,7 +187,7 @@ impl Entry {
     }
 
     /// Makes the link due at once, and clears any result that kept its file from being shared.
-    pub(super) fn begin_anew(&mut self, now: Timestamp) {
+    pub(super) fn make_due(&mut self, now: Timestamp) {
         self.next_at = now;
         if let Some(search) = &mut self.search {
             search.searched_at = None;
@@ -202,7 +202,7 @@ impl Entry {
     }
 
     /// Returns whether the link is checked. Services and held links are not.
-    pub(super) fn is_asked(&self) -> bool {
+    pub(super) fn is_checked(&self) -> bool {
         self.wanted.leads_to != LeadsTo::Service && self.wanted.held.is_none()
     }
 
@@ -261,7 +261,7 @@ impl Entry {
     pub(crate) fn accept(&mut self, file: FileId, bytes: u64, now: Timestamp) {
         let validators = self.known.take().map(|(known, _)| known).unwrap_or_default();
         let shared = SharedLinkFile { file, is_new: true, bytes, validators };
-        self.see(CheckOutcome::Shared(shared), now, 0);
+        self.record_check(CheckOutcome::Shared(shared), now, 0);
     }
 
     /// Records that its held edition is gone. The next check downloads the file again.
@@ -279,13 +279,13 @@ impl Entry {
 
     /// Records the outcome of a check, and schedules the next one. `chance` is a random number for
     /// the jitter.
-    pub(crate) fn see(&mut self, seen: CheckOutcome, now: Timestamp, chance: u64) {
-        if let CheckOutcome::NotNow(wait) = seen {
+    pub(crate) fn record_check(&mut self, outcome: CheckOutcome, now: Timestamp, chance: u64) {
+        if let CheckOutcome::NotNow(wait) = outcome {
             self.next_at = now.after(wait.max(LATER));
             return;
         }
         self.asked_at = Some(now);
-        let failure = match &seen {
+        let failure = match &outcome {
             CheckOutcome::Failed(error) => {
                 Some((error.to_string(), error.may_pass(), error.retry_after()))
             }
@@ -309,12 +309,12 @@ impl Entry {
             self.next_at = backoff::next(now, EVERY, ended, chance);
             return;
         }
-        if !seen.may_mean_closed() {
+        if !outcome.may_mean_closed() {
             self.search = None;
         }
         (self.failures, self.failing_since, self.error) = (0, None, None);
         self.next_at = now.after(EVERY + Duration::from_millis(chance % SPREAD_MILLIS));
-        match seen {
+        match outcome {
             CheckOutcome::Other(state, reason, validators) => {
                 (self.state, self.reason, self.known) = (state, reason, Some((validators, now)));
             }
@@ -353,7 +353,7 @@ impl Entry {
     pub(super) fn answers(&self) -> Option<bool> {
         match self.state {
             _ if self.is_gone() => Some(false),
-            _ if self.is_failing() || !self.is_asked() => None,
+            _ if self.is_failing() || !self.is_checked() => None,
             LinkState::New | LinkState::Service | LinkState::Refused => None,
             _ => Some(true),
         }
@@ -374,7 +374,7 @@ impl Entry {
             failing_since: self.failing_since,
             reason: self.error.clone().or_else(|| self.reason.clone()),
             asked_at: self.asked_at,
-            next_at: Some(self.next_at).filter(|_| self.is_asked()),
+            next_at: Some(self.next_at).filter(|_| self.is_checked()),
             file_name: Some(self.wanted.file_name.clone()).filter(|_| is_shared),
             shared_at: self.shared_at.filter(|_| is_shared),
         }

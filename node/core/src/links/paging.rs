@@ -40,7 +40,7 @@ mod tests {
     use super::is_paged;
 
     #[test]
-    fn paged_apis_are_told_from_exports() {
+    fn paged_apis_are_distinguished_from_exports() {
         for (path, expected) in [
             ("/ogc/collections/bad/items?f=csv", true),
             ("/collections/bad/items.csv", true),

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use dela_protocol::id::FileId;
 use serde::{Deserialize, Serialize};
 
-use super::entry::{DeclaredLink, Entry};
+use super::entry::{DeclaredLink, LinkEntry};
 
 /// The file of an earlier link, which stays shared until its successor has delivered.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -29,17 +29,17 @@ const KEYS: [fn(&DeclaredLink) -> &str; 5] = [
 ];
 
 /// Gives the files of `gone` links to the `new` links of the same datasets.
-pub(super) fn hand_over(gone: &[Entry], new: &mut [Entry]) {
-    let mut left: Vec<&Entry> = gone.iter().filter(|entry| entry.file().is_some()).collect();
+pub(super) fn hand_over(gone: &[LinkEntry], new: &mut [LinkEntry]) {
+    let mut left: Vec<&LinkEntry> = gone.iter().filter(|entry| entry.file().is_some()).collect();
     let rounds = KEYS.map(|key| (key, true)).into_iter().chain([(KEYS[4], false)]);
     for (key, must_be_unique) in rounds {
-        let mut groups: BTreeMap<_, (Vec<&Entry>, Vec<&mut Entry>)> = BTreeMap::new();
-        let group = |entry: &Entry| (entry.wanted.dataset, key(&entry.wanted).to_owned());
+        let mut groups: BTreeMap<_, (Vec<&LinkEntry>, Vec<&mut LinkEntry>)> = BTreeMap::new();
+        let group = |entry: &LinkEntry| (entry.wanted.dataset, key(&entry.wanted).to_owned());
         for entry in left.drain(..) {
             groups.entry(group(entry)).or_default().0.push(entry);
         }
         let is_free =
-            |it: &Entry| it.is_asked() && !it.wanted.is_beside_mark && it.former.is_none();
+            |it: &LinkEntry| it.is_checked() && !it.wanted.is_beside_mark && it.former.is_none();
         for entry in new.iter_mut().filter(|entry| is_free(entry)) {
             groups.entry(group(entry)).or_default().1.push(entry);
         }

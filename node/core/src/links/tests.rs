@@ -32,9 +32,9 @@ fn open(folder: &Path, addresses: &[&str]) -> Links {
     links
 }
 
-fn see(links: &Links, seen: CheckOutcome, now: Timestamp) {
+fn see(links: &Links, outcome: CheckOutcome, now: Timestamp) {
     let id = links.due(now).unwrap().id;
-    links.update(&id, |entry| entry.see(seen, now, 0)).unwrap();
+    links.update(&id, |entry| entry.record_check(outcome, now, 0)).unwrap();
 }
 
 fn unanswered() -> CheckOutcome {
@@ -56,7 +56,7 @@ fn shared(is_new: bool) -> CheckOutcome {
 }
 
 #[test]
-fn what_is_known_survives_the_process_and_damage_is_asked_anew() {
+fn link_state_survives_a_restart_and_a_damaged_file_is_skipped() {
     let folder = tempfile::tempdir().unwrap();
     let links = open(folder.path(), &["https://a.example/a.csv"]);
     see(&links, shared(true), NOW);
@@ -88,7 +88,7 @@ fn a_link_is_gone_after_several_tries_over_days() {
 }
 
 #[test]
-fn hosts_have_their_pauses_and_others_go_first_meanwhile() {
+fn other_hosts_are_checked_while_one_is_paused() {
     let folder = tempfile::tempdir().unwrap();
     let addresses =
         ["https://a.example/a.csv", "https://a.example/b.csv", "https://b.example/c.csv"];
@@ -106,17 +106,19 @@ fn hosts_have_their_pauses_and_others_go_first_meanwhile() {
     assert_eq!(links.due(NOW.after(HOUR)).unwrap().host(), "a.example");
 }
 
-fn see_entry(links: &Links, entry: &Entry, now: Timestamp) {
-    links.update(&entry.id, |entry| entry.see(CheckOutcome::Unchanged(None), now, 0)).unwrap();
+fn see_entry(links: &Links, entry: &LinkEntry, now: Timestamp) {
+    links
+        .update(&entry.id, |entry| entry.record_check(CheckOutcome::Unchanged(None), now, 0))
+        .unwrap();
 }
 
 #[test]
-fn a_file_belongs_to_its_link_also_where_the_node_ended_while_it_was_signed() {
-    let mut entry = Entry::new(String::new(), wanted("https://a.example/a.csv"), NOW);
+fn a_file_belongs_to_its_link_even_after_a_crash_during_signing() {
+    let mut entry = LinkEntry::new(String::new(), wanted("https://a.example/a.csv"), NOW);
     let [one, other, signed] = [1, 2, 7].map(|byte| FileId::from_bytes([byte; 32]));
     entry.will_share(one);
     assert_eq!(entry.file().unwrap().editions, [one]);
-    entry.see(shared(true), NOW, 0);
+    entry.record_check(shared(true), NOW, 0);
     entry.will_share(other);
     assert_eq!(entry.file().unwrap().editions, [other, signed]);
     assert!(!entry.may_share(NOW.after(HOUR)) && entry.may_share(NOW.after(HOUR * 24)));
@@ -130,7 +132,7 @@ fn only_known_offices_have_version_2_on_another_host() {
         ("https://a.example/Stat/api/v1/sv/db/a.px", false),
         ("https://a.example:8443/api/v1/sv/db/a.px", false),
     ] {
-        let entry = Entry::new(String::new(), wanted(address), NOW);
+        let entry = LinkEntry::new(String::new(), wanted(address), NOW);
         assert_eq!(entry.has_successor_elsewhere(), expected, "{address}");
     }
 }

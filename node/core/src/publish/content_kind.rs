@@ -216,7 +216,7 @@ mod tests {
     use super::ends_with_error;
 
     #[test]
-    fn failures_are_told_from_data() {
+    fn failures_are_distinguished_from_data() {
         for (text, kind) in [
             ("\u{feff} \r\n", Empty),
             ("<!-- login -->\n<!DOCTYPE HTML><title>Logga in</title>", WebPage),
@@ -262,7 +262,7 @@ mod tests {
     }
 
     #[test]
-    fn a_long_file_is_no_error_document() {
+    fn a_long_file_is_not_an_error_document() {
         assert_eq!(ContentKind::of("<errors><error id=\"1\"/>", false), Structured);
         assert_eq!(ContentKind::of("Error: 1\n", false), Other);
     }

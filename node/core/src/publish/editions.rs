@@ -164,7 +164,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_keeps_its_newest_editions_and_tells_of_the_tables_in_the_last() {
+    fn a_file_keeps_its_latest_editions_and_only_the_newest_has_outlines() {
         let mut editions = Editions { dataset: EntityId::from_bytes([1; 16]), files: Vec::new() };
         for number in 0..20 {
             assert!(add(&mut editions, "a.csv", edition(number)).unwrap());
@@ -177,7 +177,7 @@ mod tests {
     }
 
     #[test]
-    fn a_dataset_has_so_many_files() {
+    fn the_number_of_files_in_a_dataset_is_limited() {
         let mut editions = Editions { dataset: EntityId::from_bytes([1; 16]), files: Vec::new() };
         for number in 0..FILES_PER_DATASET_MAX {
             add(&mut editions, &format!("{number}.csv"), edition(1)).unwrap();

@@ -19,7 +19,7 @@ use super::{
 };
 use crate::files::cache::DatasetRef;
 use crate::files::tables::edition_schema;
-use crate::links::entry::Entry;
+use crate::links::entry::LinkEntry;
 use crate::query::specifications::conforms_to;
 use crate::query::{DatasetName, IndexError};
 
@@ -277,7 +277,7 @@ impl Publisher {
                         publisher.held.delete(&held.dataset, &held.name)?;
                     }
                     let links = publisher.index.links();
-                    links.update_file(&held.dataset, &held.name, Entry::end_hold)
+                    links.update_file(&held.dataset, &held.name, LinkEntry::end_hold)
                 })
                 .await?;
             }

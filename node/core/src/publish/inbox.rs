@@ -34,16 +34,16 @@ const WAITING_MAX: usize = 200;
 const OF_NETWORK_MAX: usize = 5;
 
 /// How many handled submissions are kept, so that their senders can see the outcome.
-const ANSWERED_MAX: usize = 1_000;
+const HANDLED_MAX: usize = 1_000;
 
 /// How long a pending submission is kept, and how long its outcome stays visible.
-const WAITS_FOR: Duration = Duration::from_secs(90 * DAY);
-const ANSWERED_FOR: Duration = Duration::from_secs(365 * DAY);
+const PENDING_KEPT_FOR: Duration = Duration::from_secs(90 * DAY);
+const HANDLED_KEPT_FOR: Duration = Duration::from_secs(365 * DAY);
 
 const DAY: u64 = 24 * 60 * 60;
 
 /// A form that is submitted sooner than this was probably not filled in by a person.
-const WRITTEN_WITHIN_MIN: Duration = Duration::from_secs(4);
+const FILL_TIME_MIN: Duration = Duration::from_secs(4);
 
 /// How long a form stays valid after it was served. A sender may take a day to write.
 const FORM_VALID: Duration = Duration::from_secs(DAY);
@@ -192,7 +192,7 @@ impl Inbox {
         let seconds = now.as_millis() / 1_000;
         let count = self.inner.forms_shown.fetch_add(1, Ordering::Relaxed);
         let unique = [now.as_millis().to_be_bytes(), count.to_be_bytes()];
-        let nonce = self.number("nonce", unique.as_flattened());
+        let nonce = self.keyed_hash("nonce", unique.as_flattened());
         format!("{seconds}-{nonce:016x}-{:016x}", self.seal(from, seconds, nonce))
     }
 
@@ -208,18 +208,18 @@ impl Inbox {
         // The hash covers the contents, because two people at one computer may submit the same
         // form.
         let submitted = serde_json::to_vec(&(form, &letter)).map_err(io::Error::from)?;
-        let form = self.number("form", &submitted);
-        let (network, region) = places(from);
+        let form = self.keyed_hash("form", &submitted);
+        let (network, region) = prefixes(from);
         let mut letters = self.letters();
-        self.forget_old(&mut letters, now);
+        self.delete_expired(&mut letters, now);
         if let Some(sent) = letters.values().find(|one| one.from.form == form) {
             return Ok(sent.id.clone());
         }
         let from = Origin {
-            network: self.number("network", &network),
-            region: self.number("region", &region),
+            network: self.keyed_hash("network", &network),
+            region: self.keyed_hash("region", &region),
             form,
-            doubts: doubts(&letter, age, letters.values()),
+            doubts: spam_score(&letter, age, letters.values()),
         };
         let waits = |one: &&Received| one.outcome.is_none();
         let same = |one: &Received| one.from.network == from.network;
@@ -230,16 +230,16 @@ impl Inbox {
         getrandom::fill(&mut id).map_err(io::Error::other)?;
         let id = HEXLOWER.encode(&id);
         let received = Received { id: id.clone(), at: now, letter, outcome: None, from };
-        let pushed_out = if letters.values().filter(waits).count() < WAITING_MAX {
+        let evicted = if letters.values().filter(waits).count() < WAITING_MAX {
             None
         } else {
-            let worst = worst(letters.values().chain([&received]));
-            Some(worst.filter(|worst| *worst != id).ok_or(InboxError::Full)?)
+            let candidate = eviction_candidate(letters.values().chain([&received]));
+            Some(candidate.filter(|candidate| *candidate != id).ok_or(InboxError::Full)?)
         };
         self.write(&received)?;
         letters.insert(id.clone(), received);
-        if let Some(worst) = pushed_out {
-            self.remove(&mut letters, &worst);
+        if let Some(evicted) = evicted {
+            self.remove(&mut letters, &evicted);
         }
         Ok(id)
     }
@@ -289,7 +289,7 @@ impl Inbox {
                 () = stop.cancelled() => return,
                 _ = days.tick() => {
                     let inbox = self.clone();
-                    let tidied = move || inbox.forget_old(&mut inbox.letters(), clock::now());
+                    let tidied = move || inbox.delete_expired(&mut inbox.letters(), clock::now());
                     if tokio::task::spawn_blocking(tidied).await.is_err() {
                         return;
                     }
@@ -319,10 +319,10 @@ impl Inbox {
     }
 
     /// Deletes the submissions that have expired, and the oldest handled ones in excess of
-    /// [`ANSWERED_MAX`].
-    fn forget_old(&self, letters: &mut BTreeMap<LetterId, Received>, now: Timestamp) {
+    /// [`HANDLED_MAX`].
+    fn delete_expired(&self, letters: &mut BTreeMap<LetterId, Received>, now: Timestamp) {
         let is_old = |one: &&Received| {
-            let kept = if one.outcome.is_none() { WAITS_FOR } else { ANSWERED_FOR };
+            let kept = if one.outcome.is_none() { PENDING_KEPT_FOR } else { HANDLED_KEPT_FOR };
             since(one.at, now) > kept
         };
         let mut old: BTreeSet<_> =
@@ -333,7 +333,7 @@ impl Inbox {
             .map(|one| (one.at, &one.id))
             .collect();
         answered.sort_unstable();
-        let too_many = answered.len().saturating_sub(ANSWERED_MAX);
+        let too_many = answered.len().saturating_sub(HANDLED_MAX);
         old.extend(answered.iter().take(too_many).map(|(_, id)| (*id).clone()));
         for id in &old {
             self.remove(letters, id);
@@ -351,16 +351,16 @@ impl Inbox {
     }
 
     fn seal(&self, from: IpAddr, seconds: u64, nonce: u64) -> u64 {
-        let mut sealed = places(from).0;
+        let mut sealed = prefixes(from).0;
         sealed.extend(seconds.to_be_bytes());
         sealed.extend(nonce.to_be_bytes());
-        self.number("seal", &sealed)
+        self.keyed_hash("seal", &sealed)
     }
 
     /// Returns a keyed hash of `bytes`. `domain` separates hashes with different purposes.
-    fn number(&self, what: &str, bytes: &[u8]) -> u64 {
+    fn keyed_hash(&self, domain: &str, bytes: &[u8]) -> u64 {
         let mut hasher = blake3::Hasher::new_keyed(&self.inner.key);
-        hasher.update(what.as_bytes()).update(&[0]).update(bytes);
+        hasher.update(domain.as_bytes()).update(&[0]).update(bytes);
         hasher.finalize().as_bytes().first_chunk().map_or(0, |bytes| u64::from_be_bytes(*bytes))
     }
 }
@@ -377,7 +377,7 @@ fn read(path: &Path) -> io::Result<Received> {
 }
 
 /// Returns two prefixes of an IP address: its network (/24 or /48) and its region (/16 or /32).
-fn places(address: IpAddr) -> (Vec<u8>, Vec<u8>) {
+fn prefixes(address: IpAddr) -> (Vec<u8>, Vec<u8>) {
     let (bytes, network, region) = match address.to_canonical() {
         IpAddr::V4(address) => (address.octets().to_vec(), 3, 2),
         IpAddr::V6(address) => (address.octets().to_vec(), 6, 4),
@@ -388,30 +388,33 @@ fn places(address: IpAddr) -> (Vec<u8>, Vec<u8>) {
 
 /// Counts the signs of spam: a form filled in too quickly, a URL in the text, and the same text as
 /// a pending submission.
-fn doubts<'a>(
+fn spam_score<'a>(
     letter: &Submission,
     age: Duration,
     others: impl Iterator<Item = &'a Received>,
 ) -> u8 {
-    let words = said(letter);
+    let words = normalised_text(letter);
     let mut others = others.filter(|one| one.outcome.is_none());
     let all = [&letter.title, &letter.text, &letter.creator];
     let has_address = all.iter().any(|text| text.contains("://") || text.contains("www."));
-    let signs =
-        [age < WRITTEN_WITHIN_MIN, has_address, others.any(|other| said(&other.letter) == words)];
+    let signs = [
+        age < FILL_TIME_MIN,
+        has_address,
+        others.any(|other| normalised_text(&other.letter) == words),
+    ];
     signs.into_iter().map(u8::from).sum()
 }
 
 /// Returns a submission's title and text as lower-case letters only, so that trivial variations
 /// compare equal.
-fn said(letter: &Submission) -> String {
+fn normalised_text(letter: &Submission) -> String {
     let text = letter.title.chars().chain(letter.text.chars());
     text.filter(|c| c.is_alphabetic()).flat_map(char::to_lowercase).collect()
 }
 
 /// Returns the pending submission to evict: the one with the highest spam score, then from the
 /// region with the most submissions, then the oldest.
-fn worst<'a>(letters: impl Iterator<Item = &'a Received>) -> Option<LetterId> {
+fn eviction_candidate<'a>(letters: impl Iterator<Item = &'a Received>) -> Option<LetterId> {
     let waiting: Vec<_> = letters.filter(|one| one.outcome.is_none()).collect();
     let mut crowds: BTreeMap<u64, usize> = BTreeMap::new();
     for one in &waiting {
@@ -461,7 +464,7 @@ mod tests {
     }
 
     #[test]
-    fn a_letter_waits_over_a_restart_until_somebody_has_dealt_with_it() {
+    fn a_submission_survives_restarts_and_is_pending_until_handled() {
         let folder = tempfile::tempdir().unwrap();
         let inbox = Inbox::open(folder.path().join("inbox")).unwrap();
         let id = send(&inbox, [192, 0, 2, 1], "Badvatten", 0).unwrap();
@@ -494,7 +497,7 @@ mod tests {
     }
 
     #[test]
-    fn two_visitors_behind_one_address_never_share_a_letter() {
+    fn two_visitors_behind_one_address_get_separate_submissions() {
         let folder = tempfile::tempdir().unwrap();
         let inbox = Inbox::open(folder.path().join("inbox")).unwrap();
         let school = IpAddr::from([192, 0, 2, 1]);
@@ -531,7 +534,7 @@ mod tests {
     }
 
     #[test]
-    fn a_network_has_a_small_share_and_old_letters_make_room() {
+    fn each_network_has_a_quota_that_expired_submissions_free() {
         let folder = tempfile::tempdir().unwrap();
         let inbox = Inbox::open(folder.path().join("inbox")).unwrap();
         for (_, number) in (0..OF_NETWORK_MAX).zip(0..) {

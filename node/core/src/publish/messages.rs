@@ -9,7 +9,7 @@ use super::PublishError;
 /// `None` for any other error.
 pub(super) fn shrink(shrink: &PublishError, language: Language) -> Option<Finding> {
     let PublishError::Shrink { before, after, withdrawn } = shrink else { return None };
-    let said = finding(
+    let warning = finding(
         "shrink",
         words("filen", "the file").text(language),
         match language {
@@ -29,7 +29,7 @@ pub(super) fn shrink(shrink: &PublishError, language: Language) -> Option<Findin
         ),
         language,
     );
-    Some(Finding { severity: Severity::Error, ..said })
+    Some(Finding { severity: Severity::Error, ..warning })
 }
 
 /// Returns the warning that a source will overwrite a manual change to an entry.

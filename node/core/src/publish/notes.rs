@@ -34,7 +34,7 @@ impl Publisher {
         dry_run: bool,
     ) -> Result<NoteOutcome, PublishError> {
         let index = self.index.clone();
-        let (mut report, description) = blocking(move || foresee(new, &index)).await?;
+        let (mut report, description) = blocking(move || plan_note(new, &index)).await?;
         let mut more = NoteWarnings::default();
         more.warnings.extend(identity_numbers::warning(&description, Language::English));
         if !dry_run && report.change.is_some() {
@@ -49,7 +49,7 @@ impl Publisher {
 
 /// Composes a note, and returns its description with a report that lists similar notes and
 /// datasets.
-fn foresee(mut new: NewNote, index: &Index) -> Result<(NoteReport, Description), PublishError> {
+fn plan_note(mut new: NewNote, index: &Index) -> Result<(NoteReport, Description), PublishError> {
     new.about = index.subjects_named(&new.about, new.kind)?;
     new.dataset =
         new.dataset.iter().map(|name| index.subject_named(name)).collect::<Result<_, _>>()?;

@@ -166,7 +166,7 @@ impl OwnFiles {
         let known = hashes(&before.files);
         let mut linked = BTreeSet::new();
         for file in &files {
-            let is_read = |hash: &FileId| self.index.links().has_read(dataset, &file.name, hash);
+            let is_read = |hash: &FileId| self.index.links().has_fetched(dataset, &file.name, hash);
             // A link remembers only its latest editions, and never adds to an uploaded file.
             let is_new = before.files.iter().all(|old| old.name != file.name);
             let is_all_read = is_new && file.newest().is_some_and(|one| is_read(&one.file));

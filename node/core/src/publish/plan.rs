@@ -22,7 +22,7 @@ use crate::query::{Index, IndexError, dataset_kind};
 
 /// An import that keeps less than this percentage of the published datasets is probably truncated
 /// or the wrong file. Real catalogues lose a few percent at a time.
-const KEPT_PERCENT_MIN: u64 = 80;
+const REMAINING_PERCENT_MIN: u64 = 80;
 
 /// Fewer lost datasets are never suspicious: a small catalogue loses a large
 /// share with each.
@@ -31,7 +31,7 @@ const LOST_MIN: u64 = 5;
 /// Returns whether losing `lost` of `before` datasets suggests a truncated or wrong file.
 pub fn is_suspicious(before: u64, lost: u64) -> bool {
     let kept = before.saturating_sub(lost);
-    lost >= LOST_MIN && kept.saturating_mul(100) < before.saturating_mul(KEPT_PERCENT_MIN)
+    lost >= LOST_MIN && kept.saturating_mul(100) < before.saturating_mul(REMAINING_PERCENT_MIN)
 }
 
 /// The reason given in withdrawals made by an import.
@@ -70,7 +70,7 @@ impl Held {
 
 /// The scope of a plan: the entries that it may create, change and withdraw.
 #[derive(Debug)]
-pub struct Part {
+pub struct ImportScope {
     /// The entries to leave unchanged, even if the input has them.
     pub(crate) left: SourceEntities,
     /// The missing entries to withdraw.
@@ -114,7 +114,7 @@ fn count(kinds: impl Iterator<Item = RecordKind>) -> u64 {
 
 /// The statements that turn the published entries into the desired ones, with their counts.
 #[derive(Debug, Default)]
-pub(super) struct Plan {
+pub(super) struct ImportPlan {
     /// The number of entries that were skipped because a source owns them.
     pub(super) left: u64,
     /// The number of new entries that are held back.
@@ -133,12 +133,12 @@ pub(super) struct Plan {
     entries_after: usize,
 }
 
-impl Plan {
+impl ImportPlan {
     /// Compares `reading` with the published entries, within the scope `part`.
     pub(super) fn new(
         held: &Held,
         reading: &Reading,
-        part: &Part,
+        part: &ImportScope,
         publisher: &Publisher,
     ) -> Result<Self, PublishError> {
         let own = publisher.index.own();
@@ -172,7 +172,7 @@ impl Plan {
                 let title = title_of(&description_of(entry));
                 plan.files.trashed_files.push(DatasetFiles::new(id, title, files));
             }
-            plan.say(change, id, entry.clone(), || (entry.kind, description_of(entry)));
+            plan.add_change(change, id, entry.clone(), || (entry.kind, description_of(entry)));
         }
         if let Withdraw::These(these) = &part.withdraw {
             gone.retain(|id, _| these.contains(id));
@@ -207,12 +207,12 @@ impl Plan {
             }
             self.datasets_lost += u64::from(kind == RecordKind::Dataset);
             let statement = Statement::withdraw(description.iri(), REASON);
-            self.say(ChangeKind::Withdrawn, id, statement, || (kind, description));
+            self.add_change(ChangeKind::Withdrawn, id, statement, || (kind, description));
         }
         Ok(())
     }
 
-    fn say(
+    fn add_change(
         &mut self,
         change: ChangeKind,
         id: EntityId,

@@ -264,7 +264,7 @@ impl Publisher {
         schemas: Option<Vec<TableSchema>>,
     ) -> Result<ReadFile, PublishError> {
         let newest = self.newest(Some(dataset), name).await?;
-        let Previous { edition, how, .. } =
+        let PreviousEdition { edition, how, .. } =
             newest.ok_or_else(|| PublishError::NoFile(name.to_owned()))?;
         let received = self.stored_bytes(name, edition.file).await?;
         let how = schemas.map_or(how, Instructions::Supplied);
@@ -355,7 +355,7 @@ impl Publisher {
         &self,
         dataset: Option<EntityId>,
         name: &str,
-    ) -> Result<Option<Previous>, PublishError> {
+    ) -> Result<Option<PreviousEdition>, PublishError> {
         let Some(dataset) = dataset else { return Ok(None) };
         let (index, own_files, name) =
             (self.index.clone(), self.own_files.clone(), name.to_owned());
@@ -370,13 +370,22 @@ impl Publisher {
             let signed = file_schemas(&index, named, &name)?.into_iter().flat_map(|it| it.editions);
             let signed = signed.filter_map(|(_, json)| EditionSchema::decode(&json));
             let confirmed = signed.map(EditionSchema::confirmed).find(|all| !all.is_empty());
-            Ok(Some(Previous { name, edition, how, confirmed: confirmed.unwrap_or_default() }))
+            Ok(Some(PreviousEdition {
+                name,
+                edition,
+                how,
+                confirmed: confirmed.unwrap_or_default(),
+            }))
         })
         .await
     }
 
     /// Adds to a file how its main table differs from the previous one, if both can be loaded.
-    async fn compare(&self, mut file: ReadFile, old: Previous) -> Result<ReadFile, PublishError> {
+    async fn compare(
+        &self,
+        mut file: ReadFile,
+        old: PreviousEdition,
+    ) -> Result<ReadFile, PublishError> {
         let since = old.edition.file;
         let old = self.tables.read_again(&self.files, (&old.name, &old.edition), old.how, 0).await;
         let Ok(StoredTable::Found(old)) = old else { return Ok(file) };
@@ -399,7 +408,7 @@ impl Publisher {
 }
 
 /// The newest edition of a file, before another is shared.
-struct Previous {
+struct PreviousEdition {
     name: String,
     edition: Edition,
     /// How it is read.
@@ -410,9 +419,9 @@ struct Previous {
 
 /// Returns a file's media type: the declared one unless it is generic, or else the one that its
 /// extension implies.
-fn media_type_of(name: &str, said: Option<&str>) -> String {
-    const UNTOLD: [&str; 2] = ["application/octet-stream", "application/x-www-form-urlencoded"];
+fn media_type_of(name: &str, declared: Option<&str>) -> String {
+    const GENERIC: [&str; 2] = ["application/octet-stream", "application/x-www-form-urlencoded"];
     let by_name = mime_guess::from_path(name).first_or_octet_stream();
-    let said = said.filter(|said| !UNTOLD.contains(said));
-    said.map_or_else(|| by_name.essence_str().to_owned(), str::to_owned)
+    let declared = declared.filter(|declared| !GENERIC.contains(declared));
+    declared.map_or_else(|| by_name.essence_str().to_owned(), str::to_owned)
 }

@@ -219,7 +219,7 @@ impl Publisher {
             let mut removal = Removal::new(*dataset, name, edition, now());
             removal.is_personal_data = is_personal_data;
             removal.is_linked = (is_shared && !is_uploaded)
-                || self.index.links().has_read(dataset, name, &edition.file);
+                || self.index.links().has_fetched(dataset, name, &edition.file);
             removals.push(removal);
         }
         self.change_removals(|set| {

@@ -92,7 +92,7 @@ mod tests {
     }
 
     #[test]
-    fn the_older_source_describes_what_two_have() {
+    fn the_older_source_describes_an_entity_that_two_have() {
         let shares = Shares::default();
         shares.set("b", set(&[1, 2]));
         shares.set("a", set(&[2, 3]));

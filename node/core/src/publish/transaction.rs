@@ -14,7 +14,7 @@ use dela_protocol::record::{Position, RecordKind, Statement};
 use tokio::sync::{OwnedMutexGuard, oneshot};
 
 use super::own_files::{FileIntent, restricts};
-use super::plan::{Held, Part, Plan, Withdraw, is_marked};
+use super::plan::{Held, ImportPlan, ImportScope, Withdraw, is_marked};
 use super::{ImportOutcome, PublishError, Publisher, blocking, schemas};
 use crate::control::command::{Command, Published};
 
@@ -68,7 +68,7 @@ impl PublishGuard {
         &self,
         held: Arc<Held>,
         reading: Arc<Reading>,
-        mut part: Part,
+        mut part: ImportScope,
         dry_run: bool,
     ) -> Result<PlannedPublication, PublishError> {
         let publisher = self.publisher.clone();
@@ -76,7 +76,7 @@ impl PublishGuard {
             part.withdraw = Withdraw::These(BTreeSet::new());
         }
         blocking(move || {
-            let plan = Plan::new(&held, &reading, &part, &publisher)?;
+            let plan = ImportPlan::new(&held, &reading, &part, &publisher)?;
             let shrinks = plan.refuse_shrink();
             let (left, held_back) = (plan.left, plan.held_back);
             let files = plan.files.clone();

@@ -16,7 +16,7 @@ const MONTHS_PUBLISHED: usize = 24;
 
 /// How many earlier months are checked for counts to withdraw. It matches the number of months that
 /// can be waiting to be signed after a long outage.
-const MONTHS_LOOKED_THROUGH: usize = 12;
+const MONTHS_CHECKED: usize = 12;
 
 impl Publisher {
     /// Signs the counts of a completed month, unless they are empty or already signed, and
@@ -58,7 +58,7 @@ impl Publisher {
 fn older(month: &str) -> impl Iterator<Item = String> {
     let begin = Day::parse(&format!("{month}-01")).into_iter();
     let older = begin.flat_map(|begin| months_before(begin).skip(MONTHS_PUBLISHED - 1));
-    older.take(MONTHS_LOOKED_THROUGH)
+    older.take(MONTHS_CHECKED)
 }
 
 #[cfg(test)]

@@ -173,7 +173,7 @@ impl Index {
         self.demand_ready()?;
         let catalogue = self.catalogue(agency)?;
         let profile = self.profile_of(&catalogue)?;
-        let about = self.about(agency, &profile)?;
+        let about = self.full_profile(agency, &profile)?;
         let state = self.state_of(&catalogue);
         let summary =
             self.summary_of(profile, &catalogue, state, self.tally(Some(agency))?.datasets);
@@ -183,7 +183,11 @@ impl Index {
 
     /// Combines an agency's profile with the details in the first of its catalogue entries by
     /// title.
-    fn about(&self, agency: &AgencyId, profile: &Profile) -> Result<AgencyProfile, IndexError> {
+    fn full_profile(
+        &self,
+        agency: &AgencyId,
+        profile: &Profile,
+    ) -> Result<AgencyProfile, IndexError> {
         let catalogue = self.search(&SearchRequest {
             filters: Filters::default()
                 .with(Term::Agency, [agency.to_string()])
@@ -367,7 +371,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_organisation_number_is_taken_only_where_it_proves_itself() {
+    fn an_organisation_number_needs_a_valid_check_digit() {
         let found = |iri: &str| organisation_number(iri);
         let known = found("http://dataportal.se/organisation/SE2021005489");
         assert_eq!(known.as_deref(), Some("2021005489"));

@@ -62,7 +62,7 @@ impl Index {
         let first = self.parts.reader.first_change()?;
         let since = since.filter(|since| since.through.saturating_add(1) >= first);
         let seen = match since {
-            Some(since) => self.seen(since.through, through, held)?,
+            Some(since) => self.count_changed(since.through, through, held)?,
             None => BTreeMap::new(),
         };
         let mut all = since.map(|_| Churn::default());
@@ -91,7 +91,7 @@ impl Index {
     }
 
     /// Counts the changed entities of the agencies in `held`, in a range of the change log.
-    fn seen(
+    fn count_changed(
         &self,
         after: u64,
         through: u64,
@@ -146,7 +146,7 @@ mod tests {
     }
 
     #[test]
-    fn what_grew_is_new_and_the_rest_was_changed() {
+    fn growth_counts_as_created_and_the_rest_as_changed() {
         assert_eq!(churn(10, 10, 0, 0), (0, 0, 0));
         assert_eq!(churn(10, 13, 5, 0), (3, 2, 0));
         assert_eq!(churn(10, 8, 1, 2), (0, 1, 2));
@@ -155,12 +155,12 @@ mod tests {
     }
 
     #[test]
-    fn what_came_and_went_between_two_looks_counts_as_both() {
+    fn a_record_created_and_withdrawn_between_counts_is_both() {
         assert_eq!(churn(10, 10, 0, 1), (1, 0, 1));
     }
 
     #[test]
-    fn what_went_without_a_withdrawal_is_withdrawn() {
+    fn a_loss_without_withdrawals_counts_as_withdrawn() {
         // An agency started a new epoch and republished three of its ten records.
         assert_eq!(churn(10, 3, 3, 0), (0, 3, 7));
     }

@@ -22,7 +22,7 @@ pub async fn follow(index: Index, history: History, stop: CancellationToken) {
     loop {
         let (asked, kept, before) = (index.clone(), history.clone(), seen.clone());
         let looked =
-            tokio::task::spawn_blocking(move || look(&asked, &kept, before.as_ref())).await;
+            tokio::task::spawn_blocking(move || record_today(&asked, &kept, before.as_ref())).await;
         let pause = match looked {
             Ok(Ok(now)) => {
                 seen = Some(now);
@@ -42,7 +42,7 @@ pub async fn follow(index: Index, history: History, stop: CancellationToken) {
 type DailyCacheKey = (String, u64);
 
 /// Records today's statistics, unless the date and the last change are the same as in `seen`.
-fn look(
+fn record_today(
     index: &Index,
     history: &History,
     seen: Option<&DailyCacheKey>,

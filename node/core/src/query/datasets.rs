@@ -88,7 +88,7 @@ pub struct SearchRequest {
 }
 
 /// The kinds of entries that a search returns by default.
-const SOUGHT: [DatasetKind; 3] =
+const SEARCHED_KINDS: [DatasetKind; 3] =
     [DatasetKind::Dataset, DatasetKind::DataService, DatasetKind::DatasetSeries];
 
 /// The kinds of entries that harvesters receive.
@@ -119,7 +119,7 @@ pub struct Described {
 }
 
 /// The details of an agency that are looked up once for a page of hits.
-struct Context {
+struct AgencyContext {
     catalogue: Arc<Catalogue>,
     name: String,
 }
@@ -138,7 +138,7 @@ impl Index {
         self.demand_ready()?;
         let mut query = self.query(request)?;
         // Catalogue entries are left out unless the filters name them.
-        query.filters = of_a_kind(query.filters, &SOUGHT);
+        query.filters = with_default_kinds(query.filters, &SEARCHED_KINDS);
         let (hits, values) = self.parts.search.query_with_values(&query).map_err(refused)?;
         let mut contexts = BTreeMap::new();
         let mut datasets = Vec::with_capacity(hits.ids.len());
@@ -382,14 +382,14 @@ impl Index {
         Ok(found)
     }
 
-    fn context(&self, agency: &AgencyId) -> Result<Context, IndexError> {
-        Ok(Context { catalogue: self.catalogue(agency)?, name: self.profile(agency)?.name })
+    fn context(&self, agency: &AgencyId) -> Result<AgencyContext, IndexError> {
+        Ok(AgencyContext { catalogue: self.catalogue(agency)?, name: self.profile(agency)?.name })
     }
 
     fn hit(
         &self,
         record: &Record,
-        contexts: &mut BTreeMap<AgencyId, Context>,
+        contexts: &mut BTreeMap<AgencyId, AgencyContext>,
     ) -> Result<Option<DatasetSummary>, IndexError> {
         let Some(description) = description(record)? else { return Ok(None) };
         let agency = record.agency();
@@ -433,7 +433,7 @@ fn only(name: &DatasetName, found: Vec<Record>) -> Result<Option<Record>, IndexE
 
 /// Adds a filter on `kinds`, unless there is already a filter on kind. Filters that apply to notes
 /// select notes instead.
-fn of_a_kind(filters: Filters, kinds: &[DatasetKind]) -> Filters {
+fn with_default_kinds(filters: Filters, kinds: &[DatasetKind]) -> Filters {
     if !filters.of(Term::Kind).is_empty() {
         return filters;
     }
@@ -443,8 +443,8 @@ fn of_a_kind(filters: Filters, kinds: &[DatasetKind]) -> Filters {
 }
 
 /// Adds a default filter on the kinds of entries that harvesters receive.
-pub(super) fn of_catalogues(filters: Filters) -> Filters {
-    of_a_kind(filters, &ENTRIES)
+pub(super) fn with_harvested_kinds(filters: Filters) -> Filters {
+    with_default_kinds(filters, &ENTRIES)
 }
 
 pub(super) fn refused(error: SearchError) -> IndexError {
@@ -479,11 +479,11 @@ pub(crate) fn dataset_kind(kind: RecordKind) -> Option<DatasetKind> {
 /// Returns an entry's `dcterms:modified`, or else its `dcterms:issued`, or an empty string. 1
 /// January 1970 is ignored, because programs write it for a missing date.
 pub(crate) fn modified(resource: &Resource) -> String {
-    let said = [&resource.modified, &resource.issued].into_iter().flatten();
-    let mut said = said.filter(|date| {
+    let dates = [&resource.modified, &resource.issued].into_iter().flatten();
+    let mut dates = dates.filter(|date| {
         vocabulary::moment(date).is_some_and(|moment| moment.as_millis() >= DAY_MILLIS)
     });
-    said.next().cloned().unwrap_or_default()
+    dates.next().cloned().unwrap_or_default()
 }
 
 /// Returns the names of an entry's publishers, other than the agency itself.
@@ -547,7 +547,7 @@ fn columns_of(editions: &Editions) -> Vec<String> {
 fn summary(
     record: &Record,
     resource: &Resource,
-    context: &Context,
+    context: &AgencyContext,
     editions: Option<&Editions>,
 ) -> Option<DatasetSummary> {
     let files = editions.map_or(&[][..], |editions| &editions.files);
@@ -606,7 +606,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_name_is_an_id_the_beginning_of_one_or_an_iri() {
+    fn a_name_is_an_id_an_id_prefix_or_an_iri() {
         let id = EntityId::from_bytes([0xab; 16]);
         assert_eq!(id.to_string().parse::<DatasetName>().unwrap(), DatasetName::Id(id));
         assert_eq!(

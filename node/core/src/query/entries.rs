@@ -16,7 +16,7 @@ use dela_protocol::time::Timestamp;
 use dela_search::{Condition, Refinement, Selected, Selection, Term};
 
 use super::agencies::description;
-use super::datasets::{of_catalogues, refused};
+use super::datasets::{refused, with_harvested_kinds};
 use super::{DatasetName, Index, IndexError, Profile, SearchRequest, dataset_kind};
 
 /// The maximum number of values returned for one term. It covers every keyword of a national
@@ -127,7 +127,8 @@ impl Index {
         if request.words.contains(char::is_alphanumeric) {
             all.push(Condition::Words(request.words.clone()));
         }
-        for (term, values) in of_catalogues(self.resolve_filters(&request.filters)?).terms() {
+        for (term, values) in with_harvested_kinds(self.resolve_filters(&request.filters)?).terms()
+        {
             let any = values.iter().map(|value| Condition::Is(term, value.clone()));
             all.push(Condition::Any(any.collect()));
         }

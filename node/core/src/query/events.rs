@@ -15,10 +15,10 @@ use super::{Index, IndexError};
 
 /// How many changes are scanned for the latest events. An agency that has been inactive for this
 /// many changes by others has no recent events.
-const LOOKED_BACK_MAX: u64 = 2_000;
+const SCANNED_BACK_MAX: u64 = 2_000;
 
 /// The batch size for scanning backwards. Most requests need only one batch.
-const LOOKED_BACK_PER_STEP: u64 = 100;
+const CHANGES_PER_STEP: u64 = 100;
 
 /// A batch of events, with the cursor for the next one.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -57,16 +57,16 @@ impl Index {
         let changes = self.parts.reader.changes_after(after, limit)?;
         let through = changes.last().map_or(after, |change| change.number);
         let more = changes.len() == limit;
-        let firsts = self.firsts(&changes)?;
+        let creations = self.creations(&changes)?;
         let mut events = Vec::with_capacity(changes.len());
         for change in &changes {
-            events.extend(self.event(change, firsts.contains(&change.number))?);
+            events.extend(self.event(change, creations.contains(&change.number))?);
         }
         Ok(Events { events, through, more })
     }
 
     /// Returns the latest event of each entry, newest first, for one agency or for all. Scans at
-    /// most `LOOKED_BACK_MAX` changes.
+    /// most `SCANNED_BACK_MAX` changes.
     pub fn latest_events(
         &self,
         agency: Option<&AgencyId>,
@@ -74,19 +74,19 @@ impl Index {
     ) -> Result<EventList, IndexError> {
         self.demand_ready()?;
         let through = self.last_change()?;
-        let end = through.saturating_sub(LOOKED_BACK_MAX);
+        let end = through.saturating_sub(SCANNED_BACK_MAX);
         let (mut before, mut seen, mut events) = (through, BTreeSet::new(), Vec::new());
         while before > end && events.len() < limit {
-            let after = before.saturating_sub(LOOKED_BACK_PER_STEP).max(end);
+            let after = before.saturating_sub(CHANGES_PER_STEP).max(end);
             let count = usize::try_from(before - after).unwrap_or(usize::MAX);
             let mut changes = self.parts.reader.changes_after(after, count)?;
             changes.retain(|change| {
                 change.number <= before && agency.is_none_or(|agency| *agency == change.agency)
             });
-            let firsts = self.firsts(&changes)?;
+            let creations = self.creations(&changes)?;
             for change in changes.iter().rev() {
                 if events.len() < limit && seen.insert(change.entity) {
-                    events.extend(self.event(change, firsts.contains(&change.number))?);
+                    events.extend(self.event(change, creations.contains(&change.number))?);
                 }
             }
             before = after;

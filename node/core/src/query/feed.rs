@@ -160,7 +160,7 @@ impl Index {
             }
             last = Some(entity);
             let Some(record) = reader.newest(&entity)? else { continue };
-            if let Some((iri, done)) = self.done(&record, true)? {
+            if let Some((iri, done)) = self.effect_of(&record, true)? {
                 let at = record.issued_at().min(before);
                 activities.push(Activity { number: None, at, entity, iri, done });
             }
@@ -170,12 +170,12 @@ impl Index {
 
     /// Returns the numbers of the changes that created their entities, which are those with no
     /// other change in the log.
-    pub(super) fn firsts(&self, changes: &[Change]) -> Result<BTreeSet<u64>, IndexError> {
+    pub(super) fn creations(&self, changes: &[Change]) -> Result<BTreeSet<u64>, IndexError> {
         let marks = self.marks(changes.iter().map(|change| change.entity))?;
         let first = self.parts.reader.first_change()?;
         // If the log has been pruned, an entity may be older than its first change in it.
-        let firsts = marks.values().filter(|mark| mark.is_first && first <= 1);
-        Ok(firsts.map(|mark| mark.number).collect())
+        let creations = marks.values().filter(|mark| mark.is_first && first <= 1);
+        Ok(creations.map(|mark| mark.number).collect())
     }
 
     /// Returns the latest change to each of these entities.
@@ -183,7 +183,8 @@ impl Index {
         &self,
         entities: impl Iterator<Item = EntityId>,
     ) -> Result<BTreeMap<EntityId, ChangeMark>, IndexError> {
-        let mut newest = self.newest.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
+        let mut newest =
+            self.latest_changes.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
         newest.follow(&self.parts.reader)?;
         let known = |entity: EntityId| Some((entity, *newest.changes.get(&entity)?));
         Ok(entities.filter_map(known).collect())
@@ -203,7 +204,7 @@ impl Index {
                 done: Done::Deleted,
             }));
         };
-        let done = self.done(&record, is_first)?;
+        let done = self.effect_of(&record, is_first)?;
         Ok(done.map(|(iri, done)| Activity {
             number: Some(change.number),
             at: change.at,
@@ -214,7 +215,11 @@ impl Index {
     }
 
     /// Returns a record's IRI and effect, or `None` if it is not about a catalogue entry.
-    fn done(&self, record: &Record, is_first: bool) -> Result<Option<(String, Done)>, IndexError> {
+    fn effect_of(
+        &self,
+        record: &Record,
+        is_first: bool,
+    ) -> Result<Option<(String, Done)>, IndexError> {
         if record.kind() == RecordKind::Withdrawal {
             let Withdrawal { iri, .. } = Withdrawal::decode(record.body())
                 .map_err(|source| IndexError::Unreadable { entity: record.entity(), source })?;

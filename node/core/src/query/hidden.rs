@@ -93,7 +93,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_hidden_comes_back_and_a_mistake_in_the_file_shows_nothing() {
+    fn the_list_survives_a_restart_and_an_invalid_file_is_an_error() {
         let folder = tempfile::tempdir().unwrap();
         assert_eq!(Hidden::open(folder.path()).unwrap().list(), HiddenList::default());
         let entry = HiddenEntry {

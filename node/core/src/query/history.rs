@@ -87,7 +87,7 @@ pub struct History {
 struct Inner {
     /// The history file. Tests may have none.
     file: Option<PathBuf>,
-    kept: Mutex<StoredHistory>,
+    stored: Mutex<StoredHistory>,
 }
 
 /// The days in memory, the number of lines in the file, and the log position that they cover.
@@ -103,7 +103,7 @@ type Days = BTreeMap<Option<AgencyId>, Vec<HistoryPoint>>;
 
 /// A line of the file.
 #[derive(Debug, Serialize, Deserialize)]
-struct Line {
+struct HistoryLine {
     /// The agency, or `None` for the federation.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     agency: Option<AgencyId>,
@@ -130,8 +130,8 @@ impl History {
         let mut reached = None;
         for line in bytes.split(|byte| *byte == b'\n').filter(|line| !line.is_empty()) {
             lines += 1;
-            match serde_json::from_slice::<Line>(line) {
-                Ok(Line { agency, counted, point }) => {
+            match serde_json::from_slice::<HistoryLine>(line) {
+                Ok(HistoryLine { agency, counted, point }) => {
                     reached = counted.or(reached);
                     put(days.entry(agency).or_default(), point);
                 }
@@ -140,56 +140,56 @@ impl History {
                 }
             }
         }
-        bound(&mut days);
-        let kept = Mutex::new(StoredHistory { days, lines, counted: reached });
-        Self { inner: Arc::new(Inner { file: Some(file.to_owned()), kept }) }
+        drop_oldest(&mut days);
+        let stored = Mutex::new(StoredHistory { days, lines, counted: reached });
+        Self { inner: Arc::new(Inner { file: Some(file.to_owned()), stored }) }
     }
 
     /// Returns the days of an agency, or of the federation, the oldest first.
     pub fn of(&self, agency: Option<&AgencyId>) -> Vec<HistoryPoint> {
-        let kept = self.inner.kept.lock().unwrap_or_else(PoisonError::into_inner);
-        kept.days.get(&agency.copied()).cloned().unwrap_or_default()
+        let stored = self.inner.stored.lock().unwrap_or_else(PoisonError::into_inner);
+        stored.days.get(&agency.copied()).cloned().unwrap_or_default()
     }
 
     /// Returns the log position up to which changes were counted, and the number of records that
     /// each complete catalogue had then.
     pub fn counted(&self) -> (Option<LogPosition>, BTreeMap<AgencyId, u64>) {
-        let kept = self.inner.kept.lock().unwrap_or_else(PoisonError::into_inner);
-        let held = kept.days.iter().filter_map(|(agency, own)| {
+        let stored = self.inner.stored.lock().unwrap_or_else(PoisonError::into_inner);
+        let held = stored.days.iter().filter_map(|(agency, own)| {
             let records = own.last().and_then(|last| last.records);
             Some(((*agency)?, records?))
         });
-        (kept.counted, held.collect())
+        (stored.counted, held.collect())
     }
 
     /// Sums the changes on and after `date`, for each agency and for the federation.
     pub fn churn_since(&self, date: &str) -> BTreeMap<Option<AgencyId>, Churn> {
-        let kept = self.inner.kept.lock().unwrap_or_else(PoisonError::into_inner);
+        let stored = self.inner.stored.lock().unwrap_or_else(PoisonError::into_inner);
         let sum = |own: &Vec<HistoryPoint>| {
             let recent = own.iter().rev().take_while(|point| *point.date >= *date);
             recent.fold(Churn::default(), |sum, point| sum.and(churn_of(point)))
         };
-        kept.days.iter().map(|(agency, own)| (*agency, sum(own))).collect()
+        stored.days.iter().map(|(agency, own)| (*agency, sum(own))).collect()
     }
 
     /// Returns the first day on which changes were counted, of an agency or of
     /// the federation.
     pub fn counted_since(&self, agency: Option<&AgencyId>) -> Option<String> {
-        let kept = self.inner.kept.lock().unwrap_or_else(PoisonError::into_inner);
-        let own = kept.days.get(&agency.copied())?;
+        let stored = self.inner.stored.lock().unwrap_or_else(PoisonError::into_inner);
+        let own = stored.days.get(&agency.copied())?;
         own.iter().find(|point| point.records.is_some()).map(|point| point.date.clone())
     }
 
     /// Saves today's statistics, adding their changes to those from earlier in the day. If
     /// appending to the file fails, nothing is saved.
     pub fn record(&self, today: Today) -> io::Result<()> {
-        let mut kept = self.inner.kept.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut stored = self.inner.stored.lock().unwrap_or_else(PoisonError::into_inner);
         let Today { counted, points } = today;
         let mut states: Vec<(Option<AgencyId>, HistoryPoint)> = Vec::new();
         for (agency, point) in points {
-            let last = kept.days.get(&agency).and_then(|own| own.last());
+            let last = stored.days.get(&agency).and_then(|own| own.last());
             let point = match last {
-                Some(last) if last.date == point.date => continued(last, point),
+                Some(last) if last.date == point.date => with_earlier_changes(last, point),
                 _ => point,
             };
             if !last.is_some_and(|last| is_same(last, &point)) {
@@ -197,7 +197,7 @@ impl History {
             }
         }
         if states.is_empty() {
-            kept.counted = Some(counted);
+            stored.counted = Some(counted);
             return Ok(());
         }
         if let Some(file) = &self.inner.file {
@@ -205,18 +205,18 @@ impl History {
             let lines = text(points, Some(counted))?;
             OpenOptions::new().create(true).append(true).open(file)?.write_all(&lines)?;
         }
-        kept.counted = Some(counted);
-        kept.lines += states.len();
+        stored.counted = Some(counted);
+        stored.lines += states.len();
         for (agency, point) in states {
-            put(kept.days.entry(agency).or_default(), point);
+            put(stored.days.entry(agency).or_default(), point);
         }
-        bound(&mut kept.days);
-        let count: usize = kept.days.values().map(Vec::len).sum();
+        drop_oldest(&mut stored.days);
+        let count: usize = stored.days.values().map(Vec::len).sum();
         if let Some(file) = &self.inner.file
-            && kept.lines > count.saturating_mul(2).saturating_add(REPLACED_MIN)
+            && stored.lines > count.saturating_mul(2).saturating_add(REPLACED_MIN)
         {
-            rewrite(file, &kept.days, kept.counted)?;
-            kept.lines = count;
+            rewrite(file, &stored.days, stored.counted)?;
+            stored.lines = count;
         }
         Ok(())
     }
@@ -232,7 +232,7 @@ fn churn_of(point: &HistoryPoint) -> Churn {
 }
 
 /// Returns `point` with the changes from earlier in the same day added.
-fn continued(last: &HistoryPoint, point: HistoryPoint) -> HistoryPoint {
+fn with_earlier_changes(last: &HistoryPoint, point: HistoryPoint) -> HistoryPoint {
     let sum = |earlier: Option<u64>, later: Option<u64>| match (earlier, later) {
         (Some(earlier), Some(later)) => Some(earlier.saturating_add(later)),
         (earlier, later) => earlier.or(later),
@@ -267,14 +267,14 @@ fn is_same(last: &HistoryPoint, point: &HistoryPoint) -> bool {
 }
 
 /// Drops the oldest days in excess of [`ROWS_MAX`].
-fn bound(days: &mut Days) {
-    let kept: usize = days.values().map(Vec::len).sum();
-    if kept <= ROWS_MAX {
+fn drop_oldest(days: &mut Days) {
+    let stored: usize = days.values().map(Vec::len).sum();
+    if stored <= ROWS_MAX {
         return;
     }
     let mut dates: Vec<String> = days.values().flatten().map(|point| point.date.clone()).collect();
     dates.sort_unstable();
-    if let Some(first) = dates.get(kept - ROWS_MAX) {
+    if let Some(first) = dates.get(stored - ROWS_MAX) {
         for own in days.values_mut() {
             own.retain(|point| point.date >= *first);
         }
@@ -295,7 +295,7 @@ fn text<'a>(
     let mut text = Vec::new();
     for (place, (agency, point)) in points.into_iter().enumerate() {
         let counted = counted.filter(|_| agency.is_none() && place == last);
-        serde_json::to_writer(&mut text, &Line { agency, counted, point: point.clone() })?;
+        serde_json::to_writer(&mut text, &HistoryLine { agency, counted, point: point.clone() })?;
         text.push(b'\n');
     }
     Ok(text)
@@ -344,7 +344,7 @@ mod tests {
     }
 
     #[test]
-    fn days_are_kept_once_and_only_where_something_changed() {
+    fn a_day_is_stored_once_and_only_if_something_changed() {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join(HISTORY);
         let history = History::open(&file);
@@ -365,7 +365,7 @@ mod tests {
     }
 
     #[test]
-    fn what_changed_is_added_up_over_the_day_and_over_days() {
+    fn changes_are_summed_within_a_day_and_across_days() {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join(HISTORY);
         let history = History::open(&file);
@@ -412,10 +412,10 @@ mod tests {
     }
 
     #[test]
-    fn the_oldest_days_go_first() {
+    fn the_oldest_days_are_dropped_first() {
         let own: Vec<_> = (0..ROWS_MAX + 10).map(|day| point(&format!("{day:08}"), 1)).collect();
         let mut days = Days::from([(None, own)]);
-        bound(&mut days);
+        drop_oldest(&mut days);
         assert_eq!(days[&None].len(), ROWS_MAX);
         assert_eq!(days[&None][0].date, "00000010");
     }
@@ -437,7 +437,7 @@ mod tests {
     }
 
     #[test]
-    fn what_could_not_be_written_is_written_when_it_can() {
+    fn a_failed_write_can_be_retried() {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("not-there-yet").join(HISTORY);
         let history = History::open(&file);

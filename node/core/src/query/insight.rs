@@ -15,11 +15,11 @@ use dela_protocol::id::AgencyId;
 use dela_search::{Tally, Values};
 
 use super::history::Churn;
-use super::quality::{certain_points, high_value, machine_readable};
+use super::quality::{confirmed_points, high_value, machine_readable};
 use super::{Index, IndexError};
 
 /// The number of days for which changes count as recent.
-const LATELY_DAYS: i32 = 30;
+const RECENT_DAYS: i32 = 30;
 
 impl Index {
     /// Returns statistics for one agency, or for all.
@@ -56,7 +56,7 @@ impl Index {
             formats,
             themes,
             high_value: high_value(&tally, language),
-            points: certain_points(&tally),
+            points: confirmed_points(&tally),
             points_max: POINTS_MAX,
             ratings: Ratings { excellent, good, sufficient, bad },
             changed_in: years(&tally),
@@ -99,7 +99,7 @@ impl Index {
     /// Returns the changes that this node has counted in the last 30 days, for each agency and for
     /// the federation.
     pub fn lately(&self) -> BTreeMap<Option<AgencyId>, Churn> {
-        let first = calendar::Day::of(now()).before(LATELY_DAYS);
+        let first = calendar::Day::of(now()).before(RECENT_DAYS);
         self.parts.history.churn_since(&first.to_string())
     }
 
@@ -148,7 +148,7 @@ fn agency_insight(id: AgencyId, name: String, tally: &Tally, churn: Churn) -> Ag
         without_licence: tally.without_licence,
         machine_readable: machine_readable(tally),
         high_value: tally.count(Marks::HIGH_VALUE),
-        points: certain_points(tally),
+        points: confirmed_points(tally),
         created: churn.created,
         changed: churn.changed,
         withdrawn: churn.withdrawn,

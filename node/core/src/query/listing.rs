@@ -13,12 +13,12 @@ use dela_protocol::time::Timestamp;
 use dela_search::{Part, Query};
 
 use super::agencies::description;
-use super::datasets::{dataset_kind, of_catalogues, refused};
+use super::datasets::{dataset_kind, refused, with_harvested_kinds};
 use super::{Index, IndexError, SearchRequest};
 
 /// The maximum number of changes that are scanned for a `since` filter. Sweden has 630 a day. A
 /// client that is further behind receives all entries, which include the changed ones.
-const CHANGES_LOOKED_THROUGH_MAX: usize = 100_000;
+const CHANGES_SCANNED_MAX: usize = 100_000;
 
 /// The batch size for reading the change log.
 const CHANGES_PER_STEP: usize = 1_000;
@@ -109,7 +109,7 @@ impl Index {
     pub fn list(&self, request: &ListRequest) -> Result<Listing, IndexError> {
         self.demand_ready()?;
         let mut query = self.query(&request.search)?;
-        query.filters = of_catalogues(query.filters);
+        query.filters = with_harvested_kinds(query.filters);
         let changed = request.since.map(|since| self.changed_since(since)).transpose()?.flatten();
         let part = Part {
             among: changed.as_deref(),
@@ -197,7 +197,7 @@ impl Index {
             let changes = reader.changes_after(through, CHANGES_PER_STEP)?;
             changed.extend(changes.iter().map(|change| change.entity));
             let Some(last) = changes.last() else { break };
-            if changed.len() > CHANGES_LOOKED_THROUGH_MAX {
+            if changed.len() > CHANGES_SCANNED_MAX {
                 return Ok(None);
             }
             through = last.number;

@@ -33,17 +33,17 @@ const REPLIES_MAX: usize = 100;
 
 /// How many notes are examined for one page that is filtered by status. Each takes a few lookups,
 /// and this many take a tenth of a second.
-const LOOKED_AT_MAX: usize = 500;
+const SCANNED_MAX: usize = 500;
 
 /// The number of requests and questions to one agency that are examined, newest first, to count
 /// the unanswered ones. Any agency can sign them, and this many take about two seconds.
 const COUNTED_MAX: usize = 10_000;
 
 /// How many similar notes and datasets are suggested to an author. People do not read more.
-const RESEMBLING_MAX: usize = 3;
+const SUGGESTIONS_MAX: usize = 3;
 
 /// The states of a request that is addressed to no particular agency, in order of precedence.
-const FURTHEST: [RequestState; 4] =
+const STATE_PRECEDENCE: [RequestState; 4] =
     [RequestState::Published, RequestState::Planned, RequestState::Declined, RequestState::Seen];
 
 /// The filters and page of a list of notes.
@@ -166,7 +166,7 @@ impl Index {
                 notes.extend(found.map(shortened));
             }
             query.after = hits.next;
-            let is_full = notes.len() >= limit || looked_at >= LOOKED_AT_MAX;
+            let is_full = notes.len() >= limit || looked_at >= SCANNED_MAX;
             if query.after.is_none() || is_full || !is_chosen {
                 break;
             }
@@ -238,7 +238,7 @@ impl Index {
     pub fn subject_named(&self, name: &str) -> Result<String, IndexError> {
         let name = name.trim();
         if name.contains(':') {
-            let found = id_in_address(name).map(|id| self.subject_named(id));
+            let found = id_in_url(name).map(|id| self.subject_named(id));
             return Ok(found.and_then(Result::ok).unwrap_or_else(|| name.to_owned()));
         }
         if let Some(theme) = vocabulary::theme_iri(name) {
@@ -269,12 +269,12 @@ impl Index {
         }
         let mut beside = Vec::new();
         for iri in &iris {
-            for record in self.meant(&self.parts.own, iri)? {
+            for record in self.resolve_reference(&self.parts.own, iri)? {
                 let is_data =
                     dataset_kind(record.kind()).is_some_and(|kind| kind != DatasetKind::Note);
-                let Some(said) = description(&record)?.filter(|_| is_data) else { continue };
+                let Some(described) = description(&record)?.filter(|_| is_data) else { continue };
                 beside.push(profile_iri(&record.agency()));
-                let themes = Resource::of(&said).theme.into_iter();
+                let themes = Resource::of(&described).theme.into_iter();
                 beside.extend(themes.filter(|theme| vocabulary::theme(theme).is_some()));
             }
         }
@@ -300,7 +300,7 @@ impl Index {
             words: words.to_owned(),
             matching: Matching::Most,
             // One may be the note itself.
-            limit: RESEMBLING_MAX + 1,
+            limit: SUGGESTIONS_MAX + 1,
             ..SearchRequest::default()
         };
         let mut request = NotesRequest::newest(&[note.kind], 0);
@@ -311,10 +311,10 @@ impl Index {
             found => found?.notes,
         };
         notes.retain(|found| found.note.iri != note.iri);
-        notes.truncate(RESEMBLING_MAX);
-        let asks = matches!(note.kind, NoteKind::Request | NoteKind::Question);
-        let mut datasets = if asks { self.search(&search)?.datasets } else { Vec::new() };
-        datasets.truncate(RESEMBLING_MAX);
+        notes.truncate(SUGGESTIONS_MAX);
+        let is_inquiry = matches!(note.kind, NoteKind::Request | NoteKind::Question);
+        let mut datasets = if is_inquiry { self.search(&search)?.datasets } else { Vec::new() };
+        datasets.truncate(SUGGESTIONS_MAX);
         Ok((notes, datasets))
     }
 
@@ -325,7 +325,7 @@ impl Index {
         for id in &hits.ids {
             let Some(record) = self.parts.reader.newest(id)? else { continue };
             let signed = (record.issued_at(), record.position());
-            found.extend(self.bare(&record)?.map(|summary| (signed, summary)));
+            found.extend(self.summary_without_replies(&record)?.map(|summary| (signed, summary)));
         }
         // The position orders the notes that an agency signed at the same time.
         found.sort_by_key(|(signed, _)| core::cmp::Reverse(*signed));
@@ -334,7 +334,7 @@ impl Index {
 
     /// Returns a note with its status and reply counts, or `None` if the record is not a note.
     fn summary(&self, record: &Record) -> Result<Option<NoteSummary>, IndexError> {
-        let Some(mut summary) = self.bare(record)? else { return Ok(None) };
+        let Some(mut summary) = self.summary_without_replies(record)? else { return Ok(None) };
         let (kind, iri) = (summary.note.kind, summary.note.iri.clone());
         if matches!(kind, NoteKind::Request | NoteKind::Question) {
             summary.answer_count = self.summaries(&about(&iri, NoteKind::Answer, 0))?.0;
@@ -349,11 +349,11 @@ impl Index {
     }
 
     /// Returns a note with its subjects resolved, but without its status and reply counts.
-    fn bare(&self, record: &Record) -> Result<Option<NoteSummary>, IndexError> {
+    fn summary_without_replies(&self, record: &Record) -> Result<Option<NoteSummary>, IndexError> {
         if dataset_kind(record.kind()) != Some(DatasetKind::Note) {
             return Ok(None);
         }
-        let Some(note) = description(record)?.and_then(|said| Note::of(&said)) else {
+        let Some(note) = description(record)?.and_then(|it| Note::of(&it)) else {
             return Ok(None);
         };
         let agency = record.agency();
@@ -383,24 +383,25 @@ impl Index {
     }
 
     /// Derives the status of a request from its answers. If it is addressed to agencies, their
-    /// latest answer decides. Otherwise [`FURTHEST`] does, and only the author can decline it.
+    /// latest answer decides. Otherwise [`STATE_PRECEDENCE`] does, and only the author can decline it.
     fn state_of_request(&self, request: &NoteSummary) -> Result<Option<RequestState>, IndexError> {
-        let asked = asked(&request.subjects);
+        let addressees = addressees(&request.subjects);
         let mut query = about(&request.note.iri, NoteKind::Answer, REPLIES_MAX);
-        query.filters = query.filters.with(Term::Agency, asked.iter().map(ToString::to_string));
+        query.filters =
+            query.filters.with(Term::Agency, addressees.iter().map(ToString::to_string));
         let answers = self.summaries(&query)?.1;
-        let mut said =
+        let mut states =
             answers.iter().filter_map(|answer| Some((answer.note.state?, answer.agency)));
-        if !asked.is_empty() {
-            return Ok(said.next().map(|(state, _)| state));
+        if !addressees.is_empty() {
+            return Ok(states.next().map(|(state, _)| state));
         }
-        let said: Vec<_> = said.collect();
-        let is_said = |wanted: &RequestState| {
-            said.iter().any(|(state, by)| {
+        let states: Vec<_> = states.collect();
+        let is_stated = |wanted: &RequestState| {
+            states.iter().any(|(state, by)| {
                 state == wanted && (*state != RequestState::Declined || *by == request.agency)
             })
         };
-        Ok(FURTHEST.into_iter().find(is_said))
+        Ok(STATE_PRECEDENCE.into_iter().find(is_stated))
     }
 
     /// Resolves an IRI to a subject, preferring the entries of this node's agency.
@@ -429,14 +430,14 @@ impl Index {
             };
             return Ok(subject(SubjectKind::Agency, Some(agency.to_string()), title, Some(agency)));
         }
-        for record in self.meant(by, iri)? {
+        for record in self.resolve_reference(by, iri)? {
             let Some(kind) = dataset_kind(record.kind()) else { continue };
-            let Some(said) = description(&record)? else { continue };
+            let Some(described) = description(&record)? else { continue };
             let kind = match kind {
                 DatasetKind::Note => SubjectKind::Note,
                 _ => SubjectKind::Dataset,
             };
-            let (id, title) = (record.entity().to_string(), Resource::of(&said).title);
+            let (id, title) = (record.entity().to_string(), Resource::of(&described).title);
             return Ok(subject(kind, Some(id), title, Some(record.agency())));
         }
         Ok(subject(SubjectKind::Unknown, None, Vec::new(), None))
@@ -444,7 +445,7 @@ impl Index {
 }
 
 /// Returns the id in the URL of a dataset, note or agency page.
-fn id_in_address(address: &str) -> Option<&str> {
+fn id_in_url(address: &str) -> Option<&str> {
     let pages = ["/dataset/", "/note/", "/agency/"];
     let rest = pages.iter().find_map(|page| Some(address.rsplit_once(page)?.1))?;
     let id = rest.split(['?', '#', '.', '/']).next()?;
@@ -454,7 +455,7 @@ fn id_in_address(address: &str) -> Option<&str> {
 
 /// Returns the agencies that a request is addressed to: those that it names, or else those whose
 /// datasets it is about.
-fn asked(subjects: &[Subject]) -> Vec<AgencyId> {
+fn addressees(subjects: &[Subject]) -> Vec<AgencyId> {
     let of = |kind: SubjectKind| -> Vec<AgencyId> {
         let found = subjects.iter().filter(|subject| subject.kind == kind);
         found.filter_map(|subject| subject.agency).collect()

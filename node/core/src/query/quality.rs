@@ -35,7 +35,7 @@ impl Index {
         let tally = self.tally(agency)?;
         let mut indicators = shares(&tally, language);
         if agency == Some(&self.own()) {
-            tell_of_links(&mut indicators, self.parts.links.tested());
+            apply_link_totals(&mut indicators, self.parts.links.tested());
         }
         let dimensions = dimensions(&indicators);
         let (points, points_unchecked) = sums(&indicators);
@@ -99,7 +99,7 @@ impl Index {
         let mut quality = score(record, &Marks::with_files(description, resource, files), language);
         if record.agency() == self.own() {
             let answers = |address: &str| self.parts.links.answers(&record.entity(), address);
-            test_links(&mut quality, &with_files(resource, files), &answers);
+            apply_link_checks(&mut quality, &with_files(resource, files), &answers);
         }
         quality
     }
@@ -145,16 +145,16 @@ const STATUSES: [(&str, Addresses); 2] = [
 
 /// Applies link checks to a dataset's score. An indicator is met if any of its URLs works, missed
 /// if all its distributions have failed their checks, and otherwise stays unchecked.
-fn test_links(
+fn apply_link_checks(
     quality: &mut DatasetQuality,
     resource: &Resource,
     answers: &dyn Fn(&str) -> Option<bool>,
 ) {
     for (name, addresses) in STATUSES {
-        let mut told = resource.distribution.iter().map(addresses).filter(|all| !all.is_empty());
+        let mut urls = resource.distribution.iter().map(addresses).filter(|all| !all.is_empty());
         let answer = |raw: &String| answers(&vocabulary::web_address(raw)?);
         let outcomes: Vec<Option<bool>> =
-            told.by_ref().map(|all| all.iter().find_map(answer)).collect();
+            urls.by_ref().map(|all| all.iter().find_map(answer)).collect();
         let outcome = if outcomes.contains(&Some(true)) {
             IndicatorOutcome::Met
         } else if outcomes.iter().all(|answers| *answers == Some(false)) {
@@ -175,10 +175,10 @@ fn test_links(
 }
 
 /// Applies the totals of link checks to an agency's link indicators.
-fn tell_of_links(indicators: &mut [IndicatorShare], tested: CheckedCounts) {
+fn apply_link_totals(indicators: &mut [IndicatorShare], tested: CheckedCounts) {
     for ((name, _), (met, missed)) in STATUSES.into_iter().zip([tested.access, tested.download]) {
-        let asked = indicators.iter_mut().filter(|one| one.name == name && met + missed > 0);
-        for one in asked {
+        let checked = indicators.iter_mut().filter(|one| one.name == name && met + missed > 0);
+        for one in checked {
             // `met` has so far counted the distributions that have a URL.
             one.untested = one.met.saturating_sub(met + missed);
             (one.checked, one.met) = (true, met);
@@ -265,7 +265,7 @@ pub(super) fn high_value(tally: &Tally, language: Language) -> HighValueReport {
 }
 
 /// Returns the confirmed points.
-pub(super) fn certain_points(tally: &Tally) -> f64 {
+pub(super) fn confirmed_points(tally: &Tally) -> f64 {
     sums(&shares(tally, Language::English)).0
 }
 
@@ -275,7 +275,7 @@ pub(super) fn point(date: &str, tally: &Tally) -> HistoryPoint {
         date: date.to_owned(),
         datasets: tally.datasets,
         distributions: tally.distributions,
-        points: certain_points(tally),
+        points: confirmed_points(tally),
         high_value: tally.count(Marks::HIGH_VALUE),
         open_licence: tally.count(Marks::OPEN_LICENCE),
         without_licence: Some(tally.without_licence),

@@ -37,17 +37,17 @@ impl Index {
         let mut related = Vec::new();
         for (relation, iris) in named {
             for iri in iris.into_iter().take(EACH_MAX) {
-                for found in self.meant(&record.agency(), iri)? {
+                for found in self.resolve_reference(&record.agency(), iri)? {
                     if seen.insert(found.entity()) {
                         related.extend(entry(&found, relation)?);
                     }
                 }
             }
         }
-        for found in self.naming(&resource.iri)? {
-            let Some(said) = description(&found)? else { continue };
-            let said = Resource::of(&said);
-            let relation = if said.in_series.contains(&resource.iri) {
+        for found in self.records_referring_to(&resource.iri)? {
+            let Some(described) = description(&found)? else { continue };
+            let described = Resource::of(&described);
+            let relation = if described.in_series.contains(&resource.iri) {
                 Relation::Member
             } else {
                 Relation::Service
@@ -62,7 +62,11 @@ impl Index {
 
     /// Resolves an IRI that the agency `by` refers to: to its own record if it has one, and
     /// otherwise to those of all agencies.
-    pub(super) fn meant(&self, by: &AgencyId, iri: &str) -> Result<Vec<Record>, IndexError> {
+    pub(super) fn resolve_reference(
+        &self,
+        by: &AgencyId,
+        iri: &str,
+    ) -> Result<Vec<Record>, IndexError> {
         match self.parts.reader.newest(&EntityId::of(by, iri))? {
             Some(own) => Ok(vec![own]),
             None => self.records_about(iri),
@@ -71,7 +75,7 @@ impl Index {
 
     /// Returns the records that name this IRI as their series or as a dataset that they serve,
     /// ordered by title. The result is partial while the search index is being built.
-    fn naming(&self, iri: &str) -> Result<Vec<Record>, IndexError> {
+    fn records_referring_to(&self, iri: &str) -> Result<Vec<Record>, IndexError> {
         let selection = Selection {
             condition: Condition::Is(Term::Refers, iri.to_owned()),
             order: vec![Order { key: Key::Title, descending: false }],
@@ -90,7 +94,7 @@ impl Index {
 /// Returns the link to a related entry, or `None` if it has been withdrawn.
 fn entry(record: &Record, relation: Relation) -> Result<Option<Related>, IndexError> {
     let Some(kind) = dataset_kind(record.kind()) else { return Ok(None) };
-    let said = description(record)?;
-    let title = said.map(|said| Resource::of(&said).title).unwrap_or_default();
+    let described = description(record)?;
+    let title = described.map(|described| Resource::of(&described).title).unwrap_or_default();
     Ok(Some(Related { relation, id: record.entity(), kind, title }))
 }

@@ -26,7 +26,7 @@ const NEWS_DAYS: i32 = 7;
 /// How many of the most recently modified datasets are scanned for news. Sweden's agencies change
 /// at most about 600 a day. Reading a thousand takes a fraction of a second, once for each change
 /// to the index.
-const LOOKED_AT_MAX: usize = 1_000;
+const SCANNED_MAX: usize = 1_000;
 
 /// The batch size of the scan.
 const PER_STEP: usize = 100;
@@ -125,12 +125,12 @@ impl Index {
     fn news(&self, today: Day) -> Result<Arc<News>, IndexError> {
         let of = (self.now()?, today);
         // The lock is held during the scan, so that concurrent requests share its result.
-        let mut kept = self.news.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(CachedNews { news, .. }) = kept.as_ref().filter(|kept| kept.of == of) {
+        let mut cached = self.news.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(CachedNews { news, .. }) = cached.as_ref().filter(|cached| cached.of == of) {
             return Ok(Arc::clone(news));
         }
         let news = Arc::new(self.find_news(today)?);
-        *kept = Some(CachedNews { of, news: Arc::clone(&news) });
+        *cached = Some(CachedNews { of, news: Arc::clone(&news) });
         Ok(news)
     }
 
@@ -143,7 +143,7 @@ impl Index {
         };
         let begin = today.before(NEWS_DAYS);
         let (mut changes, mut is_fresh, mut is_cut) = (Vec::new(), false, true);
-        'looking: for _ in 0..LOOKED_AT_MAX / PER_STEP {
+        'looking: for _ in 0..SCANNED_MAX / PER_STEP {
             let hits = self.parts.search.query(&query).map_err(refused)?;
             for latest in hits.ids {
                 let Some(record) = self.parts.reader.newest(&latest)? else { continue };
@@ -180,8 +180,8 @@ impl Index {
 
 /// Returns the day on which a dataset last changed, according to its description.
 fn changed_on(resource: &Resource) -> Option<Day> {
-    let said = resource.modified.as_deref().or(resource.issued.as_deref())?;
-    vocabulary::moment(said).map(Day::of)
+    let date = resource.modified.as_deref().or(resource.issued.as_deref())?;
+    vocabulary::moment(date).map(Day::of)
 }
 
 /// The number of datasets that an agency changed, and the latest of them.

@@ -34,10 +34,10 @@ const SEARCHES_MAX: usize = 5_000;
 
 /// How many failed searches are rerun, to drop those that now have results. Each takes a few
 /// milliseconds, once for each change to the index.
-const SEARCHES_ASKED_MAX: usize = 100;
+const SEARCHES_RERUN_MAX: usize = 100;
 
 /// The batch size for scanning the change log for new counts.
-const CHANGES_AT_A_TIME: usize = 10_000;
+const CHANGES_PER_STEP: usize = 10_000;
 
 /// Usage counts summed over agencies.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -131,8 +131,10 @@ impl Index {
         let months = self.months(today)?;
         let mut by_dataset: BTreeMap<EntityId, UsageTotals> = BTreeMap::new();
         for (_, month) in &months {
-            let own =
-                month.datasets.iter().filter(|(whose, _)| agency.is_none_or(|one| one == *whose));
+            let own = month
+                .datasets
+                .iter()
+                .filter(|(publisher, _)| agency.is_none_or(|one| one == *publisher));
             for (dataset, used) in own.flat_map(|(_, datasets)| datasets) {
                 let sum = by_dataset.entry(*dataset).or_default();
                 *sum = sum.and(*used);
@@ -192,7 +194,7 @@ impl Index {
     pub fn sought(&self, today: Day) -> Result<Arc<Vec<Sought>>, IndexError> {
         let of = (self.now()?, today);
         // The lock is held during the searches, so that concurrent requests share their result.
-        let mut kept = self.sought.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut kept = self.failed_searches.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some((_, sought)) = kept.as_ref().filter(|(known, _)| *known == of) {
             return Ok(Arc::clone(sought));
         }
@@ -212,7 +214,7 @@ impl Index {
         }
         let mut sought: Vec<Sought> = all.into_values().collect();
         sought.sort_by_key(|one| (Reverse((one.counted_by, one.days)), one.words.clone()));
-        sought.truncate(SEARCHES_ASKED_MAX);
+        sought.truncate(SEARCHES_RERUN_MAX);
         let mut still = Vec::new();
         for one in sought {
             let (words, matching) = (one.words.clone(), Matching::Most);
@@ -256,17 +258,17 @@ impl Index {
         let mut names: Vec<String> = months_before(today).take(MONTHS).collect();
         names.reverse();
         // The lock is held while summing, so that concurrent requests share the result.
-        let mut added = self.added.lock().unwrap_or_else(PoisonError::into_inner);
-        let (through, changed) = self.changed_months(added.through, &names)?;
-        added.through = through;
-        added.months.retain(|name, _| names.contains(name) && !changed.contains(name));
-        let (mut months, mut whose) = (Vec::with_capacity(MONTHS), BTreeMap::new());
+        let mut usage_totals = self.usage_totals.lock().unwrap_or_else(PoisonError::into_inner);
+        let (through, changed) = self.changed_months(usage_totals.through, &names)?;
+        usage_totals.through = through;
+        usage_totals.months.retain(|name, _| names.contains(name) && !changed.contains(name));
+        let (mut months, mut publishers) = (Vec::with_capacity(MONTHS), BTreeMap::new());
         for name in names {
-            let month = match added.months.get(&name) {
+            let month = match usage_totals.months.get(&name) {
                 Some(month) => Arc::clone(month),
-                None => Arc::new(self.add_up(&name, &mut whose)?),
+                None => Arc::new(self.sum_month(&name, &mut publishers)?),
             };
-            added.months.insert(name.clone(), Arc::clone(&month));
+            usage_totals.months.insert(name.clone(), Arc::clone(&month));
             months.push((name, month));
         }
         Ok(months)
@@ -286,7 +288,7 @@ impl Index {
         let (mut through, mut changed) = (after, BTreeSet::new());
         let mut entities: BTreeMap<AgencyId, Vec<EntityId>> = BTreeMap::new();
         loop {
-            let changes = reader.changes_after(through, CHANGES_AT_A_TIME)?;
+            let changes = reader.changes_after(through, CHANGES_PER_STEP)?;
             let Some(last) = changes.last() else { return Ok((through, changed)) };
             through = last.number;
             for change in changes {
@@ -301,10 +303,10 @@ impl Index {
 
     /// Sums a month's counts. `publishers` caches the agency of each dataset, since most are
     /// counted by many agencies and in every month.
-    fn add_up(
+    fn sum_month(
         &self,
         name: &str,
-        whose: &mut BTreeMap<EntityId, AgencyId>,
+        publishers: &mut BTreeMap<EntityId, AgencyId>,
     ) -> Result<MonthTotals, IndexError> {
         let mut month = MonthTotals::default();
         for catalogue in self.catalogues() {
@@ -312,14 +314,14 @@ impl Index {
             let mut all = counts.others;
             for one in counts.datasets {
                 all.add(one.uses);
-                let known = whose.get(&one.dataset).copied();
+                let known = publishers.get(&one.dataset).copied();
                 let found = match known {
                     Some(agency) => Some(agency),
                     None => self.parts.reader.agency_of(&one.dataset),
                 };
                 let Some(agency) = found else { continue };
-                if known.is_none() && whose.len() < DATASETS_MAX {
-                    whose.insert(one.dataset, agency);
+                if known.is_none() && publishers.len() < DATASETS_MAX {
+                    publishers.insert(one.dataset, agency);
                 }
                 let own = month.datasets.entry(agency).or_default();
                 match own.get_mut(&one.dataset) {

@@ -16,7 +16,7 @@ use dela_files::{Draft, Files, Received};
 use dela_tables::pxweb::{ANSWER_BYTES_MAX, METADATA_BYTES_MAX, ServerLimits};
 use serde::de::DeserializeOwned;
 
-use super::{LinkContent, LinkRequest, apart, beginning};
+use super::{LinkContent, LinkRequest, beginning, on_detached_thread};
 use crate::publish::content_kind::ContentKind;
 use crate::sandbox::{Sandbox, StatisticsTask, TableSelection};
 
@@ -177,7 +177,9 @@ impl<'a> PxWebClient<'a> {
                 Ok(response) => {
                     let task = StatisticsTask::File(selection, self.visit.address.clone());
                     let file = self.run(task, &[description.path(), response.path()]).await?;
-                    return apart(move || file.map(Files::received).transpose()).await.map(Ok);
+                    return on_detached_thread(move || file.map(Files::received).transpose())
+                        .await
+                        .map(Ok);
                 }
                 Err(error) if self.is_too_much(&error, cells_max) => refused = Some((query, error)),
                 Err(error) => return Ok(Err(error)),
@@ -232,7 +234,7 @@ impl<'a> PxWebClient<'a> {
         }
         self.requests += 1;
         let (visit, address) = (Arc::clone(&self.visit), address.to_owned());
-        apart(move || {
+        on_detached_thread(move || {
             let (accept, bytes_max) = if query.is_some() {
                 ("*/*", ANSWER_BYTES_MAX)
             } else {
@@ -261,7 +263,7 @@ impl<'a> PxWebClient<'a> {
         let (input, output) = (self.visit.files.draft(), self.visit.files.draft());
         let paths: Vec<_> = documents.iter().copied().map(Path::to_path_buf).collect();
         let mut joined = File::create(input.path())?;
-        let first_bytes = apart(move || {
+        let first_bytes = on_detached_thread(move || {
             let mut first_bytes = None;
             for path in paths {
                 first_bytes.get_or_insert(io::copy(&mut File::open(path)?, &mut joined)?);

@@ -17,7 +17,7 @@ use dela_catalogue::vocabulary::PxWebRoute;
 use dela_tables::pxweb::{Leads, Likeness, ServerLimits};
 
 use super::pxweb::{IS_FOLDER, PxWebClient};
-use super::{LinkContent, apart};
+use super::{LinkContent, on_detached_thread};
 use crate::fetch::has_unknown_rules;
 use crate::links::closed::Successor;
 use crate::sandbox::{StatisticsTask, TableHints};
@@ -62,7 +62,10 @@ pub(super) async fn record_if_closed(
     }
     let Search { best, is_incomplete, .. } = search;
     let (links, id, now) = (visit.links.clone(), visit.entry.id.clone(), visit.now);
-    apart(move || links.update(&id, |entry| entry.record_search(best, is_incomplete, now))).await
+    on_detached_thread(move || {
+        links.update(&id, |entry| entry.record_search(best, is_incomplete, now))
+    })
+    .await
 }
 
 /// The search for one table.

@@ -22,12 +22,12 @@ const RUNS_MAX: usize = 20;
 
 /// How long conditional requests are used after a full harvest. The source is then fetched in full,
 /// in case its validators are wrong or its entries were changed manually.
-const WHOLE_EVERY: Duration = Duration::from_secs(24 * 60 * 60);
+const FULL_HARVEST_EVERY: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// The stored state of one source.
 #[expect(clippy::struct_excessive_bools, reason = "independent fields of a stored record")]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Entry {
+pub(super) struct SourceEntry {
     pub(crate) id: String,
     pub(super) address: String,
     #[serde(default)]
@@ -66,7 +66,7 @@ pub(super) struct Entry {
     pub(super) runs: VecDeque<SourceRun>,
 }
 
-impl Entry {
+impl SourceEntry {
     /// Creates a source that is due at once.
     pub(super) fn new(id: String, address: String, now: Timestamp) -> Self {
         Self {
@@ -107,7 +107,7 @@ impl Entry {
     /// entries need another full harvest.
     pub(super) fn known(&self, now: Timestamp) -> Option<&Validators> {
         let (validators, at) = self.validators.as_ref()?;
-        let counts = now >= *at && now.since(*at) < WHOLE_EVERY;
+        let counts = now >= *at && now.since(*at) < FULL_HARVEST_EVERY;
         Some(validators).filter(|_| counts && self.memory.missing.is_empty())
     }
 

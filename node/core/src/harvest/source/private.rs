@@ -13,10 +13,10 @@ use dela_protocol::id::EntityId;
 
 /// How many missing datasets one harvest checks. The others wait for their grace period, or for a
 /// later harvest.
-pub(super) const ASKED_MAX: usize = 100;
+pub(super) const CHECKED_MAX: usize = 100;
 
 /// How long these requests may take together.
-pub(super) const ASKING_MAX: Duration = Duration::from_secs(2 * 60);
+pub(super) const TIMEOUT: Duration = Duration::from_secs(2 * 60);
 
 /// The longest response that is read. Packages with thousands of resources take a few megabytes.
 const RESPONSE_BYTES_MAX: usize = 16 * 1024 * 1024;

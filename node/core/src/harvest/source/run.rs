@@ -29,7 +29,7 @@ use crate::fetch::Outbound;
 use crate::fetch::backoff;
 use crate::fetch::backoff::RunResult;
 use crate::publish::{
-    HINT_CLOCK, HINT_DISK, Held, Part, PublishError, PublishGuard, Publisher, UploadPolicy,
+    HINT_CLOCK, HINT_DISK, Held, ImportScope, PublishError, PublishGuard, Publisher, UploadPolicy,
     Withdraw, identity_numbers, is_marked, refuse_errors,
 };
 use crate::sandbox::{NOT_STARTED_HINT, on_thread};
@@ -143,7 +143,7 @@ pub(super) struct Attempt<'a> {
     pub(super) begun: RunGuard,
     pub(super) publisher: &'a Publisher,
     pub(super) own: AgencyId,
-    pub(super) reach: &'a SourceAccess,
+    pub(super) access: &'a SourceAccess,
     pub(super) outbound: &'a Outbound,
     /// Whether to report the changes without publishing them.
     pub(super) dry_run: bool,
@@ -164,13 +164,13 @@ impl Attempt<'_> {
     ) -> Result<RunOutcome, SourceFault> {
         let started = std::time::Instant::now();
         self.begin().await?;
-        let taken = self.attempt().await;
-        if taken.is_err() && node_stop.is_cancelled() {
-            self.take_back();
+        let applied = self.attempt().await;
+        if applied.is_err() && node_stop.is_cancelled() {
+            self.restore_schedule();
             return Err(SourceFault::Stopped);
         }
         let took_ms = u64::try_from(started.elapsed().as_millis()).unwrap_or(u64::MAX);
-        self.finish(taken, took_ms).await
+        self.finish(applied, took_ms).await
     }
 
     /// Saves that the run is starting, since its input may crash the process.
@@ -180,11 +180,11 @@ impl Attempt<'_> {
         }
         let (sources, id) = (self.begun.sources.clone(), self.begun.entry.id.clone());
         let (started_at, chance) = (self.begun.started_at, self.chance);
-        apart(move || sources.will_read(&id, started_at, chance)).await
+        apart(move || sources.record_start(&id, started_at, chance)).await
     }
 
     /// Restores the source's schedule after shutdown has interrupted the run.
-    fn take_back(&self) {
+    fn restore_schedule(&self) {
         if self.dry_run {
             return;
         }
@@ -209,8 +209,12 @@ impl Attempt<'_> {
         let CheckOptions { profile, language } = CheckOptions::default();
         let check = Some(profile).filter(|_| entry.strict);
         let task = self.publisher.task(place, language, check);
-        let read =
-            self.reach.read(self.outbound, self.publisher.readers(), task, self.begun.stop.clone());
+        let read = self.access.read(
+            self.outbound,
+            self.publisher.readers(),
+            task,
+            self.begun.stop.clone(),
+        );
         match read.await?? {
             None => Ok(AppliedRun {
                 outcome: Some(Outcome::NotModified),
@@ -218,7 +222,7 @@ impl Attempt<'_> {
                 validators: entry.validators.as_ref().map(|(validators, _)| validators.clone()),
                 ..AppliedRun::default()
             }),
-            Some(reading) => self.take_in(self.with_private(reading).await?).await,
+            Some(reading) => self.publish_reading(self.with_private(reading).await?).await,
         }
     }
 
@@ -236,11 +240,11 @@ impl Attempt<'_> {
         }
         // Entries that have just gone missing come first, since they have not been checked yet.
         missing.sort_by_key(|id| entry.memory.missing.contains_key(id));
-        missing.truncate(private::ASKED_MAX);
+        missing.truncate(private::CHECKED_MAX);
         let (source, publisher) = (entry.address.clone(), self.publisher.clone());
         let stop = self.begun.stop.clone();
-        let web = self.reach.web(&source, self.outbound, private::ASKING_MAX, stop);
-        let asked = on_thread(move || {
+        let web = self.access.web(&source, self.outbound, private::TIMEOUT, stop);
+        let checked = on_thread(move || {
             let named =
                 missing.into_iter().filter_map(|id| Some((id, publisher.dataset_iri(&id)?)));
             let present = reading.statements.iter().map(|statement| statement.iri.as_str());
@@ -249,7 +253,7 @@ impl Attempt<'_> {
             reading
         });
         tokio::select! {
-            reading = asked => reading.ok_or(SourceFault::Stopped),
+            reading = checked => reading.ok_or(SourceFault::Stopped),
             () = self.begun.stop.cancelled() => Err(SourceFault::Cancelled),
         }
     }
@@ -273,7 +277,7 @@ impl Attempt<'_> {
         let marked = reading.statements.iter().filter(|statement| is_marked(statement));
         let marked =
             Reading { statements: marked.cloned().collect(), account: reading.account.clone() };
-        let part = Part {
+        let part = ImportScope {
             left: self.publisher.shares().before(&self.begun.entry.id),
             withdraw: Withdraw::These(self.private(reading)),
             hold_new: true,
@@ -283,7 +287,7 @@ impl Attempt<'_> {
         turn.carry_out(planned).await.map(drop)
     }
 
-    async fn take_in(&self, reading: Reading) -> Result<AppliedRun, RunFailure> {
+    async fn publish_reading(&self, reading: Reading) -> Result<AppliedRun, RunFailure> {
         let validators = reading.account.validators.clone();
         let turn = self.publisher.turn().await?;
         let id = &self.begun.entry.id;
@@ -298,7 +302,7 @@ impl Attempt<'_> {
         let is_incomplete = reading.account.is_incomplete();
         let mut verdict =
             if is_incomplete { self.postpone(&entries) } else { self.judge(&held, &reading) };
-        let part = Part {
+        let part = ImportScope {
             left: self.publisher.shares().before(id),
             withdraw: Withdraw::These(verdict.withdraw.clone()),
             hold_new: verdict.hold_new,
@@ -402,42 +406,42 @@ impl Attempt<'_> {
 
     async fn finish(
         self,
-        taken: Result<AppliedRun, RunFailure>,
+        applied: Result<AppliedRun, RunFailure>,
         took_ms: u64,
     ) -> Result<RunOutcome, SourceFault> {
-        let (taken, failure) = match taken {
-            Ok(taken) => (taken, None),
+        let (applied, failure) = match applied {
+            Ok(applied) => (applied, None),
             Err(failure) if failure.is_stopping => {
-                self.take_back();
+                self.restore_schedule();
                 return Err(SourceFault::Stopped);
             }
             Err(failure) => (AppliedRun::default(), Some(failure)),
         };
-        let counted = taken.report.as_ref();
+        let counted = applied.report.as_ref();
         let count = |of: fn(&ImportReport) -> u64| counted.map_or(0, of);
         let run = SourceRun {
             started_at: self.begun.started_at,
             took_ms,
-            outcome: taken.outcome.unwrap_or(Outcome::Failed),
+            outcome: applied.outcome.unwrap_or(Outcome::Failed),
             created: count(|report| report.created),
             changed: count(|report| report.changed),
             withdrawn: count(|report| report.withdrawn),
             unchanged: count(|report| report.unchanged),
-            left: taken.left,
+            left: applied.left,
             error: failure.as_ref().map(|failure| failure.error.clone()),
         };
-        let (report, more) = (taken.report.clone(), taken.files.clone());
+        let (report, more) = (applied.report.clone(), applied.files.clone());
         let id = self.begun.entry.id.clone();
         let sources = self.begun.sources.clone();
         if self.dry_run {
             let mut source = sources.source(&id)?;
-            source.waiting = taken.waiting;
+            source.waiting = applied.waiting;
             return Ok(Extended { base: SourceReport { run, report, source }, more });
         }
-        log(&id, &run, taken.waiting.as_ref());
+        log(&id, &run, applied.waiting.as_ref());
         let chance = self.chance;
         let remembered = run.clone();
-        apart(move || write_down(&sources, &id, remembered, taken, failure, chance)).await?;
+        apart(move || save_result(&sources, &id, remembered, applied, failure, chance)).await?;
         let sources = self.begun.sources.clone();
         let id = self.begun.entry.id.clone();
         // The run must have ended before the source's state is read for the report.
@@ -447,11 +451,11 @@ impl Attempt<'_> {
 }
 
 /// Saves the result of a run, and schedules the next one.
-fn write_down(
+fn save_result(
     sources: &Sources,
     id: &str,
     run: SourceRun,
-    taken: AppliedRun,
+    applied: AppliedRun,
     failure: Option<RunFailure>,
     chance: u64,
 ) -> Result<(), SourceFault> {
@@ -468,7 +472,7 @@ fn write_down(
             entry.failures = 0;
             entry.error = None;
             entry.succeeded_at = Some(now);
-            take(entry, taken, &run);
+            apply_run(entry, applied, &run);
             RunResult::Well
         };
         entry.next_run_at = backoff::next(now, entry.every(), ended, chance);
@@ -478,13 +482,13 @@ fn write_down(
 }
 
 /// Updates a source's state with the results of a successful run.
-fn take(entry: &mut super::entry::Entry, taken: AppliedRun, run: &SourceRun) {
+fn apply_run(entry: &mut super::entry::SourceEntry, applied: AppliedRun, run: &SourceRun) {
     if run.outcome == Outcome::NotModified {
         return;
     }
-    entry.share = taken.share;
-    entry.incomplete = taken.is_incomplete;
-    let kept = taken.files.kept_for_files;
+    entry.share = applied.share;
+    entry.incomplete = applied.is_incomplete;
+    let kept = applied.files.kept_for_files;
     for new in kept.iter().filter(|kept| !entry.kept_for_files.contains(kept)) {
         tracing::warn!(
             source = entry.id, dataset = %new.id, title = new.title,
@@ -494,12 +498,12 @@ fn take(entry: &mut super::entry::Entry, taken: AppliedRun, run: &SourceRun) {
     entry.kept_for_files = kept;
     // Someone may have accepted earlier withdrawals during the run.
     let agreed = core::mem::take(&mut entry.memory.missing);
-    entry.memory = taken.memory;
+    entry.memory = applied.memory;
     for (id, missing) in &mut entry.memory.missing {
         missing.agreed |= agreed.get(id).is_some_and(|before| before.agreed);
     }
-    entry.waiting = taken.waiting;
-    entry.validators = taken
+    entry.waiting = applied.waiting;
+    entry.validators = applied
         .validators
         .filter(|validators| *validators != Validators::default())
         .map(|validators| (validators, run.started_at));
@@ -509,12 +513,12 @@ fn take(entry: &mut super::entry::Entry, taken: AppliedRun, run: &SourceRun) {
 fn log(id: &str, run: &SourceRun, waiting: Option<&Waiting>) {
     if let Some(error) = &run.error {
         let hint = error.hint.as_deref().unwrap_or_default();
-        let what = if error.findings.is_empty() {
+        let message = if error.findings.is_empty() {
             "could not harvest a source"
         } else {
             "rejected a harvest because of validation errors"
         };
-        tracing::warn!(source = id, reason = error.reason, hint, "{what}");
+        tracing::warn!(source = id, reason = error.reason, hint, "{message}");
         return;
     }
     match waiting.filter(|waiting| waiting.suspicion.is_some()) {

@@ -39,18 +39,18 @@ const PARSING_MAX: Duration = Duration::from_secs(10 * 60);
 pub const READ_MAX: Duration = READING_MAX.saturating_add(PARSING_MAX);
 
 /// The scheduler's longest sleep.
-const LOOK_EVERY: Duration = Duration::from_secs(30);
+const SLEEP_MAX: Duration = Duration::from_secs(30);
 
 /// The scheduler's shortest sleep. A run that was just spawned still looks due.
-const LOOK_AGAIN_MIN: Duration = Duration::from_millis(100);
+const SLEEP_MIN: Duration = Duration::from_millis(100);
 
 /// The polling interval while the node cannot publish. A peer confirms the catalogue within
 /// seconds.
-const RECOVERING_LOOK_EVERY: Duration = Duration::from_secs(5);
+const RECOVERY_POLL_INTERVAL: Duration = Duration::from_secs(5);
 
 /// The delay for a source whose state cannot be saved. The disk is probably full, and someone must
 /// free up space.
-const UNWRITTEN_PAUSE: Duration = Duration::from_secs(5 * 60);
+const SAVE_FAILURE_PAUSE: Duration = Duration::from_secs(5 * 60);
 
 /// The network settings for fetching sources.
 #[derive(Debug, Clone, Default)]
@@ -111,7 +111,7 @@ pub struct Scheduler {
     sources: Sources,
     publisher: Publisher,
     own: AgencyId,
-    reach: Arc<SourceAccess>,
+    access: Arc<SourceAccess>,
     outbound: Outbound,
     slots: Arc<Semaphore>,
     stop: CancellationToken,
@@ -123,7 +123,7 @@ impl Scheduler {
         sources: Sources,
         publisher: Publisher,
         own: AgencyId,
-        reach: SourceAccess,
+        access: SourceAccess,
         stop: CancellationToken,
     ) -> Self {
         let slots = Arc::new(Semaphore::new(RUNS_MAX));
@@ -131,7 +131,7 @@ impl Scheduler {
             sources,
             publisher,
             own,
-            reach: Arc::new(reach),
+            access: Arc::new(access),
             outbound: Outbound::default(),
             slots,
             stop,
@@ -151,13 +151,13 @@ impl Scheduler {
 
     /// Starts the task that harvests sources as they become due, until the node stops.
     pub fn start(&self) {
-        let keeper = self.clone();
-        tokio::spawn(async move { keeper.keep().await });
+        let scheduler = self.clone();
+        tokio::spawn(async move { scheduler.schedule().await });
     }
 
-    async fn keep(&self) {
+    async fn schedule(&self) {
         while !self.stop.is_cancelled() {
-            let wait = self.ask_who_is_due(moment());
+            let wait = self.start_due_harvests(moment());
             tokio::select! {
                 () = self.stop.cancelled() => {}
                 () = self.sources.inner.changed.notified() => {}
@@ -168,26 +168,26 @@ impl Scheduler {
 
     /// Starts harvests of the sources that are due, up to the concurrency limit. Returns the time
     /// until the next check.
-    fn ask_who_is_due(&self, now: Timestamp) -> Duration {
+    fn start_due_harvests(&self, now: Timestamp) -> Duration {
         // The node may be unable to publish, as just after startup. That must not count as a
         // failure of a source.
         if self.publisher.refuse_while_recovering().is_err() {
-            return RECOVERING_LOOK_EVERY;
+            return RECOVERY_POLL_INTERVAL;
         }
         for id in self.sources.due(now) {
             let Ok(slot) = Arc::clone(&self.slots).try_acquire_owned() else {
                 // The end of a run wakes the task.
-                return LOOK_EVERY;
+                return SLEEP_MAX;
             };
-            let keeper = self.clone();
-            tokio::spawn(async move { keeper.ask(&id, slot).await });
+            let scheduler = self.clone();
+            tokio::spawn(async move { scheduler.run_scheduled(&id, slot).await });
         }
         let next = self.sources.next().map(|next| next.since(now));
-        next.unwrap_or(LOOK_EVERY).clamp(LOOK_AGAIN_MIN, LOOK_EVERY)
+        next.unwrap_or(SLEEP_MAX).clamp(SLEEP_MIN, SLEEP_MAX)
     }
 
     /// Runs a scheduled harvest.
-    async fn ask(&self, id: &str, slot: OwnedSemaphorePermit) {
+    async fn run_scheduled(&self, id: &str, slot: OwnedSemaphorePermit) {
         match self.run_in(id, false, false, UploadPolicy::Keep, slot).await {
             // The result has been saved and logged, another run started first, or the source was
             // removed.
@@ -199,7 +199,7 @@ impl Scheduler {
                     "could not save the result of a harvest"
                 );
                 // Otherwise it would stay due, and be harvested in a loop while the disk is full.
-                self.sources.postpone(id, moment().after(UNWRITTEN_PAUSE));
+                self.sources.postpone(id, moment().after(SAVE_FAILURE_PAUSE));
             }
         }
     }
@@ -261,7 +261,7 @@ impl Scheduler {
             begun,
             publisher: &self.publisher,
             own: self.own,
-            reach: &self.reach,
+            access: &self.access,
             outbound: &self.outbound,
             dry_run,
             whole: whole || dry_run,
@@ -285,7 +285,7 @@ impl Scheduler {
         let language = check.unwrap_or_default().language;
         let task = self.publisher.task(place, language, check.map(|check| check.profile));
         let read = self
-            .reach
+            .access
             .read(&self.outbound, self.publisher.readers(), task, self.stop.child_token())
             .await?;
         drop(slot);

@@ -24,7 +24,7 @@ use crate::publish::is_suspicious;
 
 /// The number of consecutive responses from which an entry must be missing. One may be a glitch,
 /// and two the same glitch. This also keeps a clock jump from ending the grace period.
-const ANSWERS_MIN: u32 = 3;
+const RESPONSES_MIN: u32 = 3;
 
 /// How long a suspicious loss must stay the same: a weekend, and a few days to notice it and fix
 /// the source.
@@ -110,12 +110,12 @@ pub(super) fn judge(
     let suspicion = suspicion(answer, &missing);
     let hold = grace.max(SUSPICIOUS_HOLD);
     let suspect = suspicion.map(|_| suspect(&missing, memory.suspect.as_ref(), now));
-    let has_repeated = suspect
-        .as_ref()
-        .is_some_and(|suspect| suspect.answers >= ANSWERS_MIN && now.since(suspect.since) >= hold);
+    let has_repeated = suspect.as_ref().is_some_and(|suspect| {
+        suspect.answers >= RESPONSES_MIN && now.since(suspect.since) >= hold
+    });
     let has_repeated = has_repeated && suspicion != Some(Suspicion::Emptied);
     let is_due = |one: &MissingEntry| {
-        let waited = one.answers >= ANSWERS_MIN && now.since(one.since) >= grace;
+        let waited = one.answers >= RESPONSES_MIN && now.since(one.since) >= grace;
         one.agreed || has_repeated || (suspicion.is_none() && (grace.is_zero() || waited))
     };
     let withdraw: BTreeSet<EntityId> =
@@ -248,7 +248,7 @@ mod tests {
     }
 
     #[test]
-    fn what_vanished_is_withdrawn_when_grace_is_over() {
+    fn a_missing_entry_is_withdrawn_after_the_grace_period() {
         let mut source = SimulatedSource::new(0..100);
         for _ in 0..9 {
             let verdict = source.answer(1..100, 8 * HOUR);
@@ -262,7 +262,7 @@ mod tests {
     }
 
     #[test]
-    fn one_long_silence_is_not_several_answers() {
+    fn a_withdrawal_needs_several_responses_however_long_they_span() {
         let mut source = SimulatedSource::new(0..100);
         for _ in 0..2 {
             assert!(source.answer(1..100, 100 * HOUR).withdraw.is_empty());
@@ -271,7 +271,7 @@ mod tests {
     }
 
     #[test]
-    fn what_comes_and_goes_stays() {
+    fn an_entry_that_keeps_reappearing_is_never_withdrawn() {
         let mut source = SimulatedSource::new(0..100);
         for _ in 0..50 {
             assert!(source.answer(1..100, 71 * HOUR).withdraw.is_empty());
@@ -280,7 +280,7 @@ mod tests {
     }
 
     #[test]
-    fn half_an_answer_must_stay_the_same_for_a_week() {
+    fn a_suspicious_loss_must_stay_the_same_for_a_week() {
         let mut source = SimulatedSource::new(0..100);
         for _ in 0..7 {
             let verdict = source.answer(0..50, 24 * HOUR);
@@ -291,7 +291,7 @@ mod tests {
     }
 
     #[test]
-    fn half_an_answer_with_another_half_each_time_withdraws_nothing() {
+    fn a_suspicious_loss_that_keeps_changing_withdraws_nothing() {
         let mut source = SimulatedSource::new(0..100);
         for round in 0..100_u16 {
             let from = round % 40;
@@ -301,7 +301,7 @@ mod tests {
     }
 
     #[test]
-    fn an_empty_answer_takes_somebodys_word() {
+    fn an_empty_response_withdraws_nothing_until_it_is_accepted() {
         let mut source = SimulatedSource::new(0..3);
         for _ in 0..100 {
             let verdict = source.answer([], 24 * HOUR);
@@ -327,7 +327,7 @@ mod tests {
     }
 
     #[test]
-    fn somebodys_word_is_for_what_was_missing_then() {
+    fn acceptance_covers_only_the_entries_that_were_missing_then() {
         let mut source = SimulatedSource::new(0..100);
         source.answer(0..50, HOUR);
         source.memory.agree();
@@ -337,7 +337,7 @@ mod tests {
     }
 
     #[test]
-    fn without_grace_what_vanished_goes_at_once_if_it_is_little() {
+    fn without_a_grace_period_only_a_small_loss_is_withdrawn_at_once() {
         let kept = entries(0..100);
         let few = entries(1..100);
         let half = entries(0..50);

@@ -44,7 +44,7 @@ fn a_source_that_ends_the_process_is_read_less_and_less() {
         assert!(sources.due(now).is_empty(), "it is being asked");
         let again = sources.begin(&id, now, &CancellationToken::new());
         assert!(matches!(again, Err(SourceFault::Busy { .. })));
-        sources.will_read(&id, now, 0).unwrap();
+        sources.record_start(&id, now, 0).unwrap();
         drop(begun);
         let (again, _) = open(folder.path());
         assert!(again.due(now).is_empty(), "it ended the process a moment ago");
@@ -75,7 +75,7 @@ fn a_source_is_cancelled_when_it_is_removed() {
 }
 
 #[test]
-fn shares_are_known_again_after_a_restart() {
+fn ownership_of_entries_survives_a_restart() {
     let folder = tempfile::tempdir().unwrap();
     let (sources, _) = open(folder.path());
     let id = sources.add(&new("https://a.example/dcat"), NOW).unwrap().id;
@@ -86,7 +86,7 @@ fn shares_are_known_again_after_a_restart() {
 }
 
 #[test]
-fn a_damaged_source_is_left_out_and_left_in_its_place() {
+fn a_damaged_source_file_is_skipped_but_not_deleted() {
     let folder = tempfile::tempdir().unwrap();
     let (sources, _) = open(folder.path());
     let id = sources.add(&new("https://a.example/dcat"), NOW).unwrap().id;
@@ -104,7 +104,7 @@ fn a_damaged_source_is_left_out_and_left_in_its_place() {
 
 #[cfg(unix)]
 #[test]
-fn only_the_owner_can_read_where_a_source_is() {
+fn only_the_owner_can_read_a_source_file() {
     use std::os::unix::fs::PermissionsExt as _;
     let folder = tempfile::tempdir().unwrap();
     let (sources, _) = open(folder.path());
@@ -114,7 +114,7 @@ fn only_the_owner_can_read_where_a_source_is() {
 }
 
 #[test]
-fn what_cannot_be_a_source_is_refused() {
+fn invalid_sources_and_operations_are_rejected() {
     let folder = tempfile::tempdir().unwrap();
     let (sources, _) = open(folder.path());
     for bad in ["", "a.example", "ftp://a.example/", "https://anna:hemlig@a.example/"] {
