@@ -20,16 +20,16 @@ pub use member::{KEY_FILES, Member, REPLACEABLE, memory};
 
 use crate::sample::Sample;
 
-/// How often a node is asked whether what is waited for has come.
+/// The interval at which a wait polls a node.
 #[doc(hidden)]
 pub const POLL: Duration = Duration::from_millis(20);
 
-/// How long a node may take to answer for the first time, and the cluster to
-/// agree: generous, for machines that are busy with something else.
+/// The timeout for a node to start responding and for the cluster to converge. It is generous,
+/// because the machine may be busy with other work.
 #[doc(hidden)]
 pub const PATIENCE: Duration = Duration::from_secs(120);
 
-/// Nodes that know each other. They are stopped when this is dropped.
+/// A set of nodes that are configured as each other's peers. Dropping it stops them.
 #[derive(Debug)]
 pub struct Cluster {
     /// The nodes.
@@ -40,9 +40,9 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    /// Starts a node for each agency, with its data in `folder`, or in a
-    /// temporary folder that goes with the cluster. `program` is
-    /// `dela-testnet`, which runs each of them. Returns when every node may publish.
+    /// Starts a node for each agency, and returns once every node may publish. The data goes in
+    /// `folder`, or in a temporary folder that is removed with the cluster. `program` is the binary
+    /// that runs each node: `dela-testnet` or `dela-demo`.
     pub fn start(
         program: &Path,
         samples: Vec<Sample>,
@@ -66,8 +66,8 @@ impl Cluster {
         Ok(())
     }
 
-    /// Sets up a node for each agency, as [`Cluster::start`] does, and starts
-    /// none: how they are connected can still be changed.
+    /// Configures a node for each agency as [`Cluster::start`] does, but starts none, so that the
+    /// caller can still change how they connect.
     pub fn prepare(
         program: &Path,
         samples: Vec<Sample>,
@@ -95,8 +95,8 @@ impl Cluster {
         Ok(cluster)
     }
 
-    /// Sets up a node for each agency, in a temporary folder, that is told of no
-    /// other: each begins in a federation of its own.
+    /// Configures a node for each agency in a temporary folder, without peers, so that each starts
+    /// in a federation of its own.
     pub fn prepare_alone(program: &Path, samples: Vec<Sample>) -> anyhow::Result<Self> {
         let mut cluster = Self::prepare(program, samples, None)?;
         for member in &mut cluster.members {
@@ -106,7 +106,7 @@ impl Cluster {
         Ok(cluster)
     }
 
-    /// Starts all nodes that do not run.
+    /// Starts every node that is not running.
     pub fn start_all(&mut self) -> anyhow::Result<()> {
         for member in &mut self.members {
             if member.process_id().is_none() {
@@ -116,7 +116,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// Sets up one more node, which knows the others, and returns its number.
+    /// Configures one more node, with the others as its peers, and returns its index.
     pub fn prepare_one(&mut self, sample: Sample) -> anyhow::Result<usize> {
         let peers = self.members.iter().map(|member| member.p2p.clone()).collect();
         match *free_ports(2)? {
@@ -128,8 +128,7 @@ impl Cluster {
         Ok(index)
     }
 
-    /// Starts one more node, which knows the others, and waits until it has met
-    /// one of them.
+    /// Starts one more node, with the others as its peers, and waits until it has connected to one.
     pub fn add(&mut self, sample: Sample) -> anyhow::Result<()> {
         let index = self.prepare_one(sample)?;
         self.launch(index)?;
@@ -143,31 +142,31 @@ impl Cluster {
         Ok(())
     }
 
-    /// Returns one of the nodes.
+    /// Returns the node at `index`.
     pub fn member(&mut self, index: usize) -> anyhow::Result<&mut Member> {
         self.members.get_mut(index).context("the cluster has no such node")
     }
 
-    /// Waits until a node answers and has met a peer.
+    /// Waits until a node responds and has connected to a peer.
     pub fn wait_for_peers(&mut self, index: usize) -> anyhow::Result<()> {
         self.wait_for(index, "a node to respond and connect to a peer", |status| status.peers > 0)?;
         Ok(())
     }
 
-    /// Starts the process of a node that does not run.
+    /// Starts the process of a stopped node.
     pub fn launch(&mut self, index: usize) -> anyhow::Result<()> {
         let member = self.members.get_mut(index).context("the cluster has no such node")?;
         member.start(&self.program)
     }
 
-    /// Kills the process of a node and starts it again, with what is in its
-    /// data folder.
+    /// Kills a node's process and starts it again with the same data folder.
     pub fn restart(&mut self, index: usize) -> anyhow::Result<()> {
         self.member(index)?.kill()?;
         self.launch(index)
     }
 
-    /// Waits until the status of one node is as wanted, and returns it.
+    /// Waits until a node's status satisfies `wanted`, and returns it. `what` names the condition
+    /// in the timeout error.
     pub fn wait_for(
         &mut self,
         index: usize,
@@ -177,7 +176,7 @@ impl Cluster {
         self.wait_longer_for(index, PATIENCE, what, wanted)
     }
 
-    /// Waits as [`Cluster::wait_for`] does, with a patience of the caller's.
+    /// Waits as [`Cluster::wait_for`] does, with `patience` as the timeout.
     pub fn wait_longer_for(
         &mut self,
         index: usize,
@@ -203,12 +202,13 @@ impl Cluster {
                     member.last_words()
                 );
             }
-            // Exact to a hundredth: to be asked is work for a node, and the bench counts that.
+            // Poll less often as time passes, which keeps the measured time accurate to 1%. Each
+            // request costs the node CPU time, which the benchmarks count.
             sleep(POLL.max(begun.elapsed() / 100));
         }
     }
 
-    /// Waits until what one node counts of the federation's council is as wanted.
+    /// Waits until a node's council report satisfies `wanted`, and returns it.
     pub fn wait_for_council(
         &mut self,
         index: usize,
@@ -240,8 +240,7 @@ impl Cluster {
         self.agree_within(PATIENCE, datasets)
     }
 
-    /// Waits as [`Cluster::wait_for_agreement`] does, with a patience of the
-    /// caller's.
+    /// Waits as [`Cluster::wait_for_agreement`] does, with `patience` as the timeout.
     pub fn agree_within(
         &mut self,
         patience: Duration,
@@ -287,13 +286,13 @@ impl Cluster {
         &self.folder
     }
 
-    /// Keeps the data folders when the cluster ends, for who wants to look.
+    /// Keeps the data folders after the cluster is dropped, so that they can be inspected.
     pub fn keep_folder(&mut self) {
         self.keeps_folder = true;
     }
 }
 
-/// Says how nodes that do not agree are.
+/// Formats one line for each node, for the error when the nodes do not converge.
 fn told(statuses: &[Status]) -> String {
     let line = |status: &Status| {
         format!(
@@ -314,7 +313,7 @@ fn told(statuses: &[Status]) -> String {
 impl Drop for Cluster {
     fn drop(&mut self) {
         for member in &mut self.members {
-            // A process that is held up would never hear that it should stop.
+            // A paused process would never notice the request to stop.
             member.resume().ok();
             member.ask_to_stop();
         }
@@ -333,14 +332,13 @@ fn address(port: u16) -> String {
     format!("/ip4/127.0.0.1/tcp/{port}")
 }
 
-/// The first port and the number of those that nodes are given: below those
-/// that systems give to outgoing connections, which could take the port of a
-/// node while it is down.
+/// The start and size of the port range for nodes. It is below the ephemeral range, because an
+/// outgoing connection could otherwise take a node's port while the node is down.
 const FIRST_PORT: u32 = 12_000;
 const PORTS: u32 = 18_000;
 
-/// Returns TCP ports that nobody listens on. They stay reserved against other testnet processes until
-/// this one ends, also while their node is down. Another program could still take one.
+/// Returns unused TCP ports. They stay reserved against other testnet processes until this one
+/// exits, even while their node is down. Another program could still take one.
 pub fn free_ports(count: usize) -> anyhow::Result<Vec<u16>> {
     static ASKED: AtomicU32 = AtomicU32::new(0);
     // A reservation is the UDP port with the same number, which nodes do not use.

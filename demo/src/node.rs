@@ -1,5 +1,5 @@
-//! `dela-testnet node`: runs the daemon in this process. The daemon also stops when its stdin is
-//! closed, so that no node outlives the testnet that started it.
+//! The `node` subcommand, which runs the daemon in this process. The daemon also stops when its
+//! stdin is closed, so that no node outlives the cluster that started it.
 
 use std::ffi::OsString;
 use std::io::Read as _;

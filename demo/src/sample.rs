@@ -12,13 +12,13 @@ pub struct Sample {
     pub name: String,
     /// The name of its data folder.
     pub folder: String,
-    /// Its catalogue as Turtle; further agencies publish nothing yet.
+    /// Its catalogue as Turtle. Only the first three agencies have one.
     pub catalogue: Option<&'static str>,
-    /// Files that it shares beside that.
+    /// The files that it shares for the datasets in its catalogue.
     pub files: &'static [SampleFile],
 }
 
-/// A file of a sample dataset, made up as all of them.
+/// A file of a sample dataset. All sample data is fictional.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct SampleFile {
     /// The IRI of its dataset.
@@ -29,7 +29,7 @@ pub struct SampleFile {
     pub bytes: &'static [u8],
 }
 
-/// Returns a file of the folder with samples.
+/// Embeds a file of `testnet/samples/files/` as a [`SampleFile`].
 macro_rules! file {
     ($dataset:literal, $name:literal) => {
         SampleFile {
@@ -84,22 +84,22 @@ const SAMPLES: [Known; 3] = [
     ),
 ];
 
-/// What a sample agency knows about data.
+/// A note that a sample agency publishes about data.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub struct SampleNote {
     /// The agency's name.
     pub agency: String,
-    /// What it says.
+    /// The note.
     pub note: NewNote,
 }
 
-/// Returns what the sample agencies know, in the order in which they say it.
+/// Returns the sample agencies' notes, in the order in which they are published.
 pub fn notes() -> Vec<SampleNote> {
     let notes = serde_json::from_str(include_str!("../../testnet/samples/notes.json"));
-    notes.expect("the notes among the samples can be read")
+    notes.expect("the sample notes are valid JSON")
 }
 
-/// Returns so many sample agencies: the three with a catalogue first.
+/// Returns `count` sample agencies, starting with the three that have a catalogue.
 pub fn agencies(count: usize) -> Vec<Sample> {
     let with_catalogue = SAMPLES.iter().map(|(name, folder, catalogue, files)| Sample {
         name: (*name).to_owned(),

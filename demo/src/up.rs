@@ -1,4 +1,4 @@
-//! `dela-testnet up`: starts a local federation of sample agencies.
+//! `dela-demo` and `dela-testnet up`: starts a local federation of sample agencies.
 
 use std::path::{Path, PathBuf};
 use std::thread;
@@ -17,7 +17,7 @@ mod specifications;
 use specifications::{CombinedPage, combined_pages};
 pub use specifications::{add_specification, publish_specifications};
 
-/// Arguments of `dela-testnet up`.
+/// Arguments of `dela-demo` and `dela-testnet up`.
 #[derive(Debug, clap::Args)]
 pub struct Arguments {
     /// Start this many nodes; the first three publish a sample catalogue
@@ -34,7 +34,7 @@ pub struct Arguments {
     json: bool,
 }
 
-/// What `--json` prints.
+/// The output of `--json`.
 #[derive(Debug, Serialize)]
 struct Ready {
     nodes: Vec<ReadyNode>,
@@ -52,7 +52,7 @@ struct ReadyNode {
     token_file: PathBuf,
 }
 
-/// Starts the federation, and keeps it up until told to stop.
+/// Starts the federation, and keeps it running until Ctrl-C or SIGTERM unless `--once` is given.
 pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
     let count = usize::from(arguments.nodes);
     crate::say(&format!("starting {count} nodes ..."));
@@ -61,7 +61,7 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
     let folder = arguments.data.as_deref();
     let mut cluster = Cluster::prepare(&program, sample::agencies(count), folder)?;
     for member in &mut cluster.members {
-        // The federation is open, where a node holds no replicas by default.
+        // In an open federation such as this one, a node holds no replicas by default.
         member.replica_settings = vec!["everyone = true".to_owned()];
     }
     cluster.start_connected()?;
@@ -93,8 +93,8 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
     stay(&mut cluster)
 }
 
-/// Returns the members that hold no datasets of their own yet. What the others hold, somebody may
-/// have imported: it is theirs.
+/// Returns the indices of the members that have published no datasets. The others are left alone,
+/// because the user may have imported their catalogues.
 fn without_datasets(cluster: &Cluster) -> anyhow::Result<Vec<usize>> {
     let mut new = Vec::new();
     for (place, member) in cluster.members.iter().enumerate() {
@@ -111,8 +111,8 @@ fn without_datasets(cluster: &Cluster) -> anyhow::Result<Vec<usize>> {
     Ok(new)
 }
 
-/// Has the members at these places import their catalogues, all at the same time; returns how
-/// many datasets they are.
+/// Imports the catalogues and files of the members at these indices in parallel, and returns the
+/// total number of datasets.
 fn publish(cluster: &Cluster, places: &[usize]) -> anyhow::Result<u64> {
     let imports: Vec<_> = places
         .iter()
@@ -137,7 +137,8 @@ fn publish(cluster: &Cluster, places: &[usize]) -> anyhow::Result<u64> {
         .sum()
 }
 
-/// Has the members at these places say what they know about data, once all know the data.
+/// Publishes the sample notes of the members at these indices. The nodes must already have the
+/// datasets that the notes refer to.
 pub fn write_notes(cluster: &Cluster, places: &[usize]) -> anyhow::Result<()> {
     for sample::SampleNote { agency, note } in sample::notes() {
         let mut authors = places.iter().filter_map(|place| cluster.members.get(*place));
@@ -155,7 +156,7 @@ pub fn share(client: &Client, file: &SampleFile) -> anyhow::Result<()> {
     let upload = Upload {
         bytes: u64::try_from(body.len())?,
         body: &mut body,
-        // The node then takes the type from the name.
+        // With this media type, the node infers the real one from the file name.
         media_type: "application/octet-stream",
         format: None,
         base: None,
@@ -164,7 +165,7 @@ pub fn share(client: &Client, file: &SampleFile) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Makes a node's own catalogue equal to a Turtle file.
+/// Replaces a node's own catalogue with a Turtle document.
 pub fn import(client: &Client, catalogue: &str) -> anyhow::Result<ImportReport> {
     let mut body = catalogue.as_bytes();
     let upload = Upload {
@@ -177,8 +178,7 @@ pub fn import(client: &Client, catalogue: &str) -> anyhow::Result<ImportReport> 
     Ok(client.import(upload, ImportOptions::default())?.value)
 }
 
-/// Checks what convergence promises: every node finds what every agency
-/// published, and vouches for its signature.
+/// Checks that every node's search returns the datasets of every agency, with verified signatures.
 fn check(cluster: &Cluster, statuses: &[Status]) -> anyhow::Result<()> {
     for member in &cluster.members {
         for (publisher, status) in cluster.members.iter().zip(statuses) {
@@ -275,8 +275,8 @@ fn show(
     Ok(())
 }
 
-/// Returns how to start this program from here: what it says to try needs nothing to be
-/// compiled.
+/// Returns the path of this program, relative to the current folder if it is inside it. The
+/// suggested commands use it so that they need no further build.
 fn this_program() -> String {
     let Ok(program) = std::env::current_exe() else { return "dela-testnet".to_owned() };
     let here = std::env::current_dir().ok();
@@ -284,7 +284,7 @@ fn this_program() -> String {
     near.unwrap_or(program).display().to_string()
 }
 
-/// Keeps the federation up until it is told to stop, and says when a node ends.
+/// Keeps the federation running until a stop signal arrives, and reports any node that exits.
 fn stay(cluster: &mut Cluster) -> anyhow::Result<()> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     runtime.block_on(async {

@@ -7,28 +7,28 @@
 use std::alloc::{GlobalAlloc, Layout, System};
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 
-/// What every target may take: the working memory of zstd and of the parsers,
-/// and what is made once.
+/// The fixed allowance of every target, for the working memory of zstd and the parsers, and for
+/// one-time initialisation.
 const BYTES_FREE: usize = 16 * 1024 * 1024;
 
 /// The same for tables. Any file may unpack to 16 MiB and have a million cells, and a target holds
 /// several copies of its tables.
 const TABLE_BYTES_FREE: usize = 256 * 1024 * 1024;
 
-/// What a byte may cost: an RDF term of one letter takes some 300 bytes, in each
-/// of the dozen graphs that are compared.
+/// The allowance for each byte of input. An RDF term of one letter takes about 300 bytes in each of
+/// the dozen graphs that are compared.
 const BYTES_PER_BYTE: usize = 16 * 1024;
 
 static NOW: AtomicUsize = AtomicUsize::new(0);
 static PEAK: AtomicUsize = AtomicUsize::new(0);
 
-/// The allocator of the system, with a count.
+/// The system allocator, with counters of the current and peak usage.
 struct Counted;
 
 #[global_allocator]
 static COUNTED: Counted = Counted;
 
-// SAFETY: every call is the system's, with the arguments as they came.
+// SAFETY: every call is forwarded to the system allocator with unchanged arguments.
 unsafe impl GlobalAlloc for Counted {
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         let now = NOW.fetch_add(layout.size(), Relaxed).wrapping_add(layout.size());

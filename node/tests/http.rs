@@ -75,7 +75,7 @@ mod uploads;
 
 use fixture::{Node, OWN, TOKEN, empty_node, node, node_without_search};
 
-/// An answer, whole.
+/// A response with its whole body.
 struct Answer {
     status: StatusCode,
     headers: axum::http::HeaderMap,
@@ -96,7 +96,7 @@ impl Answer {
         self.headers.get(name).map_or("", |value| value.to_str().unwrap())
     }
 
-    /// Returns status, media type and body, JSON spread out, for a snapshot.
+    /// Formats the status, media type and body for a snapshot. JSON is pretty-printed.
     fn shown(&self) -> String {
         let media_type = self.header("content-type");
         let body = if media_type.ends_with("json") {
@@ -120,7 +120,7 @@ async fn get(node: &Node, path: &str) -> Answer {
     send(&node.router, Request::get(path).body(Body::empty()).unwrap()).await
 }
 
-/// Sends a body with the token.
+/// Sends a request with a body and the operator's token.
 async fn write(node: &Node, method: &str, path: &str, media_type: &str, body: &str) -> Answer {
     let request = Request::builder()
         .method(method)
@@ -132,7 +132,7 @@ async fn write(node: &Node, method: &str, path: &str, media_type: &str, body: &s
     send(&node.router, request).await
 }
 
-/// Returns the id of the one hit of a search.
+/// Returns the id of a search's only hit.
 async fn id_of(node: &Node, words: &str) -> String {
     let page: SearchPage = get(node, &format!("/api/v1/datasets?q={words}")).await.json();
     assert_eq!(page.total, 1, "{words}");
@@ -199,7 +199,7 @@ async fn a_dataset_is_found_by_id_by_its_beginning_and_by_iri() {
     let iri = "https%3A%2F%2Fdata.sjovik.example%2Fbad";
     let by_iri = get(&node, &format!("/api/v1/datasets/{iri}")).await;
     assert_eq!(by_iri.status, StatusCode::OK);
-    // Two agencies describe the same air.
+    // Two agencies describe a dataset with the same IRI.
     let both: SearchPage =
         get(&node, "/api/v1/datasets?iri=https://data.sjovik.example/luft").await.json();
     assert_eq!(both.total, 2);
@@ -316,7 +316,7 @@ async fn an_import_withdraws_what_is_gone_and_a_dry_run_only_says_so() {
     assert_eq!(done.changes, dry.changes);
     let gone = get(&node, &format!("/api/v1/datasets/{id}")).await;
     assert_eq!(gone.status, StatusCode::GONE);
-    // The profile is no part of the file, and stays.
+    // The profile is not part of the file, so it is not withdrawn.
     let agency: dela_protocol::api::AgencySummary =
         get(&node, &format!("/api/v1/agencies/{}", node.own)).await.json();
     assert_eq!(agency.name, "Sjöviks kommun");
@@ -468,12 +468,12 @@ async fn while_the_search_is_being_built_nobody_sees_an_emptied_index() {
     }
     let page = get(&node, "/").await;
     assert_eq!(page.status, StatusCode::SERVICE_UNAVAILABLE);
-    // What needs no search is answered.
+    // Requests that do not need the search index are served.
     let status: dela_protocol::api::Status = get(&node, "/api/v1/status").await.json();
     assert_eq!(status.state, dela_protocol::api::NodeState::CatchingUp);
     let one = get(&node, "/api/v1/datasets/urn:x:7").await;
     assert_eq!(one.status, StatusCode::OK);
-    // What comes later is new, and its lag no reason to refuse.
+    // A node that was ready stays ready when its index lags behind new records.
     let ready = node_without_search(0);
     assert_eq!(get(&ready, "/readyz").await.status, StatusCode::OK);
     ready
@@ -517,7 +517,7 @@ async fn events_are_followed_from_any_number_and_end_when_the_node_stops() {
     while !seen.contains("id: 8\n") {
         seen.push_str(core::str::from_utf8(&stream.next().await.unwrap().unwrap()).unwrap());
     }
-    // Four changes, of which one is the agency's profile: no event.
+    // There are four changes, but the agency's profile produces no event.
     assert_eq!(seen.matches("event: published\n").count(), 3, "{seen}");
     let new = "<https://data.alvar.example/ny> a <http://www.w3.org/ns/dcat#Dataset> ; \
                <http://purl.org/dc/terms/title> \"Ny\"@sv .";
@@ -532,7 +532,7 @@ async fn events_are_followed_from_any_number_and_end_when_the_node_stops() {
 #[tokio::test]
 async fn one_who_followed_a_log_that_was_lost_is_told_so() {
     let node = node();
-    // Since the store was made anew, numbers begin at 1 again.
+    // A rebuilt store numbers its changes from 1 again.
     for path in ["/api/v1/events?after=9", "/api/v1/events?after=18446744073709551615"] {
         let answer = get(&node, path).await;
         assert_eq!(answer.status, StatusCode::GONE, "{path}");
@@ -578,7 +578,7 @@ async fn the_page_speaks_two_languages_and_runs_nothing_of_others() {
         let page = get(&node, path).await;
         assert_eq!(page.header("content-type"), "text/html; charset=utf-8");
     }
-    // Where something is missing a person is not told of the API.
+    // The page for a missing dataset does not mention the API.
     let missing = get(&node, "/dataset/0badc0de").await;
     let missing = missing.text();
     assert!(missing.contains("Sidan finns inte") && !missing.contains("/api/v1/"));
@@ -605,7 +605,7 @@ const TWO: &str = "<urn:x:a> a <http://www.w3.org/ns/dcat#Dataset> . <urn:x:b> a
                    <http://www.w3.org/ns/dcat#Dataset> .";
 const TOO_MANY: &str = "<urn:x:too-many> a <http://www.w3.org/ns/dcat#Dataset> .";
 
-/// Method, path, media type and body of what must be refused.
+/// The method, path, media type and body of each request that must be refused.
 const REFUSED: &[(&str, &str, &str, &str)] = &[
     ("GET", "/api/v1/status?verbose=1", NO_TYPE, ""),
     ("POST", "/api/v1/status", NO_TYPE, ""),

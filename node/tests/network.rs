@@ -16,7 +16,7 @@ use dela_protocol::wire::{Page, Request, Response};
 use futures::future::select_all;
 use tokio::time::timeout;
 
-/// How long anything may take before a test has failed; nothing waits for it.
+/// The timeout of every wait. Only a failing test reaches it.
 const PATIENCE: Duration = Duration::from_secs(60);
 
 fn config(number: u8) -> NetworkConfig {
@@ -38,9 +38,8 @@ async fn start(config: NetworkConfig) -> (Network, String) {
     (network, address)
 }
 
-/// Runs networks side by side until one reports what is looked for. Each round
-/// cancels the waits of all others, so this also shows that nothing gets lost
-/// by that.
+/// Polls the networks until `found` returns a value for an event. Each iteration cancels the other
+/// networks' `next` futures, so this also tests that `next` is cancellation safe.
 async fn run<T>(
     networks: &mut [&mut Network],
     mut found: impl FnMut(usize, NetworkEvent) -> Option<T>,
@@ -54,7 +53,7 @@ async fn run<T>(
             }
         }
     };
-    timeout(PATIENCE, search).await.expect("what was waited for did not happen")
+    timeout(PATIENCE, search).await.expect("the expected event arrives in time")
 }
 
 /// Runs two networks until each has seen the other connect.
@@ -74,13 +73,13 @@ fn status() -> Request {
     Request::Status { root: Digest::from_bytes([3; 32]) }
 }
 
-/// Bytes that do not compress.
+/// Returns incompressible bytes.
 fn noise_bytes(length: usize) -> Vec<u8> {
     let mut random = oorandom::Rand32::new(1);
     (0..length).map(|_| random.rand_u32().to_be_bytes()[0]).collect()
 }
 
-/// Asks `b` something through `a`, answers it, and checks the answer.
+/// Sends a request from `a` to `b`, responds to it, and checks that both arrive unchanged.
 async fn ask(a: &mut Network, b: &mut Network, id: u64, request: Request, response: Response) {
     let (from_a, to_b) = (a.node_id(), b.node_id());
     a.request(to_b, id, request.clone());
@@ -119,7 +118,7 @@ async fn two_nodes_ask_and_answer_up_to_large_pages() {
         agency: AgencyId::from_bytes([5; 32]),
         after: Position { epoch: 0, seq: 7 },
     };
-    // Both ways, once as it is and once packed.
+    // Test both directions, one uncompressed and one compressed.
     ask(&mut a, &mut b, 2, since.clone(), page(noise_bytes(512 * 1024))).await;
     ask(&mut b, &mut a, 3, since, page(vec![b'x'; 512 * 1024])).await;
 }
@@ -207,16 +206,16 @@ async fn nodes_that_dial_each_other_are_connected_once() {
     .await;
 }
 
-/// Lets `nodes[from]` announce, until all of `to` have received something of
-/// it: then everybody knows who listens. Everything is judged `Accept`.
+/// Announces from `nodes[from]` until every node in `to` has received something, which shows that
+/// the subscriptions are known. Every message is accepted.
 async fn warm_up(nodes: &mut [Network], from: usize, to: &[usize]) {
     let mut missing = to.to_vec();
     for round in 0_u32.. {
         nodes[from].announce(format!("hello {from} {round}").into_bytes());
         let mut judgements = Vec::new();
         let mut all: Vec<&mut Network> = nodes.iter_mut().collect();
-        // An announcement reaches nobody before the subscriptions are known,
-        // which is no event: so it is tried again every now and then.
+        // An announcement reaches nobody until the subscriptions are known. No event signals that,
+        // so retry periodically.
         let heard = run(&mut all, |index, event| {
             if let NetworkEvent::Announced { token, .. } = event {
                 judgements.push((index, token));
@@ -235,8 +234,8 @@ async fn warm_up(nodes: &mut [Network], from: usize, to: &[usize]) {
     }
 }
 
-/// Runs until `nodes[at]` receives `expected`; anything else there but greetings
-/// is a failure. Returns the token.
+/// Runs until `nodes[at]` receives `expected`, and returns its token. Any other announcement, apart
+/// from the warm-up messages, fails the test.
 async fn receive(nodes: &mut [Network], at: usize, expected: &[u8]) -> u64 {
     let mut all: Vec<&mut Network> = nodes.iter_mut().collect();
     run(&mut all, |index, event| match event {
@@ -278,11 +277,11 @@ async fn an_announcement_goes_on_only_when_it_was_accepted() {
     assert!(nodes[0].announce(b"judged soon".to_vec()));
     let soon = receive(&mut nodes, 1, b"judged soon").await;
     nodes[1].judge(soon, Verdict::Accept);
-    // On one connection nothing overtakes: what had been passed on before would
-    // come first.
+    // A connection preserves order, so any message that had been forwarded earlier would arrive
+    // first.
     receive(&mut nodes, 2, b"judged soon").await;
     nodes[1].judge(late, Verdict::Accept);
-    nodes[1].judge(late, Verdict::Reject); // judged already: nothing happens
+    nodes[1].judge(late, Verdict::Reject); // A second verdict has no effect.
     receive(&mut nodes, 2, b"judged late").await;
 
     assert!(nodes[0].announce(b"rejected".to_vec()));
@@ -370,7 +369,7 @@ async fn a_question_to_a_node_that_goes_away_fails() {
         (failed && disconnected).then_some(())
     })
     .await;
-    // Nobody waits for this answer any more.
+    // The requester has gone, so this response is dropped.
     a.respond(tokens[0].unwrap(), Response::Same);
     a.request(gone, 9, status());
     let reason = run(&mut [&mut a], |_, event| match event {
@@ -386,7 +385,7 @@ async fn a_configured_peer_is_dialled_again_when_it_comes_back() {
     let (b, address) = start(config(2)).await;
     let (place, _) = address.split_once("/p2p/").unwrap();
     let again = NetworkConfig { listen: vec![place.to_owned()], ..config(2) };
-    // Without the id: it is learnt.
+    // The address has no peer id, so the node learns it from the connection.
     let (mut a, _) = start(NetworkConfig { peers: vec![place.to_owned()], ..config(1) }).await;
     let mut b = Some(b);
     let node = b.as_ref().unwrap().node_id();
@@ -481,8 +480,7 @@ async fn a_blocked_node_stays_out() {
     let (mut b, address) = start(config(2)).await;
     connect(&mut a, &mut b, &address).await;
     b.block(a.node_id());
-    // The node that is kept out hears of it as the end of its connection, and
-    // each time it tries again.
+    // The blocked node sees its connection close, and the same on every retry.
     let mut disconnected = 0;
     run(&mut [&mut a, &mut b], |index, event| {
         match event {
@@ -503,7 +501,7 @@ async fn a_node_that_is_full_keeps_the_connections_it_has() {
     let (mut early, _) = start(config(2)).await;
     connect(&mut early, &mut full, &address).await;
     let (mut late, _) = start(NetworkConfig { peers: vec![address], ..config(3) }).await;
-    // Turned away, and turned away again when it tries later.
+    // The late node is refused, and refused again when it retries.
     let mut refused = 0;
     run(&mut [&mut late, &mut full, &mut early], |index, event| {
         match (index, event) {
@@ -576,7 +574,7 @@ async fn bytes_are_counted_on_both_sides_and_by_peer() {
     ask(&mut a, &mut b, 1, since, page(noise_bytes(500_000))).await;
     let received = a.bytes(&b.node_id()).received - from_a.received;
     let sent = b.bytes(&a.node_id()).sent - to_b.sent;
-    // The page, its envelope, and what pings and gossip say meanwhile.
+    // The page, its envelope, and any pings and gossip in the meantime.
     assert!((500_000..520_000).contains(&received), "{received}");
     assert!((500_000..520_000).contains(&sent), "{sent}");
     assert_eq!(a.bytes(&a.node_id()), Bytes::default());
@@ -595,7 +593,7 @@ async fn a_peer_that_takes_no_answers_gets_two_pages_and_others_still_get_theirs
         a.request(b.node_id(), id, since.clone());
     }
     let mut tokens = Vec::new();
-    // Two come; the third only when one of them is answered.
+    // Two requests arrive. The third is delivered only after one of them has been answered.
     run(&mut [&mut a, &mut b], |_, event| {
         if let NetworkEvent::Requested { token, .. } = event {
             tokens.push(token);
@@ -603,7 +601,7 @@ async fn a_peer_that_takes_no_answers_gets_two_pages_and_others_still_get_theirs
         (tokens.len() == 2).then_some(())
     })
     .await;
-    // What is no page passes by, and so do the pages of others.
+    // Other kinds of request are not held back, and neither are other peers' page requests.
     a.request(b.node_id(), 9, status());
     c.request(b.node_id(), 1, since.clone());
     let from_c = c.node_id();
@@ -643,7 +641,7 @@ async fn a_hushed_peer_is_not_heard_and_still_answered() {
     let (mut a, _) = start(config(1)).await;
     let (mut b, address) = start(config(2)).await;
     connect(&mut a, &mut b, &address).await;
-    // Gossip needs a moment to know who listens: announce until it is heard.
+    // Gossip takes a moment to learn the subscriptions, so announce until a message arrives.
     let mut number = 0_u32;
     let mut heard = 0;
     while heard == 0 {
@@ -663,7 +661,7 @@ async fn a_hushed_peer_is_not_heard_and_still_answered() {
     assert_eq!(b.dropped().hushed, 1);
 }
 
-/// Asks and is answered, and counts the announcements that came meanwhile.
+/// Completes one request, and counts the announcements that arrived meanwhile.
 async fn ask_and_count(a: &mut Network, b: &mut Network, id: u64, heard: &mut u32) {
     a.request(b.node_id(), id, status());
     loop {

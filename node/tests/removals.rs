@@ -108,7 +108,7 @@ fn only_the_agencys_newest_key_signs_a_removal() {
     *forged.removals[0].last_mut().unwrap() ^= 1;
     assert!(matches!(held.merge(&forged, false), Err(RemovalError::Signature(_))));
     assert_eq!(held.digest(), None);
-    // A peer that has not heard of the new key learns it from the bundle.
+    // A peer that does not know the new key learns it from the bundle.
     let mut behind = signed(&before, 1);
     behind.merge(&own.bundle(), false).unwrap();
     assert_eq!(behind, own);

@@ -8,12 +8,12 @@
 use dela_protocol::dcat::term;
 use dela_protocol::description::{Description, Node, Object, Triple};
 
-/// A generator of numbers without a claim to randomness: `SplitMix64`.
+/// A deterministic, non-cryptographic random number generator (`SplitMix64`).
 #[derive(Debug, Clone)]
 pub(crate) struct Dice(u64);
 
 impl Dice {
-    /// Returns the dice of that number.
+    /// Returns a generator with this seed.
     pub(crate) const fn numbered(number: u64) -> Self {
         Self(number)
     }
@@ -41,7 +41,7 @@ impl Dice {
     }
 }
 
-/// Swedish, English, data theme.
+/// A Swedish name, an English name and a data theme.
 type Subject = (&'static str, &'static str, &'static str);
 
 const SUBJECTS: &[Subject] = &[
@@ -91,7 +91,7 @@ const SUBJECTS: &[Subject] = &[
     ("Konsumentprisindex", "Consumer price index", "ECON"),
 ];
 
-/// The name of the agency, its host, its organisation number, its kind.
+/// An agency's name, host, organisation number and type.
 type Agency = (&'static str, &'static str, &'static str, &'static str);
 
 const AGENCIES: &[Agency] = &[
@@ -161,7 +161,7 @@ const KEYWORDS: &[(&str, &str)] = &[
     ("mätvärden", "measurements"),
 ];
 
-/// How agencies write a format.
+/// Formats in the spellings that agencies use.
 const FORMATS: &[&str] = &[
     "text/csv",
     "application/json",
@@ -203,7 +203,7 @@ const PERIODS: &[(&str, &str, &str)] = &[
 const PEOPLE: &[&str] =
     &["Registrator", "Öppna data-gruppen", "Geodataenheten", "Miljöförvaltningen", "Kundtjänst"];
 
-/// In how many per cent of the datasets, which property, with which value.
+/// Optional properties: the percentage of datasets that have each, the property and its value.
 const RARITIES: &[(u64, &str, &str)] = &[
     (
         15,
@@ -233,7 +233,7 @@ const RDF_TYPE: &str = "http://www.w3.org/1999/02/22-rdf-syntax-ns#type";
 const DCAT: &str = "http://www.w3.org/ns/dcat#";
 const NAL: &str = "http://publications.europa.eu/resource/authority";
 
-/// What is decided about a dataset before anything is written about it.
+/// A dataset under construction: its randomly chosen attributes, and its triples so far.
 struct Plan {
     dice: Dice,
     iri: String,
@@ -245,7 +245,7 @@ struct Plan {
     triples: Vec<Triple>,
 }
 
-/// Returns the description of the dataset of that number.
+/// Returns the description of a numbered dataset.
 pub(crate) fn dataset(number: u64) -> Description {
     let mut dice = Dice::numbered(number);
     let subject = dice.of(SUBJECTS);
@@ -376,7 +376,7 @@ impl Plan {
         }
     }
 
-    /// What only some agencies say.
+    /// Adds the optional properties that only some agencies use.
     fn embellish(&mut self) {
         for (percent, predicate, iri) in RARITIES {
             if self.dice.chance(*percent) {

@@ -132,7 +132,7 @@ fn a_question_demands_as_many_of_its_words_as_leave_enough_hits() {
     let words = ["q1", "q2", "q3", "q4", "q5", "q6", "q7"];
     let query = Query { matching: Matching::Most, ..words_query(&words.join(" ")) };
     for required in 1..=words.len() {
-        // One with each number of words, and enough with that one.
+        // One dataset for each number of matching words, and enough with the required number.
         let counts = (1..=words.len()).chain([required; 20]);
         let all: Vec<_> = (0..)
             .zip(counts)
@@ -307,12 +307,12 @@ fn a_misspelt_word_is_taken_for_the_nearest_there_is() {
     for typed in ["luftkvalitet", "", "luftkvalitet kväve", "xyz", "2031", "qqqqqqqqqqqqqqq"] {
         assert_eq!(library.hits(&words_query(typed)).corrected, None, "{typed}");
     }
-    // Only so many words are compared, and only words that somebody may have meant.
+    // Only a limited number of words is corrected, and only words of a plausible length.
     let many = "qqqqqq wwwwww zzzzzz xxxxxx luftkvaltiet";
     assert_eq!(library.hits(&words_query(many)).corrected, None);
     let long = format!("{}luftkvaltiet", "q".repeat(60));
     assert_eq!(library.hits(&words_query(&long)).corrected, None);
-    // Pages go on as they began.
+    // Later pages keep the correction of the first.
     let first = library.hits(&Query { limit: 1, ..words_query("hatler") });
     assert_eq!((first.total, first.corrected.as_deref()), (2, Some("halter")));
     let second = library.hits(&Query { limit: 1, after: first.next, ..words_query("hatler") });
@@ -329,16 +329,16 @@ fn a_misspelt_beginning_of_a_compound_is_completed_as_it_begins() {
         document(3, "Luftkvalitet", "x"),
         document(4, "Lufta", "x"),
     ]);
-    // As nobody wrote it, but as two words begin.
+    // The corrected word occurs only as the prefix of two indexed words.
     for typed in ["arbetslshet", "arbetlöshet", "arbetslöhset", "arbetslshets"] {
         let hits = library.hits(&words_query(typed));
         let meant = hits.corrected.unwrap();
         assert!(meant.starts_with("arbetslöshet"), "{typed}: {meant}");
         assert_eq!(hits.total, 2, "{typed}: {meant}");
     }
-    // A whole word as near goes before the beginning of another.
+    // At the same edit distance, a whole word is preferred to a prefix.
     assert_eq!(library.hits(&words_query("lutfa")).corrected.as_deref(), Some("lufta"));
-    // Short beginnings are as near to too many words.
+    // A short prefix is close to too many words, so it is not corrected.
     assert_eq!(library.hits(&words_query("lfutk")).corrected, None);
 }
 
@@ -390,14 +390,14 @@ fn an_index_comes_back_and_one_that_is_damaged_begins_anew() {
             let mut bytes = fs::read(&file).unwrap();
             let middle = bytes.len() / 2;
             bytes[middle] ^= 0x55;
-            // JSON lacks nothing without its last line end.
+            // JSON is still valid without its final newline, so cut one more byte.
             bytes.truncate(bytes.len() - 2);
             fs::write(&file, bytes).unwrap();
         }
         assert_eq!(cursor(), (0, 0), "{damage}");
     }
 
-    // What is no index is not removed.
+    // A folder that is not an index is moved aside, not deleted.
     let other = dir.path().join("bilder");
     fs::create_dir(&other).unwrap();
     fs::write(other.join("sommar.jpg"), "x").unwrap();
@@ -405,7 +405,7 @@ fn an_index_comes_back_and_one_that_is_damaged_begins_anew() {
     assert!(dir.path().join("bilder.aside-1").join("sommar.jpg").exists());
 }
 
-// -- Following -------------------------------------------------------------
+// -- Following the change log ----------------------------------------------
 
 /// A log of changes in memory.
 #[derive(Clone, Default)]
@@ -522,12 +522,12 @@ fn very_many_changes_are_gathered_until_they_pause() {
     let due = start + COMMIT_INTERVAL;
     assert_eq!(read_all(&mut follower, start), (Step::CommitAt(due), 500), "something at once");
 
-    // They go on coming, and then they pause.
+    // More changes arrive, and then they pause.
     put(10);
     assert_eq!(read_all(&mut follower, due), (Step::CommitAt(due + PAUSE), 500));
     assert_eq!(read_all(&mut follower, due + PAUSE), (Step::Idle, 2_410));
 
-    // They never pause.
+    // The changes never pause.
     let mut now = due + PAUSE;
     let end = now + COMMIT_INTERVAL_MAX;
     put(2_000);
@@ -613,8 +613,8 @@ fn the_thread_follows_reports_and_stops() {
     search.writer().expect("the writer was given back");
 }
 
-/// Indexes made-up datasets and searches them; with `DELA_MEASURE=n`, many, and
-/// prints how long it took.
+/// Indexes fictional datasets and searches them. With `DELA_MEASURE=n`, it uses `n` datasets and
+/// prints the times.
 #[test]
 fn thousands_of_datasets_are_searched_in_milliseconds() {
     let measure = std::env::var("DELA_MEASURE").ok().and_then(|count| count.parse::<u64>().ok());

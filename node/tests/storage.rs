@@ -49,8 +49,8 @@ fn it_keeps_the_promises_of_a_store() {
     });
 }
 
-/// Commits `records` batches of one dataset each, with a withdrawal of every
-/// third, and returns the catalogue after them.
+/// Commits `count` batches of one dataset each, with a withdrawal in every third, and returns the
+/// resulting catalogue.
 fn fill(store: &mut SledStore, publisher: &Publisher, count: u64) -> Catalogue {
     let mut catalogue = Catalogue::new(publisher.agency.clone());
     for number in 1..=count {
@@ -61,8 +61,8 @@ fn fill(store: &mut SledStore, publisher: &Publisher, count: u64) -> Catalogue {
     catalogue
 }
 
-/// Returns the batch of that number: a dataset comes, and every third time an
-/// earlier one is withdrawn.
+/// Returns the numbered batch. It adds a dataset, and every third one also withdraws the previous
+/// dataset.
 fn step(publisher: &Publisher, catalogue: &Catalogue, number: u64) -> Batch {
     let description = sample::dataset(number);
     let statement = Statement::describe(RecordKind::Dataset, &description);
@@ -81,8 +81,8 @@ fn held(store: &SledStore, publisher: &Publisher) -> Vec<Record> {
     store.records_after(&publisher.id(), Position::START, usize::MAX).unwrap()
 }
 
-/// Records share their values on the disk: wherever they come and go, their neighbours stay, also
-/// for who is reading through them at that moment.
+/// Records are stored in shared bundles. Adding or removing one must leave its neighbours intact,
+/// also for a concurrent reader.
 #[test]
 fn records_come_and_go_anywhere_as_in_memory() {
     let dir = tempfile::tempdir().unwrap();
@@ -142,7 +142,7 @@ fn a_store_that_was_written_anew_is_smaller_and_the_same() {
     let publisher = Publisher::numbered(1);
     let path = dir.path().join("store");
     let mut store = open(dir.path());
-    // Written many times over, as a catalogue is in years.
+    // Rewrite the catalogue many times, as happens over the years.
     for _ in 0..20 {
         fill(&mut store, &publisher, 60);
     }
@@ -151,13 +151,13 @@ fn a_store_that_was_written_anew_is_smaller_and_the_same() {
     let changes = store.reader().last_change().unwrap();
     assert!(matches!(storage::compact(&path), Err(StoreError::InUse { .. })));
     drop(store);
-    // What an earlier run left when it was broken off.
+    // The leftovers of an interrupted compaction.
     fs::create_dir(dir.path().join("store.new")).unwrap();
     fs::write(path.join("opening"), "1\n").unwrap();
     let compacted = storage::compact(&path).unwrap();
     assert!(compacted.now < compacted.before, "{compacted:?}");
-    // As a node does it that starts and finds its store grown. It goes on for as long as somebody
-    // holds its input.
+    // Compact in a subprocess, as a node does when it finds at startup that its store has grown.
+    // The subprocess runs only while its stdin is open.
     let mut again = Command::new(env!("CARGO_BIN_EXE_delad"));
     let mut again = again.arg("compact-store").arg(&path).stdin(Stdio::piped()).spawn().unwrap();
     let _held = again.stdin.take();
@@ -354,8 +354,8 @@ fn an_agency_that_takes_the_id_of_a_foreign_entity_hides_nothing() {
 
 const CHILD: &str = "DELA_TEST_CRASH_DIR";
 
-/// Not a test by itself: the process that [`a_killed_process_loses_nothing_it_acknowledged`]
-/// starts, and kills while it writes.
+/// The subprocess that [`a_killed_process_loses_nothing_it_acknowledged`] starts and kills while it
+/// writes. Run as an ordinary test, it does nothing.
 #[test]
 fn crash_child() {
     let Some(dir) = std::env::var_os(CHILD) else { return };
@@ -381,8 +381,8 @@ fn crash_child() {
     }
 }
 
-/// Starts the child, kills it after so many acknowledgements, and returns the
-/// last number it acknowledged.
+/// Starts the child, kills it after this many acknowledgements, and returns the last number that it
+/// acknowledged.
 fn run_until_killed(dir: &Path, acknowledgements: usize) -> u64 {
     let mut child = Command::new(std::env::current_exe().unwrap())
         .args(["--exact", "storage::crash_child", "--nocapture"])
@@ -415,7 +415,7 @@ fn a_killed_process_loses_nothing_it_acknowledged() {
         assert!(store.high_water().unwrap().published.seq >= acknowledged * 2);
         assert_eq!(catalogue.set.digest(), conformance::digest_of(&store, &publisher.id()));
 
-        // Replaying the batches gives the same state: whole batches only.
+        // Replaying whole batches gives the same state, so no partial batch was stored.
         let mut expected = Catalogue::new(publisher.agency.clone());
         let written = (catalogue.cursor.seq - 1) / 2 + u64::from(catalogue.cursor.seq == 2);
         for number in 1..=written.max(1) {
@@ -432,20 +432,20 @@ fn a_killed_process_loses_nothing_it_acknowledged() {
 
 // -- Damage ----------------------------------------------------------------
 
-/// Makes a store with some hundred records in `dir` and closes it.
+/// Creates a store with over a hundred records in `dir`, and closes it.
 fn prepare(dir: &Path) -> Catalogue {
     let mut store = open(dir);
     let catalogue = fill(&mut store, &Publisher::numbered(1), 150);
     store.flush().unwrap();
     drop(store);
-    // The engine writes its first snapshot when it opens what is there.
+    // sled writes its first snapshot when it opens an existing database.
     drop(open(dir));
     catalogue
 }
 
-/// Opens a store that may be damaged, and uses it: whatever was done to it,
-/// what is answered is right or an error, and after at most one restart it
-/// works. Returns where the damaged folder went.
+/// Opens and uses a store that may be damaged. Every read must return correct data or an error, and
+/// the store must work after at most one restart. Returns the path to which a damaged folder was
+/// moved.
 fn survive(dir: &Path, whole: &Catalogue) -> Option<PathBuf> {
     let mut moved = None;
     for _ in 0..2 {
@@ -577,7 +577,7 @@ fn opens_that_never_end_set_the_store_aside() {
     let dir = tempfile::tempdir().unwrap();
     let whole = prepare(dir.path());
     let opening = dir.path().join("store").join("opening");
-    // A power cut or two during an open is no damage.
+    // One or two power cuts while the store is opening do not count as damage.
     for unfinished in ["1\n", "2\n"] {
         fs::write(&opening, unfinished).unwrap();
         assert_eq!(survive(dir.path(), &whole), None);
@@ -639,13 +639,13 @@ fn a_torn_high_water_mark_is_an_error() {
     truncate(&path, 30);
     let error = try_open(dir.path()).unwrap_err();
     assert!(matches!(error, StoreError::HighWater { .. }), "{error}");
-    // The store itself is not touched by it.
+    // The store itself is unaffected.
     fs::remove_file(path).unwrap();
     open(dir.path());
 }
 
-/// The search follows the store from a thread of its own, while thousands of
-/// records come in, are judged in other portions than they came, and shown.
+/// The indexer follows the store on its own thread, while thousands of records arrive, are verified
+/// in batches of another size, and become visible.
 #[test]
 fn whatever_comes_in_is_found_in_the_search() {
     const PAGES: u64 = 24;

@@ -31,35 +31,35 @@ mod forgery;
 
 use forgery::Forger;
 
-/// What an attacker does.
+/// A kind of attack.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Attack {
-    /// Announces ever new agencies, all of which hold.
+    /// Announces an endless series of new agencies, with valid signatures.
     Announcements,
-    /// Announces with signatures that do not hold.
+    /// Sends announcements with invalid signatures.
     Forgeries,
-    /// Sends random bytes, on gossip and as questions.
+    /// Sends random bytes, as gossip and as requests.
     Garbage,
-    /// Asks everything that can be asked.
+    /// Sends a random mix of valid sync requests.
     Questions,
-    /// Asks for much and never reads the answers.
+    /// Requests large responses and never reads them.
     Deafness,
-    /// Connects and goes, under a new key each time.
+    /// Connects and disconnects, with a new key each time.
     Churn,
 }
 
-/// What an attacker has done.
+/// The totals of a finished attack.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Done {
-    /// Messages that went into the link.
+    /// The number of messages handed to the connection.
     pub messages: u64,
-    /// Their bytes.
+    /// Their total size in bytes.
     pub bytes: u64,
-    /// Answers that came back.
+    /// The number of responses received.
     pub answers: u64,
-    /// Connections that were made.
+    /// The number of connections established.
     pub connections: u64,
-    /// Connections that the victim ended or refused.
+    /// The number of connections that the victim closed or refused.
     pub ended: u64,
 }
 
@@ -83,18 +83,18 @@ impl Counts {
     }
 }
 
-/// Whom to attack.
+/// The node to attack.
 #[derive(Debug, Clone)]
 pub struct Victim {
-    /// Where it listens.
+    /// The multiaddress at which it listens.
     pub address: String,
     /// Its federation.
     pub federation: FederationId,
-    /// An agency it holds.
+    /// An agency whose records it stores.
     pub agency: AgencyId,
 }
 
-/// An attacker at work, on a thread of its own.
+/// A running attack, on its own thread.
 #[derive(Debug)]
 pub struct Attacker {
     stop: Arc<AtomicBool>,
@@ -103,14 +103,13 @@ pub struct Attacker {
 }
 
 impl Attacker {
-    /// Begins an attack.
+    /// Starts an attack.
     pub fn start(attack: Attack, victim: Victim, chance: Chance) -> Self {
         let stop = Arc::new(AtomicBool::new(false));
         let counts = Arc::new(Counts::default());
         let (until, count) = (Arc::clone(&stop), Arc::clone(&counts));
         let thread = thread::spawn(move || {
-            // The connections work on threads of their own, while new messages
-            // are made on this one.
+            // The connections run on worker threads, while this thread generates messages.
             let mut runtime = tokio::runtime::Builder::new_multi_thread();
             let runtime = runtime.worker_threads(2).enable_all().build()?;
             let mut raid = Raid { attack, victim, chance, counts: count, stop: until };
@@ -119,7 +118,7 @@ impl Attacker {
         Self { stop, counts, thread }
     }
 
-    /// Ends the attack, and returns what was done.
+    /// Stops the attack, and returns its totals.
     pub fn stop(self) -> anyhow::Result<Done> {
         self.stop.store(true, Ordering::Relaxed);
         self.thread.join().map_err(|_| anyhow!("an attacker thread panicked"))??;
@@ -140,24 +139,24 @@ struct Behaviour {
     sync: request_response::Behaviour<Raw>,
 }
 
-/// The longest message on gossip: what a node takes.
+/// The size of the largest gossip message that a node accepts.
 const GOSSIP_BYTES_MAX: usize = ANNOUNCEMENT_BYTES_MAX + 4 * 1024;
 
-/// Messages handed over before the link is looked after: few, so that what is
-/// counted as sent has gone.
+/// The number of messages queued between two polls of the swarm. It is small, so that the messages
+/// counted as sent have really left.
 const BURST: usize = 32;
 
-/// Questions that wait for an answer, over all streams: more than any node
-/// takes at once.
+/// The maximum number of outstanding requests on all streams, which is more than a node serves at
+/// once.
 const QUESTIONS_MAX: usize = 256;
 
-/// How long an attacker waits for its connection before it tries anew.
+/// How long an attacker waits for a connection before it retries.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// How long a connection is used that the victim does not end.
+/// How long the attacker keeps a connection that the victim does not close.
 const CONNECTION_TIME: Duration = Duration::from_secs(30);
 
-/// Keys at the same time, where each makes one connection.
+/// The number of identities that connect in parallel in the churn attack.
 const KEYS: usize = 32;
 
 struct Raid {
@@ -180,7 +179,7 @@ impl Raid {
         Ok(())
     }
 
-    /// Makes a swarm under a new key, and has it dial.
+    /// Creates a swarm with a new key, and dials the victim.
     fn swarm(&mut self) -> anyhow::Result<Swarm<Behaviour>> {
         let federation = self.victim.federation;
         let key = identity::Keypair::ed25519_from_bytes(self.chance.bytes(32))?;
@@ -201,8 +200,8 @@ impl Raid {
         Ok(swarm)
     }
 
-    /// Connects under many keys at once, and hangs up as soon as each is
-    /// connected.
+    /// Connects with many keys in parallel, and closes each connection as soon as it is
+    /// established.
     async fn connect_and_go(&mut self) -> anyhow::Result<()> {
         let swarms: Result<Vec<_>, _> = (0..KEYS).map(|_| self.swarm()).collect();
         let visits = swarms?.into_iter().map(|mut swarm| async move {
@@ -224,7 +223,8 @@ impl Raid {
         Ok(())
     }
 
-    /// Connects under a new key and sends until the victim ends it.
+    /// Connects with a new key and sends messages until the victim closes the connection or it
+    /// times out.
     async fn connect_and_send(&mut self) -> anyhow::Result<()> {
         let mut swarm = self.swarm()?;
         let begun = Instant::now();
@@ -269,7 +269,7 @@ impl Raid {
         Ok(())
     }
 
-    /// Returns how many questions an event has ended.
+    /// Counts a response, and returns the number of requests that the event completed.
     fn note(&self, event: &request_response::Event<Vec<u8>, Vec<u8>>) -> usize {
         match event {
             request_response::Event::Message { message: Message::Response { .. }, .. } => {
@@ -281,7 +281,7 @@ impl Raid {
         }
     }
 
-    /// Sends a burst, and returns how many of it went.
+    /// Sends a burst of messages, and returns how many were queued.
     fn send(
         &mut self,
         swarm: &mut Swarm<Behaviour>,
@@ -312,7 +312,7 @@ impl Raid {
                 };
                 let length = bytes.len();
                 let topic = topic(&self.victim.federation);
-                // Refused while the link has enough to do, or nobody listens.
+                // Publishing fails while the send queue is full or no peer is subscribed.
                 if swarm.behaviour_mut().gossip.publish(topic, bytes).is_err() {
                     break;
                 }
@@ -323,7 +323,7 @@ impl Raid {
         Ok(sent)
     }
 
-    /// Returns a frame with a question, or what is none.
+    /// Returns a framed request, or random bytes for the garbage attack.
     fn question(&mut self) -> anyhow::Result<Vec<u8>> {
         let agency = self.victim.agency;
         let request = match self.attack {
@@ -358,15 +358,15 @@ type Fault = Box<dyn core::error::Error + Send + Sync>;
 fn behaviour(deaf: bool, name: StreamProtocol) -> Result<Behaviour, Fault> {
     let config = gossipsub::ConfigBuilder::default()
         .validation_mode(gossipsub::ValidationMode::Anonymous)
-        // By default all messages without an author have the same name.
+        // By default, all anonymous messages have the same id.
         .message_id_fn(|message| {
             let mut hasher = DefaultHasher::new();
             message.data.hash(&mut hasher);
             MessageId::new(&hasher.finish().to_be_bytes())
         })
         .max_transmit_size(GOSSIP_BYTES_MAX)
-        // No lists of what there is: they would be longer than nodes take, which
-        // then listen no more.
+        // Send no IHAVE lists. They would exceed a node's limit, and the node would stop listening
+        // to this peer.
         .gossip_lazy(0)
         .gossip_factor(0.0)
         .build()?;
@@ -381,19 +381,19 @@ fn behaviour(deaf: bool, name: StreamProtocol) -> Result<Behaviour, Fault> {
     Ok(Behaviour { gossip, sync })
 }
 
-/// Puts a message into a frame, unpacked.
+/// Frames a message without compression.
 fn frame(body: &[u8]) -> anyhow::Result<Vec<u8>> {
     let length = u32::try_from(body.len()).context("the message is too long")?.to_be_bytes();
     Ok([&[0][..], &length, &length, body].concat())
 }
 
-/// The longest answer that is read: any that a node may send.
+/// The maximum size of a response that is read, which covers any that a node may send.
 const ANSWER_BYTES_MAX: u64 = 4 * 1024 * 1024;
 
-/// Speaks our protocol by name only: writes what it is given.
+/// A codec that uses Dela's protocol name but writes arbitrary bytes.
 #[derive(Debug, Clone, Copy)]
 struct Raw {
-    /// Never reads an answer.
+    /// Whether responses are never read.
     deaf: bool,
 }
 

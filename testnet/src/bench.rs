@@ -29,19 +29,19 @@ mod search;
 mod table;
 mod tables;
 mod visible;
-/// Datasets that do not exist, as the node's own tests have them.
+/// The fictional datasets of the node's own tests.
 #[path = "../../node/tests/sample.rs"]
 mod written;
 
 use table::{Row, Table};
 
-/// How often each figure is taken.
+/// The default number of repeats of each measurement.
 const REPEATS: u16 = 3;
 
-/// How many records there are where it takes many.
+/// The default number of records.
 const RECORDS: usize = 100_000;
 
-/// How many there are to see whether it runs.
+/// The number of records in a quick run, which only checks that the benchmarks work.
 const RECORDS_QUICK: usize = 40;
 
 /// The rows of the smaller ledger in the table benchmarks: a year of a city's invoices.
@@ -118,7 +118,7 @@ pub struct Arguments {
     json: bool,
 }
 
-/// One thing to measure.
+/// A benchmark.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum Measurement {
     /// CPU time for an empty replica to store and index all records, in one process
@@ -161,7 +161,7 @@ enum Measurement {
     ReplicaIdle,
 }
 
-/// How to measure.
+/// The settings of a run, with the defaults applied.
 #[derive(Debug)]
 struct Settings {
     repeats: usize,
@@ -175,7 +175,7 @@ struct Settings {
     quick: bool,
     corpus: PathBuf,
     python: PathBuf,
-    /// This program, which runs nodes.
+    /// The path of this program, which also runs the nodes.
     program: PathBuf,
 }
 
@@ -229,7 +229,7 @@ impl Measurement {
     }
 }
 
-/// Takes all measurements, or those asked for, and prints what was found.
+/// Runs the selected benchmarks, or all of them, and prints the results.
 pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
     let quick = arguments.quick;
     let repeats = arguments.repeats.unwrap_or(if quick { 1 } else { REPEATS });
@@ -283,7 +283,7 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Says what is being done.
+/// Prints a progress message.
 fn talk(text: &str) {
     crate::say(text);
 }

@@ -11,7 +11,7 @@ use std::process::{Command, Stdio};
 
 use anyhow::{Context as _, bail, ensure};
 
-/// Runs a command of the system that should say nothing.
+/// Runs a system command and discards its output. If it fails, the error contains its stderr.
 pub fn run(words: &[&str]) -> anyhow::Result<()> {
     let (program, arguments) = words.split_first().context("the command is empty")?;
     let output = Command::new(program)
@@ -26,14 +26,14 @@ pub fn run(words: &[&str]) -> anyhow::Result<()> {
     bail!("`{}` failed: {}", words.join(" "), said.trim())
 }
 
-/// A file system in memory, of a fixed size.
+/// A tmpfs of a fixed size.
 #[derive(Debug)]
 pub struct SmallDisk {
     at: PathBuf,
 }
 
 impl SmallDisk {
-    /// Mounts one over a folder, which only root can.
+    /// Mounts a tmpfs over a folder. This needs root privileges.
     pub fn mount(at: &Path, mebibytes: u32) -> anyhow::Result<Self> {
         fs::create_dir_all(at)?;
         let size = format!("size={mebibytes}m,mode=700");
@@ -41,11 +41,11 @@ impl SmallDisk {
         Ok(Self { at: at.to_owned() })
     }
 
-    /// Fills it until nothing more goes in, and returns how much went in.
+    /// Fills the file system completely, and returns the number of bytes written.
     pub fn fill(&self) -> anyhow::Result<u64> {
         let mut file = File::create(self.filler())?;
         let mut written = 0;
-        // Ever smaller pieces, so that no room for a small one is left.
+        // The writes get smaller, so that not even a small file fits afterwards.
         for bytes in [1024 * 1024, 4096, 1] {
             let piece = vec![0; bytes];
             while file.write_all(&piece).is_ok() {
@@ -56,7 +56,7 @@ impl SmallDisk {
         Ok(written)
     }
 
-    /// Makes the room free again.
+    /// Frees the space that [`Self::fill`] took.
     pub fn free(&self) -> anyhow::Result<()> {
         Ok(fs::remove_file(self.filler())?)
     }
@@ -68,27 +68,27 @@ impl SmallDisk {
 
 impl Drop for SmallDisk {
     fn drop(&mut self) {
-        // Lazily: whoever still looks into it does not keep the name.
+        // A lazy unmount releases the mount point even while a process has files open in it.
         if let Err(error) = run(&["umount", "--lazy", &self.at.display().to_string()]) {
             crate::say(&format!("{error:#}"));
         }
     }
 }
 
-/// A network of nodes in two halves, in namespaces of its own: each node has
-/// one address for its peers, and one that only the testnet reaches.
+/// A network of two halves, with a namespace for each node. A node has one address for its peers,
+/// and another that only the testnet can reach.
 ///
-/// The halves are two bridges with one cable between them.
+/// Each half is a bridge, and a veth pair connects the two.
 #[derive(Debug)]
 pub struct SplitNetwork {
     names: Vec<String>,
 }
 
-/// Where named network namespaces lie.
+/// The folder of named network namespaces.
 const NAMESPACES: &str = "/run/netns";
 
 impl SplitNetwork {
-    /// Says why a network cannot be made here, if it cannot.
+    /// Returns the reason why this machine cannot create the network, if there is one.
     pub fn obstacle() -> Option<String> {
         let attempts: [&[&str]; 3] = [
             &["ip", "-Version"],
@@ -98,13 +98,13 @@ impl SplitNetwork {
         attempts.iter().find_map(|attempt| run(attempt).err()).map(|error| format!("{error:#}"))
     }
 
-    /// Makes the network of so many nodes; those with an even number are on the
-    /// left. Must run inside `unshare --net --mount`.
+    /// Creates the network for this many nodes, with the even-numbered ones in the left half. It
+    /// must run inside `unshare --net --mount`.
     pub fn make(nodes: usize) -> anyhow::Result<Self> {
         fs::create_dir_all(NAMESPACES)?;
         run(&["mount", "-t", "tmpfs", "tmpfs", NAMESPACES])?;
         run(&["ip", "link", "set", "lo", "up"])?;
-        // Nobody carries packets from one half to the other but the cable.
+        // Without forwarding, the veth pair is the only path between the halves.
         fs::write("/proc/sys/net/ipv4/ip_forward", "0")?;
         for bridge in ["left", "right"] {
             run(&["ip", "link", "add", "name", bridge, "type", "bridge"])?;
@@ -121,25 +121,25 @@ impl SplitNetwork {
         Ok(Self { names })
     }
 
-    /// Returns the words that run a program at a node's place in the network.
+    /// Returns the command prefix that runs a program in a node's namespace.
     pub fn wrapper(&self, number: usize) -> anyhow::Result<Vec<String>> {
         let name = self.names.get(number).context("the network has no such node")?;
         let place = format!("--net={NAMESPACES}/{name}");
         Ok(vec!["nsenter".to_owned(), place, "--".to_owned()])
     }
 
-    /// Takes the cable between the halves out, or puts it in again.
+    /// Brings the link between the halves up or down.
     pub fn connect_halves(&self, connected: bool) -> anyhow::Result<()> {
         run(&["ip", "link", "set", "cable-l", if connected { "up" } else { "down" }])
     }
 }
 
-/// The address of a node for its peers.
+/// Returns the IP address at which a node's peers reach it.
 pub fn peer_address(number: usize) -> String {
     format!("10.77.0.{}", number + 1)
 }
 
-/// The address of a node for the testnet.
+/// Returns the IP address at which the testnet reaches a node.
 pub fn own_address(number: usize) -> String {
     format!("10.78.{number}.2")
 }

@@ -17,27 +17,27 @@ use anyhow::Context as _;
 use crate::chance::Chance;
 use crate::cluster::POLL;
 
-/// How much is read at a time: a segment of the system's buffers.
+/// The size of one read, which is a fraction of a socket buffer.
 const CHUNK_BYTES: usize = 16 * 1024;
 
-/// Chunks under way in one direction: a megabyte, which a link of 40 Mbit/s
-/// holds in 200 ms.
+/// The maximum number of queued chunks in one direction. That is a megabyte, which a 40 Mbit/s link
+/// carries in 200 ms.
 const CHUNKS_MAX: usize = 64;
 
-/// How long a read waits before it looks whether the proxy has ended.
+/// The read timeout, after which a thread checks whether the proxy has been dropped.
 const LOOK: Duration = Duration::from_millis(200);
 
-/// What a link does to what passes.
+/// The latency and failure rate of a link.
 #[derive(Debug, Clone, Copy)]
 pub struct Weather {
-    /// The shortest and the longest time a chunk takes.
+    /// The minimum and maximum delay of a chunk.
     pub delay: (Duration, Duration),
-    /// Of so many chunks, one cuts the connection instead of arriving; 0 cuts
-    /// none.
+    /// On average, one in this many chunks drops the connection instead of arriving. 0 disables
+    /// drops.
     pub cut_one_in: u64,
 }
 
-/// A link in one direction of dialling, to one node.
+/// A listener that forwards its connections to one node.
 #[derive(Debug)]
 pub struct Proxy {
     at: SocketAddr,
@@ -55,7 +55,7 @@ struct Shared {
 }
 
 impl Proxy {
-    /// Starts to carry connections to `to`.
+    /// Starts forwarding connections to `to`.
     pub fn start(to: SocketAddr, weather: Weather, mut chance: Chance) -> anyhow::Result<Self> {
         let listener =
             TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).context("could not start a proxy")?;
@@ -77,13 +77,12 @@ impl Proxy {
         Ok(Self { at, shared })
     }
 
-    /// Returns where to dial, as nodes write it.
+    /// Returns the proxy's multiaddress.
     pub fn address(&self) -> String {
         format!("/ip4/{}/tcp/{}", self.at.ip(), self.at.port())
     }
 
-    /// Returns how many connections were carried, how many of them were cut,
-    /// and how many bytes passed.
+    /// Returns the numbers of forwarded connections, dropped connections and forwarded bytes.
     pub fn counts(&self) -> (u64, u64, u64) {
         let load = |count: &AtomicU64| count.load(Ordering::Relaxed);
         (load(&self.shared.connections), load(&self.shared.cuts), load(&self.shared.bytes))
@@ -96,10 +95,11 @@ impl Drop for Proxy {
     }
 }
 
-/// Carries one connection, in threads of its own.
+/// Forwards one connection, with a reader thread and a writer thread for each direction.
 fn carry(dialler: &TcpStream, shared: &Arc<Shared>, chance: &mut Chance) {
     let Ok(target) = TcpStream::connect(shared.to) else {
-        // Nobody there: the dialler sees that at once, as it would without us.
+        // The target is down. Close at once, so that the dialler notices as it would without the
+        // proxy.
         dialler.shutdown(Shutdown::Both).ok();
         return;
     };
@@ -113,7 +113,7 @@ fn carry(dialler: &TcpStream, shared: &Arc<Shared>, chance: &mut Chance) {
     }
 }
 
-/// Reads from one end, and says when each chunk is due at the other.
+/// Reads chunks from one end, and queues each with the time at which it is due at the other.
 fn take(
     mut from: TcpStream,
     sender: &SyncSender<(Instant, Vec<u8>)>,
@@ -121,7 +121,7 @@ fn take(
     mut chance: Chance,
 ) {
     let mut buffer = vec![0; CHUNK_BYTES];
-    // Fresh connections block, also where the listener does not.
+    // On some systems, an accepted connection inherits the listener's non-blocking mode.
     let ready = from.set_nonblocking(false).and_then(|()| from.set_read_timeout(Some(LOOK)));
     let mut last_due = Instant::now();
     while ready.is_ok() && !shared.ended.load(Ordering::Relaxed) {
@@ -148,7 +148,7 @@ fn take(
     from.shutdown(Shutdown::Both).ok();
 }
 
-/// Writes to the other end what is due.
+/// Writes each queued chunk to the other end when it is due.
 fn give(mut to: TcpStream, receiver: &Receiver<(Instant, Vec<u8>)>) {
     while let Ok((due, chunk)) = receiver.recv() {
         sleep(due.saturating_duration_since(Instant::now()));

@@ -21,10 +21,11 @@ const DATASETS: &str = include_str!("../questions/datasets.tsv");
 const QUESTIONS: &str = include_str!("../questions/questions.tsv");
 const TABLES: &str = include_str!("../questions/tables.tsv");
 
-/// What parts the questions from words that stand in titles as they are typed.
+/// The line that separates the natural-language questions from the keyword queries, whose words
+/// occur literally in titles.
 const PLAIN: &str = "# --- plain words";
 
-/// An answer further down is none.
+/// The number of hits that are examined. A correct hit with a lower rank does not count.
 const LOOKED_AT: usize = 10;
 
 /// Arguments of `dela-testnet questions`.
@@ -43,27 +44,27 @@ pub struct Arguments {
     missed: bool,
 }
 
-/// How many were answered, of how many.
+/// The score of a set of queries.
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
 pub struct Score {
-    /// Answered.
+    /// The number of queries that had a correct hit.
     pub answered: usize,
-    /// Asked.
+    /// The total number of queries.
     pub asked: usize,
 }
 
-/// How a search did.
+/// The results of a relevance test.
 #[derive(Debug, Default)]
 pub struct Scores {
-    /// With what people ask.
+    /// The score of the natural-language questions.
     pub questions: Score,
-    /// With words that stand in titles.
+    /// The score of the keyword queries, whose words occur in titles.
     pub plain: Score,
-    /// What was not answered, with what came instead.
+    /// Each query without a correct hit, with the titles that it returned instead.
     pub missed: Vec<(String, Vec<String>)>,
 }
 
-/// Asks, and prints the score.
+/// Runs the questions and prints the scores.
 pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
     let questions = arguments.file.as_ref().map(|file| {
         std::fs::read_to_string(file).with_context(|| format!("could not read {}", file.display()))
@@ -87,8 +88,8 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Asks the questions, or those of this repository, of a node with its made-up datasets,
-/// which `program` runs.
+/// Starts a node with the fictional datasets, using `program`, and scores `questions` on it. By
+/// default, these are the built-in questions.
 pub fn ask_made_up(program: &Path, questions: Option<&str>) -> anyhow::Result<Scores> {
     let agency = Sample {
         name: "Norrviks öppna data".to_owned(),
@@ -112,7 +113,7 @@ pub fn ask_made_up(program: &Path, questions: Option<&str>) -> anyhow::Result<Sc
     ask(&client, questions.unwrap_or(QUESTIONS))
 }
 
-/// Shares a line of the tables as a file of its dataset, and returns the table's first value.
+/// Shares one line of `tables.tsv` as a file of its dataset, and returns the table's first value.
 fn share_table<'a>(client: &Client, line: &'a str) -> anyhow::Result<&'a str> {
     let (title, rows) = line.split_once('\t').context("a table has no rows")?;
     let number = DATASETS.lines().position(|line| line.split('\t').nth(1) == Some(title));
@@ -138,7 +139,7 @@ fn values(json: &str) -> Vec<Value> {
     page["values"].as_array().cloned().unwrap_or_default()
 }
 
-/// Asks each question and looks whether a title answers it.
+/// Searches for each question, and checks whether a hit has the expected title and cell value.
 fn ask(client: &Client, questions: &str) -> anyhow::Result<Scores> {
     let mut scores = Scores::default();
     let mut is_plain = false;
@@ -182,7 +183,7 @@ fn ask(client: &Client, questions: &str) -> anyhow::Result<Scores> {
     Ok(scores)
 }
 
-/// Writes the made-up datasets as a catalogue.
+/// Returns the fictional datasets as a Turtle catalogue.
 fn catalogue() -> anyhow::Result<String> {
     let mut turtle = String::from(
         "@prefix dcat: <http://www.w3.org/ns/dcat#> .\n\
@@ -202,7 +203,7 @@ fn catalogue() -> anyhow::Result<String> {
         let keywords = keywords.split(',').map(|word| ("dcat:keyword", word.trim(), "sv"));
         for (property, text, language) in texts.into_iter().chain(keywords) {
             if !text.is_empty() {
-                let text = serde_json::to_string(text)?; // As Turtle writes texts.
+                let text = serde_json::to_string(text)?; // A JSON string is valid Turtle.
                 writeln!(turtle, "    {property} {text}@{language} ;")?;
             }
         }

@@ -31,9 +31,8 @@ pub mod publishing;
 mod readers;
 mod wipe;
 
-/// How long nodes may take to become equal once nothing hinders them: two
-/// rounds of reconciliation, and some seconds for a machine of two cores that
-/// runs all of them.
+/// The timeout for nodes to converge after the last fault: two reconciliation rounds, plus some
+/// seconds for a two-core machine that runs all of them.
 pub(crate) const HEALED_WITHIN: Duration =
     RECONCILE_INTERVAL.saturating_mul(2).saturating_add(Duration::from_secs(10));
 
@@ -100,27 +99,27 @@ pub enum Scenario {
     Files,
 }
 
-/// How scenarios are played.
+/// The options of a scenario.
 #[derive(Debug, Clone)]
 pub struct Options {
-    /// `dela-testnet`, which runs each of the nodes.
+    /// The path of `dela-testnet`, which runs each node.
     pub program: PathBuf,
-    /// How often to do what is repeated; each scenario has its own default.
+    /// The number of rounds. Each scenario has its own default.
     pub rounds: Option<u32>,
-    /// How many records an agency publishes; each scenario has its own default.
+    /// The number of records that an agency publishes. Each scenario has its own default.
     pub records: Option<u32>,
-    /// What random choices are drawn from.
+    /// The seed of the random choices.
     pub seed: u64,
-    /// Where to find documents to maltreat, besides our own.
+    /// A folder with further documents to mutate in the `documents` scenario.
     pub documents: Option<PathBuf>,
-    /// Where to keep the data folders.
+    /// The folder in which to keep the data folders.
     pub data: Option<PathBuf>,
-    /// Whether this process is inside the namespace that a scenario has made.
+    /// Whether this process runs inside the namespace that the `partition` scenario created.
     pub inside: bool,
 }
 
 impl Options {
-    /// Returns the options that are in force where none are given.
+    /// Returns the default options.
     pub fn new(program: PathBuf) -> Self {
         Self {
             program,
@@ -145,13 +144,13 @@ impl Options {
 /// How a scenario ended.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Outcome {
-    /// All that must hold was looked at and holds.
+    /// Every guarantee was checked and holds.
     Passed,
-    /// The machine does not allow it, for this reason.
+    /// The machine cannot run the scenario, for this reason.
     Skipped(String),
 }
 
-/// What a scenario did and measured.
+/// A scenario's progress log and measurements.
 #[derive(Debug)]
 pub struct Report {
     begun: Instant,
@@ -165,22 +164,22 @@ impl Default for Report {
 }
 
 impl Report {
-    /// Tells what is being done.
+    /// Prints a progress message with the elapsed time.
     pub fn say(&self, text: impl fmt::Display) {
         crate::say(&format!("{:>7.1} s  {text}", self.begun.elapsed().as_secs_f64()));
     }
 
-    /// Keeps a figure; the name says its unit.
+    /// Records a figure. Its name should include its unit.
     pub fn measure(&mut self, name: &str, value: impl Into<Value>) {
         self.measured.insert(name.to_owned(), value.into());
     }
 
-    /// Keeps a time, in seconds.
+    /// Records a duration in seconds, as `{name}_s`.
     pub fn measure_time(&mut self, name: &str, time: Duration) {
         self.measure(&format!("{name}_s"), rounded(time));
     }
 
-    /// Keeps minimum, median and maximum of times, in milliseconds.
+    /// Records the minimum, median and maximum of some durations in milliseconds, as `{name}_ms`.
     pub fn measure_times(&mut self, name: &str, mut times: Vec<Duration>) {
         times.sort_unstable();
         let at = |index: usize| times.get(index).map_or(Value::Null, |time| millis(*time));
@@ -190,7 +189,7 @@ impl Report {
         self.measure(&format!("{name}_ms"), Value::Object(figures.into_iter().collect()));
     }
 
-    /// Returns a figure that was measured.
+    /// Returns a recorded figure.
     pub fn figure(&self, name: &str) -> Option<&Value> {
         self.measured.get(name)
     }
@@ -200,12 +199,12 @@ fn millis(time: Duration) -> Value {
     u64::try_from(time.as_millis()).unwrap_or(u64::MAX).into()
 }
 
-/// Returns a time in seconds, to the hundredth.
+/// Returns a duration in seconds, rounded to two decimals.
 fn rounded(time: Duration) -> f64 {
     (time.as_secs_f64() * 100.0).round() / 100.0
 }
 
-/// What `--json` prints.
+/// One line of `--json` output.
 #[derive(Debug, Serialize)]
 struct Played<'a> {
     scenario: &'a str,
@@ -216,7 +215,7 @@ struct Played<'a> {
     measured: &'a Map<String, Value>,
 }
 
-/// Plays the scenarios asked for, and fails when one of them did.
+/// Runs the selected scenarios, and fails if any of them failed.
 pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
     if arguments.list {
         for scenario in Scenario::value_variants() {
@@ -249,7 +248,7 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
     if failed.is_empty() { Ok(()) } else { bail!("these scenarios failed: {}", failed.join(", ")) }
 }
 
-/// Plays one scenario.
+/// Runs one scenario.
 pub fn play(scenario: Scenario, options: &Options, report: &mut Report) -> anyhow::Result<Outcome> {
     report.say(format_args!("{}: {}", scenario.name(), scenario.help()));
     match scenario {
@@ -308,7 +307,7 @@ fn tell(
     Ok(())
 }
 
-/// Says what was expected and not found.
+/// Returns the error for something that was expected but not found.
 fn missing(what: impl fmt::Display) -> anyhow::Error {
     anyhow!("{what}")
 }

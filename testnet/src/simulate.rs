@@ -109,7 +109,7 @@ impl FaultArguments {
     }
 }
 
-/// Runs the seeds, and fails if any breaks a promise.
+/// Runs the seeds, and fails if any violates an invariant.
 pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
     if arguments.council {
         return run_councils(arguments);
@@ -169,7 +169,7 @@ impl Arguments {
     }
 }
 
-/// Runs councils by themselves.
+/// Simulates councils alone, without replication.
 fn run_councils(arguments: &Arguments) -> anyhow::Result<()> {
     let (first, count) = match arguments.seed {
         Some(seed) => (seed, 1),
@@ -229,7 +229,7 @@ fn line(seed: u64, result: &Result<Outcome, Failure>) -> String {
     }
 }
 
-/// What many runs showed.
+/// The results of many runs.
 #[derive(Debug, Default)]
 struct Summary {
     healed: Vec<Duration>,

@@ -1,7 +1,7 @@
 //! API tokens and the audit log, managed with `dela` against a real node that is restarted in
 //! between.
 
-#![expect(clippy::unwrap_used, reason = "what fails in a test is to end the test")]
+#![expect(clippy::unwrap_used, reason = "a failure ends the test")]
 
 use std::path::Path;
 use std::process::{Command, Output};
@@ -11,7 +11,7 @@ use dela_testnet::sample;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_dela-testnet");
 
-/// Runs `dela` with a token; returns how it ended.
+/// Runs `dela` with a token file, and returns its output.
 fn typed(cluster: &Cluster, token: &Path, arguments: &[&str]) -> Output {
     let mut command = Command::new(PROGRAM);
     command.args(["client", "--", "--node", &cluster.members[0].http]).args(arguments);

@@ -1,7 +1,7 @@
 //! A citizen's request, end to end: it is submitted on one agency's web UI and answered by another
 //! agency.
 
-#![expect(clippy::unwrap_used, reason = "where something is missing, the story has ended")]
+#![expect(clippy::unwrap_used, reason = "a failure ends the test")]
 
 use std::path::Path;
 
@@ -15,7 +15,7 @@ use ureq::http::header::{COOKIE, HOST, LOCATION, SET_COOKIE};
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_dela-testnet");
 
-/// Somebody at a page, from some network.
+/// A visitor to a node's web UI, with an IP address and a cookie.
 struct Person<'a> {
     node: &'a Member,
     agent: Agent,
@@ -37,8 +37,8 @@ impl<'a> Person<'a> {
         request.call().unwrap().body_mut().read_to_string().unwrap()
     }
 
-    /// Sends a form with what the page has put into it, and returns where that leads and which
-    /// cookie it gave.
+    /// Submits a form with the page's hidden fields, and returns the redirect's location and the
+    /// cookie that was set.
     fn send(&self, page: &str, path: &str, fields: &[(&str, &str)]) -> (String, String) {
         let shown = self.open(page);
         let hidden = ["form", "secret", "id"].into_iter().filter_map(|name| {
@@ -57,13 +57,13 @@ impl<'a> Person<'a> {
         (header(LOCATION), header(SET_COOKIE))
     }
 
-    /// Asks something, and returns the address where the answer will be; none where it was not
-    /// taken.
+    /// Submits a message, and returns the path of its status page. The path is empty if the message
+    /// was refused.
     fn ask(&self, kind: &str, title: &str, text: &str) -> String {
         self.send("/ask", "/ask", &[("kind", kind), ("title", title), ("text", text)]).0
     }
 
-    /// Signs in as one of the agency's own.
+    /// Signs in as the agency's staff.
     fn signed_in(node: &'a Member) -> Self {
         let token = std::fs::read_to_string(node.data.join("token")).unwrap();
         let person = Self::at(node, "127.0.0.1");
@@ -80,7 +80,7 @@ fn a_citizen_asks_at_one_agency_and_another_one_answers() {
     let datasets = up::import(&cluster.members[1].client, agencies[1].catalogue.unwrap()).unwrap();
     cluster.wait_for_agreement(datasets.datasets).unwrap();
 
-    // A thousand senders of rubbish, each from a network of its own.
+    // A thousand spammers, each from a different network.
     let [first, second, ..] = cluster.members.as_slice() else { panic!("two nodes") };
     let citizen = Person::at(first, "203.0.113.7");
     let rubbish = |from: core::ops::Range<u32>| {
@@ -100,7 +100,7 @@ fn a_citizen_asks_at_one_agency_and_another_one_answers() {
     let heard = |node: &Member| node.client.notes(&[]).unwrap().value.notes.len();
     assert_eq!((heard(first), heard(second)), (0, 0), "nothing leaves the node unread");
 
-    // The honest question stands first, and takes one click.
+    // The genuine request is listed first, and takes one click to publish.
     let reader = Person::signed_in(first);
     let desk = reader.open("/share/notes?lang=sv");
     let place = |text: &str| desk.find(text).unwrap_or(usize::MAX);
@@ -110,7 +110,7 @@ fn a_citizen_asks_at_one_agency_and_another_one_answers() {
     let agreed = cluster.wait_for_agreement(datasets.datasets).unwrap();
     assert_eq!(agreed[0].root, agreed[1].root);
 
-    // The other agency sees it among what waits, and has the data.
+    // The other agency, which has the data, sees it among the unanswered requests.
     let second = &cluster.members[1];
     let asked = second.client.notes(&[("unanswered", "true")]).unwrap().value.notes;
     assert_eq!(asked.len(), 1, "{asked:?}");
@@ -123,7 +123,7 @@ fn a_citizen_asks_at_one_agency_and_another_one_answers() {
         ..NewNote::new(NoteKind::Answer)
     };
     second.client.write_note(&answer, false).unwrap();
-    // A journalist tells what came of it, at the page of the dataset.
+    // A journalist reports a use of the data on the dataset's page.
     let journalist = Person::at(second, "198.51.100.4");
     let used = [("kind", "use"), ("title", "Artikel om lastcyklar"), ("about", dataset)];
     assert!(journalist.send("/ask", "/ask", &used).0.starts_with("/ask/"));
@@ -131,7 +131,7 @@ fn a_citizen_asks_at_one_agency_and_another_one_answers() {
     editor.send("/share/notes?lang=sv", "/share/notes", &[("deed", "open")]);
     cluster.wait_for_agreement(datasets.datasets).unwrap();
 
-    // Both stand at both ends.
+    // Both notes appear on both nodes.
     let first = &cluster.members[0];
     let view: NoteView = first.client.note(&asked[0].id.to_string()).unwrap().value;
     assert_eq!(view.summary.state, Some(RequestState::Published));
@@ -143,7 +143,7 @@ fn a_citizen_asks_at_one_agency_and_another_one_answers() {
     for text in ["Artikel om lastcyklar", "Cykelplatser på tågen"] {
         assert!(page.contains(text), "{text}: {page}");
     }
-    // Whoever has not answered is reminded, once it has been a while; the rubbish waits.
+    // The health check warns only about old unanswered requests, and ignores the pending spam.
     let health = first.client.health("sv").unwrap().value.parts;
     let questions = health.iter().find(|part| part.part == HealthPart::Questions).unwrap();
     assert_eq!(questions.state, HealthState::Good, "{}", questions.message);

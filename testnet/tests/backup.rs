@@ -1,6 +1,6 @@
 //! Backup, restore and recovery from disk loss, with real processes.
 
-#![expect(clippy::unwrap_used, reason = "what fails in a test is to end the test")]
+#![expect(clippy::unwrap_used, reason = "a failure ends the test")]
 
 use std::fs;
 use std::io::Read as _;
@@ -122,7 +122,7 @@ impl Scene {
         assert!(found == Some(code) && texts.iter().all(|it| printed.contains(it)), "{printed}");
     }
 
-    /// Waits until the trash has so many files.
+    /// Waits until the trash has this many files.
     fn wait_for_trash(&mut self, count: usize) {
         let client = self.client.clone();
         let is_there = |_: &_| client.trash().is_ok_and(|it| it.value.files.len() == count);
@@ -266,7 +266,7 @@ fn a_node_that_had_peers_uses_its_backup_only_after_begin_anew() {
     scene.back_up();
     scene.stop(1);
     scene.restore();
-    // That it had peers is in the backup, whatever the settings say now.
+    // The backup records that the node had peers, whatever the current settings are.
     scene.cluster.members[0].peers.clear();
     fs::remove_file(scene.data.join("address-book")).ok();
     scene.start(NodeState::Recovering);

@@ -1,6 +1,6 @@
 //! End-to-end tests of the web UI in a real browser: user journeys, accessibility and security.
 
-#![expect(clippy::unwrap_used, reason = "what fails in a helper is to end the test")]
+#![expect(clippy::unwrap_used, reason = "a failure ends the test")]
 
 mod accessibility;
 mod combined;

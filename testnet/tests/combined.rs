@@ -62,7 +62,7 @@ impl Ledgers {
         format!("{http}/api/v1/specifications/{}/rows?{query}", self.specification)
     }
 
-    /// Waits until a node's result is as wanted, and returns it.
+    /// Waits until a node's result satisfies `wanted`, and returns it.
     fn wait_for(&mut self, index: usize, query: &str, wanted: impl Fn(&Value) -> bool) -> Value {
         let url = self.url(index, query);
         self.scene.wait(index, "the combined table", || json(&url).is_some_and(|it| wanted(&it)));

@@ -1,7 +1,7 @@
 //! File downloads between nodes: which peers may fetch a file, and that concurrent visitors of a
 //! node share one download.
 
-#![expect(clippy::unwrap_used, reason = "what fails in a test is to end the test")]
+#![expect(clippy::unwrap_used, reason = "a failure ends the test")]
 
 use std::io::Read as _;
 use std::path::Path;

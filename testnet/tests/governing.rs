@@ -2,7 +2,7 @@
 //! agencies found the federation, admit one applicant and reject another, replace a key, revoke a
 //! stolen key and amend the council. All nodes must agree after each step.
 
-#![expect(clippy::unwrap_used, reason = "what fails in a test is to end the test")]
+#![expect(clippy::unwrap_used, reason = "a failure ends the test")]
 
 use std::fs;
 use std::path::Path;
@@ -33,11 +33,11 @@ const FOUNDERS: usize = 5;
 const SIXTH: usize = 5;
 const SEVENTH: usize = 6;
 
-/// Runs `dela` for one node as its operator would; returns whether it did, what it
-/// said, and what it said beside that.
+/// Runs `dela` against one node as its operator. Returns whether it succeeded, its stdout and its
+/// stderr.
 fn typed(cluster: &Cluster, index: usize, arguments: &[&str]) -> (bool, String, String) {
     let member = &cluster.members[index];
-    // Without the terminal of whoever runs the tests, where `dela` would ask for confirmation.
+    // Detach from the test runner's terminal, where `dela` would prompt for confirmation.
     let detach: &[&str] = if cfg!(target_os = "linux") { &["setsid", "-w"] } else { &[] };
     let output = Command::new("env")
         .args(detach)
@@ -50,7 +50,7 @@ fn typed(cluster: &Cluster, index: usize, arguments: &[&str]) -> (bool, String, 
     (output.status.success(), text(&output.stdout), text(&output.stderr))
 }
 
-/// Runs `dela`, which is to succeed.
+/// Runs `dela`, which must succeed, and returns its stdout.
 pub(crate) fn dela(cluster: &Cluster, index: usize, arguments: &[&str]) -> String {
     let (is_done, told, beside) = typed(cluster, index, arguments);
     assert!(is_done, "dela {}: {told}{beside}", arguments.join(" "));
@@ -66,7 +66,7 @@ pub(crate) fn read<T: serde::de::DeserializeOwned>(
     serde_json::from_str(&told).unwrap()
 }
 
-/// Seven nodes, each in a federation of its own.
+/// Starts seven nodes, each in a federation of its own.
 fn alone() -> Cluster {
     let mut cluster = Cluster::prepare_alone(Path::new(PROGRAM), sample::agencies(7)).unwrap();
     for index in 0..cluster.members.len() {
@@ -78,7 +78,8 @@ fn alone() -> Cluster {
     cluster
 }
 
-/// Five found one together; nobody has signed it but the first.
+/// Founds a federation of five, whose charter only the first has signed so far. Returns the
+/// invitation.
 fn founded(cluster: &mut Cluster) -> String {
     let mut found = vec!["federation", "found", "--name", "Öppna data i norr"];
     let mut cards = Vec::new();
@@ -95,12 +96,12 @@ fn founded(cluster: &mut Cluster) -> String {
     invited.invitation
 }
 
-/// Returns how many entries a node finds, while it answers.
+/// Returns the number of entries in a node's search, or `None` if the search fails.
 fn found(client: &Client) -> Option<u64> {
     client.search(&SearchQuery::default()).ok().map(|page| page.value.total)
 }
 
-/// Waits until a node that moved can be searched; what it finds then is all.
+/// Waits until a node that has moved serves searches, and checks that its first result is complete.
 fn never_emptied(cluster: &mut Cluster, index: usize, before: u64) {
     let client = cluster.members[index].client.clone();
     let answers = |_: &Status| {
@@ -116,14 +117,14 @@ pub(crate) fn join(cluster: &Cluster, index: usize, invitation: &str) {
     assert!(told.contains("the node now belongs to"), "{told}");
 }
 
-/// Waits until every running node's count is as wanted.
+/// Waits until the council report of each of the first `nodes` nodes satisfies `wanted`.
 fn all(cluster: &mut Cluster, nodes: usize, what: &str, wanted: impl Fn(&CouncilReport) -> bool) {
     for index in 0..nodes {
         cluster.wait_for_council(index, what, &wanted).unwrap();
     }
 }
 
-/// Returns what a node says that all must say alike.
+/// Returns the parts of a node's council report that must be the same on every node.
 fn agreed(cluster: &Cluster, index: usize) -> String {
     let CouncilReport { federation, charter, members, motions, rivals, .. } =
         read(cluster, index, &["federation"]);
@@ -131,8 +132,8 @@ fn agreed(cluster: &Cluster, index: usize) -> String {
     serde_json::to_string(&(federation, charter, members, motions)).unwrap()
 }
 
-/// Moves something with one node's seat, and has others vote on it as soon as
-/// they know it. Returns the motion.
+/// Makes a motion on the first node, and casts each vote as soon as the voter has received it.
+/// Returns the motion's id.
 fn decide(cluster: &mut Cluster, motion: &[&str], votes: &[(usize, bool)]) -> String {
     let moved: Voted = read(cluster, 0, &[&["federation"], motion].concat());
     let id = moved.motion.unwrap().id;
@@ -168,8 +169,8 @@ fn publish(cluster: &Cluster, index: usize, title: &str) {
     dela(cluster, index, &["publish", "--title", &title, "--description", "Påhittat.@sv"]);
 }
 
-/// Waits until nodes that started again may sign: a peer has told them that nothing
-/// newer of theirs is about.
+/// Waits until restarted nodes may sign, which requires a peer to confirm that it has none of their
+/// records that they lack.
 fn confirmed(cluster: &mut Cluster, nodes: &[usize]) {
     for index in nodes {
         let may_sign = |status: &Status| status.recovery.is_none();
@@ -190,7 +191,7 @@ fn datasets(cluster: &mut Cluster, nodes: &[usize], count: u64) {
 #[test]
 fn seven_agencies_found_admit_refuse_rotate_revoke_and_amend() {
     let mut cluster = alone();
-    // What the first published in its own federation goes with it.
+    // The catalogue that the first agency published in its own federation moves with it.
     let catalogue = cluster.members[0].sample.catalogue.unwrap();
     let held = up::import(&cluster.members[0].client, catalogue).unwrap().datasets;
     datasets(&mut cluster, &[0], held);
@@ -210,7 +211,7 @@ fn seven_agencies_found_admit_refuse_rotate_revoke_and_amend() {
     datasets(&mut cluster, &founders, held);
     confirmed(&mut cluster, &founders);
 
-    // Two apply. What they publish before they are members is with nobody else.
+    // Two agencies apply. No other node stores their records before they are members.
     for index in [SIXTH, SEVENTH] {
         join(&cluster, index, &invitation);
         confirmed(&mut cluster, &[index]);
@@ -228,7 +229,7 @@ fn seven_agencies_found_admit_refuse_rotate_revoke_and_amend() {
     let motion = decide(&mut cluster, &["admit", &seventh], &votes);
     ended(&mut cluster, &motion, MotionProgress::Refused);
 
-    // A key is replaced; the agency stays, and goes on.
+    // An agency rotates its key, keeps its identity and continues to publish.
     let changed: KeyChange = read(&cluster, 2, &["federation", "rotate"]);
     assert_eq!(changed.key_index, 1);
     publish(&cluster, 2, "Med den nya nyckeln");
@@ -237,8 +238,8 @@ fn seven_agencies_found_admit_refuse_rotate_revoke_and_amend() {
     cluster.wait_for_peers(2).unwrap();
     datasets(&mut cluster, &[2], held + 2);
 
-    // The sixth was robbed. What it published stays; what its key says from now on
-    // is with nobody, whenever it pretends to have said it.
+    // The sixth agency's key is stolen. Its existing records stay, but no node accepts new ones,
+    // even if they are backdated.
     let revoke = ["revoke", &sixth, "--records", "keep", "--reason", "Nyckeln är stulen"];
     let motion = decide(&mut cluster, &revoke, &[(1, true), (3, true), (4, true)]);
     ended(&mut cluster, &motion, MotionProgress::Passed);
@@ -259,7 +260,7 @@ fn seven_agencies_found_admit_refuse_rotate_revoke_and_amend() {
     }
 }
 
-/// Asks without a pause, so that a request is waiting when the node starts again.
+/// Polls without a pause, so that a request is waiting when the node restarts.
 #[test]
 fn every_invitation_has_the_address_of_the_node_even_right_after_a_move() {
     let mut cluster = Cluster::prepare_alone(Path::new(PROGRAM), sample::agencies(1)).unwrap();
@@ -280,8 +281,8 @@ fn every_invitation_has_the_address_of_the_node_even_right_after_a_move() {
     }
 }
 
-/// Two nodes in the federation of the second, where the first has published: the cluster,
-/// the invitation and how many datasets there are.
+/// Starts two nodes in the second one's federation, where the first has published. Returns the
+/// cluster, the invitation and the number of datasets.
 fn admitted() -> (Cluster, String, u64) {
     let program = Path::new(PROGRAM);
     let mut cluster = Cluster::prepare_alone(program, sample::agencies(2)).unwrap();
@@ -330,9 +331,8 @@ fn who_leaves_leaves_nothing_with_the_others_and_comes_back_by_a_new_card() {
     datasets(&mut cluster, &[0, 1], held);
 }
 
-/// Left with its keys alone, it is started without being told where it belongs, and so
-/// founds a federation of its own; then it is sent back. What its peers hold of it is
-/// not withdrawn for that.
+/// A node that has only its keys is started without a federation, and so founds its own. It then
+/// rejoins the old one, where its peers' copies of its records must not be withdrawn.
 #[test]
 fn a_node_that_goes_astray_with_its_keys_alone_loses_nothing_on_its_way_back() {
     let (mut cluster, invitation, held) = admitted();
@@ -380,8 +380,8 @@ fn a_node_blocks_an_agency_for_itself_and_takes_it_again() {
     datasets(&mut cluster, &[0, 1, 2], held + 3);
 }
 
-/// A thief announces, with the sixth's key and at every founder, a record that it
-/// dates from before the revocation.
+/// Acts as a thief who has the sixth agency's key, and announces to every founder a record that is
+/// dated before the revocation.
 fn backdated(cluster: &Cluster) {
     let folder = &cluster.members[SIXTH].data;
     let secret = |name: &str| {
@@ -436,7 +436,7 @@ fn backdated(cluster: &Cluster) {
                 connected += 1;
             }
         }
-        // Gossip goes out once the others have said what they listen to.
+        // Gossip can be sent only once the peers' subscriptions have arrived.
         while !thief.announce(announcement.encode()) {
             let turn = tokio::time::timeout(Duration::from_millis(50), thief.next());
             drop(turn.await);
@@ -445,7 +445,7 @@ fn backdated(cluster: &Cluster) {
     });
 }
 
-/// The council goes on without one of its seats, which decides nothing any more.
+/// Amends the council to remove one seat, which then has no vote.
 fn amended(cluster: &mut Cluster) {
     let names: Vec<String> = (0..4).map(|index| name(cluster, index)).collect();
     let mut amend = vec!["amend"];

@@ -11,7 +11,7 @@ use dela_testnet::sample;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_dela-testnet");
 
-/// What Kubernetes sets for Services named `dela` and `dela-http`.
+/// The variables that Kubernetes sets for Services named `dela` and `dela-http`.
 const KUBERNETES: [&str; 7] = [
     "DELA_HTTP_PORT=tcp://192.0.2.2:80",
     "DELA_HTTP_SERVICE_HOST=192.0.2.2",

@@ -1,7 +1,7 @@
 //! Outbound HTTP proxy: a node that can connect only through a proxy participates fully. The test
 //! uses real processes.
 
-#![expect(clippy::unwrap_used, reason = "what fails in a test is to end the test")]
+#![expect(clippy::unwrap_used, reason = "a failure ends the test")]
 
 use std::io::{self, Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};
@@ -14,7 +14,7 @@ use dela_testnet::{sample, up};
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_dela-testnet");
 
-/// Starts a proxy; returns its address, and whom it was asked for.
+/// Starts an HTTP proxy, and returns its URL and a log of the requested targets.
 fn proxy() -> (String, Arc<Mutex<Vec<String>>>) {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = format!("http://{}", listener.local_addr().unwrap());
@@ -52,7 +52,7 @@ fn who_may_only_ask_a_proxy_takes_part_fully() {
     let (address, asked) = proxy();
     let place = cluster.members[0].http.trim_start_matches("http://").to_owned();
     let port = place.rsplit(':').next().unwrap().to_owned();
-    // Neither hears of another way to the other.
+    // Neither node can discover another route to the other.
     for member in &mut cluster.members {
         member.discover = false;
         member.peers.clear();

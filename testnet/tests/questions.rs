@@ -3,8 +3,8 @@
 
 use dela_testnet::questions;
 
-/// 95 % of 182 questions, and all 44 plain words. Compare the output of `dela-testnet questions`
-/// before and after a change to the search.
+/// 95% of the 182 questions, and all 44 keyword queries. Compare the output of `dela-testnet
+/// questions` before and after a change to the search.
 const ANSWERED_MIN: usize = 173;
 const PLAIN_MIN: usize = 44;
 

@@ -1,7 +1,7 @@
 //! Key recovery with real processes, for lost keys and for stolen keys. The holders of the agency's
 //! recovery keys issue new keys, and all nodes accept them.
 
-#![expect(clippy::unwrap_used, reason = "what fails in a test is to end the test")]
+#![expect(clippy::unwrap_used, reason = "a failure ends the test")]
 
 use std::fs;
 use std::path::Path;
@@ -17,11 +17,11 @@ use dela_testnet::{sample, up};
 const PROGRAM: &str = env!("CARGO_BIN_EXE_dela-testnet");
 const HOLDERS: [&str; 3] = ["astrid.key", "birgit.key", "cecilia.key"];
 
-/// What of a data folder whoever reads it can steal.
+/// The files that anyone with read access to a data folder can steal.
 const STOLEN: [&str; 4] = ["agency.key", "agency-next.key", "inception.cose", "rotation-1.cose"];
 
-/// Three nodes of whom the first has published and named recovery keys, of which
-/// two must agree.
+/// Three nodes, of which the first has published and has named recovery keys with a threshold of
+/// two.
 struct Scene {
     cluster: Cluster,
     desk: tempfile::TempDir,
@@ -68,7 +68,7 @@ impl Scene {
         String::from_utf8(output.stdout).unwrap()
     }
 
-    /// What a node tells of the agency's keys.
+    /// Returns a node's report on the agency's keys.
     fn keys(&self, index: usize) -> Option<AgencyKeys> {
         let agency = self.cluster.members[index].client.agency(&self.agency.to_string());
         agency.ok()?.value.keys
@@ -84,7 +84,7 @@ impl Scene {
         self.cluster.wait_for(index, "the new key to be known", is_known).unwrap();
     }
 
-    /// Leaves nothing of the first node's data folder.
+    /// Kills the first node and empties its data folder.
     fn lose_the_folder(&mut self) {
         let data = self.cluster.members[0].data.clone();
         self.cluster.members[0].kill().unwrap();
@@ -92,7 +92,8 @@ impl Scene {
         fs::create_dir_all(&data).unwrap();
     }
 
-    /// Leaves of the first node's folder what a thief has of it.
+    /// Copies the first node's keys to the thief's node, and then empties the first node's data
+    /// folder.
     fn let_it_be_stolen(&mut self, thief: usize) {
         let from = self.cluster.members[0].data.clone();
         for name in STOLEN {
@@ -101,7 +102,7 @@ impl Scene {
         self.lose_the_folder();
     }
 
-    /// Recovers the agency with what a node tells of it.
+    /// Recovers the agency, using its key statements as another node reports them.
     fn recover(&self, told_by: usize, before: &[&str]) {
         let agency = self.agency.to_string();
         let told = self.cluster.members[told_by].client.agency(&agency).unwrap().json;
@@ -158,7 +159,7 @@ fn an_agency_that_lost_all_is_recovered_and_gets_its_catalogue_back() {
 #[test]
 fn a_thief_with_all_keys_loses_the_agency_to_the_holders_of_its_recovery_keys() {
     let mut scene = Scene::new();
-    // The thief runs a node with all there was, and takes the recovery keys away.
+    // The thief runs a node with the stolen keys, and removes the recovery keys.
     let thief = scene.cluster.prepare_one(sample::agencies(4)[3].clone()).unwrap();
     scene.let_it_be_stolen(thief);
     scene.cluster.launch(thief).unwrap();
@@ -173,8 +174,8 @@ fn a_thief_with_all_keys_loses_the_agency_to_the_holders_of_its_recovery_keys() 
         assert_eq!(scene.keys(index).unwrap().recovery_threshold, 0);
     }
 
-    // Not after the thief's statement, but in its place. Nobody holds a catalogue any
-    // more that is signed with a key of this line: the agency begins anew.
+    // The recovery replaces the thief's statement instead of following it. No node then has a
+    // catalogue that is signed with a key of this chain, so the agency starts a new one.
     scene.recover(1, &["--before", "2"]);
     let anew = ["sh", "-c", "exec \"$@\" --begin-anew", "sh"];
     scene.cluster.members[0].wrapper = anew.map(str::to_owned).to_vec();

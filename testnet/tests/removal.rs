@@ -32,7 +32,7 @@ fn hides_marker(bytes: &[u8]) -> bool {
     let mut frames = starts.map(|(start, _)| {
         let frame = zstd::Decoder::with_dictionary(&bytes[start..], DICTIONARY).unwrap();
         let mut unpacked = Vec::new();
-        // What was read before an error counts too.
+        // Bytes that were decoded before an error count too.
         drop(frame.single_frame().read_to_end(&mut unpacked));
         unpacked
     });
@@ -129,7 +129,7 @@ impl Leak {
         let api: Value =
             serde_json::from_str(include_str!("../../docs/reference/openapi.json")).unwrap();
         let described = api["paths"].as_object().unwrap().iter();
-        // The stream of events has no end.
+        // The event stream never ends.
         let described =
             described.filter(|(path, item)| item["get"].is_object() && *path != "/api/v1/events");
         let others = [

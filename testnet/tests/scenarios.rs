@@ -7,7 +7,7 @@ use dela_testnet::scenario::{Options, Outcome, Report, Scenario, play};
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_dela-testnet");
 
-/// Plays a scenario that no machine can skip, and returns its figures.
+/// Runs a scenario that is never skipped, and returns its report.
 fn passes(scenario: Scenario, rounds: Option<u32>, records: Option<u32>) -> Report {
     let mut report = Report::default();
     let options = Options { rounds, records, ..Options::new(Path::new(PROGRAM).to_owned()) };
@@ -18,7 +18,7 @@ fn passes(scenario: Scenario, rounds: Option<u32>, records: Option<u32>) -> Repo
 }
 
 fn number(report: &Report, name: &str) -> u64 {
-    report.figure(name).and_then(serde_json::Value::as_u64).expect("it was measured")
+    report.figure(name).and_then(serde_json::Value::as_u64).expect("the figure was measured")
 }
 
 #[test]

@@ -64,7 +64,7 @@ fn a_federation_goes_on_from_what_somebody_has_imported() {
     let up = ["up", "--once", "--data", folder.path().to_str().unwrap()];
     let output = Command::new(PROGRAM).args(up).output().unwrap();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    // The first node's own catalogue would have been another.
+    // The first node keeps the imported catalogue instead of its own sample.
     let of = |place: usize| {
         let catalogue = agencies[place].catalogue.unwrap();
         u64::try_from(catalogue.matches("a dcat:Dataset ").count()).unwrap()
@@ -217,7 +217,7 @@ fn nodes_reach_each_other_at_the_address_of_the_page() {
     let peers = cluster.members[0].client.peers().unwrap().value.peers;
     assert!(peers.iter().any(|peer| peer.address.ends_with("/ws") && !peer.outbound), "{peers:?}");
 
-    // A browser says where the page is from that opens a WebSocket, and gets none.
+    // A browser sends `Origin` when it opens a WebSocket, and is refused.
     let ask = |origin: &str| {
         let mut stream = TcpStream::connect(&http).unwrap();
         write!(

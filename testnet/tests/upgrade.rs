@@ -18,13 +18,13 @@ use dela_testnet::sample;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_dela-testnet");
 
-/// Unpacks the folder of an agency that has published.
+/// Unpacks an archived data folder.
 pub(crate) fn unpack(folder: &Path, to: &Path) {
     let unpacked = Command::new("tar").arg("-xzf").arg(folder).arg("-C").arg(to).status();
     assert!(unpacked.is_ok_and(|status| status.success()), "{}", folder.display());
 }
 
-/// Returns whether a store was taken for damaged.
+/// Returns whether a store was moved aside as damaged.
 fn has_set_aside(data: &Path) -> bool {
     let mut entries = fs::read_dir(data).expect("the data folder is there").flatten();
     entries.any(|entry| entry.file_name().to_string_lossy().contains(".damaged-"))
@@ -65,11 +65,11 @@ fn the_data_folder_of_every_version_opens_and_goes_on() {
         let data = cluster.members[0].data.clone();
         unpack(&folder, &data);
         let inception = fs::read(data.join("inception.cose")).unwrap();
-        // A node that starts makes the folder.
+        // Check before the start, because a starting node creates this folder.
         let has_files = data.join("files").exists();
         cluster.start_all().unwrap();
 
-        // The other node has all of it from this one.
+        // The other node replicates everything from this one.
         let statuses = cluster.wait_for_agreement(2).unwrap();
         let position = statuses[0].position.unwrap();
         assert!((position.epoch, position.seq > 8) == (0, true), "{position:?}");
@@ -79,7 +79,7 @@ fn the_data_folder_of_every_version_opens_and_goes_on() {
             assert_eq!(found.datasets[0].title[0].text, "Lekplatser", "{}", folder.display());
             assert!(found.datasets[0].verified);
             if has_files {
-                // Its newest edition, and fetched by the other node.
+                // The newest edition is served, and the other node fetches it.
                 let id = found.datasets[0].id.to_string();
                 let page = member.client.rows(&id, &[]).unwrap().value;
                 assert_eq!((page.total, page.columns.len()), (2, 3));

@@ -17,20 +17,21 @@ use dela_cli::{Client, TokenSource};
 use super::POLL;
 use crate::sample::Sample;
 
-/// The open federation of nodes that are told nothing else.
+/// The name of the open federation that nodes join by default.
 const OPEN: &str = "dela-open";
 
-/// How many peers a node is told of; it finds the others by asking these.
+/// The maximum number of peers in a node's settings. It discovers the others through these.
 const PEERS_MAX: usize = 8;
 
-/// How long a node may take to stop in order: it flushes its store and waits
-/// three seconds for its connections.
+/// The timeout for a graceful shutdown, in which a node flushes its store and waits three seconds
+/// for its connections.
 const STOP_PATIENCE: Duration = Duration::from_secs(60);
 
-/// What makes a data folder an agency: all that must be kept of it.
+/// The files that hold an agency's identity. They are the only part of a data folder that must be
+/// preserved.
 pub const KEY_FILES: [&str; 3] = ["agency.key", "agency-next.key", "inception.cose"];
 
-/// What of a data folder comes back from other nodes.
+/// The parts of a data folder that a node can recover from its peers.
 pub const REPLACEABLE: [&str; 3] = ["store", "search", "high-water"];
 
 /// One node of a cluster.
@@ -40,26 +41,26 @@ pub struct Member {
     pub sample: Sample,
     /// Its data folder.
     pub data: PathBuf,
-    /// The address of its HTTP side.
+    /// The base URL of its HTTP server.
     pub http: String,
-    /// Where it listens for peers.
+    /// The multiaddress at which it listens for peers.
     pub p2p: String,
-    /// Its client, which may write.
+    /// A client with the node's write token.
     pub client: Client,
-    /// Whom it dials, from its next start on.
+    /// The peers that it dials after its next start.
     pub peers: Vec<String>,
-    /// The federation it takes part in, from its next start on: at first an open
-    /// one. None, for where its data folder is at home, or one of its own.
+    /// The open federation that it joins at its next start, `dela-open` by default. With `None`, it
+    /// uses the federation recorded in its data folder, or else founds its own.
     pub federation: Option<String>,
-    /// Whether it finds further nodes by asking, from its next start on.
+    /// Whether it discovers further nodes through its peers after its next start.
     pub discover: bool,
-    /// The proxy of HTTP through which it reaches nodes that are behind a web server.
+    /// The HTTP proxy through which it reaches peers that are behind a web server.
     pub proxy: Option<String>,
-    /// The lines of the `[replicas]` table in its settings, from its next start on.
+    /// The lines of the `[replicas]` table in its settings, applied at its next start.
     pub replica_settings: Vec<String>,
-    /// The same for the `[search]` table.
+    /// The lines of the `[search]` table in its settings, applied at its next start.
     pub search_settings: Vec<String>,
-    /// The program, with its arguments, that runs its process; none runs it
+    /// A command, with arguments, under which the node runs. If it is empty, the node runs
     /// directly.
     pub wrapper: Vec<String>,
     http_at: SocketAddr,
@@ -67,7 +68,7 @@ pub struct Member {
 }
 
 impl Member {
-    /// Sets up a node that is not started yet.
+    /// Configures a node without starting it.
     pub(super) fn new(
         sample: Sample,
         data: PathBuf,
@@ -93,7 +94,7 @@ impl Member {
         })
     }
 
-    /// Moves the node to other addresses, from its next start on.
+    /// Changes the addresses that the node uses after its next start.
     pub fn settle(&mut self, http_at: SocketAddr, p2p: String) -> anyhow::Result<()> {
         self.client = client(&self.data, http_at)?;
         self.http = format!("http://{http_at}");
@@ -102,7 +103,7 @@ impl Member {
         Ok(())
     }
 
-    /// Starts the process with what is in the data folder.
+    /// Writes the settings file and starts the node's process on its data folder.
     pub fn start(&mut self, program: &Path) -> anyhow::Result<()> {
         ensure!(self.process.is_none(), "the node of {} is already running", self.sample.name);
         fs::create_dir_all(&self.data)?;
@@ -116,7 +117,7 @@ impl Member {
             }
             None => Command::new(program),
         };
-        // What is set for a node of the user's own is not for these.
+        // Settings for the user's own node must not affect these nodes.
         for (name, _) in std::env::vars_os() {
             if name.to_string_lossy().starts_with("DELA_") {
                 command.env_remove(name);
@@ -162,7 +163,7 @@ impl Member {
         self.process.as_ref().map(Child::id)
     }
 
-    /// Kills the process at once, as a power cut would.
+    /// Kills the process without a graceful shutdown, to simulate a power cut.
     pub fn kill(&mut self) -> anyhow::Result<()> {
         if let Some(mut process) = self.process.take() {
             process.kill()?;
@@ -171,14 +172,14 @@ impl Member {
         Ok(())
     }
 
-    /// Tells the node to stop: it does so when its stdin ends.
+    /// Closes the node's stdin, which makes it shut down.
     pub(super) fn ask_to_stop(&mut self) {
         if let Some(process) = &mut self.process {
             drop(process.stdin.take());
         }
     }
 
-    /// Stops the node in order, and waits until it has.
+    /// Shuts the node down gracefully, and waits until it has exited.
     pub fn stop(&mut self) -> anyhow::Result<()> {
         self.ask_to_stop();
         let Some(mut process) = self.process.take() else { return Ok(()) };
@@ -200,18 +201,18 @@ impl Member {
         bail!("the node of {} did not stop within {} s", self.sample.name, STOP_PATIENCE.as_secs())
     }
 
-    /// Holds the process up (SIGSTOP), as a machine does that sleeps.
+    /// Pauses the process with SIGSTOP, to simulate a suspended machine.
     pub fn pause(&self) -> anyhow::Result<()> {
         self.signal("-STOP")
     }
 
-    /// Lets a process go on that was held up (SIGCONT).
+    /// Resumes a paused process with SIGCONT.
     pub fn resume(&self) -> anyhow::Result<()> {
         self.signal("-CONT")
     }
 
-    /// Sends a signal by the program `kill`: the standard library has none, and
-    /// unsafe code is forbidden here.
+    /// Sends a signal with the `kill` program, because the standard library cannot send one and the
+    /// workspace forbids unsafe code.
     fn signal(&self, signal: &str) -> anyhow::Result<()> {
         let Some(id) = self.process_id() else { return Ok(()) };
         let sent = Command::new("kill").args([signal, &id.to_string()]).status();
@@ -219,7 +220,7 @@ impl Member {
         Ok(())
     }
 
-    /// Returns how the process ended, if it has.
+    /// Returns the exit status as text, if the process has exited.
     pub fn ended(&mut self) -> Option<String> {
         let ended = self.process.as_mut()?.try_wait().ok().flatten()?;
         self.process = None;
@@ -250,7 +251,7 @@ impl Member {
         lines.get(lines.len().saturating_sub(5)..).unwrap_or_default().join("\n")
     }
 
-    /// Removes files and folders from the data folder, where they are there.
+    /// Removes the named files and folders from the data folder, if they exist.
     pub fn wipe(&self, names: &[&str]) -> anyhow::Result<()> {
         ensure!(self.process.is_none(), "the node of {} is still running", self.sample.name);
         for name in names {
@@ -259,7 +260,7 @@ impl Member {
         Ok(())
     }
 
-    /// Removes everything from the data folder but the files named and the log.
+    /// Removes everything from the data folder except the named files and the log.
     pub fn wipe_all_but(&self, kept: &[&str]) -> anyhow::Result<()> {
         ensure!(self.process.is_none(), "the node of {} is still running", self.sample.name);
         for entry in fs::read_dir(&self.data)? {
@@ -273,14 +274,14 @@ impl Member {
         Ok(())
     }
 
-    /// Copies the whole data folder to where nothing is yet. The node must be
-    /// stopped: half a transaction is a damaged store.
+    /// Copies the whole data folder to a new folder. The node must be stopped, because a copy made
+    /// during a transaction would be a damaged store.
     pub fn back_up(&self, to: &Path) -> anyhow::Result<()> {
         ensure!(self.process.is_none(), "the node of {} is still running", self.sample.name);
         copy(&self.data, to)
     }
 
-    /// Puts a copy in the place of the data folder. The log goes on.
+    /// Replaces the data folder with a copy, but keeps the current log.
     pub fn restore(&self, from: &Path) -> anyhow::Result<()> {
         self.wipe_all_but(&[])?;
         let log = fs::read(self.log()).unwrap_or_default();
@@ -288,15 +289,14 @@ impl Member {
         Ok(fs::write(self.log(), log)?)
     }
 
-    /// Returns how many bytes of memory the process holds, and how many it has
-    /// held at most, where the system tells.
+    /// Returns the current and peak resident memory of the process in bytes, on systems with
+    /// `/proc`.
     pub fn memory(&self) -> Option<(u64, u64)> {
         memory(self.process_id()?)
     }
 }
 
-/// Returns how many bytes of memory a process holds, and how many it has held
-/// at most, where the system tells.
+/// Returns the current and peak resident memory of a process in bytes, on systems with `/proc`.
 pub fn memory(process: u32) -> Option<(u64, u64)> {
     let status = fs::read_to_string(format!("/proc/{process}/status")).ok()?;
     let kibibytes = |name: &str| {
@@ -321,8 +321,8 @@ fn remove(path: &Path) -> anyhow::Result<()> {
     }
 }
 
-/// Copies a folder with all that is in it; modes are kept, since keys that
-/// others can read are refused.
+/// Copies a folder recursively. File modes are preserved, because a node refuses key files that
+/// other users can read.
 fn copy(from: &Path, to: &Path) -> anyhow::Result<()> {
     fs::create_dir_all(to).with_context(|| to.display().to_string())?;
     for entry in fs::read_dir(from).with_context(|| from.display().to_string())? {

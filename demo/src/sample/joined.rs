@@ -101,7 +101,7 @@ impl Neighbour {
     }
 }
 
-/// Returns a neighbour's dataset with the named files of `samples/files/joined`.
+/// Returns a neighbour's dataset with the named files of `testnet/samples/files/joined/`.
 macro_rules! dataset {
     ($neighbour:expr, $specification:expr, $domain:literal / $name:literal, [$($end:literal),*]) => {{
         let iri = concat!("https://data.", $domain, ".example/dataset/", $name);

@@ -21,8 +21,8 @@ pub(super) struct CombinedPage {
     pub(super) url: String,
 }
 
-/// Has the members at these places publish whichever of the specifications, and of the datasets
-/// that follow them, the federation lacks. The nodes must agree, and the first one must have its
+/// Publishes the sample specifications and their datasets that the federation lacks, through the
+/// members at these indices. The nodes must have converged, and the first member must have its
 /// sample catalogue if it is among them. Returns the number of new datasets.
 pub fn publish_specifications(cluster: &Cluster, places: &[usize]) -> anyhow::Result<u64> {
     let member = |place: usize| cluster.members.get(place).filter(|_| places.contains(&place));
@@ -97,7 +97,8 @@ fn find(member: &Member, specification: &SampleSpecification) -> anyhow::Result<
     Ok(found.map(|one| one.id.to_string()))
 }
 
-/// Returns the pages at the last node. Data folders from an earlier version may have none.
+/// Returns the combined tables' pages on the last node. Data folders from an earlier version may
+/// have none.
 pub(super) fn combined_pages(cluster: &Cluster) -> anyhow::Result<Vec<CombinedPage>> {
     let last = cluster.members.last().context("the federation has no nodes")?;
     let mut pages = Vec::new();

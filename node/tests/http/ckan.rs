@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use super::fixture::{Node, node, node_without_search};
 use super::{Answer, get, send};
 
-/// Asks with GET, and returns the result.
+/// Calls an action with GET, and returns its result.
 pub(super) async fn result(node: &Node, path: &str) -> Value {
     let answer = get(node, &format!("/api/3/action/{path}")).await;
     assert_eq!(answer.status, StatusCode::OK, "{path}: {}", answer.text());
@@ -18,7 +18,7 @@ pub(super) async fn result(node: &Node, path: &str) -> Value {
     body["result"].take()
 }
 
-/// Asks with a JSON body.
+/// Posts a JSON body.
 pub(super) async fn post(node: &Node, path: &str, body: &Value) -> Answer {
     let request = Request::post(path).header(header::CONTENT_TYPE, "application/json");
     send(&node.router, request.body(Body::from(body.to_string())).unwrap()).await
@@ -28,7 +28,7 @@ pub(super) fn encoded(text: &str) -> String {
     form_urlencoded::byte_serialize(text.as_bytes()).collect()
 }
 
-/// Returns the titles of what a filter lets through, by name.
+/// Returns the titles that match a query and a filter, sorted by title.
 async fn titles(node: &Node, q: &str, fq: &str) -> Vec<String> {
     let path = format!("package_search?q={}&fq={}&sort=title_string+asc", encoded(q), encoded(fq));
     let found = result(node, &path).await;
@@ -56,7 +56,7 @@ async fn a_package_has_all_that_clients_count_on() {
         let title = if id == "https://data.sjovik.example/bad" { BATHS } else { AIR };
         assert_eq!(shown.await["title"], title, "{id}");
     }
-    // The address that is none is not handed out as one.
+    // The invalid URL is not listed as a resource.
     assert_eq!(package["num_resources"], 1);
     let resource = package["resources"][0].clone();
     let id = resource["id"].as_str().unwrap();
@@ -194,7 +194,7 @@ async fn the_other_lists_are_there() {
     let groups = result(&node, "group_list?all_fields=true").await;
     let envi = groups.as_array().unwrap().iter().find(|group| group["name"] == "envi").unwrap();
     assert_eq!((&envi["display_name"], &envi["package_count"]), (&json!("Miljö"), &json!(3)));
-    // CKAN makes no group whose id is no UUID, and knows it by that from then on.
+    // CKAN creates a group only if its id is a UUID, and then refers to it by that id.
     assert_eq!(envi["id"], "a06828a5-588f-4980-8150-6318bc31c144");
     for id in ["envi", envi["id"].as_str().unwrap()] {
         assert_eq!(result(&node, &format!("group_show?id={id}")).await["title"], "Miljö");

@@ -35,7 +35,7 @@ pub(super) fn card(
         federation,
         name: name.to_owned(),
         organisation_number: "212000-0142".to_owned(),
-        // Looked up on this machine, whatever the network (RFC 6761, section 6.3).
+        // This name resolves locally on any network (RFC 6761, section 6.3).
         domain: "ekby.localhost".to_owned(),
         council_key: council_key.public(),
         issued_at: NOW,
@@ -43,7 +43,7 @@ pub(super) fn card(
     Card::sign(&agency, &key, statement).unwrap()
 }
 
-/// A node whose agency alone is the council of its federation.
+/// Returns a node whose agency has the only seat on its federation's council.
 pub(super) fn governed() -> (Node, FederationId) {
     found(node(), "Provet")
 }
@@ -146,7 +146,7 @@ async fn what_is_moved_is_counted_and_told() {
     assert_eq!(member.records_max, 7, "what was decided is carried on");
 }
 
-/// A node whose agency is one of two on the council, and the key of the other seat.
+/// Returns a node whose agency has one of two council seats, and the key of the other seat.
 pub(super) fn governed_by_two() -> (Node, FederationId, SecretKey) {
     let (node, other) = (node(), SecretKey::from_bytes(&[9; 32]));
     let founding = Founding {
@@ -168,7 +168,7 @@ pub(super) fn governed_by_two() -> (Node, FederationId, SecretKey) {
     (node, id, other)
 }
 
-/// Takes in what the other seat has signed.
+/// Delivers an act that the other seat has signed.
 fn hears(node: &Node, act: &Act) {
     let mut federation = Federation::clone(&node.index.live().borrow().council);
     assert_eq!(federation.take(&[act.encode()]).unwrap().len(), 1);
@@ -193,7 +193,7 @@ async fn a_seat_is_asked_before_it_votes_for_what_it_may_not_mean() {
     let amended = amendment.id();
     hears(&node, &Act::Motion(amendment));
 
-    // While that waits, both admit somebody.
+    // While the amendment is pending, both seats vote to admit an agency.
     let ekby = card_to_text(&card(3, "Ekby", id, &council_key()));
     let admit = format!(r#"{{"kind": "admit", "card": "{ekby}"}}"#);
     let admitted = post(&node, "/api/v1/federation/motions", &admit).await.1;
@@ -217,7 +217,7 @@ async fn a_seat_is_asked_before_it_votes_for_what_it_may_not_mean() {
     refused(VOTES, against, "cannot be voted against").await;
     refused(VOTES, vote(admitted, r#""for": false"#), "cannot be retracted").await;
 
-    // Another amendment, and then none beside it.
+    // A new amendment is accepted, but a concurrent one is refused.
     let amend = |rest: &str| format!(r#"{{"kind": "amend", "name": "Provet igen"{rest}}}"#);
     assert_eq!(post(&node, MOTIONS, &amend("")).await.0, StatusCode::CREATED);
     refused(MOTIONS, amend(""), "already voted for the amendment").await;
@@ -246,7 +246,7 @@ async fn thresholds_that_somebody_chose_stay_and_a_seat_has_the_newest_key() {
     let report = told(&node).await;
     let ids: Vec<String> = report.members.iter().map(|one| format!("\"{}\"", one.agency)).collect();
     post(&format!(r#"{{"kind": "amend", "seats": [{}], "admit": 1}}"#, ids.join(", "))).await;
-    // It waits for the other seat of the council to be.
+    // The motion is waiting for the other seat of the proposed council.
     let charter = told(&node).await.motions.into_iter().find_map(|motion| motion.charter).unwrap();
     assert_eq!((charter.seats.len(), charter.admit, charter.amend), (2, 1, 2));
     let seat = charter.seats.iter().find(|seat| seat.name == "Ekby").unwrap();
@@ -319,7 +319,8 @@ async fn a_domain_is_asked_and_says_so_itself() {
     let own: DomainProof = get(&node, "/.well-known/dela.json").await.json();
     assert_eq!(own.agencies, [node.own.to_string()]);
     assert_eq!(own.text, format!("dela-agency={}", node.own));
-    // It leads inside, where no stranger may send a node: that is dated and shown.
+    // The domain resolves to a private address, which the node refuses to fetch. The failure is
+    // recorded and shown.
     let whose = format!(r#"{{"agency": "{}"}}"#, node.own);
     let (status, answer) = post(&node, "/api/v1/federation/domains", &whose).await;
     assert_eq!(status, StatusCode::OK, "{}", answer.text());
@@ -339,7 +340,7 @@ async fn an_invitation_says_where_to_go_and_moving_is_asked_for_once() {
     assert!(invited.invitation.starts_with("dela:test?name=test"), "{}", invited.invitation);
     let refused = [
         (invited.invitation.as_str(), StatusCode::CONFLICT, "already"),
-        // It has a peer, and so needs no others.
+        // The node already has a peer, so it needs no more.
         ("dela:test?peer=/ip4/192.0.2.99/tcp/4801", StatusCode::CONFLICT, "already"),
         ("nothing", StatusCode::UNPROCESSABLE_ENTITY, "is not an invitation"),
         ("dela:x?peer=nowhere", StatusCode::UNPROCESSABLE_ENTITY, "nowhere is not a valid peer"),

@@ -18,12 +18,12 @@ use super::{Answer, get, send, write};
 const FIREFOX: &str = "Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0";
 const CURL: &str = "curl/8.14";
 
-/// Returns a moment when this month is over.
+/// Returns a time after the end of this month.
 fn next_month() -> Timestamp {
     clock::now().after(Duration::from_secs(31 * 24 * 60 * 60))
 }
 
-/// Asks as somebody with an address and a program, and with a header more.
+/// Sends a GET request from a visitor's IP address and user agent, with one extra header.
 async fn visit(node: &Node, who: (u8, &str), path: &str, more: (&str, &str)) -> Answer {
     let address: SocketAddr = ([192, 0, 2, who.0], 40_000).into();
     let request = Request::get(path).header("user-agent", who.1).header(more.0, more.1);
@@ -32,7 +32,7 @@ async fn visit(node: &Node, who: (u8, &str), path: &str, more: (&str, &str)) -> 
     send(&node.router, request).await
 }
 
-/// Returns what was counted today.
+/// Returns today's counts.
 async fn today(node: &Node) -> DayUses {
     let list: DayList = get(node, "/api/v1/counts/days").await.json();
     assert!(list.days.len() <= 1, "the day ended during the test: {list:?}");
@@ -50,20 +50,21 @@ async fn counts_agree_with_what_people_did() {
     let (file, rows) = (format!("{page}/file/prover.csv"), format!("/api/v1/datasets/{id}/rows"));
     let none = ("x-nothing", "");
 
-    // Two people open the page, one of them twice; one fetches the file and asks the table.
+    // Two visitors open the page, one of them twice. One also downloads the file and queries the
+    // table.
     for visitor in [1, 2, 1] {
         assert_eq!(visit(&node, (visitor, FIREFOX), &page, none).await.status, StatusCode::OK);
     }
     visit(&node, (1, FIREFOX), &format!("{page}/table?lang=sv"), none).await;
     let held = visit(&node, (1, FIREFOX), &file, none).await.header("etag").to_owned();
-    // A program of somebody's own takes data, and opens no pages.
+    // A script counts as a download or query, but not as a page view.
     for path in [&page, &file, &rows] {
         assert_eq!(visit(&node, (3, CURL), path, none).await.status, StatusCode::OK);
     }
     let uses = Uses { opened: 2, files: 2, tables: 2 };
     assert_eq!(today(&node).await.uses, uses);
 
-    // None of these is somebody who uses data.
+    // None of these requests counts as a use of the data.
     let bearer = format!("Bearer {TOKEN}");
     visit(&node, (4, "Mozilla/5.0 (compatible; Googlebot/2.1)"), &page, none).await;
     visit(&node, (5, FIREFOX), &page, ("authorization", &bearer)).await;
@@ -86,7 +87,7 @@ async fn counts_agree_with_what_people_did() {
     assert_eq!(node.world.lock().unwrap().commands, commands, "it is signed once");
 }
 
-/// Returns what the agency has signed of this month.
+/// Returns the counts that the agency has signed for this month.
 fn signed(node: &Node) -> Option<Counts> {
     let month = clock::now().to_string()[..7].to_owned();
     let entity = EntityId::of(&node.own, &Counts::iri(&month));
@@ -110,7 +111,8 @@ async fn searches_in_vain_are_counted_when_they_are_meant() {
     assert_eq!(today(&node).await.in_vain, 1);
 }
 
-/// Returns counts of the last month: of datasets, and of words that were sought on five days.
+/// Returns last month's counts for these datasets, and for search terms that were used on five
+/// days.
 fn last_month(datasets: &[(EntityId, u64)], words: &[&str]) -> Counts {
     let today = clock::now().to_string();
     let day: u64 = today[8..10].parse().unwrap();
@@ -158,7 +160,7 @@ async fn what_agencies_have_signed_is_added_up() {
     let csv = get(&node, "/insight/uses.csv").await.text();
     assert!(csv.contains(&id.to_string()) && csv.contains(",13,2,0,2\r\n"), "{csv}");
 
-    // What finds something today is not sought any more.
+    // A search term that has results today is no longer listed.
     let sought: SoughtList = get(&node, "/api/v1/counts/searches").await.json();
     let words: Vec<_> = sought.searches.iter().map(|one| (&*one.words, one.days)).collect();
     assert_eq!(words, [("xylofonkurser", 10)]);

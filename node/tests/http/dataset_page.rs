@@ -53,8 +53,7 @@ async fn what_belongs_to_an_entry_is_told_and_linked() {
     assert!(page.contains("<svg class=\"map\"") && page.contains("40,00–40,00 °N"), "{page}");
 }
 
-/// A table of statistics that one agency makes and another passes on, as real ones are
-/// described.
+/// A statistical table that one agency produces and another publishes, described like real ones.
 const TABLE: &str = r#"
 @prefix dcat: <http://www.w3.org/ns/dcat#> .
 @prefix dcterms: <http://purl.org/dc/terms/> .

@@ -28,7 +28,7 @@ async fn a_table_has_what_a_search_finds_and_leads_to_the_rest() {
         ",Luftkvalitet i realtid,",
         ",Sjöviks kommun,https://sjovik.example/,CC0-1.0,",
         ",2025-12-24,2026-01-01T08:00:00Z,http://localhost/dataset/",
-        // An address that runs a program is none.
+        // A URL that would run a script is left out.
         ",2,https://sjovik.example/luft.csv\r\n",
     ] {
         assert!(found.contains(cell), "{cell}: {found}");
@@ -48,7 +48,7 @@ async fn a_table_has_what_a_search_finds_and_leads_to_the_rest() {
     assert!(!get(&node, "/api/v1/datasets.csv").await.text().contains(",=cmd"));
 }
 
-/// Returns the values that a schema allows, where these are words.
+/// Returns the values that an enum schema allows.
 fn words(description: &Value, schema: &Value) -> Vec<String> {
     if let Some(name) = schema["$ref"].as_str() {
         let name = name.trim_start_matches("#/components/schemas/");
@@ -76,7 +76,7 @@ async fn what_the_description_promises_is_taken() {
     let specification = super::specifications::add(&node).await;
     let mut tried = 0;
     for (path, item) in description["paths"].as_object().unwrap() {
-        // Events have no end.
+        // The event stream never ends.
         if item.get("get").is_none() || path == "/api/v1/events" || path.contains("/sources") {
             continue;
         }

@@ -6,7 +6,7 @@ use dela_node::site::{Site, SiteSettings};
 use super::fixture::{empty_node, node, node_looking_like, node_with};
 use super::{get, id_of, write};
 
-/// A logo in a folder, and settings that name it.
+/// Writes a logo to a folder, and returns settings that refer to it.
 fn settings(folder: &std::path::Path) -> SiteSettings {
     let svg = "<svg xmlns=\"http://www.w3.org/2000/svg\"><script>alert(1)</script></svg>";
     std::fs::write(folder.join("logo.svg"), svg).unwrap();
@@ -35,14 +35,14 @@ async fn the_start_page_tells_what_there_is_and_shows_no_hits() {
     assert!(page.contains("<strong>2</strong> <span>organisationer delar data"), "{page}");
     assert!(page.contains("från 2 organisationer, direkt från källan."), "{page}");
     assert!(page.contains("action=\"/search\"") && !page.contains("class=\"hit"), "{page}");
-    // What a theme promises is what one gets.
+    // The count beside a theme equals the number of hits behind its link.
     let (before, _) = page.split_once("theme=ENVI").unwrap();
     let count = page[before.len()..].split("<span class=\"number\">").nth(1).unwrap();
     let count = count.split('<').next().unwrap();
     let hits = get(&node, "/search?lang=sv&theme=ENVI").await.text();
     let told = hits.split("<h2 class=\"count\">").nth(1).unwrap();
     assert!(told.starts_with(&format!("{count} träff")), "{count}: {told}");
-    // Where hits used to be they are still found.
+    // Old search URLs on the start page still work.
     for old in ["/?q=luft", "/?theme=ENVI", "/?sort=title"] {
         assert!(get(&node, old).await.text().contains("class=\"hit\""), "{old}");
     }
@@ -120,7 +120,7 @@ async fn news_have_the_dates_that_agencies_give() {
     ];
     node.world.lock().unwrap().other_publishes(&turtle.concat());
     let page = get(&node, "/?lang=sv").await.text();
-    // Taken in a moment ago, and no news for that.
+    // The datasets were imported just now, but that does not make them new.
     assert!(page.contains("Senast uppdaterat") && !page.contains("Nytt senaste veckan"), "{page}");
     assert!(page.contains("2 maj 2019") && page.contains("Cykelstråk"), "{page}");
     assert!(page.contains(">1 till<"), "{page}");

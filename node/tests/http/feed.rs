@@ -11,8 +11,7 @@ use super::*;
 const AS: &str = "https://www.w3.org/ns/activitystreams#";
 const NODE: &str = "<https://w3id.org/tree#node> <";
 
-/// What a reader has copied: of each entity, what was done last and what was
-/// said.
+/// A client's copy of the feed: the last activity and the statements of each entity.
 type Copied = BTreeMap<String, (String, Vec<String>)>;
 
 /// Returns the values of a property in N-Quads, by subject.
@@ -21,7 +20,7 @@ fn values<'a>(text: &'a str, property: &str) -> Vec<(&'a str, &'a str)> {
     text.lines().filter_map(|line| line.strip_suffix(" .")?.split_once(&infix)).collect()
 }
 
-/// Copies the feed as a reader would who begins at the root.
+/// Copies the whole feed by following its links from the root.
 async fn copy(node: &Node) -> Copied {
     let mut to_do = vec!["/feed".to_owned()];
     let mut seen = Vec::new();
@@ -103,14 +102,13 @@ async fn a_full_page_is_kept_for_ever_and_the_open_one_is_not() {
     }
     assert_eq!(cached, [true, true, false]);
     assert_eq!(copy(&node).await.len(), 250);
-    // A page that has not begun, and one of another log.
+    // A page that does not exist yet, and a page of another log.
     let next = pages[2].replace(".p2", ".p3");
     assert_eq!(get(&node, &next).await.status, 404);
     assert_eq!(get(&node, "/feed/0123456789abcdef.p0").await.status, 410);
 }
 
-/// Returns the paths that the relations of a page in `TriG` lead to, sorted,
-/// each once.
+/// Returns the sorted, distinct paths that a `TriG` page's relations link to.
 fn follow(page: &str) -> Vec<String> {
     let links = page.split("tree:node <").skip(1).filter_map(|rest| rest.split('>').next());
     let mut paths: Vec<String> = links.map(|link| path_of(link).to_owned()).collect();
@@ -124,7 +122,7 @@ async fn what_changed_before_the_log_begins_is_in_the_feed_as_well() {
     let node = node_with_short_log(50);
     for turn in 0..5 {
         let new: String = (turn * 60..(turn + 1) * 60).map(dataset).collect();
-        // One of before changes, so that the log still tells of it.
+        // Change an older dataset, so that it is still in the log.
         let again = if turn > 0 { dataset(turn) } else { String::new() };
         let turtle = format!("{new}{}", again.replace("Nummer", "Ny"));
         node.world.lock().unwrap().other_publishes(&turtle);

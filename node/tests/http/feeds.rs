@@ -6,7 +6,7 @@ use axum::http::{Request, StatusCode};
 use super::fixture::{Node, node, node_without_search};
 use super::{Answer, get, send};
 
-/// Asks under a header.
+/// Sends a GET request with one header.
 async fn asked(node: &Node, path: &str, name: &str, value: &str) -> Answer {
     let request = Request::get(path).header(name, value).body(Body::empty()).unwrap();
     send(&node.router, request).await

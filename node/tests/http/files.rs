@@ -87,7 +87,7 @@ async fn a_table_is_drawn_of_all_rows_or_of_those_that_are_asked_for() {
         writeln!(file, "Hamnen;2025-{month:02};500;57,6;12,2").unwrap();
     }
     put(&node, &id, "name=antal.csv", &file).await;
-    // More rows than are signed with the dataset: all are on the map, and in the chart.
+    // The table has more rows than the signed preview, and all are on the map and in the chart.
     let page = get(&node, &format!("/dataset/{id}?lang=sv")).await.text();
     assert!(page.contains("<figcaption>2 platser</figcaption>"), "{page}");
     let table = format!("/dataset/{id}/table?lang=sv");
@@ -98,7 +98,7 @@ async fn a_table_is_drawn_of_all_rows_or_of_those_that_are_asked_for() {
 
     let page = get(&node, &format!("{table}&Punkt=Hamnen&_by=-&_how=mean")).await.text();
     assert!(page.contains("Antal per månad<") && page.contains("Räknat på 12 rader."), "{page}");
-    // What was chosen stays when the rows are filtered otherwise, and the other way round.
+    // The chart options survive a change of filters, and vice versa.
     assert!(page.contains(r#"<input type="hidden" name="_how" value="mean">"#), "{page}");
     assert!(page.contains(r#"<input type="hidden" name="Punkt" value="Hamnen">"#), "{page}");
     let page = get(&node, &format!("{table}&_along=Punkt&_measure=lat")).await.text();
@@ -203,7 +203,7 @@ async fn a_file_from_the_page_is_seen_before_it_is_shared_and_can_be_given_up() 
     let done = browser.post("/share/files/share?lang=en", &fields).await;
     assert!(browser.follow(&done).await.text().contains("The file has been shared."));
     assert_eq!(get(&node, &view).await.json::<DatasetView>().files.len(), 1);
-    // On its own page, too, who is signed in can send one, and nobody else.
+    // The dataset's own page also offers the upload form, but only to signed-in users.
     let path = format!("/dataset/{id}?lang=en");
     let own = browser.get(&path).await;
     assert!(own.text().contains("/share/files/send") && own.header("cache-control") == "no-store");
@@ -225,7 +225,7 @@ async fn a_dataset_begins_with_a_file_and_both_are_there_together() {
     assert!(page.contains("value=\"Badvatten 2024\"") && page.contains("Åviken</td>"), "{page}");
     assert!(page.contains("value=\"2026-06-01\""), "the period is known: {page}");
     let draft = hidden_field(&page, "draft");
-    // Another file in its place leaves what was typed.
+    // Replacing the file keeps the typed fields.
     let found = "Namn;Personnummer\nEva Provperson;19121212-1212\n";
     let sent = browser.begin_with_file(&draft, "prover.csv", found).await;
     assert!(browser.follow(&sent).await.text().contains("value=\"Badvatten 2024\""));

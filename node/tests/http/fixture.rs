@@ -57,25 +57,26 @@ use tokio_util::sync::CancellationToken;
 
 pub(crate) const TOKEN: &str = "hemlig";
 
-/// How long a source may be silent: tests have some that stay so.
+/// The timeout for a stalled source. It is short, because some tests have sources that never
+/// respond.
 const STALL: Duration = Duration::from_millis(500);
 
-/// How many bytes the files may take that are read from links: more than one can have.
+/// The total size limit for files fetched from links, which is more than any test reaches.
 const LINKED_BYTES_MAX: u64 = 1 << 30;
 
-/// When everything in the tests is signed.
+/// Returns the timestamp of every signature in the tests.
 fn then() -> Timestamp {
     Timestamp::parse_rfc3339("2026-01-01T08:00:00Z").unwrap()
 }
 
-/// An agency of the tests, and where it stands.
+/// A test agency, with its key and the state of its catalogue.
 struct TestAgency {
     signer: Signer,
     catalogue: Catalogue,
     confirm_by: Timestamp,
 }
 
-/// What the driver of the tests owns.
+/// The state that the mock driver owns.
 pub(crate) struct World {
     store: SledStore,
     indexer: Indexer,
@@ -106,30 +107,30 @@ pub(crate) struct Node {
 }
 
 impl Node {
-    /// Puts the node into another federation, of which it knows so much.
+    /// Replaces the node's federation state.
     pub(crate) fn govern(&self, federation: Federation) {
         let world = self.world.lock().unwrap();
         world.live.send_modify(|live| live.council = Arc::new(federation));
     }
 
-    /// Returns how many files are in a folder of the data folder.
+    /// Returns the number of files in a subfolder of the data folder.
     pub(crate) fn files_in(&self, folder: &str) -> usize {
         std::fs::read_dir(self.dir.path().join(folder)).unwrap().count()
     }
 
-    /// Has an agency apply.
+    /// Delivers an agency's application for membership.
     pub(crate) fn hears_of(&self, card: Card) {
         let world = self.world.lock().unwrap();
         world.live.send_modify(|live| live.applications = Arc::new(vec![(card, then())]));
     }
 
-    /// Makes keys in the data folder, and returns the files in it.
+    /// Creates keys in the data folder, and returns the names of its files.
     pub(crate) fn make_keys(&self) -> Vec<OsString> {
         Identity::open(self.dir.path(), false, None, then()).unwrap();
         self.files()
     }
 
-    /// Returns what lies in the data folder, in order.
+    /// Returns the sorted names of the entries in the data folder.
     pub(crate) fn files(&self) -> Vec<OsString> {
         let entries = std::fs::read_dir(self.dir.path()).unwrap();
         let mut names: Vec<OsString> = entries.map(|entry| entry.unwrap().file_name()).collect();
@@ -137,26 +138,26 @@ impl Node {
         names
     }
 
-    /// Returns the sources as they would be after a restart.
+    /// Reopens the sources, as after a restart.
     pub(crate) fn sources_again(&self) -> Sources {
         Sources::open(&self.dir.path().join("sources"), Shares::default()).unwrap()
     }
 
-    /// Returns who reads the links as it would be after a restart, with so much room.
+    /// Reopens the link reader with this size limit, as after a restart.
     pub(crate) fn links_again(&self, bytes_max: u64) -> LinkReader {
         let links = Links::open(&self.dir.path().join("links"), bytes_max).unwrap();
         let (index, publisher) = (self.index.clone(), self.publisher.clone());
         LinkReader::new(links, index, publisher, self.link_reach.clone(), self.stop.clone())
     }
 
-    /// Signs what was counted, as the node does when it looks at a time.
+    /// Runs one round of signing the usage counts, with `now` as the clock.
     pub(crate) async fn sign_counts(&self, now: fn() -> Timestamp) {
         let once = CancellationToken::new();
         once.cancel();
         self.counting.clone().follow(self.publisher.clone(), once, now).await;
     }
 
-    /// Returns the withdrawals that wait as they would be after a restart.
+    /// Reopens the pending withdrawals, as after a restart.
     pub(crate) fn withdrawals_again(&self) -> Withdrawals {
         Withdrawals::open(self.dir.path().join("withdrawals"), self.publisher.clone())
     }
@@ -191,7 +192,7 @@ impl TestAgency {
 }
 
 impl World {
-    /// Signs statements of one agency and takes them in, as the driver will.
+    /// Signs and stores one agency's statements, as the real driver does.
     pub(crate) fn publish(&mut self, of_own: bool, statements: &[Statement]) -> Position {
         let agency = if of_own { &mut self.own } else { &mut self.other };
         let id = agency.id();
@@ -228,7 +229,7 @@ impl World {
         position
     }
 
-    /// Tells of the change, and waits until the search has taken it in.
+    /// Notifies the indexer of the changes, and waits until they are searchable.
     fn tell(&self) {
         let last = self.store.reader().last_change().unwrap();
         if self.stalled {
@@ -240,13 +241,13 @@ impl World {
         self.live.send_modify(|live| live.last_change = last);
     }
 
-    /// Has the other agency publish a dataset.
+    /// Publishes the entities in a Turtle document as the other agency.
     pub(crate) fn other_publishes(&mut self, turtle: &str) {
         let statements = statements(turtle, &self.other.id());
         self.publish(false, &statements);
     }
 
-    /// Makes the node one that has come from another federation.
+    /// Sets the state of a move from another federation.
     pub(crate) fn arrive(&self, arrival: Arrival) {
         self.live.send_modify(|live| live.arrival = arrival);
     }
@@ -256,7 +257,7 @@ impl World {
         self.live.send_modify(|live| live.troubles = troubles);
     }
 
-    /// Makes the node wait for its own catalogue.
+    /// Puts the node into recovery, where it waits for its own catalogue.
     pub(crate) fn recover(&self) {
         self.live.send_modify(|live| {
             live.recovery = Some(Recovery {
@@ -271,7 +272,7 @@ impl World {
     }
 }
 
-/// Reads Turtle into what an agency says.
+/// Parses Turtle into an agency's statements.
 fn statements(turtle: &str, agency: &AgencyId) -> Vec<Statement> {
     let options = ImportOptions { format: Some(Format::Turtle.into()), ..ImportOptions::default() };
     let imported = import::read(turtle.as_bytes(), &options, agency).unwrap();
@@ -279,13 +280,13 @@ fn statements(turtle: &str, agency: &AgencyId) -> Vec<Statement> {
     entries.map(|entry| Statement::describe(entry.kind, &entry.description)).collect()
 }
 
-/// Returns an agency with the key it began with.
+/// Returns an agency and its initial key.
 pub(crate) fn agency_of(seed: u8) -> (Agency, SecretKey) {
     let agency = TestAgency::new(seed, "2100-01-01T00:00:00Z").catalogue.agency;
     (agency, SecretKey::from_bytes(&[seed; 32]))
 }
 
-/// With what the own agency signs for itself.
+/// Returns the keys with which the node's own agency signs council acts.
 fn council_keys(own: &TestAgency, folder: &std::path::Path) -> council::Keys {
     council::Keys {
         folder: folder.to_owned(),
@@ -297,7 +298,7 @@ fn council_keys(own: &TestAgency, folder: &std::path::Path) -> council::Keys {
     }
 }
 
-/// The key with which the own agency votes.
+/// Returns the key with which the node's own agency votes.
 pub(crate) fn council_key() -> SecretKey {
     SecretKey::from_bytes(&[31; 32])
 }
@@ -364,8 +365,7 @@ fn live() -> Live {
     }
 }
 
-/// What the address book has: a node that was reached, and one that can only
-/// dial out.
+/// Returns the address book: a node that was reached, and one that can only dial out.
 fn known() -> Vec<KnownNode> {
     let bare = KnownNode {
         node: NodeId::from_bytes([9; 32]),
@@ -420,24 +420,22 @@ fn with_catalogues(node: Node) -> Node {
     node
 }
 
-/// Starts a node that holds nothing.
+/// Starts an empty node.
 pub(crate) fn empty_node() -> Node {
     start(false, Options::default(), STALL)
 }
 
-/// Starts a node that holds nothing and keeps no more than so many changes in
-/// its log.
+/// Starts an empty node whose change log keeps at most `changes_max` entries.
 pub(crate) fn node_with_short_log(changes_max: u64) -> Node {
     start(false, Options { changes_max, ..Options::default() }, STALL)
 }
 
-/// Starts a node that holds nothing, and waits for a silent source longer than
-/// any test lasts.
+/// Starts an empty node whose timeout for a stalled source is longer than any test.
 pub(crate) fn patient_node() -> Node {
     start(false, Options::default(), Duration::from_secs(60 * 60))
 }
 
-/// Starts a node whose search has not begun to take in what it holds.
+/// Starts a node with this many datasets, none of which is indexed yet.
 pub(crate) fn node_without_search(datasets: usize) -> Node {
     let node = start(true, Options::default(), STALL);
     let each = |n| format!("<urn:x:{n}> a <http://www.w3.org/ns/dcat#Dataset> .\n");
@@ -448,7 +446,7 @@ pub(crate) fn node_without_search(datasets: usize) -> Node {
     node
 }
 
-/// A change log in which nothing happens.
+/// A change log that is always empty.
 struct Nothing;
 
 impl Source for Nothing {
@@ -481,12 +479,12 @@ fn start(stalled: bool, options: Options, pause: Duration) -> Node {
     start_at(stalled, options, pause, |_| (), None)
 }
 
-/// Starts a node with both catalogues and the face of an agency.
+/// Starts a node with both catalogues and an agency's branding.
 pub(crate) fn node_looking_like(site: Site) -> Node {
     with_catalogues(start_at(false, Options::default(), STALL, |_| (), Some(site)))
 }
 
-/// Starts a node that holds nothing and is reached from outside at an address.
+/// Starts an empty node with a public URL.
 pub(crate) fn node_at(public_url: &str) -> Node {
     node_with(|config| config.base.public_url = Some(public_url.to_owned()))
 }
@@ -512,7 +510,7 @@ fn configured(app: App, config: &FullConfig, site: Option<Site>, council: Counci
     app.with_own_details(details).with_oidc(config.oidc().unwrap())
 }
 
-/// Returns how sources and links are reached, which are on loopback.
+/// Returns the outbound policies for sources and links, which allow loopback.
 fn reaches(pause: Duration) -> (Reach, LinkReach) {
     let networks = |setting| Networks::read_setting(setting, &["127.0.0.1".to_owned()]).unwrap();
     let limits = Limits { pause, ..Limits::default() };
@@ -521,7 +519,7 @@ fn reaches(pause: Duration) -> (Reach, LinkReach) {
     (sources, LinkReach { networks, limits, pause: Duration::ZERO, contact: None })
 }
 
-/// Returns who may ask what: the operator by [`TOKEN`], and whom the data folder names.
+/// Returns the access rules: [`TOKEN`] for the operator, plus the named tokens in the data folder.
 fn access(data: &Path, public_url: Option<String>) -> Access {
     Access::new(TOKEN, "/var/lib/dela/token".into(), vec!["data.example.org".into()])
         .shared_by(Tokens::open(data).unwrap(), Trace::open(data).unwrap())
@@ -621,14 +619,14 @@ fn start_at(
     }
 }
 
-/// Answers commands as the driver will.
+/// Handles commands as the real driver does.
 async fn drive(world: Arc<Mutex<World>>, mut commands: mpsc::Receiver<Command>) {
     while let Some(command) = commands.recv().await {
         let mut world = world.lock().unwrap();
         let (statements, reply) = match command {
             Command::Publish { statements, reply } => (statements, reply),
             Command::Turn { reply } => {
-                reply.send(()).expect("whoever asked waits for the answer");
+                reply.send(()).expect("the caller waits for the reply");
                 continue;
             }
             Command::Act { acts, reply } => {
@@ -638,7 +636,7 @@ async fn drive(world: Arc<Mutex<World>>, mut commands: mpsc::Receiver<Command>) 
                 let answer = taken
                     .map(drop)
                     .map_err(|(_, error)| CommandRefused::Refused(error.to_string()));
-                assert!(reply.send(answer).is_ok(), "whoever asked waits for the answer");
+                assert!(reply.send(answer).is_ok(), "the caller waits for the reply");
                 continue;
             }
             Command::Policy { policy, reply } => {
@@ -649,23 +647,23 @@ async fn drive(world: Arc<Mutex<World>>, mut commands: mpsc::Receiver<Command>) 
                     world.live.send_modify(|live| live.policy = Arc::new(policy));
                     Ok(())
                 };
-                assert!(reply.send(answer).is_ok(), "whoever asked waits for the answer");
+                assert!(reply.send(answer).is_ok(), "the caller waits for the reply");
                 continue;
             }
             Command::Shown { agency, entity, reply } => {
                 world.store.note(&agency, entity, then()).unwrap();
                 world.tell();
-                assert!(reply.send(Ok(())).is_ok(), "whoever asked waits for the answer");
+                assert!(reply.send(Ok(())).is_ok(), "the caller waits for the reply");
                 continue;
             }
             Command::Piece { reply, .. } => {
                 // There is no other node.
-                assert!(reply.send(None).is_ok(), "whoever asked waits for the answer");
+                assert!(reply.send(None).is_ok(), "the caller waits for the reply");
                 continue;
             }
             Command::ChangeKey { reply, .. } => {
                 let refused = Err(CommandRefused::NotYet("no peer has confirmed it".to_owned()));
-                assert!(reply.send(refused).is_ok(), "whoever asked waits for the answer");
+                assert!(reply.send(refused).is_ok(), "the caller waits for the reply");
                 continue;
             }
         };
@@ -675,6 +673,6 @@ async fn drive(world: Arc<Mutex<World>>, mut commands: mpsc::Receiver<Command>) 
         } else {
             Ok(Published { position: world.publish(true, &statements) })
         };
-        assert!(reply.send(answer).is_ok(), "whoever asked waits for the answer");
+        assert!(reply.send(answer).is_ok(), "the caller waits for the reply");
     }
 }

@@ -139,7 +139,7 @@ async fn an_agency_leaves_by_itself_and_gives_up_its_seat() {
     assert_eq!((own.standing, report.own.is_member), (StandingView::Resigned, false));
     assert_eq!((report.motions.len(), own.resigned_at.is_some()), (1, true));
     assert_eq!(post(&node, RESIGNATION, "").await.0, StatusCode::CONFLICT);
-    // Its seat is its own until the others have voted, and does not bring it back.
+    // The agency keeps its seat until the others have voted, but cannot use it to readmit itself.
     let admit = format!(r#"{{"kind": "admit", "agency": "{}"}}"#, node.own);
     let (status, answer) = post(&node, "/api/v1/federation/motions", &admit).await;
     assert_eq!(status, StatusCode::CONFLICT);

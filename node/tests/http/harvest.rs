@@ -9,7 +9,7 @@ use super::*;
 
 const DCAT_DATASET: &str = "<http://www.w3.org/ns/dcat#dataset>";
 
-/// Asks with some headers.
+/// Sends a request with these headers.
 pub(super) async fn ask(node: &Node, method: &str, path: &str, headers: &[(&str, &str)]) -> Answer {
     let mut request = Request::builder().method(method).uri(path);
     for (name, value) in headers {
@@ -18,14 +18,14 @@ pub(super) async fn ask(node: &Node, method: &str, path: &str, headers: &[(&str,
     send(&node.router, request.body(Body::empty()).unwrap()).await
 }
 
-/// Returns what a page links to by a property, if to anything.
+/// Returns the URL that a page links to with a Hydra property, if any.
 fn link(page: &str, property: &str) -> Option<String> {
     let wanted = format!("<http://www.w3.org/ns/hydra/core#{property}> <");
     let (_, rest) = page.split_once(&wanted)?;
     rest.split_once('>').map(|(address, _)| address.to_owned())
 }
 
-/// Returns the datasets that a page lists as the whole catalogue's.
+/// Returns the datasets that a page lists under the combined catalogue.
 fn listed(page: &str) -> Vec<String> {
     let whole = "<http://localhost/catalog> ";
     let of_whole = page.lines().filter_map(|line| line.strip_prefix(whole));
@@ -33,7 +33,7 @@ fn listed(page: &str) -> Vec<String> {
     lists.map(|rest| rest.trim_end_matches(" .").trim().to_owned()).collect()
 }
 
-/// Returns the path of an address of this node.
+/// Returns the path of one of this node's URLs.
 pub(super) fn path_of(address: &str) -> &str {
     address.strip_prefix("http://localhost").unwrap()
 }
@@ -62,7 +62,7 @@ async fn who_follows_the_pages_sees_all_that_was_there_throughout_exactly_once()
         }
         next = link(&page, "next");
         assert_eq!(next, link(&page, "nextPage"));
-        // More come, and some change, while the harvester is on its way.
+        // Datasets are added and changed while the harvester is paging.
         let new = format!("{}{}", dataset(100 + pages), dataset(pages).replace("Nummer", "Ny"));
         node.world.lock().unwrap().other_publishes(&new);
         pages += 1;
@@ -100,7 +100,7 @@ async fn a_page_says_in_both_vocabularies_where_it_stands() {
     let all = get(&node, "/catalog.nt").await.text();
     assert_eq!(link(&all, "next"), None);
     assert!(all.contains("totalItems> \"6\""), "{all}");
-    // By number, each page begins where the one before ended.
+    // With numbered pages, each starts where the previous one ended.
     let mut by_number = Vec::new();
     for number in 1..=6 {
         let path = format!("/catalog.nt?limit=1&page={number}");

@@ -17,7 +17,7 @@ async fn each_part_is_told_with_what_to_do_and_measured() {
     assert_eq!(parts, HealthPart::ALL);
     let part = |part| report.parts.iter().find(|one| one.part == part).unwrap();
     assert_eq!(part(HealthPart::Service).state, HealthState::Good, "{report:#?}");
-    // Its one peer has never said that it knows what was published.
+    // The only peer has never confirmed that it has the published records.
     assert_eq!(part(HealthPart::Copies).state, HealthState::Warning, "{report:#?}");
     let backup = part(HealthPart::Backup);
     assert_eq!(backup.state, HealthState::Warning);
@@ -26,7 +26,7 @@ async fn each_part_is_told_with_what_to_do_and_measured() {
 
     let metrics = get(&node, "/metrics").await.text();
     assert!(metrics.contains("dela_health{part=\"backup\"} 2"), "{metrics}");
-    // The rules and the dashboard go by names that are there.
+    // The alert rules and the dashboard use only metrics that exist.
     let watched = [
         include_str!("../../../monitoring/alerts.yml"),
         include_str!("../../../monitoring/dashboard.json"),

@@ -20,7 +20,7 @@ async fn found(node: &Node) -> SearchPage {
 async fn a_hidden_dataset_is_in_no_answer_and_its_address_says_why() {
     let node = node();
     let before = found(&node).await;
-    // Not the one that another agency describes too.
+    // Skip the dataset that another agency also describes.
     let one = before.datasets.iter().find(|one| one.iri.contains("alvar")).unwrap();
     let (path, iri) = (format!("/api/v1/hidden/{}", one.id), one.iri.as_str());
     let exports = [

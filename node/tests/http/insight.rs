@@ -9,13 +9,14 @@ use dela_protocol::api::{
 use super::fixture::{Node, empty_node, node};
 use super::{get, id_of, write};
 
-/// Keeps how the catalogues are, as that of a day.
+/// Records the current state of the catalogues in the history, under this date.
 fn keep(node: &Node, date: &str) {
     let (since, held) = node.history.counted();
     node.history.record(node.index.today(date, since, &held).unwrap()).unwrap();
 }
 
-/// Returns the last line of the federation: new, changed and withdrawn.
+/// Returns the numbers of new, changed and withdrawn datasets in the federation's latest history
+/// entry.
 fn churn(node: &Node) -> (Option<u64>, Option<u64>, Option<u64>) {
     let last: HistoryPoint = node.history.of(None).pop().unwrap();
     (last.created, last.changed, last.withdrawn)
@@ -28,7 +29,7 @@ fn dataset(name: &str, title: &str) -> String {
     )
 }
 
-/// A dataset whose licence and format a spreadsheet would run.
+/// A dataset whose licence and format a spreadsheet would evaluate as formulas.
 const FORMULAS: &str = r#"@prefix dcat: <http://www.w3.org/ns/dcat#> .
 @prefix dct: <http://purl.org/dc/terms/> .
 <https://data.alvar.example/formel> a dcat:Dataset ; dct:title "Formel, \"farlig\""@sv ;
@@ -63,7 +64,7 @@ async fn what_there_is_is_counted_of_one_agency_and_of_all() {
     assert!(own.licences.values.iter().any(|one| one.label == "CC0 1.0"), "{:?}", own.licences);
     assert!(own.formats.values.iter().any(|one| one.value == "CSV"), "{:?}", own.formats);
     assert!(own.themes.values.iter().any(|one| one.label == "Miljö"), "{:?}", own.themes);
-    // What is counted is what can be searched: a new dataset counts at once.
+    // The counts come from the search index, so a new dataset counts at once.
     node.world.lock().unwrap().other_publishes(FORMULAS);
     let after = ask(String::new()).await;
     assert_eq!(
@@ -104,7 +105,7 @@ async fn changes_are_counted_day_by_day_and_what_was_there_before_is_not_new() {
     assert_eq!(gone.status, StatusCode::OK, "{}", gone.text());
     keep(&node, "2026-05-03");
     assert_eq!(churn(&node), (Some(0), Some(1), Some(1)));
-    // Nothing happened since.
+    // Nothing has changed since then.
     keep(&node, "2026-05-03");
     keep(&node, "2026-05-04");
     assert_eq!(churn(&node), (Some(0), Some(1), Some(1)));
@@ -163,7 +164,7 @@ async fn the_federation_is_told_with_its_states_and_latest_changes() {
     assert_eq!(stale.agencies.len(), 1);
     assert_eq!(stale.agencies[0].state, AgencyState::Stale);
     assert!(ask("?state=withheld&state=conflicting").await.agencies.is_empty());
-    // What needs attention comes first.
+    // Agencies that need attention come first.
     assert_eq!(ask("?sort=state").await.agencies[0].id, node.other);
     let first = ask("?sort=datasets&limit=1").await;
     let second = ask(&format!("?sort=datasets&limit=1&after={}", first.next.unwrap())).await;

@@ -22,7 +22,7 @@ const SCHEMA: &str = r#"{"primaryKey": ["id"], "fields": [
     {"name": "latitude", "type": "number"}, {"name": "longitude", "type": "number"},
     {"name": "depth", "type": "number", "dela:unit": "m"}]}"#;
 
-/// Its coordinates are swapped, its depth has another name, and one depth is no number.
+/// Its coordinates are swapped, its depth has another name, and one depth is not a number.
 const BEACHES: &str = "ID;Name;Latitude;Longitude;Deepest\n\
     a1;Northwick;11,66;57,96;2,5\na2;Sandpoint;11,60;57,93;<b>deep</b>\na3;Cliffs;11,56;57,97;4,5\n";
 

@@ -20,11 +20,11 @@ use super::{get, id_of, write};
 
 const JSON: &str = "application/json";
 const CSV: &str = "text/csv";
-/// Longer than any link waits that is asked once a day.
+/// Longer than the interval of any link that is checked daily.
 const DAY: Duration = Duration::from_secs(27 * 60 * 60);
 const PROVER: &str = "Badplats;E. coli\nÅviken;15\n";
 
-/// Publishes a dataset with distributions at these addresses.
+/// Publishes a dataset with distributions at these URLs.
 async fn publish(node: &Node, addresses: &[String]) -> ImportReport {
     let distributions = addresses.iter().map(|address| format!("[ dcat:accessURL <{address}> ]"));
     let distributions: Vec<String> = distributions.collect();
@@ -46,7 +46,7 @@ async fn turn(node: &Node, is_on: bool) {
     assert_eq!(answer.json::<LinkList>().is_on, is_on);
 }
 
-/// Does all that there is to do at a time.
+/// Runs every link check that is due at this time.
 async fn read(reader: &LinkReader, at: Timestamp) {
     while reader.step(at).await.is_none() {}
 }
@@ -88,12 +88,12 @@ async fn what_a_distribution_points_to_is_shared_once_it_is_turned_on() {
     assert_eq!((link.state, link.file_name.as_deref()), (LinkState::Shared, Some(name)));
     assert_eq!(publish(&node, &[site.address("/prover.csv")]).await.unread_links, 0);
 
-    // It has not changed.
+    // The file has not changed, so nothing is signed.
     let signed = node.world.lock().unwrap().commands;
     read(&node.link_reader, begin().after(DAY)).await;
     assert_eq!((site.asked("/prover.csv"), node.world.lock().unwrap().commands), (2, signed));
 
-    // It changes all the time, and once a day that is signed; also after a restart.
+    // A file that changes constantly gets one new edition a day, even across a restart.
     let reader = node.links_again(1 << 30);
     let again = begin().after(DAY).after(DAY);
     for (hour, editions) in [(0, 2), (1, 2), (25, 3)] {
@@ -162,7 +162,7 @@ async fn turning_it_off_takes_back_what_was_read_and_nothing_else() {
     site.serve("/b.csv", CSV, PROVER.replace("15", "16"));
     publish(&node, &[site.address("/a.csv"), site.address("/b.csv")]).await;
     let id = id_of(&node, "Badvatten").await;
-    // Somebody shares another file under the name, and one of their own.
+    // A user uploads a different file under the link's file name, and another under a new name.
     for (name, file) in [("127.0.0.1_b.csv", "a;b\n1;2\n"), ("egen.csv", "a;b\n1;3\n")] {
         let path = format!("/api/v1/datasets/{id}/files?name={name}");
         assert_eq!(write(&node, "POST", &path, CSV, file).await.status, 200);
@@ -177,7 +177,7 @@ async fn turning_it_off_takes_back_what_was_read_and_nothing_else() {
     assert_eq!(view.files[0].editions[0].tables[0].first_rows, [["1", "2"]]);
     assert_eq!(links(&node).await[0].state, LinkState::ByHand);
 
-    // What somebody takes back stays away until it is wanted again.
+    // A removed file is not fetched again until link fetching is turned on again.
     let path = format!("/api/v1/datasets/{id}/files?name=127.0.0.1_a.csv");
     assert_eq!(write(&node, "DELETE", &path, "", "").await.status, 204);
     site.serve("/a.csv", CSV, PROVER.replace("15", "17"));
@@ -208,7 +208,7 @@ async fn what_cannot_be_shared_is_told_to_the_publisher_alone() {
     publish(&node, &addresses).await;
     turn(&node, true).await;
     read(&node.link_reader, begin()).await;
-    // A host that stalls is left alone for a while.
+    // A host that stalls is not retried for a while.
     read(&node.link_reader, begin().after(Duration::from_secs(60 * 60))).await;
 
     let found = links(&node).await;
@@ -257,7 +257,7 @@ async fn a_link_is_gone_after_days_and_counts_in_the_quality_of_its_agency() {
     }
     let everybody: QualityReport = get(&node, "/api/v1/quality").await.json();
     assert!(!everybody.indicators.iter().any(|one| one.name.ends_with("_status") && one.checked));
-    // It is back.
+    // The link works again.
     site.serve("/borta.csv", CSV, PROVER);
     read(&node.link_reader, begin().after(DAY * 6)).await;
     assert_eq!(links(&node).await[0].state, LinkState::Shared);
@@ -327,14 +327,15 @@ async fn a_table_of_statistics_is_read_as_far_as_its_server_gives_it_out() {
                     &quot;item&quot;, &quot;values&quot;: [&quot;2499&quot;]}}";
     assert!(page.contains(question), "{page}");
 
-    // The same table is not asked for numbers again at once, and those are the same file.
+    // The table's data is not requested again at once, and a later identical response signs
+    // nothing.
     let signed = node.world.lock().unwrap().commands;
     read(&node.link_reader, begin().after(DAY)).await;
     assert_eq!(server.questions().len(), 1);
     read(&node.link_reader, begin().after(DAY * 8)).await;
     assert_eq!((server.questions().len(), node.world.lock().unwrap().commands), (2, signed));
 
-    // Its server wants to be left alone, which is no fault of the link.
+    // The server's rate limit is reached, which does not make the link broken.
     server.next_year();
     server.set_patience(1);
     let next = begin().after(DAY * 10);

@@ -28,7 +28,7 @@ fn answer(name: &str, to: &Note, state: Option<RequestState>) -> Note {
     Note { about, state, ..note(name, NoteKind::Answer, "Svar") }
 }
 
-/// Has the own agency, or the other one, sign notes.
+/// Signs notes as the node's own agency or as the other one.
 fn sign(node: &Node, of_own: bool, notes: &[Note]) {
     let statements: Vec<_> = notes.iter().map(|note| note.statement().unwrap()).collect();
     node.world.lock().unwrap().publish(of_own, &statements);
@@ -91,7 +91,7 @@ async fn notes_are_found_by_what_they_are_and_what_they_are_about() {
     assert_eq!((first.total, first.notes.len()), (Some(3), 2));
     assert_eq!(notes(&node, &format!("?limit=2&after={next}")).await.notes.len(), 1);
 
-    // Who looks for data finds data, and hears that somebody knows something.
+    // A dataset search returns only datasets, but the page mentions matching notes.
     let data: SearchPage = get(&node, "/api/v1/datasets?q=cc0").await.json();
     assert_eq!(data.total, 0);
     let everything: SearchPage = get(&node, "/api/v1/datasets").await.json();
@@ -192,7 +192,7 @@ async fn what_is_written_hears_what_is_there_already_and_is_said_once() {
     let like: NoteReport = say(&node, "?dry_run=true", &like).await.json();
     assert_eq!(like.similar.iter().map(|one| one.id).collect::<Vec<_>>(), [first.id]);
 
-    // Whose data it is about, and their theme, are named beside them.
+    // A note about a dataset also gets the dataset's agency and theme as subjects.
     let bathing = id_of(&node, "badplatser").await;
     let about = json!({ "kind": "question", "title": title("När?"), "about": [bathing] });
     let about: NoteReport = say(&node, "", &about).await.json();
@@ -208,7 +208,7 @@ async fn what_is_written_hears_what_is_there_already_and_is_said_once() {
         assert_eq!(refused.status, StatusCode::UNPROCESSABLE_ENTITY, "{wrong}");
         assert!(refused.text().contains(field), "{}", refused.text());
     }
-    // An import is about datasets, and leaves what people know.
+    // An import replaces only datasets, and leaves the notes alone.
     let import = write(&node, "POST", "/api/v1/imports", "text/turtle", OWN).await;
     assert_eq!(import.status, StatusCode::OK, "{}", import.text());
     assert_eq!(notes(&node, "").await.total, Some(2));
@@ -217,7 +217,7 @@ async fn what_is_written_hears_what_is_there_already_and_is_said_once() {
     assert_eq!(get(&node, &format!("/api/v1/notes/{}", first.id)).await.status, StatusCode::GONE);
 }
 
-/// Asks as the public does, and returns the answer.
+/// Submits the public form for questions, and returns the response.
 pub(super) async fn ask(node: &Node, fields: &[(&str, &str)]) -> Answer {
     let page = get(node, "/ask?lang=sv").await;
     assert_eq!(page.header("cache-control"), "no-store");
@@ -257,7 +257,7 @@ async fn what_the_public_asks_waits_until_somebody_has_read_it() {
     let asked = notes(&node, &format!("?about={}&unanswered", node.own)).await.notes.remove(0);
     assert!(get(&node, &address).await.text().contains(&format!("/note/{}", asked.id)));
 
-    // The answer is written on the page too, and stands where who asked looks.
+    // The answer is also written in the web UI, and appears on the sender's status page.
     let form = desk.get(&format!("/share/note?lang=sv&answers={}", asked.id)).await.text();
     assert!(form.contains("Vad blir det av önskemålet?"), "{form}");
     let answers = asked.id.to_string();
@@ -284,7 +284,7 @@ async fn what_the_public_asks_waits_until_somebody_has_read_it() {
     let feed = get(&node, &format!("/feeds/search.atom?kind=note{query}")).await.text();
     assert!(feed.contains("januari") && !feed.contains("Skyddsobjekt"), "{feed}");
 
-    // Another is passed over, and the next leaves no trace.
+    // One message is dismissed with a reason, and another is deleted without a trace.
     for (title, deed, left) in [("Klockor", "pass", "Reklam"), ("Mer", "delete", "finns inte")] {
         let sent = ask(&node, &[("kind", "question"), ("title", title)]).await;
         let address = sent.header("location").to_owned();

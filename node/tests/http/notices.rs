@@ -39,7 +39,7 @@ async fn open_votes_and_applications_are_a_feed() {
     assert_eq!(waiting.iter().filter(|one| !["health", "problem"].contains(&one.kind)).count(), 2);
 }
 
-/// A program that takes messages, and answers as it is told; with 204 after that.
+/// A mock webhook receiver. It responds with the given statuses in order, and then with 204.
 pub(super) struct Program {
     address: String,
     answers: Arc<Mutex<VecDeque<u16>>>,
@@ -75,7 +75,7 @@ impl Program {
         Self { address, answers, taken }
     }
 
-    /// Returns a dispatcher for this program, as after a start with this data folder.
+    /// Returns a dispatcher for this receiver, as after a start with this data folder.
     pub(super) fn teller(&self, data: &Path) -> Teller {
         let settings = WebhookSettings {
             url: Some(self.address.clone()),
@@ -132,7 +132,7 @@ fn a_message_is_sent_until_it_is_taken_and_then_never_again() {
         Teller::open(webhook, folder.path(), CancellationToken::new())
     };
     let one = [notice("motion-1")];
-    // Inside, and not allowed.
+    // A private address is refused unless it is allowed.
     open(&[]).tell(&one, at(0)).unwrap();
     assert!(program.ids().is_empty());
 
@@ -157,7 +157,7 @@ fn a_message_is_sent_until_it_is_taken_and_then_never_again() {
     open(&["127.0.0.1"]).tell(&one, at(6)).unwrap();
     assert_eq!(program.ids().len(), 3, "it was taken");
 
-    // What comes back soon is no news, and later it is.
+    // A notice that returns soon is not sent again, but one that returns later is.
     for (minute, waits, messages) in
         [(10, false, 3), (20, true, 3), (30, false, 3), (95, false, 3), (96, true, 4)]
     {

@@ -71,7 +71,7 @@ async fn errors_from_every_layer_are_explained_in_the_language_of_the_page() {
     assert!(sorted.contains("href=\"/search?q=luft&amp;lang=sv\">Visa sidan utan"), "{sorted}");
     assert!(sorted.contains("<p lang=\"en\">Unknown value in sort=best.</p>"), "{sorted}");
 
-    // Programs get the same problems as ever, and so does a browser that calls the API.
+    // Programs still get problem documents, and so does a browser that calls the API.
     assert_eq!(get(&node, &file).await.json::<Problem>().status, 404);
     let api = "/api/v1/datasets?sort=best";
     assert_eq!(visit(&node, "GET", api, String::new()).await.body, get(&node, api).await.body);

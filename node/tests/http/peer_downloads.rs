@@ -384,7 +384,7 @@ async fn bytes_that_two_datasets_share_stay_until_both_have_withdrawn_them() {
     assert!(setup.cache.may_serve(&setup.edition.file) && setup.stays_cached().await);
     assert_eq!(get(&setup.node, &setup.url(AIR)).await.status, StatusCode::NOT_FOUND);
     setup.assert_downloads(FLOWS).await;
-    // The dataset goes, and its editions are left behind.
+    // The dataset is withdrawn, but its editions are not.
     setup.withdraw(FLOWS);
     assert!(!setup.cache.may_serve(&setup.edition.file) && !setup.stays_cached().await);
 }

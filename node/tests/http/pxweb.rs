@@ -16,7 +16,7 @@ pub(crate) const TABLE: &str = "/OV0104/v1/doris/sv/ssd/BE/Folkmangd";
 /// The table's path in version 2.
 pub(crate) const TABLE_2: &str = "/api/v2/tables/TAB1";
 
-/// A server on loopback; it ends with the test.
+/// A mock server on loopback, which runs until the test ends.
 pub(crate) struct PxWeb {
     pub(crate) url: String,
     state: Arc<Mutex<State>>,
@@ -51,7 +51,7 @@ type Variable = (&'static str, [&'static str; 2], Vec<String>);
 type Response = (u16, Vec<u8>);
 
 impl PxWeb {
-    /// Starts a server with a table of four regions, two sexes and so many years.
+    /// Starts a server with a table of four regions, two sexes and this many years.
     pub(crate) fn start(years: usize, cells_max: usize) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
@@ -89,12 +89,12 @@ impl PxWeb {
         self.with(|state| state.periods.push((2_000 + state.periods.len()).to_string()));
     }
 
-    /// Accepts only so many more requests.
+    /// Makes the server accept only this many more requests.
     pub(crate) fn set_patience(&self, requests: usize) {
         self.with(|state| state.patience = requests);
     }
 
-    /// Returns the queries for numbers that it has received.
+    /// Returns the data queries that it has received.
     pub(crate) fn questions(&self) -> Vec<Value> {
         self.with(|state| state.questions.clone())
     }
@@ -270,6 +270,6 @@ fn serve(mut stream: TcpStream, state: &mut State) {
          Content-Length: {}\r\nConnection: close\r\n\r\n",
         body.len()
     );
-    // The other side may have gone.
+    // The client may have disconnected.
     drop(stream.write_all(&[head.as_bytes(), &body].concat()));
 }

@@ -98,7 +98,7 @@ async fn put(node: &Node, name: &str, content: &str) -> EntityId {
     id
 }
 
-/// Has the other agency share [`SAMPLES`], and returns the dataset's id.
+/// Shares [`SAMPLES`] as the other agency, and returns the dataset's id.
 async fn other_shares(node: &Node) -> EntityId {
     let own = put(node, "prover.csv", SAMPLES).await;
     let view: DatasetView = get(node, &format!("/api/v1/datasets/{own}")).await.json();

@@ -51,7 +51,7 @@ impl<'a> Browser<'a> {
         Self::sign_in_with(node, TOKEN).await
     }
 
-    /// The same with another token.
+    /// Signs in with another token.
     pub(super) async fn sign_in_with(node: &'a Node, token: &str) -> Self {
         let pairs = [("token", token), ("to", "/share/datasets?q=luft")];
         let request = post("/share/sign-in?lang=sv").body(form(&pairs).into()).unwrap();
@@ -70,14 +70,14 @@ impl<'a> Browser<'a> {
         send(&self.node.router, request.body(Body::empty()).unwrap()).await
     }
 
-    /// Returns the secret that the forms of this session carry.
+    /// Returns the CSRF token of this session's forms.
     async fn secret(&self) -> String {
         let page = self.get("/share").await.text();
         let (_, rest) = page.split_once("name=\"secret\" value=\"").expect("the page has a form");
         rest.split('"').next().unwrap().to_owned()
     }
 
-    /// Sends a form of the page.
+    /// Submits a form with the session's CSRF token.
     pub(super) async fn post(&self, path: &str, pairs: &[(&str, &str)]) -> Answer {
         let secret = self.secret().await;
         let mut all = vec![("secret", secret.as_str())];
@@ -99,26 +99,26 @@ impl<'a> Browser<'a> {
         send(&self.node.router, request.body(form(pairs).into()).unwrap()).await
     }
 
-    /// Sends a catalogue to a page in this language.
+    /// Uploads a catalogue for import, on the page in this language.
     pub(super) async fn import(&self, language: &str, name: &str, content: &str) -> Answer {
         let (secret, path) = (self.secret().await, format!("/share/import/file?lang={language}"));
         self.send_with(&path, &[("secret", &secret)], (name, content)).await
     }
 
-    /// Sends a catalogue.
+    /// Uploads a catalogue for import, with this CSRF token.
     async fn upload(&self, secret: &str, name: &str, content: &str) -> Answer {
         let fields = [("secret", secret)];
         self.send_with("/share/import/file?lang=en", &fields, (name, content)).await
     }
 
-    /// Sends a file of a dataset.
+    /// Uploads a file to a dataset.
     pub(super) async fn send_file(&self, dataset: &str, name: &str, content: &str) -> Answer {
         let secret = self.secret().await;
         let fields = [("secret", secret.as_str()), ("dataset", dataset)];
         self.send_with("/share/files/send?lang=en", &fields, (name, content)).await
     }
 
-    /// Sends a file to begin a dataset with, or in the place of the one of a draft.
+    /// Uploads a file to start a new dataset, or to replace the file of a draft.
     pub(super) async fn begin_with_file(&self, draft: &str, name: &str, content: &str) -> Answer {
         let secret = self.secret().await;
         let fields = [("secret", secret.as_str()), ("draft", draft)];
@@ -183,7 +183,7 @@ impl<'a> Browser<'a> {
         send(&self.node.router, request.body(body.into()).unwrap()).await
     }
 
-    /// Follows where an answer sends on to.
+    /// Follows a redirect.
     pub(super) async fn follow(&self, answer: &Answer) -> Answer {
         assert_eq!(answer.status, StatusCode::SEE_OTHER, "{}", answer.text());
         let place = answer.header("location").split('#').next().unwrap().to_owned();
@@ -234,7 +234,7 @@ async fn only_the_token_signs_in_and_it_is_told_where_it_is_only_nearby() {
     assert!(answer.text().contains("Nyckeln stämmer inte"));
     assert_eq!(answer.header("set-cookie"), "");
     assert!(!answer.text().contains("hemligt"));
-    // Whoever tries again and again has to wait, even with the token.
+    // Repeated failures are rate limited, and then even the right token has to wait.
     for _ in 0..20 {
         let request = post("/share/sign-in").body(form(&wrong).into()).unwrap();
         send(&node.router, request).await;
@@ -281,7 +281,7 @@ async fn behind_a_proxy_the_cookie_goes_over_https_only() {
     let answer = from("https://oppna.sjovik.example").await;
     assert_eq!(answer.status, StatusCode::SEE_OTHER, "{}", answer.text());
     assert!(answer.header("set-cookie").ends_with("; Path=/; Secure"));
-    // What only begins like the node's address is another site.
+    // An origin that only shares a prefix with the node's is another site.
     for origin in ["https://oppna.sjovik", "https://oppna.sjovik.example.evil.example", "https://"]
     {
         assert_eq!(from(origin).await.status, StatusCode::FORBIDDEN, "{origin}");
@@ -333,7 +333,7 @@ async fn forms_of_other_pages_change_nothing() {
     let answer = browser.post_bare("/share/withdraw", &with_secret, &own).await;
     assert_eq!(answer.status, StatusCode::SEE_OTHER);
     assert_eq!(node.withdrawals.list().len(), 1);
-    // Signing in, too, is done from this page.
+    // The sign-in form must also be submitted from the same origin.
     let pairs = [("token", TOKEN)];
     let request = post("/share/sign-in").header("origin", "https://evil.example");
     let answer = send(&node.router, request.body(form(&pairs).into()).unwrap()).await;
@@ -362,13 +362,13 @@ async fn a_dataset_is_filled_in_previewed_published_and_found() {
     let id = id_of(&node, "cyklar").await;
     let turtle = get(&node, &format!("/dataset/{id}.ttl")).await.text();
     assert!(turtle.contains("publishertype/LocalAuthority"), "{turtle}");
-    // The same title again is no other dataset.
+    // A second dataset with the same title is refused.
     let again = browser.post("/share/dataset?lang=sv", &cycles()).await;
     assert!(browser.follow(&again).await.text().contains("har redan den titeln"));
-    // The publisher is known from now on.
+    // The publisher's details are prefilled from now on.
     let next = browser.get("/share/dataset?lang=sv").await.text();
     assert!(next.contains("value=\"LocalAuthority\" selected"), "{next}");
-    // Published twice from the same preview: the draft is gone.
+    // The same preview cannot be published twice, because its draft is gone.
     let twice = browser.post("/share/dataset/publish", &[("draft", &draft)]).await;
     assert_eq!(twice.status, StatusCode::NOT_FOUND);
 }
@@ -391,7 +391,7 @@ async fn what_was_typed_is_kept_beside_what_is_wrong_with_it() {
     assert!(page.contains("value=\"javascript:alert(1)\""), "{page}");
     assert!(page.contains("Antal cyklar per dygn &lt;b&gt;"), "{page}");
     assert!(page.contains("value=\"gata@sjovik.example\""), "{page}");
-    // One more distribution, and one fewer, without a script.
+    // Distributions can be added and removed without JavaScript.
     fields.retain(|(name, _)| *name != "do");
     fields.push(("do", "add"));
     let added = browser.post("/share/dataset?lang=en", &fields).await;
@@ -399,7 +399,7 @@ async fn what_was_typed_is_kept_beside_what_is_wrong_with_it() {
     let page = browser.follow(&added).await.text();
     assert!(page.contains("name=\"d1.access_url\""), "{page}");
     assert!(!page.contains("id=\"errors\""), "{page}");
-    // What the page's script shows while somebody types.
+    // The fragment that the page's script shows while the user types.
     let part = browser.post("/share/dataset/check?lang=en", &fields).await;
     assert_eq!(part.status, StatusCode::OK);
     assert!(part.text().starts_with("<h2>There is a problem"), "{}", part.text());
@@ -440,17 +440,17 @@ async fn a_dataset_from_elsewhere_is_changed_without_losing_anything() {
         "{turtle}"
     );
     assert!(turtle.contains("Sjöviks kommun"), "{turtle}");
-    // Who opened it before it changed begins again.
+    // A form that was opened before the dataset changed is refused.
     let stale = browser.post("/share/dataset?lang=sv", &fields).await;
     assert_eq!(stale.status, StatusCode::CONFLICT);
-    // Another agency's dataset is not ours to change.
+    // Another agency's dataset cannot be edited.
     let other: SearchPage =
         get(&node, &format!("/api/v1/datasets?agency={}&kind=dataset", node.other)).await.json();
     let path = format!("/share/dataset?of={}", other.datasets[0].id);
     assert_eq!(browser.get(&path).await.status, StatusCode::NOT_FOUND);
 }
 
-/// Returns what a browser sends of the form on a page that nobody has touched.
+/// Returns the fields that a browser would submit for the page's unmodified dataset form.
 pub(super) fn untouched(page: &str) -> Vec<(String, String)> {
     let plain = |text: &str| {
         let text = text.replace("&lt;", "<").replace("&gt;", ">").replace("&quot;", "\"");
@@ -477,7 +477,7 @@ pub(super) fn untouched(page: &str) -> Vec<(String, String)> {
             }
             ("select", Some(name)) => listed = name,
             ("option", _) if !listed.is_empty() => {
-                // The first, until another is chosen.
+                // The first option is the default, unless another is selected.
                 let known = fields.iter_mut().find(|(name, _)| *name == listed);
                 match known {
                     Some(first) if tag.contains(" selected") => first.1 = value,
@@ -492,7 +492,7 @@ pub(super) fn untouched(page: &str) -> Vec<(String, String)> {
     fields
 }
 
-/// Opens the form of a dataset, sends it as it is, and returns what became of that.
+/// Opens a dataset's form, saves it unchanged, and returns the resulting page.
 async fn saved(browser: &Browser<'_>, id: &str, language: &str) -> String {
     let page = browser.get(&format!("/share/dataset?of={id}&lang={language}")).await.text();
     let fields = untouched(&page);
@@ -557,8 +557,8 @@ async fn the_form_writes_the_language_of_its_page_and_proposes_the_licence_used_
     let sent = browser.post("/share/dataset?lang=en", &fields).await;
     let preview = browser.follow(&sent).await.text();
     assert!(preview.contains("https://sjovik.example/cykel.csv"), "{preview}");
-    // What keeps others from using the data first, the specification last, and no link
-    // to what is not on the form.
+    // Problems that block reuse come first and the specification last. Nothing links to a field
+    // that the form lacks.
     let (format, standard) = (preview.find("#where\">Format"), preview.find("#conforms_to"));
     assert!(format.is_some() && format < standard, "{preview}");
     let (_, rest) = preview.split_once("name=\"draft\" value=\"").unwrap();
@@ -602,7 +602,7 @@ async fn a_withdrawal_waits_can_be_undone_and_survives_a_restart_unsigned() {
     assert!(browser.follow(&undone).await.text().contains("Ångrat."));
     node.withdrawals.carry_out_due(later(UNDO_WITHIN * 2)).await;
     assert!(is_there().await);
-    // Asked for again, and the node restarts before it is out.
+    // The withdrawal is requested again, and the node restarts before it is signed.
     browser.post("/share/withdraw", &fields).await;
     let again = node.withdrawals_again();
     let due = later(UNDO_WITHIN);
@@ -619,12 +619,12 @@ async fn a_withdrawal_waits_can_be_undone_and_survives_a_restart_unsigned() {
     assert_eq!(told.status, StatusCode::GONE);
     assert!(told.text().contains("Ersatt"), "{}", told.text());
     let late = browser.post("/share/undo", &[("id", &id)]).await;
-    // The list in memory of the node that did not restart still has it.
+    // The original node was not really restarted, so its in-memory list still has the withdrawal.
     assert_eq!(late.status, StatusCode::SEE_OTHER);
 }
 
-/// A clock that shows these moments one after another, then the last for ever,
-/// and lets one wait until it has been looked at so often.
+/// A mock clock that returns these times in order and then repeats the last. A test can wait until
+/// it has been read a number of times.
 struct Script {
     shows: Vec<Timestamp>,
     looked: watch::Sender<usize>,
@@ -658,15 +658,15 @@ async fn what_is_due_is_signed_without_anybody_asking_again() {
         node.withdrawals.postpone(id.parse().unwrap(), "Titel", "Ersatt", asked).unwrap();
     }
     assert!(node.withdrawals.undo(&other.parse().unwrap()).unwrap());
-    // Not due, a look at the clock for how long to wait, and the same once more,
-    // since what was just changed is looked at. Then the time has come.
+    // The task reads the clock to check for due withdrawals and again to compute its sleep. The
+    // recent change wakes it for the same two reads. At the fifth read the withdrawal is due.
     let shows = vec![asked, almost, almost, almost, due];
     let clock = Arc::new(Script { shows, looked: watch::Sender::new(0) });
     let stop = CancellationToken::new();
     let (read, withdrawals) = (Arc::clone(&clock), node.withdrawals.clone());
     let task = tokio::spawn(withdrawals.follow(stop.clone(), move || read.now()));
     clock.looked_at(5).await;
-    // Whatever changes makes it look again, after it has signed.
+    // Any change makes the task read the clock again, which it does only after it has signed.
     node.withdrawals.undo(&other.parse().unwrap()).unwrap();
     clock.looked_at(6).await;
     assert_eq!(node.withdrawals.list(), []);

@@ -14,7 +14,7 @@ use tokio_util::sync::CancellationToken;
 use super::fixture::{Node, TOKEN, node};
 use super::{Answer, get, send, write};
 
-/// Serves a node at an address.
+/// Serves a node on a loopback port.
 async fn served(node: &Node) -> (SocketAddr, CancellationToken) {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
@@ -31,7 +31,7 @@ fn begin(address: SocketAddr, text: &str) -> TcpStream {
     stream
 }
 
-/// Asks, and returns the first line of the answer.
+/// Sends a raw request, and returns the status line of the response.
 fn ask(address: SocketAddr, text: &str) -> String {
     let mut answer = String::new();
     begin(address, text).read_to_string(&mut answer).unwrap();
@@ -121,7 +121,7 @@ async fn a_body_that_is_no_object_changes_nothing() {
     assert_eq!((get(&node, path).await.text(), before.status), (held, StatusCode::OK));
 }
 
-/// Asks as a browser does before a script may send a header.
+/// Sends a CORS preflight request.
 async fn may(node: &Node, path: &str, method: &str) -> Answer {
     let request = Request::options(path)
         .header("origin", "https://other.example")

@@ -112,7 +112,7 @@ async fn privacy_findings_the_access_rule_and_missing_answers_are_never_folded()
     let form = browser.follow(&browser.begin_with_file("", "elever.csv", file).await).await.text();
     assert!(unfolded(&form).contains("har personnummer"), "{form}");
     assert!(untouched(&form).iter().all(|(name, _)| name != "licence"), "no licence is chosen");
-    // An agency without a name is asked for one.
+    // An agency without a name is prompted for one.
     assert!(visible_fields(&form).contains(&"publisher_name".to_owned()));
     let form = submit(&browser, &form, &[("access_rights", "NON_PUBLIC")]).await;
     for text in

@@ -6,7 +6,7 @@ use std::net::{TcpListener, TcpStream};
 use std::sync::{Arc, Mutex};
 use std::thread;
 
-/// A server on loopback; it ends with the test.
+/// A mock server on loopback, which runs until the test ends.
 pub(crate) struct Site {
     pub(crate) url: String,
     state: Arc<Mutex<State>>,
@@ -27,7 +27,7 @@ struct Answer {
 }
 
 impl Site {
-    /// Starts a server that has nothing.
+    /// Starts a server without any routes.
     pub(crate) fn start() -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
@@ -42,12 +42,12 @@ impl Site {
         Self { url, state }
     }
 
-    /// Returns the address of a path.
+    /// Returns the URL of a path.
     pub(crate) fn address(&self, path: &str) -> String {
         format!("{}{path}", self.url)
     }
 
-    /// Serves a document, whole, to be recognised by its bytes. The query `?*` matches any query.
+    /// Serves a document with an `ETag` derived from its bytes. The query `?*` matches any query.
     pub(crate) fn serve(&self, path: &str, media_type: &str, body: impl AsRef<[u8]>) {
         let body = body.as_ref();
         let etag = format!("\"{}\"", blake3_of(body));
@@ -60,7 +60,7 @@ impl Site {
         self.set(path, Answer { bytes, etag: Some(etag), stalls: false });
     }
 
-    /// Serves just these bytes, and then closes the connection or holds it.
+    /// Serves these raw bytes, and then closes the connection or, if `stalls`, keeps it open.
     pub(crate) fn raw(&self, path: &str, bytes: impl Into<Vec<u8>>, stalls: bool) {
         self.set(path, Answer { bytes: bytes.into(), etag: None, stalls });
     }
@@ -69,13 +69,13 @@ impl Site {
         self.state.lock().unwrap().answers.insert(path.to_owned(), answer);
     }
 
-    /// Returns how often a path was asked for.
+    /// Returns the number of requests for a path.
     pub(crate) fn asked(&self, path: &str) -> usize {
         self.state.lock().unwrap().asked.iter().filter(|asked| *asked == path).count()
     }
 }
 
-/// A name for bytes; any would do.
+/// Returns an `ETag` value for these bytes. Any hash will do.
 fn blake3_of(bytes: &[u8]) -> String {
     use std::hash::{DefaultHasher, Hash as _, Hasher as _};
     let mut hasher = DefaultHasher::new();
@@ -109,7 +109,7 @@ fn answer(mut stream: TcpStream, state: &Mutex<State>) {
             b"HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\nConnection: close\r\n\r\n".to_vec()
         }
     };
-    // The other side may have gone.
+    // The client may have disconnected.
     drop(stream.write_all(&bytes));
     if found.is_some_and(|found| found.stalls) {
         drop(stream.read(&mut [0; 1]));

@@ -28,7 +28,7 @@ fn catalogue(numbers: impl IntoIterator<Item = u32>) -> String {
     numbers.into_iter().map(each).collect::<Vec<_>>().concat()
 }
 
-/// Adds a source that gives no grace, and returns its id.
+/// Adds a source without a grace period, and returns its id.
 async fn add(node: &Node, address: &str) -> String {
     let body = format!("{{\"address\": \"{address}\", \"grace_hours\": 0}}");
     let answer = write(node, "POST", "/api/v1/sources", JSON, &body).await;
@@ -47,7 +47,7 @@ async fn run(node: &Node, id: &str) -> SourceReport {
     post(node, id, "run").await
 }
 
-/// Returns what a run created, changed, withdrew and left as it was.
+/// Returns the numbers of records that a run created, changed, withdrew and left unchanged.
 fn counts(report: &SourceReport) -> (u64, u64, u64, u64) {
     let run = &report.run;
     (run.created, run.changed, run.withdrawn, run.unchanged)
@@ -97,13 +97,13 @@ async fn half_an_answer_adds_and_withdraws_nothing_until_somebody_agrees() {
         assert_eq!((waiting.datasets, waiting.suspicion), (50, Some(Suspicion::Shrunk)));
     }
     assert_eq!(datasets(&node).await, 105, "what is new went through");
-    // Also while the schedule is kept, which must not be quicker.
+    // The same holds with the scheduler running, which must not withdraw them any sooner.
     node.keeper.start();
     let status: Status = get(&node, "/api/v1/status").await.json();
     assert_eq!((status.sources.total, status.sources.suspicious), (1, 1));
     let metrics = get(&node, "/metrics").await.text();
     assert!(metrics.contains(&format!("dela_source_missing{{source=\"{id}\"}} 50")), "{metrics}");
-    // An alert goes by it.
+    // An alert rule uses this metric.
     assert!(metrics.contains(&format!("dela_source_age_seconds{{source=\"{id}\"}}")));
 
     let report = post(&node, &id, "accept").await;
@@ -125,7 +125,7 @@ async fn what_somebody_agreed_to_holds_until_the_source_answers() {
     site.raw("/dcat", Vec::new(), false);
     assert_eq!(post(&node, &id, "accept").await.run.outcome, Outcome::Failed);
     assert_eq!(datasets(&node).await, 40);
-    // Some of it is back: that was never away.
+    // The datasets that have returned are not withdrawn.
     site.serve("/dcat", TURTLE, catalogue(0..15));
     let report = run(&node, &id).await;
     assert_eq!((report.run.withdrawn, report.source.state), (25, SourceState::InStep));
@@ -164,7 +164,7 @@ async fn a_run_that_stalls_is_ended_by_who_asks_for_it() {
     let reason = report.run.error.unwrap().reason;
     assert_eq!(reason, "the run was cancelled");
 
-    // The end of the node is no fault of the source.
+    // A node shutdown does not count as a failure of the source.
     let running = run_until_stopped(&node, &id);
     let stopped = async {
         while site.asked("/dcat") == 1 {
@@ -177,7 +177,7 @@ async fn a_run_that_stalls_is_ended_by_who_asks_for_it() {
     assert_eq!(report.source.running_since, None);
 }
 
-/// Asks a source, and returns the status of the answer.
+/// Harvests a source, and returns the status of the response.
 async fn run_until_stopped(node: &Node, id: &str) -> u16 {
     let path = format!("/api/v1/sources/{id}/run");
     write(node, "POST", &path, JSON, "").await.status.as_u16()
@@ -290,19 +290,19 @@ async fn sources_leave_each_other_and_what_is_published_by_hand_alone() {
     assert_eq!((counts(&report), report.run.left), ((5, 0, 0, 0), 5));
     assert_eq!(datasets(&node).await, by_hand + 15);
 
-    // A lets go of what B has too: it is B's now, and is not withdrawn.
+    // A drops a dataset that B also has. It passes to B, and is not withdrawn.
     site.serve("/a", TURTLE, catalogue(0..9));
     assert_eq!(counts(&run(&node, &a).await), (0, 0, 0, 9));
     assert_eq!(counts(&run(&node, &b).await), (0, 1, 0, 5));
 
-    // A file replaces what is published by hand, and nothing else.
+    // An imported file replaces only the manually published datasets.
     let answer =
         write(&node, "POST", "/api/v1/imports?dry_run=true", TURTLE, &catalogue(3..4)).await;
     let report: ImportReport = answer.json();
     assert_eq!((report.created, report.changed), (0, 0));
     assert!(report.warnings.iter().any(|warning| warning.rule == "kept-by-source"));
 
-    // What is removed stays published, and is as if by hand.
+    // The datasets of a removed source stay published, and count as manually published.
     let answer = write(&node, "DELETE", &format!("/api/v1/sources/{a}"), JSON, "").await;
     assert_eq!(answer.status, 200);
     assert_eq!(datasets(&node).await, by_hand + 15);
@@ -310,7 +310,7 @@ async fn sources_leave_each_other_and_what_is_published_by_hand_alone() {
     assert_eq!(list.sources.iter().map(|source| &source.id).collect::<Vec<_>>(), [&b]);
 }
 
-/// Reads with the token.
+/// Sends a GET request with the operator's token.
 async fn authorised(node: &Node, path: &str) -> super::Answer {
     write(node, "GET", path, JSON, "").await
 }
@@ -383,14 +383,15 @@ async fn what_has_not_changed_is_not_read_when_it_is_due() {
     site.serve("/dcat", TURTLE, catalogue(0..3));
     let id = add(&node, &site.address("/dcat")).await;
     run(&node, &id).await;
-    // By hand the whole of it is read, and a source that is due asks first.
+    // A manual run reads the whole source, while a scheduled run sends a conditional request.
     assert_eq!(run(&node, &id).await.run.outcome, Outcome::TakenIn);
     node.keeper.start();
     let soon = "{\"every_minutes\": 5}";
     let path = format!("/api/v1/sources/{id}");
     assert_eq!(write(&node, "PATCH", &path, JSON, soon).await.status, 200);
     assert_eq!(site.asked("/dcat"), 2, "it is not due for minutes");
-    // Somebody's word makes it due; there is none to give, so it is added anew.
+    // Only a confirmation would make the source due early, and there is nothing to confirm, so it
+    // is added again.
     write(&node, "DELETE", &path, JSON, "").await;
     add(&node, &site.address("/dcat")).await;
     let read = async {
@@ -403,7 +404,7 @@ async fn what_has_not_changed_is_not_read_when_it_is_due() {
     node.stop.cancel();
 }
 
-// Series of versions: small ones, and real ones where they are here.
+// Replays of catalogue versions: small fixtures, and real catalogues if the corpus is present.
 
 /// Returns the versions of a catalogue, with their names, the oldest first.
 fn versions(of: &str) -> Vec<(String, Vec<u8>)> {
@@ -424,7 +425,7 @@ fn versions(of: &str) -> Vec<(String, Vec<u8>)> {
     found
 }
 
-/// Replays a series through one source, and shows what each version did.
+/// Replays a series of versions through one source, and returns a summary of each run.
 async fn replay(of: &str, media_type: &str) -> String {
     use std::fmt::Write as _;
     let (node, site) = (empty_node(), Site::start());
@@ -482,12 +483,12 @@ async fn a_catalogue_without_names_is_replayed() {
     }
 }
 
-/// A dataset without a description, which DCAT-AP-SE demands.
+/// Returns a dataset without a description, which DCAT-AP-SE requires.
 fn faulty(number: u32) -> String {
     catalogue([number])
 }
 
-/// A dataset with all that DCAT-AP-SE demands.
+/// Returns a dataset with everything that DCAT-AP-SE requires.
 fn faultless(number: u32) -> String {
     format!(
         "@prefix dcat: <http://www.w3.org/ns/dcat#> .\n\
@@ -530,7 +531,7 @@ async fn a_strict_source_is_refused_for_its_errors_and_withdraws_nothing() {
     assert!(page.text().contains("Avvisad"), "{}", page.text());
     assert_eq!(node.sources_again().list(), [report.source], "what is told is written down");
 
-    // The same answer is judged again as soon as errors are allowed.
+    // The unchanged response is validated again as soon as errors are allowed.
     let path = format!("/api/v1/sources/{id}");
     let lenient: Source = write(&node, "PATCH", &path, JSON, "{\"strict\": false}").await.json();
     assert!(!lenient.strict);

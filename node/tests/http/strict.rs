@@ -10,7 +10,7 @@ use super::{Answer, write};
 
 const TURTLE: &str = "text/turtle";
 
-/// What `OWN` lacks to be without errors, beside an address that can be followed.
+/// The statements that `OWN` lacks to be valid, apart from a usable URL.
 const MENDED: &str = "
 <https://data.sjovik.example/> dcterms:publisher <https://sjovik.example/> ;
   dcterms:license <http://creativecommons.org/publicdomain/zero/1.0/> .
@@ -21,7 +21,7 @@ async fn post(node: &Node, path: &str, media_type: &str, body: &str) -> Answer {
     write(node, "POST", path, media_type, body).await
 }
 
-/// Asserts that nothing was published, and returns why.
+/// Asserts that nothing was published, and returns the problem.
 fn refused(node: &Node, answer: &Answer) -> Problem {
     assert_eq!(answer.status, StatusCode::UNPROCESSABLE_ENTITY, "{}", answer.text());
     assert_eq!(node.world.lock().unwrap().commands, 0, "nothing was sent to be signed");
@@ -62,7 +62,7 @@ async fn a_refusal_lists_the_first_errors_in_the_language_asked() {
     assert_eq!(problem.findings.len(), 10);
     assert!(problem.detail.contains("60 errors"), "{}", problem.detail);
     assert_eq!(problem.findings[0].message, "datamängden saknar beskrivning");
-    // The rules of Europe demand less.
+    // DCAT-AP requires less than the Swedish profile.
     let path = "/api/v1/imports?strict=true&profile=dcat-ap";
     let problem = refused(&node, &post(&node, path, TURTLE, &many).await);
     assert!(problem.detail.contains("40 errors against dcat-ap"), "{}", problem.detail);

@@ -10,7 +10,7 @@ use super::{Answer, get, send, write};
 
 const SAMPLES: &str = "Badplats;År;E. coli\nÅviken;2025;1 200\nAlsjön;2026;15\nÅsjön;2026;\n";
 
-/// As EntryScape describes an API that it made of a file.
+/// An API as EntryScape describes it when it has generated the API from a file.
 const API: &str = r#"
 @prefix dcat: <http://www.w3.org/ns/dcat#> .
 @prefix dcterms: <http://purl.org/dc/terms/> .
@@ -118,7 +118,7 @@ async fn what_a_rowstore_cannot_answer_is_refused_with_what_to_do() {
     assert_eq!(several.status, StatusCode::CONFLICT, "{}", several.text());
     assert!(several.json::<Problem>().hint.unwrap().contains("a.csv, b.csv"));
     assert_eq!(get(&node, &format!("{path}?_file=b.csv")).await.status, StatusCode::OK);
-    // The name of the file that the API was made of.
+    // This is the name of the file that the API was generated from.
     shared(&node, &["badvattenprover.csv"]).await;
     assert_eq!(get(&node, &path).await.status, StatusCode::OK);
     for (query, hint) in
@@ -283,7 +283,7 @@ async fn rows_come_with_how_many_there_are_and_the_first_file_with_a_table_is_as
     assert_eq!(rows.text(), "Badplats,År,E. coli\r\nAlsjön,2026,15\r\n");
 }
 
-/// Shares a file with the dataset, and returns the pages and answers that draw it.
+/// Shares a file with the dataset, and returns the pages and API responses that show it.
 async fn drawn(node: &Node, id: &str, name: &str, csv: &str) -> Vec<String> {
     let path = format!("/api/v1/datasets/{id}/files?name={name}");
     let shared = write(node, "POST", &path, "text/csv", csv).await;
@@ -303,7 +303,7 @@ async fn no_numbers_are_too_large_or_too_small_to_be_shown() {
     let id = shared(&node, &[]).await;
     let extremes =
         ["-1", "0", "1", "1.0e300", "-1.0e308", "1.7e308", "5e-324", "9223372036854775807", "1e15"];
-    // A place on a line, an amount, a year: each is drawn in another way.
+    // The column names make the values positions, amounts or years, which are drawn differently.
     for (number, heads) in
         ["ålder;antal", "år;antal", "datum;summa", "lat;lon", "kod;nr"].into_iter().enumerate()
     {

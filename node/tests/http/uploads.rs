@@ -70,7 +70,7 @@ async fn a_file_goes_on_where_the_connection_broke_and_is_shared() {
     assert_eq!(rest.status, StatusCode::NO_CONTENT, "{}", rest.text());
     assert_eq!(rest.header("upload-offset"), FILE.len().to_string());
 
-    // What everybody would see, and nobody does yet.
+    // A dry run previews the edition without publishing it.
     let seen: EditionReport =
         write(&node, "POST", &format!("{share}&dry_run=true"), "", "").await.json();
     assert_eq!((seen.is_new, seen.edition.tables[0].rows), (true, 2));
@@ -138,7 +138,7 @@ async fn who_lies_about_a_file_changes_nothing() {
     assert_eq!(node.files_in("files"), 0);
 }
 
-/// A body without an end, of which nobody is told how long it is.
+/// Returns an endless body without a declared length.
 fn endless() -> Body {
     Body::from_stream(stream::repeat_with(|| Ok::<_, std::io::Error>(Bytes::from_static(b"xyz"))))
 }

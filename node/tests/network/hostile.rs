@@ -17,7 +17,7 @@ use tokio::time::timeout;
 
 use super::{PATIENCE, config, noise_bytes, start, status};
 
-/// Speaks our protocol by name only: writes what it is given.
+/// A codec that uses Dela's protocol name but writes arbitrary bytes.
 #[derive(Clone, Default)]
 pub(super) struct Raw;
 
@@ -73,12 +73,12 @@ async fn read_all<T: AsyncRead + Unpin + Send>(io: &mut T) -> io::Result<Vec<u8>
 
 pub(super) type Hostile = Swarm<request_response::Behaviour<Raw>>;
 
-/// Starts a peer that breaks the rules, and connects it.
+/// Starts a hostile peer on the sync protocol, and connects it.
 async fn hostile(network: &mut Network, address: &str) -> Hostile {
     hostile_in(network, address, PROTOCOL).await
 }
 
-/// Starts a peer that breaks the rules of this protocol, and connects it.
+/// Starts a hostile peer on this protocol, and connects it.
 pub(super) async fn hostile_in(network: &mut Network, address: &str, protocol: &str) -> Hostile {
     let key = identity::Keypair::ed25519_from_bytes([66; 32]).unwrap();
     let transport = MemoryTransport::new()
@@ -110,8 +110,8 @@ pub(super) async fn hostile_in(network: &mut Network, address: &str, protocol: &
     hostile
 }
 
-/// Runs a network and a hostile peer, which answers everything with `answer`,
-/// until the network reports what is looked for.
+/// Polls a network and a hostile peer, which responds to every request with `answer`, until `found`
+/// returns a value for an event.
 async fn run_against<T>(
     network: &mut Network,
     hostile: &mut Hostile,
@@ -147,7 +147,7 @@ pub(super) fn frame(kind: u8, body: &[u8], payload_bytes: usize) -> Vec<u8> {
     frame
 }
 
-/// Frames that no honest node sends, with what is said of them.
+/// Returns frames that no honest node sends, each with part of the expected error.
 fn bad_frames() -> Vec<(Vec<u8>, &'static str)> {
     let bomb = zstd::bulk::compress(&vec![0; 64 * 1024 * 1024], 1).unwrap();
     vec![
@@ -178,7 +178,7 @@ async fn answers_that_break_the_rules_are_blamed_on_who_sent_them() {
         assert_eq!((failed, malformed), (id, true), "{reason}");
         assert!(reason.contains(blame), "{reason}");
     }
-    // Cut short: that happens to honest nodes too.
+    // A truncated response is not blamed, because that also happens to honest nodes.
     network.request(node, 99, status());
     let cut = frame(0, &Response::Same.encode(), 2);
     let cut = cut.split_last().unwrap().1.to_vec();
@@ -188,7 +188,7 @@ async fn answers_that_break_the_rules_are_blamed_on_who_sent_them() {
     })
     .await;
     assert!(!malformed);
-    // And the connection still serves.
+    // The connection still works.
     network.request(node, 100, status());
     let response = Response::Same.encode();
     let good = frame(0, &response, response.len());

@@ -20,7 +20,7 @@ use tokio::time::timeout;
 use super::hostile::{Hostile, frame, hostile_in, node_of};
 use super::{PATIENCE, config, connect, run, start};
 
-/// Everything as usual, only faster.
+/// Returns shortened intervals for the discovery tasks.
 fn fast() -> Pace {
     Pace {
         tick: Duration::from_millis(100),
@@ -41,8 +41,8 @@ fn known(network: &Network) -> Vec<KnownNode> {
     network.known().borrow().to_vec()
 }
 
-/// Runs networks side by side until what is looked for holds; it is looked at
-/// after each event and each change of an address book.
+/// Polls the networks until `holds` is true. It is checked after each event and each change of an
+/// address book.
 async fn run_until(networks: &mut [Network], mut holds: impl FnMut(&[Network]) -> bool) {
     let mut books: Vec<_> = networks.iter().map(Network::known).collect();
     let search = async {
@@ -72,7 +72,7 @@ async fn two_nodes_with_one_identity_are_both_told_and_clocks_are_compared() {
     let pace = Pace { presence: Duration::from_millis(100), ..fast() };
     let (friend, address) = start(quick(1)).await;
     let peers = vec![address];
-    // A data folder that was copied, and another agency's own.
+    // Two nodes from a copied data folder, and one of another agency.
     let mut nodes = vec![friend];
     for number in [2, 2, 3] {
         let (node, _) = start(NetworkConfig { peers: peers.clone(), pace, ..quick(number) }).await;
@@ -82,7 +82,7 @@ async fn two_nodes_with_one_identity_are_both_told_and_clocks_are_compared() {
         nodes[1].reflection().is_double && nodes[2].reflection().is_double
     })
     .await;
-    // The first chose nobody, and two are too few to be heard.
+    // The first node dialled no peer, and two inbound peers are too few for a clock estimate.
     run_until(&mut nodes, |nodes| nodes[1..].iter().all(|node| node.reflection().clock.is_some()))
         .await;
     assert!(!nodes[0].reflection().is_double && !nodes[3].reflection().is_double);
@@ -132,13 +132,13 @@ async fn nodes_that_know_one_seed_all_learn_of_each_other_and_mix_slowly() {
         nodes.iter().all(|node| {
             let links = node.connections();
             let outbound = links.iter().filter(|link| link.outbound).count();
-            // Nobody is left to dial for a seed that all have dialled.
+            // A seed that every node has dialled has nobody left to dial.
             links.len() >= 12 && (outbound >= 7 || links.len() == usize::from(NODES) - 1)
         })
     })
     .await;
-    // A newcomer gives up a connection now and then, but never its seed. It does not listen: if all
-    // the others dialled it first, it would have no connection of its own choice to replace.
+    // A newcomer periodically replaces a connection, but never the one to its seed. It does not
+    // listen: if all the others dialled it first, it would have no outbound connection to replace.
     let pace = Pace { rotate: Duration::from_millis(500), ..fast() };
     let config = NetworkConfig { listen: Vec::new(), peers: vec![address], ..quick(NODES + 1) };
     nodes.push(Network::start(NetworkConfig { pace, ..config }).unwrap());
@@ -216,7 +216,7 @@ async fn the_book_is_written_while_the_node_runs() {
     let (other, address) = start(quick(1)).await;
     let config = NetworkConfig { book: Some(book.clone()), peers: vec![address], ..quick(2) };
     let node = start(config.clone()).await.0;
-    // As after kill -9: nobody says goodbye.
+    // As after kill -9, there is no graceful shutdown.
     let without_peers = NetworkConfig { peers: Vec::new(), ..config };
     let mut nodes = [other, node];
     let written = async {
@@ -278,7 +278,7 @@ fn now() -> Timestamp {
     Timestamp::from_millis(u64::try_from(since.as_millis()).unwrap())
 }
 
-/// A record of a node that there is not.
+/// Returns the record of a node that does not exist.
 fn made_up(number: u32, federation: &str, age: Duration) -> NodeRecord {
     let mut secret = [9; 32];
     secret[..4].copy_from_slice(&number.to_be_bytes());
@@ -306,8 +306,8 @@ fn unframed(frame: &[u8]) -> Vec<u8> {
     }
 }
 
-/// Runs a network and a peer that says it knows other nodes and answers with
-/// `page`, until something is found: in an event, or after a change of the book.
+/// Polls a network and a hostile peer that responds to peer exchange requests with `page`. Returns
+/// when `found` yields a value, for an event or after a change of the address book.
 async fn run_against<T>(
     network: &mut Network,
     hostile: &mut Hostile,
@@ -405,7 +405,7 @@ async fn node_records_that_have_ended_are_refused_and_nobody_is_blamed() {
 
 #[tokio::test]
 async fn a_flood_of_node_records_takes_half_the_book_and_pushes_nobody_out() {
-    // Does not dial, so that all depends on the book.
+    // The node does not dial, so the result depends only on the address book.
     let (mut network, address) = start(quick(1)).await;
     let (mut friend, at_friend) = start(quick(2)).await;
     connect(&mut network, &mut friend, &at_friend).await;

@@ -46,7 +46,7 @@ use tokio::runtime::Runtime;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio_util::sync::CancellationToken;
 
-/// How long anything may take before a test has failed.
+/// The timeout of every wait. Only a failing test reaches it.
 const PATIENCE: Duration = Duration::from_secs(90);
 
 /// An agency's data folder and federation.
@@ -268,7 +268,7 @@ impl Running {
         });
     }
 
-    /// Waits until the node holds so many replicas, and has finished that step.
+    /// Waits until the node holds this many replicas, and has finished that step.
     #[track_caller]
     pub(super) fn until_holding(&self, count: usize) {
         self.until(|replicas| replicas.copies().len() == count);

@@ -68,13 +68,14 @@ fn facets_count_what_choosing_another_value_would_give() {
     assert_eq!(library.hits(&none).total, 0);
 }
 
-/// Hits are counted by their combinations of values, as far as there is room for those. A filter
-/// finds its hits another way, and is the judge.
+/// Hits are counted by their combination of facet values, up to a limit on combinations. A filter
+/// finds its hits by another code path, so it serves as the oracle.
 #[test]
 fn counts_hold_where_no_two_datasets_have_the_same_formats() {
     let codes = "http://publications.europa.eu/resource/authority/file-type";
     let formats: Vec<String> = (0..40).map(|number| format!("{codes}/QQ{number}")).collect();
-    // Each bit is a format: none, all forty, one twice, and more than get a number.
+    // Each bit is a format. The sets include none, all forty, a duplicate, and more combinations
+    // than can be numbered.
     let sets = [0, u64::MAX, 1].into_iter().chain(1..2_200);
     let documents = (0_u128..).zip(sets).map(|(number, set)| {
         let its = formats.iter().enumerate().filter(|(bit, _)| set >> bit & 1 == 1);
@@ -101,7 +102,8 @@ fn counts_hold_where_no_two_datasets_have_the_same_formats() {
     }
 }
 
-/// Counts without words are remembered, and a writer looks only for what it knows may be there.
+/// Counts for the empty query are cached, and a writer deletes only documents that it knows may
+/// exist.
 #[test]
 fn counts_follow_what_a_later_writer_replaces_and_removes() {
     let of = |number, theme| with_facets(number, theme, "cc0", &["csv"]);

@@ -16,11 +16,11 @@ use dela_protocol::wire::Announcement;
 
 use crate::chance::Chance;
 
-/// The length of the text in each record: with it, an announcement is nearly
-/// as long as one may be, so that whoever keeps many of them keeps much.
+/// The length of each record's title. It brings an announcement close to the size limit, so that a
+/// node that retains many of them uses a lot of memory.
 const TEXT_BYTES: usize = 14 * 1024;
 
-/// Makes announcements.
+/// A generator of announcements.
 #[derive(Debug)]
 pub(super) struct Forger {
     federation: FederationId,
@@ -33,8 +33,8 @@ impl Forger {
         Self { federation, chance: Chance::new(seed), text: "brus ".repeat(TEXT_BYTES / 5) }
     }
 
-    /// Announces a new agency with one dataset. Where it is not to hold, the
-    /// head is signed by the key of another.
+    /// Returns the announcement of a new agency with one dataset. Unless `is_valid`, one bit of the
+    /// head's signature is flipped.
     pub(super) fn announcement(&mut self, holds: bool) -> Vec<u8> {
         let now = now();
         let key = self.key();
@@ -46,7 +46,7 @@ impl Forger {
             issued_at: now,
         };
         let statement = inception.sign_inception(&key);
-        let agency = Agency::open(vec![statement]).expect("an inception that was just made holds");
+        let agency = Agency::open(vec![statement]).expect("a new inception is valid");
         let signer = Signer::new(&agency, key).expect("the key is the agency's first");
         let record = self.record(&signer, now);
         let head = self.head(&signer, &record, now);
@@ -69,7 +69,8 @@ impl Forger {
             ),
             (subject, term::DCTERMS_TITLE.to_owned(), Object::plain(&self.text)),
         ];
-        let description = Description::new(&iri, triples).expect("two plain triples");
+        let description =
+            Description::new(&iri, triples).expect("two plain triples are a valid description");
         let statement = Statement::describe(RecordKind::Dataset, &description);
         let position = Position { epoch: 0, seq: 1 };
         Record::sign(signer, &self.federation, position, &statement, now)

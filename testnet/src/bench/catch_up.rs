@@ -24,16 +24,17 @@ use super::processor::{at_rest, of_all_threads};
 use super::table::Row;
 use super::{Settings, talk};
 
-/// What is measured here.
+/// The name of this benchmark.
 pub(super) const NAME: &str = "catch-up";
 
-/// When the two meet: after everything was signed.
+/// The time of the sync, which is later than every signature.
 const NOW: Timestamp = Timestamp::from_millis(10_000_000);
 
-/// Time stands still between the two, so no more can come than a peer is served at once.
+/// The clock is frozen during the sync, so the records must fit in one burst of a peer's rate
+/// limit.
 const RECORDS_MAX: usize = 200_000;
 
-/// Measures.
+/// Runs the benchmark.
 pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     let records = settings.records.min(RECORDS_MAX);
     let folder = tempfile::tempdir()?;
@@ -55,7 +56,8 @@ fn open(folder: &Path) -> anyhow::Result<SledStore> {
     Ok(SledStore::open(&folder.join("store"), &folder.join("high-water"), federation())?.store)
 }
 
-/// Returns what it takes of processors to store everything and to make it searchable as it comes.
+/// Returns the CPU time to store all records and index them as they arrive, and gives the full
+/// store back.
 fn once(records: usize, full: SledStore) -> anyhow::Result<(Duration, SledStore)> {
     let folder = tempfile::tempdir()?;
     let store = open(folder.path())?;
@@ -71,7 +73,7 @@ fn once(records: usize, full: SledStore) -> anyhow::Result<(Duration, SledStore)
     };
     let (traffic, mut near, far) = Pair::new(near, far, NOW).reconcile_beside(follow)?;
     near.flush()?;
-    // It waits for more to come; nothing more comes.
+    // The indexer is waiting for more changes, but none will come, so skip ahead to its commit.
     if let Step::CommitAt(due) = follower.step(Instant::now())? {
         follower.step(due)?;
     }

@@ -24,7 +24,7 @@ use super::table::{Row, Unit, figure};
 use super::written::Dice;
 use super::{Settings, talk};
 
-/// What is measured here.
+/// The name of this benchmark.
 pub(super) const NAME: &str = "differences";
 
 const NOW: Timestamp = Timestamp::from_millis(10_000_000);
@@ -32,7 +32,7 @@ const NOW: Timestamp = Timestamp::from_millis(10_000_000);
 /// How many records change.
 const CHANGES: u64 = 100;
 
-/// How much there is, and how much of it changes.
+/// The size of the data set, and the number of changes.
 #[derive(Debug, Clone, Copy)]
 struct Scale {
     agencies: u64,
@@ -40,7 +40,7 @@ struct Scale {
     changes: u64,
 }
 
-/// Measures.
+/// Runs the benchmark.
 pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     let scale = if settings.quick {
         Scale { agencies: 40, records_per_agency: 3, changes: 10 }
@@ -78,7 +78,7 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     Ok(rows)
 }
 
-/// Says what the bytes of an exchange were.
+/// Formats the traffic of an exchange by category.
 fn told(traffic: &Traffic) -> String {
     let mut parts: Vec<_> = traffic.beside.iter().collect();
     parts.sort_by_key(|(_, bytes)| std::cmp::Reverse(**bytes));
@@ -92,8 +92,7 @@ fn told(traffic: &Traffic) -> String {
     )
 }
 
-/// Has `changed` agencies change records, of which one replica hears and another
-/// does not, and then those two meet.
+/// Applies changes from `changed` agencies to one of two equal replicas, and reconciles the two.
 fn once(
     base: &MemoryStore,
     scale: Scale,
@@ -121,8 +120,7 @@ fn once(
     Ok(traffic)
 }
 
-/// Returns the announcement of an agency that says something new about some of
-/// its datasets.
+/// Returns an announcement in which an agency updates `count` of its datasets.
 fn change(
     store: &MemoryStore,
     agency: u64,

@@ -18,13 +18,13 @@ use super::population::{bytes_in, corpus, federation, fill, statement};
 use super::table::{Row, Unit, figure};
 use super::{Settings, talk};
 
-/// What is measured here.
+/// The name of this benchmark.
 pub(super) const NAME: &str = "disk";
 
-/// Where real catalogues lie in the corpus.
+/// The folders of the corpus that hold real catalogues.
 const FOLDERS: [&str; 3] = ["swedish", "norwegian", "european"];
 
-/// Measures.
+/// Runs the benchmark.
 pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     let (statements, source) = statements(settings);
     let wanted = (settings.records / 4).max(1);
@@ -74,15 +74,15 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     ])
 }
 
-/// Says how large the entries of a catalogue are.
+/// Formats the number and mean size of a catalogue's entries.
 fn told(file: &Path, said: &[Statement]) -> String {
     let bytes: usize = said.iter().map(|statement| statement.body.len()).sum();
     let mean = bytes / said.len().max(1);
     format!("{NAME}: {} has {} entries averaging {mean} bytes", file.display(), said.len())
 }
 
-/// Returns what real catalogues say, and which they are; what made-up ones say
-/// where there is no corpus.
+/// Returns the statements of the real catalogues and a note about their source. Without a corpus,
+/// the statements are fictional.
 fn statements(settings: &Settings) -> (Vec<Statement>, String) {
     let own = Publisher::numbered(0).id();
     let mut statements = Vec::new();

@@ -9,14 +9,14 @@ use std::time::{Duration, Instant};
 
 use dela_node::storage::Options;
 
-/// Records that sled is given at a time: as many as a page has.
+/// The number of records in each sled batch, which equals the size of a sync page.
 const RECORDS_PER_BATCH: usize = 600;
 
-/// How often sled writes by itself, as the node has it.
+/// The interval of sled's background flush, as in the node.
 const FLUSH_EVERY_MS: u64 = 500;
 
-/// How long the engine may take to let go of a store that was closed, and how
-/// often is looked whether it has.
+/// How long sled may take to release the lock of a closed store, and the interval between attempts
+/// to open it.
 const CLOSED_WITHIN: Duration = Duration::from_secs(10);
 const POLL: Duration = Duration::from_millis(10);
 
@@ -31,8 +31,8 @@ fn open(path: &Path) -> sled::Result<sled::Db> {
         .open()
 }
 
-/// Opens the engine of a store that was just closed: its own thread may hold the
-/// lock for a moment longer.
+/// Opens a store that was just closed. It retries, because sled's background thread may still hold
+/// the lock.
 fn open_closed(path: &Path) -> sled::Result<sled::Db> {
     let begun = Instant::now();
     loop {
@@ -48,7 +48,7 @@ fn open_closed(path: &Path) -> sled::Result<sled::Db> {
     }
 }
 
-/// Returns the records of a store as they lie in it, in the order of their keys.
+/// Returns the raw entries of a store's `records` tree, in key order.
 pub(super) fn records_of(store: &Path) -> anyhow::Result<Entries> {
     let table = open_closed(store)?.open_tree("records")?;
     let entries =
@@ -58,7 +58,7 @@ pub(super) fn records_of(store: &Path) -> anyhow::Result<Entries> {
     Ok(entries)
 }
 
-/// Has sled alone store records.
+/// Writes the entries to a new sled database, without any Dela code.
 pub(super) fn alone(entries: &Entries, fresh: &Path) -> anyhow::Result<()> {
     let fresh = open(fresh)?;
     let table = fresh.open_tree("records")?;

@@ -16,20 +16,20 @@ use dela_protocol::wire::{Request, Response};
 
 use super::processor::Watch;
 
-/// What the network puts in front of each message.
+/// The size of the frame header that the network layer adds to each message.
 pub(super) const FRAME_BYTES: usize = 9;
 
-/// What the bytes of heads are counted as.
+/// The traffic category of signed heads.
 pub(super) const HEADS: &str = "signed heads";
 
-/// Which of the two.
+/// One of the two replicas.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Side {
     Near,
     Far,
 }
 
-/// A message on its way.
+/// A message in transit.
 struct Letter {
     to: Side,
     id: u64,
@@ -37,21 +37,21 @@ struct Letter {
     bytes: Vec<u8>,
 }
 
-/// What was exchanged, and what it cost.
+/// The traffic of an exchange, and its cost.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Traffic {
     /// How many messages were sent.
     pub(super) messages: usize,
     /// Bytes of records.
     pub(super) records: usize,
-    /// All other bytes, by what they are.
+    /// All other bytes, by category.
     pub(super) beside: BTreeMap<&'static str, usize>,
-    /// What the far side's work took of processors.
+    /// The CPU time used by the far side.
     pub(super) far_busy: Duration,
 }
 
 impl Traffic {
-    /// Returns how many bytes were sent beside the records.
+    /// Returns the number of bytes other than records.
     pub(super) fn overhead(&self) -> usize {
         self.beside.values().sum()
     }
@@ -118,7 +118,7 @@ impl Traffic {
     }
 }
 
-/// Two replicas that meet.
+/// Two connected replicas.
 pub(super) struct Pair<N, F> {
     near: Replica<N>,
     far: Replica<F>,
@@ -128,18 +128,18 @@ pub(super) struct Pair<N, F> {
 }
 
 impl<N: Store, F: Store> Pair<N, F> {
-    /// Has two replicas meet at `now`.
+    /// Pairs two replicas, with the clock frozen at `now`.
     pub(super) fn new(near: Replica<N>, far: Replica<F>, now: Timestamp) -> Self {
         Self { near, far, now, letters: VecDeque::new(), traffic: Traffic::default() }
     }
 
-    /// Has them exchange what they have to say, and returns what that was and
-    /// the near replica, which holds all that the far one does.
+    /// Exchanges messages until none is left, and returns the traffic and the near and far
+    /// replicas. Fails if they still differ.
     pub(super) fn reconcile(self) -> anyhow::Result<(Traffic, Replica<N>, Replica<F>)> {
         self.reconcile_beside(|| Ok(()))
     }
 
-    /// The same, with something else that is done between messages.
+    /// Reconciles as [`Self::reconcile`] does, and calls `after_message` after each message.
     pub(super) fn reconcile_beside(
         mut self,
         mut beside: impl FnMut() -> anyhow::Result<()>,
@@ -175,7 +175,7 @@ impl<N: Store, F: Store> Pair<N, F> {
         }
     }
 
-    /// Tells one side something, and sends what it has to say to that.
+    /// Passes an input to one replica, and acts on its outputs.
     fn tell(&mut self, side: Side, input: Input) -> anyhow::Result<()> {
         let watch = Watch::start();
         let outputs = match side {

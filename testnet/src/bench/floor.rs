@@ -21,11 +21,11 @@ use super::population::{federation, fill_with};
 use super::processor::of_all_threads;
 use super::table::{Row, Unit, figure};
 
-/// The parts are measured with so many at most, which take a gigabyte here. With more they would
-/// cost more for each, since tantivy merges then.
+/// The maximum number of records in the baseline, which take a gigabyte of memory. With more, the
+/// cost per record would rise, because tantivy starts to merge segments.
 const RECORDS_MAX: usize = 100_000;
 
-/// Records, as each of the parts takes them.
+/// The records, in the form in which each component takes them.
 pub(super) struct Parts {
     signers: Vec<PublicKey>,
     signed: Vec<Vec<u8>>,
@@ -33,7 +33,7 @@ pub(super) struct Parts {
     documents: Vec<Document>,
 }
 
-/// Microseconds of processor time for a record.
+/// Each component's CPU time per record, in microseconds.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Floor {
     signature: f64,
@@ -42,7 +42,7 @@ pub(super) struct Floor {
 }
 
 impl Parts {
-    /// Makes so many records ready.
+    /// Prepares the inputs for this many records.
     pub(super) fn of(records: usize) -> anyhow::Result<Self> {
         let folder = tempfile::tempdir()?;
         let dir = folder.path().join("store");
@@ -65,7 +65,7 @@ impl Parts {
         Ok(Self { signers, signed, bundles: records_of(&dir)?, documents })
     }
 
-    /// Runs each part.
+    /// Times each component.
     pub(super) fn floor(&self) -> anyhow::Result<Floor> {
         let folder = tempfile::tempdir()?;
         let bare = Bare::of(&Search::open(&folder.path().join("tantivy"))?)?;
@@ -74,8 +74,8 @@ impl Parts {
             tantivy: self.cost(|| Ok(bare.index(prepared)?))?,
             signature: self.cost(|| {
                 for (key, record) in self.signers.iter().zip(&self.signed) {
-                    // A record ends with its signature. That it was made for other bytes shows
-                    // only when all the work is done.
+                    // A record ends with its signature. It covers other bytes than those given
+                    // here, but verification fails only in its last step, so the cost is the same.
                     let signature = record.last_chunk();
                     std::hint::black_box(signature.map(|signature| key.verify(record, signature)));
                 }
@@ -88,7 +88,7 @@ impl Parts {
     fn cost(&self, work: impl FnOnce() -> anyhow::Result<()>) -> anyhow::Result<f64> {
         let before = of_all_threads();
         work()?;
-        // What is too short for the system to count is not for nothing.
+        // Work that is shorter than a clock tick must not count as zero.
         let busy = of_all_threads().saturating_sub(before).max(Duration::from_millis(1));
         Ok(busy.as_secs_f64() * 1e6 / figure(self.signed.len()))
     }

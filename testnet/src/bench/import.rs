@@ -24,29 +24,29 @@ use super::{Settings, talk, written};
 use crate::cluster::Cluster;
 use crate::sample;
 
-/// What is measured here.
+/// The name of this benchmark.
 pub(super) const NAME: &str = "import";
 
 /// The real file, in the corpus, with 1,159 datasets.
 const FILE: &str = "SCB-dcat-ap-2.xml";
 
-/// How many datasets are made up where that file is missing.
+/// The number of fictional datasets used if that file is missing.
 const DATASETS: u64 = 1_159;
 
-/// What one import took: by the clock, and of processor time where the system
-/// tells it, which a busy machine does not change.
+/// The timings of one import. The `_busy` fields are CPU time, where the system reports it, which
+/// other load on the machine does not affect.
 struct Took {
     parsing: Duration,
     parsing_busy: Option<Duration>,
     reading_busy: Option<Duration>,
-    /// To sign what was read and have it on the disk, with nothing around it.
+    /// The time to sign the entries. With `storing`, it is the minimum cost of making them durable.
     signing: Duration,
     storing: Duration,
     whole: Duration,
     whole_busy: Option<Duration>,
 }
 
-/// Measures.
+/// Runs the benchmark.
 pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     let (bytes, source) = file(settings)?;
     let mut took = Vec::new();
@@ -159,7 +159,7 @@ fn once(settings: &Settings, bytes: &[u8]) -> anyhow::Result<Took> {
     Ok(Took { parsing, parsing_busy, reading_busy, signing, storing, whole, whole_busy })
 }
 
-/// Returns how long it takes to sign entries and to store them durably, which no import is spared.
+/// Returns the times to sign the entries and to store them durably, which every import must do.
 fn keeping(entries: &[Statement]) -> anyhow::Result<(Duration, Duration)> {
     let (folder, publisher) = (tempfile::tempdir()?, Publisher::numbered(0));
     let [dir, mark] = ["store", "high-water"].map(|name| folder.path().join(name));
@@ -174,7 +174,7 @@ fn keeping(entries: &[Statement]) -> anyhow::Result<(Duration, Duration)> {
     Ok((signing, begun.elapsed().saturating_sub(signing)))
 }
 
-/// Returns how long something took, by the clock and of processor time.
+/// Returns the wall-clock time of `work`, and its CPU time if it is known.
 fn timed(
     work: impl FnOnce() -> anyhow::Result<()>,
 ) -> anyhow::Result<(Duration, Option<Duration>)> {

@@ -21,23 +21,23 @@ use super::{Settings, talk, written};
 use crate::cluster::Cluster;
 use crate::sample;
 
-/// What is measured here.
+/// The name of this benchmark.
 pub(super) const NAME: &str = "memory";
 
-/// How long a node is left alone before and while it is looked at.
+/// How long a node idles before each measurement, and the duration of the CPU measurement.
 const REST: Duration = Duration::from_secs(10);
 
-/// The ticks of a second in which Linux counts the time of processes.
+/// The number of clock ticks per second in Linux's process times.
 const TICKS_PER_SECOND: f64 = 100.0;
 
-/// What Linux tells of a process.
+/// The resident memory of a process, in megabytes.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Resident {
     pub(super) total: f64,
     of_its_own: f64,
 }
 
-/// Measures.
+/// Runs the benchmark.
 pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     if !cfg!(target_os = "linux") {
         talk(&format!("{NAME}: skipped, because it needs Linux's /proc"));
@@ -103,7 +103,7 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     ])
 }
 
-/// Imports the datasets of these numbers.
+/// Imports the fictional datasets with these numbers.
 fn import(client: &Client, numbers: std::ops::Range<u64>) -> anyhow::Result<()> {
     let datasets: Vec<_> = numbers.map(written::dataset).collect();
     let file = export::catalogue(&datasets, Format::Turtle);
@@ -135,7 +135,7 @@ pub(super) fn resident(cluster: &Cluster, index: usize) -> anyhow::Result<Reside
     })
 }
 
-/// Returns how long a process has been busy.
+/// Returns a node's CPU time, in clock ticks.
 fn ticks(cluster: &Cluster, index: usize) -> anyhow::Result<f64> {
     let stat = proc(cluster, index, "stat")?;
     let (_, after_name) = stat.rsplit_once(") ").context("/proc/PID/stat is malformed")?;

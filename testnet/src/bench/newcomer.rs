@@ -20,16 +20,16 @@ use super::{Settings, search, talk};
 use crate::cluster::Cluster;
 use crate::sample;
 
-/// What is measured here.
+/// The name of this benchmark.
 pub(super) const NAME: &str = "newcomer";
 
-/// How long either node may take for a thousand records: a hundred times what it should.
+/// The timeout per thousand records for either node, a hundred times the expected time.
 const PATIENCE_A_THOUSAND: Duration = Duration::from_secs(20);
 
-/// From a hundred thousand to the two million of all Europe.
+/// The factor for `--large`, from 100,000 records to the two million of all Europe.
 const LARGE_TIMES: usize = 20;
 
-/// What was found of one newcomer.
+/// The measurements of one initial sync.
 struct Arrival {
     stored: f64,
     searchable: f64,
@@ -42,7 +42,7 @@ struct Arrival {
     browsing: f64,
 }
 
-/// Measures.
+/// Runs the benchmark.
 pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     let parts = Parts::of(settings.records)?;
     let (mut rows, each) = of(settings, &parts, settings.records, settings.repeats)?;
@@ -56,7 +56,8 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     Ok(rows)
 }
 
-/// Returns the rows for so many records, and after how long for each of them all were searchable.
+/// Returns the result rows for this many records, and the median time per record until all were
+/// searchable.
 fn of(
     settings: &Settings,
     parts: &Parts,
@@ -101,7 +102,7 @@ fn of(
     Ok((rows, quantile(&mut times, 500) / figure(records)))
 }
 
-/// Has a node begin with nothing, and stops it when it has everything.
+/// Starts an empty node, measures it once it has synced everything, and removes it.
 fn arrive(
     settings: &Settings,
     cluster: &mut Cluster,

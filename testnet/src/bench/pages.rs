@@ -31,31 +31,32 @@ use super::{Settings, talk, written};
 use crate::cluster::{Cluster, Member};
 use crate::sample;
 
-/// What is measured here.
+/// The name of this benchmark.
 pub(super) const NAME: &str = "pages";
 
-/// How long a page may take, and how large it may be.
+/// The targets for a page's response time and size.
 const MILLISECONDS_MAX: f64 = 50.0;
 const BYTES_MAX: f64 = 100_000.0;
 
-/// How many agencies there are, if there are datasets for as many.
+/// The number of agencies, if there are enough datasets.
 const AGENCIES: u64 = 100;
 
-/// How long the history is: as many weeks as are still told one by one, which
-/// makes the largest pages.
+/// The length of the history: the longest that is still shown week by week, which gives the largest
+/// pages.
 const HISTORY_DAYS: i32 = 413;
 
-/// How often a page is asked for in a repeat, and how often after a change.
+/// The number of warm requests for each page in a repeat, and the number of requests that follow a
+/// change.
 const REQUESTS: usize = 10;
 const CHANGES: usize = 2;
 
-/// How long a page is waited for.
+/// The read timeout of a request.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// How long it takes until everything can be searched.
+/// The timeout for indexing all datasets.
 const INDEXING_PATIENCE: Duration = Duration::from_secs(600);
 
-/// A page, and what was measured of it.
+/// A page and its measurements.
 struct Page {
     name: &'static str,
     path: String,
@@ -64,7 +65,7 @@ struct Page {
     changed: Vec<f64>,
 }
 
-/// Measures.
+/// Runs the benchmark.
 pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     let datasets = u64::try_from((settings.records / 4).max(4))?;
     let mut cluster = Cluster::prepare(&settings.program, sample::agencies(1), None)?;
@@ -122,8 +123,7 @@ pub(super) struct Example {
     dataset: String,
 }
 
-/// Fills the store of a node that does not run yet, and returns the largest
-/// agency in it.
+/// Fills the store of a node that is not running yet, and returns its largest agency.
 pub(super) fn fill_store(member: &Member, datasets: u64) -> anyhow::Result<Example> {
     let (dir, mark) = (member.data.join("store"), member.data.join("high-water"));
     let mut store = SledStore::open(&dir, &mark, federation())?.store;
@@ -133,7 +133,7 @@ pub(super) fn fill_store(member: &Member, datasets: u64) -> anyhow::Result<Examp
     for agency in 0..=others {
         let count = match agency {
             0 => largest,
-            // What is left, divided among those that are left.
+            // The remaining datasets are divided among the remaining agencies.
             _ => (datasets - first) / (others - agency + 1),
         };
         let publisher = Publisher::numbered(agency);
@@ -154,8 +154,8 @@ pub(super) fn fill_store(member: &Member, datasets: u64) -> anyhow::Result<Examp
     })
 }
 
-/// Writes down how it was, of the federation and of an agency: their pages and
-/// those of insight draw it.
+/// Writes the daily history of the federation and of one agency, which their pages and the
+/// statistics pages chart.
 fn write_history(member: &Member, agency: &str) -> anyhow::Result<()> {
     let now = SystemTime::now().duration_since(UNIX_EPOCH)?;
     let today = Day::of(Timestamp::from_millis(u64::try_from(now.as_millis())?));
@@ -189,7 +189,7 @@ fn write_history(member: &Member, agency: &str) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Says who an agency is: with a name as long as names are.
+/// Returns an agency's profile, with a name of realistic length.
 fn profile(publisher: &Publisher, number: u64) -> anyhow::Result<Statement> {
     let iri = profile_iri(&publisher.id());
     let subject = Node::Iri(iri.clone());
@@ -234,7 +234,7 @@ fn pages(example: &Example) -> Vec<Page> {
     paths.map(page).into()
 }
 
-/// Has the node publish one dataset more, and waits until it can be found.
+/// Publishes one more dataset, and waits until it is searchable.
 fn change(cluster: &mut Cluster, number: usize) -> anyhow::Result<()> {
     let text = |text: String| vec![Text { text, language: Some("sv".to_owned()) }];
     let dataset = NewDataset {
@@ -251,8 +251,8 @@ fn change(cluster: &mut Cluster, number: usize) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Asks for a page, as a browser does that takes nothing compressed, and returns
-/// in how many milliseconds it came whole, and how many bytes it has.
+/// Requests a page without compression, and returns the milliseconds until the response was
+/// complete and the size of its body.
 fn timed(member: &Member, path: &str) -> anyhow::Result<(f64, usize)> {
     let host = member.http.trim_start_matches("http://");
     let begun = Instant::now();

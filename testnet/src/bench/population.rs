@@ -15,31 +15,30 @@ use dela_protocol::store::conformance::Publisher;
 
 use super::written;
 
-/// How many records are stored at a time: as many as a page has.
+/// The number of records in each commit, which equals the size of a sync page.
 const RECORDS_PER_BATCH: usize = 600;
 
-/// The name of the federation they all belong to.
+/// The name of the benchmarks' federation.
 pub(super) const FEDERATION: &str = "conformance";
 
-/// Returns the federation they all belong to.
+/// Returns the id of the benchmarks' federation.
 pub(super) fn federation() -> FederationId {
     FederationId::open(FEDERATION)
 }
 
-/// Returns what an agency would say about the dataset of that number: some
-/// 1,700 bytes, like real ones.
+/// Returns the statement for a numbered dataset. It has about 1,700 bytes, like a real one.
 pub(super) fn statement(number: u64) -> Statement {
     Statement::describe(RecordKind::Dataset, &written::dataset(number))
 }
 
-/// Returns a dataset of that number with little more than a title, where what
-/// it says does not matter and there are a million of them.
+/// Returns a record with little more than a title, for benchmarks that need a million records and
+/// ignore their content.
 pub(super) fn short(publisher: &Publisher, position: Position, number: u64, title: &str) -> Record {
     publisher.dataset(position, &format!("https://data.example/{number}"), title)
 }
 
-/// Signs the head of an agency that follows the one it has: heads that do not
-/// name each other are a fork.
+/// Signs an agency's next head. It links to the current head, because two unlinked heads would be a
+/// fork.
 pub(super) fn head_after(
     agency: u64,
     catalogue: &Catalogue,
@@ -81,7 +80,7 @@ pub(super) fn fill<S: Store>(
     }
 }
 
-/// Stores so many datasets, a thousand for each agency.
+/// Stores this many datasets, with up to a thousand for each agency.
 pub(super) fn fill_with<S: Store>(store: &mut S, records: usize) -> Result<(), S::Error> {
     let records = u64::try_from(records).unwrap_or(u64::MAX);
     let per_agency = (records / 4).clamp(1, 1_000);
@@ -99,7 +98,7 @@ pub(super) fn fill_with<S: Store>(store: &mut S, records: usize) -> Result<(), S
     Ok(())
 }
 
-/// Returns how many bytes the files of a folder take on the disk.
+/// Returns the disk usage of a folder in bytes.
 pub(super) fn bytes_in(folder: &Path) -> anyhow::Result<u64> {
     let mut total = 0;
     for entry in std::fs::read_dir(folder).with_context(|| folder.display().to_string())? {
@@ -121,8 +120,8 @@ fn bytes_of(file: &std::fs::Metadata) -> u64 {
     file.len()
 }
 
-/// Returns the files of a corpus of real catalogues whose paths begin with one
-/// of these folders, in order; none where there is no corpus.
+/// Returns the sorted paths of the files in these folders of the corpus. Missing folders are
+/// skipped.
 pub(super) fn corpus(corpus: &Path, folders: &[&str]) -> Vec<PathBuf> {
     let mut found: Vec<PathBuf> = folders
         .iter()

@@ -5,7 +5,7 @@ use std::fs;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
-/// Measures what a thread does, by the clock and of processor time.
+/// A stopwatch for the wall-clock time and CPU time of the current thread.
 #[derive(Debug)]
 pub(super) struct Watch {
     begun: Instant,
@@ -13,13 +13,12 @@ pub(super) struct Watch {
 }
 
 impl Watch {
-    /// Begins.
     pub(super) fn start() -> Self {
         Self { begun: Instant::now(), busy: of_this_thread() }
     }
 
-    /// Returns how long it was, and how long of it on a processor; nothing of
-    /// the latter where the system does not tell.
+    /// Returns the wall-clock time and the CPU time. The latter is zero if the system does not
+    /// report it.
     pub(super) fn stop(self) -> (Duration, Duration) {
         let took = self.begun.elapsed();
         let busy = self.busy.zip(of_this_thread());
@@ -27,24 +26,24 @@ impl Watch {
     }
 }
 
-/// Returns how long this process has been on processors.
+/// Returns the CPU time of this process.
 pub(super) fn of_all_threads() -> Duration {
     of_process(std::process::id()).unwrap_or_default()
 }
 
-/// Returns how long a process has been on processors, with the threads and children that have
-/// ended. The system counts it in hundredths of a second.
+/// Returns the CPU time of a process, including its finished threads and children. The resolution
+/// is 10 ms.
 pub(super) fn of_process(process: u32) -> Option<Duration> {
     let stat = fs::read_to_string(format!("/proc/{process}/stat")).ok()?;
-    // The name of the program stands in brackets, and may have spaces. From the eleventh number
-    // after the state on stands what it took for itself and in the system, and its children.
+    // The program name is in parentheses and may contain spaces. After it, fields 12 to 15 are the
+    // user and system times of the process and of its children.
     let ticks = stat.rsplit_once(')')?.1.split_whitespace().skip(11).take(4);
     let ticks: u64 = ticks.filter_map(|ticks| ticks.parse::<u64>().ok()).sum();
     Some(Duration::from_millis(ticks * 10))
 }
 
-/// Returns the same once it does nothing any more: a search goes on merging what it has written
-/// after everything can be found.
+/// Waits until a process is idle, and returns its CPU time. The search index keeps merging segments
+/// after everything is searchable.
 pub(super) fn at_rest(process: u32) -> Duration {
     const LOOK_AFTER: Duration = Duration::from_secs(1);
     const BUSY_MAX: Duration = Duration::from_millis(50);
@@ -59,7 +58,7 @@ pub(super) fn at_rest(process: u32) -> Duration {
     }
 }
 
-/// Returns the time of this thread: the first number of `schedstat`, in nanoseconds.
+/// Returns the CPU time of this thread, which is the first field of `schedstat`, in nanoseconds.
 fn of_this_thread() -> Option<Duration> {
     let text = fs::read_to_string("/proc/thread-self/schedstat").ok()?;
     text.split(' ').next()?.parse().ok().map(Duration::from_nanos)

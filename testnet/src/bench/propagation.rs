@@ -30,26 +30,25 @@ use super::written::Dice;
 use super::{Settings, runtime, talk};
 use mesh::{Checks, Mesh};
 
-/// What is measured here.
+/// The name of this benchmark.
 pub(super) const NAME: &str = "propagation";
 
-/// How many nodes there are.
+/// The number of nodes in each mesh.
 const NODES: usize = 50;
 
-/// How many links each node makes; as many others are made to it on average.
+/// The number of connections that each node dials. On average it accepts as many.
 const LINKS_PER_NODE: usize = 4;
 
-/// How long meshes are left to find their shape: gossipsub's first heartbeat
-/// comes after five seconds.
+/// The time that the meshes get to stabilise. Gossipsub's first heartbeat comes after five seconds.
 const SETTLE: Duration = Duration::from_secs(8);
 
-/// When everything is signed.
+/// The timestamp of all signatures.
 const START: Timestamp = Timestamp::from_millis(1_000_000);
 
-/// How often new meshes are tried until all hear an announcement.
+/// The maximum number of attempts to reach every node of a new mesh with an announcement.
 const TRIES_MAX: u64 = 50;
 
-/// Measures.
+/// Runs the benchmark.
 pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     let nodes = if settings.quick { 4 } else { NODES };
     talk(&format!("{NAME}: connecting three meshes of {nodes} nodes ..."));
@@ -76,8 +75,8 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     })
 }
 
-/// Waits until an announcement reaches all nodes of a mesh. Each try is of
-/// another agency, so that nobody waits for what was missed.
+/// Waits until an announcement reaches every node of a mesh. Each attempt uses another agency, so
+/// that no node waits for a missed announcement.
 async fn meet(mesh: &mut Mesh) -> anyhow::Result<()> {
     for number in 0..TRIES_MAX {
         if mesh.reaches_all(Sequence::of(number)?.next()?).await? {
@@ -87,8 +86,8 @@ async fn meet(mesh: &mut Mesh) -> anyhow::Result<()> {
     anyhow::bail!("announcements do not reach every node of a mesh")
 }
 
-/// Returns who dials whom: each node some that came before it, so that all are
-/// connected.
+/// Returns the connections as pairs of dialler and listener. Each node dials some earlier ones, so
+/// the graph is connected.
 fn links(nodes: usize) -> Vec<(usize, usize)> {
     let mut dice = Dice::numbered(50);
     let mut links = Vec::new();
@@ -103,7 +102,8 @@ fn links(nodes: usize) -> Vec<(usize, usize)> {
     links
 }
 
-/// Agencies that announce one new record after the other, each as many as are passed on at once.
+/// A series of announcements with one new record each. It switches to a new agency whenever the
+/// current one has used up its burst of heads.
 struct Sequence {
     number: u64,
     agency: Agency,
@@ -112,7 +112,7 @@ struct Sequence {
 }
 
 impl Sequence {
-    /// Begins as the agency of that number.
+    /// Starts the series with the agency of this number.
     fn of(number: u64) -> anyhow::Result<Self> {
         let key = SecretKey::from_bytes(number.to_be_bytes().repeat(4).as_slice().try_into()?);
         let inception = Keys {
@@ -133,7 +133,7 @@ impl Sequence {
         self.catalogue.live_count.is_multiple_of(HEADS_PER_AGENCY_BURST)
     }
 
-    /// Returns the next announcement, as a node makes it.
+    /// Returns the next announcement, encoded as a node would send it.
     fn next(&mut self) -> anyhow::Result<Vec<u8>> {
         if self.catalogue.live_count == HEADS_PER_AGENCY_BURST {
             *self = Self::of(self.number + 1)?;
@@ -170,7 +170,7 @@ impl Sequence {
 struct Figures([Vec<f64>; 3]);
 
 impl Figures {
-    /// Has every node announce once in each mesh.
+    /// Sends one announcement from every node in each mesh, and records the p99.
     async fn add(
         &mut self,
         meshes: &mut [Mesh; 3],
@@ -180,8 +180,9 @@ impl Figures {
         let mut times: [Vec<f64>; 3] = Default::default();
         let mut turns: Vec<_> = meshes.iter_mut().zip(&mut times).collect();
         for node in 0..nodes {
-            // A node meets an agency once, and checks its keys then. Here a new one comes so often
-            // that the slowest of a hundred would be nothing else.
+            // A node verifies an agency's keys when it first sees the agency. New agencies are so
+            // frequent here that they would dominate the p99, so their first announcement is not
+            // timed.
             if sequence.is_before_first() {
                 let bytes = sequence.next()?;
                 for (mesh, _) in &mut turns {
@@ -193,7 +194,7 @@ impl Figures {
                 let spread = mesh.spread(node, bytes.clone()).await?;
                 times.extend(spread.iter().map(|time| time.as_secs_f64() * 1_000.0));
             }
-            // Each goes first in its turn.
+            // The meshes take turns to go first.
             turns.rotate_left(1);
         }
         for (figures, times) in self.0.iter_mut().zip(&mut times) {

@@ -21,16 +21,16 @@ use super::population::federation;
 use super::table::{Row, Unit, figure};
 use super::{Settings, runtime};
 
-/// What is measured here.
+/// The name of this benchmark.
 pub(super) const NAME: &str = "round";
 
-/// Rounds in one repeat: enough for pings and heartbeats not to weigh.
+/// The number of rounds in one repeat, enough to make pings and heartbeats negligible.
 const ROUNDS: u64 = 200;
 
-/// How long anything on loopback may take before something is wrong.
+/// The timeout of one repeat.
 const PATIENCE: Duration = Duration::from_secs(30);
 
-/// Measures.
+/// Runs the benchmark.
 pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     let messages = question().encode().len() + Response::Same.encode().len() + 2 * FRAME_BYTES;
     let rounds = if settings.quick { 5 } else { ROUNDS };
@@ -63,7 +63,7 @@ pub(super) fn config(number: u8) -> NetworkConfig {
     }
 }
 
-/// Returns the bytes that one round takes between two networks.
+/// Returns the mean number of bytes of one round between two network layers.
 async fn counted_by_proxy(rounds: u64) -> anyhow::Result<f64> {
     let mut far = Network::start(config(2))?;
     let address = loop {
@@ -95,7 +95,7 @@ async fn counted_by_proxy(rounds: u64) -> anyhow::Result<f64> {
             _ => {}
         }
     };
-    // The first rounds also carry what is said once on a new connection.
+    // The first rounds also carry the one-off traffic of a new connection, so they are not counted.
     for id in 0..5 {
         ask(&mut near, peer, id).await?;
     }
@@ -124,7 +124,7 @@ pub(super) fn port_of(address: &str) -> Option<u16> {
     address.split('/').skip_while(|part| *part != "tcp").nth(1)?.parse().ok()
 }
 
-/// Forwards one connection, and counts what passes.
+/// Forwards one connection, and counts its bytes in both directions.
 async fn forward(proxy: TcpListener, port: u16, count: Arc<AtomicUsize>) -> std::io::Result<()> {
     let (near, _) = proxy.accept().await?;
     let far = TcpStream::connect(("127.0.0.1", port)).await?;

@@ -18,19 +18,19 @@ use super::table::{Row, Unit, quantile};
 use super::written::{self, Dice};
 use super::{Settings, talk};
 
-/// What is measured here.
+/// The name of this benchmark.
 pub(super) const NAME: &str = "search";
 
-/// Hits on a page.
+/// The number of hits on a page.
 const LIMIT: usize = 20;
 
-/// Queries in one repeat.
+/// The number of queries in one repeat.
 const QUERIES: usize = 300;
 
 /// How many times each query runs in one repeat. Every run counts towards the p99.
 const TRIES: usize = 3;
 
-/// Measures.
+/// Runs the benchmark.
 pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     let mut rows = of(settings, settings.records)?;
     if settings.large {
@@ -63,7 +63,7 @@ fn of(settings: &Settings, records: usize) -> anyhow::Result<Vec<Row>> {
     Ok(rows)
 }
 
-/// Asks both the same, in turns.
+/// Runs the same queries on Dela's search and on plain tantivy, alternately.
 fn compare(
     settings: &Settings,
     (search, bare): (&Search, &Bare),
@@ -72,7 +72,7 @@ fn compare(
 ) -> anyhow::Result<Vec<Row>> {
     let mut ratios = Vec::new();
     let (mut ours, mut theirs) = (Vec::new(), Vec::new());
-    // The first time through warms the caches.
+    // The first pass only warms the caches.
     for repeat in 0..=settings.repeats {
         let (mut our_times, mut their_times) = (Vec::new(), Vec::new());
         for query in queries {
@@ -96,7 +96,7 @@ fn compare(
     ])
 }
 
-/// Returns the milliseconds that something took.
+/// Returns the duration of a query in milliseconds.
 fn timed(ask: impl FnOnce() -> Result<(), SearchError>) -> Result<f64, SearchError> {
     let begun = Instant::now();
     ask()?;
@@ -121,7 +121,7 @@ fn document(number: u64) -> Document {
     }
 }
 
-/// Returns queries of one to three words out of titles that there are.
+/// Returns queries of one to three words, taken from the titles of indexed datasets.
 pub(super) fn queries(settings: &Settings, records: u64) -> Vec<Query> {
     let mut dice = Dice::numbered(7);
     let count = if settings.quick { 6 } else { QUERIES };
@@ -129,8 +129,8 @@ pub(super) fn queries(settings: &Settings, records: u64) -> Vec<Query> {
         .map(|index| {
             let resource = Resource::of(&written::dataset(dice.below(records)));
             let title = resource.title.first().map_or("", |title| title.text.as_str()).to_owned();
-            // Not what the engine's query language has a meaning for, nor phrases,
-            // for which it would want positions.
+            // Drop punctuation, which tantivy's query parser would read as syntax or as a phrase. A
+            // phrase would need positions in the index.
             let words = title.split(|c: char| !c.is_alphanumeric());
             let words = words.filter(|word| word.chars().count() > 2);
             let words: Vec<&str> = words.take(1 + index % 3).collect();

@@ -8,11 +8,11 @@ use std::fmt::Write as _;
 
 use serde::Serialize;
 
-/// In what a figure is.
+/// The unit of a figure.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Unit {
-    /// One rate, time or size by another, taken in the same run.
+    /// The ratio of two rates, times or sizes from the same run.
     Ratio,
     /// A number of events.
     Count,
@@ -26,15 +26,15 @@ pub(super) enum Unit {
     Seconds,
     /// Megabytes, of a million bytes.
     Megabytes,
-    /// Hundredths of one core.
+    /// A percentage of one core.
     Percent,
 }
 
-/// What a figure should be.
+/// The target for a figure.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Target {
-    /// So much or less.
+    /// An inclusive upper bound.
     AtMost(f64),
 }
 
@@ -55,7 +55,7 @@ pub(super) struct Row {
 }
 
 impl Row {
-    /// Returns the row of what was measured, one value for each repeat.
+    /// Creates a row from the measured values, one for each repeat.
     pub(super) fn new(
         measurement: &'static str,
         what: impl Into<String>,
@@ -78,14 +78,14 @@ impl Row {
         }
     }
 
-    /// Demands at most so much.
+    /// Sets an upper bound for the median as the target.
     pub(super) fn at_most(mut self, bound: f64) -> Self {
         self.target = Some(Target::AtMost(bound));
         self.met = Some(self.median <= bound);
         self
     }
 
-    /// Adds what a reader must know to read the figure.
+    /// Adds a footnote that explains the figure.
     pub(super) fn note(mut self, note: impl Into<String>) -> Self {
         self.note = note.into();
         self
@@ -101,12 +101,12 @@ impl Row {
     }
 }
 
-/// All that a run found.
+/// The results of a run.
 #[derive(Debug, Serialize)]
 pub(super) struct Table {
     /// The version that was measured.
     pub(super) version: &'static str,
-    /// How many cores the machine gave.
+    /// The number of available cores.
     pub(super) cores: usize,
     /// Whether the program was built with optimisation.
     pub(super) optimised: bool,
@@ -115,7 +115,7 @@ pub(super) struct Table {
 }
 
 impl Table {
-    /// Returns the table as people read it, which is also Markdown.
+    /// Formats the table as aligned Markdown, followed by its notes.
     pub(super) fn text(&self) -> String {
         let mut cells = vec![
             ["measurement", "figure", "min", "median", "max", "target", ""].map(str::to_owned),
@@ -174,7 +174,7 @@ impl Target {
     }
 }
 
-/// Returns a figure with as many digits as it deserves.
+/// Formats a value with the precision and suffix of its unit.
 fn written(value: f64, unit: Unit) -> String {
     let digits = match unit {
         Unit::Ratio => 2,
@@ -193,14 +193,13 @@ fn written(value: f64, unit: Unit) -> String {
     format!("{value:.digits$}{suffix}")
 }
 
-/// Returns a count as a figure.
-#[expect(clippy::cast_precision_loss, reason = "figures are read to three digits")]
+/// Converts a count to a floating-point figure.
+#[expect(clippy::cast_precision_loss, reason = "figures need only three significant digits")]
 pub(super) fn figure(count: impl TryInto<u64>) -> f64 {
     count.try_into().map_or(f64::NAN, |count| count as f64)
 }
 
-/// Returns the value that so many of 1,000 values do not exceed; the values are
-/// put in order for it.
+/// Sorts `values` and returns their quantile at `per_mille` thousandths, by the nearest rank.
 pub(super) fn quantile(values: &mut [f64], per_mille: usize) -> f64 {
     values.sort_by(f64::total_cmp);
     let index = (values.len() * per_mille).div_ceil(1_000).saturating_sub(1);

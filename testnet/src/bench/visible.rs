@@ -15,20 +15,20 @@ use super::table::{Row, Unit, quantile};
 use crate::cluster::Cluster;
 use crate::sample;
 
-/// What is measured here.
+/// The name of this benchmark.
 pub(super) const NAME: &str = "visible";
 
-/// How many datasets are published in one repeat: three repeats are within what an agency may
-/// announce at once, so that none has to wait for its turn.
+/// The number of datasets published in one repeat. Three repeats fit in an agency's burst of
+/// announcements, so none is delayed by the rate limit.
 const DATASETS: usize = 10;
 
-/// How often the other node is asked.
+/// The interval between searches on the other node.
 const POLL: Duration = Duration::from_millis(1);
 
-/// How long it may take before something is wrong.
+/// The timeout for one dataset to become searchable.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// Measures.
+/// Runs the benchmark.
 pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     let cluster = Cluster::start(&settings.program, sample::agencies(2), None)?;
     let [one, other] = &cluster.members[..] else { bail!("the cluster must have two nodes") };
@@ -37,8 +37,8 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     for repeat in 0..settings.repeats {
         let (mut times, mut acknowledged) = (Vec::new(), Vec::new());
         for number in 0..count {
-            // A publication now and then, as publishers do: the other node has
-            // nothing else to index.
+            // Space the publications out, as real ones are, so that the other node has nothing else
+            // to index.
             if !settings.quick {
                 sleep(COMMIT_INTERVAL);
             }
@@ -73,11 +73,11 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     ])
 }
 
-/// How many milliseconds a publication took.
+/// The latencies of one publication, in milliseconds.
 struct Took {
-    /// Until the publisher's node answered, with all of it on the disk.
+    /// Until the publisher's node acknowledged it as durable.
     acknowledged: f64,
-    /// Until the other node found it.
+    /// Until the other node's search returned it.
     visible: f64,
 }
 

@@ -12,11 +12,10 @@ use super::{HEALED_WITHIN, Options, Outcome, Report, publishing};
 use crate::cluster::Cluster;
 use crate::sample;
 
-/// How many records are published before the copy is made, and again after it,
-/// unless asked otherwise.
+/// The default number of records published before the backup, and again after it.
 const RECORDS: u32 = 50;
 
-/// How long the restored node is alone, and asked to publish all the while.
+/// How long the restored node runs without peers while it gets publish requests.
 const ALONE: Duration = Duration::from_secs(2);
 
 pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Outcome> {
@@ -77,8 +76,8 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     Ok(Outcome::Passed)
 }
 
-/// Asks a node without peers to publish, again and again, and returns how often
-/// it refused; once is once too often that it does not.
+/// Sends publish requests to a node without peers, and returns the number of refusals. Fails if the
+/// node accepts a single one.
 fn refused_alone(client: &Client) -> anyhow::Result<u32> {
     let begun = Instant::now();
     let mut refusals = 0;

@@ -15,27 +15,26 @@ use crate::cluster::{Cluster, REPLACEABLE};
 use crate::machine::SmallDisk;
 use crate::sample;
 
-/// The nodes. The first two and the last publish.
+/// The number of nodes. The first two and the last publish.
 const NODES: usize = 5;
 const AUTHORS: [usize; 3] = [0, 1, SMALL];
 
-/// The node whose data folder is a small file system of its own.
+/// The node whose data folder is on a small file system of its own.
 const SMALL: usize = 4;
 
-/// How large that is: a store and a search index of some thousand datasets take
-/// 30 MiB.
+/// The size of that file system. A store and search index of a few thousand datasets take 30 MiB.
 const SMALL_MEBIBYTES: u32 = 96;
 
-/// How many times something is done to a node unless asked otherwise.
+/// The default number of faults.
 const ROUNDS: u32 = 30;
 
-/// How long nothing happens between.
+/// The range of the pause between two faults.
 const CALM: (Duration, Duration) = (Duration::from_millis(200), Duration::from_secs(2));
 
-/// How long a node is down, paused or full.
+/// The range of the time for which a node is down, paused or out of disk space.
 const LONG: (Duration, Duration) = (Duration::from_millis(500), Duration::from_secs(5));
 
-/// What can be done to a node.
+/// A fault that can be injected into a node. The report names each by its variant.
 #[derive(Debug, Clone, Copy)]
 enum Deed {
     Kill,
@@ -47,9 +46,10 @@ enum Deed {
 
 const DEEDS: [Deed; 5] = [Deed::Kill, Deed::Restart, Deed::Wipe, Deed::Pause, Deed::Fill];
 
-/// All that a round has to do with.
+/// The state of a running scenario.
 struct Stage {
-    /// Goes before the cluster, which could not remove its folder otherwise.
+    /// Declared before the cluster so that it is unmounted first. Otherwise the cluster could not
+    /// remove its folder.
     disk: Option<SmallDisk>,
     cluster: Cluster,
     publishing: Publishing,
@@ -58,7 +58,7 @@ struct Stage {
     /// The newest publication acknowledged by each author.
     newest: [Option<Acknowledged>; AUTHORS.len()],
     done: [u32; DEEDS.len()],
-    /// How often the full disk ended the node.
+    /// The number of times that the node exited on a full disk.
     ended_full: u32,
 }
 
@@ -172,9 +172,9 @@ impl Stage {
         Ok(())
     }
 
-    /// Deletes what comes back from others. An author first rests until
-    /// somebody else holds what it has acknowledged: what only one disk holds
-    /// is lost with it, and nobody promised otherwise.
+    /// Deletes the data that a node can recover from its peers. An author is first paused until
+    /// another node has its last acknowledged publication, because there is no guarantee for data
+    /// that exists on only one disk.
     fn wipe(&mut self, victim: usize) -> anyhow::Result<()> {
         let author = AUTHORS.iter().position(|author| *author == victim);
         if let Some(author) = author {
@@ -195,8 +195,8 @@ impl Stage {
         Ok(())
     }
 
-    /// Leaves no room on the small disk for a while. A node that the disk ended
-    /// is started again when there is room.
+    /// Keeps the small disk full for a while. If the node exits because of that, it is restarted
+    /// once there is space.
     fn fill(&mut self, long: Duration, report: &Report) -> anyhow::Result<()> {
         let disk = self.disk.as_ref().context("the node has no separate disk")?;
         disk.fill()?;
@@ -214,7 +214,7 @@ impl Stage {
         Ok(())
     }
 
-    /// Has all nodes run that something ended since it was looked at last.
+    /// Restarts every node that has exited since it was last checked.
     fn revive(&mut self, report: &Report) -> anyhow::Result<()> {
         for index in 0..NODES {
             if let Some(how) = self.cluster.member(index)?.ended() {

@@ -18,20 +18,21 @@ use crate::chance::Chance;
 use crate::cluster::Cluster;
 use crate::{sample, up};
 
-/// How many seconds it takes unless asked otherwise.
+/// The default duration in seconds.
 const SECONDS: u32 = 10 * 60;
 
-/// The largest of the documents that they are made from: larger ones take long to read
-/// and fail no otherwise.
+/// The maximum size of a document to mutate. Larger ones take long to parse and reveal no other
+/// failures.
 const ORIGINAL_BYTES_MAX: u64 = 512 * 1024;
 
-/// The largest that is made.
+/// The maximum size of a mutated document.
 const MADE_BYTES_MAX: usize = 8 * 1024 * 1024;
 
-/// How many are sent at a time.
+/// The number of concurrent clients.
 const CLIENTS: u64 = 3;
 
-/// What opens something, or says much in few bytes, in one of the languages.
+/// Fragments that open a nested construct, or that expand to much more than their size, in one of
+/// the RDF syntaxes.
 const SNIPPETS: [&str; 20] = [
     "[",
     "(",
@@ -55,7 +56,7 @@ const SNIPPETS: [&str; 20] = [
     "\u{feff}",
 ];
 
-/// A document, and what it is said to be.
+/// A document and its declared format.
 #[derive(Debug, Clone)]
 struct Document {
     name: String,
@@ -112,7 +113,7 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     Ok(Outcome::Passed)
 }
 
-/// Returns what the node itself writes, in each form.
+/// Returns the node's own catalogue, exported in each format.
 fn exported(client: &Client) -> anyhow::Result<Vec<Document>> {
     let agency = client.status()?.value.agency.to_string();
     let forms = [
@@ -134,7 +135,7 @@ fn exported(client: &Client) -> anyhow::Result<Vec<Document>> {
         .collect()
 }
 
-/// Returns the documents of a folder and those in it.
+/// Returns the RDF documents in a folder and its subfolders.
 fn found(folder: &Path) -> anyhow::Result<Vec<Document>> {
     let mut documents = Vec::new();
     for entry in fs::read_dir(folder).with_context(|| folder.display().to_string())? {
@@ -152,7 +153,7 @@ fn found(folder: &Path) -> anyhow::Result<Vec<Document>> {
     Ok(documents)
 }
 
-/// How documents were answered.
+/// The numbers of documents by the node's response.
 #[derive(Debug, Default)]
 struct Sent {
     taken: u64,
@@ -209,7 +210,7 @@ fn send(
     Ok(sent)
 }
 
-/// Does some harm to a document.
+/// Applies one to four random mutations to a document. `other` supplies foreign fragments.
 fn maltreat(original: &[u8], other: &[u8], chance: &mut Chance) -> Vec<u8> {
     let mut bytes = original.to_vec();
     for _ in 0..=chance.below(4) {
@@ -244,7 +245,7 @@ fn maltreat(original: &[u8], other: &[u8], chance: &mut Chance) -> Vec<u8> {
     bytes
 }
 
-/// Asks all the while how the node is, and returns how long each answer took.
+/// Polls the node's status until `done` is set, and returns each response time.
 fn look(client: &Client, done: &AtomicBool) -> anyhow::Result<Vec<Duration>> {
     let mut times = Vec::new();
     while !done.load(Ordering::Relaxed) {

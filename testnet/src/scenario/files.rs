@@ -21,20 +21,20 @@ use crate::chance::Chance;
 use crate::cluster::{Cluster, PATIENCE, POLL};
 use crate::sample;
 
-/// How many rounds are played unless asked otherwise.
+/// The default number of rounds.
 const ROUNDS: u32 = 60;
 
-/// The files that come and go.
+/// The names of the files that are shared and removed.
 const NAMES: [&str; 3] = ["prover.csv", "fakturor.csv", MAP];
 
-/// The one that is no table.
+/// The one file that is not a table.
 const MAP: &str = "karta.bin";
 
-/// The longest of them: some pieces.
+/// The maximum file size, which spans several pieces.
 const BYTES_MAX: u64 = 4 * PIECE_BYTES;
 
-/// What the node has promised of each file: its bytes, or that there is none. Nothing is known
-/// of one where an answer broke off.
+/// The acknowledged state of each file: its content, or `None` if it was removed. A file is left
+/// out while the outcome of its last request is unknown.
 type Promised = BTreeMap<&'static str, Option<Vec<u8>>>;
 
 pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Outcome> {
@@ -73,7 +73,7 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
         sharing.owner.take_back(&sharing.dataset, &file.name)?;
     }
     cluster.agree_within(HEALED_WITHIN, 1)?;
-    // A node looks its copies through as it starts, and every minute.
+    // A node sweeps its cached copies at startup and every minute.
     cluster.restart(1)?;
     wait_for_files(&cluster, 0, "files", &BTreeSet::new())?;
     wait_for_files(&cluster, 1, "copies", &BTreeSet::new())?;
@@ -84,7 +84,7 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     Ok(Outcome::Passed)
 }
 
-/// Who shares files at one node, and fetches them at the other.
+/// A client that shares files on one node and downloads them from the other.
 struct Sharing {
     owner: Client,
     reader: Client,
@@ -94,7 +94,7 @@ struct Sharing {
 }
 
 impl Sharing {
-    /// Shares, fetches and takes back without pause.
+    /// Shares, downloads and removes files at random until `stop` is set.
     fn go_on(&mut self, mut chance: Chance, stop: &AtomicBool) -> anyhow::Result<()> {
         while !stop.load(Ordering::Relaxed) {
             let name = NAMES.get(chance.index(NAMES.len())).context("no file name was chosen")?;
@@ -105,7 +105,7 @@ impl Sharing {
             };
             match answered {
                 Ok(()) => self.answers += 1,
-                // Its node is away, or has not heard of the file.
+                // The node is down, or has not received the file's edition yet.
                 Err(error) if passing(&error).is_some() || error.status() == Some(404) => {
                     sleep(POLL);
                 }
@@ -137,12 +137,13 @@ impl Sharing {
         Ok(())
     }
 
-    /// Returns the files that the agency shares now.
+    /// Returns the files that the agency currently shares.
     fn files(&self) -> anyhow::Result<Vec<DataFile>> {
         Ok(self.owner.dataset(&self.dataset)?.value.files)
     }
 
-    /// Looks whether what was promised is there, on the disks too, and nothing else.
+    /// Checks that both nodes serve exactly the acknowledged content, and that their disks have no
+    /// corrupt or leftover files.
     fn look(&self, cluster: &Cluster) -> anyhow::Result<()> {
         let files = self.files()?;
         for (name, promised) in &self.promised {
@@ -189,7 +190,7 @@ fn fetch(client: &Client, dataset: &str, name: &str) -> Result<Vec<u8>, ClientEr
     })
 }
 
-/// Returns bytes that no file had before: a table, or what is none.
+/// Returns new random content: binary data for the map, and otherwise a CSV table.
 fn content(name: &str, chance: &mut Chance) -> Vec<u8> {
     let length = usize::try_from(chance.below(BYTES_MAX)).unwrap_or_default();
     if name == MAP {
@@ -202,7 +203,7 @@ fn content(name: &str, chance: &mut Chance) -> Vec<u8> {
     text.into_bytes()
 }
 
-/// Returns whether bytes have this hash.
+/// Returns whether `bytes` hash to the id `file`.
 fn is_called(bytes: &[u8], file: &FileId) -> bool {
     let size = usize::try_from(PIECE_BYTES).unwrap_or(usize::MAX);
     let pieces: Vec<&[u8]> =
@@ -217,8 +218,8 @@ fn is_called(bytes: &[u8], file: &FileId) -> bool {
     })
 }
 
-/// Returns the files of a folder; refuses what is neither one nor lies beside one, but for
-/// uploads that broke off, which go on within a day.
+/// Returns the ids of the files in a folder. Fails on any entry that is neither such a file nor its
+/// sidecar, except for interrupted uploads, which can be resumed within a day.
 fn files_in(folder: &Path) -> anyhow::Result<BTreeSet<FileId>> {
     let mut names = BTreeSet::new();
     for entry in fs::read_dir(folder)? {
@@ -239,7 +240,8 @@ fn files_in(folder: &Path) -> anyhow::Result<BTreeSet<FileId>> {
     }
 }
 
-/// Waits until a node has these files and no others: it looks them through once it has started.
+/// Waits until a node's folder has exactly the expected files. A node sweeps the folder after it
+/// has started.
 fn wait_for_files(
     cluster: &Cluster,
     member: usize,

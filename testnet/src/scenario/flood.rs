@@ -19,16 +19,16 @@ use crate::chance::Chance;
 use crate::cluster::{Cluster, Member};
 use crate::{sample, up};
 
-/// How many seconds each attack lasts unless asked otherwise.
+/// The default duration of each attack in seconds.
 const SECONDS: u32 = 8;
 
-/// The most memory the victim may hold, whatever is sent to it. Idle it holds
-/// some 100 MiB; 64 MiB are the store's cache, 128 MiB what waits to be judged
-/// on gossip, here and in libp2p, at the longest an announcement may be; 16 MiB
-/// pages that are pulled; and as much again is for what allocators keep.
+/// The victim's memory limit under any attack. An idle node uses about 100 MiB. The store's cache
+/// adds 64 MiB, gossip awaiting validation in Dela and in libp2p 128 MiB at the maximum
+/// announcement size, and fetched pages 16 MiB. The rest allows for memory that the allocator
+/// retains.
 const MEMORY_MAX: u64 = 512 * 1024 * 1024;
 
-/// All attacks, in the order in which they come.
+/// All attacks in the order in which they run, with their names in the report.
 const ATTACKS: [(Attack, &str); 6] = [
     (Attack::Churn, "churn"),
     (Attack::Garbage, "garbage"),
@@ -38,22 +38,21 @@ const ATTACKS: [(Attack, &str); 6] = [
     (Attack::Announcements, "announcements"),
 ];
 
-/// How many datasets the victim holds, for answers that are worth asking for.
+/// The number of datasets on the victim, so that its responses are large.
 const DATASETS: u32 = 2_000;
 
-/// More agencies than this must have reached the victim: those of the nodes,
-/// and more made up ones than one window of the multiplexer holds (256 KiB).
+/// The victim must accept more agencies than this: the three real ones, plus more forged ones than
+/// fit in one window of the multiplexer (256 KiB).
 const AGENCIES_MIN: u64 = 3 + 18;
 
-/// How often memory and peers are looked at.
+/// The interval between samples of the victim's memory and peers.
 const LOOK: Duration = Duration::from_millis(100);
 
-/// The nodes: the victim, and two honest ones that publish in turn.
+/// The number of nodes: the victim, and two honest ones that publish in turn.
 const NODES: usize = 3;
 
-/// The pause between two honest publications: none of the two agencies comes
-/// more often than its heads are passed on, so that what is measured is the
-/// flood and not that bound.
+/// The pause between two honest publications. It keeps both agencies within the rate limit for
+/// heads, so that the delay measures the flood and not that limit.
 const PAUSE: Duration = Duration::from_secs(HEAD_PER_AGENCY_EVERY.as_secs() / 2);
 
 pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Outcome> {
@@ -104,7 +103,7 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
         ledger.look_up(&member.client, &promises)?;
     }
     let agencies = cluster.member(0)?.client.status()?.value.agencies;
-    // The attack would show nothing if the victim had stopped to listen.
+    // The attack would prove nothing if the victim had stopped listening.
     ensure!(agencies > AGENCIES_MIN, "the victim accepted only {agencies} agencies");
     report.measure("agencies_taken", agencies);
     let (_, most) = cluster.member(0)?.memory().context("the victim is not running")?;
@@ -119,8 +118,8 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     Ok(Outcome::Passed)
 }
 
-/// Has the honest node publish for that long, and returns what was acknowledged
-/// and how long each took to be on the victim.
+/// Publishes on the honest nodes in turn for `time`. Returns the acknowledged publications, and the
+/// time that each took to reach the victim.
 fn publish_for(
     cluster: &Cluster,
     time: Duration,
@@ -159,21 +158,21 @@ fn figures(done: &Done, looked: &Looked, mut delays: Vec<Duration>) -> Value {
     })
 }
 
-/// What was seen of the victim during an attack.
+/// Observations of the victim during an attack.
 #[derive(Debug, Default)]
 struct Looked {
-    /// The most memory it held.
+    /// Its peak resident memory.
     memory: u64,
-    /// How many looks showed a peer with strikes, and lines of its log a peer
-    /// that was cut off.
+    /// The number of samples of a peer with strikes, plus the number of log lines about a peer that
+    /// was cut off.
     strikes: usize,
-    /// What one of the strikes was for.
+    /// The reason for one of the strikes.
     strike: Option<String>,
-    /// The most that a peer was shown to have been held back.
+    /// The highest throttle count of any peer.
     throttled: u64,
 }
 
-/// Looks at the victim, on a thread of its own.
+/// A thread that samples the victim's memory and peers.
 struct Watch {
     stop: Arc<AtomicBool>,
     thread: JoinHandle<Looked>,
@@ -214,7 +213,7 @@ impl Watch {
 }
 
 fn look_at_peers(client: &Client, looked: &mut Looked) {
-    // A victim that does not answer now may do so at the next look.
+    // A victim that does not respond now may do so at the next sample.
     let Ok(answer) = client.peers() else { return };
     for peer in answer.value.peers.iter().filter(|peer| peer.strikes > 0) {
         looked.strikes += 1;

@@ -15,21 +15,21 @@ use super::{HEALED_WITHIN, Options, Outcome, Report, publishing};
 use crate::cluster::{Cluster, Member};
 use crate::sample;
 
-/// How many records each of the two publishes unless asked otherwise.
+/// The default number of records that each of the two processes publishes.
 const RECORDS: u32 = 20;
 
-/// The two that share a key.
+/// The indices of the two nodes that share a key.
 const ONE: usize = 0;
 const TWIN: usize = 3;
 
-/// The peer of each.
+/// The indices of their respective peers.
 const PEER: usize = 1;
 const TWINS_PEER: usize = 2;
 
-/// How often is looked whether all have heard of the fork.
+/// The interval between checks of whether every node has reported the fork.
 const LOOK: Duration = Duration::from_millis(50);
 
-/// What of a data folder is the node's and not the agency's.
+/// The files of a data folder that belong to the node rather than to the agency.
 const OF_THE_NODE: [&str; 4] = ["node.key", "token", "delad.toml", "store.lock"];
 
 pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Outcome> {
@@ -61,8 +61,8 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     cluster.member(PEER)?.stop()?;
     cluster.member(PEER)?.peers = vec![bridge];
     cluster.launch(PEER)?;
-    // Whoever has to give way listens to its peers first, and then publishes
-    // again what only it held.
+    // The process that has to yield first syncs from its peers, and then republishes the records
+    // that only it had.
     let told = Instant::now();
     while reports(&cluster, &agency).len() < cluster.members.len() {
         ensure!(told.elapsed() < HEALED_WITHIN, "not every node has reported the fork");
@@ -78,8 +78,8 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
 
     report
         .say("the nodes have converged and reported the fork; checking acknowledged publications");
-    // What both signed at one position is what a fork is: only what is there
-    // now is looked at, and must be the same everywhere.
+    // In a fork, both processes signed the same positions, so the ledger has not recorded the
+    // earlier ones. Only the current state is audited, and it must be the same on every node.
     let datasets = ledger.audit(&cluster)?;
     report.measure("acknowledged", ledger.promises());
     report.measure("lost", 0);
@@ -87,8 +87,7 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     Ok(Outcome::Passed)
 }
 
-/// Copies the first node into a fourth, and connects each of the two with a
-/// peer of its own.
+/// Copies the first node to a fourth, and connects each of the two to a different peer.
 fn make_twin(cluster: &mut Cluster) -> anyhow::Result<()> {
     for member in &mut cluster.members {
         member.stop()?;
@@ -114,8 +113,8 @@ fn make_twin(cluster: &mut Cluster) -> anyhow::Result<()> {
     cluster.start_all()
 }
 
-/// Returns how nodes say that the agency's key is in use twice: in their answer
-/// about the agency, or in their log.
+/// Returns the fork report of each node that has one, from its API response about the agency or
+/// from its log.
 fn reports(cluster: &Cluster, agency: &AgencyId) -> Vec<String> {
     cluster.members.iter().filter_map(|member| reported(member, agency)).collect()
 }

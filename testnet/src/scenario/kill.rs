@@ -13,25 +13,26 @@ use crate::chance::Chance;
 use crate::cluster::Cluster;
 use crate::sample;
 
-/// How many rounds are played unless asked otherwise.
+/// The default number of rounds.
 const ROUNDS: u32 = 200;
 
-/// The first two nodes publish and may be killed; the third only watches.
+/// The first two nodes publish and may be killed. The third only replicates.
 const PUBLISHERS: usize = 2;
 
-/// Publishers at each node, so that publications queue up when it is killed.
+/// The number of publisher threads for each node, so that publications are queued when it is
+/// killed.
 const PUBLISHERS_EACH: usize = 2;
 
-/// How long a node is left alone before it is killed.
+/// The range of the time for which a node runs before it is killed.
 const LIFE: (Duration, Duration) = (Duration::from_millis(20), Duration::from_millis(600));
 
-/// In every so many rounds the node is killed once more, while it starts.
+/// On average, one round in this many kills the node a second time, during its startup.
 const KILLED_TWICE_EVERY: u64 = 4;
 
-/// When a node that starts is killed.
+/// The range of the time after which a starting node is killed.
 const INFANCY: (Duration, Duration) = (Duration::from_millis(1), Duration::from_millis(400));
 
-/// How often it is told how far the rounds are.
+/// The number of rounds between two progress messages.
 const TOLD_EVERY: u32 = 20;
 
 pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Outcome> {
@@ -56,7 +57,7 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
                 unchecked.push(one);
             }
         }
-        // Its own store has all it promised, at once and by itself.
+        // The restarted node's own store must already have everything that it acknowledged.
         if let (Some(client), Some(promised)) = (clients.get(victim), unchecked.get_mut(victim)) {
             ledger.look_up(client, &core::mem::take(promised))?;
         }
@@ -90,8 +91,8 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     Ok(Outcome::Passed)
 }
 
-/// Kills a node after a while, sometimes once more while it starts, and returns
-/// how long it took to answer again.
+/// Kills and restarts a node after a random time, sometimes twice, and returns how long it took to
+/// respond again.
 pub(super) fn kill(
     cluster: &mut Cluster,
     victim: usize,

@@ -14,14 +14,14 @@ use crate::cluster::Cluster;
 use crate::proxy::{Proxy, Weather};
 use crate::{sample, up};
 
-/// The nodes, each of which dials all others, each by a link of its own.
+/// The number of nodes. Each dials every other through a separate proxy.
 const NODES: usize = 5;
 
-/// How many single publications are timed unless asked otherwise.
+/// The default number of timed publications.
 const ROUNDS: u32 = 20;
 
-/// From Kiruna to Ystad it is 20 ms, to another continent 200 ms. One of 200
-/// chunks cuts its connection: each lasts some ten seconds to a minute.
+/// The latency from Kiruna to Ystad is 20 ms, and to another continent 200 ms. One chunk in 200
+/// drops its connection, so a connection lasts from about ten seconds to a minute.
 const WEATHER: Weather =
     Weather { delay: (Duration::from_millis(50), Duration::from_millis(200)), cut_one_in: 200 };
 
@@ -83,8 +83,8 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     Ok(Outcome::Passed)
 }
 
-/// Puts a proxy between each node and each other, and has all dial those alone:
-/// discovery would find the way around them.
+/// Puts a proxy between each pair of nodes, and makes the nodes dial only the proxies. Discovery is
+/// turned off, because it would bypass them.
 fn connect(cluster: &mut Cluster, options: &Options) -> anyhow::Result<Vec<Proxy>> {
     let mut chance = options.chance();
     let mut ports = Vec::new();

@@ -17,27 +17,27 @@ use dela_protocol::record::{Position, Record};
 use super::missing;
 use crate::cluster::{Cluster, Member, PATIENCE, POLL};
 
-/// How many datasets are asked for at a time: as many as the API gives.
+/// The page size of searches, which is the API's maximum.
 const PAGE: usize = 100;
 
-/// How many of what is lost an error names.
+/// The maximum number of lost publications that an error lists.
 const NAMED_MAX: usize = 5;
 
 /// A publication that a node has acknowledged.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Acknowledged {
-    /// What was published.
+    /// The published entity.
     pub entity: EntityId,
     /// Its IRI.
     pub iri: String,
-    /// Where the agency's catalogue stood then.
+    /// The position of the agency's catalogue after the publication.
     pub position: Position,
 }
 
-/// What one node holds: the newest record about each entity.
+/// The newest record of each entity on one node.
 pub type Holdings = BTreeMap<EntityId, (AgencyId, RecordId, Position)>;
 
-/// What was promised and seen.
+/// The acknowledged publications, and the id observed at each position.
 #[derive(Debug, Default)]
 pub struct Ledger {
     acknowledged: BTreeMap<EntityId, Acknowledged>,
@@ -45,7 +45,7 @@ pub struct Ledger {
 }
 
 impl Ledger {
-    /// Remembers what was acknowledged.
+    /// Records acknowledged publications.
     pub fn remember(&mut self, acknowledged: impl IntoIterator<Item = Acknowledged>) {
         self.acknowledged.extend(acknowledged.into_iter().map(|one| (one.entity, one)));
     }
@@ -55,23 +55,23 @@ impl Ledger {
         self.acknowledged.len()
     }
 
-    /// Returns all that was acknowledged.
+    /// Returns all acknowledged publications.
     pub fn promised(&self) -> Vec<Acknowledged> {
         self.acknowledged.values().cloned().collect()
     }
 
-    /// Returns how many positions were seen.
+    /// Returns the number of observed positions.
     pub fn positions(&self) -> usize {
         self.seen.len()
     }
 
-    /// Returns the highest position seen of an agency.
+    /// Returns the highest observed position of an agency.
     pub fn last(&self, agency: &AgencyId) -> Option<Position> {
         let of_agency = self.seen.keys().filter(|(one, _)| one == agency);
         of_agency.map(|(_, position)| *position).max()
     }
 
-    /// Notes what stands at a position.
+    /// Records the id of the record or head at a position. Fails if another id was observed there.
     pub fn note(&mut self, agency: AgencyId, position: Position, id: String) -> anyhow::Result<()> {
         match self.seen.get(&(agency, position)) {
             Some(known) if *known != id => bail!(
@@ -88,7 +88,7 @@ impl Ledger {
         Ok(())
     }
 
-    /// Notes the heads that a node holds now.
+    /// Records the heads that a node currently has.
     pub fn note_heads(&mut self, client: &Client) -> anyhow::Result<()> {
         for agency in agencies(client)? {
             if let Some(head) = agency.head {
@@ -98,8 +98,8 @@ impl Ledger {
         Ok(())
     }
 
-    /// Looks into a node's store, past its search, for publications it has
-    /// acknowledged, and notes where they stand.
+    /// Fetches acknowledged publications from a node's store, bypassing its search index, and
+    /// records their positions. Fails if one is missing.
     pub fn look_up(&mut self, client: &Client, promised: &[Acknowledged]) -> anyhow::Result<()> {
         for one in promised {
             let id = one.entity.to_string();
@@ -117,7 +117,7 @@ impl Ledger {
         Ok(())
     }
 
-    /// Reads all datasets a node has, and notes where they stand.
+    /// Lists all datasets of a node, and records their positions and the node's heads.
     pub fn survey(&mut self, client: &Client) -> anyhow::Result<Holdings> {
         let mut holdings = Holdings::new();
         let mut after = None;
@@ -150,8 +150,7 @@ impl Ledger {
         Ok(())
     }
 
-    /// Checks that nothing that was acknowledged is missing from what a node
-    /// holds.
+    /// Checks that a node's holdings include every acknowledged publication.
     pub fn check_promises(&self, member: &Member, holdings: &Holdings) -> anyhow::Result<()> {
         let lost: Vec<&Acknowledged> =
             self.acknowledged.values().filter(|one| !holdings.contains_key(&one.entity)).collect();
@@ -171,9 +170,9 @@ impl Ledger {
         Ok(())
     }
 
-    /// Surveys all nodes, and checks that all hold the same, that nothing
-    /// acknowledged is lost, and that no position was used twice. Returns how
-    /// many datasets each of them holds.
+    /// Surveys all nodes, and checks that they have the same records, that no acknowledged
+    /// publication is lost, and that no position was used twice. Returns the number of datasets on
+    /// each node.
     pub fn audit(&mut self, cluster: &Cluster) -> anyhow::Result<usize> {
         let mut first: Option<(String, Holdings)> = None;
         for member in &cluster.members {
@@ -197,8 +196,8 @@ impl Ledger {
     }
 }
 
-/// Returns the agencies a node knows. While it makes its search index anew it
-/// has no answer, and is asked again.
+/// Returns the agencies that a node knows. It retries on 503, which the node returns while it
+/// rebuilds its search index.
 fn agencies(client: &Client) -> anyhow::Result<Vec<AgencySummary>> {
     let begun = Instant::now();
     loop {
@@ -210,8 +209,7 @@ fn agencies(client: &Client) -> anyhow::Result<Vec<AgencySummary>> {
     }
 }
 
-/// Checks that all nodes hold the same set of each agency, by its digest and
-/// head, and the same of all, by its root.
+/// Checks that all nodes have the same root, and the same digest and head for each agency.
 fn check_digests(cluster: &Cluster) -> anyhow::Result<()> {
     let mut expected = None;
     for member in &cluster.members {

@@ -22,14 +22,14 @@ use crate::sample;
 /// Three nodes in each half.
 const NODES: usize = 6;
 
-/// How often the network is cut unless asked otherwise.
+/// The default number of partitions.
 const ROUNDS: u32 = 2;
 
-/// How long it is cut, in turn: so short that no connection notices, and so
-/// long that pings have ended all of them.
+/// The durations of the partitions, used in turn. The first is too short for any connection to
+/// notice, and in the second failed pings close them all.
 const CUT: [Duration; 2] = [Duration::from_secs(10), Duration::from_secs(100)];
 
-/// Publications in each half while the network is cut.
+/// The number of publications in each half during a partition.
 const PUBLISHED: u32 = 10;
 
 pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Outcome> {
@@ -42,7 +42,7 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     enter(options, report)
 }
 
-/// Starts the testnet anew in a namespace of its own, and tells what that tells.
+/// Runs the scenario in a child process with its own namespaces, and takes over its result.
 fn enter(options: &Options, report: &mut Report) -> anyhow::Result<Outcome> {
     let mut command = Command::new("unshare");
     command.args(["--net", "--mount"]).arg(&options.program);
@@ -115,8 +115,8 @@ fn play_inside(options: &Options, report: &mut Report) -> anyhow::Result<Outcome
     Ok(Outcome::Passed)
 }
 
-/// Cuts the network for a while in which both halves publish, joins it, and
-/// returns how long it took until all were equal.
+/// Partitions the network while both halves publish, reconnects it, and returns the time until all
+/// nodes have converged.
 fn split(
     cluster: &mut Cluster,
     network: &SplitNetwork,

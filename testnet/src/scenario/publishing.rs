@@ -16,13 +16,13 @@ use dela_protocol::dcat::Text;
 
 use super::ledger::Acknowledged;
 
-/// How long a publisher waits before it asks a node again that did not answer.
+/// The delay before a failed request is retried.
 const RETRY: Duration = Duration::from_millis(20);
 
-/// Numbers datasets, so that none of this process is named twice.
+/// A counter that makes the datasets of this process unique.
 static NUMBER: AtomicU64 = AtomicU64::new(0);
 
-/// Publishers at work.
+/// A set of running publisher threads.
 #[derive(Debug)]
 pub struct Publishing {
     stop: Arc<AtomicBool>,
@@ -32,18 +32,18 @@ pub struct Publishing {
 
 #[derive(Debug, Default)]
 struct Shared {
-    /// Whether the publishers at each client rest.
+    /// Whether the publishers of each client are paused.
     held: Vec<AtomicBool>,
-    /// How many publications are under way at each client.
+    /// The number of publications in flight for each client.
     under_way: Vec<AtomicU64>,
-    /// The number of the client, and what it was told.
+    /// The acknowledged publications, each with the index of its client.
     acknowledged: Mutex<Vec<(usize, Acknowledged)>>,
     broken_off: AtomicU64,
     refused: AtomicU64,
 }
 
 impl Publishing {
-    /// Starts so many publishers at each of the nodes.
+    /// Starts `each` publisher threads for every client.
     pub fn start(clients: &[Client], each: usize) -> Self {
         let stop = Arc::new(AtomicBool::new(false));
         let shared = Arc::new(Shared {
@@ -60,20 +60,19 @@ impl Publishing {
         Self { stop, shared, threads }
     }
 
-    /// Takes what was acknowledged since this was asked for last, with the
-    /// number of the client that was told so.
+    /// Returns the publications acknowledged since the last call, each with the index of its
+    /// client.
     pub fn take(&self) -> Vec<(usize, Acknowledged)> {
         core::mem::take(&mut *locked(&self.shared.acknowledged))
     }
 
-    /// Returns how many publications broke off, and how many were refused for
-    /// the time being.
+    /// Returns the numbers of interrupted requests and of temporary refusals.
     pub fn setbacks(&self) -> (u64, u64) {
         let load = |count: &AtomicU64| count.load(Ordering::Relaxed);
         (load(&self.shared.broken_off), load(&self.shared.refused))
     }
 
-    /// Lets the publishers at one client finish what they are at and rest.
+    /// Pauses the publishers of one client, and waits for their publications in flight.
     pub fn hold(&self, index: usize) {
         if let Some(held) = self.shared.held.get(index) {
             held.store(true, Ordering::SeqCst);
@@ -84,15 +83,15 @@ impl Publishing {
         }
     }
 
-    /// Lets the publishers at one client go on.
+    /// Resumes the publishers of one client.
     pub fn release(&self, index: usize) {
         if let Some(held) = self.shared.held.get(index) {
             held.store(false, Ordering::SeqCst);
         }
     }
 
-    /// Lets the publishers finish what they are at, and returns what was
-    /// acknowledged and not yet taken.
+    /// Stops the publishers after their current requests, and returns the acknowledged publications
+    /// that [`Self::take`] has not returned.
     pub fn stop(mut self) -> anyhow::Result<Vec<Acknowledged>> {
         self.stop.store(true, Ordering::Relaxed);
         for thread in self.threads.drain(..) {
@@ -123,7 +122,8 @@ fn publish_on(
         bail!("a publisher has no client")
     };
     while !stop.load(Ordering::Relaxed) {
-        // Counted first: whoever holds us waits for the count.
+        // Increment before checking the flag, because `hold` sets the flag and then waits for the
+        // count to reach zero.
         under_way.fetch_add(1, Ordering::SeqCst);
         if is_held.load(Ordering::SeqCst) {
             under_way.fetch_sub(1, Ordering::SeqCst);
@@ -153,20 +153,20 @@ fn publish_on(
     Ok(())
 }
 
-/// Why a publication has to be tried again.
+/// The reason why a publication must be retried.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Setback {
-    /// The node said that it cannot just now.
+    /// The node returned a server error.
     Refused,
-    /// The node is not there, or went away.
+    /// The node was unreachable, or the connection broke.
     BrokenOff,
 }
 
-/// Returns why it is worth trying again, if it is.
+/// Classifies a transient error, or returns `None` if a retry would not help.
 pub fn passing(error: &ClientError) -> Option<Setback> {
     match error {
         ClientError::Refused { problem, .. } => (problem.status >= 500).then_some(Setback::Refused),
-        // The token is written anew where the data folder was lost.
+        // A node that has lost its data folder writes a new token file.
         ClientError::Unreachable { .. }
         | ClientError::BrokenOff { .. }
         | ClientError::NotANode { .. }
@@ -175,7 +175,7 @@ pub fn passing(error: &ClientError) -> Option<Setback> {
     }
 }
 
-/// Returns a dataset that none was like.
+/// Returns a unique dataset with `word` in its title.
 pub fn dataset(word: &str) -> NewDataset {
     let number = NUMBER.fetch_add(1, Ordering::Relaxed);
     let swedish = |text: String| vec![Text { text, language: Some("sv".to_owned()) }];
@@ -187,13 +187,13 @@ pub fn dataset(word: &str) -> NewDataset {
     }
 }
 
-/// Returns what an answer promises.
+/// Converts a publish response to a ledger entry.
 pub fn acknowledged(report: PublishReport) -> Acknowledged {
     Acknowledged { entity: report.id, iri: report.iri, position: report.position }
 }
 
-/// Publishes so many datasets, one after the other, and returns what was
-/// acknowledged; whatever is refused for the time being is tried again.
+/// Publishes `count` datasets in sequence, and returns them as acknowledged. Transient errors are
+/// retried for up to `patience` per dataset.
 pub fn publish(
     client: &Client,
     count: u32,
@@ -218,8 +218,7 @@ pub fn publish(
     Ok(done)
 }
 
-/// Waits until a node holds what was acknowledged, and returns how long that
-/// took.
+/// Waits until a node has an acknowledged publication, and returns the time that it took.
 pub fn wait_until_visible(
     client: &Client,
     one: &Acknowledged,
@@ -235,7 +234,7 @@ pub fn wait_until_visible(
     Ok(begun.elapsed())
 }
 
-/// Returns whether a node holds what was acknowledged.
+/// Returns whether a node has an acknowledged publication.
 pub fn is_visible(client: &Client, one: &Acknowledged) -> bool {
     client.record(&one.entity.to_string()).is_ok()
 }

@@ -16,21 +16,20 @@ use super::{Options, Outcome, Report};
 use crate::cluster::Cluster;
 use crate::sample;
 
-/// How many datasets the catalogue has unless asked otherwise: as many as that
-/// of Statistics Sweden.
+/// The default number of datasets, which is the size of Statistics Sweden's catalogue.
 const DATASETS: u32 = 1_159;
 
-/// How often it is imported unless asked otherwise.
+/// The default number of imports.
 const ROUNDS: u32 = 100;
 
-/// How many read at a time.
+/// The number of concurrent readers.
 const READERS: usize = 50;
 
-/// How many datasets are asked for at a time: the most there can be.
+/// The page size of searches, which is the API's maximum.
 const PAGE: usize = 100;
 
-/// Of so many readers, the first two, one at each node, read the catalogue as
-/// RDF; the others read the pages of a search.
+/// Two in this many readers, one on each node, download the catalogue as RDF. The others page
+/// through a search.
 const RDF_TWO_IN: usize = 10;
 
 pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Outcome> {
@@ -70,8 +69,8 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     Ok(Outcome::Passed)
 }
 
-/// Makes the catalogue as it is in a round: all descriptions differ from those
-/// of the round before, all titles stay.
+/// Returns the catalogue of a round. Every description differs from the previous round's, and the
+/// titles stay the same.
 fn catalogue(datasets: u32, round: u32) -> String {
     let mut turtle = String::from(
         "@prefix dcat: <http://www.w3.org/ns/dcat#> .\n\
@@ -85,7 +84,7 @@ fn catalogue(datasets: u32, round: u32) -> String {
              dct:description \"Avläst för {round}:e gången.\"@sv ;\n  \
              dcat:keyword \"mätning\"@sv .\n"
         )
-        .expect("a String takes all");
+        .expect("writing to a string works");
     }
     turtle
 }
@@ -118,7 +117,7 @@ fn wait_until_searchable(client: &Client, datasets: u32) -> anyhow::Result<()> {
     }
 }
 
-/// Readers at work.
+/// A set of running reader threads.
 struct Readers {
     stop: Arc<AtomicBool>,
     failed: Arc<AtomicBool>,
@@ -133,7 +132,7 @@ struct Counts {
     catalogues: AtomicU64,
 }
 
-/// How much was read, all of it whole.
+/// The numbers of pages, searches and catalogues that were read completely.
 struct Read {
     pages: u64,
     searches: u64,
@@ -168,7 +167,7 @@ impl Readers {
         Self { stop, failed, counts, threads }
     }
 
-    /// Fails where a reader has.
+    /// Fails if any reader has failed.
     fn check(&self) -> anyhow::Result<()> {
         if !self.failed.load(Ordering::Relaxed) {
             return Ok(());
@@ -185,7 +184,7 @@ impl Readers {
         )
     }
 
-    /// Lets the readers finish, and returns what they read.
+    /// Stops the readers, and returns their totals.
     fn stop(self) -> anyhow::Result<Read> {
         self.stop.store(true, Ordering::Relaxed);
         for thread in self.threads {
@@ -200,7 +199,8 @@ impl Readers {
     }
 }
 
-/// Reads all pages of a search, and looks that each is full.
+/// Reads all pages of a search, and checks that each is full and that no dataset is missing or
+/// repeated.
 fn read_pages(client: &Client, datasets: u32, counts: &Counts) -> anyhow::Result<()> {
     let datasets = usize::try_from(datasets)?;
     let mut seen = BTreeSet::new();
@@ -222,7 +222,7 @@ fn read_pages(client: &Client, datasets: u32, counts: &Counts) -> anyhow::Result
     Ok(())
 }
 
-/// Reads the whole catalogue as RDF, and looks that all datasets are in it.
+/// Downloads the catalogue as RDF, and checks that it has every dataset.
 fn read_rdf(client: &Client, agency: &str, datasets: u32, counts: &Counts) -> anyhow::Result<()> {
     let mut rdf = client.catalogue_rdf(agency, OutputFormat::NTriples, Profile::default())?;
     let mut text = String::new();

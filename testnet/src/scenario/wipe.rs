@@ -14,12 +14,11 @@ use super::{Options, Outcome, Report};
 use crate::cluster::{Cluster, KEY_FILES};
 use crate::{sample, up};
 
-/// How many records are published unless asked otherwise.
+/// The default number of records.
 const RECORDS: u32 = 50_000;
 
-/// How long a catalogue may take to travel, for each record of it, beside what
-/// a small one takes: an unoptimised build on a busy machine manages some
-/// hundred a second.
+/// The extra timeout for each record of the catalogue. An unoptimised build on a busy machine
+/// replicates a few hundred records a second.
 const PATIENCE_EACH: Duration = Duration::from_millis(12);
 
 pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Outcome> {
@@ -85,7 +84,8 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     Ok(Outcome::Passed)
 }
 
-/// Checks that a peer holds as much, and the promises with it.
+/// Checks that a peer has the same catalogue as the recovered node, including every acknowledged
+/// publication.
 fn check_peer(
     ledger: &mut Ledger,
     cluster: &Cluster,
@@ -106,8 +106,7 @@ fn check_peer(
     Ok(())
 }
 
-/// Returns a catalogue of so many datasets, each with what such a description
-/// usually has.
+/// Returns a Turtle catalogue of this many datasets, each with the usual properties.
 pub(super) fn catalogue(datasets: u32) -> String {
     let mut turtle = String::from(
         "@prefix dcat: <http://www.w3.org/ns/dcat#> .\n\

@@ -45,7 +45,7 @@ fn run_axe(browser: &Browser, options: &str) -> Vec<String> {
 /// The rules that depend on the colour scheme.
 const COLOUR_RULES: &str = "runOnly: ['color-contrast', 'link-in-text-block']";
 
-/// The two languages have the same colours, so Swedish is checked in both schemes.
+/// The two languages have the same colours, so only Swedish is checked in both schemes.
 #[test]
 fn axe_finds_nothing_wrong_in_either_language_or_colour_scheme() {
     let site = Site::start();
@@ -82,7 +82,7 @@ fn no_page_is_wider_than_a_phone_or_a_window_at_twice_the_size() {
     let browser = Browser::of(PHONE);
     let look = |path: &str| {
         browser.go(&format!("{}{path}", site.first()));
-        // A window of 1280 at 200 % has room for as much as one of 640.
+        // A window of 1280 pixels at 200% zoom has the same room as one of 640.
         for window in [(640, 450), PHONE.window] {
             browser.resize(window);
             let script = "return [document.documentElement.scrollWidth, innerWidth]";

@@ -10,19 +10,19 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
-/// How long anything may take in a page: two cores are shared with the nodes.
+/// The timeout of any action in a page. It is long, because two cores are shared with the nodes.
 const PATIENCE: Duration = Duration::from_secs(60);
 
 /// How often a condition is checked, so that waiting leaves the cores to the nodes.
 const POLL: Duration = Duration::from_millis(20);
 
-/// The key of an element in the answers of `WebDriver`.
+/// The key of an element reference in `WebDriver` responses.
 const ELEMENT: &str = "element-6066-11e4-a52e-4f735466cecf";
 
-/// Somebody who looks at pages.
+/// A user's browser settings.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Reader {
-    /// Width and height of the window, in CSS pixels.
+    /// The width and height of the window, in CSS pixels.
     pub(crate) window: (u32, u32),
     /// Whether scripts run.
     pub(crate) scripts: bool,
@@ -30,13 +30,13 @@ pub(crate) struct Reader {
     pub(crate) dark: bool,
 }
 
-/// At a desk.
+/// A desktop browser.
 pub(crate) const DESK: Reader = Reader { window: (1280, 900), scripts: true, dark: false };
 
-/// With a phone.
+/// A phone's browser.
 pub(crate) const PHONE: Reader = Reader { window: (390, 844), scripts: true, dark: false };
 
-/// A browser with one window. It ends with the test.
+/// A browser with one window. Dropping it closes the browser.
 pub(crate) struct Browser {
     driver: Child,
     agent: ureq::Agent,
@@ -46,7 +46,7 @@ pub(crate) struct Browser {
 
 impl Drop for Browser {
     fn drop(&mut self) {
-        // Whatever does not answer any more is killed.
+        // The driver is killed even if it does not respond to the request to quit.
         self.agent.delete(&self.session).call().ok();
         self.driver.kill().ok();
         self.driver.wait().ok();
@@ -54,7 +54,7 @@ impl Drop for Browser {
 }
 
 impl Browser {
-    /// Opens a browser for a reader.
+    /// Opens a browser with these settings.
     pub(crate) fn of(reader: Reader) -> Self {
         let mut driver = Command::new("chromedriver")
             .arg("--port=0")
@@ -71,7 +71,7 @@ impl Browser {
                 let (_, port) = line.split_once("started successfully on port ")?;
                 Some(port.trim_end_matches('.').to_owned())
             })
-            .expect("chromedriver says on which port it is");
+            .expect("chromedriver prints its port");
         let config = ureq::Agent::config_builder().http_status_as_error(false);
         let agent = config.timeout_global(Some(2 * PATIENCE)).build().new_agent();
         let session = format!("http://127.0.0.1:{port}/session");
@@ -112,7 +112,7 @@ impl Browser {
         answer["value"].take()
     }
 
-    /// Sends a command of the browser's own.
+    /// Sends a Chrome `DevTools` Protocol command.
     fn devtools(&self, command: &str, parameters: &Value) -> Value {
         self.post("/goog/cdp/execute", &json!({ "cmd": command, "params": parameters }))
     }
@@ -123,17 +123,17 @@ impl Browser {
         self.devtools("Emulation.setEmulatedMedia", &features);
     }
 
-    /// Opens an address, and waits until all of it is there.
+    /// Opens a URL, and waits until the page has loaded.
     pub(crate) fn go(&self, address: &str) {
         self.post("/url", &json!({ "url": address }));
     }
 
-    /// Returns the address of the page.
+    /// Returns the URL of the current page.
     pub(crate) fn address(&self) -> String {
         self.get("/url").as_str().unwrap().to_owned()
     }
 
-    /// Runs a script in the page, as somebody at the console would.
+    /// Runs a script in the page, and returns its result.
     pub(crate) fn run(&self, script: &str, arguments: &[Value]) -> Value {
         self.post("/execute/sync", &json!({ "script": script, "args": arguments }))
     }
@@ -143,7 +143,7 @@ impl Browser {
         self.devtools("Page.addScriptToEvaluateOnNewDocument", &json!({ "source": script }));
     }
 
-    /// Runs a script that ends by calling its last argument.
+    /// Runs an asynchronous script, which finishes by calling its last argument.
     pub(crate) fn run_to_end(&self, script: &str) -> Value {
         self.post("/execute/async", &json!({ "script": script, "args": [] }))
     }
@@ -170,14 +170,14 @@ impl Browser {
         !found.as_array().unwrap().is_empty()
     }
 
-    /// Clicks on what changes the page that is there.
+    /// Clicks on an element that does not navigate.
     pub(crate) fn click(&self, selector: &str) {
         let element = self.element(selector);
         self.post(&format!("/element/{element}/click"), &json!({}));
     }
 
-    /// Clicks on what leads to another page, and waits until all of that is there:
-    /// the driver itself does not always wait for what a form leads to.
+    /// Clicks on an element that navigates, and waits until the new page has loaded. The driver
+    /// does not always wait after a form submission.
     pub(crate) fn follow(&self, selector: &str) {
         self.leave_by(&self.element(selector));
     }
@@ -186,7 +186,7 @@ impl Browser {
         self.leave(|| drop(self.post(&format!("/element/{element}/click"), &json!({}))));
     }
 
-    /// Does what leads to another page, and waits until all of that is there.
+    /// Runs an action that navigates, and waits until the new page has loaded.
     fn leave(&self, deed: impl FnOnce()) {
         let page = self.element("html");
         deed();
@@ -198,7 +198,7 @@ impl Browser {
         self.wait_until("document.readyState === 'complete'");
     }
 
-    /// Returns the root of the page; `None` between two pages.
+    /// Returns the root element of the page, or `None` during a navigation.
     fn root_of_the_page(&self) -> Option<String> {
         let address = format!("{}/element", self.session);
         let asked = json!({ "using": "css selector", "value": "html" });
@@ -217,7 +217,7 @@ impl Browser {
         self.leave_by(found[ELEMENT].as_str().unwrap_or_else(|| panic!("no \"{text}\"")));
     }
 
-    /// Chooses the file to be sent: with scripts it goes at once.
+    /// Chooses a file to upload, and submits it. With scripts, the page submits it by itself.
     pub(crate) fn choose_file(&self, path: &Path) {
         let choose = || self.type_into("form[data-drop] input[type=file]", path.to_str().unwrap());
         if self.has_scripts {
@@ -228,7 +228,7 @@ impl Browser {
         }
     }
 
-    /// Drops a file on the page, as if it came from a folder on the desk.
+    /// Simulates dragging a file onto the page.
     pub(crate) fn drop_file(&self, path: &Path) {
         let bytes = data_encoding::BASE64.encode(&fs::read(path).unwrap());
         let name = path.file_name().unwrap().to_str().unwrap();
@@ -242,34 +242,35 @@ impl Browser {
         self.leave(|| drop(self.run(script, &[json!(bytes), json!(name)])));
     }
 
-    /// Types into what a CSS selector finds.
+    /// Types into the first element that matches a CSS selector.
     pub(crate) fn type_into(&self, selector: &str, text: &str) {
         let element = self.element(selector);
         self.post(&format!("/element/{element}/value"), &json!({ "text": text }));
     }
 
-    /// Returns the text that is seen of what a CSS selector finds.
+    /// Returns the visible text of the first element that matches a CSS selector.
     pub(crate) fn text(&self, selector: &str) -> String {
         let element = self.element(selector);
         self.get(&format!("/element/{element}/text")).as_str().unwrap().to_owned()
     }
 
-    /// Returns an attribute of what a CSS selector finds.
+    /// Returns an attribute of the first element that matches a CSS selector.
     pub(crate) fn attribute(&self, selector: &str, name: &str) -> String {
         let element = self.element(selector);
         let value = self.get(&format!("/element/{element}/attribute/{name}"));
         value.as_str().unwrap_or_default().to_owned()
     }
 
-    /// Returns what the console has said since it was last asked: errors, and
-    /// what the Content-Security-Policy stopped.
+    /// Returns the console messages since the last call: errors and Content-Security-Policy
+    /// violations.
     pub(crate) fn console(&self) -> Vec<String> {
         let said = self.post("/se/log", &json!({ "type": "browser" }));
         let said = said.as_array().unwrap().iter();
         said.map(|entry| entry["message"].as_str().unwrap_or_default().to_owned()).collect()
     }
 
-    /// Returns how many sheets the page takes that is shown, printed as it asks for.
+    /// Prints the current page to PDF at its preferred paper size, and returns the number of
+    /// sheets.
     pub(crate) fn sheets(&self) -> usize {
         let printed = self.devtools("Page.printToPDF", &json!({ "preferCSSPageSize": true }));
         let printed = data_encoding::BASE64.decode(printed["data"].as_str().unwrap().as_bytes());
@@ -283,7 +284,7 @@ impl Browser {
         let size = self.devtools("Page.getLayoutMetrics", &json!({}))["cssContentSize"].take();
         let clip = json!({
             "x": 0, "y": 0, "scale": 1, "width": size["width"],
-            // What is further down says nothing new.
+            // The rest of a long page adds nothing new.
             "height": size["height"].as_f64().unwrap_or(900.0).min(2_400.0),
         });
         let taken = self.devtools(
@@ -301,7 +302,8 @@ impl Browser {
 fn capabilities(reader: Reader) -> Value {
     let mut arguments = vec![
         "--headless=new".to_owned(),
-        // Containers have no user namespaces; what is shown is our own.
+        // Containers have no user namespaces for Chromium's sandbox, and only the tests' own pages
+        // are loaded.
         "--no-sandbox".to_owned(),
         "--disable-dev-shm-usage".to_owned(),
         "--disable-gpu".to_owned(),

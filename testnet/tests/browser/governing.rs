@@ -12,7 +12,7 @@ use super::site::sign_in_at;
 
 const GOVERN: &str = "/share/federation?lang=sv";
 
-/// Two nodes, each in a federation of its own.
+/// Starts two nodes, each in a federation of its own.
 fn alone() -> Cluster {
     let program = Path::new(env!("CARGO_BIN_EXE_dela-testnet"));
     let mut cluster = Cluster::prepare_alone(program, sample::agencies(2)).unwrap();
@@ -23,7 +23,7 @@ fn alone() -> Cluster {
     cluster
 }
 
-/// Opens a page of a node, with all that is folded, and looks for what is wrong.
+/// Opens a page, expands its folded sections, and checks it with axe-core.
 fn look(browser: &Browser, axe: &str, address: &str) {
     browser.go(address);
     browser.run("document.querySelectorAll('details').forEach((one) => { one.open = true })", &[]);
@@ -31,7 +31,7 @@ fn look(browser: &Browser, axe: &str, address: &str) {
     assert!(found.is_empty(), "{address}: {}", found.join("\n"));
 }
 
-/// Asks for something, reads what would follow, and does it.
+/// Starts an action, and confirms it on the page that shows its consequences.
 fn decide(browser: &Browser, deed: &str) {
     let button = format!("form[action^='/share/federation/{deed}'] button");
     browser.follow(&button);
@@ -57,7 +57,7 @@ fn two_agencies_come_together_by_the_page() {
     browser.type_into("#invitation", &format!("$ dela federation join '{invitation}'"));
     browser.follow("#check-invitation");
     browser.follow("#confirm");
-    // The restarted node answers, and the session has survived.
+    // The restarted node responds, and the session has survived.
     assert!(browser.text("p.done").contains("har bytt federation"), "{}", browser.text("main"));
     assert!(browser.has("#own-application"), "{}", browser.text("main"));
     cluster
@@ -66,7 +66,7 @@ fn two_agencies_come_together_by_the_page() {
         })
         .unwrap();
 
-    // Who applies is seen, and admitted; nobody else has to agree.
+    // The applicant is listed and admitted. No other vote is needed.
     cluster
         .wait_for_council(0, "the application", |report| report.applications.len() == 1)
         .unwrap();
@@ -83,7 +83,7 @@ fn two_agencies_come_together_by_the_page() {
     assert!(browser.text("p.done").contains("är nu medlem"), "{}", browser.text("main"));
     cluster.wait_for_council(1, "membership", |report| report.own.is_member).unwrap();
 
-    // The council there is has voted by moving; the one there is to be has not.
+    // The current council voted by making the motion, but the proposed council has not voted yet.
     open(&format!("{first}{GOVERN}"));
     browser.run(
         "document.querySelectorAll('input[name=seat]').forEach((it) => { it.checked = true })",

@@ -6,7 +6,7 @@ use super::site::Site;
 
 const TEMPERATURE: &str = "Vattentemperatur (°C)";
 
-/// Opens the bathing samples, and asks for the highest temperature in each group.
+/// Opens the bathing samples, and requests the highest temperature in each group.
 fn group(browser: &Browser, site: &Site, language: &str, by: &str) {
     let id = site.bathing_samples();
     browser.go(&format!("{}/dataset/{id}/table?lang={language}", site.first()));

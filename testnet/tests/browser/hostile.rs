@@ -3,13 +3,13 @@
 use super::driver::{Browser, DESK};
 use super::site::Site;
 
-/// What would run, load or break out, if it were not taken for text; with
-/// control characters and an override of the writing direction.
+/// Markup that would run, load a resource or break out of its element unless it is escaped. It also
+/// has control characters and a right-to-left override.
 const BAIT: &str = "<script>window.hit=1</script>\\\"'><img src=x onerror=window.hit=1>\
                     <svg onload=window.hit=1>{{7*7}}&lt;b&gt;<style>*{display:none}</style>\
                     \\u0007\\u009B\\u202Eomvänt</textarea></title><iframe src=//x.example>";
 
-/// A catalogue whose every field is bait, and every address one that runs.
+/// Returns a catalogue with [`BAIT`] in every text and a `javascript:` URL in every link.
 fn catalogue() -> String {
     let text = |language: &str| format!("\"{BAIT}\"{language}");
     let address = "<javascript:window.hit=1>";
@@ -72,7 +72,7 @@ fn what_agencies_write_is_shown_as_text_and_nothing_of_it_runs() {
         let said: Vec<String> = browser
             .console()
             .into_iter()
-            // A page that is not there is told of as such.
+            // The console reports an expected 404 page as an error.
             .filter(|said| !said.contains("status of 404"))
             .collect();
         assert!(said.is_empty(), "{path}: {said:?}");

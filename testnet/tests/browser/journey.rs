@@ -9,11 +9,11 @@ use dela_protocol::dcat::Text;
 use super::driver::{Browser, DESK, PHONE, Reader};
 use super::site::{Site, sign_in};
 
-/// Searches, refines, opens, follows a distribution, and comes back.
+/// Searches, filters, opens a dataset, follows a distribution and goes back.
 fn find(reader: Reader) {
     let site = Site::with_catalogue(CATALOGUE);
     let browser = Browser::of(reader);
-    // At the other node: it has what the first one published.
+    // Use the second node, which has replicated the first one's catalogue.
     browser.go(&format!("{}/search?lang=sv", site.second()));
     browser.type_into("#q", "badplats");
     if reader.scripts {
@@ -30,7 +30,7 @@ fn find(reader: Reader) {
     browser.follow(".hit h3 a");
     assert_eq!(browser.text("h1"), "Badplatser i Vikby");
     assert!(browser.text("main").contains("Verifierad avsändare"));
-    // What search engines read says the same.
+    // The structured data for search engines has the same title.
     let read = "return JSON.parse(document.querySelector('script[type=\"application/ld+json\"]').text).name";
     assert_eq!(browser.run(read, &[]), "Badplatser i Vikby");
     browser.follow_text("In English");
@@ -43,8 +43,8 @@ fn find(reader: Reader) {
     assert_eq!(browser.text("body"), "ok");
 }
 
-/// Asks as people ask, at a node whose agency published none of it: one click for the search,
-/// one for the first hit, and a value stands there.
+/// Searches with natural-language questions on a node that published none of the data. A value must
+/// be visible after two clicks: one to search, and one on the first hit.
 fn reach_a_value(reader: Reader) {
     let site = Site::with_files();
     let browser = Browser::of(reader);
@@ -68,14 +68,14 @@ fn from_the_start_page_to_a_value_in_two_clicks() {
     reach_a_value(Reader { scripts: false, ..PHONE });
 }
 
-/// Signs in, fills in the form, sees what it makes, publishes it, and finds it at
-/// the other node; then withdraws it and thinks better of it.
+/// Signs in, fills in the form, previews and publishes the dataset, and finds it on the other node.
+/// Then withdraws it and undoes the withdrawal.
 fn share(reader: Reader) {
     let mut site = Site::with_catalogue(CATALOGUE);
     let browser = Browser::of(reader);
     sign_in(&browser, &site);
     browser.go(&format!("{}/share/dataset?lang=sv", site.first()));
-    // Nothing said yet: what is missing is told beside the fields, and on top.
+    // An empty form shows its errors beside the fields and in a summary at the top.
     browser.follow(".dataset-form .buttons button");
     assert!(browser.has("#errors a[href='#title_sv']"), "{}", browser.text("main"));
     fill_in(&browser, &site);
@@ -105,7 +105,7 @@ fn share(reader: Reader) {
     assert_eq!(browser.console(), [] as [&str; 0]);
 }
 
-/// Fills in the form as a steward of data would.
+/// Fills in the form as a data steward would.
 pub(crate) fn fill_in(browser: &Browser, site: &Site) {
     browser.type_into("#title_sv", "Isläget på Storsjöns vikar");
     browser.type_into("#description_sv", "När isen lägger sig och när den går upp.");
@@ -126,8 +126,8 @@ pub(crate) fn fill_in(browser: &Browser, site: &Site) {
     browser.click("#publisher_type option[value='LocalAuthority']");
 }
 
-/// Shares a spreadsheet, and nothing else is there: drops it, sees what everybody will see, and
-/// publishes; who looks for it at the other node has its rows.
+/// Publishes a dataset from only a spreadsheet: drops the file, checks the preview and publishes.
+/// The rows must then be available on the other node.
 fn share_a_spreadsheet(reader: Reader) {
     let mut site = Site::with_catalogue(CATALOGUE);
     let browser = Browser::of(reader);
@@ -161,7 +161,7 @@ fn share_a_spreadsheet(reader: Reader) {
     browser.go(&format!("{}{path}", site.second()));
     assert!(browser.text(".files .rows").contains("Kommun"), "{}", browser.text("main"));
 
-    // Another file, dropped on the dataset's own page, and thought better of.
+    // Drop another file on the dataset's own page, and then discard it.
     browser.go(&format!("{}{path}", site.first()));
     let list = site.cluster.folder().join("lista.csv");
     fs::write(&list, "Namn;Djup\nAlsjön;12\n").unwrap();
@@ -197,7 +197,7 @@ fn a_steward_shares_a_dataset_with_a_phone_and_without_scripts() {
     share(Reader { scripts: false, ..PHONE });
 }
 
-/// Two datasets that a search finds and a format tells apart.
+/// Two datasets that match the same search but differ in format.
 const CATALOGUE: &str = r#"
 @prefix dcat: <http://www.w3.org/ns/dcat#> . @prefix dcterms: <http://purl.org/dc/terms/> .
 <https://data.vikby.example/bad> a dcat:Dataset ; dcterms:title "Badplatser i Vikby"@sv ;

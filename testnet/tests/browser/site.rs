@@ -11,10 +11,10 @@ use dela_testnet::up;
 
 use super::driver::Browser;
 
-/// Two nodes, of which the first has a catalogue of its own; both hold it.
+/// Two nodes that both have the first one's catalogue.
 pub(crate) struct Site {
     pub(crate) cluster: Cluster,
-    /// The dataset that has a file with it.
+    /// The id of the dataset that has a shared file.
     shared: Option<String>,
 }
 
@@ -40,7 +40,7 @@ impl Site {
         for file in agency.files {
             up::share(&site.cluster.members[0].client, file).unwrap();
         }
-        // The last file is a record like any other.
+        // The last file's edition replicates like any other record.
         site.cluster.wait_for_agreement(0).unwrap();
         site
     }
@@ -57,8 +57,8 @@ impl Site {
         paths
     }
 
-    /// Starts the nodes with a catalogue in Turtle, in which `https://node.example`
-    /// stands for the first of them: no other address is there to follow a link to.
+    /// Starts the nodes with a Turtle catalogue. `https://node.example` is replaced with the first
+    /// node's URL, because a test has no other server that a link could lead to.
     pub(crate) fn with_catalogue(turtle: &str) -> Self {
         let program = Path::new(env!("CARGO_BIN_EXE_dela-testnet"));
         let mut cluster = Cluster::start(program, sample::agencies(2), None).unwrap();
@@ -68,12 +68,12 @@ impl Site {
         Self { cluster, shared: None }
     }
 
-    /// Returns the address of the first node.
+    /// Returns the URL of the first node.
     pub(crate) fn first(&self) -> &str {
         &self.cluster.members[0].http
     }
 
-    /// Returns the address of the second node.
+    /// Returns the URL of the second node.
     pub(crate) fn second(&self) -> &str {
         &self.cluster.members[1].http
     }
@@ -98,7 +98,7 @@ impl Site {
         found.datasets[0].agency.to_string()
     }
 
-    /// Returns the paths of the pages that everybody may see.
+    /// Returns the paths of the public pages.
     pub(crate) fn open_pages(&self) -> Vec<String> {
         let (dataset, agency) = (self.id_of(""), self.agency());
         let shared = self.shared.iter().flat_map(|id| {
@@ -140,7 +140,7 @@ impl Site {
     }
 }
 
-/// The paths of the tasks of who is signed in.
+/// The paths of the signed-in pages.
 const TASKS: [&str; 18] = [
     "/share",
     "/share/setup",
@@ -162,8 +162,8 @@ const TASKS: [&str; 18] = [
     "/share/note",
 ];
 
-/// Returns the paths of the pages that one must be signed in for, those in the
-/// middle of a task too, for which it is begun.
+/// Signs in, and returns the paths of the signed-in pages. It starts some tasks, so that their
+/// intermediate pages are included.
 pub(crate) fn closed_pages(browser: &Browser, site: &Site) -> Vec<String> {
     sign_in(browser, site);
     let mut paths: Vec<String> = TASKS.map(str::to_owned).into();
@@ -193,7 +193,7 @@ pub(crate) fn closed_pages(browser: &Browser, site: &Site) -> Vec<String> {
     paths
 }
 
-/// Returns the path of the page that is shown, without its language.
+/// Returns the path of the current page, without its language parameter.
 fn path_of(browser: &Browser, site: &Site, expected: &str) -> String {
     let address = browser.address();
     let path = address.strip_prefix(site.first()).unwrap();

@@ -23,7 +23,7 @@ async fn a_file_is_compared_first_and_then_imported() {
     let report = browser.follow(&done).await.text();
     assert!(report.contains("Done.") && report.contains("Lekplatser"), "{report}");
     id_of(&node, "lekplatser").await;
-    // Done once; what was read is gone.
+    // An upload can be imported only once.
     assert_eq!(browser.post("/share/import/do", &[]).await.status, StatusCode::NOT_FOUND);
     let same = browser.upload(&secret, "katalog.ttl", &new).await;
     assert!(browser.follow(&same).await.text().contains("There is nothing to do"));
@@ -53,13 +53,13 @@ async fn a_catalogue_that_shrinks_needs_a_tick_and_one_that_moved_is_shown_again
     assert!(browser.follow(&refused).await.text().contains("Tick the box to confirm"));
     let total = async || get(&node, "/api/v1/datasets").await.json::<SearchPage>().total;
     assert_eq!(total().await, 10);
-    // Added to what there is, nothing is withdrawn.
+    // An add-only import withdraws nothing.
     let sent = browser.upload(&secret, "m.ttl", &dataset(70)).await;
     assert!(browser.follow(&sent).await.text().contains("without withdrawing anything"));
     browser.post("/share/import/do?lang=en", &[("keep", "yes")]).await;
     assert_eq!(total().await, 11);
     browser.upload(&secret, "m.ttl", &dataset(1)).await;
-    // Meanwhile somebody publishes something else.
+    // Meanwhile, another client publishes a dataset.
     write(&node, "POST", "/api/v1/datasets", "text/turtle", &dataset(77)).await;
     let moved = browser.post("/share/import/do?lang=en", &[("allow_shrink", "yes")]).await;
     assert!(browser.follow(&moved).await.text().contains("Your catalogue has changed since"));
@@ -77,7 +77,7 @@ async fn sources_are_kept_from_the_page() {
     let page = browser.follow(&added).await.text();
     assert!(page.contains("https://katalog.example/dcat"), "{page}");
     let id = node.keeper.sources().list()[0].id.clone();
-    // Everybody sees that there is one, and only who is signed in where.
+    // Only signed-in users see a source's URL.
     assert!(!get(&node, "/sources").await.text().contains("katalog.example"));
     let change = [("id", id.as_str()), ("every", "1 440"), ("grace", "24"), ("paused", "yes")];
     browser.post("/share/sources/change", &change).await;
@@ -134,7 +134,7 @@ async fn an_address_is_compared_and_a_source_is_read_and_believed() {
     }
     let total = async || get(&node, "/api/v1/datasets").await.json::<SearchPage>().total;
     assert_eq!(total().await, 10);
-    // So much vanishes that somebody has to say that it is meant.
+    // So many datasets disappear that a user has to confirm their withdrawal.
     serve(2);
     node.keeper.run(&id, false).await.unwrap();
     assert_eq!(total().await, 10);

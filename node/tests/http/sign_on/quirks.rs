@@ -34,7 +34,7 @@ async fn unused_fields_are_ignored_and_nested_claims_are_merged() {
     for (signed, status) in
         [(json!({}), 200), (json!({"roles": null}), 200), (json!({"roles": []}), 403)]
     {
-        // Without a name, the node always asks the userinfo endpoint.
+        // Without a name claim, the node always calls the userinfo endpoint.
         provider.script().claims = json!({"realm_access": signed, "name": null});
         expect(&provider, &node, status, "").await;
     }

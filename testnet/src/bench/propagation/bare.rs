@@ -16,7 +16,7 @@ use super::mesh::{Checks, Mesh};
 
 const TOPIC: &str = "bare";
 
-/// How long a signed head is.
+/// The size of a signed head.
 const HEAD_BYTES: usize = 200;
 
 /// Starts the swarms and links them.
@@ -67,7 +67,7 @@ async fn run(
     loop {
         let event = tokio::select! {
             Some(bytes) = orders.recv() => {
-                // Nobody to tell yet, while the mesh forms: it is tried again.
+                // Publishing fails while the mesh is forming, and the caller then retries.
                 drop(swarm.behaviour_mut().publish(topic.hash(), bytes));
                 continue;
             }
@@ -89,8 +89,8 @@ async fn run(
     }
 }
 
-/// Does the work of verifying a head and a record. An announcement ends with a signature; that it
-/// was made for other bytes shows only when all the work is done.
+/// Does the work of verifying a head and a record. The signature at the end of the announcement
+/// covers other bytes, but verification fails only in its last step, so the cost is the same.
 fn verify_twice(key: &PublicKey, announcement: &[u8]) {
     let parts = announcement.split_at_checked(HEAD_BYTES);
     if let Some(((head, record), signature)) = parts.zip(announcement.last_chunk()) {
@@ -109,7 +109,7 @@ fn swarm(checks: Checks) -> anyhow::Result<Swarm<gossipsub::Behaviour>> {
     Ok(swarm)
 }
 
-/// The settings of the node's network, without its scores.
+/// Returns gossipsub with the node's settings, except for peer scoring.
 fn behaviour(
     checks: Checks,
 ) -> Result<gossipsub::Behaviour, Box<dyn std::error::Error + Send + Sync>> {

@@ -14,24 +14,24 @@ const PATIENCE: Duration = Duration::from_secs(20);
 /// The checks that a plain gossipsub node makes before it forwards an announcement.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Checks {
-    /// Nothing.
+    /// No checks.
     None,
     /// It verifies the head and the record.
     Signatures,
 }
 
-/// Nodes that gossip.
+/// A set of gossiping nodes.
 pub(super) struct Mesh {
-    /// What each node is told to announce.
+    /// For each node, the channel of announcements to publish.
     pub(super) voices: Vec<mpsc::Sender<Vec<u8>>>,
-    /// When a node had an announcement, and how many bytes it has.
+    /// The arrival time and size of each announcement that a node received.
     pub(super) heard: mpsc::UnboundedReceiver<(Instant, usize)>,
-    /// The nodes.
+    /// The nodes' tasks.
     pub(super) tasks: Vec<JoinHandle<()>>,
 }
 
 impl Mesh {
-    /// Has a node announce, and returns how long each of the others waited.
+    /// Announces from one node, and returns the latency to each of the others.
     pub(super) async fn spread(
         &mut self,
         node: usize,
@@ -51,13 +51,13 @@ impl Mesh {
             let (at, _) = heard.context("the nodes have stopped")?;
             times.push(at.saturating_duration_since(begun));
         }
-        // All have it, but duplicates are on their way: the next mesh is not to pay for them.
+        // Duplicates are still in transit, and must not slow down the next mesh.
         tokio::time::sleep(2 * begun.elapsed()).await;
         Ok(times)
     }
 
-    /// Has the first node announce, and returns whether all others heard it
-    /// within a second.
+    /// Announces from the first node, and returns whether all others received it. Each is given a
+    /// second.
     pub(super) async fn reaches_all(&mut self, bytes: Vec<u8>) -> anyhow::Result<bool> {
         let others = self.voices.len() - 1;
         let length = bytes.len();

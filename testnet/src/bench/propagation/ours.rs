@@ -66,15 +66,15 @@ async fn check_and_pass_on(
         let event = tokio::select! {
             Some(bytes) = orders.recv() => {
                 network.announce(bytes.clone());
-                // Whoever announces holds what it says, and goes on from there.
+                // The publisher also stores its own announcement, because later ones build on it.
                 let own = Input::Announced { from: network.node_id(), token: 0, bytes };
                 let Ok(_) = replica.handle(own, now());
                 continue;
             }
             event = network.next() => event,
         };
-        // Nothing but gossip: what a mesh that is still forming misses is not
-        // fetched, so no catalogue differs from what was announced.
+        // Only gossip is handled. Announcements missed while the mesh forms are not fetched, so a
+        // catalogue changes only through announcements.
         let NetworkEvent::Announced { from, token, bytes } = event else { continue };
         let length = bytes.len();
         let Ok(outputs) = replica.handle(Input::Announced { from, token, bytes }, now());

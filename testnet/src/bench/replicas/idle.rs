@@ -92,7 +92,7 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
     Ok(rows)
 }
 
-/// Publishes more files until there are at least so many, and measures the nodes.
+/// Publishes more files until there are at least `files`, and measures the nodes.
 fn measure_with(
     settings: &Settings,
     cluster: &mut Cluster,

@@ -21,10 +21,11 @@ use dela_protocol::time::Timestamp;
 
 use crate::chance::Chance;
 
-/// When a run starts.
+/// The start time of a run.
 pub(super) const START: Timestamp = Timestamp::from_millis(1_800_000_000_000);
 
-/// How often holders are probed. Probes move no files, and hourly ones would take most of the time.
+/// The interval between probes of holders. Probes move no files, and hourly ones would dominate the
+/// run time.
 pub(super) const PROBE_EVERY: Duration = Duration::from_secs(6 * 60 * 60);
 
 /// The real size of every file. Its nominal size only sets the duration of a fetch.
@@ -46,7 +47,7 @@ const BYTES_PER_MICROSECOND: u64 = 10;
 /// time.
 const STEADY_AFTER: Duration = Duration::from_secs(26 * 60 * 60);
 
-/// How long surplus copies are waited for. A holder keeps one for two days at most.
+/// The timeout for surplus copies to be released. A holder keeps one for two days at most.
 const STEADY_WITHIN: Duration = Duration::from_secs(4 * 24 * 60 * 60);
 
 /// How often a federation is checked for being steady.
@@ -97,7 +98,7 @@ struct Member {
     wake_at: Option<Timestamp>,
 }
 
-/// Something that happens at one agency.
+/// An event at one agency.
 #[derive(Debug)]
 enum Event {
     Wake,

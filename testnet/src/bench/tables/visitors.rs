@@ -117,7 +117,7 @@ fn load(node: &Node, datasets: &[String], rows: u64) -> anyhow::Result<(Response
                 queries.into_iter().try_for_each(|query| download(&client, dataset, query, rows))
             }));
         }
-        // Errors are returned only after every thread has been told to stop.
+        // Errors are returned only after every thread has been signalled to stop.
         let downloads: Vec<_> = downloaders.into_iter().map(join).collect();
         downloaded.store(true, Ordering::Relaxed);
         let visits: Vec<_> = visitors.into_iter().map(join).collect();
