@@ -14,13 +14,14 @@ use std::collections::BTreeMap;
 use std::io;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, Once, PoisonError};
+use std::sync::{Arc, Once};
 use std::time::Duration;
 
 use dela_os::data_folder;
 use dela_protocol::id::{AgencyId, EntityId};
 use dela_tables::QueryError;
 use dela_tables::specification::{Definition, Report};
+use parking_lot::{Mutex, MutexGuard};
 use serde::{Deserialize, Serialize};
 use tokio::sync::{Notify, Semaphore, watch};
 use tokio::time::{Instant, timeout, timeout_at};
@@ -259,7 +260,7 @@ impl Combiner {
 
 impl Services {
     fn entries(&self) -> MutexGuard<'_, BTreeMap<EntityId, Arc<TableEntry>>> {
-        self.entries.lock().unwrap_or_else(PoisonError::into_inner)
+        self.entries.lock()
     }
 
     fn entry(&self, id: EntityId) -> Arc<TableEntry> {

@@ -15,7 +15,7 @@
 use std::collections::BTreeSet;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use dela_files::Files;
@@ -28,6 +28,7 @@ use dela_protocol::file_replicas::{
 };
 use dela_protocol::id::{AgencyId, EntityId, FileId, NodeId};
 use dela_protocol::limits::REPLICA_RULES_MAX;
+use parking_lot::{Condvar, Mutex, MutexGuard};
 use tokio::sync::{Notify, mpsc, oneshot, watch};
 use tokio_util::sync::CancellationToken;
 
@@ -177,11 +178,11 @@ struct State {
 
 impl Shared {
     fn state(&self) -> MutexGuard<'_, State> {
-        lock(&self.state)
+        self.state.lock()
     }
 
     fn ledger(&self) -> MutexGuard<'_, Ledger> {
-        lock(&self.ledger)
+        self.ledger.lock()
     }
 
     fn inputs_changed(&self) {
@@ -211,7 +212,7 @@ impl Shared {
         scope: Scope,
         rule: Option<Rule>,
     ) -> Result<oneshot::Receiver<()>, ReplicasError> {
-        let _alone = lock(&self.rules_lock);
+        let _alone = self.rules_lock.lock();
         let mut changed = self.state().planner.rules().clone();
         rules::set(&mut changed, scope, rule)?;
         rules::write(&self.data.join(data_folder::REPLICA_RULES), &changed)?;
@@ -415,8 +416,4 @@ where
 {
     let (stop, task) = (shared.stop.clone(), Box::pin(task(Arc::clone(shared))));
     tokio::spawn(async move { stop.run_until_cancelled(task).await });
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -6,13 +6,14 @@
 use core::time::Duration;
 use std::collections::BTreeMap;
 use std::io::{self, IsTerminal as _};
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, Mutex, PoisonError};
 
 use dela_protocol::api::{
     HealthReport, HealthState, NodeState, PartHealth, Source, Status, TroubleKind,
 };
 use dela_protocol::time::Timestamp;
+use parking_lot::Mutex;
 use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::encoding::text::encode;
 use prometheus_client::metrics::counter::Counter;
@@ -391,7 +392,7 @@ impl Metrics {
 
     /// Lets another part of the node register metrics of its own.
     pub fn register(&self, register: impl FnOnce(&mut Registry)) {
-        register(&mut self.registry.lock().unwrap_or_else(PoisonError::into_inner));
+        register(&mut self.registry.lock());
     }
 
     /// Counts an HTTP response, and records its duration.
@@ -439,7 +440,7 @@ impl Metrics {
             counter.inner().store(value, Ordering::Relaxed);
         }
         self.sources.set(sources, health.examined_at);
-        let registry = self.registry.lock().unwrap_or_else(PoisonError::into_inner);
+        let registry = self.registry.lock();
         let mut text = String::new();
         if encode(&mut text, &registry).is_err() {
             text.clear();

@@ -17,7 +17,7 @@ use core::time::Duration;
 use std::collections::BTreeMap;
 use std::io;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use dela_catalogue::calendar::Day;
 use dela_os::clock::now;
@@ -28,6 +28,7 @@ use dela_protocol::counts::{Counts, DatasetCounts, Uses};
 use dela_protocol::id::EntityId;
 use dela_protocol::limits::COUNTED_DATASETS_MAX;
 use dela_protocol::time::Timestamp;
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use tokio_util::sync::CancellationToken;
 
@@ -169,14 +170,10 @@ impl UsageCounter {
         Some(counting)
     }
 
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.inner.state.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Counts a use, unless it is a repeat or the visitor has reached the daily limit. Returns
     /// whether it was counted.
     pub fn used(&self, dataset: EntityId, way: UsageKind, visitor: IpAddr, now: Timestamp) -> bool {
-        let mut state = self.state();
+        let mut state = self.inner.state.lock();
         let Some(today) = state.today(now) else { return false };
         let (day, subject) = (today.day, [dataset.as_bytes(), way.name().as_bytes()].concat());
         if !today.users.is_new(visitor, &subject) {
@@ -198,7 +195,7 @@ impl UsageCounter {
     /// them.
     pub fn searched_in_vain(&self, words: &str, visitor: IpAddr, now: Timestamp) {
         let Some(words) = failed_searches::normalise_query(words) else { return };
-        let mut state = self.state();
+        let mut state = self.inner.state.lock();
         let Some(today) = state.today(now) else { return };
         let day = today.day;
         if !today.searchers.is_new(visitor, words.as_bytes()) {
@@ -211,13 +208,13 @@ impl UsageCounter {
 
     /// Returns the daily totals, oldest first.
     pub fn days(&self) -> Vec<DayUses> {
-        self.state().stored.days.clone()
+        self.inner.state.lock().stored.days.clone()
     }
 
     /// Returns the counts of finished months that are not signed yet, oldest first.
     pub fn due(&self, now: Timestamp) -> Vec<Counts> {
         let this = month_of(Day::of(now));
-        let mut state = self.state();
+        let mut state = self.inner.state.lock();
         let State { stored, is_changed, .. } = &mut *state;
         let over = stored.months.range_mut(..this);
         over.map(|(name, month)| {
@@ -229,16 +226,16 @@ impl UsageCounter {
 
     /// Discards the counts of a month once they are signed.
     pub fn forget(&self, month: &str) {
-        let mut state = self.state();
+        let mut state = self.inner.state.lock();
         state.is_changed |= state.stored.months.remove(month).is_some();
     }
 
     /// Saves the counts if they have changed. Blocks.
     pub fn keep(&self) {
         let Some(file) = &self.inner.file else { return };
-        let _writing = self.inner.writing.lock().unwrap_or_else(PoisonError::into_inner);
+        let _writing = self.inner.writing.lock();
         let sealed = {
-            let mut state = self.state();
+            let mut state = self.inner.state.lock();
             if !core::mem::take(&mut state.is_changed) {
                 return;
             }
@@ -246,7 +243,7 @@ impl UsageCounter {
         };
         if let Err(error) = sealed.and_then(|text| atomic_file::replace_private(file, &text)) {
             tracing::warn!(%error, "could not save the usage counts");
-            self.state().is_changed = true;
+            self.inner.state.lock().is_changed = true;
         }
     }
 

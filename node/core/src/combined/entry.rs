@@ -5,12 +5,13 @@
 
 use std::collections::HashMap;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
 use blake3::Hash;
 use dela_protocol::id::EntityId;
+use parking_lot::Mutex;
 use tokio::sync::{Notify, Semaphore};
 
 use super::choice::{self, Choice};
@@ -81,10 +82,6 @@ pub(super) enum UpdateStep {
     Merge(Box<Choice>, u64),
 }
 
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 impl TableEntry {
     pub(super) fn new(id: EntityId, folder: PathBuf) -> Self {
         Self {
@@ -101,11 +98,11 @@ impl TableEntry {
     }
 
     pub(super) fn used_at(&self) -> Option<Instant> {
-        *lock(&self.used_at)
+        *self.used_at.lock()
     }
 
     pub(super) fn mark_used(&self) {
-        *lock(&self.used_at) = Some(Instant::now());
+        *self.used_at.lock() = Some(Instant::now());
         self.requested.notify_waiters();
     }
 
@@ -116,7 +113,7 @@ impl TableEntry {
 
     /// Returns the last result if neither the store nor any part has changed since.
     fn latest(&self, index: &Index) -> Option<LatestUpdate> {
-        let latest = lock(&self.latest).clone()?;
+        let latest = self.latest.lock().clone()?;
         (latest.generation == self.parts.generation() && latest.revision.is_current(index))
             .then_some(latest)
     }
@@ -138,7 +135,7 @@ impl TableEntry {
     /// Deletes and forgets everything.
     pub(super) fn clear(&self, state: &mut UpdateState) -> std::io::Result<()> {
         self.parts.retain(|_| false);
-        (*lock(&self.used_at), *lock(&self.latest), *state) = (None, None, UpdateState::default());
+        (*self.used_at.lock(), *self.latest.lock(), *state) = (None, None, UpdateState::default());
         self.folder.remove()
     }
 
@@ -155,10 +152,10 @@ impl TableEntry {
             return Err(CombineError::Gone);
         };
         let is_same_plan = state.plan.as_ref().is_some_and(|(old, _)| Arc::ptr_eq(old, &plan));
-        let before = lock(&self.latest).clone().filter(|_| is_same_plan);
+        let before = self.latest.lock().clone().filter(|_| is_same_plan);
         let is_in_use = goal != UpdateGoal::Dormant;
         if before.as_ref().is_none_or(|before| before.is_in_use != is_in_use) {
-            *lock(&self.latest) = None;
+            *self.latest.lock() = None;
             self.remove_outdated(state, &plan)?;
         }
         state.plan = Some((Arc::clone(&plan), revision.clone()));
@@ -171,7 +168,7 @@ impl TableEntry {
         let generation = self.parts.generation();
         let before = before.filter(|before| is_in_use && before.generation == generation);
         let table = before.and_then(|before| before.table).filter(|it| it.file.is_unchanged());
-        *lock(&self.latest) =
+        *self.latest.lock() =
             Some(LatestUpdate { revision, generation, is_in_use, table: table.clone() });
         if !is_in_use || (goal == UpdateGoal::Settled && self.parts.is_progressing()) {
             return Ok(UpdateStep::Waiting);
@@ -242,7 +239,7 @@ impl TableEntry {
 
     fn publish(&self, merged: &Merged, choice: Choice, generation: u64) -> Arc<CombinedTable> {
         let table = Arc::new(merged.describe(choice));
-        if let Some(latest) = lock(&self.latest).as_mut() {
+        if let Some(latest) = self.latest.lock().as_mut() {
             (latest.generation, latest.table) = (generation, Some(Arc::clone(&table)));
         }
         table

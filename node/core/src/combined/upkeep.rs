@@ -3,8 +3,8 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, PoisonError};
 use std::time::Duration;
 
 use dela_os::disk::Disk;
@@ -127,7 +127,7 @@ impl Services {
 
     /// Evicts other tables, the least recently used first, until there is room for `bytes` more.
     pub(super) fn make_room(&self, wanted: &TableEntry, bytes: u64) -> Result<(), Shortage> {
-        let _turn = self.evicting.lock().unwrap_or_else(PoisonError::into_inner);
+        let _turn = self.evicting.lock();
         let disk = Disk::of(self.root.parent().unwrap_or(&self.root));
         let fits = || self.bytes().saturating_add(bytes) <= self.room_bytes && disk.takes(bytes);
         let (mut others, mut shortage) = (self.by_last_use(), Shortage::Lasting);

@@ -5,7 +5,7 @@
 //! other.
 
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use data_encoding::HEXLOWER_PERMISSIVE;
 use dela_protocol::agency::{Agency, RecoveryKeys};
@@ -25,6 +25,7 @@ use dela_protocol::id::{AgencyId, FederationId, MotionId};
 use dela_protocol::key::{PublicKey, SecretKey};
 use dela_protocol::limits::{HIDDEN_MAX, REASON_BYTES_MAX};
 use dela_protocol::time::Timestamp;
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::{mpsc, oneshot};
 
 use super::domain::{DomainError, Domains};
@@ -415,7 +416,7 @@ impl Council {
     }
 
     fn keys(&self) -> MutexGuard<'_, Keys> {
-        self.keys.lock().unwrap_or_else(PoisonError::into_inner)
+        self.keys.lock()
     }
 
     fn voted(&self, motion: Option<MotionId>) -> Voted {

@@ -12,13 +12,14 @@ use core::time::Duration;
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Instant;
 
 use dela_catalogue::fetch::{Answer, Fetch, FetchError, Request};
 use dela_protocol::api::{DomainAnswer, DomainCheck, DomainOutcome, DomainProof};
 use dela_protocol::id::AgencyId;
 use dela_protocol::time::Timestamp;
+use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 
 use crate::fetch::{Limits, Networks, Outbound, Web};
@@ -92,7 +93,7 @@ impl Domains {
 
     /// Returns an agency's latest check, if it was of this domain.
     pub fn last(&self, agency: &AgencyId, domain: &str) -> Option<DomainCheck> {
-        let checks = self.checks.lock().unwrap_or_else(PoisonError::into_inner);
+        let checks = self.checks.lock();
         checks.get(agency).filter(|check| check.domain == domain).cloned()
     }
 
@@ -126,7 +127,7 @@ impl Domains {
     }
 
     fn store(&self, agency: AgencyId, check: DomainCheck) {
-        let mut checks = self.checks.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut checks = self.checks.lock();
         checks.insert(agency, check);
         while checks.len() > CHECKS_MAX {
             let oldest = checks.iter().min_by_key(|(_, check)| check.at).map(|(id, _)| *id);

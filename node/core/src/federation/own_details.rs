@@ -6,11 +6,12 @@
 
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use dela_protocol::federation::card::Card;
 use dela_protocol::record::Statement;
 use dela_protocol::time::Timestamp;
+use parking_lot::Mutex;
 use tokio::sync::watch;
 
 use super::council::Council;
@@ -97,10 +98,6 @@ impl OwnDetails {
         }))
     }
 
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.0.state.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     pub(super) fn index(&self) -> &Index {
         self.0.council.index()
     }
@@ -116,7 +113,7 @@ impl OwnDetails {
 
     /// Returns the site, with the saved details.
     pub fn site(&self) -> Arc<Site> {
-        Arc::clone(&self.state().site)
+        Arc::clone(&self.0.state.lock().site)
     }
 
     /// Returns the details that the settings give.
@@ -126,7 +123,7 @@ impl OwnDetails {
 
     /// Returns the details in effect. Without a set or saved name, the published one counts.
     pub fn current(&self) -> Details {
-        let mut current = self.0.fixed.over(&self.state().saved);
+        let mut current = self.0.fixed.over(&self.0.state.lock().saved);
         if current.get(Field::Name).is_none() {
             current.set(Field::Name, self.published_name());
         }
@@ -172,7 +169,7 @@ impl OwnDetails {
         let written = tokio::task::spawn_blocking(move || {
             details::save_logo(own.folder(), logo.as_ref())?;
             saved.save(own.folder())?;
-            *own.state() = State::new(&own.0.configured, saved, logo);
+            *own.0.state.lock() = State::new(&own.0.configured, saved, logo);
             Ok::<_, io::Error>(())
         });
         written.await.map_err(io::Error::other)??;
@@ -189,7 +186,7 @@ impl OwnDetails {
     ) -> Result<(Details, Option<Logo>), SaveError> {
         let (fixed, mut faults) = (&self.0.fixed, Vec::new());
         let (mut saved, mut logo) = {
-            let state = self.state();
+            let state = self.0.state.lock();
             (state.saved.clone(), state.logo.clone())
         };
         if fixed.over(&saved).get(Field::Name).is_none() {

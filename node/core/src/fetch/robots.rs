@@ -8,11 +8,12 @@ use core::fmt;
 use core::time::Duration;
 use std::collections::BTreeMap;
 use std::io;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use dela_catalogue::fetch::FetchError;
 use dela_catalogue::robots::evaluated_part;
 use dela_protocol::time::Timestamp;
+use parking_lot::Mutex;
 
 use super::url_check::CheckedUrl;
 
@@ -58,10 +59,6 @@ struct CachedFile {
 }
 
 impl RobotsCache {
-    fn files(&self) -> MutexGuard<'_, BTreeMap<String, CachedFile>> {
-        self.files.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Downloads a file, or returns the error of a recent request for it that got no response.
     fn download(
         &self,
@@ -69,7 +66,7 @@ impl RobotsCache {
         now: Timestamp,
         fetch: impl FnOnce(&str) -> Result<Vec<u8>, FetchError>,
     ) -> Result<Vec<u8>, FetchError> {
-        let failures = || self.failures.lock().unwrap_or_else(PoisonError::into_inner);
+        let failures = || self.failures.lock();
         failures().retain(|_, (at, _)| *at <= now && now.since(*at) < FAILURE_KEPT_FOR);
         let recent = failures().get(url).cloned();
         if let Some((_, error)) = recent {
@@ -86,7 +83,7 @@ impl RobotsCache {
     }
 
     fn insert(&self, url: String, bytes: Arc<[u8]>, now: Timestamp) {
-        let mut files = self.files();
+        let mut files = self.files.lock();
         if files.len() >= ORIGINS_MAX && !files.contains_key(&url) {
             let oldest = files.iter().min_by_key(|(_, file)| file.fetched_at);
             let oldest = oldest.map(|(url, _)| url.clone()).unwrap_or_default();
@@ -101,7 +98,7 @@ impl RobotsCache {
     /// next link fetches `robots.txt` again, and so finds out.
     pub(crate) fn note_failure(&self, link: &str) -> bool {
         let Ok(link) = CheckedUrl::read(link) else { return false };
-        let mut files = self.files();
+        let mut files = self.files.lock();
         files.get_mut(&link.robots_url()).and_then(|file| file.fetched_at.take()).is_none()
     }
 }
@@ -152,12 +149,12 @@ impl Robots {
         fetch: impl FnOnce(&str) -> Result<Vec<u8>, FetchError>,
     ) -> Result<Arc<[u8]>, FetchError> {
         let robots_url = url.robots_url();
-        let cached = self.cache.files().get(&robots_url).cloned();
+        let cached = self.cache.files.lock().get(&robots_url).cloned();
         let is_fresh = |at: Timestamp| at <= self.now && self.now.since(at) < FRESH_FOR;
         if let Some(file) = cached.as_ref().filter(|file| file.fetched_at.is_some_and(is_fresh)) {
             return Ok(Arc::clone(&file.bytes));
         }
-        if let Some(file) = self.cache.files().get_mut(&robots_url) {
+        if let Some(file) = self.cache.files.lock().get_mut(&robots_url) {
             file.fetched_at = None;
         }
         let refuse = |reason: String| FetchError::Refused { address: url.shown(), reason };
@@ -281,6 +278,6 @@ mod tests {
         for number in 0..=ORIGINS_MAX {
             cache.insert(number.to_string(), Arc::default(), Timestamp::default());
         }
-        assert_eq!(cache.files().len(), ORIGINS_MAX);
+        assert_eq!(cache.files.lock().len(), ORIGINS_MAX);
     }
 }

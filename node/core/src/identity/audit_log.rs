@@ -11,11 +11,12 @@ use std::collections::{BTreeMap, VecDeque};
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, BufRead as _, BufReader, Write as _};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use dela_os::{atomic_file, data_folder};
 use dela_protocol::api::{Deed, Extended, Trace as Answer};
 use dela_protocol::bucket::Bucket;
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
 /// The size limit of each of the two files: about 10,000 entries. That is years of manual work, or
@@ -123,7 +124,7 @@ impl AuditLog {
     pub fn note_with(&self, deed: Deed, details: AuditDetails) {
         let Deed { who, method, path, about, status, dry_run, .. } = &deed;
         tracing::info!(who, method, path, about, status, dry_run, "a token was used");
-        let mut state = self.state();
+        let mut state = self.state.lock();
         if !state.admits(&deed) {
             return;
         }
@@ -152,7 +153,7 @@ impl AuditLog {
         limit: usize,
     ) -> io::Result<(Vec<AuditEntry>, Option<u64>)> {
         let segments = {
-            let state = self.state();
+            let state = self.state.lock();
             let Some(segment) = &state.open else { return Ok((Vec::new(), None)) };
             [segment.before(), segment.path.clone()].map(File::open)
         };
@@ -178,10 +179,6 @@ impl AuditLog {
         let deeds: Vec<AuditEntry> = found.into_iter().rev().take(limit).collect();
         let next = deeds.last().filter(|_| has_more).map(|deed| deed.number);
         Ok((deeds, next))
-    }
-
-    fn state(&self) -> MutexGuard<'_, LogState> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -303,6 +300,6 @@ mod tests {
         let kept = numbers(&trace.read(None, 100).unwrap());
         assert_eq!(kept[0], 40);
         assert!(kept.len() > 10 && kept.len() < 25, "{kept:?}");
-        assert_eq!(AuditLog::open(folder.path()).unwrap().state().last, 40);
+        assert_eq!(AuditLog::open(folder.path()).unwrap().state.lock().last, 40);
     }
 }

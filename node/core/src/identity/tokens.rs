@@ -12,13 +12,14 @@
 use core::time::Duration;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError, RwLock};
+use std::sync::Arc;
 
 use data_encoding::HEXLOWER;
 use dela_catalogue::calendar::Day;
 use dela_os::{atomic_file, data_folder};
 use dela_protocol::api::{MadeToken, NamedToken, NewToken, Role, TokenList};
 use dela_protocol::time::Timestamp;
+use parking_lot::{Mutex, RwLock};
 use serde::{Deserialize, Serialize};
 
 use super::actor::Actor;
@@ -141,7 +142,7 @@ impl Tokens {
 
     /// Returns a token's creator, as named in the audit log, unless that was the operator.
     pub fn made_by(&self, name: &str) -> Option<String> {
-        let stored = self.inner.stored.read().unwrap_or_else(PoisonError::into_inner);
+        let stored = self.inner.stored.read();
         stored.iter().find(|one| one.name == name)?.made_by.clone()
     }
 
@@ -174,7 +175,7 @@ impl Tokens {
 
     /// Returns the holder of the token with this hash, unless it is unknown or expired.
     pub fn holder(&self, hash: &blake3::Hash, now: Timestamp) -> Option<TokenHolder> {
-        let stored = self.inner.stored.read().unwrap_or_else(PoisonError::into_inner);
+        let stored = self.inner.stored.read();
         let found = stored.iter().find(|one| one.hash == *hash && !one.has_ended(now))?;
         Some(TokenHolder { name: found.name.clone(), role: found.role })
     }
@@ -262,7 +263,7 @@ impl Tokens {
     }
 
     fn read(&self) -> Vec<StoredToken> {
-        self.inner.stored.read().unwrap_or_else(PoisonError::into_inner).clone()
+        self.inner.stored.read().clone()
     }
 
     /// Applies a change to the file first, and then to memory.
@@ -270,14 +271,14 @@ impl Tokens {
         &self,
         change: impl FnOnce(&mut Vec<StoredToken>) -> Result<T, TokenFault>,
     ) -> Result<T, TokenFault> {
-        let _changing = self.inner.changing.lock().unwrap_or_else(PoisonError::into_inner);
+        let _changing = self.inner.changing.lock();
         let mut stored = self.read();
         let changed = change(&mut stored)?;
         if let Some(file) = &self.inner.file {
             let text = serde_json::to_vec_pretty(&stored).map_err(io::Error::from)?;
             atomic_file::replace_private(file, &text)?;
         }
-        *self.inner.stored.write().unwrap_or_else(PoisonError::into_inner) = stored;
+        *self.inner.stored.write() = stored;
         Ok(changed)
     }
 }

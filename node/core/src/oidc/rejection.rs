@@ -4,10 +4,11 @@
 //! neither does a parameter that a browser sends.
 
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use dela_os::state_file;
 use dela_protocol::time::Timestamp;
+use parking_lot::Mutex;
 
 /// The file in the data folder, which exists while the client is rejected.
 const FILE_NAME: &str = "oidc-rejected";
@@ -30,12 +31,12 @@ impl ClientRejection {
 
     /// Returns the time of the first rejection, unless the provider has accepted the client since.
     pub fn since(&self) -> Option<Timestamp> {
-        *self.lock()
+        *self.since.lock()
     }
 
     /// Records whether the token endpoint rejected the client. This may write to the disk.
     pub(super) fn record(&self, is_rejected: bool, now: Timestamp) {
-        let mut since = self.lock();
+        let mut since = self.since.lock();
         let saved = if is_rejected {
             state_file::write(&self.file, FORMAT, &*since.get_or_insert(now))
         } else if since.take().is_some() {
@@ -46,9 +47,5 @@ impl ClientRejection {
         if let Err(error) = saved {
             tracing::warn!(%error, file = FILE_NAME, "cannot save the state of single sign-on");
         }
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Option<Timestamp>> {
-        self.since.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

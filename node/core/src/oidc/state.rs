@@ -9,10 +9,10 @@
 use core::fmt;
 use core::time::Duration;
 use std::collections::VecDeque;
-use std::sync::{Mutex, PoisonError};
 
 use data_encoding::{BASE64URL_NOPAD, HEXLOWER};
 use dela_protocol::time::Timestamp;
+use parking_lot::Mutex;
 
 use super::SignInError;
 
@@ -79,7 +79,7 @@ impl States {
         if now.since(Timestamp::from_millis(issued_at.unwrap_or_default())) >= STATE_LIFETIME {
             return Err(SignInError::ExpiredState);
         }
-        let mut used = self.used.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut used = self.used.lock();
         if used.iter().any(|one| one.as_bytes() == expected.as_bytes()) {
             return Err(SignInError::UsedState);
         }
@@ -150,7 +150,7 @@ mod tests {
             let other = states.issue("stranger", "", NOW).unwrap();
             assert!(states.redeem("stranger", &other.state, NOW).is_ok());
         }
-        assert_eq!(states.used.lock().unwrap().len(), USED_MAX);
+        assert_eq!(states.used.lock().len(), USED_MAX);
         assert!(states.redeem("mine", &mine.state, NOW).is_ok());
     }
 }

@@ -13,12 +13,13 @@ use core::time::Duration;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::ErrorKind;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use dela_os::state_file::{self, StateFileError};
 use dela_protocol::api::{HealthState, NodeProblem};
 use dela_protocol::id::EntityId;
 use dela_protocol::time::Timestamp;
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use tokio_util::sync::CancellationToken;
 
@@ -207,7 +208,7 @@ impl ProblemTracker {
         for Problem(problem) in &found {
             *counts.entry((problem.kind.clone(), problem.state)).or_default() += 1;
         }
-        let mut ledger = self.ledger.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut ledger = self.ledger.lock();
         let mut list = ledger.select(found, say);
         ledger.record(&mut list, now);
         let unconfirmed = ledger.end_absent(&list, &unchecked, now);

@@ -7,8 +7,8 @@
 //! holds exactly the records of its newest known head, and that is not older than its replicas.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use dela_os::clock::now;
@@ -20,9 +20,10 @@ use dela_protocol::id::{AgencyId, Digest, EntityId};
 use dela_protocol::record::RecordKind;
 use dela_protocol::replica::Policy;
 use dela_store::{Reader, StoreError};
+use parking_lot::Mutex;
 
+use super::Shared;
 use super::ledger::SharedEdition;
-use super::{Shared, lock};
 use crate::control::status::DriverStatus;
 use crate::files::availability::{is_served, servable_editions};
 use crate::files::cache::DatasetRef;
@@ -130,20 +131,20 @@ pub(super) async fn follow(shared: Arc<Shared>) {
 /// Brings all listings up to date. Returns whether they are. Blocks.
 pub(super) fn refresh(shared: &Shared) -> bool {
     let is_own_current = refresh_own(shared);
-    let is_current = lock(&shared.followers.others).refresh(shared);
+    let is_current = shared.followers.others.lock().refresh(shared);
     is_own_current && is_current
 }
 
 /// Brings the listings of the agency's own files up to date. Returns whether they are. Blocks.
 pub(super) fn refresh_own(shared: &Shared) -> bool {
-    lock(&shared.followers.own).refresh(shared)
+    shared.followers.own.lock().refresh(shared)
 }
 
 /// Like [`refresh`], but does not wait for another thread once the listings are loaded.
 pub(super) fn refresh_for_peer(shared: &Shared) {
     if shared.followers.is_loaded() {
         refresh_own(shared);
-        if let Ok(mut others) = shared.followers.others.try_lock() {
+        if let Some(mut others) = shared.followers.others.try_lock() {
             others.refresh(shared);
         }
     } else {

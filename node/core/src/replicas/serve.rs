@@ -7,7 +7,7 @@
 //!   the records with its rows.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 use std::{fmt, io};
 
@@ -21,8 +21,9 @@ use dela_protocol::id::{AgencyId, FileId, NodeId};
 use dela_protocol::pieces::{self, PIECE_BYTES, PieceQuestion};
 use dela_protocol::record::Position;
 use dela_protocol::time::Timestamp;
+use parking_lot::Mutex;
 
-use super::{Shared, State, listings, lock};
+use super::{Shared, State, listings};
 use crate::files::availability::servable_editions;
 use crate::files::cache::DatasetRef;
 use crate::publish::own_files::hashes;
@@ -51,7 +52,7 @@ pub(super) struct AuditBudgets(Mutex<BTreeMap<NodeId, Bucket>>);
 impl AuditBudgets {
     /// Charges a peer, and returns how long it must wait. Returns `None` if that is too long.
     fn charge(&self, node: NodeId, bytes: u64, now: Timestamp) -> Option<Duration> {
-        let mut buckets = lock(&self.0);
+        let mut buckets = self.0.lock();
         buckets.retain(|_, bucket| !bucket.is_full(now));
         let full = Bucket::new(BUDGET_BYTES, BUDGET_BYTES, BUDGET_PERIOD);
         let bucket = buckets.entry(node).or_insert(full);
@@ -198,10 +199,12 @@ impl Shared {
         }
         listings::refresh_for_peer(self);
         let is_starting = |state: &mut State| !state.has_stepped;
-        let waited = self.first_step.wait_timeout_while(self.state(), STARTUP_WAIT, is_starting);
-        if !waited.is_ok_and(|(state, _)| state.has_stepped) {
+        let mut state = self.state();
+        self.first_step.wait_while_for(&mut state, is_starting, STARTUP_WAIT);
+        if !state.has_stepped {
             return Vec::new();
         }
+        drop(state);
         let reply = |challenge: &Challenge| {
             let decided = self.state().planner.reply(from, challenge, now());
             decided.unwrap_or_else(|| self.prove(challenge))
@@ -302,6 +305,6 @@ mod tests {
 
         let later = now.after(BUDGET_PERIOD * 2);
         assert_eq!(budgets.charge(greedy, audit, later), Some(Duration::ZERO));
-        assert_eq!(lock(&budgets.0).len(), 1);
+        assert_eq!(budgets.0.lock().len(), 1);
     }
 }

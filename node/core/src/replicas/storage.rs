@@ -9,7 +9,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
-use std::sync::Mutex;
 use std::time::{Duration, SystemTime};
 use std::{fs, io};
 
@@ -20,8 +19,7 @@ use dela_protocol::id::{AgencyId, EntityId, FileId};
 use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
 use dela_protocol::pieces::Leaves;
 use dela_protocol::record::Position;
-
-use super::lock;
+use parking_lot::Mutex;
 
 /// The most interrupted downloads that are kept: twice as many as run at once.
 const PARTIALS_MAX: usize = 8;
@@ -72,7 +70,7 @@ impl ReplicaStorage {
                 orphans.insert(file);
             }
             for (agency, holding) in &note {
-                let mut positions = lock(&self.positions);
+                let mut positions = self.positions.lock();
                 let latest = positions.entry(*agency).or_default();
                 *latest = holding.position.max(*latest);
             }
@@ -87,7 +85,7 @@ impl ReplicaStorage {
     /// Returns whether replicas were fetched at a later position of an agency's catalogue. The
     /// store was then refilled from a stale peer, and their absence from it is no removal.
     pub(super) fn is_ahead_of(&self, agency: &AgencyId, position: Position) -> bool {
-        lock(&self.positions).get(agency).is_some_and(|latest| *latest > position)
+        self.positions.lock().get(agency).is_some_and(|latest| *latest > position)
     }
 
     /// Returns the agencies for which a file is held.
@@ -118,7 +116,7 @@ impl ReplicaStorage {
 
     /// Holds stored bytes for another agency as well. Returns whether they were there.
     pub(super) fn share(&self, key: &FileKey, bytes: u64, holding: Holding) -> io::Result<bool> {
-        let _alone = lock(&self.changing);
+        let _alone = self.changing.lock();
         if self.files.find(&key.file).is_none() || self.files.length(&key.file) != bytes {
             return Ok(false);
         }
@@ -152,14 +150,14 @@ impl ReplicaStorage {
         if source.metadata()?.len() != bytes {
             return fs::remove_file(source).map(|()| false);
         }
-        let _alone = lock(&self.changing);
+        let _alone = self.changing.lock();
         self.add_line(key, holding)?;
         self.files.keep_unparsed(&key.file, source, leaves).map(|()| true)
     }
 
     /// Stores the new role of a replica.
     pub(super) fn reassign(&self, key: &FileKey, role: Role) -> io::Result<()> {
-        let _alone = lock(&self.changing);
+        let _alone = self.changing.lock();
         let mut note = self.note(&key.file)?;
         let Some(holding) = note.get_mut(&key.agency) else { return Ok(()) };
         holding.role = role;
@@ -168,7 +166,7 @@ impl ReplicaStorage {
 
     /// Stops holding a file for an agency. Returns whether its bytes were deleted.
     pub(super) fn release(&self, key: &FileKey) -> io::Result<bool> {
-        let _alone = lock(&self.changing);
+        let _alone = self.changing.lock();
         let mut note = self.note(&key.file)?;
         let was_held = note.remove(&key.agency).is_some();
         if note.is_empty() {
@@ -181,7 +179,7 @@ impl ReplicaStorage {
 
     /// Deletes a file for all agencies.
     pub(super) fn discard(&self, file: &FileId) -> io::Result<()> {
-        let _alone = lock(&self.changing);
+        let _alone = self.changing.lock();
         self.files.remove(&BTreeSet::from([*file]))
     }
 

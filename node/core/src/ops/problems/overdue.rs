@@ -3,7 +3,7 @@
 //! Invariant: a dataset is overdue only if both its frequency and its last change are known.
 
 use core::time::Duration;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use dela_catalogue::shared_files::with_files;
 use dela_catalogue::vocabulary;
@@ -12,6 +12,7 @@ use dela_protocol::edition::{DataFile, Editions};
 use dela_protocol::id::{Digest, EntityId};
 use dela_protocol::record::RecordKind;
 use dela_protocol::time::Timestamp;
+use parking_lot::Mutex;
 
 use super::{Problem, day, quoted};
 use crate::ops::health::Localiser;
@@ -118,7 +119,7 @@ impl DeadlineCache {
             return Ok(Arc::default());
         };
         let digest = catalogue.set.digest();
-        let mut cached = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut cached = self.0.lock();
         if let Some((_, datasets)) = cached.as_ref().filter(|(of, _)| *of == digest) {
             return Ok(Arc::clone(datasets));
         }
