@@ -22,6 +22,8 @@ use super::damaged_tables::replace_silently;
 use super::fixture::{Node, empty_node};
 use super::{Answer, get, send, write};
 
+mod responses;
+
 const IRI: &str = "https://spec.example/ledger";
 const JOINS: &str = "; dct:conformsTo <https://spec.example/ledger>";
 const CC0: &str = "; dct:license <http://creativecommons.org/publicdomain/zero/1.0/>";
