@@ -23,6 +23,8 @@ pub mod replicas;
 pub mod reports;
 pub mod sandbox;
 pub mod site;
+pub mod tables;
+pub mod tasks;
 pub mod telemetry;
 pub mod usage;
 pub mod values;

@@ -34,7 +34,6 @@ pub(crate) mod sources;
 pub(crate) mod specifications;
 pub(crate) mod statistics;
 pub(crate) mod status;
-pub(crate) mod tables;
 pub(crate) mod tokens;
 pub(crate) mod trash;
 pub(crate) mod uploads;

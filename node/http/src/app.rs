@@ -1,5 +1,7 @@
 //! The state that all handlers share: the services of the node, its access rules and its limits.
 
+mod services;
+
 use core::ops::Deref;
 use std::sync::Arc;
 
@@ -22,6 +24,7 @@ use dela_core::query::{Index, IndexError};
 use dela_core::replicas::Replicas;
 use dela_core::reports::health::HealthReporter;
 use dela_core::site::Site;
+use dela_core::tables::Tables;
 use dela_core::telemetry::Metrics;
 use dela_core::usage::UsageCounter;
 use dela_p2p::ws_inbound::Call;
@@ -74,7 +77,7 @@ pub struct AppState {
     pub(crate) withdrawals: Option<Withdrawals>,
     pub(crate) council: Option<Council>,
     pub(crate) file_cache: Option<FileCache>,
-    pub(crate) combiner: Combiner,
+    pub(crate) tables: Tables,
     pub(crate) replicas: Option<Replicas>,
     pub(crate) links: Option<Links>,
     pub(crate) inbox: Option<Inbox>,
@@ -100,7 +103,7 @@ impl App {
         let (files, settings) =
             (EditionFiles::new(publisher.clone(), None), CombinedSettings::default());
         Self(Erased::new(AppState {
-            combiner: Combiner::new(index.clone(), files, settings, stop.clone()),
+            tables: Tables::new(index.clone(), files, settings, stop.clone()),
             index,
             publisher,
             scheduler: None,
@@ -199,18 +202,13 @@ impl App {
     #[must_use]
     pub fn with_combined_settings(self, settings: CombinedSettings) -> Self {
         let (index, stop) = (self.index.clone(), self.stop.clone());
-        let combiner = Combiner::new(index, self.edition_files(), settings, stop);
-        self.changed(|state| state.combiner = combiner)
+        let files = EditionFiles::new(self.publisher.clone(), self.file_cache.clone());
+        self.changed(|state| state.tables = Tables::new(index, files, settings, stop))
     }
 
     /// Returns the service that builds combined tables.
     pub fn combiner(&self) -> &Combiner {
-        &self.combiner
-    }
-
-    /// Returns access to the editions of all agencies.
-    pub(crate) fn edition_files(&self) -> EditionFiles {
-        EditionFiles::new(self.publisher.clone(), self.file_cache.clone())
+        self.tables.combiner()
     }
 
     /// Enables the reports on replicas, and the operator's pins and exclusions.

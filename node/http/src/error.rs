@@ -5,6 +5,8 @@
 //! once, and their details are not sent to the client.
 
 mod cause;
+mod services;
+mod tables;
 
 use std::collections::BTreeMap;
 
@@ -25,6 +27,7 @@ use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
 use utoipa::openapi::RefOr;
 
 pub(crate) use self::cause::{Cause, ParameterFault, Situation};
+pub(crate) use self::tables::refused;
 
 /// The media type of a [`Problem`].
 const PROBLEM_JSON: HeaderValue = HeaderValue::from_static("application/problem+json");
@@ -267,6 +270,11 @@ impl ApiError {
         tracing::error!(error = %Causes(error), "a request failed with an internal error");
         Self::new(Kind::Internal, "an internal error occurred", HINT_LOG)
     }
+}
+
+/// Shortens what a stranger wrote to what fits a message.
+pub(crate) fn shown(text: &str) -> String {
+    text.chars().filter(|c| !c.is_control()).take(80).collect()
 }
 
 /// An error with all its causes, for the log.

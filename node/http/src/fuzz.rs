@@ -7,11 +7,12 @@ use axum::http::{HeaderMap, HeaderValue};
 use dela_core::query::DatasetName;
 
 use crate::access::Access;
-use crate::api::{datasets, imports, rdf};
+use crate::api::imports;
 use crate::feeds::{hydra, ldes};
-use crate::request;
-use crate::request::{Parameters, Segment, json, media_type, shown};
+use crate::request::lists::search_request;
+use crate::request::{Parameters, Segment, json, lists, media_type, shown};
 use crate::response::conditional;
+use crate::{rdf, request};
 
 /// The query of a URL, and a segment of its path.
 pub fn http_query(data: &[u8]) {
@@ -20,8 +21,8 @@ pub fn http_query(data: &[u8]) {
     let headers = HeaderMap::new();
     if let Ok(parameters) = Parameters::read(text) {
         let mut asked = parameters.clone();
-        if let Ok(request) = datasets::search_request(&mut asked) {
-            assert!((1..=datasets::LIMIT_MAX).contains(&request.limit));
+        if let Ok(request) = search_request(&mut asked) {
+            assert!((1..=lists::LIMIT_MAX).contains(&request.limit));
             // What is not known is refused, not skipped.
             let known = form_urlencoded::parse(data).all(|(name, value)| {
                 let names = ["q", "sort", "limit", "after"];
@@ -38,7 +39,7 @@ pub fn http_query(data: &[u8]) {
         drop(rdf::chosen(&mut parameters.clone(), &headers));
     }
     let Segment(segment) = Segment(text.to_owned());
-    if let Ok(name) = datasets::name(&segment) {
+    if let Ok(name) = segment.parse::<DatasetName>() {
         match name {
             DatasetName::Iri(iri) => assert_eq!(iri, text),
             DatasetName::Id(id) => assert_eq!(id.to_string(), text.to_ascii_lowercase()),

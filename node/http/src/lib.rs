@@ -13,21 +13,26 @@
 mod access;
 mod api;
 mod app;
+mod ckan_query;
 mod compat;
 mod connection;
 mod error;
 mod feeds;
 #[cfg(feature = "fuzz")]
 pub mod fuzz;
+mod inventory;
 mod limits;
 mod mcp;
 mod middleware;
 mod paths;
 mod public_url;
+mod rdf;
 mod request;
 mod response;
 mod router;
+mod search;
 mod session;
+mod tables;
 mod ui;
 mod url;
 

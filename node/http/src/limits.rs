@@ -224,6 +224,14 @@ pub(crate) async fn turn(
     }
 }
 
+/// Waits until this client may start a large download.
+pub(crate) async fn wait_for_download() -> Result<Option<Permit>, ApiError> {
+    turn(|all| &all.downloads).await.map_err(|_| {
+        let hint = "retry when one has finished, and run at most three at a time";
+        ApiError::new(Kind::Unavailable, "too many large downloads are in progress", hint)
+    })
+}
+
 /// Says that there is no room now.
 pub(crate) fn busy(detail: &str) -> ApiError {
     ApiError::new(Kind::Unavailable, detail, "retry in a few seconds, and request less at a time")

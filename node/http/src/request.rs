@@ -5,6 +5,10 @@
 //! Invariant: an unknown or invalid parameter is rejected with a hint, never ignored. Ignoring it
 //! would return a plausible result for a different query.
 
+pub(crate) mod lists;
+pub(crate) mod table;
+pub(crate) mod upload;
+
 use core::convert::Infallible;
 use core::fmt::Display;
 use core::str::FromStr;
@@ -12,12 +16,14 @@ use core::time::Duration;
 
 use axum::body::{Body, Bytes};
 use axum::extract::{FromRequestParts, RawPathParams};
-use axum::http::header::CONTENT_LENGTH;
+use axum::http::header::{ACCEPT_LANGUAGE, CONTENT_LENGTH};
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, StatusCode};
+use dela_catalogue::language::Language;
 use dela_protocol::time::Timestamp;
 use futures::StreamExt as _;
 
+pub(crate) use crate::error::shown;
 use crate::error::{ApiError, Cause, HINT_API, HINT_SPLIT, Kind, ParameterFault, Situation};
 use crate::limits::{JSON_BYTES_MAX, Permit, busy, turn};
 
@@ -174,17 +180,24 @@ pub(crate) fn moment(name: &str, text: &str) -> Result<Timestamp, ApiError> {
     })
 }
 
+/// Reads in which language to tell what is for people: as asked, else by what
+/// the client prefers, else English.
+pub(crate) fn language_of(
+    parameters: &mut Parameters,
+    headers: &HeaderMap,
+) -> Result<Language, ApiError> {
+    let languages = [Language::Swedish, Language::English].map(|known| (known.tag(), known));
+    let asked = parameters.word("language", &languages)?;
+    let header = || headers.get(ACCEPT_LANGUAGE)?.to_str().ok();
+    Ok(asked.or_else(|| Language::accepted(header()?)).unwrap_or(Language::English))
+}
+
 fn bad(detail: impl Into<String>, hint: impl Into<String>) -> ApiError {
     ApiError::new(Kind::BadRequest, detail, hint)
 }
 
 fn parameter(name: &str, fault: ParameterFault) -> Cause {
     Cause::Parameter { name: name.to_owned(), fault }
-}
-
-/// Shortens what a stranger wrote to what fits a message.
-pub(crate) fn shown(text: &str) -> String {
-    text.chars().filter(|c| !c.is_control()).take(80).collect()
 }
 
 /// The one variable segment of the path, decoded.

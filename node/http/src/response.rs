@@ -1,5 +1,6 @@
 //! Building responses: conditional requests, the response cache, CSV, workbooks and downloads.
 
+pub(crate) mod attachment;
 pub(crate) mod cache;
 pub(crate) mod conditional;
 pub(crate) mod csv;

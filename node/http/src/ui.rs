@@ -32,14 +32,16 @@ use dela_search::{Filters, Term, kind_name};
 use maud::Markup;
 use public::{about, agency, council, dataset, federation, notes, quality, search, statistics};
 
-use crate::api::rows::Question;
-use crate::api::{agencies, datasets, notes as asked_notes, rdf, tables};
 use crate::app::App;
 use crate::error::{ApiError, HINT_PATHS, Kind};
 use crate::middleware::usage::{UsageRecorder, Use};
 use crate::public_url::PublicAddress;
+use crate::rdf;
+use crate::request::lists::{NotesQuery, agency_request, search_request};
+use crate::request::table::Question;
 use crate::request::{Parameters, Segment, blocking};
 use crate::response::conditional::Preconditions;
+use crate::tables::Compared;
 use crate::ui::i18n::language::Localised as _;
 mod admin;
 pub(crate) mod chart_download;
@@ -234,8 +236,8 @@ async fn about_site(app: App, visit: PageRequest, page: OwnPage) -> Response {
 /// The search page. Parameters it does not know are those that other sites add
 /// to links, and are passed over.
 pub(crate) async fn search(State(app): State<App>, visit: PageRequest) -> Response {
-    let asked = Parameters::read(&visit.query)
-        .and_then(|mut parameters| datasets::search_request(&mut parameters));
+    let asked =
+        Parameters::read(&visit.query).and_then(|mut parameters| search_request(&mut parameters));
     let slip = UsageRecorder::here();
     visit
         .show_asked(app, asked, move |index, frame, mut asked| {
@@ -267,15 +269,15 @@ pub(crate) async fn dataset_or_graph(
     match form_of(&id, &visit.headers) {
         Err(refusal) => refusal.into_response(),
         Ok((id, Some(format))) => {
-            let answer = match datasets::name(id) {
+            let answer = match id.parse::<DatasetName>() {
                 Ok(name) => rdf::dataset(app, name, format, asked).await,
-                Err(refusal) => Err(refusal),
+                Err(refusal) => Err(refusal.into()),
             };
             answer.unwrap_or_else(IntoResponse::into_response)
         }
-        Ok((id, None)) => match datasets::name(id) {
+        Ok((id, None)) => match id.parse::<DatasetName>() {
             Ok(name) => Box::pin(dataset_page(app, name, visit)).await,
-            Err(refusal) => respond(Err(refusal), &visit),
+            Err(refusal) => respond(Err(refusal.into()), &visit),
         },
     }
 }
@@ -287,7 +289,10 @@ async fn dataset_page(app: App, name: DatasetName, visit: PageRequest) -> Respon
     let (loader, usage) = (app.clone(), UsageRecorder::here());
     // Its error is ignored, because rendering the page reports the same one.
     let holders = app.check_holders(name.clone(), Coverage::Newest, HOLDERS_WAIT);
-    let (table, _) = futures::future::join(app.table_for_page(name.clone()), holders).await;
+    let table = async {
+        app.small_table(app.edition(name.clone(), &Question::default()).await.ok()?).await
+    };
+    let (table, _) = futures::future::join(table, holders).await;
     let make = move |index: &Index, frame: &Frame| {
         let (view, quality) = index.dataset_scored(&name, frame.language)?;
         if view.summary.kind == DatasetKind::Note {
@@ -321,12 +326,12 @@ pub(crate) async fn changes(
     visit: PageRequest,
 ) -> Response {
     let asked = async {
-        let name = datasets::name(&segment?.0)?;
+        let name = segment?.0.parse::<DatasetName>()?;
         let question = Question::read(&visit.query)?;
-        Ok((tables::difference(&app, name.clone(), &question).await?, name))
+        Ok((app.compare_editions(name.clone(), &question).await?, name))
     };
     let asked = Box::pin(asked).await;
-    let make = |index: &Index, frame: &Frame, (compared, name): (tables::Compared, DatasetName)| {
+    let make = |index: &Index, frame: &Frame, (compared, name): (Compared, DatasetName)| {
         Ok(dataset::changes::page(frame, &index.dataset(&name)?, &compared))
     };
     visit.show_asked(app, asked, make).await
@@ -355,8 +360,7 @@ fn form_of<'a>(id: &'a str, headers: &HeaderMap) -> Result<(&'a str, Option<Form
 
 /// What people know about data.
 pub(crate) async fn notes(State(app): State<App>, visit: PageRequest) -> Response {
-    let asked = Parameters::read(&visit.query)
-        .and_then(|mut asked| asked_notes::NotesQuery::read(&mut asked));
+    let asked = Parameters::read(&visit.query).and_then(|mut asked| NotesQuery::read(&mut asked));
     visit
         .show_asked(app, asked, move |index, frame, asked| {
             let about = asked.about.clone();
@@ -382,7 +386,7 @@ pub(crate) async fn note(
     segment: Result<Segment, ApiError>,
     visit: PageRequest,
 ) -> Response {
-    let name = segment.and_then(|Segment(id)| datasets::name(&id));
+    let name = segment.and_then(|Segment(id)| Ok(id.parse::<DatasetName>()?));
     let may_answer = admin::csrf_token_of(&app, &visit.headers).is_some();
     let make = move |index: &Index, frame: &Frame, name| {
         Ok(notes::page(frame, &index.note(&name)?, may_answer))
@@ -404,7 +408,7 @@ pub(crate) async fn council(State(app): State<App>, visit: PageRequest) -> Respo
 /// The agencies.
 pub(crate) async fn agency_list(State(app): State<App>, visit: PageRequest) -> Response {
     let asked = Parameters::read(&visit.query)
-        .and_then(|mut asked| agencies::request(&mut asked, AGENCIES_SHOWN));
+        .and_then(|mut asked| agency_request(&mut asked, AGENCIES_SHOWN));
     visit
         .show_asked(app, asked, move |index, frame, request| {
             Ok(agency::list(frame, &index.agencies(&request)?, request.after.is_none()))
@@ -489,7 +493,7 @@ pub(crate) async fn year_picture(
 /// The federation.
 pub(crate) async fn federation(State(app): State<App>, visit: PageRequest) -> Response {
     let asked = Parameters::read(&visit.query)
-        .and_then(|mut asked| agencies::request(&mut asked, MEMBERS_SHOWN));
+        .and_then(|mut asked| agency_request(&mut asked, MEMBERS_SHOWN));
     visit
         .show_asked(app, asked, move |index, frame, request| {
             let report = index.federation()?;
@@ -521,7 +525,7 @@ pub(crate) async fn insight(State(app): State<App>, visit: PageRequest) -> Respo
 /// How much data are used: of all agencies, of one, or one dataset.
 pub(crate) async fn uses(State(app): State<App>, visit: PageRequest) -> Response {
     let asked = Parameters::read(&visit.query).and_then(|mut asked| {
-        let dataset = asked.one("dataset")?.map(|name| datasets::name(&name)).transpose()?;
+        let dataset = asked.one("dataset")?.map(|name| name.parse::<DatasetName>()).transpose()?;
         Ok((asked.one("agency")?, dataset))
     });
     visit
@@ -548,7 +552,7 @@ pub(crate) async fn sought(State(app): State<App>, visit: PageRequest) -> Respon
 /// The agencies side by side.
 pub(crate) async fn side_by_side(State(app): State<App>, visit: PageRequest) -> Response {
     let asked = Parameters::read(&visit.query).and_then(|mut asked| {
-        let sort = asked.word("sort", &crate::api::statistics::SORTS)?.unwrap_or_default();
+        let sort = asked.word("sort", &crate::request::lists::INSIGHT_SORTS)?.unwrap_or_default();
         let after: Option<AgencyId> =
             asked.parsed("after", "the `next` value from the previous page")?;
         Ok((sort, after))

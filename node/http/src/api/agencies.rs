@@ -3,13 +3,13 @@
 use axum::Json;
 use axum::extract::State;
 use axum::response::Response;
-use dela_core::query::AgencyRequest;
 use dela_protocol::api::{AgencyList, AgencySort, AgencyState, AgencySummary};
 
-use super::rdf;
 use crate::app::App;
 use crate::error::{ApiError, Problems};
-use crate::request::{Parameters, Segment, blocking, word};
+use crate::rdf;
+use crate::request::lists::agency_request;
+use crate::request::{Parameters, Segment, blocking};
 use crate::response::conditional::Preconditions;
 
 /// The most agencies in one page: as many as a country has.
@@ -17,23 +17,6 @@ pub(crate) const LIMIT_MAX: usize = 1_000;
 
 /// How many agencies a page has unless asked otherwise.
 const LIMIT: usize = 100;
-
-/// The orders there are.
-pub(crate) const SORTS: [(&str, AgencySort); 4] = [
-    ("name", AgencySort::Name),
-    ("datasets", AgencySort::Datasets),
-    ("confirmed", AgencySort::Confirmed),
-    ("state", AgencySort::State),
-];
-
-/// The states there are, what is well first.
-pub(crate) const STATES: [(&str, AgencyState); 5] = [
-    ("complete", AgencyState::Complete),
-    ("catching_up", AgencyState::CatchingUp),
-    ("stale", AgencyState::Stale),
-    ("withheld", AgencyState::Withheld),
-    ("conflicting", AgencyState::Conflicting),
-];
 
 /// List the agencies in the index
 #[utoipa::path(
@@ -56,24 +39,9 @@ pub(crate) async fn agencies(
     mut parameters: Parameters,
 ) -> Result<Json<AgencyList>, ApiError> {
     let limit = parameters.limit(LIMIT, LIMIT_MAX)?;
-    let request = request(&mut parameters, limit)?;
+    let request = agency_request(&mut parameters, limit)?;
     parameters.finish()?;
     blocking(move || app.index.agencies(&request)).await.map(Json)
-}
-
-/// Reads which agencies are asked for.
-pub(crate) fn request(
-    parameters: &mut Parameters,
-    limit: usize,
-) -> Result<AgencyRequest, ApiError> {
-    let states = parameters.many("state");
-    let states = states.iter().map(|state| word("state", state, &STATES));
-    Ok(AgencyRequest {
-        state: states.collect::<Result<_, _>>()?,
-        sort: parameters.word("sort", &SORTS)?.unwrap_or_default(),
-        limit,
-        after: parameters.parsed("after", "the `next` value of the previous page")?,
-    })
 }
 
 /// Get an agency and the state of its catalogue

@@ -4,19 +4,17 @@ use axum::Json;
 use axum::body::Body;
 use axum::extract::State;
 use axum::http::HeaderMap;
-use axum::http::header::ACCEPT_LANGUAGE;
 use dela_catalogue::check::CheckOptions;
-use dela_catalogue::language::Language;
 use dela_catalogue::reading::Place;
 use dela_protocol::api::{CheckReport, Role};
 use dela_protocol::limits::FILE_BYTES_MAX;
 
 use super::imports::format_and_base;
-use super::rdf;
 use crate::app::App;
 use crate::error::{ApiError, Problems};
 use crate::limits::{IMPORT_TIMEOUT, turn};
-use crate::request::{Parameters, body, in_time};
+use crate::rdf;
+use crate::request::{Parameters, body, in_time, language_of};
 
 /// Validate a catalogue file
 ///
@@ -77,16 +75,4 @@ pub(crate) fn check_options(
 ) -> Result<CheckOptions, ApiError> {
     let profile = rdf::profile(parameters)?;
     Ok(CheckOptions { profile, language: language_of(parameters, headers)? })
-}
-
-/// Reads in which language to tell what is for people: as asked, else by what
-/// the client prefers, else English.
-pub(crate) fn language_of(
-    parameters: &mut Parameters,
-    headers: &HeaderMap,
-) -> Result<Language, ApiError> {
-    let languages = [Language::Swedish, Language::English].map(|known| (known.tag(), known));
-    let asked = parameters.word("language", &languages)?;
-    let header = || headers.get(ACCEPT_LANGUAGE)?.to_str().ok();
-    Ok(asked.or_else(|| Language::accepted(header()?)).unwrap_or(Language::English))
 }

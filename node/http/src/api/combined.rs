@@ -12,26 +12,24 @@ use axum::http::header::LINK;
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderName, HeaderValue};
 use axum::response::Response;
-use dela_core::combined::{Absence, CombineError, CombinedTable};
-use dela_core::publish::{HINT_DISK, ReadFile};
-use dela_core::query::specifications::SpecificationError;
-use dela_core::sandbox::NOT_STARTED_HINT;
-use dela_tables::specification::{Definition, Report, columns};
+use dela_core::combined::CombinedTable;
+use dela_core::tables::Conditions;
+use dela_tables::specification::columns;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use super::rows::{self, ConditionParameters, Format, Origin, Question, RowParameters};
+use super::rows;
+use super::rows::{ConditionParameters, Format, RowParameters, VERSION};
 use crate::app::App;
 use crate::error::{ApiError, Kind, Problems};
 use crate::public_url::PublicAddress;
-use crate::request::{Segment, blocking, shown, word};
+use crate::request::table::Question;
+use crate::request::{Segment, word};
+use crate::tables::combined_path;
 use crate::url;
 
 /// The parameter that requests an error instead of a partial result.
 const COMPLETE: &str = "_complete";
-
-/// The parameter that requests an error unless the table has this version.
-pub(crate) const VERSION: &str = "_version";
 
 const PARTIAL_HEADER: HeaderName = HeaderName::from_static("x-table-partial");
 const VERSION_HEADER: HeaderName = HeaderName::from_static("x-table-version");
@@ -49,111 +47,25 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
         .routes(routes!(coverage::coverage))
 }
 
-impl App {
-    /// Returns the combined table of the specification with this id, id prefix or IRI, as of this
-    /// call. It waits a bounded time for files, and is then partial.
-    pub(crate) async fn combined(&self, id: &str) -> Result<Arc<CombinedTable>, ApiError> {
-        let (index, combiner, name) = (self.index.clone(), self.combiner.clone(), id.to_owned());
-        let (specification, current) = blocking(move || {
-            let specification = index.specification(&name)?;
-            let current = combiner.current(&specification);
-            Ok::<_, SpecificationError>((specification, current))
-        })
-        .await?;
-        match current {
-            Some(table) => Ok(table),
-            None => Ok(Box::pin(self.combiner.table(&specification)).await?),
-        }
+/// Removes the conditions from a query, and rejects the parameters that choose a file.
+fn take_conditions(question: &mut Question) -> Result<Conditions, ApiError> {
+    let edition = question.take("_edition").filter(|edition| !edition.is_empty());
+    if question.file.is_some() || question.table > 0 || edition.is_some() {
+        let detail = "_file, _table and _edition do not apply to a combined table";
+        let hint = format!("filter by {} or {} instead", columns::FILE, columns::EDITION);
+        return Err(ApiError::new(Kind::BadRequest, detail, hint));
     }
-
-    /// Reports how the tables of a file follow a definition, the main table first.
-    pub(crate) async fn conformance(
-        &self,
-        definition: &Definition,
-        file: &ReadFile,
-    ) -> Result<Vec<Report>, ApiError> {
-        Ok(Box::pin(self.combiner.conformance(definition, file)).await?)
-    }
-}
-
-impl From<CombineError> for ApiError {
-    fn from(error: CombineError) -> Self {
-        let (kind, hint) = match error {
-            CombineError::Index(error) => return error.into(),
-            CombineError::Table(error) => return error.into(),
-            CombineError::Building => return Self::file_pending(error.to_string()),
-            CombineError::Disk(_) => return Self::internal(&error),
-            CombineError::Gone => (Kind::Gone, "GET /api/v1/specifications lists the others"),
-            CombineError::NoRoom => (Kind::Unavailable, HINT_DISK),
-            CombineError::Worker(_) => (Kind::Unavailable, NOT_STARTED_HINT),
-            CombineError::TooLarge => {
-                (Kind::BadContent, "check it with `dela check FILE --schema SCHEMA.json`")
-            }
-        };
-        Self::new(kind, error.to_string(), hint)
-    }
-}
-
-/// The conditions that a request sets for the table.
-#[derive(Debug, Default)]
-pub(crate) struct Demands {
-    pub(crate) is_complete: bool,
-    pub(crate) version: Option<String>,
-}
-
-impl Demands {
-    /// Removes the conditions from a query, and rejects the parameters that choose a file.
-    pub(crate) fn take(question: &mut Question) -> Result<Self, ApiError> {
-        let edition = question.take("_edition").filter(|edition| !edition.is_empty());
-        if question.file.is_some() || question.table > 0 || edition.is_some() {
-            let detail = "_file, _table and _edition do not apply to a combined table";
-            let hint = format!("filter by {} or {} instead", columns::FILE, columns::EDITION);
-            return Err(ApiError::new(Kind::BadRequest, detail, hint));
-        }
-        let mut take = |name| question.take(name).filter(|value| !value.is_empty());
-        let is_complete = match take(COMPLETE) {
-            Some(value) => word(COMPLETE, &value, &[("true", true), ("false", false)])?,
-            None => false,
-        };
-        Ok(Self { is_complete, version: take(VERSION) })
-    }
-
-    /// Fails unless the table meets the conditions.
-    pub(crate) fn check(&self, combined: &CombinedTable) -> Result<(), ApiError> {
-        let other = self.version.as_ref().filter(|it| !it.eq_ignore_ascii_case(&combined.version));
-        if other.is_none() && !(self.is_complete && combined.is_partial()) {
-            return Ok(());
-        }
-        if combined.lacks(Absence::Pending) {
-            let detail = "this node is still fetching or reading files of the combined table";
-            return Err(ApiError::file_pending(detail));
-        }
-        if let Some(version) = other {
-            let (asked, now) = (shown(version), &combined.version);
-            let detail = format!("the table has version {now}, not {asked}");
-            let hint = "start again without _version; `editions` lists the files of a version";
-            return Err(ApiError::new(Kind::Gone, detail, hint));
-        }
-        let warning = combined.warnings.iter().find(|warning| warning.code == "partial");
-        let detail = warning.map(|warning| warning.message.english.clone()).unwrap_or_default();
-        let hint = format!(
-            "omit _complete (--complete) to get the other rows; GET {} has the reasons",
-            path(combined, "coverage")
-        );
-        let kind =
-            if combined.lacks(Absence::Unreachable) { Kind::Unavailable } else { Kind::Partial };
-        Err(ApiError::new(kind, detail, hint))
-    }
-}
-
-/// Returns the path of one of a combined table's endpoints.
-pub(crate) fn path(combined: &CombinedTable, endpoint: &str) -> String {
-    format!("/api/v1/specifications/{}/{endpoint}", combined.specification.id)
+    let mut take = |name| question.take(name).filter(|value| !value.is_empty());
+    let is_complete = match take(COMPLETE) {
+        Some(value) => word(COMPLETE, &value, &[("true", true), ("false", false)])?,
+        None => false,
+    };
+    Ok(Conditions { is_complete, version: take(VERSION) })
 }
 
 /// Adds the headers that every format has, since CSV and JSON Lines have no place for these facts.
 fn describe(combined: &CombinedTable, here: &PublicAddress, headers: &mut HeaderMap) {
-    let coverage = here.of(&path(combined, "coverage"));
+    let coverage = here.of(&combined_path(combined, "coverage"));
     for (name, value) in [
         (PARTIAL_HEADER, combined.is_partial().to_string()),
         (VERSION_HEADER, combined.version.clone()),
@@ -271,10 +183,10 @@ async fn respond(
     here: &PublicAddress,
     parts: Parts,
 ) -> Result<Response, ApiError> {
-    let demands = Demands::take(&mut question)?;
+    let conditions = take_conditions(&mut question)?;
     let combined = app.combined(id).await?;
-    demands.check(&combined)?;
-    let found = (Origin::Combined(Arc::clone(&combined)), combined.table.clone());
+    conditions.check(&combined)?;
+    let found = Arc::clone(&combined).into();
     let mut response = Box::pin(rows::respond(app, found, question, format, here, parts)).await?;
     describe(&combined, here, response.headers_mut());
     Ok(response)

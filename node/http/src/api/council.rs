@@ -4,11 +4,7 @@ use axum::Json;
 use axum::body::Body;
 use axum::extract::{Extension, State};
 use axum::http::{HeaderMap, StatusCode};
-use dela_core::control::command::CommandRefused;
-use dela_core::federation::council::{Council, CouncilError};
 use dela_core::federation::domain;
-use dela_core::identity::IdentityError;
-use dela_core::membership::MembershipError;
 use dela_os::clock::now;
 use dela_protocol::api::{
     ActList, CardText, CouncilReport, DomainCheck, DomainProof, InvitationText, Join, KeyChange,
@@ -17,18 +13,9 @@ use dela_protocol::api::{
 };
 
 use crate::app::App;
-use crate::error::{ApiError, HINT_API, HINT_LOG, Kind, Problems};
+use crate::error::{ApiError, Problems};
 use crate::middleware::auth::About;
 use crate::request::{Parameters, blocking, sent, sent_or_default};
-
-impl App {
-    /// Returns who tells of the council.
-    pub(crate) fn council(&self) -> Result<Council, ApiError> {
-        self.council.clone().ok_or_else(|| {
-            ApiError::new(Kind::Unavailable, "this node is not part of a federation", HINT_API)
-        })
-    }
-}
 
 /// Get the charter, the members and the council's motions
 ///
@@ -405,75 +392,4 @@ pub(crate) async fn found(
     let council = app.council()?;
     let moving = blocking(move || Ok::<_, ApiError>(council.found(&new, now())?)).await?;
     Ok((StatusCode::ACCEPTED, Json(moving)))
-}
-
-const HINT_COUNCIL: &str = "`dela federation` (GET /api/v1/federation/council) shows the council, \
-    its members and its motions";
-
-const HINT_ANYWAY: &str = "to proceed regardless, repeat with --force (`anyway` in the API)";
-
-const HINT_INVITATION: &str =
-    "`dela federation` (GET /api/v1/federation/invitation) shows the node's current federation";
-
-const HINT_ASK: &str = "the sender can print the invitation with `dela federation invite`";
-
-const HINT_DOMAIN: &str =
-    "the agency must set its domain in its configuration and apply with a new card";
-
-const HINT_HIDDEN: &str = "`dela hide` (GET /api/v1/hidden) lists the hidden entries";
-
-const HINT_STATUS: &str = "`dela status` (GET /api/v1/status) shows what the node is waiting for";
-
-impl From<CouncilError> for ApiError {
-    fn from(error: CouncilError) -> Self {
-        let detail = error.to_string();
-        let (kind, hint) = match error {
-            CouncilError::Index(error) => return error.into(),
-            CouncilError::HidesTooMany => (Kind::NoSay, HINT_HIDDEN),
-            CouncilError::Open
-            | CouncilError::NotFounded { .. }
-            | CouncilError::NoSeat
-            | CouncilError::NewCardNeeded(_)
-            | CouncilError::NothingToLeave(_)
-            | CouncilError::OtherKey
-            | CouncilError::NothingToKeep(_)
-            | CouncilError::VotedFor
-            | CouncilError::SoAlready(..)
-            | CouncilError::OnlySigned => (Kind::NoSay, HINT_COUNCIL),
-            CouncilError::Ends(_) | CouncilError::VotedOther(_) | CouncilError::LastSeat => {
-                (Kind::NoSay, HINT_ANYWAY)
-            }
-            CouncilError::Ambiguous { .. } | CouncilError::NotMember(_) => {
-                (Kind::NotFound, HINT_COUNCIL)
-            }
-            CouncilError::Unknown => (Kind::Unavailable, "wait until a peer is connected"),
-            CouncilError::NotWhole(_) | CouncilError::Refused(CommandRefused::NotYet(_)) => {
-                (Kind::Recovering, HINT_STATUS)
-            }
-            CouncilError::Belonging(MembershipError::File { .. } | MembershipError::Store(_)) => {
-                return Self::internal_for_operator(&error);
-            }
-            CouncilError::Belonging(
-                MembershipError::There(_) | MembershipError::Set(_) | MembershipError::Carrying(_),
-            ) => (Kind::NoSay, HINT_INVITATION),
-            CouncilError::Belonging(
-                MembershipError::CutInvitation { .. } | MembershipError::NoInvitation { .. },
-            ) => (Kind::BadContent, HINT_ASK),
-            CouncilError::Domain(_) => (Kind::BadContent, HINT_DOMAIN),
-            CouncilError::Card(_)
-            | CouncilError::Belonging(_)
-            | CouncilError::Charter(_)
-            | CouncilError::Decision(_)
-            | CouncilError::NotAKey(_)
-            | CouncilError::NoReason
-            | CouncilError::ThresholdAlone
-            | CouncilError::OwnSuccessor(_)
-            | CouncilError::Identity(IdentityError::Recovery(_)) => (Kind::BadContent, HINT_API),
-            CouncilError::Refused(CommandRefused::Refused(_)) => (Kind::BadContent, HINT_COUNCIL),
-            CouncilError::Policy(ref error) => return Self::internal_for_operator(error),
-            CouncilError::Identity(ref error) => return Self::internal_for_operator(error),
-            CouncilError::Stopped => (Kind::Unavailable, HINT_LOG),
-        };
-        Self::new(kind, detail, hint)
-    }
 }

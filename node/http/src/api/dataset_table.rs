@@ -17,12 +17,11 @@ use dela_protocol::dcat::{Resource, Text};
 use dela_protocol::id::{AgencyId, EntityId};
 use dela_search::kind_name;
 
-use super::datasets::filters;
-use super::files::address;
-use super::openapi::Filters;
 use crate::app::App;
 use crate::error::{ApiError, Problems};
 use crate::public_url::PublicAddress;
+use crate::rdf::distributions::address;
+use crate::request::lists::{FilterParameters, filters};
 use crate::request::{Parameters, blocking_large};
 use crate::response::conditional::{Preconditions, Version};
 use crate::response::csv;
@@ -73,7 +72,7 @@ const COLUMNS: [&str; 18] = [
     operation_id = "table",
     tag = "datasets",
     params(
-        Filters,
+        FilterParameters,
         ("limit" = Option<u64>, Query, minimum = 1, maximum = 10000,
             description = "The maximum number of rows to return (default: 10,000)"),
         ("after" = Option<String>, Query, description = "The last id on the previous page"),

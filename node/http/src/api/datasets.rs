@@ -1,76 +1,22 @@
 //! API endpoints for searching and reading datasets.
 
-pub(crate) mod values;
-
 use axum::Json;
 use axum::extract::State;
 use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse as _, Response};
-use dela_catalogue::quality::Rating;
-use dela_core::query::{DatasetName, SearchRequest};
 use dela_protocol::api::{
     DatasetKind, DatasetSpecifications, DatasetView, Extended, Problem, Proof, SearchPage, Sort,
 };
 use dela_protocol::note::NoteKind;
-use dela_search::{Filter, Filters, Matching, Term, Unmatched};
-use serde::Serialize;
-use utoipa::ToSchema;
 
-use self::values::MatchingValues;
 use crate::app::App;
 use crate::error::{ApiError, Problems};
-use crate::request::{Parameters, Segment, blocking, word};
-
-/// How many hits a page has unless asked otherwise.
-pub(crate) const LIMIT: usize = 20;
-
-/// The most hits a page may have: each is read from the store.
-pub(crate) const LIMIT_MAX: usize = 100;
+use crate::request::lists::LIMIT_MAX;
+use crate::request::{Parameters, Segment, blocking};
+use crate::search::SearchDetails;
 
 /// The media type of a signed record (RFC 9052, section 2).
 const COSE_SIGN1: &str = "application/cose; cose-type=\"cose-sign1\"";
-
-/// Which words must occur.
-const MATCHINGS: [(&str, Matching); 2] = [("all", Matching::All), ("most", Matching::Most)];
-
-pub(crate) const SORTS: [(&str, Sort); 3] =
-    [("relevance", Sort::Relevance), ("modified", Sort::Modified), ("title", Sort::Title)];
-
-pub(crate) const KINDS: [(&str, DatasetKind); 5] = [
-    ("dataset", DatasetKind::Dataset),
-    ("data_service", DatasetKind::DataService),
-    ("dataset_series", DatasetKind::DatasetSeries),
-    ("catalogue", DatasetKind::Catalogue),
-    ("note", DatasetKind::Note),
-];
-
-/// The fields that a page of results has gained since its release.
-type SearchDetails = Extended<FilterNotices, MatchingValues>;
-
-/// Remarks on the filters of a search.
-#[derive(Debug, Default, Serialize, ToSchema)]
-pub(crate) struct FilterNotices {
-    /// The first five filter values that no entry on this node has.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    unmatched_filters: Vec<UnmatchedFilter>,
-}
-
-/// A filter value that no entry has.
-#[derive(Debug, Serialize, ToSchema)]
-pub(crate) struct UnmatchedFilter {
-    /// The name of the filter's parameter.
-    filter: String,
-    /// The value, as its key or code if it has one.
-    value: String,
-    /// Up to three similar values that entries have, the closest first.
-    suggestions: Vec<String>,
-}
-
-impl From<Unmatched> for UnmatchedFilter {
-    fn from(Unmatched { term, value, suggestions, .. }: Unmatched) -> Self {
-        Self { filter: term.name().to_owned(), value, suggestions }
-    }
-}
 
 /// Search datasets
 ///
@@ -148,64 +94,7 @@ pub(crate) async fn search(
         let base = blocking(move || app.index.about_iri(&iri)).await?;
         return Ok(Json(Extended { base, more: SearchDetails::default() }));
     }
-    let request = search_request(&mut parameters)?;
-    parameters.finish()?;
-    blocking(move || {
-        let (base, values) = dela_core::values::search(&app.index, &request)?;
-        let unmatched = app.index.unmatched_filters(&request.filters, base.total)?;
-        let unmatched_filters = unmatched.into_iter().map(UnmatchedFilter::from).collect();
-        let notices = FilterNotices { unmatched_filters };
-        let more = Extended { base: notices, more: MatchingValues::new(values) };
-        Ok::<_, ApiError>(Json(Extended { base, more }))
-    })
-    .await
-}
-
-/// Reads what is searched for from a query.
-pub(crate) fn search_request(parameters: &mut Parameters) -> Result<SearchRequest, ApiError> {
-    let filters = filters(parameters)?;
-    Ok(SearchRequest {
-        matching: parameters.word("match", &MATCHINGS)?.unwrap_or(Matching::Most),
-        sort: parameters.word("sort", &SORTS)?.unwrap_or_default(),
-        limit: parameters.limit(LIMIT, LIMIT_MAX)?,
-        after: parameters.one("after")?,
-        ..filters
-    })
-}
-
-/// Reads words and filters from a query, and not how to page through what they
-/// find.
-pub(crate) fn filters(parameters: &mut Parameters) -> Result<SearchRequest, ApiError> {
-    let mut filters = Filters::default();
-    for term in Term::FACETS.into_iter().chain(Term::BESIDE) {
-        let mut values = parameters.many(term.name());
-        if matches!(term, Term::Address | Term::Kind | Term::Quality | Term::Api | Term::Note) {
-            values = values.iter().map(|word| word.to_lowercase()).collect();
-        }
-        for value in &values {
-            // Of these there is a closed list, so that another word is a mistake.
-            match term {
-                Term::Kind => word("kind", value, &KINDS).map(|_| ())?,
-                Term::Quality => {
-                    let ratings = Rating::ALL.map(|rating| (rating.name(), ()));
-                    word("quality", value, &ratings)?;
-                }
-                Term::Api => word("api", value, &[("true", ())])?,
-                Term::Note => word("note", value, &NoteKind::ALL.map(|kind| (kind.name(), ())))?,
-                _ => {}
-            }
-        }
-        filters = filters.with(term, values);
-    }
-    let has_table = parameters.word(Filter::HasTable.name(), &[("true", ())])?;
-    let filters = filters.with_table(has_table.is_some());
-    let words = parameters.one("q")?.unwrap_or_default();
-    Ok(SearchRequest { words, filters, ..SearchRequest::default() })
-}
-
-/// Reads by what a dataset is asked for.
-pub(crate) fn name(segment: &str) -> Result<DatasetName, ApiError> {
-    segment.parse().map_err(|error: dela_core::query::IndexError| error.into())
+    crate::search::search(app, parameters).await.map(Json)
 }
 
 /// Get a dataset and the agency that signed it
@@ -235,7 +124,7 @@ pub(crate) async fn dataset(
     parameters: Parameters,
 ) -> Result<Json<Extended<DatasetView, DatasetSpecifications>>, ApiError> {
     parameters.finish()?;
-    let name = name(&id)?;
+    let name = id.parse()?;
     blocking(move || {
         let (base, mut more) = (app.index.dataset(&name)?, DatasetSpecifications::default());
         let joined = app.index.specifications_of(&base.summary.agency, &base.summary.id)?;
@@ -267,7 +156,7 @@ pub(crate) async fn proof(
     parameters: Parameters,
 ) -> Result<Json<Proof>, ApiError> {
     parameters.finish()?;
-    let name = name(&id)?;
+    let name = id.parse()?;
     blocking(move || app.index.proof(&name)).await.map(Json)
 }
 
@@ -293,7 +182,7 @@ pub(crate) async fn record(
     parameters: Parameters,
 ) -> Result<Response, ApiError> {
     parameters.finish()?;
-    let name = name(&id)?;
+    let name = id.parse()?;
     let record = blocking(move || app.index.record(&name)).await?;
     Ok(([(CONTENT_TYPE, COSE_SIGN1)], record.bytes().to_vec()).into_response())
 }

@@ -5,7 +5,9 @@ use axum::extract::State;
 use axum::http::HeaderMap;
 use dela_catalogue::language::Language;
 use dela_core::files::cache::DatasetRef;
+use dela_core::publish::edition_files::SharedEdition;
 use dela_core::publish::{in_language, table_warning};
+use dela_core::query::DatasetName;
 use dela_files::{Changes, EditionSchema};
 use dela_protocol::api::{DatasetView, Finding};
 use dela_protocol::edition::DataFile;
@@ -16,15 +18,13 @@ use dela_tables::schema::Status;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::check::language_of;
-use super::files::Shared;
-use super::rows::Question;
-use super::{datasets, tables};
 use crate::app::App;
 use crate::error::{ApiError, Problems};
 use crate::public_url::PublicAddress;
-use crate::request::{Parameters, Segment, blocking};
+use crate::request::table::Question;
+use crate::request::{Parameters, Segment, blocking, language_of};
 use crate::response::conditional::Preconditions;
+use crate::tables::{Compared, citation};
 
 /// How many warnings are listed for one file. The response for a table has all of its own.
 const WARNINGS_MAX: usize = 30;
@@ -117,7 +117,7 @@ pub(crate) async fn list(
 ) -> Result<Json<FileList>, ApiError> {
     let language = language_of(&mut parameters, &headers)?;
     parameters.finish()?;
-    let (finder, dataset) = (app.clone(), datasets::name(&id)?);
+    let (finder, dataset) = (app.clone(), id.parse::<DatasetName>()?);
     let (view, mut files) = blocking(move || {
         let view = finder.index.dataset(&dataset)?;
         let files = view.files.iter().map(|file| listed(&finder, &here, &view, file, language));
@@ -131,7 +131,8 @@ pub(crate) async fn list(
     if let Some((listed, file)) =
         pairs.find(|(it, file)| it.schema_status.is_none() && file.has_table())
         && let Some(edition) = file.editions.into_iter().next()
-        && let Some(table) = app.small_table(Shared { named, name: file.name, edition }).await
+        && let Some(table) =
+            app.small_table(SharedEdition { named, name: file.name, edition }).await
     {
         let warnings = table.warnings().iter();
         listed.warnings =
@@ -154,7 +155,7 @@ fn listed(
     let editions = file.editions.iter().map(|edition| ListedEdition {
         file: edition.file,
         issued_at: edition.issued_at,
-        citation: tables::citation(&here.of(""), view, file, edition, language),
+        citation: citation(&here.of(""), view, file, edition, language),
         changes: schema_of(&edition.file).and_then(|schema| schema.changes).map(RowCounts::from),
     });
     let newest = file.newest().and_then(|newest| schema_of(&newest.file)).unwrap_or_default();
@@ -214,7 +215,7 @@ pub(crate) async fn changes(
 ) -> Result<Json<TableChanges>, ApiError> {
     let question = Question::read(&asked.query)?;
     question.allow_only(&["_edition", "_since"])?;
-    let tables::Compared { name, old, new, difference } =
-        Box::pin(tables::difference(&app, datasets::name(&id)?, &question)).await?;
+    let Compared { name, old, new, difference } =
+        Box::pin(app.compare_editions(id.parse::<DatasetName>()?, &question)).await?;
     Ok(Json(TableChanges { name, edition: new.file, since: old.file, difference }))
 }

@@ -4,46 +4,34 @@
 //! served as an attachment, with the media type that its agency declared.
 
 use axum::Json;
-use axum::body::{Body, Bytes};
+use axum::body::Body;
 use axum::extract::{Request, State};
 use axum::http::header::{
-    AsHeaderName, CACHE_CONTROL, CONTENT_DISPOSITION, CONTENT_LENGTH, CONTENT_SECURITY_POLICY,
-    ETAG, IF_MATCH, IF_NONE_MATCH, IF_RANGE, IF_UNMODIFIED_SINCE, RANGE,
+    CACHE_CONTROL, CONTENT_DISPOSITION, CONTENT_LENGTH, CONTENT_SECURITY_POLICY, ETAG, IF_MATCH,
+    IF_NONE_MATCH, IF_RANGE, IF_UNMODIFIED_SINCE, RANGE,
 };
 use axum::http::{HeaderMap, HeaderValue, StatusCode};
 use axum::response::{IntoResponse as _, Response};
-use dela_catalogue::shared_files::with_files_at;
-use dela_catalogue::vocabulary;
-use dela_core::files::availability::ensure_served;
-use dela_core::files::cache::DatasetRef;
-use dela_core::files::tables::file_schemas;
-use dela_core::files::uploads::{UploadError, UploadId};
-pub(crate) use dela_core::publish::edition_files::SharedEdition as Shared;
+use dela_core::files::uploads::UploadId;
 use dela_core::publish::{EditionOptions, Submitter};
-use dela_core::query::{Index, IndexError};
+use dela_core::query::DatasetName;
 use dela_core::usage::UsageKind;
-use dela_files::{Files, Received};
+use dela_files::Received;
 use dela_protocol::api::{EditionReport, Extended, Problem};
-use dela_protocol::dcat::{Distribution, Resource, term};
-use dela_protocol::description::{Description, Node, Object, Triple};
-use dela_protocol::edition::{DataFile, is_bidi_control};
-use dela_protocol::id::{AgencyId, EntityId, FileId};
-use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
-use dela_protocol::note::Note;
-use futures::{Stream, StreamExt as _};
-use tokio::io::AsyncWriteExt as _;
+use dela_protocol::id::FileId;
 
-use super::check::language_of;
 use super::schemas::{FileReport, Supplied};
-use super::{datasets, uploads};
+use super::uploads;
 use crate::app::App;
-use crate::error::{ApiError, Kind, Problems, Situation};
+use crate::error::{ApiError, Kind, Problems};
 use crate::middleware::usage::{UsageRecorder, Use};
-use crate::public_url::PublicAddress;
-use crate::request::{Parameters, Segment, Segments, blocking, media_type, not_taken, to_the_end};
+use crate::request::upload::{number, write};
+use crate::request::{
+    Parameters, Segment, Segments, blocking, language_of, media_type, to_the_end,
+};
 use crate::response::Accounted;
+use crate::response::attachment::saved_as;
 use crate::response::conditional::lists_tag;
-use crate::url;
 
 mod content;
 
@@ -118,7 +106,7 @@ pub(crate) async fn put(
     mut parameters: Parameters,
     stream: Body,
 ) -> Result<Json<FileReport>, ApiError> {
-    let (name, dataset) = (named(&mut parameters)?, datasets::name(&id)?);
+    let (name, dataset) = (named(&mut parameters)?, id.parse::<DatasetName>()?);
     let submitter = match (parameters.flag("guard")?, parameters.flag("ask")?) {
         (false, true) => Submitter::Person,
         (is_guarded, _) => Submitter::Program { is_guarded },
@@ -155,54 +143,12 @@ pub(crate) async fn receive(
     write(app.publisher.files(), body.into_data_stream(), declared).await
 }
 
-/// Returns the number in a header, if there is one.
-pub(crate) fn number(headers: &HeaderMap, name: impl AsHeaderName) -> Option<u64> {
-    headers.get(name)?.to_str().ok()?.parse().ok()
-}
-
 /// Returns the name of a file, which has to be given.
 pub(crate) fn named(parameters: &mut Parameters) -> Result<String, ApiError> {
     parameters.one("name")?.ok_or_else(|| {
         let hint = "add a name such as ?name=prover.csv; it stays the same across editions";
         ApiError::new(Kind::BadRequest, "the file has no name", hint)
     })
-}
-
-/// Writes a file as it comes; `declared` is how long it is said to be, if that is known.
-pub(crate) async fn write<E: std::error::Error + 'static>(
-    files: &Files,
-    pieces: impl Stream<Item = Result<Bytes, E>>,
-    declared: u64,
-) -> Result<Received, ApiError> {
-    if declared > SHARED_FILE_BYTES_MAX {
-        return Err(UploadError::TooLarge.into());
-    }
-    files.demand_room(declared).map_err(UploadError::Disk)?;
-    let draft = files.draft();
-    let file = tokio::fs::File::create(draft.path()).await.map_err(UploadError::Disk)?;
-    pour(pieces, file, SHARED_FILE_BYTES_MAX, || UploadError::TooLarge.into()).await?;
-    blocking(move || Files::received(draft).map_err(UploadError::Disk)).await
-}
-
-/// Writes pieces as they come, as far as there are no more bytes than may be; returns how many
-/// there were.
-pub(crate) async fn pour<E: std::error::Error + 'static>(
-    pieces: impl Stream<Item = Result<Bytes, E>>,
-    mut file: tokio::fs::File,
-    bytes_max: u64,
-    too_many: impl Fn() -> ApiError,
-) -> Result<u64, ApiError> {
-    let (mut pieces, mut bytes) = (core::pin::pin!(pieces), 0_u64);
-    while let Some(piece) = pieces.next().await {
-        let piece = piece.map_err(|error| not_taken(&error))?;
-        bytes += u64::try_from(piece.len()).unwrap_or(u64::MAX);
-        if bytes > bytes_max {
-            return Err(too_many());
-        }
-        file.write_all(&piece).await.map_err(UploadError::Disk)?;
-    }
-    file.flush().await.map_err(UploadError::Disk)?;
-    Ok(bytes)
 }
 
 /// Download a dataset's file
@@ -241,8 +187,8 @@ pub(crate) async fn file(
     // The language is that of the page, which has links to here.
     parameters.one("lang")?;
     parameters.finish()?;
-    let (finder, dataset, named) = (app.clone(), datasets::name(&id)?, name.clone());
-    let find = move || edition(&finder, &dataset, Some(&named), wanted.as_ref());
+    let (finder, dataset) = (app.clone(), id.parse()?);
+    let find = move || finder.tables.edition(&dataset, Some(&name), wanted.as_ref());
     let shared = blocking(find).await?;
     let tag = format!("\"{}\"", shared.edition.file);
     let headers = request.headers_mut();
@@ -280,184 +226,4 @@ pub(crate) async fn file(
     response.extensions_mut().insert(Accounted);
     UsageRecorder::here().put(Use::Of(shared.named.dataset, UsageKind::File));
     Ok(response)
-}
-
-/// Says under which name a browser saves a file (RFC 6266).
-pub(crate) fn saved_as(name: &str) -> String {
-    let name = name.replace(is_bidi_control, "_");
-    format!("attachment; filename*=UTF-8''{}", url::segment(&name))
-}
-
-/// Returns the files that an agency shares with an entry, and its id.
-pub(crate) fn shared_with(
-    index: &Index,
-    agency: &AgencyId,
-    iri: &str,
-) -> Result<(EntityId, Vec<DataFile>), IndexError> {
-    let dataset = EntityId::of(agency, iri);
-    let editions = index.editions(agency, &dataset)?;
-    Ok((dataset, editions.map(|editions| editions.files).unwrap_or_default()))
-}
-
-/// Returns the address of a file at this node, which stays when its bytes change.
-pub(crate) fn address(here: &PublicAddress, dataset: &EntityId, file: &DataFile) -> String {
-    here.of(&format!("/dataset/{dataset}/file/{}", url::segment(&file.name)))
-}
-
-/// Returns the distributions that a dataset's uploaded files add to its description.
-fn distributions(
-    here: &PublicAddress,
-    dataset: &EntityId,
-    files: &[DataFile],
-    resource: &Resource,
-) -> Vec<Distribution> {
-    let effective = with_files_at(resource, files, |file| address(here, dataset, file));
-    effective.distribution.iter().skip(resource.distribution.len()).cloned().collect()
-}
-
-/// Returns a format as DCAT-AP-SE writes it: as a media type, if there is one that identifies it.
-/// The `dcat-ap` profile converts that to the EU's vocabulary.
-fn format_object(format: String) -> Object {
-    let is_same = |iri: &String| vocabulary::format(iri).key == vocabulary::format(&format).key;
-    match vocabulary::media_type(&format).filter(is_same) {
-        Some(iri) => Object::plain(iri.trim_start_matches(MEDIA_TYPES)),
-        None if format.contains("://") => Object::Iri(format),
-        None => Object::plain(format),
-    }
-}
-
-/// Returns what an agency offers, for portals of data, with the files that it shares. They
-/// would take a note for a service.
-pub(crate) fn descriptions(
-    index: &Index,
-    here: &PublicAddress,
-    agency: &AgencyId,
-) -> Result<Vec<Description>, IndexError> {
-    let mut all = index.descriptions(agency)?;
-    all.retain(|one| Note::of(one).is_none());
-    all.iter_mut().try_for_each(|one| add_files(index, here, agency, one))?;
-    Ok(all)
-}
-
-/// Adds to a description the files that its agency shares, as distributions, if there are any
-/// and there is room for them.
-pub(crate) fn add_files(
-    index: &Index,
-    here: &PublicAddress,
-    agency: &AgencyId,
-    description: &mut Description,
-) -> Result<(), IndexError> {
-    let (dataset, files) = shared_with(index, agency, description.iri())?;
-    // Most have none, and are not looked into for that.
-    if files.is_empty() {
-        return Ok(());
-    }
-    let resource = Resource::of(description);
-    let shared = distributions(here, &dataset, &files, &resource);
-    let entity = Node::Iri(description.iri().to_owned());
-    let known = description.triples();
-    let mut triples: Vec<Triple> = known
-        .map(|(subject, predicate, object)| (subject.clone(), predicate.to_owned(), object.clone()))
-        .collect();
-    for one in shared {
-        let address = one.iri.unwrap_or_default();
-        let subject = Node::Iri(address.clone());
-        let mut say = |predicate: &str, object: Object| {
-            triples.push((subject.clone(), predicate.to_owned(), object));
-        };
-        say(term::RDF_TYPE, Object::Iri(term::DCAT_CLASS_DISTRIBUTION.to_owned()));
-        let bytes = one.byte_size.unwrap_or_default();
-        let number = format!("{}nonNegativeInteger", term::XSD);
-        say(term::DCAT_BYTE_SIZE, Object::typed(bytes, number));
-        for title in one.title {
-            say(term::DCTERMS_TITLE, Object::plain(title.text));
-        }
-        for format in one.format {
-            say(term::DCTERMS_FORMAT, format_object(format));
-        }
-        if let Some(at) = one.modified {
-            say(term::DCTERMS_MODIFIED, Object::typed(at, format!("{}dateTime", term::XSD)));
-        }
-        let iri = |name: &String| format!("{MEDIA_TYPES}{}", name.trim_start_matches(MEDIA_TYPES));
-        for (predicate, addresses) in [
-            (term::DCAT_ACCESS_URL, vec![here.of(&format!("/dataset/{dataset}"))]),
-            (term::DCAT_DOWNLOAD_URL, one.download_url),
-            (term::DCAT_MEDIA_TYPE, one.media_type.iter().map(iri).collect()),
-            (term::DCTERMS_LICENSE, one.license),
-        ] {
-            for iri in addresses {
-                say(predicate, Object::Iri(iri));
-            }
-        }
-        triples.push((entity.clone(), term::DCAT_DISTRIBUTION.to_owned(), Object::Iri(address)));
-    }
-    if let Ok(with_files) = Description::new(description.iri(), triples) {
-        *description = with_files;
-    }
-    Ok(())
-}
-
-/// The prefix of the IRIs of media types.
-const MEDIA_TYPES: &str = "https://www.iana.org/assignments/media-types/";
-
-/// Finds an edition of a dataset's file: where none is named, of the one that had it, or the
-/// first with a table.
-pub(crate) fn edition(
-    app: &App,
-    dataset: &dela_core::query::DatasetName,
-    name: Option<&str>,
-    wanted: Option<&FileId>,
-) -> Result<Shared, ApiError> {
-    let view = app.index.dataset(dataset)?;
-    let named = DatasetRef { agency: view.summary.agency, dataset: view.summary.id };
-    let files = view.files;
-    if !files.is_empty() {
-        ensure_served(&app.index, &named.agency).map_err(|reason| {
-            ApiError::new(Kind::Gone, reason.to_string(), "ask the agency itself for the file")
-        })?;
-    }
-    let names = || files.iter().map(|file| file.name.as_str()).collect::<Vec<_>>().join(", ");
-    let is_wanted = |file: &&DataFile| match (name, wanted) {
-        (Some(name), _) => file.name == name,
-        (None, Some(wanted)) => file.editions.iter().any(|one| one.file == *wanted),
-        (None, None) => file.has_table(),
-    };
-    let any = || files.first().filter(|_| name.is_none());
-    // Links and citations keep working when a file is replaced by one with another name.
-    let had_the_name = |file: &&DataFile| {
-        let schemas = file_schemas(&app.index, named, &file.name).ok().flatten();
-        schemas.is_some_and(|it| it.former_names.iter().any(|former| Some(&**former) == name))
-    };
-    let renamed = || files.iter().find(had_the_name);
-    let Some(file) = files.iter().find(is_wanted).or_else(any).or_else(renamed) else {
-        let detail = "the dataset has no such shared file";
-        let hint = if files.is_empty() {
-            "the dataset's description links to its data".to_owned()
-        } else {
-            format!("the dataset's files are: {}", names())
-        };
-        return Err(ApiError::new(Kind::NotFound, detail, hint).because(Situation::NoFile));
-    };
-    let mut editions = file.editions.iter();
-    match wanted {
-        None => editions.next(),
-        Some(wanted) => editions.find(|one| one.file == *wanted),
-    }
-    .map(|edition| Shared { named, name: file.name.clone(), edition: edition.clone() })
-    .ok_or_else(|| {
-        let hint = "older editions are kept for a limited time; omit `edition` to get the newest";
-        ApiError::new(Kind::Gone, "this edition is no longer available", hint)
-            .because(Situation::EditionRemoved)
-    })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_file_is_saved_under_its_name() {
-        assert_eq!(saved_as("a b\"å.csv"), "attachment; filename*=UTF-8''a%20b%22%C3%A5.csv");
-        assert_eq!(saved_as("r\u{202e}vsc.exe"), "attachment; filename*=UTF-8''r_vsc.exe");
-    }
 }

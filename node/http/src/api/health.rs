@@ -6,10 +6,9 @@ use axum::http::HeaderMap;
 use dela_core::reports::health::FullHealth;
 use dela_protocol::api::{HealthReport, NodeProblemList};
 
-use super::check::language_of;
 use crate::app::App;
 use crate::error::{ApiError, Problems};
-use crate::request::{Parameters, blocking};
+use crate::request::{Parameters, blocking, language_of};
 
 /// Run the node's health checks
 ///

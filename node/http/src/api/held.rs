@@ -10,6 +10,7 @@ use axum::http::HeaderMap;
 use axum::response::Response;
 use dela_catalogue::language::Language;
 use dela_core::publish::{Concern, GuardSettings, PendingEdition, Publisher, UploadReport};
+use dela_core::query::DatasetName;
 use dela_protocol::api::{EditionReport, Finding, Problem};
 use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::time::Timestamp;
@@ -18,13 +19,12 @@ use utoipa::ToSchema;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use super::check::language_of;
-use super::schemas::{self, FilePreview};
-use super::{datasets, files, trash};
+use super::schemas::FilePreview;
+use super::{files, schemas};
 use crate::app::App;
 use crate::error::{ApiError, Kind, Problems};
 use crate::middleware::auth::About;
-use crate::request::{Parameters, Segment, blocking, sent, to_the_end};
+use crate::request::{Parameters, Segment, blocking, language_of, sent, to_the_end};
 
 pub(crate) fn routes() -> OpenApiRouter<App> {
     OpenApiRouter::new()
@@ -175,13 +175,7 @@ async fn download_held(
     request: Request,
 ) -> Result<Response, ApiError> {
     parameters.finish()?;
-    download(&app, &id, request).await
-}
-
-/// Responds with the bytes of a held edition.
-pub(crate) async fn download(app: &App, id: &str, request: Request) -> Result<Response, ApiError> {
-    let (held, path) = app.publisher.held_file(id).await?;
-    trash::send_private(&path, &held.name, request).await
+    app.send_held(&id, request).await
 }
 
 /// Accept an edition that waits for review
@@ -277,7 +271,7 @@ async fn make_current(
             ApiError::new(Kind::BadRequest, "no edition is named", hint)
         })?;
     parameters.finish()?;
-    let dataset = app.publisher.own_dataset(datasets::name(&id)?).await?;
+    let dataset = app.publisher.own_dataset(id.parse::<DatasetName>()?).await?;
     let work = async move { app.publisher.make_current(dataset, &name, edition, language).await };
     to_the_end(Box::pin(work)).await.map(Json)
 }
@@ -326,7 +320,7 @@ async fn get_guard(
     parameters: Parameters,
 ) -> Result<Json<DatasetGuard>, ApiError> {
     parameters.finish()?;
-    let dataset = app.publisher.own_dataset(datasets::name(&id)?).await?;
+    let dataset = app.publisher.own_dataset(id.parse::<DatasetName>()?).await?;
     Ok(Json(blocking(move || app.publisher.guard_settings(&dataset)).await?.into()))
 }
 
@@ -354,7 +348,7 @@ async fn set_guard(
     stream: Body,
 ) -> Result<Json<DatasetGuard>, ApiError> {
     let change: GuardChange = sent(parameters, &headers, stream).await?;
-    let dataset = app.publisher.own_dataset(datasets::name(&id)?).await?;
+    let dataset = app.publisher.own_dataset(id.parse::<DatasetName>()?).await?;
     let settings = app.publisher.set_guard(dataset, change.hold_uploads, change.allow_shrink);
     Ok(Json(settings.await?.into()))
 }

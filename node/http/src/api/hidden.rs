@@ -4,10 +4,10 @@ use axum::Json;
 use axum::body::Body;
 use axum::extract::State;
 use axum::http::HeaderMap;
+use dela_core::query::DatasetName;
 use dela_os::clock::now;
 use dela_protocol::api::{HiddenEntry, HiddenList, NewHidden};
 
-use super::datasets;
 use crate::app::App;
 use crate::error::{ApiError, Problems};
 use crate::request::{Parameters, Segment, blocking, sent};
@@ -56,7 +56,7 @@ pub(crate) async fn hide(
     stream: Body,
 ) -> Result<Json<HiddenEntry>, ApiError> {
     let new: NewHidden = sent(parameters, &headers, stream).await?;
-    let (name, council) = (datasets::name(&id)?, app.council()?);
+    let (name, council) = (id.parse::<DatasetName>()?, app.council()?);
     let finder = council.clone();
     let find = move || Ok::<_, ApiError>(finder.to_hide(&name, &new.reason, now())?);
     let entry = blocking(find).await?;
@@ -85,5 +85,5 @@ pub(crate) async fn unhide(
     parameters: Parameters,
 ) -> Result<Json<HiddenEntry>, ApiError> {
     parameters.finish()?;
-    Ok(Json(app.council()?.show_again(&datasets::name(&id)?).await?))
+    Ok(Json(app.council()?.show_again(&id.parse::<DatasetName>()?).await?))
 }

@@ -11,9 +11,9 @@ use dela_protocol::api::{ImportReport, Problem};
 use dela_protocol::limits::FILE_BYTES_MAX;
 
 use super::check::check_options;
-use super::inventory;
 use crate::app::App;
 use crate::error::{ApiError, HINT_FORMATS, Kind, Problems};
+use crate::inventory;
 use crate::limits::IMPORT_TIMEOUT;
 use crate::request::{Parameters, body, in_time, media_type, shown, to_the_end};
 

@@ -1,66 +1,13 @@
 //! The API endpoint that exports the agency's datasets as a spreadsheet, or its empty template.
-//!
-//! Invariant: every cell of a workbook is a string in text format, so none is a formula.
 
 use axum::extract::State;
 use axum::http::HeaderMap;
-use axum::http::header::{CACHE_CONTROL, CONTENT_DISPOSITION, CONTENT_TYPE};
-use axum::response::{IntoResponse as _, Response};
-use dela_catalogue::inventory::{self, INSTRUCTIONS_SHEET, LISTS_SHEET, ROWS_MAX, TemplateColumn};
-use dela_catalogue::language::{Language, Words, words};
-use rust_xlsxwriter::utility::column_number_to_name;
-use rust_xlsxwriter::{
-    DataValidation, Format, FormatAlign, Formula, Workbook, Worksheet, XlsxError,
-};
+use axum::response::Response;
 
-use super::check::language_of;
 use crate::app::App;
 use crate::error::{ApiError, Problems};
-use crate::request::{Parameters, blocking_large};
-use crate::response::csv;
-
-const XLSX: &str = crate::response::workbook::MEDIA_TYPE;
-
-/// The media types with which an inventory may be sent. Its format is detected from its content.
-pub(crate) const MEDIA_TYPES: [&str; 6] = [
-    XLSX,
-    "application/vnd.ms-excel",
-    "application/vnd.oasis.opendocument.spreadsheet",
-    "application/csv",
-    "text/csv",
-    "text/tab-separated-values",
-];
-
-/// The values of `format` that mean an inventory.
-pub(crate) const FORMAT_NAMES: [&str; 6] = [inventory::FORMAT, "xlsx", "xls", "ods", "csv", "tsv"];
-
-const DATASETS_SHEET: Words = words("Datamängder", "Datasets");
-const INSTRUCTIONS: [Words; 4] = [
-    words(
-        "Skriv en datamängd per rad på det första bladet, och importera filen under Dela data.",
-        "Enter one dataset per row in the first sheet, and import the file under Share data.",
-    ),
-    words(
-        "En tom cell tar bort uppgiften. Tar du bort en hel kolumn lämnas uppgiften som den är.",
-        "An empty cell removes the value. If you delete a whole column, the value is left as it is.",
-    ),
-    words(
-        "En datamängd som saknar rad återkallas. Du ser alla ändringar innan de publiceras.",
-        "A dataset without a row is withdrawn. You see all changes before they are published.",
-    ),
-    words(
-        "Utan IRI och identifierare känns en datamängd igen på titeln, så en ny titel ersätter den.",
-        "Without an IRI or identifier, a dataset is known by its title, so a new title replaces it.",
-    ),
-];
-
-/// The file to download.
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct Download {
-    pub(crate) is_csv: bool,
-    pub(crate) is_template: bool,
-    pub(crate) language: Language,
-}
+use crate::inventory::{Download, download};
+use crate::request::{Parameters, language_of};
 
 /// Export the datasets as a spreadsheet
 ///
@@ -99,83 +46,4 @@ pub(crate) async fn export_inventory(
     let language = language_of(&mut parameters, &headers)?;
     parameters.finish()?;
     download(&app, Download { is_csv, is_template, language }).await
-}
-
-/// Responds with the inventory as an attachment.
-pub(crate) async fn download(app: &App, wanted: Download) -> Result<Response, ApiError> {
-    let Download { is_csv, is_template, language } = wanted;
-    let publisher = app.publisher.clone();
-    let file = blocking_large(move || -> Result<Vec<u8>, ApiError> {
-        let rows = if is_template { Vec::new() } else { publisher.inventory_rows(language)? };
-        if is_csv {
-            return Ok(inventory::to_csv(&rows, language).into_bytes());
-        }
-        workbook(&rows, language).map_err(|error| ApiError::internal(&error))
-    })
-    .await?;
-    let name = if is_template { words("mall", "template") } else { words("katalog", "inventory") };
-    let (extension, media_type) = if is_csv { ("csv", csv::MEDIA_TYPE) } else { ("xlsx", XLSX) };
-    let disposition = format!("attachment; filename=\"{}.{extension}\"", name.text(language));
-    let headers = [
-        (CONTENT_TYPE, media_type.to_owned()),
-        (CONTENT_DISPOSITION, disposition),
-        (CACHE_CONTROL, "no-store".to_owned()),
-    ];
-    Ok((headers, file).into_response())
-}
-
-fn text_format() -> Format {
-    Format::new().set_num_format("@").set_text_wrap().set_align(FormatAlign::Top)
-}
-
-fn workbook(rows: &[Vec<String>], language: Language) -> Result<Vec<u8>, XlsxError> {
-    let columns = inventory::template(language);
-    let (text, bold) = (text_format(), text_format().set_bold());
-    let (mut datasets, mut lists) = (Worksheet::new(), Worksheet::new());
-    let lists_name = LISTS_SHEET.text(language);
-    datasets.set_name(DATASETS_SHEET.text(language))?.set_freeze_panes(1, 1)?;
-    lists.set_name(lists_name)?;
-    let mut list = 0_u16;
-    for (place, column) in (0_u16..).zip(&columns) {
-        datasets.set_column_format(place, &text)?.set_column_width(place, 32)?;
-        datasets.write_string_with_format(0, place, column.name, &bold)?;
-        if column.choices.is_empty() {
-            continue;
-        }
-        lists.set_column_width(list, 40)?.write_string_with_format(0, list, column.name, &bold)?;
-        for (row, choice) in (1_u32..).zip(&column.choices) {
-            lists.write_string_with_format(row, list, choice, &text)?;
-        }
-        let (letter, last) = (column_number_to_name(list), column.choices.len() + 1);
-        let range = Formula::new(format!("={lists_name}!${letter}$2:${letter}${last}"));
-        // The list only suggests: a cell may have several values, or a URL.
-        let suggestions = DataValidation::new().allow_list_formula(range).show_error_message(false);
-        let last_row = u32::try_from(ROWS_MAX).unwrap_or(u32::MAX);
-        datasets.add_data_validation(1, place, last_row, place, &suggestions)?;
-        list += 1;
-    }
-    for (row, cells) in (1_u32..).zip(rows) {
-        for (place, cell) in (0_u16..).zip(cells).filter(|(_, cell)| !cell.is_empty()) {
-            datasets.write_string_with_format(row, place, cell, &text)?;
-        }
-    }
-    let mut workbook = Workbook::new();
-    workbook.push_worksheet(datasets);
-    workbook.push_worksheet(instructions(&columns, language)?);
-    workbook.push_worksheet(lists);
-    workbook.save_to_buffer()
-}
-
-fn instructions(columns: &[TemplateColumn], language: Language) -> Result<Worksheet, XlsxError> {
-    let (text, bold) = (text_format(), text_format().set_bold());
-    let mut sheet = Worksheet::new();
-    sheet.set_name(INSTRUCTIONS_SHEET.text(language))?;
-    sheet.set_column_width(0, 28)?.set_column_width(1, 100)?;
-    let general = INSTRUCTIONS.iter().map(|line| ("", line.text(language)));
-    let of_columns = columns.iter().map(|column| (column.name, column.instruction));
-    for (row, (name, instruction)) in (0_u32..).zip(general.chain([("", "")]).chain(of_columns)) {
-        sheet.write_string_with_format(row, 0, name, &bold)?;
-        sheet.write_string_with_format(row, 1, instruction, &text)?;
-    }
-    Ok(sheet)
 }

@@ -8,16 +8,14 @@ use axum::extract::State;
 use axum::http::HeaderMap;
 use dela_core::links::Links;
 use dela_core::links::closed::ClosedLink;
-use dela_core::publish::ImportOutcome;
-use dela_os::clock::now;
 use dela_protocol::api::{Extended, LinkList, LinkState, LinksChange};
 use dela_protocol::id::EntityId;
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use crate::app::App;
-use crate::error::{ApiError, Kind, Problems};
-use crate::request::{Parameters, blocking, sent};
+use crate::error::{ApiError, Problems};
+use crate::request::{Parameters, sent};
 
 /// The fields that were added to the list of links after its release.
 #[derive(Debug, Serialize, ToSchema)]
@@ -54,35 +52,6 @@ fn listed(links: &Links, only_gone: bool) -> Extended<LinkList, LinkAdvice> {
         successor: successor.map(|found| found.address),
     });
     Extended { base, more: LinkAdvice { closed_pxweb_links: closed.collect() } }
-}
-
-impl App {
-    /// Returns what is known of the links.
-    pub(crate) fn links(&self) -> Result<&Links, ApiError> {
-        self.links.as_ref().ok_or_else(|| {
-            let hint = "upload the files instead: POST /api/v1/datasets/{id}/files";
-            ApiError::new(Kind::Unavailable, "this node has no link checker", hint)
-        })
-    }
-
-    /// Turns link checking off, or on. That checks all links now, also those that an ordinary
-    /// removal has paused.
-    pub(crate) async fn turn_links(&self, is_on: bool) -> Result<(), ApiError> {
-        let links = self.links()?.clone();
-        if is_on {
-            self.publisher.resume_ordinary_links().await?;
-        }
-        blocking(move || links.turn(is_on, now()).map_err(|error| ApiError::internal(&error))).await
-    }
-
-    /// Leaves out of a report what the node does already, or cannot do.
-    pub(crate) fn without_read_links(&self, mut report: ImportOutcome) -> ImportOutcome {
-        let is_possible = self.links.as_ref().is_some_and(|links| !links.is_on());
-        if !is_possible {
-            report.base.unread_links = 0;
-        }
-        report
-    }
 }
 
 /// List the agency's links

@@ -5,19 +5,17 @@ use axum::extract::State;
 use axum::http::HeaderMap;
 use axum::{Extension, Json};
 use dela_core::publish::NoteOutcome;
-use dela_core::query::{Index, IndexError, NotesRequest, SearchRequest};
 use dela_protocol::api::{NewNote, NoteList, NoteReport, NoteView, Problem};
 use dela_protocol::note::{NoteKind, RequestState};
-use dela_search::{Filters, Matching, Term};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use super::datasets::{LIMIT, LIMIT_MAX, name};
 use crate::app::App;
 use crate::error::{ApiError, Problems};
 use crate::limits::JSON_BYTES_MAX;
 use crate::middleware::auth::About;
-use crate::request::{Parameters, Segment, blocking, body, json, to_the_end, word};
+use crate::request::lists::NotesQuery;
+use crate::request::{Parameters, Segment, blocking, body, json, to_the_end};
 
 /// Returns the routes.
 pub(crate) fn routes() -> OpenApiRouter<App> {
@@ -87,7 +85,7 @@ pub(crate) async fn note(
     parameters: Parameters,
 ) -> Result<Json<NoteView>, ApiError> {
     parameters.finish()?;
-    let name = name(&id)?;
+    let name = id.parse()?;
     blocking(move || app.index.note(&name)).await.map(Json)
 }
 
@@ -125,43 +123,4 @@ pub(crate) async fn write(
     let publisher = app.publisher.clone();
     let done = to_the_end(async move { publisher.note_with_warnings(new, dry_run).await }).await;
     done.inspect(|report| about.is(report.id)).map(Json)
-}
-
-/// Which notes somebody asks for, before what they are about was looked up.
-#[derive(Debug, Clone, Default)]
-pub(crate) struct NotesQuery {
-    notes: NotesRequest,
-    /// What they are about, as it was named.
-    pub(crate) about: Vec<String>,
-}
-
-impl NotesQuery {
-    /// Reads what is asked for from a query.
-    pub(crate) fn read(parameters: &mut Parameters) -> Result<Self, ApiError> {
-        let kinds = parameters.many("kind");
-        for kind in &kinds {
-            word("kind", kind, &NoteKind::ALL.map(|kind| (kind.name(), ())))?;
-        }
-        let search = SearchRequest {
-            words: parameters.one("q")?.unwrap_or_default(),
-            matching: Matching::Most,
-            filters: Filters::default()
-                .with(Term::Note, kinds)
-                .with(Term::Agency, parameters.many("agency")),
-            limit: parameters.limit(LIMIT, LIMIT_MAX)?,
-            after: parameters.one("after")?,
-            ..SearchRequest::default()
-        };
-        let states = RequestState::ALL.map(|state| (state.name(), state));
-        let state = parameters.word("state", &states)?;
-        let is_unanswered = parameters.flag("unanswered")?;
-        let notes = NotesRequest { search, state, is_unanswered };
-        Ok(Self { notes, about: parameters.many("about") })
-    }
-
-    /// Looks up what the notes are to be about.
-    pub(crate) fn request(self, index: &Index) -> Result<NotesRequest, IndexError> {
-        let about = self.about.iter().map(|name| index.subject_named(name));
-        Ok(self.notes.about(about.collect::<Result<Vec<_>, _>>()?))
-    }
 }

@@ -12,7 +12,7 @@ use dela_catalogue::language::Language;
 use dela_catalogue::quality::Rating;
 use dela_catalogue::rdf::Format;
 use dela_core::reports::replicas::rules::RULES;
-use dela_protocol::api::{AgencySort, DatasetKind, InsightSort, Problem, Sort};
+use dela_protocol::api::{AgencySort, InsightSort, Problem, Sort};
 use dela_protocol::id::{AgencyId, EntityId};
 use utoipa::openapi::path::{Parameter, ParameterIn, PathItem};
 use utoipa::openapi::schema::{ArrayBuilder, ObjectBuilder, Schema, SchemaFormat, Type};
@@ -55,53 +55,6 @@ pub(crate) fn frame() -> OpenApi {
         .security_scheme("token", SecurityScheme::Http(token))
         .build();
     OpenApiBuilder::new().info(info.build()).components(Some(components)).build()
-}
-
-/// What narrows searches, the whole index and tables, as
-/// [`filters`](super::datasets::filters) reads it.
-#[derive(utoipa::IntoParams)]
-#[into_params(parameter_in = Query)]
-#[expect(dead_code, reason = "the fields are there to be described")]
-pub(crate) struct Filters {
-    /// The search terms
-    #[param(required = false)]
-    q: String,
-    /// Filter by agency id, id prefix, name or organisation number (repeatable)
-    #[param(required = false)]
-    agency: Vec<String>,
-    /// Filter by EU theme code, such as ENVI (repeatable)
-    #[param(required = false)]
-    theme: Vec<String>,
-    /// Filter by licence, such as CC-BY-4.0 (repeatable)
-    #[param(required = false)]
-    licence: Vec<String>,
-    /// Filter by data format, such as CSV (repeatable)
-    #[param(required = false)]
-    format: Vec<String>,
-    /// Filter by kind of entry (repeatable)
-    #[param(required = false)]
-    kind: Vec<DatasetKind>,
-    /// If true, only entries that are available through an API
-    #[param(required = false)]
-    api: bool,
-    /// If true, only datasets that have a table in a shared file
-    #[param(required = false)]
-    has_table: bool,
-    /// Filter by EU access rights code, such as PUBLIC (repeatable)
-    #[param(required = false)]
-    access_rights: Vec<String>,
-    /// Filter by EU update frequency code, such as MONTHLY (repeatable)
-    #[param(required = false)]
-    frequency: Vec<String>,
-    /// Filter by high-value dataset category code (repeatable)
-    #[param(required = false)]
-    high_value: Vec<String>,
-    /// Filter by EU language code of the data, such as SWE (repeatable)
-    #[param(required = false)]
-    language: Vec<String>,
-    /// Filter by metadata quality (repeatable)
-    #[param(required = false)]
-    quality: Vec<String>,
 }
 
 /// Says of every parameter what it can be.

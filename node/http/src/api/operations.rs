@@ -75,7 +75,7 @@ pub(crate) async fn metrics(State(app): State<App>) -> Result<Response, ApiError
         if let Some(figures) = app.reporter().replica_figures() {
             app.metrics.set_replicas(&figures);
         }
-        app.metrics.set_combined(&app.combiner.figures());
+        app.metrics.set_combined(&app.combiner().figures());
         Ok::<_, ApiError>(app.metrics.encode(&status, &app.index.counts(), &sources, &health))
     });
     Ok(([(CONTENT_TYPE, METRICS_MEDIA_TYPE)], text.await?).into_response())

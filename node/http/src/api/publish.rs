@@ -6,21 +6,22 @@ use axum::extract::{Extension, State};
 use axum::http::HeaderMap;
 use dela_catalogue::reading::Place;
 use dela_core::publish::{EditionOptions, ImportOutcome};
+use dela_core::query::DatasetName;
 use dela_protocol::api::{
     Extended, ImportReport, NewDataset, NewDatasetDetails, Problem, PublishReport,
 };
 use dela_protocol::record::RecordKind;
 use serde_json::{Map, Value};
 
-use super::check::{check_options, language_of};
+use super::check::check_options;
 use super::imports::format_and_base;
 use super::schemas::{PROGRAM, Supplied, TableNotices};
-use super::{datasets, files, uploads};
+use super::{files, uploads};
 use crate::app::App;
 use crate::error::{ApiError, Kind, Problems};
 use crate::limits::JSON_BYTES_MAX;
 use crate::middleware::auth::About;
-use crate::request::{Parameters, Segment, body, json, media_type, to_the_end};
+use crate::request::{Parameters, Segment, body, json, language_of, media_type, to_the_end};
 
 /// The longest reason for a withdrawal: a few sentences, kept by every node.
 const REASON_CHARS_MAX: usize = 1_000;
@@ -176,7 +177,7 @@ pub(crate) async fn withdraw(
     let reason = reason(&mut parameters)?;
     let language = language_of(&mut parameters, &headers)?;
     parameters.finish()?;
-    let name = datasets::name(&id)?;
+    let name = id.parse::<DatasetName>()?;
     let publisher = app.publisher.clone();
     to_the_end(async move { publisher.withdraw(name, reason, language).await }).await.map(Json)
 }

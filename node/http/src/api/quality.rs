@@ -3,13 +3,12 @@
 use axum::Json;
 use axum::extract::State;
 use axum::http::HeaderMap;
+use dela_core::query::DatasetName;
 use dela_protocol::api::{DatasetQuality, QualityReport};
 
-use super::check::language_of;
-use super::datasets;
 use crate::app::App;
 use crate::error::{ApiError, Problems};
-use crate::request::{Parameters, Segment, blocking};
+use crate::request::{Parameters, Segment, blocking, language_of};
 
 /// Get metadata quality scores
 ///
@@ -69,6 +68,6 @@ pub(crate) async fn dataset_quality(
 ) -> Result<Json<DatasetQuality>, ApiError> {
     let language = language_of(&mut parameters, &headers)?;
     parameters.finish()?;
-    let name = datasets::name(&id)?;
+    let name = id.parse::<DatasetName>()?;
     blocking(move || app.index.dataset_quality(&name, language)).await.map(Json)
 }

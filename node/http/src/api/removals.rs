@@ -5,11 +5,11 @@ use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use dela_core::publish::RemovalRequest;
+use dela_core::query::DatasetName;
 use dela_protocol::api::{PausedLinkList, RemovalReport};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use super::datasets;
 use super::files::named;
 use crate::app::App;
 use crate::error::{ApiError, Problems};
@@ -59,7 +59,7 @@ pub(crate) async fn remove(
         name: named(&mut parameters)?,
         edition: parameters.parsed("edition", "the hash of an edition")?,
         is_personal_data: parameters.flag("personal_data")?,
-        dataset: datasets::name(&id)?,
+        dataset: id.parse::<DatasetName>()?,
     };
     parameters.finish()?;
     let report = to_the_end(async move { app.publisher.remove(request).await }).await?;
@@ -112,7 +112,7 @@ async fn resume_links(
     Segment(id): Segment,
     mut parameters: Parameters,
 ) -> Result<Json<PausedLinkList>, ApiError> {
-    let (dataset, name) = (datasets::name(&id)?, parameters.one("name")?);
+    let (dataset, name) = (id.parse::<DatasetName>()?, parameters.one("name")?);
     parameters.finish()?;
     to_the_end(async move { app.publisher.resume_links(dataset, name).await }).await.map(Json)
 }

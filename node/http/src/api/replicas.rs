@@ -13,9 +13,8 @@ use axum::http::{HeaderMap, HeaderName};
 use axum::{Extension, Json};
 use dela_catalogue::language::Language;
 use dela_core::query::DatasetName;
-use dela_core::replicas::{Replicas, ReplicasError};
-use dela_core::reports::replicas::rules::{RULES, RuleChange, RuleError, SubjectName};
-use dela_core::reports::replicas::{Coverage, PageRequest, RemovalFilter, ReplicaReporter};
+use dela_core::reports::replicas::rules::{RULES, RuleChange, SubjectName};
+use dela_core::reports::replicas::{Coverage, PageRequest, RemovalFilter};
 use dela_os::clock::now;
 use dela_protocol::api::{
     DatasetReplicas, NewReplicaRule, RemovalList, ReplicaCopyList, ReplicaOverview,
@@ -24,12 +23,10 @@ use dela_protocol::api::{
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use super::check::language_of;
-use super::datasets;
 use crate::app::App;
 use crate::error::{ApiError, Kind, Problems};
 use crate::middleware::auth::About;
-use crate::request::{Parameters, Segment, blocking, sent, shown, to_the_end};
+use crate::request::{Parameters, Segment, blocking, language_of, sent, shown};
 
 /// How long a request waits for the first check of a file. A reachable holder responds well within
 /// this, even if it has to be dialled first.
@@ -55,59 +52,6 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
         .routes(routes!(list_removals))
         .routes(routes!(set_agency_rule, remove_agency_rule))
         .routes(routes!(set_dataset_rule, remove_dataset_rule))
-}
-
-impl App {
-    fn replica_service(&self) -> Result<&Replicas, ApiError> {
-        self.replicas.as_ref().ok_or_else(|| {
-            let hint = "this node was started without one; `delad` always has one";
-            ApiError::new(Kind::Unavailable, "this node has no replica service", hint)
-        })
-    }
-
-    /// Returns a reporter for one request. Its methods block.
-    pub(crate) fn replica_reporter(
-        &self,
-        language: Language,
-    ) -> Result<ReplicaReporter<'_>, ApiError> {
-        Ok(ReplicaReporter::new(&self.index, self.replica_service()?, language))
-    }
-
-    /// Starts the checks of a dataset's holders that are due, and waits at most `wait` for holders
-    /// that have not responded before.
-    pub(crate) async fn check_holders(
-        &self,
-        dataset: DatasetName,
-        coverage: Coverage,
-        wait: Duration,
-    ) -> Result<(), ApiError> {
-        let (replicas, index) = (self.replica_service()?, self.index.clone());
-        let keys = blocking(move || {
-            let record = index.record(&dataset)?;
-            let files = index.public_files(&record.agency(), &record.entity())?;
-            Ok::<_, ApiError>(coverage.keys(record.agency(), &files))
-        });
-        let keys = keys.await?;
-        if !keys.is_empty() {
-            replicas.inspect(&keys, wait).await;
-        }
-        Ok(())
-    }
-
-    /// Changes a pin or an exclusion. The change completes even if the client disconnects.
-    pub(crate) async fn change_replica_rule(
-        &self,
-        subject: SubjectName,
-        change: RuleChange,
-        language: Language,
-    ) -> Result<ReplicaRuleReport, ApiError> {
-        let (app, replicas) = (self.clone(), self.replica_service()?.clone());
-        let plan = blocking(move || {
-            Ok::<_, ApiError>(app.replica_reporter(language)?.plan(&subject, change)?)
-        });
-        let plan = plan.await?;
-        to_the_end(async move { plan.apply(&replicas).await }).await
-    }
 }
 
 /// List the agencies that hold a dataset's files
@@ -136,7 +80,7 @@ async fn dataset_replicas(
 ) -> Result<Fresh<DatasetReplicas>, ApiError> {
     let language = language_of(&mut parameters, &headers)?;
     parameters.finish()?;
-    let name = datasets::name(&id)?;
+    let name = id.parse::<DatasetName>()?;
     app.check_holders(name.clone(), Coverage::All, FIRST_CHECK_WAIT).await?;
     let report = blocking(move || {
         let view = app.index.dataset(&name)?;
@@ -276,7 +220,7 @@ async fn list_removals(
     headers: HeaderMap,
     mut parameters: Parameters,
 ) -> Result<Fresh<RemovalList>, ApiError> {
-    let dataset = parameters.one("dataset")?.map(|name| datasets::name(&name)).transpose()?;
+    let dataset = parameters.one("dataset")?.map(|name| name.parse::<DatasetName>()).transpose()?;
     let is_unconfirmed = parameters.flag("unconfirmed")?;
     let (request, language) = list_request(parameters, &headers)?;
     let list = blocking(move || {
@@ -389,7 +333,7 @@ async fn set_dataset_rule(
     stream: Body,
 ) -> Result<Json<ReplicaRuleReport>, ApiError> {
     let change = rule_to_set(parameters, &headers, stream, &about).await?;
-    let subject = SubjectName::Dataset(datasets::name(&id)?);
+    let subject = SubjectName::Dataset(id.parse::<DatasetName>()?);
     app.change_replica_rule(subject, change, Language::English).await.map(Json)
 }
 
@@ -415,31 +359,6 @@ async fn remove_dataset_rule(
     parameters: Parameters,
 ) -> Result<Json<ReplicaRuleReport>, ApiError> {
     let change = rule_to_remove(parameters)?;
-    let subject = SubjectName::Dataset(datasets::name(&id)?);
+    let subject = SubjectName::Dataset(id.parse::<DatasetName>()?);
     app.change_replica_rule(subject, change, Language::English).await.map(Json)
-}
-
-impl From<RuleError> for ApiError {
-    fn from(error: RuleError) -> Self {
-        let detail = error.to_string();
-        let (kind, hint) = match error {
-            RuleError::Index(error) => return error.into(),
-            RuleError::Own => (
-                Kind::BadContent,
-                "to remove a file of your own from every node, use `dela put --remove`",
-            ),
-            RuleError::NoRule { .. } => {
-                (Kind::NotFound, "`dela replicas` (GET /api/v1/replicas) lists the rules")
-            }
-            RuleError::Replicas(ReplicasError::TooManyRules) => (
-                Kind::NoSay,
-                "remove some rules, or use one rule for an agency instead of one for each dataset",
-            ),
-            RuleError::Replicas(ReplicasError::Stopped) => {
-                (Kind::Unavailable, "retry when the node has started again")
-            }
-            RuleError::Replicas(error) => return Self::internal(&error),
-        };
-        Self::new(kind, detail, hint)
-    }
 }

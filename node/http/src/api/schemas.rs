@@ -9,6 +9,7 @@ use dela_core::files::uploads::{UploadError, UploadId};
 use dela_core::publish::{
     EditionOptions, EditionPlan, EditionSource, Submitter, UploadReport, in_language,
 };
+use dela_core::query::DatasetName;
 use dela_files::Received;
 use dela_protocol::api::{EditionReport, Extended, FileConformance, Finding, Severity};
 use dela_protocol::edition::Edition;
@@ -20,14 +21,13 @@ use serde::Serialize;
 use serde_json::Value;
 use utoipa::ToSchema;
 
-use super::check::language_of;
-use super::rows::{self, Question};
 use super::specifications::conformance;
-use super::{datasets, files, uploads};
+use super::{files, uploads};
 use crate::app::App;
-use crate::error::{ApiError, Kind, Problems};
+use crate::error::{ApiError, Kind, Problems, refused};
+use crate::request::table::Question;
 use crate::request::{
-    Parameters, Segment, blocking, blocking_large, blocking_query, body, to_the_end,
+    Parameters, Segment, blocking, blocking_large, blocking_query, body, language_of, to_the_end,
 };
 use crate::response::conditional::Preconditions;
 
@@ -81,7 +81,7 @@ pub(crate) struct Supplied {
 impl Supplied {
     fn read(bytes: &[u8], language: Language) -> Result<Self, ApiError> {
         let Imported { tables, ignored, .. } =
-            exchange::import(bytes).map_err(|refusal| rows::refused(&refusal))?;
+            exchange::import(bytes).map_err(|refusal| refused(&refusal))?;
         let remedy = match language {
             Language::Swedish => "ingen: resten av schemat används",
             Language::English => "none: the rest of the schema is used",
@@ -169,7 +169,7 @@ pub(crate) async fn get(
 ) -> Result<Json<Value>, ApiError> {
     let question = Question::read(&asked.query)?;
     question.allow_only(&["_edition"])?;
-    let shared = question.find(&app, datasets::name(&id)?).await?;
+    let shared = app.edition(id.parse::<DatasetName>()?, &question).await?;
     let table = Box::pin(app.table(&shared, question.table)).await?;
     blocking_query(move || exchange::export_stored(&table).map(Json)).await
 }
@@ -212,8 +212,8 @@ pub(crate) async fn set(
     parameters.finish()?;
     let bytes = body(&headers, stream, SCHEMA_BYTES_MAX).await?;
     let supplied = blocking(move || Supplied::read(&bytes, language)).await?;
-    let dataset = app.publisher.own_dataset(datasets::name(&id)?).await?;
-    let shared = question.find(&app, dela_core::query::DatasetName::Id(dataset)).await?;
+    let dataset = app.publisher.own_dataset(id.parse::<DatasetName>()?).await?;
+    let shared = app.edition(dela_core::query::DatasetName::Id(dataset), &question).await?;
     let work = async move {
         let publisher = &app.publisher;
         let current = publisher.read_shared(dataset, &shared.name, None).await?;

@@ -7,10 +7,8 @@ use axum::Json;
 use axum::body::Body;
 use axum::extract::{Extension, State};
 use axum::http::{HeaderMap, StatusCode};
-use dela_catalogue::reading::Unreadable;
-use dela_core::harvest::source::{Scheduler, SourceFault, Sources};
+use dela_core::harvest::source::Sources;
 use dela_core::publish::UploadPolicy;
-use dela_core::sandbox::NOT_STARTED_HINT;
 use dela_os::clock::now;
 use dela_protocol::api::{
     Extended, ImportFiles, NewSource, Problem, Source, SourceChange, SourceFiles, SourceList,
@@ -18,26 +16,9 @@ use dela_protocol::api::{
 };
 
 use crate::app::App;
-use crate::error::{ApiError, Kind, Problems};
+use crate::error::{ApiError, Problems};
 use crate::middleware::auth::About;
 use crate::request::{Parameters, Segment, blocking, sent, to_the_end};
-
-impl App {
-    /// Returns who asks the sources.
-    pub(crate) fn scheduler(&self) -> Result<&Scheduler, ApiError> {
-        self.scheduler.as_ref().ok_or_else(|| {
-            ApiError::new(
-                Kind::Unavailable,
-                "this node cannot fetch from URLs",
-                "send the file in the request body instead: POST /api/v1/imports",
-            )
-        })
-    }
-
-    fn sources(&self) -> Result<Sources, ApiError> {
-        Ok(self.scheduler()?.sources().clone())
-    }
-}
 
 /// The completeness of a source's last harvest.
 #[derive(Debug, serde::Serialize, utoipa::ToSchema)]
@@ -281,61 +262,4 @@ pub(crate) async fn accept(
     parameters.finish()?;
     let keeper = app.scheduler()?.clone();
     to_the_end(async move { keeper.accept_with(&id, uploads).await }).await.map(Json)
-}
-
-impl From<SourceFault> for ApiError {
-    fn from(fault: SourceFault) -> Self {
-        let detail = fault.to_string();
-        match fault {
-            SourceFault::NotFound(_) => Self::new(
-                Kind::NotFound,
-                detail,
-                "GET /api/v1/sources (`dela sources`) lists the sources",
-            ),
-            SourceFault::Known(id) => Self::new(
-                Kind::Exists,
-                detail,
-                format!("change it with PATCH /api/v1/sources/{id}, or remove it first"),
-            ),
-            SourceFault::BadAddress(_) => Self::new(
-                Kind::BadContent,
-                detail,
-                "use a URL such as https://data.example.org/catalogue.rdf",
-            ),
-            SourceFault::OutOfRange { .. } => {
-                Self::new(Kind::BadContent, detail, "choose a number in that range")
-            }
-            SourceFault::TooMany => Self::new(
-                Kind::BadContent,
-                detail,
-                "remove a source that is no longer needed: DELETE /api/v1/sources/{id}",
-            ),
-            SourceFault::Busy { .. } => Self::new(
-                Kind::Busy,
-                detail,
-                "wait for the run to finish, or cancel it: DELETE /api/v1/sources/{id}/run",
-            ),
-            SourceFault::NothingWaits(_) => Self::new(
-                Kind::BadContent,
-                detail,
-                "there is nothing to accept; GET /api/v1/sources/{id} shows the source's state",
-            ),
-            SourceFault::File(ref error) => Self::internal(error),
-            SourceFault::Reader(_) => Self::new(Kind::Unavailable, detail, NOT_STARTED_HINT),
-            SourceFault::Cancelled => {
-                Self::new(Kind::Busy, detail, "if that was not intended, start the run again")
-            }
-            SourceFault::Stopped => {
-                Self::new(Kind::Unavailable, detail, "retry when the node has started")
-            }
-        }
-    }
-}
-
-impl From<Unreadable> for ApiError {
-    fn from(error: Unreadable) -> Self {
-        // The address itself may be at fault, and not who is there.
-        let kind = if error.is_refused { Kind::BadContent } else { Kind::BadSource };
-        Self::new(kind, error.message, error.hint).at_line(error.line)
-    }
 }

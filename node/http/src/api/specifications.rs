@@ -1,7 +1,5 @@
 //! API endpoints for listing, publishing and withdrawing specifications.
 
-use std::sync::Arc;
-
 use axum::Json;
 use axum::body::Body;
 use axum::extract::{Extension, State};
@@ -11,8 +9,7 @@ use axum::response::{IntoResponse as _, Response};
 use dela_catalogue::language::Language;
 use dela_core::publish::in_language;
 use dela_core::publish::specifications::SpecificationDraft;
-use dela_core::query::IndexError;
-use dela_core::query::specifications::{Specification, SpecificationError};
+use dela_core::query::{DatasetName, IndexError};
 use dela_protocol::api::{
     Finding, Problem, PublishReport, Severity, SpecificationColumn, SpecificationList,
     SpecificationView,
@@ -26,13 +23,15 @@ use utoipa::ToSchema;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use super::check::language_of;
-use super::rows::Question;
-use super::{datasets, files, publish};
+use super::publish;
 use crate::app::App;
 use crate::error::{ApiError, HINT_API, Kind, Problems};
 use crate::middleware::auth::About;
-use crate::request::{Parameters, Segment, blocking, blocking_large, sent, to_the_end};
+use crate::request::table::Question;
+use crate::request::{
+    Parameters, Segment, blocking, blocking_large, language_of, sent, to_the_end,
+};
+use crate::response::attachment::saved_as;
 use crate::response::workbook;
 
 pub(crate) mod conformance;
@@ -88,31 +87,8 @@ pub(crate) struct SourceTable {
     pub(crate) table: Option<usize>,
 }
 
-impl From<SpecificationError> for ApiError {
-    fn from(error: SpecificationError) -> Self {
-        let detail = error.to_string();
-        match error {
-            SpecificationError::Unknown(_) => Self::new(
-                Kind::NotFound,
-                detail,
-                "`dela spec list` (GET /api/v1/specifications) lists the specifications",
-            ),
-            SpecificationError::Ambiguous { .. } => {
-                Self::new(Kind::Ambiguous, detail, "choose one by its id")
-            }
-            SpecificationError::Index(error) => error.into(),
-        }
-    }
-}
-
-/// Returns the specification with this id, id prefix or IRI.
-pub(crate) async fn find(app: &App, name: &str) -> Result<Arc<Specification>, ApiError> {
-    let (index, name) = (app.index.clone(), name.to_owned());
-    blocking(move || index.specification(&name)).await
-}
-
 async fn view(app: &App, name: &str) -> Result<SpecificationView, ApiError> {
-    let (specification, index) = (find(app, name).await?, app.index.clone());
+    let (specification, index) = (app.specification(name).await?, app.index.clone());
     blocking(move || {
         let mut view = SpecificationView::from(index.specification_summary(&specification)?);
         view.columns = specification.definition.columns.iter().map(column).collect();
@@ -184,7 +160,7 @@ async fn of_table(
     language: Language,
 ) -> Result<Definition, ApiError> {
     let question = Question { file: from.file, ..Question::default() };
-    let shared = question.find(app, datasets::name(&from.dataset)?).await?;
+    let shared = app.edition(from.dataset.parse::<DatasetName>()?, &question).await?;
     let table = Box::pin(app.table(&shared, from.table.unwrap_or_default())).await?;
     blocking_large(move || Definition::of_table(&table).map_err(|it| refused(&it, language))).await
 }
@@ -370,7 +346,7 @@ async fn specification_schema(
     parameters: Parameters,
 ) -> Result<Json<Value>, ApiError> {
     parameters.finish()?;
-    let specification = find(&app, &id).await?;
+    let specification = app.specification(&id).await?;
     let mut schema = specification.definition.to_table_schema();
     if let Some(members) = schema.as_object_mut() {
         let about = [
@@ -417,7 +393,7 @@ async fn specification_template(
 ) -> Result<Response, ApiError> {
     let language = language_of(&mut parameters, &headers)?;
     parameters.finish()?;
-    let specification = find(&app, &id).await?;
+    let specification = app.specification(&id).await?;
     let name = specification.title.replace(['/', '\\'], "-");
     let file = blocking_large(move || {
         let version = specification.version.as_deref().unwrap_or_default();
@@ -429,7 +405,7 @@ async fn specification_template(
     });
     let headers = [
         (CONTENT_TYPE, workbook::MEDIA_TYPE.to_owned()),
-        (CONTENT_DISPOSITION, files::saved_as(&format!("{name}.xlsx"))),
+        (CONTENT_DISPOSITION, saved_as(&format!("{name}.xlsx"))),
         (axum::http::header::VARY, "Accept-Language".to_owned()),
     ];
     Ok((headers, file.await?).into_response())

@@ -17,11 +17,11 @@ use dela_protocol::counts::Uses;
 use dela_protocol::dcat::Text;
 use dela_protocol::id::AgencyId;
 
-use super::check::language_of;
 use super::usage;
 use crate::app::App;
 use crate::error::{ApiError, Kind, Problems};
-use crate::request::{Parameters, Segment, blocking, shown};
+use crate::request::lists::INSIGHT_SORTS;
+use crate::request::{Parameters, Segment, blocking, language_of, shown};
 use crate::response::csv;
 use crate::response::csv::Table;
 
@@ -30,15 +30,6 @@ const LIMIT_MAX: usize = super::agencies::LIMIT_MAX;
 
 /// How many agencies a page has unless asked otherwise.
 const LIMIT: usize = 100;
-
-/// The orders there are.
-pub(crate) const SORTS: [(&str, InsightSort); 5] = [
-    ("datasets", InsightSort::Datasets),
-    ("name", InsightSort::Name),
-    ("points", InsightSort::Points),
-    ("high_value", InsightSort::HighValue),
-    ("changes", InsightSort::Changes),
-];
 
 /// Get statistics
 ///
@@ -98,7 +89,7 @@ pub(crate) async fn agencies(
     State(app): State<App>,
     mut parameters: Parameters,
 ) -> Result<Json<AgencyInsightList>, ApiError> {
-    let sort = parameters.word("sort", &SORTS)?.unwrap_or_default();
+    let sort = parameters.word("sort", &INSIGHT_SORTS)?.unwrap_or_default();
     let limit = parameters.limit(LIMIT, LIMIT_MAX)?;
     let after: Option<AgencyId> =
         parameters.parsed("after", "the `next` value of the previous page")?;

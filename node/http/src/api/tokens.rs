@@ -6,7 +6,6 @@ use axum::extract::{Extension, State};
 use axum::http::{HeaderMap, StatusCode};
 use dela_catalogue::language::Language;
 use dela_core::identity::actor::Actor;
-use dela_core::identity::tokens::TokenFault;
 use dela_os::clock::now;
 use dela_protocol::api::{
     Deed, Extended, MadeToken, NamedToken, NewToken, Problem, SessionList, TokenFile, TokenList,
@@ -272,29 +271,4 @@ pub(crate) async fn trace(
         Extended { base: entry.base, more }
     });
     Ok(Json(AuditPage { deeds: deeds.collect(), next }))
-}
-
-impl From<TokenFault> for ApiError {
-    fn from(fault: TokenFault) -> Self {
-        let detail = fault.to_string();
-        let (kind, hint) = match fault {
-            TokenFault::BadName => {
-                (Kind::BadContent, "name the token after the person or program that uses it")
-            }
-            TokenFault::BadEnd(_) => {
-                (Kind::BadContent, "give the last valid day in the form 2027-03-31, or omit it")
-            }
-            TokenFault::Known(_) => (
-                Kind::Exists,
-                "choose another name, or revoke the existing token first: DELETE \
-                 /api/v1/tokens/{name} (`dela token revoke`)",
-            ),
-            TokenFault::TooMany => (Kind::BadContent, "revoke expired or unused tokens"),
-            TokenFault::NotFound(_) => {
-                (Kind::NotFound, "GET /api/v1/tokens (`dela token list`) lists the tokens")
-            }
-            TokenFault::File(ref error) => return Self::internal(error),
-        };
-        Self::new(kind, detail, hint)
-    }
 }

@@ -4,22 +4,17 @@
 
 use axum::Json;
 use axum::extract::{Request, State};
-use axum::http::header::{CACHE_CONTROL, CONTENT_DISPOSITION};
-use axum::http::{HeaderMap, HeaderValue};
-use axum::response::{IntoResponse as _, Response};
-use dela_core::publish::{RecoverRequest, TrashError, UploadReport};
+use axum::http::HeaderMap;
+use axum::response::Response;
+use dela_core::publish::{RecoverRequest, UploadReport};
+use dela_core::query::DatasetName;
 use dela_protocol::api::{EditionReport, Problem, TrashList};
-use tower_http::services::ServeFile;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use super::check::language_of;
-use super::datasets;
-use super::files::saved_as;
 use crate::app::App;
-use crate::error::{ApiError, Kind, Problems};
-use crate::request::{Parameters, Segment, blocking, to_the_end};
-use crate::response::Accounted;
+use crate::error::{ApiError, Problems};
+use crate::request::{Parameters, Segment, blocking, language_of, to_the_end};
 
 pub(crate) fn routes() -> OpenApiRouter<App> {
     OpenApiRouter::new()
@@ -93,31 +88,7 @@ async fn download_trashed_file(
     request: Request,
 ) -> Result<Response, ApiError> {
     parameters.finish()?;
-    download(&app, &id, request).await
-}
-
-/// Responds with the newest edition of a file in the trash.
-pub(crate) async fn download(app: &App, id: &str, request: Request) -> Result<Response, ApiError> {
-    let (file, path) = app.publisher.trashed_file(id).await?;
-    send_private(&path, file.name.as_ref().unwrap_or(&file.id), request).await
-}
-
-/// Responds with a file that is not public, as an attachment.
-pub(crate) async fn send_private(
-    path: &std::path::Path,
-    name: &str,
-    request: Request,
-) -> Result<Response, ApiError> {
-    let mut served = ServeFile::new_with_mime(path, &mime_guess::mime::APPLICATION_OCTET_STREAM);
-    let served = served.try_call(request).await;
-    let mut response = served.map_err(|error| ApiError::internal(&error))?.into_response();
-    if let Ok(name) = HeaderValue::from_str(&saved_as(name)) {
-        response.headers_mut().insert(CONTENT_DISPOSITION, name);
-    }
-    response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
-    // It is streamed from the disk, so it does not count against the client's memory.
-    response.extensions_mut().insert(Accounted);
-    Ok(response)
+    app.send_trashed(&id, request).await
 }
 
 /// Delete a file from the trash
@@ -180,42 +151,11 @@ async fn restore_trashed_file(
     mut parameters: Parameters,
 ) -> Result<Json<UploadReport>, ApiError> {
     let request = RecoverRequest {
-        dataset: parameters.one("dataset")?.map(|name| datasets::name(&name)).transpose()?,
+        dataset: parameters.one("dataset")?.map(|name| name.parse::<DatasetName>()).transpose()?,
         name: parameters.one("name")?,
         anyway: parameters.flag("anyway")?,
         language: language_of(&mut parameters, &headers)?,
     };
     parameters.finish()?;
     to_the_end(async move { app.publisher.recover_trashed(&id, request).await }).await.map(Json)
-}
-
-impl From<TrashError> for ApiError {
-    fn from(error: TrashError) -> Self {
-        let detail = error.to_string();
-        let (kind, hint) = match error {
-            TrashError::Publish(error) => return error.into(),
-            TrashError::NotFound(_) => {
-                (Kind::NotFound, "`dela trash` lists the files in the trash")
-            }
-            TrashError::Ambiguous { .. } => (Kind::Ambiguous, "name one of them by its id"),
-            TrashError::UnknownOrigin => (
-                Kind::BadContent,
-                "give --dataset and --name (?dataset= and ?name=), or look at the file first with \
-                 `dela trash save`",
-            ),
-            TrashError::NameTaken(_) => {
-                (Kind::Exists, "restore it under another name with --name (?name=)")
-            }
-            TrashError::PersonalData => (
-                Kind::BadContent,
-                "delete it with `dela trash empty`, or pass --force (?anyway=true) if it has none",
-            ),
-            TrashError::Damaged(_) => (
-                Kind::BadContent,
-                "restore that edition from a backup, or move it out of the trash folder to \
-                 continue without it",
-            ),
-        };
-        Self::new(kind, detail, hint)
-    }
 }

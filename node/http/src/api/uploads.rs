@@ -14,9 +14,9 @@ use dela_files::Received;
 use dela_protocol::id::FileId;
 use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
 
-use super::files::{number, pour};
 use crate::app::App;
 use crate::error::{ApiError, Kind, Problems};
+use crate::request::upload::{number, pour};
 use crate::request::{Parameters, Segment, blocking, media_type};
 
 const VERSION: &str = "1.0.0";

@@ -3,10 +3,10 @@
 use axum::Json;
 use axum::extract::State;
 use dela_catalogue::calendar::Day;
+use dela_core::query::DatasetName;
 use dela_os::clock::now;
 use dela_protocol::api::{CountReport, DayList, SoughtList};
 
-use super::datasets;
 use crate::app::App;
 use crate::error::{ApiError, Problems};
 use crate::request::{Parameters, blocking};
@@ -45,7 +45,7 @@ pub(crate) async fn counts(
     let (agency, dataset) = (parameters.one("agency")?, parameters.one("dataset")?);
     let limit = parameters.limit(LIMIT, LIMIT_MAX)?;
     parameters.finish()?;
-    let dataset = dataset.map(|name| datasets::name(&name)).transpose()?;
+    let dataset = dataset.map(|name| name.parse::<DatasetName>()).transpose()?;
     blocking(move || {
         let today = Day::of(now());
         if let Some(name) = dataset {

@@ -30,11 +30,7 @@ mod actions;
 mod area;
 mod arguments;
 mod datastore;
-mod date_math;
-pub(crate) mod failure;
-pub(crate) mod fields;
 mod list;
-pub(crate) mod lucene;
 mod organization;
 mod package;
 mod parameters;
@@ -44,7 +40,8 @@ mod tags;
 
 use actions::{Action, Context};
 use arguments::Arguments;
-use failure::{Failure, JSON};
+
+use crate::ckan_query::failure::{Failure, JSON};
 
 /// The version of CKAN whose API this is; clients choose their parameters by it.
 const CKAN_VERSION: &str = "2.11.5";
@@ -210,11 +207,11 @@ pub(crate) fn fuzz(text: &str) {
             datastore::fuzz(&arguments);
         }
     }
-    if lucene::parse(text).is_ok() {
-        assert!(text.len() <= lucene::QUERY_BYTES_MAX);
+    if crate::ckan_query::lucene::parse(text).is_ok() {
+        assert!(text.len() <= crate::ckan_query::lucene::QUERY_BYTES_MAX);
     }
-    drop(fields::order(text));
-    date_math::fuzz(text);
+    drop(crate::ckan_query::fields::order(text));
+    crate::ckan_query::date_math::fuzz(text);
     let is_sign = |c: char| !c.is_ascii_alphanumeric() && !"_$.".contains(c);
     assert!(!is_callback(text) || !text.contains(is_sign));
     drop(Action::named(text));

@@ -4,12 +4,11 @@ use axum::extract::State;
 use axum::response::Response;
 use dela_catalogue::export;
 
-use crate::api::files;
-use crate::api::rdf::version_of;
 use crate::app::App;
 use crate::error::{ApiError, Problems};
 use crate::limits::RequestContext;
 use crate::public_url::PublicAddress;
+use crate::rdf::{distributions, version_of};
 use crate::request::{Parameters, blocking_large};
 use crate::response::conditional::Preconditions;
 
@@ -45,7 +44,11 @@ pub(crate) async fn data_json(
         let version = version_of(&app, &own, "data.json")?.with(&address).with(&name);
         let shared = (&app.response_cache, context.as_ref());
         version.answer_shared(&asked, "application/json", shared, || {
-            Ok(export::data_json(&files::descriptions(&app.index, &here, &own)?, &name, &address))
+            Ok(export::data_json(
+                &distributions::descriptions(&app.index, &here, &own)?,
+                &name,
+                &address,
+            ))
         })
     })
     .await

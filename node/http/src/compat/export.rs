@@ -12,9 +12,9 @@ use axum::http::Version;
 use axum::response::Response;
 use dela_tables::{Batch, Cursor, TableFile, check_text_size};
 
-use crate::api::rows::wait_for_permit;
 use crate::app::App;
 use crate::error::ApiError;
+use crate::limits::wait_for_download;
 use crate::request::blocking_query;
 use crate::response::download::{Watchdog, chunked, spooled, stopping};
 
@@ -112,7 +112,7 @@ impl Export {
         if let Some(body) = blocking_query(move || attempt.write_if_small()).await? {
             return Ok(Response::new(Body::from(body)));
         }
-        let (permit, rows) = (wait_for_permit().await?, self.reader.clone());
+        let (permit, rows) = (wait_for_download().await?, self.reader.clone());
         let name_bytes = self.layout.as_ref().map_or(0, |layout| layout.name_bytes);
         let check =
             move || check_text_size(rows, Some(&table), name_bytes, file_bytes).map(|()| permit);

@@ -16,20 +16,20 @@ use axum::extract::State;
 use axum::http::Version;
 use axum::http::header::{ACCEPT, CONTENT_TYPE};
 use axum::response::{IntoResponse as _, Redirect, Response};
+use dela_core::publish::edition_files::SharedEdition;
 use dela_core::query::{DatasetName, IndexError};
 use dela_core::reports::rowstore::{ResolveError, resolve};
 use dela_tables::{Batch, Comparison, Cursor, Filter, Query, Request, Table, TableFile};
 use serde_json::{Value, json};
 
 use super::ckan::{called_back, is_callback};
-use crate::api::files::Shared;
-use crate::api::rows;
-use crate::api::rows::{Answer, Question, rows_max, too_long};
 use crate::app::App;
 use crate::error::{ApiError, Kind, Problems};
 use crate::public_url::PublicAddress;
+use crate::request::table::Question;
 use crate::request::{Segment, Segments, blocking, blocking_query, shown};
 use crate::response::conditional::Preconditions;
+use crate::tables::response::{Answer, rows_max, too_long, warning_header};
 use crate::url;
 
 mod export;
@@ -242,13 +242,19 @@ async fn answer(
     })
     .await?;
     let question = Question { file, ..Question::default() };
-    let (shared, table) = rows::find(&app, DatasetName::Id(dataset), &question).await?;
+    let (shared, table) = app.find_table(DatasetName::Id(dataset), &question).await?;
     let path = format!("/rowstore/dataset/{}", url::segment(&id));
-    let (callback, warnings) = (asking.callback.clone(), rows::warning_header(&table));
+    let (callback, warnings) = (asking.callback.clone(), warning_header(&table));
     let told = match form {
         "export" => {
-            let export =
-                export::export(&app, &id, (&shared, table), &asking, &asked.headers, version);
+            let export = export::export(
+                &app,
+                &id,
+                (&shared, TableFile::clone(&table)),
+                &asking,
+                &asked.headers,
+                version,
+            );
             return Ok((warnings, Box::pin(export).await?).into_response());
         }
         "aliases" => json!(aliases(&id)),
@@ -359,7 +365,7 @@ fn write_object(
 }
 
 /// Tells of a table.
-fn info(id: &str, shared: &Shared, table: &TableFile, address: &str) -> Value {
+fn info(id: &str, shared: &SharedEdition, table: &TableFile, address: &str) -> Value {
     /// What the original calls a table that can be asked.
     const AVAILABLE: u8 = 3;
     json!({

@@ -27,12 +27,12 @@ use dela_protocol::dcat::Text;
 use dela_protocol::time::Timestamp;
 use dela_search::{Condition, Filter, Key, Order, Selection, Term};
 
-use crate::api::datasets::search_request;
 use crate::app::App;
-use crate::compat::ckan::failure::Failure;
-use crate::compat::ckan::fields::{Fields, packages};
+use crate::ckan_query::failure::Failure;
+use crate::ckan_query::fields::{Fields, packages};
 use crate::error::{ApiError, Kind};
 use crate::public_url::PublicAddress;
+use crate::request::lists::search_request;
 use crate::request::{Parameters, Segment, blocking, shown};
 use crate::response::conditional::{Preconditions, Version};
 use crate::url::{entry_page, followable, with_query};

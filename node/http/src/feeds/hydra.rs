@@ -21,12 +21,12 @@ use dela_protocol::dcat::term;
 use dela_protocol::description::Object;
 use dela_protocol::id::EntityId;
 
-use crate::api::datasets::filters;
-use crate::api::openapi::Filters;
-use crate::api::{files, rdf};
 use crate::app::App;
 use crate::error::{ApiError, Problems};
 use crate::public_url::PublicAddress;
+use crate::rdf;
+use crate::rdf::distributions::add_files;
+use crate::request::lists::{FilterParameters, filters};
 use crate::request::{Parameters, blocking_large, moment};
 use crate::response::conditional::{Preconditions, Version};
 use crate::url::query_of;
@@ -61,7 +61,7 @@ const PLACES: [[&str; 2]; 4] = [
     operation_id = "pages",
     tag = "rdf",
     params(
-        Filters,
+        FilterParameters,
         ("modified_since" = Option<String>, Query,
             description = "Only entries that changed on this node at or after this date or time \
             (UTC unless it has an offset)"),
@@ -112,7 +112,7 @@ pub(crate) async fn pages(
         version.answer(&asked, rdf::media_type(format), || {
             let mut listing = app.index.list(&page.request)?;
             for entry in &mut listing.entries {
-                files::add_files(&app.index, &here, &entry.agency, &mut entry.description)?;
+                add_files(&app.index, &here, &entry.agency, &mut entry.description)?;
             }
             let document = page.document(&app, &here, &asked, &listing)?;
             Ok(document.with_blanks_of(&asked.query).write(format))

@@ -23,10 +23,10 @@ use dela_protocol::description::{Node, Object, Triple};
 use dela_protocol::id::EntityId;
 use dela_protocol::time::Timestamp;
 
-use crate::api::rdf::{media_type, negotiate_among};
 use crate::app::App;
 use crate::error::{ApiError, Kind, Problems};
 use crate::public_url::PublicAddress;
+use crate::rdf::{media_type, negotiate_among};
 use crate::request::{Parameters, Segment, blocking_large, shown};
 use crate::response::conditional::{Preconditions, Version};
 

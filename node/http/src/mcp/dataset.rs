@@ -3,6 +3,7 @@
 use core::time::Duration;
 
 use dela_catalogue::vocabulary;
+use dela_core::publish::edition_files::SharedEdition;
 use dela_protocol::api::DatasetView;
 use dela_protocol::dcat::Distribution;
 use dela_protocol::edition::DataFile;
@@ -15,7 +16,6 @@ use super::reply::{Reply, ToolError, excerpt};
 use super::server::{Server, read_only_tool};
 use super::source::{self, merge};
 use super::table::{self, Location};
-use crate::api::files::Shared;
 use crate::error::ApiError;
 use crate::request::{blocking, blocking_query, in_time};
 use crate::url;
@@ -101,7 +101,7 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
 
 async fn describe_table(
     server: &Server,
-    shared: &Shared,
+    shared: &SharedEdition,
     index: usize,
     column_offset: usize,
 ) -> Result<table::Description, ApiError> {

@@ -3,9 +3,11 @@
 //! Invariant: the arguments are translated to the API's parameters, and those are run. The URLs in
 //! a result therefore give the same rows.
 
+use dela_core::publish::edition_files::SharedEdition;
+use dela_core::tables::{OpenTable, Rows};
 use dela_core::usage::UsageKind;
 use dela_tables::limits::FILTERS_MAX;
-use dela_tables::{BETWEEN, Function, PARTIAL_TABLE, Period, Request, TableFile, Warning};
+use dela_tables::{BETWEEN, Function, PARTIAL_TABLE, Period, Request, TableFile};
 use rmcp::model::Tool;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -15,11 +17,10 @@ use super::reply::{LIST_BYTES_MAX, Reply, ToolError, fit};
 use super::server::{Server, read_only_tool};
 use super::source::{self, merge};
 use super::table::{self, COLUMNS_MAX, Location};
-use crate::api::files::Shared;
-use crate::api::rows::Question;
 use crate::error::ApiError;
 use crate::middleware::usage::Use;
 use crate::request::blocking_query;
+use crate::request::table::Question;
 use crate::url;
 
 pub(super) const NAME: &str = "query_rows";
@@ -313,7 +314,7 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
     let file = Box::pin(server.app.table(&shared, location.index())).await?;
     let urls = urls(server, &shared, location.index(), &parameters, &query.paging());
     let request = query.request(&file, parameters)?;
-    let page = blocking_query(move || read(&file, &request, &[])).await?;
+    let page = blocking_query(move || read(&file, &request)).await?;
     server.usage.put(Use::Of(shared.dataset(), UsageKind::Table));
     let source = merge(source::of_file(&server.here, &view, &shared), urls);
     // The edition is included, so that a new upload cannot change the table between two pages.
@@ -326,7 +327,7 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
 /// Returns the URLs of the query's page, of its JSON, and of all its rows as CSV.
 fn urls(
     server: &Server,
-    shared: &Shared,
+    shared: &SharedEdition,
     index: usize,
     parameters: &[Parameter],
     paging: &[Parameter],
@@ -390,13 +391,9 @@ impl ResultPage {
     }
 }
 
-/// Runs a request. `more` are the warnings that the table itself does not have.
-pub(super) fn read(
-    file: &TableFile,
-    request: &Request,
-    more: &[Warning],
-) -> Result<ResultPage, ApiError> {
-    let mut cursor = file.run(request)?;
+/// Runs a request.
+pub(super) fn read(file: &OpenTable, request: &Request) -> Result<ResultPage, ApiError> {
+    let Rows { mut cursor, source_warnings, .. } = file.query(request)?;
     // One batch holds far more than a result. If it ends early, the result has a next page.
     let batch = cursor.next_batch()?;
     let fields = cursor.fields();
@@ -404,7 +401,7 @@ pub(super) fn read(
     let rows = rows.unwrap_or_default();
     let (matching_rows, left_out) = (cursor.matching_rows(), cursor.left_out());
     // Warnings about the aggregates come first, because the list may be shortened.
-    let warnings = [cursor.result_warnings(), more, file.outline().warnings()].concat();
+    let warnings = [cursor.result_warnings(), &source_warnings, file.outline().warnings()].concat();
     let data = json!({
         "columns": fields.iter().take(COLUMNS_MAX).map(table::heading).collect::<Vec<_>>(),
         "rows": rows,

@@ -1,7 +1,5 @@
 //! The tool that searches for datasets, through the API's own handler.
 
-use axum::Json;
-use axum::extract::State;
 use dela_protocol::api::{DatasetSummary, Extended};
 use dela_protocol::edition::DataFile;
 use rmcp::model::Tool;
@@ -12,10 +10,9 @@ use super::arguments::object_schema;
 use super::reply::{Reply, ToolError, excerpt};
 use super::server::{Server, read_only_tool};
 use super::source;
-use crate::api::datasets;
 use crate::error::ApiError;
 use crate::public_url::PublicAddress;
-use crate::request::{Parameters, blocking};
+use crate::request::{Parameters, blocking, lists};
 use crate::url;
 
 pub(super) const NAME: &str = "search_datasets";
@@ -50,7 +47,7 @@ pub(super) fn tool() -> Tool {
         },
         "sort": {
             "type": "string",
-            "enum": datasets::SORTS.map(|(name, _)| name),
+            "enum": lists::SORTS.map(|(name, _)| name),
             "description": "The order. The default is relevance; modified is newest first.",
         },
         "limit": {
@@ -103,8 +100,8 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
     let paging = [("limit", limit.as_str()), ("after", arguments.after.as_str())];
     let paging = paging.into_iter().filter(|(_, value)| !value.is_empty());
     let query = url::query(arguments.parameters().chain(paging));
-    let Json(Extended { base: page, mut more }) =
-        datasets::search(State(server.app.clone()), Parameters::read(&query)?).await?;
+    let Extended { base: page, mut more } =
+        crate::search::search(server.app.clone(), Parameters::read(&query)?).await?;
     more.more.map_urls(|path| server.here.of(path));
     let (index, here, summaries) = (server.app.index.clone(), server.here.clone(), page.datasets);
     let hits = blocking(move || {

@@ -2,14 +2,14 @@
 
 use dela_catalogue::language::Language;
 use dela_catalogue::vocabulary;
+use dela_core::publish::edition_files::SharedEdition;
 use dela_protocol::api::{DatasetSummary, DatasetView};
 use dela_protocol::dcat::Text;
 use dela_protocol::edition::Edition;
 use serde_json::{Value, json};
 
-use crate::api::files::Shared;
-use crate::api::tables::citation;
 use crate::public_url::PublicAddress;
+use crate::tables::citation;
 
 /// The value of `licence` if the publisher has stated none.
 const NO_LICENCE: &str = "none stated";
@@ -57,7 +57,7 @@ pub(super) fn of_edition(name: &str, edition: &Edition) -> Value {
 }
 
 /// Returns the facts about a dataset and one edition of its files, with a ready-made citation.
-pub(super) fn of_file(here: &PublicAddress, view: &DatasetView, shared: &Shared) -> Value {
+pub(super) fn of_file(here: &PublicAddress, view: &DatasetView, shared: &SharedEdition) -> Value {
     let file = view.files.iter().find(|file| file.name == shared.name);
     let cite = |file| citation(&here.of(""), view, file, &shared.edition, Language::English);
     let source = merge(of_dataset(here, &view.summary), of_edition(&shared.name, &shared.edition));

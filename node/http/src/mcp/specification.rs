@@ -7,6 +7,7 @@ use std::sync::Arc;
 use dela_core::combined::CombinedTable;
 use dela_core::query::IndexError;
 use dela_core::query::specifications::Specification;
+use dela_core::tables::Conditions;
 use rmcp::model::Tool;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -17,9 +18,9 @@ use super::rows::{self, Parameter, TableQuery};
 use super::server::{Server, read_only_tool};
 use super::source::merge;
 use super::table;
-use crate::api::combined::{self, Demands};
 use crate::error::ApiError;
 use crate::request::{blocking, blocking_query};
+use crate::tables::combined_path;
 use crate::url;
 
 pub(super) const SEARCH: &str = "search_specifications";
@@ -153,11 +154,10 @@ pub(super) async fn query(server: &Server, arguments: QueryArguments) -> Result<
     let parameters = query.parameters()?;
     let found = find(server, &specification).await?;
     let version = version.filter(|version| !version.is_empty());
-    Demands { is_complete: false, version }.check(&found)?;
+    Conditions { is_complete: false, version }.check(&found).map_err(ApiError::from)?;
     let urls = urls(server, &found, &parameters, &query.paging());
-    let (request, this) = (query.request(&found.table, parameters)?, Arc::clone(&found));
-    let read = move || rows::read(&this.table, &request, &this.warnings_for(&request));
-    let page = blocking_query(read).await?;
+    let (request, table) = (query.request(&found.table, parameters)?, Arc::clone(&found).into());
+    let page = blocking_query(move || rows::read(&table, &request)).await?;
     // The version is included, so that a change cannot make pages lose or repeat rows.
     let pin = json!({ "version": found.version });
     Ok(annotate(page.into_reply(&query, &merge(source(server, &found), urls), pin), &found))
@@ -209,7 +209,7 @@ fn source(server: &Server, found: &CombinedTable) -> Value {
         "licences": excerpt(found.licences(), SOURCES_BYTES_MAX),
         "editions": excerpt(editions, SOURCES_BYTES_MAX),
         "missing": excerpt(missing, SOURCES_BYTES_MAX),
-        "coverage_url": server.here.of(&combined::path(found, "coverage")),
+        "coverage_url": server.here.of(&combined_path(found, "coverage")),
     });
     merge(identity(server, &found.specification), more)
 }
@@ -246,7 +246,7 @@ fn urls(
         let pairs = parameters.iter().chain(more).map(|(name, value)| (&**name, &**value));
         server.here.of(&url::with_query(path, pairs))
     };
-    let api = combined::path(found, "rows");
+    let api = combined_path(found, "rows");
     json!({
         "page_url": link(&format!("/specification/{}", found.specification.id), &[]),
         "api_url": link(&api, paging),

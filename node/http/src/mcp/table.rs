@@ -1,6 +1,7 @@
 //! Finds the table that a tool call names, and describes its columns, rows and warnings.
 
 use axum::http::StatusCode;
+use dela_core::publish::edition_files::SharedEdition;
 use dela_core::query::{DatasetName, IndexError};
 use dela_protocol::api::DatasetView;
 use dela_protocol::id::{EntityId, FileId};
@@ -10,10 +11,8 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::reply::{LIST_BYTES_MAX, Reply, ToolError, excerpt, fit};
-use crate::api::files::{self, Shared};
-use crate::api::{datasets, rows};
 use crate::app::App;
-use crate::error::ApiError;
+use crate::error::{ApiError, refused};
 use crate::request::blocking;
 
 /// The maximum number of columns in a result, so that one row of long cells stays near the limit
@@ -82,7 +81,7 @@ impl Location {
 
     /// Looks up the dataset.
     pub(super) async fn view(&self, app: &App) -> Result<DatasetView, ToolError> {
-        let name = datasets::name(self.dataset.trim()).map_err(|_| {
+        let name = self.dataset.trim().parse::<DatasetName>().map_err(|_| {
             ToolError::invalid("dataset is not an id or an IRI", "use an id from search_datasets")
         })?;
         let (index, page_id) = (app.index.clone(), id_in_page_url(&self.dataset));
@@ -94,7 +93,11 @@ impl Location {
     }
 
     /// Finds the edition of the file.
-    pub(super) async fn find(&self, app: &App, view: &DatasetView) -> Result<Shared, ToolError> {
+    pub(super) async fn find(
+        &self,
+        app: &App,
+        view: &DatasetView,
+    ) -> Result<SharedEdition, ToolError> {
         let edition = (!self.edition.is_empty()).then(|| self.edition.parse::<FileId>());
         let edition = edition.transpose().map_err(|_| {
             let hint = "use a hash that get_dataset lists, or omit edition to get the newest";
@@ -102,7 +105,7 @@ impl Location {
         })?;
         let file = (!self.file.is_empty()).then(|| self.file.clone());
         let (app, dataset) = (app.clone(), DatasetName::Id(view.summary.id));
-        let find = move || files::edition(&app, &dataset, file.as_deref(), edition.as_ref());
+        let find = move || app.tables.edition(&dataset, file.as_deref(), edition.as_ref());
         Ok(blocking(find).await?)
     }
 }
@@ -203,13 +206,12 @@ pub(super) fn describe(
 /// Describes a table by what its publisher has signed, without its file.
 pub(super) fn outline(
     app: &App,
-    shared: &Shared,
+    shared: &SharedEdition,
     index: usize,
     offset: usize,
 ) -> Result<Option<Description>, ApiError> {
-    let Shared { named, name, edition } = shared;
-    let Some(table) = edition.tables.get(index) else { return Ok(None) };
-    let signed = app.edition_schema(named.agency, named.dataset, name, &edition.file)?;
+    let Some(table) = shared.edition.tables.get(index) else { return Ok(None) };
+    let signed = app.tables.schema(shared)?;
     let schema = signed.and_then(|signed| signed.tables.into_iter().nth(index)).unwrap_or_default();
     let columns = table.columns.iter().skip(offset).take(COLUMNS_MAX).map(|column| {
         json!({
@@ -270,7 +272,7 @@ fn column(field: &Field, schema: &ColumnSchema, status: Status) -> Value {
 fn range(table: &TableFile, field: &Field) -> Result<Value, ApiError> {
     let names = ["min", "max"].map(|function| format!("{}__{function}", field.key()));
     let request = table.request(names.iter().map(|name| (name.as_str(), "")));
-    let request = request.map_err(|error| rows::refused(&error.0))?;
+    let request = request.map_err(|error| refused(&error.0))?;
     let range = first_batch(table, &request)?.into_iter().next();
     // Another column may have such a name, and then the request is no aggregate.
     Ok(range.filter(|_| request.aggregates.len() == names.len()).unwrap_or_default())

@@ -6,6 +6,8 @@ use axum::extract::State;
 use axum::http::header::{CONTENT_DISPOSITION, CONTENT_SECURITY_POLICY, CONTENT_TYPE, VARY};
 use axum::response::{IntoResponse as _, Response};
 use dela_catalogue::calendar::Day;
+use dela_core::publish::edition_files::SharedEdition;
+use dela_core::query::DatasetName;
 use dela_protocol::api::DatasetSummary;
 use dela_tables::{PARTIAL_TABLE, Warning};
 
@@ -17,12 +19,11 @@ use super::public::table::listing::Listing;
 use super::public::table::sheet::Sheet;
 use super::table_page::picture;
 use super::{PageRequest, visible};
-use crate::api::files::{Shared, saved_as};
-use crate::api::rows::Question;
-use crate::api::{datasets, rows};
 use crate::app::App;
 use crate::error::{ApiError, Kind, Situation};
+use crate::request::table::Question;
 use crate::request::{Segment, blocking, blocking_query};
+use crate::response::attachment::saved_as;
 
 /// The code of the warnings that the file requires to be shown with its numbers.
 const MANDATORY_NOTE: &str = "mandatory-note";
@@ -38,10 +39,10 @@ pub(crate) async fn chart_image(
     Segment(id): Segment,
     visit: PageRequest,
 ) -> Result<Response, ApiError> {
-    let name = datasets::name(&id)?;
+    let name = id.parse::<DatasetName>()?;
     let mut question = Question::read(&visit.query)?;
     question.take("lang");
-    let (shared, table) = rows::find(&app, name.clone(), &question).await?;
+    let (shared, table) = app.find_table(name.clone(), &question).await?;
     let stem = shared.name.rsplit_once('.').map_or(&*shared.name, |(stem, _)| stem);
     let disposition = saved_as(&format!("{stem}.svg"));
     let index = app.index.clone();
@@ -92,7 +93,7 @@ fn no_chart(hint: &'static str) -> ApiError {
 }
 
 /// Returns the lines that name the agency, the dataset, the file and the edition.
-fn source(language: Language, dataset: &DatasetSummary, shared: &Shared) -> Vec<String> {
+fn source(language: Language, dataset: &DatasetSummary, shared: &SharedEdition) -> Vec<String> {
     let title = language.choose_text(&dataset.title);
     let title = title.map_or(language.words().untitled, |(title, _)| title);
     let [source, file, edition] =

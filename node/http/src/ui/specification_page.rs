@@ -27,9 +27,9 @@ use super::public::table::grouping::Choice;
 use super::public::table::sheet::Sheet;
 use super::table_page::{draw_map, frame_of, pictured_rows};
 use super::{PageRequest, respond};
-use crate::api::rows::Question;
 use crate::app::App;
 use crate::error::{ApiError, Kind};
+use crate::request::table::Question;
 use crate::request::{Parameters, Segment, Segments, blocking, blocking_query};
 
 /// Serves the list of specifications.

@@ -8,6 +8,8 @@ use std::sync::Arc;
 
 use axum::extract::State;
 use axum::response::{IntoResponse as _, Redirect, Response};
+use dela_core::publish::edition_files::SharedEdition;
+use dela_core::query::DatasetName;
 use dela_tables::{Query, QueryError, Request};
 use maud::Markup;
 
@@ -19,11 +21,9 @@ use super::public::table::grouping::Choice;
 use super::public::table::sheet::Sheet;
 use super::public::table::{self, Contents};
 use super::{PageRequest, respond};
-use crate::api::files::Shared;
-use crate::api::rows::Question;
-use crate::api::{datasets, rows};
 use crate::app::App;
 use crate::error::ApiError;
+use crate::request::table::Question;
 use crate::request::{Segment, blocking, blocking_large, blocking_query};
 
 /// The largest table that is loaded like any query, in some milliseconds. Larger ones take turns.
@@ -44,12 +44,12 @@ async fn show(
     segment: Result<Segment, ApiError>,
     visit: &mut PageRequest,
 ) -> Result<Response, ApiError> {
-    let name = datasets::name(&segment?.0)?;
+    let name = segment?.0.parse::<DatasetName>()?;
     let mut question = Question::read(&visit.query)?;
     question.take("lang");
     let choice = Choice::take(&mut question);
     let state = MapState::take(&mut question)?;
-    let (shared, file) = rows::find(app, name.clone(), &question).await?;
+    let (shared, file) = app.find_table(name.clone(), &question).await?;
     let (language, source) = (visit.language, shared.clone());
     let open = move || Sheet::of_file(&source, file, question, language).map(Arc::new);
     let sheet = blocking_query(open).await?;
@@ -91,7 +91,7 @@ pub(super) fn pictured_rows(contents: &Contents) -> Option<Query> {
 /// Returns the chart of the rows that match a query, without a map.
 pub(super) async fn picture(
     app: &App,
-    shared: &Shared,
+    shared: &SharedEdition,
     sheet: &Arc<Sheet>,
     query: Query,
 ) -> Result<Picture, ApiError> {
@@ -101,10 +101,7 @@ pub(super) async fn picture(
         && query.search.trim().is_empty()
         && sheet.chart.pairs().next().is_none();
     let (reader, shared) = (app.clone(), shared.clone());
-    let read_schema = move || {
-        let named = shared.named;
-        reader.edition_schema(named.agency, named.dataset, &shared.name, &shared.edition.file)
-    };
+    let read_schema = move || reader.tables.schema(&shared);
     if !file.fits_in_memory() {
         let schema = if is_default { blocking(read_schema).await? } else { None };
         let chart = schema.and_then(|it| it.chart);

@@ -7,11 +7,11 @@ use axum::body::Body;
 use axum::extract::Request;
 use axum::response::{IntoResponse as _, Response};
 use dela_core::files::cache::{CacheError, FileCache};
-use dela_files::{Condition, Files};
+use dela_core::publish::edition_files::SharedEdition;
+use dela_files::Condition;
 use mime_guess::mime::APPLICATION_OCTET_STREAM;
 use tower_http::services::ServeFile;
 
-use super::Shared;
 use crate::app::App;
 use crate::error::{ApiError, Kind};
 use crate::request::blocking;
@@ -22,10 +22,10 @@ impl App {
     /// and is sent while it arrives.
     pub(super) async fn send_file(
         &self,
-        shared: &Shared,
+        shared: &SharedEdition,
         request: Request,
     ) -> Result<Response, ApiError> {
-        let Shared { named, edition, .. } = shared;
+        let SharedEdition { named, edition, .. } = shared;
         let media_type = edition.media_type.parse().unwrap_or(APPLICATION_OCTET_STREAM);
         let cache = self.file_cache.as_ref().filter(|_| named.agency != self.index.own());
         let path = if let Some(cache) = cache {
@@ -54,7 +54,7 @@ impl App {
     async fn local_copy(
         &self,
         cache: &FileCache,
-        shared: &Shared,
+        shared: &SharedEdition,
     ) -> Result<Option<PathBuf>, ApiError> {
         let (own, cache) = (self.publisher.files().clone(), cache.clone());
         let (named, file, bytes) = (shared.named, shared.edition.file, shared.edition.bytes);
@@ -68,15 +68,5 @@ impl App {
             })
         })
         .await
-    }
-
-    /// Returns the folder that holds an intact copy of a file, with its tables. A missing or
-    /// damaged file is repaired from this disk or fetched from other nodes first.
-    pub(crate) async fn shelf(&self, shared: &Shared) -> Result<Files, ApiError> {
-        let (files, wanted) = (self.edition_files(), shared.clone());
-        match blocking(move || files.local_folder(&wanted)).await? {
-            Some(folder) => Ok(folder),
-            None => Ok(Box::pin(self.edition_files().obtain(shared)).await?),
-        }
     }
 }

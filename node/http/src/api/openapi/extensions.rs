@@ -10,12 +10,12 @@ use dela_protocol::api::{
 use utoipa::ToSchema;
 use utoipa::openapi::{Components, Object, RefOr, Schema};
 
-use crate::api::datasets::FilterNotices;
-use crate::api::datasets::values::MatchingValues;
 use crate::api::links::LinkAdvice;
 use crate::api::schemas::TableNotices;
 use crate::api::sources::SourceCompleteness;
 use crate::api::tokens::{DeedSentence, TokenCreator};
+use crate::search::FilterNotices;
+use crate::search::values::MatchingValues;
 
 /// Extends every schema that has gained fields since its release.
 pub(super) fn apply(components: &mut Components) {

@@ -17,15 +17,15 @@ use axum::http::request::Parts;
 use axum::http::{HeaderValue, Method, Version};
 use axum::response::Response;
 use dela_catalogue::language::Language;
-use dela_tables::{Cursor, Export, ExportFormat, Request, TableFile, check_export_size};
+use dela_core::tables::{OpenTable, Provenance};
+use dela_tables::{Cursor, Export, ExportFormat, Request, check_export_size};
 
-use super::source::Source;
-use super::{Origin, Summary};
-use crate::api::files::saved_as;
+use super::Summary;
 use crate::app::App;
-use crate::error::{ApiError, Kind};
-use crate::limits::{Permit, turn};
+use crate::error::ApiError;
+use crate::limits::wait_for_download;
 use crate::request::blocking_query;
+use crate::response::attachment::saved_as;
 use crate::response::conditional::untold;
 use crate::response::download::{Watchdog, chunked, spooled, stopping};
 use crate::response::workbook::{self, WorkbookWriter};
@@ -62,11 +62,10 @@ impl Format {
 #[derive(Debug)]
 pub(super) struct Download {
     pub(super) app: App,
-    pub(super) origin: Origin,
-    pub(super) table: TableFile,
+    pub(super) table: OpenTable,
     pub(super) request: Request,
     pub(super) format: Format,
-    pub(super) source: Source,
+    pub(super) source: Provenance,
     pub(super) language: Language,
 }
 
@@ -96,9 +95,9 @@ impl Download {
 
     /// Sets the media type and the file name.
     pub(super) fn describe(&self, response: &mut Response) {
-        let ((media_type, extension), stem) = (self.format.names(), self.origin.stem(&self.table));
+        let ((media_type, extension), stem) = (self.format.names(), self.table.download_stem());
         // JSON Lines are otherwise shown in place, without a name that could say so.
-        let extension = extension.or(Some("jsonl").filter(|_| self.origin.is_partial(&self.table)));
+        let extension = extension.or(Some("jsonl").filter(|_| self.table.is_partial()));
         let saved = extension.map(|extension| saved_as(&format!("{stem}.{extension}")));
         let saved = saved.and_then(|saved| HeaderValue::from_str(&saved).ok());
         let headers = response.headers_mut();
@@ -126,7 +125,7 @@ impl Download {
     }
 
     async fn respond_large(self: Arc<Self>, version: Version) -> Result<Response, ApiError> {
-        let permit = wait_for_permit().await?;
+        let permit = wait_for_download().await?;
         let (files, stop) = (self.app.publisher.files().clone(), self.app.stop.clone());
         let (Format::Rows(format), true) = (self.format, version >= Version::HTTP_11) else {
             let write = move |watchdog: &Watchdog, file: &File| {
@@ -151,7 +150,7 @@ impl Download {
             Format::Rows(format) => Some(format),
             Format::Xlsx => None,
         };
-        check_export_size(&self.table, &self.request, format, self.origin.file_bytes())?;
+        check_export_size(&self.table, &self.request, format, self.table.source_bytes())?;
         Ok(self.table.run(&self.request)?)
     }
 
@@ -184,12 +183,4 @@ impl Download {
     ) -> Result<WorkbookWriter<'w>, ApiError> {
         WorkbookWriter::new(cursor, &self.source.labelled(self.language), self.language, watchdog)
     }
-}
-
-/// Waits until this client may start a large download.
-pub(crate) async fn wait_for_permit() -> Result<Option<Permit>, ApiError> {
-    turn(|all| &all.downloads).await.map_err(|_| {
-        let hint = "retry when one has finished, and run at most three at a time";
-        ApiError::new(Kind::Unavailable, "too many large downloads are in progress", hint)
-    })
 }

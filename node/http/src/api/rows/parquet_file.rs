@@ -5,72 +5,34 @@
 
 use std::fs::File;
 use std::io::{self, Write as _};
-use std::path::PathBuf;
 use std::sync::Arc;
 
 use axum::http::HeaderValue;
 use axum::http::request::Parts;
 use axum::response::Response;
-use dela_core::combined::CombinedTable;
-use dela_files::{CheckedFile, ChecksumWriter, Draft, Files};
-use dela_protocol::id::FileId;
+use dela_core::tables::{Exports, Origin};
+use dela_files::{CheckedFile, ChecksumWriter};
 
-use super::download::{Download, wait_for_permit};
-use super::{Origin, Summary};
+use super::Summary;
+use super::download::Download;
 use crate::error::{ApiError, Kind};
+use crate::limits::wait_for_download;
 use crate::request::{blocking, blocking_query};
 use crate::response::download::{Watchdog, ranged};
 
-/// An export up to this size is verified whole before a response starts, so that damage costs no
-/// request. A larger one is verified as it is sent.
-const VERIFIED_FIRST_BYTES_MAX: u64 = 1024 * 1024;
-
-/// The place of a table's exports, which are deleted with its rows.
-#[derive(Debug, Clone)]
-enum Exports {
-    Edition(Files, FileId),
-    Combined(Arc<CombinedTable>),
-}
-
-impl Exports {
-    /// Opens an export, unless it must be written.
-    fn find(&self, key: &blake3::Hash) -> Option<CheckedFile> {
-        let path = match self {
-            Self::Edition(files, file) => files.export(file, key),
-            Self::Combined(combined) => combined.export(key),
-        };
-        let file = CheckedFile::open(&path?).ok()?;
-        (file.content_bytes() > VERIFIED_FIRST_BYTES_MAX || file.verify().is_ok()).then_some(file)
-    }
-
-    fn draft(&self, key: &blake3::Hash) -> io::Result<Draft> {
-        match self {
-            Self::Edition(files, file) => files.export_draft(file, key),
-            Self::Combined(combined) => combined.export_draft(key),
-        }
-    }
-
-    fn keep(&self, key: &blake3::Hash, draft: &Draft) -> io::Result<PathBuf> {
-        match self {
-            Self::Edition(files, file) => files.keep_export(file, key, draft),
-            Self::Combined(combined) => combined.keep_export(key, draft),
-        }
-    }
-}
-
-/// Responds with the file of the table with this index, or a range of it.
+/// Responds with the file of the table, or a range of it.
 pub(super) async fn respond(
     download: Arc<Download>,
-    index: usize,
     parts: Parts,
 ) -> Result<(Response, Summary), ApiError> {
     let (table, metadata) = (&download.table, download.source.metadata());
     let warnings = table.outline().warnings();
+    let index = if let Origin::Edition(_, index) = table.origin() { *index } else { 0 };
     let inputs = (dela_os::VERSION, index, table.schema(), warnings, metadata);
     let key = blake3::hash(&serde_json::to_vec(&inputs).map_err(|it| ApiError::internal(&it))?);
     let tag = HeaderValue::from_str(&format!("\"{key}\"")).expect("hexadecimal digits are ASCII");
-    let exports = match &download.origin {
-        Origin::Edition(it) => Exports::Edition(download.app.shelf(it).await?, it.edition.file),
+    let exports = match table.origin() {
+        Origin::Edition(it, _) => Exports::Edition(download.app.shelf(it).await?, it.edition.file),
         Origin::Combined(combined) => Exports::Combined(Arc::clone(combined)),
     };
     let file = find_or_write(&download, exports, key).await?;
@@ -98,7 +60,7 @@ async fn find_or_write(
     // A small table does not wait for other clients' large downloads.
     let (this, download) = (Arc::clone(download), Arc::clone(download));
     let small = blocking_query(move || this.write_if_small(this.table.run(&this.request)?)).await?;
-    let permit = if small.is_some() { None } else { wait_for_permit().await? };
+    let permit = if small.is_some() { None } else { wait_for_download().await? };
     // The work goes on if the client leaves, so that its next attempt finds the file.
     let written = tokio::task::spawn_blocking(move || {
         let _held = (lock, permit);

@@ -14,7 +14,8 @@ use dela_tables::specification::{Deviation, Report};
 use dela_tables::{Sentence, Warning};
 
 use super::finding;
-use crate::api::schemas::{self, TableNotices};
+use crate::api::schemas;
+use crate::api::schemas::TableNotices;
 use crate::app::App;
 use crate::error::ApiError;
 
@@ -37,7 +38,7 @@ pub(crate) async fn describe(
             warnings.push(unchecked(specification, &detail));
             break;
         }
-        match Box::pin(app.conformance(&specification.definition, file)).await {
+        match Box::pin(app.combiner().conformance(&specification.definition, file)).await {
             Ok(mut reports) => {
                 let is_usable = |it: &Report| it.mapping.is_usable(&specification.definition);
                 let usable = reports.iter().any(is_usable);
@@ -48,7 +49,9 @@ pub(crate) async fn describe(
                 let all = reports.into_iter().flat_map(|report| report.warnings);
                 warnings.extend(all.filter(|it| seen.insert((it.code.clone(), it.column.clone()))));
             }
-            Err(error) => warnings.push(unchecked(specification, &error.problem.detail)),
+            Err(error) => {
+                warnings.push(unchecked(specification, &ApiError::from(error).problem.detail))
+            }
         }
     }
     if !warnings.is_empty() {

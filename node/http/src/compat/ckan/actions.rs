@@ -14,13 +14,13 @@ use serde_json::{Value, json};
 
 use super::CKAN_VERSION;
 use super::arguments::Arguments;
-use super::failure::Failure;
-use super::fields::packages;
 use super::list::PackageList;
 use super::organization::{Group, GroupInFull, Organization, licences, theme_of};
 use super::package::{Package, PackageResource, file_resource_id, moment, package_of};
-use crate::api::files;
+use crate::ckan_query::failure::Failure;
+use crate::ckan_query::fields::packages;
 use crate::public_url::PublicAddress;
+use crate::rdf::distributions;
 use crate::request::shown;
 
 /// The most organisations in one list, and the most in full, which cost a
@@ -270,7 +270,7 @@ impl Context<'_> {
         if files.is_empty() {
             return Package::new(entry, self.address);
         }
-        let url_of = |file: &DataFile| files::address(self.address, &entry.id, file);
+        let url_of = |file: &DataFile| distributions::address(self.address, &entry.id, file);
         let resource = with_files_at(&entry.resource, &files, url_of).into_owned();
         let mut package = Package::new(&Entry { resource, ..entry.clone() }, self.address);
         package.metadata_modified = moment(changed_at(entry.signed_at, &entry.resource, &files));
@@ -288,7 +288,8 @@ impl Context<'_> {
         entry: &Entry,
         shared: &'f [DataFile],
     ) -> BTreeMap<String, &'f DataFile> {
-        let here = shared.iter().map(|file| (files::address(self.address, &entry.id, file), file));
+        let here =
+            shared.iter().map(|file| (distributions::address(self.address, &entry.id, file), file));
         let linked = links(&entry.resource).into_iter().filter_map(|link| {
             let file = shared.iter().find(|file| file.name == link.file_name)?;
             Some((link.address, file))

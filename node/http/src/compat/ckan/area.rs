@@ -7,7 +7,7 @@ use dela_catalogue::geometry::Bounds;
 use serde_json::Value;
 
 use super::arguments::{Arguments, as_text};
-use super::failure::Failure;
+use crate::ckan_query::failure::Failure;
 use crate::request::shown;
 
 const NAME: &str = "ext_bbox";

@@ -7,7 +7,7 @@ use axum::body::Bytes;
 use axum::http::HeaderMap;
 use serde_json::{Map, Value};
 
-use super::failure::Failure;
+use crate::ckan_query::failure::Failure;
 use crate::request::{media_type, shown};
 
 /// The most arguments of one action: the longest list of CKAN's has twenty.

@@ -6,22 +6,23 @@
 //!
 //! Invariant: an unsupported query is rejected, and is never run in part.
 
+use dela_core::publish::edition_files::SharedEdition;
 use dela_core::query::DatasetName;
 use dela_tables::{PARTIAL_TABLE, TableFile};
 use serde_json::{Value, json};
 
 use super::actions::{Answer, Context, written};
 use super::arguments::Arguments;
-use super::failure::Failure;
-use crate::api::files::Shared;
-use crate::api::rows;
-use crate::api::rows::Question;
 use crate::app::App;
+use crate::ckan_query::failure::Failure;
 use crate::compat::delimited::quoted;
 use crate::compat::export::Export;
 use crate::error::ApiError;
 use crate::public_url::PublicAddress;
+use crate::request::table::Question;
 use crate::request::{blocking, shown};
+use crate::tables::response;
+use crate::tables::response::too_long;
 
 pub(super) mod dump;
 mod field;
@@ -50,7 +51,7 @@ pub(super) async fn table(
     app: &App,
     address: &PublicAddress,
     id: String,
-) -> Result<(Shared, TableFile), Failure> {
+) -> Result<(SharedEdition, TableFile), Failure> {
     let (index, here) = (app.index.clone(), address.clone());
     let find = move || {
         let desk = Context { index: &index, address: &here, table: None };
@@ -66,7 +67,8 @@ pub(super) async fn table(
     };
     let (dataset, file) = blocking(find).await??;
     let question = Question { file: Some(file), ..Question::default() };
-    Ok(rows::find(app, DatasetName::Id(dataset), &question).await?)
+    let (shared, table) = app.find_table(DatasetName::Id(dataset), &question).await?;
+    Ok((shared, TableFile::clone(&table)))
 }
 
 impl Context<'_> {
@@ -99,8 +101,8 @@ fn search(table: &TableFile, arguments: &Arguments) -> Answer {
         RecordsFormat::Text(delimiter) => records::lines(&selection.fields, delimiter, quoted),
     };
     let (mut export, mut body) =
-        (Export::new(selection.page(offset, limit)?, layout), rows::Answer::default());
-    let too_long = || Failure::Unready(409, rows::too_long("limit").problem.detail);
+        (Export::new(selection.page(offset, limit)?, layout), response::Answer::default());
+    let too_long = || Failure::Unready(409, too_long("limit").problem.detail);
     export.write_to(&mut body)?.map_err(|_| too_long())?;
     if matches!(format, RecordsFormat::Text(_)) {
         let text = String::from_utf8(core::mem::take(&mut body.0));

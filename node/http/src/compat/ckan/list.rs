@@ -5,7 +5,7 @@
 
 use serde::Serialize;
 
-use super::failure::Failure;
+use crate::ckan_query::failure::Failure;
 
 /// The longest page: a hundred of the largest records there are. A thousand
 /// usual packages have 5 MiB.

@@ -5,7 +5,7 @@
 
 use super::actions::Action;
 use super::arguments::Arguments;
-use super::failure::Failure;
+use crate::ckan_query::failure::Failure;
 use crate::request::shown;
 
 /// Parameters that clients send to any action, and that cannot change a result: a node has no

@@ -13,9 +13,9 @@ use serde_json::Value;
 
 use super::actions::{Answer, Context, written};
 use super::arguments::{Arguments, as_text};
-use super::failure::Failure;
-use super::fields::packages;
 use super::package::{PackageResource, moment};
+use crate::ckan_query::failure::Failure;
+use crate::ckan_query::fields::packages;
 use crate::request::shown;
 
 /// The most packages that are read: about twice as many as Sweden's national catalogue has.

@@ -9,12 +9,13 @@ use dela_search::{LIMIT_MAX, Refinement, Selection, Term};
 use serde_json::{Map, Value, json};
 
 use super::actions::{Answer, Context};
+use super::area;
 use super::arguments::Arguments;
-use super::failure::Failure;
-use super::fields::{Fields, SORT_DEFAULT};
 use super::list::PackageList;
 use super::package::Package;
-use super::{area, fields};
+use crate::ckan_query::failure::Failure;
+use crate::ckan_query::fields;
+use crate::ckan_query::fields::{Fields, SORT_DEFAULT};
 use crate::request::shown;
 
 /// How many packages a page has unless asked otherwise, as in CKAN.

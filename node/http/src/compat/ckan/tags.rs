@@ -5,9 +5,9 @@ use serde_json::json;
 
 use super::actions::{Answer, Context, written};
 use super::arguments::Arguments;
-use super::failure::Failure;
-use super::fields::packages;
 use super::package::Tag;
+use crate::ckan_query::failure::Failure;
+use crate::ckan_query::fields::packages;
 
 /// The most search terms. Each is compared with every tag, and clients send one or two.
 const TERMS_MAX: usize = 16;

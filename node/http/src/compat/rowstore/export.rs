@@ -7,15 +7,16 @@ use std::sync::Arc;
 use axum::http::header::{ACCEPT, CONTENT_DISPOSITION, CONTENT_TYPE, VARY};
 use axum::http::{HeaderMap, Version};
 use axum::response::{IntoResponse as _, Response};
+use dela_core::publish::edition_files::SharedEdition;
 use dela_tables::{Batch, Field, TableFile};
 
 use super::{Asking, keys, names, write_object};
-use crate::api::files::{Shared, saved_as};
 use crate::app::App;
 use crate::compat::delimited::{quoted, write_line};
 use crate::compat::export::{Export, Layout};
 use crate::error::{ApiError, Kind};
 use crate::request::blocking_query;
+use crate::response::attachment::saved_as;
 use crate::response::csv;
 
 const HINT_DOWNLOAD: &str = "download the file from the dataset's page instead";
@@ -24,7 +25,7 @@ const HINT_DOWNLOAD: &str = "download the file from the dataset's page instead";
 pub(super) async fn export(
     app: &App,
     id: &str,
-    (shared, table): (&Shared, TableFile),
+    (shared, table): (&SharedEdition, TableFile),
     asking: &Asking,
     headers: &HeaderMap,
     version: Version,

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::extract::State;
 use axum::response::Response;
 use dela_core::publish::Withdrawals;
-use dela_core::publish::postponed::{PostponeError, Postponed, PostponedState};
+use dela_core::publish::postponed::{Postponed, PostponedState};
 use dela_core::query::specifications::Specification;
 use dela_core::query::{DatasetName, IndexError, SearchRequest};
 use dela_os::clock::now;
@@ -322,17 +322,4 @@ fn withdrawals(app: &App) -> Result<Withdrawals, ApiError> {
             "use `dela withdraw`",
         )
     })
-}
-
-impl From<PostponeError> for ApiError {
-    fn from(error: PostponeError) -> Self {
-        match error {
-            PostponeError::TooMany => Self::new(
-                Kind::Busy,
-                error.to_string(),
-                "wait 30 seconds for the pending withdrawals to be sent",
-            ),
-            PostponeError::File(ref source) => Self::internal(source),
-        }
-    }
 }

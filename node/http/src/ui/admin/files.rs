@@ -10,6 +10,7 @@ use axum::response::Response;
 use dela_catalogue::language::Words;
 use dela_core::files::uploads::UploadError;
 use dela_core::publish::{PublishError, Publisher, earlier_with_findings};
+use dela_core::query::DatasetName;
 use dela_protocol::api::{DatasetFiles, DatasetView};
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::{EntityId, FileId};
@@ -23,8 +24,8 @@ use super::joining::{Following, combined_link};
 use super::layout::{csrf_field, go, refuse};
 use super::waiting::{Acceptance, Placement, WaitingFile};
 use super::{FormPage, held, placement, removal, review};
-use crate::api::{datasets, files as sent};
 use crate::error::ApiError;
+use crate::request::upload;
 use crate::session::Secret;
 use crate::ui::App;
 use crate::ui::components::layout::Frame;
@@ -111,7 +112,7 @@ pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> Response {
     let publisher = app.publisher.clone();
     signed
         .show(app, move |index, sheet| {
-            let view = index.dataset(&datasets::name(&dataset)?)?;
+            let view = index.dataset(&dataset.parse::<DatasetName>()?)?;
             let is_kept = publisher.shares().keeper(&view.summary.id).is_some();
             let membership = Membership::load(index, &view, is_kept)?;
             let waiting = waiting.as_ref().map(|file| (file, &following));
@@ -252,7 +253,7 @@ pub(super) async fn own_dataset(
     dataset: &str,
     language: Language,
 ) -> Result<EntityId, Response> {
-    let name = datasets::name(dataset).map_err(|error| refused(error, language))?;
+    let name = dataset.parse::<DatasetName>().map_err(|error| refused(error, language))?;
     let id = app.publisher.own_dataset(name).await.map_err(|error| refused(error, language))?;
     match app.publisher.is_restricted(id).await {
         Ok(false) => Ok(id),
@@ -305,7 +306,7 @@ fn decide(
 
 /// Takes a file that is sent, reads it, and shows what is in it.
 pub(super) async fn send(State(app): State<App>, request: Request) -> Response {
-    let length = sent::number(request.headers(), CONTENT_LENGTH).unwrap_or_default();
+    let length = upload::number(request.headers(), CONTENT_LENGTH).unwrap_or_default();
     let (signed, mut form) = match begin_upload(&app, request).await {
         Ok(begun) => begun,
         Err(response) => return response,
@@ -328,7 +329,7 @@ pub(super) async fn send(State(app): State<App>, request: Request) -> Response {
     }
     let media_type = field.content_type().map(str::to_owned);
     let declared = length.saturating_sub(FORM_OVERHEAD_BYTES);
-    let received = match sent::write(app.publisher.files(), field, declared).await {
+    let received = match upload::write(app.publisher.files(), field, declared).await {
         Ok(received) => received,
         Err(refusal) if refusal.status() == StatusCode::PAYLOAD_TOO_LARGE => {
             return refuse(language, refusal.status(), say::TOO_LARGE, say::TOO_LARGE_TEXT);

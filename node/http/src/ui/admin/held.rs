@@ -221,7 +221,7 @@ async fn set_guard(State(app): State<App>, submitted: Submitted) -> Response {
 }
 
 async fn download(State(app): State<App>, signed: SignedIn, request: Request) -> Response {
-    let served = crate::api::held::download(&app, &signed.asked("id"), request).await;
+    let served = app.send_held(&signed.asked("id"), request).await;
     served.unwrap_or_else(|refusal| refused(refusal, signed.language()))
 }
 

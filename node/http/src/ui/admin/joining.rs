@@ -10,8 +10,8 @@ use std::sync::Arc;
 
 use axum::response::Response;
 use dela_catalogue::language::Words;
-use dela_core::query::Index;
 use dela_core::query::specifications::Specification;
+use dela_core::query::{DatasetName, Index};
 use dela_tables::schema::TableSchema;
 use maud::{Markup, html};
 
@@ -19,7 +19,6 @@ use super::FormPage;
 use super::auth::{SignedIn, apart};
 use super::files::Chosen;
 use super::waiting::{Placement, WaitingFile};
-use crate::api::datasets;
 use crate::error::ApiError;
 use crate::ui::App;
 use crate::ui::i18n::joining as say;
@@ -242,7 +241,7 @@ async fn stated(
         Chosen::Dataset(dataset) => {
             let dataset = dataset.to_owned();
             apart(signed.language(), move || {
-                let id = index.record(&datasets::name(&dataset)?)?.entity();
+                let id = index.record(&dataset.parse::<DatasetName>()?)?.entity();
                 Ok(index.specifications_of(&index.own(), &id)?)
             })
             .await

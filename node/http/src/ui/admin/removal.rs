@@ -4,6 +4,7 @@ use axum::extract::State;
 use axum::response::Response;
 use dela_catalogue::language::{Words, words};
 use dela_core::publish::{Publisher, RemovalRequest};
+use dela_core::query::DatasetName;
 use dela_protocol::api::DatasetView;
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::FileId;
@@ -13,7 +14,6 @@ use maud::{Markup, html};
 use super::auth::{SignedIn, Submitted, foreign, refused};
 use super::layout::go;
 use super::{FormPage, files, replicas};
-use crate::api::datasets;
 use crate::request::to_the_end;
 use crate::ui::App;
 use crate::ui::i18n::files as say;
@@ -205,7 +205,7 @@ pub(super) async fn next_steps(State(app): State<App>, signed: SignedIn) -> Resp
 pub(super) async fn remove(State(app): State<App>, submitted: Submitted) -> Response {
     let Submitted { signed, fields } = submitted;
     let (language, dataset) = (signed.language(), fields.one("dataset"));
-    let id = match datasets::name(dataset) {
+    let id = match dataset.parse::<DatasetName>() {
         Ok(id) => id,
         Err(refusal) => return refused(refusal, language),
     };
@@ -235,7 +235,7 @@ pub(super) async fn remove(State(app): State<App>, submitted: Submitted) -> Resp
 pub(super) async fn resume(State(app): State<App>, submitted: Submitted) -> Response {
     let Submitted { signed, fields } = submitted;
     let (language, dataset) = (signed.language(), fields.one("dataset"));
-    let id = match datasets::name(dataset) {
+    let id = match dataset.parse::<DatasetName>() {
         Ok(id) => id,
         Err(refusal) => return refused(refusal, language),
     };

@@ -19,7 +19,6 @@ use super::datasets::REASON_CHARS_MAX;
 use super::joining::{combined_link, template_link};
 use super::layout::go;
 use super::{FormPage, files};
-use crate::api::specifications as api;
 use crate::error::ApiError;
 use crate::request::to_the_end;
 use crate::ui::App;
@@ -58,7 +57,7 @@ pub(super) async fn find(
     name: &str,
     language: Language,
 ) -> Result<Arc<Specification>, Response> {
-    api::find(app, name).await.map_err(|error| refused(error, language))
+    app.specification(name).await.map_err(|error| refused(error, language))
 }
 
 /// Finds a specification of the agency's own.

@@ -162,7 +162,7 @@ pub(super) async fn download(
     signed: SignedIn,
     request: Request,
 ) -> Response {
-    let served = crate::api::trash::download(&app, &signed.asked("id"), request).await;
+    let served = app.send_trashed(&signed.asked("id"), request).await;
     served.unwrap_or_else(|refusal| refused(refusal, signed.language()))
 }
 

@@ -16,7 +16,7 @@ use maud::{Markup, html};
 
 use super::chart::{self, Spacing, stretch};
 use super::layout::Frame;
-use crate::api::rows::Question;
+use crate::request::table::Question;
 use crate::ui::i18n::groups::TOO_LARGE;
 use crate::ui::i18n::picture as say;
 use crate::url;

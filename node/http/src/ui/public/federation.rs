@@ -13,7 +13,7 @@ use maud::{Markup, html};
 use super::agency;
 use super::agency::when;
 use super::statistics::{figure, records_over_time};
-use crate::api::agencies::{SORTS, STATES};
+use crate::request::lists::{AGENCY_SORTS, AGENCY_STATES};
 use crate::ui::components::layout::Frame;
 use crate::ui::i18n::language::Localised as _;
 use crate::ui::i18n::{council, federation as say, insight};
@@ -132,8 +132,8 @@ fn forks(frame: &Frame, forked: &[AgencySummary]) -> Markup {
     }
 }
 
-/// How many agencies are in which state, in the order of [`STATES`].
-fn counts(states: &AgencyStates) -> [u64; STATES.len()] {
+/// How many agencies are in which state, in the order of [`AGENCY_STATES`].
+fn counts(states: &AgencyStates) -> [u64; AGENCY_STATES.len()] {
     [states.complete, states.catching_up, states.stale, states.withheld, states.conflicting]
 }
 
@@ -148,9 +148,10 @@ fn address(frame: &Frame, state: Option<&str>, sort: &str, after: Option<&str>) 
 
 fn members(frame: &Frame, shown: &FederationView, now: Timestamp) -> Markup {
     let request = &shown.request;
-    let sort = SORTS.iter().find(|(_, sort)| *sort == request.sort).map_or("name", |(key, _)| key);
+    let sort =
+        AGENCY_SORTS.iter().find(|(_, sort)| *sort == request.sort).map_or("name", |(key, _)| key);
     let state = match request.state[..] {
-        [only] => STATES.iter().find(|(_, state)| *state == only).map(|(key, _)| *key),
+        [only] => AGENCY_STATES.iter().find(|(_, state)| *state == only).map(|(key, _)| *key),
         _ => None,
     };
     let counts = counts(&shown.report.states);
@@ -160,7 +161,7 @@ fn members(frame: &Frame, shown: &FederationView, now: Timestamp) -> Markup {
                 aria-current=[request.state.is_empty().then_some("true")] {
                 (frame.text(say::ALL)) " " (frame.language.number(shown.report.agencies))
             }
-            @for ((key, of), count) in STATES.into_iter().zip(counts) {
+            @for ((key, of), count) in AGENCY_STATES.into_iter().zip(counts) {
                 @if count > 0 || state == Some(key) {
                     a href=(address(frame, Some(key), sort, None))
                         aria-current=[(state == Some(key)).then_some("true")] {
@@ -180,7 +181,7 @@ fn members(frame: &Frame, shown: &FederationView, now: Timestamp) -> Markup {
         details {
             summary { (frame.text(say::WHAT_STATES_MEAN)) }
             dl {
-                @for (_, of) in STATES {
+                @for (_, of) in AGENCY_STATES {
                     dt { (agency::state(frame, of)) }
                     dd { (frame.text(meaning(of))) }
                 }
@@ -235,7 +236,7 @@ fn member_table(
 }
 
 fn sort_key(sort: AgencySort) -> &'static str {
-    SORTS.iter().find(|(_, known)| *known == sort).map_or("name", |(key, _)| key)
+    AGENCY_SORTS.iter().find(|(_, known)| *known == sort).map_or("name", |(key, _)| key)
 }
 
 fn member(frame: &Frame, agency: &AgencySummary, now: Timestamp) -> Markup {

@@ -13,7 +13,7 @@ use maud::{Markup, html};
 pub(crate) use self::leads::Leads;
 use super::dataset::date;
 use super::{notes, start};
-use crate::api::datasets::SORTS;
+use crate::request::lists::SORTS;
 use crate::ui::components::layout::Frame;
 use crate::ui::i18n::language::Localised as _;
 use crate::ui::i18n::{files, notes as say, search};

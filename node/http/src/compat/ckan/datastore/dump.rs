@@ -17,16 +17,16 @@ use serde_json::Value;
 use super::field::Field;
 use super::records;
 use super::selection::RowSelection;
-use crate::api::files::saved_as;
-use crate::api::rows::{TOTAL, warning_header};
 use crate::app::App;
+use crate::ckan_query::failure::Failure;
 use crate::compat::ckan::arguments::Arguments;
-use crate::compat::ckan::failure::Failure;
 use crate::compat::ckan::{help, parameters};
 use crate::compat::export::{Export, Layout};
 use crate::error::ApiError;
 use crate::public_url::PublicAddress;
 use crate::request::{Segment, blocking_large, blocking_query, shown};
+use crate::response::attachment::saved_as;
+use crate::tables::response::{TOTAL, warning_header};
 
 const PARAMETERS: &str =
     "format bom limit offset filters q full_text plain language distinct fields sort";

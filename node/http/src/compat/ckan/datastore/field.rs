@@ -5,7 +5,7 @@
 use dela_tables::{Column, Kind, QueryError, Table};
 use serde_json::{Value, json};
 
-use crate::compat::ckan::failure::Failure;
+use crate::ckan_query::failure::Failure;
 use crate::error::ApiError;
 use crate::request::shown;
 

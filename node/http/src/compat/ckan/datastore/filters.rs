@@ -13,8 +13,8 @@ use dela_tables::{
 use serde_json::Value;
 
 use super::field::{self, Field};
+use crate::ckan_query::failure::Failure;
 use crate::compat::ckan::arguments::{Arguments, as_text};
-use crate::compat::ckan::failure::Failure;
 use crate::request::shown;
 
 /// The most comparisons and the deepest nesting, as in CKAN. Each comparison reads one column, and

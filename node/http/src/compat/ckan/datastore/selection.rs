@@ -9,8 +9,8 @@ use dela_tables::{Comparison, Cursor, Filter, Query, RowSet, SortColumn, Table, 
 
 use super::field::{self, Field, ID};
 use super::filters::Condition;
+use crate::ckan_query::failure::Failure;
 use crate::compat::ckan::arguments::{Arguments, as_text};
-use crate::compat::ckan::failure::Failure;
 use crate::request::shown;
 
 /// The most sort keys. Each costs a pass over its column.

@@ -47,7 +47,8 @@ pub(super) async fn run(app: &App, file: &WaitingFile, specification: &Specifica
     let slot = file.reports.slot(specification.digest);
     let (app, file, definition) = (app.clone(), file.clone(), specification.definition.clone());
     let conform = async move {
-        let reports = Box::pin(app.conformance(&definition, &file.read)).await.map_err(|error| {
+        let reports = Box::pin(app.combiner().conformance(&definition, &file.read)).await.map_err(|error| {
+            let error = crate::error::ApiError::from(error);
             tracing::info!(detail = %error.problem.detail, "could not check a file under review");
         })?;
         reports.into_iter().next().map(Arc::new).ok_or(())

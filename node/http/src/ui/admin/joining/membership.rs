@@ -7,8 +7,8 @@ use axum::response::Response;
 use dela_catalogue::language::Words;
 use dela_core::files::cache::DatasetRef;
 use dela_core::files::tables::edition_schema;
-use dela_core::query::Index;
 use dela_core::query::specifications::Specification;
+use dela_core::query::{DatasetName, Index};
 use dela_protocol::api::DatasetView;
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::EntityId;
@@ -16,7 +16,6 @@ use dela_tables::schema::{ColumnSchema, TableSchema};
 use maud::{Markup, html};
 
 use super::{Candidates, combined_link, matched_columns, page, template_link};
-use crate::api::datasets;
 use crate::error::ApiError;
 use crate::request::to_the_end;
 use crate::ui::App;
@@ -38,7 +37,8 @@ async fn subjects(
     Submitted { signed, fields }: &Submitted,
 ) -> Result<(EntityId, Arc<Specification>), Response> {
     let language = signed.language();
-    let name = datasets::name(fields.one("dataset")).map_err(|error| refused(error, language))?;
+    let name =
+        fields.one("dataset").parse::<DatasetName>().map_err(|error| refused(error, language))?;
     let id = app.publisher.own_dataset(name).await.map_err(|error| refused(error, language))?;
     Ok((id, find(app, fields.one("specification"), language).await?))
 }

@@ -9,6 +9,7 @@ use axum::extract::State;
 use axum::response::Response;
 use dela_core::files::uploads::UploadError;
 use dela_core::publish::PublishError;
+use dela_core::query::DatasetName;
 use dela_core::query::specifications::Specification;
 use dela_protocol::id::EntityId;
 use maud::{Markup, html};
@@ -16,7 +17,6 @@ use maud::{Markup, html};
 use super::check::{self, Check};
 use super::mapping::{self, Choices};
 use super::{membership, report, stated, template_link};
-use crate::api::datasets;
 use crate::request::to_the_end;
 use crate::ui::App;
 use crate::ui::admin::auth::{SignedIn, Submitted, apart, refused};
@@ -166,7 +166,7 @@ async fn similar_files(
     let (index, dataset, listed) = (app.index.clone(), dataset.to_owned(), file.listed());
     apart(language, move || {
         let columns = membership::column_names(&listed);
-        let files = index.dataset(&datasets::name(&dataset)?)?.files.into_iter();
+        let files = index.dataset(&dataset.parse::<DatasetName>()?)?.files.into_iter();
         let files = files.filter(|it| it.name != listed.name);
         Ok(files.filter(|it| membership::column_names(it) == columns).map(|it| it.name).collect())
     })

@@ -11,6 +11,7 @@ use dela_catalogue::compose::address_meant;
 use dela_catalogue::language::{Language, Words};
 use dela_core::publish::in_language;
 use dela_core::publish::specifications::SpecificationDraft;
+use dela_core::query::DatasetName;
 use dela_core::query::specifications::Specification;
 use dela_protocol::limits::{
     SPECIFICATION_DESCRIPTION_CHARS_MAX, SPECIFICATION_IRI_BYTES_MAX, SPECIFICATION_IRIS_MAX,
@@ -21,10 +22,9 @@ use dela_tables::specification::Definition;
 use dela_tables::{Refusal, Warning};
 
 use super::{find_own, preview};
-use crate::api::datasets;
-use crate::api::rows::Question;
 use crate::error::ApiError;
 use crate::request::blocking_large;
+use crate::request::table::Question;
 use crate::ui::App;
 use crate::ui::admin::auth::{begin_upload, foreign};
 use crate::ui::admin::layout::go;
@@ -195,7 +195,7 @@ impl Upload {
             (Some((dataset, file)), None) => {
                 let question = Question { file: Some(file.to_owned()), ..Question::default() };
                 let open = async {
-                    let shared = question.find(app, datasets::name(dataset)?).await?;
+                    let shared = app.edition(dataset.parse::<DatasetName>()?, &question).await?;
                     Box::pin(app.table(&shared, 0)).await
                 };
                 Some(open.await.map_err(|_| text(say::TABLE_UNREADABLE))?)

@@ -4,7 +4,7 @@
 
 use super::content::Target;
 use super::view::View;
-use crate::api::rows::Question;
+use crate::request::table::Question;
 use crate::url;
 
 /// The parameter with the view.

@@ -9,7 +9,7 @@ use dela_tables::diff::{Counts, Difference, RowChange};
 use maud::{Markup, html};
 
 use super::date;
-use crate::api::tables::Compared;
+use crate::tables::Compared;
 use crate::ui::components::data_table::{Cell, Column, DataTable, Flow};
 use crate::ui::components::layout::Frame;
 use crate::ui::i18n::files::OF;

@@ -8,6 +8,8 @@ use std::sync::Arc;
 
 use dela_catalogue::language::{Language, Words};
 use dela_catalogue::links::Link;
+use dela_core::files::cache::DatasetRef;
+use dela_core::files::tables::edition_schema;
 use dela_core::reports::replicas::Coverage;
 use dela_files::EditionSchema;
 use dela_protocol::api::{DatasetView, FileReplicas};
@@ -23,9 +25,9 @@ use super::decimals::Decimals;
 use super::distributions::size;
 use super::origin::{Origins, lacking, own_name};
 use super::{changes, date, holders, reading, url};
-use crate::api::tables::citation;
 use crate::app::App;
 use crate::error::ApiError;
+use crate::tables::citation;
 use crate::ui::components::data_table::{Cell, Column, DataTable, Flow};
 use crate::ui::components::layout::Frame;
 use crate::ui::components::{map, visualisation};
@@ -92,7 +94,12 @@ impl Tables {
             (view.summary.agency, view.summary.id, BTreeMap::new());
         for (file, edition, has_rows) in listed(view) {
             if has_rows || edition.tables.is_empty() {
-                let schema = app.edition_schema(agency, dataset, &file.name, &edition.file)?;
+                let schema = edition_schema(
+                    &app.index,
+                    DatasetRef { agency, dataset },
+                    &file.name,
+                    &edition.file,
+                )?;
                 schemas.extend(schema.map(|schema| (file.name.clone(), schema)));
             }
         }

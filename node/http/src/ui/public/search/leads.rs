@@ -8,7 +8,7 @@ use dela_core::values::ValueHit;
 use dela_protocol::api::{DatasetSummary, SearchPage};
 use maud::{Markup, html};
 
-use crate::api::datasets::values::{combined_query, rows_query};
+use crate::search::values::{combined_query, rows_query};
 use crate::ui::components::layout::Frame;
 use crate::ui::i18n::language::Localised as _;
 use crate::ui::i18n::search as say;

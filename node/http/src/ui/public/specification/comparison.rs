@@ -6,6 +6,7 @@
 use std::collections::BTreeSet;
 
 use dela_core::combined::CombinedTable;
+use dela_core::tables::Rows;
 use dela_tables::schema::{ColumnRole, Summing};
 use dela_tables::specification::columns::{DUPLICATE, PUBLISHER};
 use dela_tables::{
@@ -129,9 +130,9 @@ impl Figures {
         request.aggregates = vec![measure.clone(), row_count()];
         (request.query.after, request.query.limit) = (0, usize::MAX);
         request.query.sort.get_or_insert_with(|| (measure.key(), true));
-        let mut cursor = sheet.table.run(&request)?;
+        let Rows { mut cursor, source_warnings, .. } = sheet.table.query(&request)?;
         let mut warnings = cursor.warnings().to_vec();
-        warnings.extend(page_warnings(source.warnings_for(&request)));
+        warnings.extend(page_warnings(source_warnings));
         let field = cursor.fields().iter().find(|it| it.aggregate() == Some(measure)).cloned();
         let mut bars = Vec::new();
         while let Some((field, batch)) = field.as_ref().zip(cursor.next_batch()?) {

@@ -5,7 +5,7 @@ use dela_protocol::api::{AgencyInsight, AgencyInsightList, InsightSort};
 use maud::{Markup, html};
 
 use super::{Files, View, heading, percent, tabs};
-use crate::api::statistics::SORTS;
+use crate::request::lists::INSIGHT_SORTS;
 use crate::ui::components::layout::Frame;
 use crate::ui::i18n::insight as say;
 use crate::ui::i18n::language::Localised as _;
@@ -82,7 +82,7 @@ fn agency_row(frame: &Frame, one: &AgencyInsight) -> Markup {
 }
 
 fn sort_key(sort: InsightSort) -> &'static str {
-    SORTS.iter().find(|(_, known)| *known == sort).map_or("datasets", |(key, _)| key)
+    INSIGHT_SORTS.iter().find(|(_, known)| *known == sort).map_or("datasets", |(key, _)| key)
 }
 
 fn sorts(frame: &Frame, current: InsightSort) -> Markup {
@@ -96,7 +96,7 @@ fn sorts(frame: &Frame, current: InsightSort) -> Markup {
     html! {
         nav.options aria-label=(frame.text(say::SORTED_BY)) {
             span { (frame.text(say::SORTED_BY)) ":" }
-            @for (key, sort) in SORTS {
+            @for (key, sort) in INSIGHT_SORTS {
                 a href=(url::with_query("/insight/agencies", [
                     ("lang", frame.language.tag()), ("sort", key),
                 ])) aria-current=[(sort == current).then_some("true")] { (frame.text(name(sort))) }

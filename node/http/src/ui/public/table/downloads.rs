@@ -4,7 +4,7 @@ use dela_tables::Field;
 use maud::{Markup, html};
 
 use super::sheet::Sheet;
-use crate::api::rows::ESCAPE_FORMULAS;
+use crate::request::table::ESCAPE_FORMULAS;
 use crate::ui::components::layout::Frame;
 use crate::ui::i18n::specification::{DOWNLOAD_RESULT, FOR_PROGRAMS};
 use crate::ui::i18n::{files as say, groups};

@@ -12,7 +12,7 @@ use super::COLUMNS_SHOWN;
 use super::filters::equal_to;
 use super::listing::{Cell, Listing};
 use super::sheet::Sheet;
-use crate::api::rows::Question;
+use crate::request::table::Question;
 use crate::ui::components::aggregate::{function_name, group_of, period_name};
 use crate::ui::components::layout::Frame;
 use crate::ui::i18n::groups as say;

@@ -96,9 +96,7 @@ impl Listing {
             chart: None,
             request,
         };
-        if let Some(source) = sheet.combined() {
-            listing.warnings.extend(combined::page_warnings(source.warnings_for(&listing.request)));
-        }
+        listing.warnings.extend(combined::page_warnings(table.source_warnings(&listing.request)));
         if needs_all {
             if let Some(batch) = cursor.into_batch(GROUPS_BYTES_MAX)? {
                 let (groups, rows) = ((batch.table(), &*listing.fields), listing.matching_rows);

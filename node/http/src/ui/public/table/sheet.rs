@@ -6,16 +6,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use dela_core::combined::CombinedTable;
-use dela_protocol::id::EntityId;
+use dela_core::publish::edition_files::SharedEdition;
+use dela_core::tables::{OpenTable, Origin};
 use dela_tables::specification::columns;
-use dela_tables::{
-    Field, Filter, Kind, QueryError, Request, TableFile, Unanswerable, is_grouping_parameter,
-};
+use dela_tables::{Field, Filter, Kind, QueryError, Request, Unanswerable, is_grouping_parameter};
 use maud::{Markup, html};
 
 use super::{combined, cut};
-use crate::api::files::Shared;
-use crate::api::rows::Question;
+use crate::request::table::Question;
 use crate::ui::components::aggregate;
 use crate::ui::components::layout::Frame;
 use crate::ui::components::visualisation::ChartOptions;
@@ -30,21 +28,14 @@ const PAGING: [&str; 3] = ["_after", "_limit", "_size"];
 /// The parameter by which the sort form reverses `_sort`. A form cannot rename it to `_sort_desc`.
 pub(super) const ORDER: &str = "_order";
 
-/// The origin of a table.
-enum Subject {
-    File { dataset: EntityId, name: String },
-    Combined(Arc<CombinedTable>),
-}
-
 /// A table, and the query that a visitor has made on it.
 pub(crate) struct Sheet {
-    subject: Subject,
     /// The path of the page.
     path: String,
     /// The keys of the columns that the page neither shows nor offers, unless the URL names them.
     hidden: BTreeSet<String>,
     pub(crate) language: Language,
-    pub(crate) table: TableFile,
+    pub(crate) table: OpenTable,
     /// The parameters, without those of the chart.
     pub(crate) question: Question,
     pub(crate) chart: ChartOptions,
@@ -66,8 +57,8 @@ pub(crate) fn is_sort(name: &str) -> bool {
 
 impl Sheet {
     fn new(
-        (subject, path): (Subject, String),
-        table: TableFile,
+        path: String,
+        table: OpenTable,
         mut question: Question,
         language: Language,
     ) -> Result<Self, QueryError> {
@@ -77,9 +68,9 @@ impl Sheet {
             }
         }
         let chart = ChartOptions::take(&mut question);
-        let hidden = match subject {
-            Subject::File { .. } => BTreeSet::new(),
-            Subject::Combined(_) => combined::hidden_columns(&table)?,
+        let hidden = match table.origin() {
+            Origin::Edition(..) => BTreeSet::new(),
+            Origin::Combined(_) => combined::hidden_columns(&table)?,
         };
         let decimals = Decimals::of_table(language, &table)?;
         // Only the last search counts, and each one costs queries.
@@ -89,19 +80,17 @@ impl Sheet {
             let key = || (name.to_owned(), value.to_owned());
             translated.extend(decimals.translate(&table, (name, value))?.map(|it| (key(), it)));
         }
-        Ok(Self { subject, path, hidden, language, table, question, chart, decimals, translated })
+        Ok(Self { path, hidden, language, table, question, chart, decimals, translated })
     }
 
     /// Makes the sheet of a table in a dataset's file. It reads the disk.
     pub(crate) fn of_file(
-        shared: &Shared,
-        table: TableFile,
+        shared: &SharedEdition,
+        table: OpenTable,
         question: Question,
         language: Language,
     ) -> Result<Self, QueryError> {
-        let dataset = shared.dataset();
-        let subject = Subject::File { dataset, name: shared.name.clone() };
-        Self::new((subject, format!("/dataset/{dataset}/table")), table, question, language)
+        Self::new(format!("/dataset/{}/table", shared.dataset()), table, question, language)
     }
 
     /// Makes the sheet of a combined table, for the page at `path`. It reads the disk.
@@ -114,23 +103,22 @@ impl Sheet {
         // It has no files or editions of its own.
         (question.file, question.table) = (None, 0);
         question.rest.retain(|(name, _)| name != "_edition");
-        let table = source.table.clone();
-        Self::new((Subject::Combined(source), path), table, question, language)
+        Self::new(path, source.into(), question, language)
     }
 
     /// Returns the combined table, if it is one.
     pub(crate) fn combined(&self) -> Option<&CombinedTable> {
-        match &self.subject {
-            Subject::File { .. } => None,
-            Subject::Combined(source) => Some(source),
+        match self.table.origin() {
+            Origin::Edition(..) => None,
+            Origin::Combined(source) => Some(source),
         }
     }
 
     /// Returns the name of the file or the title of the specification.
     pub(super) fn name(&self) -> &str {
-        match &self.subject {
-            Subject::File { name, .. } => name,
-            Subject::Combined(source) => &source.specification.title,
+        match self.table.origin() {
+            Origin::Edition(shared, _) => &shared.name,
+            Origin::Combined(source) => &source.specification.title,
         }
     }
 
@@ -237,7 +225,8 @@ impl Sheet {
 
     /// Returns the parameters that choose the table among those of its dataset.
     fn identity(&self) -> Vec<(&'static str, String)> {
-        let Subject::File { name, .. } = &self.subject else { return Vec::new() };
+        let Origin::Edition(shared, _) = self.table.origin() else { return Vec::new() };
+        let name = &shared.name;
         let mut pairs = vec![("_file", name.clone())];
         if self.question.table > 0 {
             pairs.push(("_table", self.question.table.to_string()));
@@ -294,9 +283,9 @@ impl Sheet {
             identity.iter().map(|(name, value)| (*name, value.as_str())).collect();
         pairs.extend(self.queried().filter(|(name, _)| !PAGING.contains(name)));
         pairs.extend(options.iter().copied().chain([("_format", format)]));
-        let path = match &self.subject {
-            Subject::File { dataset, .. } => format!("/api/v1/datasets/{dataset}/rows"),
-            Subject::Combined(source) => {
+        let path = match self.table.origin() {
+            Origin::Edition(shared, _) => format!("/api/v1/datasets/{}/rows", shared.dataset()),
+            Origin::Combined(source) => {
                 format!("/api/v1/specifications/{}/rows", source.specification.id)
             }
         };

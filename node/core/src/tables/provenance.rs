@@ -1,17 +1,16 @@
-//! The source of downloaded rows, for Parquet metadata and for a workbook's second sheet.
+//! The provenance of downloaded rows, for Parquet metadata and for a workbook's second sheet.
 //!
 //! Invariant: it does not depend on the node or on the time, so the same rows give the same file.
 
 use dela_catalogue::language::{Language, Words, words};
-use dela_core::combined::CombinedTable;
-use dela_core::query::{DatasetName, IndexError};
 use dela_protocol::dcat::Text;
-use dela_tables::{Sentence, Warning};
+use dela_tables::{Request, Sentence, Warning};
 use serde_json::json;
 
-use super::{EDITION, Origin, Question};
-use crate::api::files::Shared;
-use crate::app::App;
+use super::{OpenTable, Origin, Tables};
+use crate::combined::CombinedTable;
+use crate::publish::edition_files::SharedEdition;
+use crate::query::{DatasetName, Index, IndexError};
 
 const SPECIFICATION: Words = words("Specifikation", "Specification"); // typos: svenska
 const LICENCE: Words = words("Licens", "Licence");
@@ -23,32 +22,33 @@ const WARNING: Words = words("Varning", "Warning"); // typos: svenska
 /// A fact about the source, with its key and its label.
 type Fact = (&'static str, Words, String);
 
-/// The source of a download.
+/// The origin, licence and query of a download.
 #[derive(Debug, Default)]
-pub(super) struct Source {
+pub struct Provenance {
     facts: Vec<Fact>,
     /// The lists of a combined table as JSON, for programs.
     lists: Vec<(&'static str, String)>,
     /// The same lists with one line for each item, for people.
     lines: Vec<(Words, Sentence)>,
     /// The warnings of the origin, which a cursor does not have.
-    pub(super) warnings: Vec<Warning>,
+    pub warnings: Vec<Warning>,
 }
 
-impl Source {
-    /// Looks up the source of a query's rows. It reads the disk.
-    pub(super) fn find(
-        app: &App,
-        origin: &Origin,
-        question: &Question,
-        warnings: Vec<Warning>,
-    ) -> Result<Self, IndexError> {
-        let mut source = Self { warnings, ..Self::default() };
-        match origin {
-            Origin::Edition(shared) => source.facts = of_edition(app, shared, question.table)?,
+impl Tables {
+    /// Looks up the provenance of a request's rows. `parameters` are the request as the client
+    /// wrote it. It reads the disk.
+    pub fn provenance<'a>(
+        &self,
+        table: &OpenTable,
+        request: &Request,
+        parameters: impl Iterator<Item = (&'a str, &'a str)>,
+    ) -> Result<Provenance, IndexError> {
+        let warnings = table.source_warnings(request);
+        let mut source = Provenance { warnings, ..Provenance::default() };
+        match table.origin() {
+            Origin::Edition(shared, at) => source.facts = of_edition(&self.index, shared, *at)?,
             Origin::Combined(combined) => source.add_combined(combined),
         }
-        let parameters = question.asked().filter(|(name, _)| *name != EDITION);
         let parameters = parameters.map(|(name, value)| match value {
             "" => name.to_owned(),
             _ => format!("{name}={value}"),
@@ -58,7 +58,9 @@ impl Source {
         source.facts.retain(|(_, _, value)| !value.is_empty());
         Ok(source)
     }
+}
 
+impl Provenance {
     fn add_combined(&mut self, combined: &CombinedTable) {
         let (specification, view) = (&combined.specification, combined.sources_view());
         self.facts = vec![
@@ -92,13 +94,13 @@ impl Source {
     }
 
     /// Returns the facts by their keys, for programs.
-    pub(super) fn metadata(&self) -> Vec<(&'static str, String)> {
+    pub fn metadata(&self) -> Vec<(&'static str, String)> {
         let facts = self.facts.iter().map(|(key, _, value)| (*key, value.clone()));
         facts.chain(self.lists.iter().cloned()).collect()
     }
 
     /// Returns the facts by their labels, for people.
-    pub(super) fn labelled(&self, language: Language) -> Vec<(&str, &str)> {
+    pub fn labelled(&self, language: Language) -> Vec<(&str, &str)> {
         let warnings = self.warnings.iter().map(|it| (&WARNING, text(&it.message, language)));
         let facts = self.facts.iter().map(|(_, label, value)| (label, value.as_str()));
         let lines = self.lines.iter().map(|(label, line)| (label, text(line, language)));
@@ -111,11 +113,15 @@ fn text(sentence: &Sentence, language: Language) -> &str {
     if language == Language::Swedish { &sentence.swedish } else { &sentence.english }
 }
 
-fn of_edition(app: &App, shared: &Shared, index: usize) -> Result<Vec<Fact>, IndexError> {
-    let summary = app.index.dataset(&DatasetName::Id(shared.dataset()))?.summary;
+fn of_edition(
+    index: &Index,
+    shared: &SharedEdition,
+    table: usize,
+) -> Result<Vec<Fact>, IndexError> {
+    let summary = index.dataset(&DatasetName::Id(shared.dataset()))?.summary;
     let title = Text::in_languages(&summary.title, &["sv", "en"]).unwrap_or_default().to_owned();
     let edition = &shared.edition;
-    let table = edition.tables.get(index).map(|table| table.title.clone());
+    let table = edition.tables.get(table).map(|table| table.title.clone());
     Ok(vec![
         ("title", words("Datamängd", "Dataset"), title),
         ("publisher", words("Utgivare", "Publisher"), summary.agency_name),

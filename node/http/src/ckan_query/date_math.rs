@@ -23,12 +23,12 @@ enum Unit {
 }
 
 /// Parses and evaluates a date expression.
-pub(super) fn moment(text: &str, now: Timestamp) -> Result<Timestamp, Failure> {
+pub(crate) fn moment(text: &str, now: Timestamp) -> Result<Timestamp, Failure> {
     evaluate(text, now).ok_or_else(|| invalid(text))
 }
 
 /// Returns the error for a text that is not a date expression.
-pub(super) fn invalid(text: &str) -> Failure {
+pub(crate) fn invalid(text: &str) -> Failure {
     Failure::Query(format!(
         "Invalid Date String: {}; write dates as 2026-01-01T00:00:00Z, NOW-1MONTH or NOW/DAY",
         shown(text)
@@ -114,7 +114,7 @@ fn day_in(month: i64, day: i64) -> Option<Day> {
 
 /// Evaluates arbitrary text. See the `fuzz` module.
 #[cfg(feature = "fuzz")]
-pub(super) fn fuzz(text: &str) {
+pub(crate) fn fuzz(text: &str) {
     drop(moment(text, Timestamp::from_millis(1)));
     for now in [1, u64::MAX / 2, u64::MAX] {
         drop(moment(&format!("NOW{text}"), Timestamp::from_millis(now)));

@@ -144,7 +144,7 @@ impl<'a> Fields<'a> {
     }
 
     /// Does the same as [`Self::condition`], and adds ranges of `metadata_created` to a refinement.
-    pub(super) fn refined(
+    pub(crate) fn refined(
         &self,
         q: &str,
         fq: &[String],

@@ -13,7 +13,7 @@ use super::lucene::LuceneError;
 use crate::error::{ApiError, SelfExplained};
 
 /// The media type of what is no JSONP.
-pub(super) const JSON: &str = "application/json;charset=utf-8";
+pub(crate) const JSON: &str = "application/json;charset=utf-8";
 
 /// Why an action failed.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -34,12 +34,12 @@ pub(crate) enum Failure {
 
 impl Failure {
     /// Says that a parameter is needed.
-    pub(super) fn missing(name: &'static str) -> Self {
+    pub(crate) fn missing(name: &'static str) -> Self {
         Self::Validation(name, "Missing value".to_owned())
     }
 
     /// Returns the answer; `help` is the address that explains the action.
-    pub(super) fn respond(self, help: &str) -> Response {
+    pub(crate) fn respond(self, help: &str) -> Response {
         let (status, error) = match self {
             Self::BadRequest(message) => {
                 return told(StatusCode::BAD_REQUEST, &json!(format!("Bad request: {message}")));

@@ -1,0 +1,196 @@
+//! Read access to tables, for every interface: the API, the web UI, CKAN, RowStore and MCP.
+//!
+//! Start at [`Tables`], which finds an edition or a specification and opens its table. An
+//! [`OpenTable`] runs queries and aggregates, and returns their rows with their warnings.
+//!
+//! Methods that read the disk say so. Callers run them on a blocking thread, within the limits of
+//! their client.
+
+mod exports;
+mod open;
+mod provenance;
+
+use std::sync::Arc;
+
+use dela_files::{EditionSchema, Files};
+use dela_protocol::edition::DataFile;
+use dela_protocol::id::{EntityId, FileId};
+use tokio_util::sync::CancellationToken;
+
+pub use self::exports::Exports;
+pub use self::open::{Conditions, OpenTable, Origin, Rows};
+pub use self::provenance::Provenance;
+use crate::combined::{CombinedSettings, CombinedTable, Combiner};
+use crate::files::availability::ensure_served;
+use crate::files::cache::DatasetRef;
+use crate::files::tables::{edition_schema, file_schemas};
+use crate::publish::edition_files::{EditionError, EditionFiles, SharedEdition};
+use crate::query::specifications::{Specification, SpecificationError};
+use crate::query::{DatasetName, Index, IndexError};
+
+/// The reason why a table is not returned.
+#[derive(Debug, thiserror::Error)]
+pub enum TableError {
+    /// The dataset cannot be looked up.
+    #[error(transparent)]
+    Index(#[from] IndexError),
+    /// This node does not serve the agency's files, for this reason.
+    #[error("{0}")]
+    NotServed(String),
+    /// The dataset has only the files with these names.
+    #[error("the dataset has no such shared file")]
+    NoFile(Vec<String>),
+    /// The file no longer has the edition.
+    #[error("this edition is no longer available")]
+    NoEdition,
+    /// The file with this name has no edition before the requested one.
+    #[error("{0} has no earlier edition to compare with")]
+    NoEarlierEdition(String),
+    /// A combined table may meet the conditions when its files have arrived.
+    #[error("this node is still fetching or reading files of the combined table")]
+    Pending,
+    /// A combined table has another version than the requested one.
+    #[error("the table has version {current}, not {requested}")]
+    OtherVersion {
+        /// The version of the table.
+        current: String,
+        /// The version in the request, unchecked.
+        requested: String,
+    },
+    /// A combined table lacks rows, and a complete one was requested.
+    #[error("{message}")]
+    Partial {
+        /// The id of its specification.
+        specification: EntityId,
+        /// The warning about the missing rows.
+        message: String,
+        /// Whether a publisher is unreachable, so that a retry may succeed.
+        is_temporary: bool,
+    },
+}
+
+/// Finds and opens the tables of all agencies. Cloning shares it.
+#[derive(Debug, Clone)]
+pub struct Tables {
+    index: Index,
+    files: EditionFiles,
+    combiner: Combiner,
+}
+
+impl Tables {
+    /// Creates the service. Combined tables stop building when `stop` is cancelled.
+    pub fn new(
+        index: Index,
+        files: EditionFiles,
+        settings: CombinedSettings,
+        stop: CancellationToken,
+    ) -> Self {
+        Self { combiner: Combiner::new(index.clone(), files.clone(), settings, stop), index, files }
+    }
+
+    /// Returns the service that builds combined tables.
+    pub const fn combiner(&self) -> &Combiner {
+        &self.combiner
+    }
+
+    /// Returns access to the bytes of editions.
+    pub const fn files(&self) -> &EditionFiles {
+        &self.files
+    }
+
+    /// Finds an edition of a dataset's file, by default the newest. Without a name, the file is the
+    /// one that has this edition, or else the first that has a table. It reads the disk.
+    pub fn edition(
+        &self,
+        dataset: &DatasetName,
+        name: Option<&str>,
+        hash: Option<&FileId>,
+    ) -> Result<SharedEdition, TableError> {
+        let view = self.index.dataset(dataset)?;
+        let named = DatasetRef { agency: view.summary.agency, dataset: view.summary.id };
+        let files = view.files;
+        if !files.is_empty() {
+            ensure_served(&self.index, &named.agency)
+                .map_err(|reason| TableError::NotServed(reason.to_string()))?;
+        }
+        let is_wanted = |file: &&DataFile| match (name, hash) {
+            (Some(name), _) => file.name == name,
+            (None, Some(hash)) => file.editions.iter().any(|one| one.file == *hash),
+            (None, None) => file.has_table(),
+        };
+        let any = || files.first().filter(|_| name.is_none());
+        // Links and citations keep working when a file is replaced by one with another name.
+        let had_the_name = |file: &&DataFile| {
+            let schemas = file_schemas(&self.index, named, &file.name).ok().flatten();
+            schemas.is_some_and(|it| it.former_names.iter().any(|former| Some(&**former) == name))
+        };
+        let renamed = || files.iter().find(had_the_name);
+        let Some(file) = files.iter().find(is_wanted).or_else(any).or_else(renamed) else {
+            return Err(TableError::NoFile(files.into_iter().map(|file| file.name).collect()));
+        };
+        let edition = file.editions.iter().find(|one| hash.is_none_or(|hash| one.file == *hash));
+        let edition = edition.ok_or(TableError::NoEdition)?.clone();
+        Ok(SharedEdition { named, name: file.name.clone(), edition })
+    }
+
+    /// Finds the edition to compare `new` with: the one with the hash `since`, or else the previous
+    /// one. It reads the disk.
+    pub fn earlier_edition(
+        &self,
+        new: &SharedEdition,
+        since: Option<FileId>,
+    ) -> Result<SharedEdition, TableError> {
+        let previous = || {
+            let editions = self.index.editions(&new.named.agency, &new.named.dataset).ok()??;
+            let file = editions.files.into_iter().find(|file| file.name == new.name)?;
+            let mut hashes = file.editions.into_iter().map(|edition| edition.file);
+            hashes.find(|hash| *hash == new.edition.file).and_then(|_| hashes.next())
+        };
+        let since = since.or_else(previous);
+        let since = since.ok_or_else(|| TableError::NoEarlierEdition(new.name.clone()))?;
+        self.edition(&DatasetName::Id(new.dataset()), Some(&new.name), Some(&since))
+    }
+
+    /// Returns the signed schema of an edition. Editions of 0.1.0 have none. It reads the disk.
+    pub fn schema(&self, shared: &SharedEdition) -> Result<Option<EditionSchema>, IndexError> {
+        edition_schema(&self.index, shared.named, &shared.name, &shared.edition.file)
+    }
+
+    /// Opens a table of an edition, unless the file must be fetched or parsed. It reads the disk.
+    pub fn open_local(
+        &self,
+        shared: &SharedEdition,
+        index: usize,
+    ) -> Result<Option<OpenTable>, EditionError> {
+        let file = self.files.local_table(shared, index)?;
+        Ok(file.map(|file| OpenTable::of_edition(shared, index, file)))
+    }
+
+    /// Opens a table of an edition, and fetches or parses the file first if necessary.
+    pub async fn open(
+        &self,
+        shared: &SharedEdition,
+        index: usize,
+    ) -> Result<OpenTable, EditionError> {
+        Ok(OpenTable::of_edition(shared, index, self.files.table(shared, index).await?))
+    }
+
+    /// Finds a specification by its id, id prefix or IRI, with its combined table if that is up to
+    /// date. Otherwise [`Combiner::table`] builds the table. It reads the disk.
+    pub fn combined_local(
+        &self,
+        name: &str,
+    ) -> Result<(Arc<Specification>, Option<Arc<CombinedTable>>), SpecificationError> {
+        let specification = self.index.specification(name)?;
+        let current = self.combiner.current(&specification);
+        Ok((specification, current))
+    }
+
+    /// Returns the size of a file's stored tables, or its own size if it is not parsed on this node.
+    /// `cache` is the folder of other agencies' files. It reads the disk.
+    pub fn stored_bytes(&self, shared: &SharedEdition, cache: Option<&Files>) -> u64 {
+        let mut folders = [Some(self.files.publisher.files()), cache].into_iter().flatten();
+        let stored = folders.find_map(|files| files.table_bytes(&shared.edition.file));
+        stored.unwrap_or(shared.edition.bytes)
+    }
+}

@@ -1,0 +1,153 @@
+//! An open table, of one edition or combined from many, and the results of queries on it.
+
+use core::ops::Deref;
+use std::sync::Arc;
+
+use dela_tables::{Cursor, PARTIAL_TABLE, QueryError, Request, TableFile, Warning};
+
+use super::TableError;
+use crate::combined::{Absence, CombinedTable};
+use crate::publish::edition_files::SharedEdition;
+
+/// The maximum length of a title in the name of a download.
+const TITLE_CHARS_MAX: usize = 60;
+
+/// The origin of a table's rows.
+#[derive(Debug, Clone)]
+pub enum Origin {
+    /// An edition of a dataset's file, and the index of the table in it.
+    Edition(Box<SharedEdition>, usize),
+    /// All datasets that follow a specification.
+    Combined(Arc<CombinedTable>),
+}
+
+/// A stored table with its origin. It dereferences to the table, for its columns and schema.
+#[derive(Debug, Clone)]
+pub struct OpenTable {
+    origin: Origin,
+    file: TableFile,
+}
+
+/// The result of a query.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Rows {
+    /// The rows or groups, with the warnings about the table and the aggregates.
+    pub cursor: Cursor,
+    /// The warnings about the sources of a combined table, such as missing publishers.
+    pub source_warnings: Vec<Warning>,
+}
+
+impl Rows {
+    /// Returns all warnings about the result.
+    pub fn warnings(&self) -> Vec<Warning> {
+        [&self.source_warnings, self.cursor.warnings()].concat()
+    }
+}
+
+impl Deref for OpenTable {
+    type Target = TableFile;
+
+    fn deref(&self) -> &TableFile {
+        &self.file
+    }
+}
+
+impl From<Arc<CombinedTable>> for OpenTable {
+    fn from(combined: Arc<CombinedTable>) -> Self {
+        Self { file: combined.table.clone(), origin: Origin::Combined(combined) }
+    }
+}
+
+impl OpenTable {
+    pub(super) fn of_edition(shared: &SharedEdition, index: usize, file: TableFile) -> Self {
+        Self { origin: Origin::Edition(Box::new(shared.clone()), index), file }
+    }
+
+    /// Returns the origin of the rows.
+    pub const fn origin(&self) -> &Origin {
+        &self.origin
+    }
+
+    /// Filters, sorts, groups and aggregates the rows. It reads the disk.
+    pub fn query(&self, request: &Request) -> Result<Rows, QueryError> {
+        Ok(Rows { cursor: self.file.run(request)?, source_warnings: self.source_warnings(request) })
+    }
+
+    /// Returns [`Rows::source_warnings`] without running the query. It reads the disk.
+    pub fn source_warnings(&self, request: &Request) -> Vec<Warning> {
+        match &self.origin {
+            Origin::Edition(..) => Vec::new(),
+            Origin::Combined(combined) => combined.warnings_for(request),
+        }
+    }
+
+    /// Returns whether the table is known to lack rows of its sources.
+    pub fn is_partial(&self) -> bool {
+        match &self.origin {
+            Origin::Edition(..) => {
+                self.file.outline().warnings().iter().any(|it| it.code == PARTIAL_TABLE)
+            }
+            Origin::Combined(combined) => combined.is_partial(),
+        }
+    }
+
+    /// Returns the total size of the files that the rows come from.
+    pub fn source_bytes(&self) -> u64 {
+        match &self.origin {
+            Origin::Edition(shared, _) => shared.edition.bytes,
+            Origin::Combined(combined) => {
+                combined.sources.iter().map(|source| source.bytes).fold(0, u64::saturating_add)
+            }
+        }
+    }
+
+    /// Returns the name of a download, without its extension.
+    pub fn download_stem(&self) -> String {
+        let stem = match &self.origin {
+            Origin::Edition(shared, _) => {
+                shared.name.rsplit_once('.').map_or(&*shared.name, |(stem, _)| stem).to_owned()
+            }
+            Origin::Combined(combined) => {
+                let title = combined.specification.title.chars().take(TITLE_CHARS_MAX);
+                let title = title.collect::<String>().to_lowercase();
+                let words = title.split(|c: char| !c.is_alphanumeric()).filter(|it| !it.is_empty());
+                let mut words: Vec<&str> = words.collect();
+                words.extend(words.is_empty().then_some("table"));
+                words.join("-")
+            }
+        };
+        if self.is_partial() { format!("{stem}-partial") } else { stem }
+    }
+}
+
+/// The conditions that a client sets for a combined table.
+#[derive(Debug, Default)]
+pub struct Conditions {
+    /// Whether the table must have the rows of all participants.
+    pub is_complete: bool,
+    /// The version that the table must have.
+    pub version: Option<String>,
+}
+
+impl Conditions {
+    /// Fails unless the table meets the conditions.
+    pub fn check(&self, combined: &CombinedTable) -> Result<(), TableError> {
+        let other = self.version.clone().filter(|it| !it.eq_ignore_ascii_case(&combined.version));
+        if other.is_none() && !(self.is_complete && combined.is_partial()) {
+            return Ok(());
+        }
+        if combined.lacks(Absence::Pending) {
+            return Err(TableError::Pending);
+        }
+        if let Some(requested) = other {
+            return Err(TableError::OtherVersion { current: combined.version.clone(), requested });
+        }
+        let warning = combined.warnings.iter().find(|warning| warning.code == "partial");
+        Err(TableError::Partial {
+            specification: combined.specification.id,
+            message: warning.map(|warning| warning.message.english.clone()).unwrap_or_default(),
+            is_temporary: combined.lacks(Absence::Unreachable),
+        })
+    }
+}

@@ -1,0 +1,140 @@
+//! Access to the optional services, which fails with an error response if one is missing.
+
+use core::time::Duration;
+
+use axum::extract::Request;
+use axum::response::Response;
+use dela_catalogue::language::Language;
+use dela_core::federation::council::Council;
+use dela_core::harvest::source::{Scheduler, Sources};
+use dela_core::links::Links;
+use dela_core::publish::ImportOutcome;
+use dela_core::query::DatasetName;
+use dela_core::replicas::Replicas;
+use dela_core::reports::replicas::rules::{RuleChange, SubjectName};
+use dela_core::reports::replicas::{Coverage, ReplicaReporter};
+use dela_os::clock::now;
+use dela_protocol::api::ReplicaRuleReport;
+
+use crate::app::App;
+use crate::error::{ApiError, HINT_API, Kind};
+use crate::request::{blocking, to_the_end};
+use crate::response::attachment::send_private;
+
+impl App {
+    /// Returns who asks the sources.
+    pub(crate) fn scheduler(&self) -> Result<&Scheduler, ApiError> {
+        self.scheduler.as_ref().ok_or_else(|| {
+            ApiError::new(
+                Kind::Unavailable,
+                "this node cannot fetch from URLs",
+                "send the file in the request body instead: POST /api/v1/imports",
+            )
+        })
+    }
+
+    pub(crate) fn sources(&self) -> Result<Sources, ApiError> {
+        Ok(self.scheduler()?.sources().clone())
+    }
+
+    pub(crate) fn replica_service(&self) -> Result<&Replicas, ApiError> {
+        self.replicas.as_ref().ok_or_else(|| {
+            let hint = "this node was started without one; `delad` always has one";
+            ApiError::new(Kind::Unavailable, "this node has no replica service", hint)
+        })
+    }
+
+    /// Returns a reporter for one request. Its methods block.
+    pub(crate) fn replica_reporter(
+        &self,
+        language: Language,
+    ) -> Result<ReplicaReporter<'_>, ApiError> {
+        Ok(ReplicaReporter::new(&self.index, self.replica_service()?, language))
+    }
+
+    /// Starts the checks of a dataset's holders that are due, and waits at most `wait` for holders
+    /// that have not responded before.
+    pub(crate) async fn check_holders(
+        &self,
+        dataset: DatasetName,
+        coverage: Coverage,
+        wait: Duration,
+    ) -> Result<(), ApiError> {
+        let (replicas, index) = (self.replica_service()?, self.index.clone());
+        let keys = blocking(move || {
+            let record = index.record(&dataset)?;
+            let files = index.public_files(&record.agency(), &record.entity())?;
+            Ok::<_, ApiError>(coverage.keys(record.agency(), &files))
+        });
+        let keys = keys.await?;
+        if !keys.is_empty() {
+            replicas.inspect(&keys, wait).await;
+        }
+        Ok(())
+    }
+
+    /// Changes a pin or an exclusion. The change completes even if the client disconnects.
+    pub(crate) async fn change_replica_rule(
+        &self,
+        subject: SubjectName,
+        change: RuleChange,
+        language: Language,
+    ) -> Result<ReplicaRuleReport, ApiError> {
+        let (app, replicas) = (self.clone(), self.replica_service()?.clone());
+        let plan = blocking(move || {
+            Ok::<_, ApiError>(app.replica_reporter(language)?.plan(&subject, change)?)
+        });
+        let plan = plan.await?;
+        to_the_end(async move { plan.apply(&replicas).await }).await
+    }
+
+    /// Returns who tells of the council.
+    pub(crate) fn council(&self) -> Result<Council, ApiError> {
+        self.council.clone().ok_or_else(|| {
+            ApiError::new(Kind::Unavailable, "this node is not part of a federation", HINT_API)
+        })
+    }
+
+    /// Returns what is known of the links.
+    pub(crate) fn links(&self) -> Result<&Links, ApiError> {
+        self.links.as_ref().ok_or_else(|| {
+            let hint = "upload the files instead: POST /api/v1/datasets/{id}/files";
+            ApiError::new(Kind::Unavailable, "this node has no link checker", hint)
+        })
+    }
+
+    /// Turns link checking off, or on. That checks all links now, also those that an ordinary
+    /// removal has paused.
+    pub(crate) async fn turn_links(&self, is_on: bool) -> Result<(), ApiError> {
+        let links = self.links()?.clone();
+        if is_on {
+            self.publisher.resume_ordinary_links().await?;
+        }
+        blocking(move || links.turn(is_on, now()).map_err(|error| ApiError::internal(&error))).await
+    }
+
+    /// Leaves out of a report what the node does already, or cannot do.
+    pub(crate) fn without_read_links(&self, mut report: ImportOutcome) -> ImportOutcome {
+        let is_possible = self.links.as_ref().is_some_and(|links| !links.is_on());
+        if !is_possible {
+            report.base.unread_links = 0;
+        }
+        report
+    }
+
+    /// Responds with a file in the trash.
+    pub(crate) async fn send_trashed(
+        &self,
+        id: &str,
+        request: Request,
+    ) -> Result<Response, ApiError> {
+        let (file, path) = self.publisher.trashed_file(id).await?;
+        send_private(&path, file.name.as_ref().unwrap_or(&file.id), request).await
+    }
+
+    /// Responds with the file of a held edition.
+    pub(crate) async fn send_held(&self, id: &str, request: Request) -> Result<Response, ApiError> {
+        let (held, path) = self.publisher.held_file(id).await?;
+        send_private(&path, &held.name, request).await
+    }
+}

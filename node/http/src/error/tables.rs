@@ -1,0 +1,148 @@
+//! The error responses of tables, editions and specifications.
+
+use std::io;
+
+use dela_core::combined::CombineError;
+use dela_core::publish::HINT_DISK;
+use dela_core::publish::edition_files::EditionError;
+use dela_core::query::specifications::SpecificationError;
+use dela_core::sandbox::NOT_STARTED_HINT;
+use dela_core::tables::TableError;
+use dela_tables::{QueryError, Refusal};
+
+use super::{ApiError, Cause, Kind, Situation, shown};
+
+/// Converts a rejected query to a 400 error.
+pub(crate) fn refused(refusal: &dela_tables::Refusal) -> ApiError {
+    let hint = refusal.hint.as_ref().map(ToString::to_string).unwrap_or_default();
+    ApiError::new(Kind::BadRequest, refusal.message.to_string(), hint)
+}
+
+impl From<QueryError> for ApiError {
+    fn from(error: QueryError) -> Self {
+        match error {
+            QueryError::Refused(refusal) => refused(&refusal).because(Cause::Table(refusal)),
+            QueryError::Storage(error) if error.kind() == io::ErrorKind::InvalidData => {
+                let detail = "the node's stored copy of the table is damaged";
+                Self::new(Kind::Unavailable, detail, "retry the request, which rebuilds it")
+            }
+            other => Self::internal(&other),
+        }
+    }
+}
+
+impl From<EditionError> for ApiError {
+    fn from(error: EditionError) -> Self {
+        match error {
+            EditionError::Cache(error) => error.into(),
+            EditionError::Repair(error) => error.into(),
+            EditionError::Index(error) => error.into(),
+            EditionError::Lost => {
+                let hint = "the publisher can upload it again; `dela doctor` lists such files";
+                Self::new(Kind::Unavailable, error.to_string(), hint)
+            }
+            EditionError::Reading => Self::file_pending(error.to_string()),
+            EditionError::Disk(error) if error.kind() == io::ErrorKind::NotFound => {
+                let detail = "the file was just removed from this node";
+                Self::new(Kind::Unavailable, detail, "retry the request")
+            }
+            EditionError::Disk(error) => Self::internal(&error),
+            EditionError::NoTable(name, refusal) => no_table(&name, refusal.map(|it| *it)),
+        }
+    }
+}
+
+fn no_table(name: &str, refusal: Option<Refusal>) -> ApiError {
+    let Some(refusal) = refusal else {
+        let hint = "download the file instead, or choose one of the tables in its edition's \
+            `tables`";
+        return ApiError::new(Kind::NotFound, format!("{name} has no such table"), hint)
+            .because(Situation::NoTable);
+    };
+    let Refusal { message, hint } = refusal;
+    let hint = hint.map_or_else(|| "download the file instead".to_owned(), |hint| hint.english);
+    // The page leaves out the hint, which is for the publisher.
+    ApiError::new(Kind::NotFound, format!("{name} has no table: {message}"), hint)
+        .because(Cause::Table(Refusal { message, hint: None }))
+}
+
+impl From<CombineError> for ApiError {
+    fn from(error: CombineError) -> Self {
+        let (kind, hint) = match error {
+            CombineError::Index(error) => return error.into(),
+            CombineError::Table(error) => return error.into(),
+            CombineError::Building => return Self::file_pending(error.to_string()),
+            CombineError::Disk(_) => return Self::internal(&error),
+            CombineError::Gone => (Kind::Gone, "GET /api/v1/specifications lists the others"),
+            CombineError::NoRoom => (Kind::Unavailable, HINT_DISK),
+            CombineError::Worker(_) => (Kind::Unavailable, NOT_STARTED_HINT),
+            CombineError::TooLarge => {
+                (Kind::BadContent, "check it with `dela check FILE --schema SCHEMA.json`")
+            }
+        };
+        Self::new(kind, error.to_string(), hint)
+    }
+}
+
+impl From<SpecificationError> for ApiError {
+    fn from(error: SpecificationError) -> Self {
+        let detail = error.to_string();
+        match error {
+            SpecificationError::Unknown(_) => Self::new(
+                Kind::NotFound,
+                detail,
+                "`dela spec list` (GET /api/v1/specifications) lists the specifications",
+            ),
+            SpecificationError::Ambiguous { .. } => {
+                Self::new(Kind::Ambiguous, detail, "choose one by its id")
+            }
+            SpecificationError::Index(error) => error.into(),
+        }
+    }
+}
+
+impl From<TableError> for ApiError {
+    fn from(error: TableError) -> Self {
+        let detail = error.to_string();
+        match error {
+            TableError::Index(error) => error.into(),
+            TableError::NotServed(_) => {
+                Self::new(Kind::Gone, detail, "ask the agency itself for the file")
+            }
+            TableError::NoFile(names) => {
+                let hint = if names.is_empty() {
+                    "the dataset's description links to its data".to_owned()
+                } else {
+                    format!("the dataset's files are: {}", names.join(", "))
+                };
+                Self::new(Kind::NotFound, detail, hint).because(Situation::NoFile)
+            }
+            TableError::NoEdition => {
+                let hint =
+                    "older editions are kept for a limited time; omit `edition` to get the newest";
+                Self::new(Kind::Gone, detail, hint).because(Situation::EditionRemoved)
+            }
+            TableError::NoEarlierEdition(_) => {
+                Self::new(Kind::NotFound, detail, "a file with the same name is a new edition")
+                    .because(Situation::NoEarlierEdition)
+            }
+            TableError::Pending => Self::file_pending(detail),
+            TableError::OtherVersion { current, requested } => {
+                let error = TableError::OtherVersion { current, requested: shown(&requested) };
+                let hint = "start again without _version; `editions` lists the files of a version";
+                Self::new(Kind::Gone, error.to_string(), hint)
+            }
+            TableError::Partial { specification, is_temporary, .. } => {
+                let hint = format!(
+                    "omit _complete (--complete) to get the other rows; \
+                     GET /api/v1/specifications/{specification}/coverage has the reasons"
+                );
+                Self::new(
+                    if is_temporary { Kind::Unavailable } else { Kind::Partial },
+                    detail,
+                    hint,
+                )
+            }
+        }
+    }
+}

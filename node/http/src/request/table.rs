@@ -1,0 +1,117 @@
+//! The URL parameters of a query on a table.
+
+use dela_protocol::id::FileId;
+use dela_tables::{Query, Request, TableFile, is_grouping_parameter};
+
+use crate::error::{ApiError, Kind, refused};
+use crate::request::shown;
+
+/// The parameter that requests CSV that is safe to open in a spreadsheet.
+pub(crate) const ESCAPE_FORMULAS: &str = "_escape_formulas";
+
+/// The parameter with the hash of an older edition. It stays in `rest`, so that URLs built from
+/// the query keep it.
+pub(crate) const EDITION: &str = "_edition";
+
+/// A query on one of a dataset's tables, parsed from URL parameters.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct Question {
+    /// The name of the file. The default is the first file that has a table.
+    pub(crate) file: Option<String>,
+    /// The index of the table in the file.
+    pub(crate) table: usize,
+    /// The remaining parameters, such as filters and the sort order.
+    pub(crate) rest: Vec<(String, String)>,
+}
+
+impl Question {
+    /// Parses a query string. Names that begin with `_` are reserved, and all others are column
+    /// filters.
+    pub(crate) fn read(query: &str) -> Result<Self, ApiError> {
+        let mut question = Self::default();
+        for (name, value) in form_urlencoded::parse(query.as_bytes()) {
+            match &*name {
+                "_file" => question.file = Some(value.into_owned()).filter(|name| !name.is_empty()),
+                // HTML forms also submit their empty fields.
+                "_table" | "_format" | ESCAPE_FORMULAS if value.is_empty() => {}
+                "_table" => {
+                    question.table = value.parse().map_err(|_| {
+                        let hint = "use _table=0 for the file's first table, or omit the parameter";
+                        ApiError::new(Kind::BadRequest, "_table is not a number", hint)
+                    })?;
+                }
+                _ => question.rest.push((name.into_owned(), value.into_owned())),
+            }
+        }
+        Ok(question)
+    }
+
+    /// Removes a parameter and returns its value.
+    pub(crate) fn take(&mut self, name: &str) -> Option<String> {
+        let at = self.rest.iter().position(|(one, _)| one == name)?;
+        Some(self.rest.remove(at).1)
+    }
+
+    /// Parses the remaining parameters as a table query.
+    pub(crate) fn query(&self) -> Result<Query, ApiError> {
+        let asked = self.asked().filter(|(name, _)| *name != EDITION);
+        Query::parse(asked).map_err(|error| refused(&error.0))
+    }
+
+    /// Parses the remaining parameters as a query on `table`, which may group its rows.
+    pub(crate) fn request(&self, table: &TableFile) -> Result<Request, ApiError> {
+        let asked = self.asked().filter(|(name, _)| *name != EDITION);
+        table.request(asked).map_err(|error| refused(&error.0))
+    }
+
+    /// Returns the hash of the requested edition, if one is given.
+    pub(crate) fn edition(&self) -> Result<Option<FileId>, ApiError> {
+        self.hash(EDITION)
+    }
+
+    /// Returns the hash of an edition in a parameter.
+    pub(crate) fn hash(&self, parameter: &str) -> Result<Option<FileId>, ApiError> {
+        let named = self.asked().find(|(name, _)| *name == parameter);
+        named.map(|(_, hash)| hash.parse()).transpose().map_err(|_| {
+            let hint = "use a hash from the file's `editions`, or omit the parameter to get the \
+                newest";
+            let detail = format!("{parameter} is not the hash of an edition");
+            ApiError::new(Kind::BadRequest, detail, hint)
+        })
+    }
+
+    /// Rejects any parameter other than `known`, `_file` and `_table`.
+    pub(crate) fn allow_only(&self, known: &[&str]) -> Result<(), ApiError> {
+        let Some((name, _)) = self.rest.iter().find(|(name, _)| !known.contains(&&**name)) else {
+            return Ok(());
+        };
+        let hint = format!("the parameters are _file, _table, {}", known.join(", "));
+        Err(ApiError::new(Kind::BadRequest, format!("unknown parameter {}", shown(name)), hint))
+    }
+
+    /// Returns the parameters without the empty fields that HTML forms submit.
+    pub(crate) fn asked(&self) -> impl Iterator<Item = (&str, &str)> {
+        let needs_no_value = |name: &str| {
+            name.ends_with("null") || name.ends_with("blank") || is_grouping_parameter(name)
+        };
+        let pairs = self.rest.iter().map(|(name, value)| (name.as_str(), value.as_str()));
+        pairs.filter(move |(name, value)| !value.is_empty() || needs_no_value(name))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn names_with_a_leading_underscore_are_reserved_and_all_others_are_filters() {
+        let question = Question::read("_file=a.csv&_table=1&file=x&Halt__greater=5&tom=").unwrap();
+        assert_eq!((question.file.as_deref(), question.table), (Some("a.csv"), 1));
+        let query = question.query().unwrap();
+        assert_eq!(query.filters.len(), 2, "an empty field is not a filter");
+        assert_eq!(Question::read("Halt__isnull=").unwrap().query().unwrap().filters.len(), 1);
+        assert_eq!(Question::read("a__groupby&b__sum=&c=").unwrap().asked().count(), 2);
+        assert_eq!(Question::read("_table=&_format=&_file=").unwrap(), Question::default());
+        assert!(Question::read("_table=x").is_err());
+    }
+}

@@ -1,0 +1,47 @@
+//! Files that a browser saves instead of showing them.
+
+use axum::extract::Request;
+use axum::http::HeaderValue;
+use axum::http::header::{CACHE_CONTROL, CONTENT_DISPOSITION};
+use axum::response::{IntoResponse as _, Response};
+use dela_protocol::edition::is_bidi_control;
+use tower_http::services::ServeFile;
+
+use crate::error::ApiError;
+use crate::response::Accounted;
+use crate::url;
+
+/// Says under which name a browser saves a file (RFC 6266).
+pub(crate) fn saved_as(name: &str) -> String {
+    let name = name.replace(is_bidi_control, "_");
+    format!("attachment; filename*=UTF-8''{}", url::segment(&name))
+}
+
+/// Responds with a file that is not public, as an attachment.
+pub(crate) async fn send_private(
+    path: &std::path::Path,
+    name: &str,
+    request: Request,
+) -> Result<Response, ApiError> {
+    let mut served = ServeFile::new_with_mime(path, &mime_guess::mime::APPLICATION_OCTET_STREAM);
+    let served = served.try_call(request).await;
+    let mut response = served.map_err(|error| ApiError::internal(&error))?.into_response();
+    if let Ok(name) = HeaderValue::from_str(&saved_as(name)) {
+        response.headers_mut().insert(CONTENT_DISPOSITION, name);
+    }
+    response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
+    // It is streamed from the disk, so it does not count against the client's memory.
+    response.extensions_mut().insert(Accounted);
+    Ok(response)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_file_is_saved_under_its_name() {
+        assert_eq!(saved_as("a b\"å.csv"), "attachment; filename*=UTF-8''a%20b%22%C3%A5.csv");
+        assert_eq!(saved_as("r\u{202e}vsc.exe"), "attachment; filename*=UTF-8''r_vsc.exe");
+    }
+}

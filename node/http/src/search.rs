@@ -1,0 +1,60 @@
+//! The results of a dataset search as JSON, for the API and for assistants.
+
+use dela_protocol::api::{Extended, SearchPage};
+use dela_search::Unmatched;
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use self::values::MatchingValues;
+use crate::app::App;
+use crate::error::ApiError;
+use crate::request::lists::search_request;
+use crate::request::{Parameters, blocking};
+
+pub(crate) mod values;
+
+/// The fields that a page of results has gained since its release.
+pub(crate) type SearchDetails = Extended<FilterNotices, MatchingValues>;
+
+/// Remarks on the filters of a search.
+#[derive(Debug, Default, Serialize, ToSchema)]
+pub(crate) struct FilterNotices {
+    /// The first five filter values that no entry on this node has.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    unmatched_filters: Vec<UnmatchedFilter>,
+}
+
+/// A filter value that no entry has.
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct UnmatchedFilter {
+    /// The name of the filter's parameter.
+    filter: String,
+    /// The value, as its key or code if it has one.
+    value: String,
+    /// Up to three similar values that entries have, the closest first.
+    suggestions: Vec<String>,
+}
+
+impl From<Unmatched> for UnmatchedFilter {
+    fn from(Unmatched { term, value, suggestions, .. }: Unmatched) -> Self {
+        Self { filter: term.name().to_owned(), value, suggestions }
+    }
+}
+
+/// Runs the search in `parameters`.
+pub(crate) async fn search(
+    app: App,
+    mut parameters: Parameters,
+) -> Result<Extended<SearchPage, SearchDetails>, ApiError> {
+    let request = search_request(&mut parameters)?;
+    parameters.finish()?;
+    blocking(move || {
+        let (base, values) = dela_core::values::search(&app.index, &request)?;
+        let unmatched = app.index.unmatched_filters(&request.filters, base.total)?;
+        let unmatched_filters = unmatched.into_iter().map(UnmatchedFilter::from).collect();
+        let notices = FilterNotices { unmatched_filters };
+        let more = Extended { base: notices, more: MatchingValues::new(values) };
+        Ok::<_, ApiError>(Extended { base, more })
+    })
+    .await
+}

@@ -1,0 +1,169 @@
+//! Calls the core's table service within the limits of a request's client, for every interface.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use dela_catalogue::language::Language;
+use dela_core::combined::CombinedTable;
+use dela_core::files::cache::FileCache;
+use dela_core::publish::edition_files::SharedEdition;
+use dela_core::query::DatasetName;
+use dela_core::query::specifications::Specification;
+use dela_core::tables::OpenTable;
+use dela_core::usage::UsageKind;
+use dela_files::Files;
+use dela_protocol::api::DatasetView;
+use dela_protocol::dcat::Text;
+use dela_protocol::edition::{DataFile, Edition};
+use dela_tables::diff::Difference;
+use dela_tables::{QueryError, Table, diff};
+
+use crate::app::App;
+use crate::error::ApiError;
+use crate::middleware::usage::{UsageRecorder, Use};
+use crate::request::table::Question;
+use crate::request::{blocking, blocking_large};
+use crate::url;
+
+pub(crate) mod response;
+
+/// The largest file that a visit to its dataset's page fetches, and the largest stored table that
+/// it loads. Either takes some milliseconds.
+const PAGE_BYTES_MAX: u64 = 1024 * 1024;
+
+/// How long a dataset's page waits for such a file. The download then goes on without it.
+const PAGE_WAIT: Duration = Duration::from_secs(2);
+
+/// The difference between two editions of a file.
+#[derive(Debug)]
+pub(crate) struct Compared {
+    pub(crate) name: String,
+    pub(crate) old: Edition,
+    pub(crate) new: Edition,
+    pub(crate) difference: Difference,
+}
+
+impl App {
+    /// Finds the edition that a query names.
+    pub(crate) async fn edition(
+        &self,
+        dataset: DatasetName,
+        question: &Question,
+    ) -> Result<SharedEdition, ApiError> {
+        let (app, file, hash) = (self.clone(), question.file.clone(), question.edition()?);
+        blocking(move || app.tables.edition(&dataset, file.as_deref(), hash.as_ref())).await
+    }
+
+    /// Opens a table of an edition. The file is fetched or parsed first if necessary.
+    pub(crate) async fn table(
+        &self,
+        shared: &SharedEdition,
+        index: usize,
+    ) -> Result<OpenTable, ApiError> {
+        let (app, wanted) = (self.clone(), shared.clone());
+        match blocking(move || app.tables.open_local(&wanted, index)).await? {
+            Some(table) => Ok(table),
+            None => Ok(Box::pin(self.tables.open(shared, index)).await?),
+        }
+    }
+
+    /// Opens the table that a query names, and counts the use.
+    pub(crate) async fn find_table(
+        &self,
+        dataset: DatasetName,
+        question: &Question,
+    ) -> Result<(SharedEdition, OpenTable), ApiError> {
+        let shared = self.edition(dataset, question).await?;
+        let table = Box::pin(self.table(&shared, question.table)).await?;
+        UsageRecorder::here().put(Use::Of(shared.dataset(), UsageKind::Table));
+        Ok((shared, table))
+    }
+
+    /// Returns the combined table of the specification with this id, id prefix or IRI, as of this
+    /// call. It waits a bounded time for files, and is then partial.
+    pub(crate) async fn combined(&self, name: &str) -> Result<Arc<CombinedTable>, ApiError> {
+        let (app, name) = (self.clone(), name.to_owned());
+        match blocking(move || app.tables.combined_local(&name)).await? {
+            (_, Some(table)) => Ok(table),
+            (specification, None) => Ok(Box::pin(self.combiner().table(&specification)).await?),
+        }
+    }
+
+    /// Returns the specification with this id, id prefix or IRI.
+    pub(crate) async fn specification(&self, name: &str) -> Result<Arc<Specification>, ApiError> {
+        let (index, name) = (self.index.clone(), name.to_owned());
+        blocking(move || index.specification(&name)).await
+    }
+
+    /// Loads the main table of an edition if it is small, and here or quickly fetched.
+    pub(crate) async fn small_table(&self, shared: SharedEdition) -> Option<Arc<Table>> {
+        let (app, wanted) = (self.clone(), shared.clone());
+        let bytes = blocking(move || {
+            let cache = app.file_cache.as_ref().map(FileCache::files);
+            Ok::<_, ApiError>(app.tables.stored_bytes(&wanted, cache))
+        });
+        if bytes.await.ok()? > PAGE_BYTES_MAX || shared.edition.tables.is_empty() {
+            return None;
+        }
+        let table = tokio::time::timeout(PAGE_WAIT, Box::pin(self.table(&shared, 0)));
+        let table = table.await.ok()?.ok()?;
+        blocking(move || table.load().map(Arc::new)).await.ok()
+    }
+
+    /// Compares a table with the same one in the edition `_since`, or else in the previous edition.
+    pub(crate) async fn compare_editions(
+        &self,
+        dataset: DatasetName,
+        question: &Question,
+    ) -> Result<Compared, ApiError> {
+        question.edition()?;
+        let (app, since) = (self.clone(), question.hash("_since")?);
+        let new = self.edition(dataset, question).await?;
+        let find = move || app.tables.earlier_edition(&new, since).map(|old| (old, new));
+        let (old, new) = blocking(find).await?;
+        let before = self.table(&old, question.table).await?;
+        let after = self.table(&new, question.table).await?;
+        let compare = move || Ok::<_, QueryError>(diff::compare(&before.load()?, &after.load()?));
+        let difference = blocking_large(compare).await?;
+        Ok(Compared { name: new.name, old: old.edition, new: new.edition, difference })
+    }
+
+    /// Returns the folder that holds an intact copy of a file, with its tables. A missing or
+    /// damaged file is repaired from this disk or fetched from other nodes first.
+    pub(crate) async fn shelf(&self, shared: &SharedEdition) -> Result<Files, ApiError> {
+        let (files, wanted) = (self.tables.files().clone(), shared.clone());
+        match blocking(move || files.local_folder(&wanted)).await? {
+            Some(folder) => Ok(folder),
+            None => Ok(Box::pin(self.tables.files().obtain(shared)).await?),
+        }
+    }
+}
+
+/// Returns the path of one of a combined table's endpoints.
+pub(crate) fn combined_path(combined: &CombinedTable, endpoint: &str) -> String {
+    format!("/api/v1/specifications/{}/{endpoint}", combined.specification.id)
+}
+
+/// Returns a citation of an edition. `here` is the node's public URL.
+pub(crate) fn citation(
+    here: &str,
+    view: &DatasetView,
+    file: &DataFile,
+    edition: &Edition,
+    language: Language,
+) -> String {
+    let summary = &view.summary;
+    let title = Text::in_languages(&summary.title, &[language.tag()]).unwrap_or(&summary.iri);
+    let issued = edition.issued_at.to_string();
+    let (year, day) = (issued.get(..4).unwrap_or_default(), issued.get(..10).unwrap_or_default());
+    let (kind, version) = match language {
+        Language::Swedish => ("Datamängd", "utgåva"),
+        Language::English => ("Data set", "edition of"),
+    };
+    let (agency, id, name, hash) = (&summary.agency_name, summary.id, &file.name, edition.file);
+    let (here, segment) = (here.trim_end_matches('/'), url::segment(name));
+    format!(
+        "{agency} ({year}). {title} [{kind}]. {name}, {version} {day}. \
+         {here}/dataset/{id}/file/{segment}?edition={hash}"
+    )
+}
