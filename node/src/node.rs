@@ -6,7 +6,6 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::thread;
 
-use dela_catalogue::language::Language;
 use dela_core::config::{Config, ConfigError, FullConfig, LogFormat};
 use dela_core::control::command::Command;
 use dela_core::control::status::DriverStatus;
@@ -14,31 +13,22 @@ use dela_core::driver::startup_publish::StartupPublication;
 use dela_core::driver::{Driver, DriverParts, ExitReason};
 use dela_core::federation::council;
 use dela_core::federation::council::{Council, SwitchSettings};
-use dela_core::federation::domain::Domains;
 use dela_core::federation::own_details::OwnDetails;
-use dela_core::fetch::Outbound;
-use dela_core::harvest::link_checker::{LinkAccess, LinkChecker};
-use dela_core::harvest::source::{Scheduler, SourceAccess, Sources};
 use dela_core::identity::audit_log::AuditLog;
 use dela_core::identity::key_file::Passphrase;
 use dela_core::identity::tokens::Tokens;
 use dela_core::identity::{Identity, IdentityError};
 use dela_core::links::Links;
 use dela_core::membership::{CurrentFederation, MembershipError, moving};
-use dela_core::oidc::Provider;
-use dela_core::ops::health::DataFolder;
-use dela_core::ops::webhook::Dispatcher;
-use dela_core::ops::{problems, webhook};
-use dela_core::publish::inbox::Inbox;
-use dela_core::publish::{Publisher, Withdrawals};
+use dela_core::policy;
 use dela_core::query::hidden::Hidden;
 use dela_core::query::history::History;
 use dela_core::query::{Index, IndexParts, SearchSource, VisibleReader, daily};
 use dela_core::replicas::courier;
 use dela_core::site::profile;
+use dela_core::tasks::Tasks;
 use dela_core::telemetry::{Counts, Metrics};
 use dela_core::usage::UsageCounter;
-use dela_core::{policy, publish};
 use dela_http::{Access, App};
 use dela_os::clock::now;
 use dela_os::disk::Disk;
@@ -61,10 +51,12 @@ mod error;
 mod file_services;
 mod first_publication;
 mod handover;
+mod wiring;
 
 pub use error::StartError;
 use error::system;
 pub(crate) use handover::Handover;
+use wiring::Wiring;
 
 /// The capacity of the driver's command queue. Each command is the request of a waiting client, and
 /// publications are handled one at a time.
@@ -89,7 +81,7 @@ pub struct Node {
     agency: AgencyId,
     is_new: bool,
     live: watch::Receiver<DriverStatus>,
-    stop: CancellationToken,
+    tasks: Tasks,
     driver: oneshot::Receiver<Result<ExitReason, StoreError>>,
     driver_ended: Option<Result<ExitReason, StoreError>>,
     commands: mpsc::Sender<Command>,
@@ -150,39 +142,43 @@ impl Node {
         let (status, live) = watch::channel(initial_status(&replica, &reader, &network, &opening)?);
         let ReadSide { index, indexer, history, links } =
             ReadSide::open(&config, &home, agency, &reader, &network, &live)?;
-        let ((commands, inbox), stop) = (mpsc::channel(COMMANDS_MAX), CancellationToken::new());
+        let ((commands, inbox), tasks) = (mpsc::channel(COMMANDS_MAX), Tasks::default());
+        // If the start fails from here on, its tasks must end, because they hold the store.
+        let (stop, on_failure) = (tasks.token(), tasks.token().drop_guard());
+        let wiring = Wiring { config: &config, outbound: &outbound, tasks: &tasks };
         let place = SwitchSettings::new(&config, &home);
-        tokio::spawn(daily::follow(index.clone(), history, stop.clone()));
-        let domains = domains(&config, &outbound, &stop)?;
+        tasks.spawn("daily statistics", daily::follow(index.clone(), history, stop.clone()));
+        let domains = wiring.open_domains()?;
         let council = Council::new(index.clone(), commands.clone(), keys, place.clone(), domains);
         let details = OwnDetails::open(&config, site.clone(), council.clone());
         let (publisher, copies, replicas) =
-            file_services::start(program, &config, room, &index, &mut network, &commands, &stop)?;
-        start_link_checker(&config, &outbound, &links, &index, &publisher, &stop)?;
-        courier::start(&index, &outbound, config.discover, &stop);
-        let counting = UsageCounter::start(&config, publisher.clone(), stop.clone());
-        let scheduler = scheduler(&config, &outbound, publisher.clone(), agency, stop.clone())?;
-        let withdrawals = withdrawals(&config, publisher.clone(), stop.clone());
+            file_services::start(program, &config, room, &index, &mut network, &commands, &tasks)?;
+        wiring.start_link_checker(&links, &index, &publisher)?;
+        courier::start(&index, &outbound, config.discover, &tasks);
+        let counting = UsageCounter::start_in(&config, publisher.clone(), &tasks);
+        let scheduler = wiring.start_scheduler(publisher.clone(), agency)?;
+        let withdrawals = wiring.start_withdrawals(publisher.clone());
         let access = access(&config, &identity, address)?;
         let app = App::new(index, publisher, access, Metrics::new(), stop.clone());
         let app = app.with_inbound_peers(caller).with_scheduler(scheduler).with_council(council);
         let app = app.with_withdrawals(withdrawals).with_file_cache(copies).with_replicas(replicas);
         let app = app.with_links(links).with_usage_counter(counting.clone());
-        let app = app.with_combined_settings(combined).with_site(site);
-        let app = complete(app, &config, oidc, &details, &outbound, &stop)?;
+        let app = app.with_combined_settings(combined).with_site(site).with_oidc(oidc);
+        let app = wiring.complete(app, &details)?;
         let (server, handover) = handover::serve(listener, app, before, live.clone(), &stop)?;
         let (search, disk) = (indexer.notifier(), Disk::of(&config.data));
         let driver = start_driver(&details, &stop, |stop| {
             let (commands, live) = (inbox, status);
             DriverParts { replica, reader, network, commands, live, search, opening, disk, stop }
         })?;
+        on_failure.disarm();
         Ok(Self {
             http: address,
             data: config.data,
             agency,
             is_new: identity.is_new,
             live,
-            stop,
+            tasks,
             driver,
             driver_ended: None,
             commands,
@@ -259,13 +255,15 @@ impl Node {
         async move { place.left().await }
     }
 
-    /// Stops in order: no new requests, streams end, peers are told, the store
-    /// is flushed. Returns why it had ended, if it had.
+    /// Stops the node. Waits for the driver, which disconnects the peers and flushes the store, then
+    /// for the HTTP server, and then for the background tasks. Last, it saves the usage counts and
+    /// stops the search indexer. Returns the reason why the driver ended.
     pub async fn stop(mut self) -> Result<ExitReason, StartError> {
         self.handover = None;
-        self.stop.cancel();
+        self.tasks.token().cancel();
         self.ended().await;
         let served = self.server.await;
+        self.tasks.shut_down().await;
         self.counting.keep();
         self.indexer.stop();
         let ending = self.driver_ended.unwrap_or(Ok(ExitReason::Stopped))?;
@@ -332,60 +330,13 @@ fn record_address(data: &Path, address: SocketAddr) {
     }
 }
 
-/// Opens the results of domain verification.
-fn domains(
-    config: &Config,
-    outbound: &Outbound,
-    stop: &CancellationToken,
-) -> Result<Domains, StartError> {
-    let networks = config.source_networks()?;
-    let contact = config.public_url.clone();
-    Ok(Domains::open(&config.data, networks, contact, stop.clone()).with_outbound(outbound.clone()))
-}
-
 /// Builds the access control for the HTTP server.
 fn access(config: &Config, identity: &Identity, address: SocketAddr) -> Result<Access, StartError> {
-    let hosts = hosts(config, address);
+    let hosts = config.hosts.iter().cloned().chain([address.ip().to_string()]).collect();
     let access = Access::new(&identity.token, identity.token_file.clone(), hosts);
     let trace = AuditLog::open(&config.data).map_err(system("opening the audit log"))?;
     let access = access.shared_by(Tokens::open(&config.data)?, trace);
     Ok(access.at_public_url(config.public_url.clone()).behind(config.proxies()?))
-}
-
-/// Adds the services that need only the settings, and starts the application's background tasks.
-fn complete(
-    app: App,
-    config: &Config,
-    oidc: Option<Provider>,
-    details: &OwnDetails,
-    outbound: &Outbound,
-    stop: &CancellationToken,
-) -> Result<App, StartError> {
-    let app = app.with_inbox(open_inbox(config, stop)?).with_oidc(oidc);
-    let app = app.with_data_folder(DataFolder::new(&config.data)).with_own_details(details.clone());
-    tokio::spawn(details.clone().replace_placeholder(now()));
-    app.combiner().start();
-    start_notifications(config, outbound, &app, stop)?;
-    Ok(app)
-}
-
-/// Starts looking for problems, and notifying the operator's webhook if there is one.
-fn start_notifications(
-    config: &Config,
-    outbound: &Outbound,
-    app: &App,
-    stop: &CancellationToken,
-) -> Result<(), StartError> {
-    let app = app.clone();
-    let Some(webhook) = config.webhook()? else {
-        tokio::spawn(problems::poll(move || drop(app.waiting(Language::English)), stop.clone()));
-        return Ok(());
-    };
-    let language = webhook.language();
-    let status =
-        Dispatcher::open(webhook.with_outbound(outbound.clone()), &config.data, stop.clone());
-    tokio::spawn(webhook::follow_notifications(status, move || app.notifications(language).ok()));
-    Ok(())
 }
 
 /// The identity and the federation with which a node starts.
@@ -467,60 +418,6 @@ impl ReadSide {
         });
         Ok(Self { index, indexer, history, links })
     }
-}
-
-/// Opens the submissions from the public, and starts their periodic cleanup.
-fn open_inbox(config: &Config, stop: &CancellationToken) -> Result<Inbox, StartError> {
-    let inbox = Inbox::open(config.data.join(data_folder::INBOX));
-    let inbox = inbox.map_err(system("opening the inbox"))?;
-    tokio::spawn(inbox.clone().tidy(stop.clone()));
-    Ok(inbox)
-}
-
-/// Opens the postponed withdrawals, and starts the task that signs them when they are due.
-fn withdrawals(config: &Config, publisher: Publisher, stop: CancellationToken) -> Withdrawals {
-    let file = config.data.join(publish::postponed::FILE_NAME);
-    let withdrawals = Withdrawals::open(file, publisher);
-    tokio::spawn(withdrawals.clone().follow(stop, now));
-    withdrawals
-}
-
-/// Starts the link checker, which is idle unless the publisher has turned it on.
-fn start_link_checker(
-    config: &Config,
-    outbound: &Outbound,
-    links: &Links,
-    index: &Index,
-    publisher: &Publisher,
-    stop: &CancellationToken,
-) -> Result<(), StartError> {
-    let (networks, contact) = (config.link_networks()?, config.public_url.clone());
-    let reach = LinkAccess { networks, contact, ..LinkAccess::default() };
-    let (links, index) = (links.clone(), index.clone());
-    LinkChecker::new(links, index, publisher.clone(), reach, stop.clone())
-        .with_outbound(outbound.clone())
-        .start();
-    Ok(())
-}
-
-/// Opens the harvest sources, and starts their scheduler.
-fn scheduler(
-    config: &Config,
-    outbound: &Outbound,
-    publisher: Publisher,
-    agency: AgencyId,
-    stop: CancellationToken,
-) -> Result<Scheduler, StartError> {
-    let sources =
-        Sources::open(&config.data.join(data_folder::SOURCES), publisher.shares().clone())
-            .map_err(system("opening the sources"))?;
-    let networks = config.source_networks()?;
-    let reach =
-        SourceAccess { networks, contact: config.public_url.clone(), ..SourceAccess::default() };
-    let scheduler =
-        Scheduler::new(sources, publisher, agency, reach, stop).with_outbound(outbound.clone());
-    scheduler.start();
-    Ok(scheduler)
 }
 
 fn open_store(
@@ -708,13 +605,6 @@ fn apply_for_membership(
     let card = keys.card(federation.id(), now());
     replica.apply_with(card.map_err(|error| StartError::Profile(error.to_string()))?);
     Ok(keys)
-}
-
-/// Returns the host names that clients may use for the HTTP server.
-fn hosts(config: &Config, address: SocketAddr) -> Vec<String> {
-    let mut hosts = config.hosts.clone();
-    hosts.push(address.ip().to_string());
-    hosts
 }
 
 fn seed() -> Result<u64, StartError> {

@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 use std::io;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Once};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use dela_os::data_folder;
@@ -24,6 +24,7 @@ use dela_tables::specification::{Definition, Report};
 use parking_lot::{Mutex, MutexGuard};
 use serde::{Deserialize, Serialize};
 use tokio::sync::{Notify, Semaphore, watch};
+use tokio::task::JoinError;
 use tokio::time::{Instant, timeout, timeout_at};
 use tokio_util::sync::CancellationToken;
 
@@ -34,6 +35,7 @@ use crate::query::specifications::Specification;
 use crate::query::{Index, IndexError};
 use crate::sandbox::ReadError;
 use crate::sandbox::conform::{Scope, TableOutcome, read_outcomes};
+use crate::tasks::{Tasks, blocking};
 use crate::telemetry::combined::CombinedFigures;
 
 mod choice;
@@ -126,7 +128,8 @@ struct Services {
     root: PathBuf,
     room_bytes: u64,
     stop: CancellationToken,
-    started: Once,
+    /// The owner of the background tasks, which is set when the first of them starts.
+    tasks: OnceLock<Tasks>,
     entries: Mutex<BTreeMap<EntityId, Arc<TableEntry>>>,
     /// Wakes the background task.
     wake: Notify,
@@ -160,7 +163,7 @@ impl Combiner {
             files,
             room_bytes: settings.room_bytes,
             stop,
-            started: Once::new(),
+            tasks: OnceLock::new(),
             entries: Mutex::default(),
             wake: Notify::new(),
             new_peers: watch::Sender::new(()),
@@ -178,10 +181,15 @@ impl Combiner {
 
     /// Starts the background task, which also deletes the withdrawn rows of an earlier process.
     pub fn start(&self) {
-        self.0.started.call_once(|| {
-            let follow = Arc::clone(&self.0).follow();
-            tokio::spawn(self.0.stop.clone().run_until_cancelled_owned(follow));
-        });
+        self.start_in(&self.0.stop.clone().into());
+    }
+
+    /// Like [`Self::start`], with an owner for all background tasks. Only the first start counts.
+    #[doc(hidden)]
+    pub fn start_in(&self, tasks: &Tasks) {
+        if self.0.tasks.set(tasks.clone()).is_ok() {
+            tasks.spawn_cancellable("combined table upkeep", Arc::clone(&self.0).follow());
+        }
     }
 
     /// Returns the table if it is up to date. This takes one system call.
@@ -259,6 +267,10 @@ impl Combiner {
 }
 
 impl Services {
+    fn tasks(&self) -> &Tasks {
+        self.tasks.get().expect("all work begins with `Combiner::start_in`")
+    }
+
     fn entries(&self) -> MutexGuard<'_, BTreeMap<EntityId, Arc<TableEntry>>> {
         self.entries.lock()
     }
@@ -276,7 +288,7 @@ impl Services {
     ) -> Result<Option<Arc<CombinedTable>>, CombineError> {
         let mut state = Arc::clone(&entry.state).lock_owned().await;
         let (services, this) = (Arc::clone(self), Arc::clone(entry));
-        let prepare = move || Ok((this.prepare(&services, &mut state, goal)?, state));
+        let prepare = move || this.prepare(&services, &mut state, goal).map(|step| (step, state));
         let (step, mut state) = blocking(prepare).await?;
         let chosen = match step {
             UpdateStep::Ready(table) => return Ok(Some(table)),
@@ -297,8 +309,8 @@ fn hash_of(value: &impl Serialize) -> blake3::Hash {
     blake3::hash(&serde_json::to_vec(value).expect("it has only texts, numbers and lists"))
 }
 
-async fn blocking<T: Send + 'static>(
-    work: impl FnOnce() -> Result<T, CombineError> + Send + 'static,
-) -> Result<T, CombineError> {
-    tokio::task::spawn_blocking(work).await.map_err(io::Error::from)?
+impl From<JoinError> for CombineError {
+    fn from(error: JoinError) -> Self {
+        Self::Disk(error.into())
+    }
 }

@@ -37,6 +37,7 @@ use crate::files::cache::FileCache;
 use crate::membership::moving::former::LeftFederation;
 use crate::publish::Publisher;
 use crate::query::Index;
+use crate::tasks::Tasks;
 
 mod confirmation;
 pub mod courier;
@@ -159,6 +160,7 @@ struct Shared {
     /// Changes after each step of the planner, and after each reply about removals.
     steps: watch::Sender<()>,
     stop: CancellationToken,
+    tasks: Tasks,
 }
 
 #[derive(Debug)]
@@ -231,9 +233,10 @@ impl Shared {
 }
 
 impl Replicas {
-    /// Reads the replicas, rules and removals in a data folder, and starts the background tasks,
-    /// which run until `stop` is cancelled. Must be called within a tokio runtime.
-    pub fn start(data: &Path, parts: ReplicasParts, stop: CancellationToken) -> io::Result<Self> {
+    /// Reads the replicas, rules and removals in a data folder, and starts the background tasks.
+    /// Must be called within a tokio runtime.
+    pub fn start(data: &Path, parts: ReplicasParts, tasks: impl Into<Tasks>) -> io::Result<Self> {
+        let tasks: Tasks = tasks.into();
         let ReplicasParts { settings, files, index, publisher, cache, commands, requests } = parts;
         let mut rules = rules::read(&data.join(data_folder::REPLICA_RULES))?;
         let is_open = index.live().borrow().council.is_open();
@@ -276,15 +279,17 @@ impl Replicas {
             ledger_changed: Notify::new(),
             inputs: watch::Sender::new(()),
             steps: watch::Sender::new(()),
-            stop,
+            stop: tasks.token(),
+            tasks: tasks.clone(),
         });
         scrub::watch_for_damage(&shared);
-        spawn(&shared, listings::follow);
-        spawn(&shared, runner::run);
-        spawn(&shared, offer::publish);
-        spawn(&shared, scrub::run);
-        spawn(&shared, confirmation::collect);
-        tokio::spawn(confirmation::persist(Arc::clone(&shared)));
+        let service = || Arc::clone(&shared);
+        tasks.spawn_cancellable("replica listings", listings::follow(service()));
+        tasks.spawn_cancellable("replica planner", runner::run(service()));
+        tasks.spawn_cancellable("replica offer", offer::publish(service()));
+        tasks.spawn_cancellable("replica scrubber", scrub::run(service()));
+        tasks.spawn_cancellable("removal confirmations", confirmation::collect(service()));
+        tasks.spawn("removal list writer", confirmation::persist(service()));
         Ok(Self { shared })
     }
 
@@ -407,13 +412,4 @@ impl Replicas {
     pub fn counters(&self) -> Counters {
         self.shared.state().counters
     }
-}
-
-/// Runs a background task until the node stops.
-fn spawn<F>(shared: &Arc<Shared>, task: impl FnOnce(Arc<Shared>) -> F)
-where
-    F: Future<Output = ()> + Send + 'static,
-{
-    let (stop, task) = (shared.stop.clone(), Box::pin(task(Arc::clone(shared))));
-    tokio::spawn(async move { stop.run_until_cancelled(task).await });
 }

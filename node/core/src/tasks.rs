@@ -1,7 +1,7 @@
 //! Background tasks: their owner, periodic loops, and work on blocking threads.
 //!
 //! Invariant: every task that runs for the life of the node is spawned through [`Tasks`], so that
-//! none of them still uses the data folder when a move to another federation reopens it.
+//! a node that has stopped, as for a move to another federation, leaves none of them running.
 
 use std::collections::HashMap;
 use std::future::poll_fn;
@@ -16,8 +16,8 @@ use tokio::task::{Id, JoinError, JoinSet, spawn_blocking};
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
-/// How long [`Tasks::shut_down`] waits. That is enough to finish a write on a slow disk, and half
-/// of the 10 s that a container gets by default before it is killed.
+/// How long [`Tasks::shut_down`] waits. That is enough to finish a write on a slow disk. With the
+/// HTTP server's own limit, it stays well within the 30 s that the systemd unit allows for a stop.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The owner of a node's background tasks. Clones share the same tasks.
@@ -128,4 +128,114 @@ where
     E: From<JoinError> + Send + 'static,
 {
     spawn_blocking(work).await?
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io;
+    use std::sync::atomic::{AtomicUsize, Ordering};
+
+    use tokio::sync::oneshot;
+    use tokio::time::Instant;
+
+    use super::*;
+
+    const SECOND: Duration = Duration::from_secs(1);
+
+    /// Runs `test`, and returns the lines that it logs on this thread.
+    async fn log_of(test: impl Future) -> String {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let log = tracing_subscriber::fmt().with_ansi(false).with_writer(file.reopen().unwrap());
+        let _default = tracing::subscriber::set_default(log.finish());
+        test.await;
+        std::fs::read_to_string(file.path()).unwrap()
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn shutdown_waits_for_all_tasks_including_those_spawned_meanwhile() {
+        let (tasks, begun) = (Tasks::default(), Instant::now());
+        let owner = tasks.clone();
+        tasks.spawn("parent", async move {
+            owner.token().cancelled().await;
+            sleep(SECOND).await;
+            owner.spawn("child", sleep(2 * SECOND));
+        });
+        tasks.shut_down().await;
+        assert_eq!(begun.elapsed().as_secs(), 3);
+        assert!(tasks.running.lock().names.is_empty());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_cancellable_task_does_not_delay_shutdown() {
+        let (tasks, begun) = (Tasks::default(), Instant::now());
+        tasks.spawn_cancellable("download", sleep(1_000 * SECOND));
+        sleep(SECOND).await;
+        tasks.shut_down().await;
+        assert_eq!(begun.elapsed().as_secs(), 1);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_task_that_ignores_cancellation_is_named_and_aborted() {
+        let (tasks, begun) = (Tasks::default(), Instant::now());
+        let (finish, finished) = oneshot::channel();
+        tasks.spawn("punctual", sleep(SECOND));
+        tasks.spawn("stubborn", async move {
+            sleep(1_000 * SECOND).await;
+            finish.send(()).ok();
+        });
+        let log = log_of(tasks.shut_down()).await;
+        assert!(log.contains("stubborn") && !log.contains("punctual"), "{log}");
+        assert!(finished.await.is_err());
+        assert_eq!(begun.elapsed().as_secs(), SHUTDOWN_TIMEOUT.as_secs());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_panic_is_logged_at_once_with_the_name_of_its_task() {
+        let tasks = Tasks::default();
+        let stop = tasks.token();
+        tasks.spawn("fragile", async move { repeat(&stop, || panic!("on purpose")).await });
+        let log = log_of(sleep(SECOND)).await;
+        assert!(log.contains("panicked") && log.contains("fragile"), "{log}");
+        assert!(!tasks.token().is_cancelled());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn finished_tasks_are_forgotten() {
+        let tasks = Tasks::default();
+        for _ in 0..100 {
+            tasks.spawn("short", async {});
+            sleep(SECOND).await;
+        }
+        assert_eq!(tasks.running.lock().names.len(), 1);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn tasks_outlive_a_dropped_owner() {
+        let (finish, finished) = oneshot::channel();
+        Tasks::default().spawn("detached", async move {
+            sleep(SECOND).await;
+            finish.send(()).ok();
+        });
+        assert!(finished.await.is_ok());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_step_is_repeated_after_its_pause_until_cancellation() {
+        let (tasks, steps) = (Tasks::default(), Arc::new(AtomicUsize::new(0)));
+        let (stop, counter, begun) = (tasks.token(), Arc::clone(&steps), Instant::now());
+        let step = move || {
+            counter.fetch_add(1, Ordering::Relaxed);
+            60 * SECOND
+        };
+        tasks.spawn("periodic", async move { repeat(&stop, step).await });
+        sleep(150 * SECOND).await;
+        tasks.shut_down().await;
+        assert_eq!((steps.load(Ordering::Relaxed), begun.elapsed().as_secs()), (3, 150));
+    }
+
+    #[tokio::test]
+    async fn a_panic_in_blocking_work_becomes_an_error() {
+        assert_eq!(blocking(|| io::Result::Ok(7)).await.unwrap(), 7);
+        assert!(blocking::<(), io::Error>(|| panic!("on purpose")).await.is_err());
+    }
 }

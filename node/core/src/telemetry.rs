@@ -408,7 +408,7 @@ impl Metrics {
         self.uses.get_or_create(&UseLabels { way }).inc();
     }
 
-    /// Updates the metrics from the node's current state, and encodes them as OpenMetrics text.
+    /// Updates the metrics from the node's current state, and encodes them as text.
     pub fn encode(
         &self,
         status: &Status,

@@ -35,6 +35,7 @@ use tokio_util::sync::CancellationToken;
 use crate::config::Config;
 use crate::publish::Publisher;
 use crate::query::months::month_of;
+use crate::tasks::Tasks;
 
 mod failed_searches;
 mod visitors;
@@ -164,9 +165,15 @@ impl UsageCounter {
 
     /// Opens the counts and spawns [`Self::follow`]. Returns `None` if `count_uses` is off.
     pub fn start(config: &Config, publisher: Publisher, stop: CancellationToken) -> Option<Self> {
+        Self::start_in(config, publisher, &stop.into())
+    }
+
+    /// Like [`Self::start`], with an owner for the background task.
+    #[doc(hidden)]
+    pub fn start_in(config: &Config, publisher: Publisher, tasks: &Tasks) -> Option<Self> {
         let counting =
             config.count_uses.then(|| Self::open(config.data.join(data_folder::COUNTS)))?;
-        tokio::spawn(counting.clone().follow(publisher, stop, now));
+        tasks.spawn("usage counts", counting.clone().follow(publisher, tasks.token(), now));
         Some(counting)
     }
 
@@ -270,9 +277,8 @@ impl UsageCounter {
             let stored = self.clone();
             // This fails only if the runtime is shutting down, and `Node::stop` saves once more.
             drop(tokio::task::spawn_blocking(move || stored.keep()).await);
-            tokio::select! {
-                () = stop.cancelled() => return,
-                () = tokio::time::sleep(PERIOD) => {}
+            if stop.run_until_cancelled(tokio::time::sleep(PERIOD)).await.is_none() {
+                return;
             }
         }
     }

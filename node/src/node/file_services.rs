@@ -8,12 +8,12 @@ use dela_core::publish::Publisher;
 use dela_core::query::Index;
 use dela_core::replicas::{self, ReplicaSettings, Replicas, ReplicasParts};
 use dela_core::sandbox::Sandbox;
+use dela_core::tasks::Tasks;
 use dela_core::values::{self, SearchSettings};
 use dela_files::Files;
 use dela_os::subprocess::Program;
 use dela_p2p::Network;
 use tokio::sync::mpsc;
-use tokio_util::sync::CancellationToken;
 
 use super::{StartError, system};
 
@@ -25,7 +25,7 @@ pub(super) fn start(
     index: &Index,
     network: &mut Network,
     commands: &mpsc::Sender<Command>,
-    stop: &CancellationToken,
+    tasks: &Tasks,
 ) -> Result<(Publisher, FileCache, Replicas), StartError> {
     let data = config.data.as_path();
     let open = || Ok((Files::own(data)?, Files::copies(data)?, Files::replicas(data)?));
@@ -34,7 +34,7 @@ pub(super) fn start(
     let cache = FileCache::new(copies, index.clone(), readers.clone(), commands.clone());
     let cache = cache.with_replicas(files.clone());
     let sources = (index.clone(), own.clone(), cache.clone());
-    values::start(data, search, sources, readers.clone(), stop.clone())
+    values::start(data, search, sources, readers.clone(), tasks)
         .map_err(system("deleting the searchable values"))?;
     let publisher = Publisher::new(index.clone(), readers, own, commands.clone());
     let parts = ReplicasParts {
@@ -46,12 +46,12 @@ pub(super) fn start(
         commands: commands.clone(),
         requests: network.replica_requests(),
     };
-    let replicas = Replicas::start(data, parts, stop.clone());
+    let replicas = Replicas::start(data, parts, tasks.clone());
     let replicas = replicas.map_err(system("opening the replicas"))?;
     network.serve_files(replicas.service());
-    replicas::exchange::start(index, network, stop);
-    tokio::spawn(cache.clone().tidy(stop.clone()));
-    tokio::spawn(publisher.uploads().clone().tidy(stop.clone()));
-    tokio::spawn(publisher.clone().tidy_with(cache.clone(), stop.clone()));
+    replicas::exchange::start(index, network, tasks);
+    tasks.spawn("file cache upkeep", cache.clone().tidy(tasks.token()));
+    tasks.spawn("upload cleanup", publisher.uploads().clone().tidy(tasks.token()));
+    tasks.spawn("own file upkeep", publisher.clone().tidy_with(cache.clone(), tasks.token()));
     Ok((publisher, cache, replicas))
 }

@@ -84,7 +84,7 @@ pub(super) fn choose(plan: &Plan, outcomes: &HashMap<Hash, Outcome>) -> Choice {
     for (participant, files) in &plan.datasets {
         match &**files {
             Ok(files) => {
-                choice.add_dataset(participant, &FilesByOutcome::of(plan, files, outcomes))
+                choice.add_dataset(participant, &FilesByOutcome::of(plan, files, outcomes));
             }
             Err(reason) => choice.add_missing(participant, None, *reason),
         }

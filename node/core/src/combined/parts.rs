@@ -16,7 +16,7 @@ use blake3::Hash;
 use dela_files::{Contents, Files, Instructions};
 use dela_tables::specification::{Definition, Report};
 use tokio::sync::watch;
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::DropGuard;
 
 use super::entry::TableEntry;
@@ -202,7 +202,8 @@ pub(super) fn start(
             stored: stored.get(&file.key).cloned(),
             file,
         };
-        tokio::spawn(stop.run_until_cancelled_owned(Arc::new(job).run()));
+        let task = stop.run_until_cancelled_owned(Arc::new(job).run());
+        services.tasks().spawn_cancellable("combined table part", task);
     }
 }
 
@@ -262,10 +263,7 @@ impl PartJob {
                 self.services.failures.fetch_add(1, Ordering::Relaxed);
             }
             if matches!(reason, Absence::Unreachable | Absence::Pending) {
-                tokio::select! {
-                    () = sleep(pause) => {}
-                    _ = peers.changed() => {}
-                }
+                timeout(pause, peers.changed()).await.ok();
                 pause = RETRY_MAX.min(pause * 2);
             } else {
                 sleep(RETRY_MAX).await;

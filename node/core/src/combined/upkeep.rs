@@ -12,6 +12,7 @@ use tokio::time::sleep;
 
 use super::entry::{TableEntry, UpdateGoal};
 use super::{CombineError, Services, folder};
+use crate::tasks::blocking;
 
 /// How long after its last request a table is still updated in the background.
 const IN_USE_FOR: Duration = Duration::from_secs(60 * 60);
@@ -44,8 +45,7 @@ impl Services {
     /// Runs until the node stops.
     pub(super) async fn follow(self: Arc<Self>) {
         let root = self.root.clone();
-        let stored = tokio::task::spawn_blocking(move || folder::list(&root)).await;
-        for path in stored.into_iter().flatten().flatten() {
+        for path in blocking(move || folder::list(&root)).await.unwrap_or_default() {
             if let Some(id) = path.file_name().and_then(|name| name.to_str()?.parse().ok()) {
                 self.entry(id);
             }
@@ -83,7 +83,7 @@ impl Services {
             if is_due && !entry.is_updating.swap(true, Ordering::AcqRel) {
                 let goal = if is_in_use { UpdateGoal::Settled } else { UpdateGoal::Dormant };
                 let update = Arc::clone(self).update(entry, (rank < TABLES_MAX).then_some(goal));
-                tokio::spawn(self.stop.clone().run_until_cancelled_owned(update));
+                self.tasks().spawn_cancellable("combined table update", update);
             }
         }
     }
@@ -95,8 +95,8 @@ impl Services {
         } else {
             let (mut state, evicted) =
                 (Arc::clone(&entry.state).lock_owned().await, Arc::clone(&entry));
-            let cleared = super::blocking(move || Ok(evicted.clear(&mut state)?)).await;
-            cleared.and(Err(CombineError::Gone))
+            let cleared = blocking(move || evicted.clear(&mut state)).await;
+            cleared.map_err(CombineError::Disk).and(Err(CombineError::Gone))
         };
         match updated {
             Ok(()) => {}

@@ -24,6 +24,7 @@ use serde::{Deserialize, Serialize};
 use tokio_util::sync::CancellationToken;
 
 use super::health::{DataFolder, Localiser};
+use crate::tasks;
 
 pub(crate) mod backup;
 pub(crate) mod checks;
@@ -300,10 +301,11 @@ impl Ledger {
 }
 
 /// Calls `examine` at intervals until the node stops. A node with a webhook does not need this.
-pub async fn poll(examine: impl Fn() + Clone + Send + 'static, stop: CancellationToken) {
-    while stop.run_until_cancelled(tokio::time::sleep(POLL_INTERVAL)).await.is_some() {
-        if tokio::task::spawn_blocking(examine.clone()).await.is_err() {
-            return;
-        }
-    }
+pub async fn poll(examine: impl Fn() + Send + 'static, stop: CancellationToken) {
+    stop.run_until_cancelled(tokio::time::sleep(POLL_INTERVAL)).await;
+    let step = move || {
+        examine();
+        POLL_INTERVAL
+    };
+    tasks::repeat(&stop, step).await;
 }

@@ -35,6 +35,7 @@ use zeroize::Zeroizing;
 use crate::fetch::{Limits, Networks, Outbound, ParseNetworkError, Web, check_address};
 use crate::identity::key_file;
 use crate::identity::key_file::KeyFileError;
+use crate::tasks;
 
 /// The type of a message about a failing health check.
 pub(crate) const HEALTH: &str = "health";
@@ -421,32 +422,19 @@ pub async fn follow(
 /// Like [`follow`], for notifications that include unconfirmed problems.
 pub async fn follow_notifications(
     mut dispatcher: Dispatcher,
-    pending_notices: impl Fn() -> Option<Notifications> + Clone + Send + 'static,
+    pending_notices: impl Fn() -> Option<Notifications> + Send + 'static,
 ) {
     let stop = dispatcher.stop.clone();
-    loop {
-        let pending_notices = pending_notices.clone();
-        let told = tokio::task::spawn_blocking(move || {
-            let told =
-                pending_notices().map_or(Ok(()), |pending| dispatcher.dispatch(&pending, now()));
-            (dispatcher, told)
-        });
-        let Ok((back, told)) = told.await else { return };
-        dispatcher = back;
-        let pause = if let Err(error) = told {
-            tracing::error!(
-                %error,
-                "could not save the webhook's delivery state; deliveries are suspended"
-            );
-            BACKOFF_MAX
-        } else {
-            POLL_INTERVAL
-        };
-        tokio::select! {
-            () = stop.cancelled() => return,
-            () = tokio::time::sleep(pause) => {}
-        }
-    }
+    let step = move || {
+        let Some(pending) = pending_notices() else { return POLL_INTERVAL };
+        let Err(error) = dispatcher.dispatch(&pending, now()) else { return POLL_INTERVAL };
+        tracing::error!(
+            %error,
+            "could not save the webhook's delivery state; deliveries are suspended"
+        );
+        BACKOFF_MAX
+    };
+    tasks::repeat(&stop, step).await;
 }
 
 #[cfg(test)]

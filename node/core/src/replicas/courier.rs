@@ -14,12 +14,12 @@ use dela_protocol::removal::wire::Message;
 use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
 use tokio::time::{Instant, sleep, timeout};
-use tokio_util::sync::CancellationToken;
 
 use super::exchange::ask;
 use crate::fetch::Outbound;
 use crate::membership::moving::former::LeftFederation;
 use crate::query::Index;
+use crate::tasks::Tasks;
 
 /// How often the courier checks for new removals.
 const CHECK_EVERY: Duration = Duration::from_secs(1);
@@ -37,9 +37,8 @@ const RETRY_MAX: Duration = Duration::from_secs(6 * 60 * 60);
 const BOOK_COPY: &str = "address-book.draft";
 
 /// Starts the courier. Without `discover`, it dials only the nodes of the former invitation.
-pub fn start(index: &Index, outbound: &Outbound, discover: bool, stop: &CancellationToken) {
-    let task = run(index.clone(), outbound.clone(), discover);
-    tokio::spawn(stop.clone().run_until_cancelled_owned(Box::pin(task)));
+pub fn start(index: &Index, outbound: &Outbound, discover: bool, tasks: &Tasks) {
+    tasks.spawn_cancellable("removal courier", run(index.clone(), outbound.clone(), discover));
 }
 
 async fn run(index: Index, outbound: Outbound, discover: bool) {

@@ -15,11 +15,11 @@ use dela_protocol::id::{AgencyId, NodeId};
 use dela_protocol::removal::wire::{Bundle, Message};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::{sleep, timeout};
-use tokio_util::sync::CancellationToken;
 
 use super::listings::signed_offer;
 use super::runner::connected;
 use crate::query::Index;
+use crate::tasks::Tasks;
 
 /// How often the node checks for new peers and changes, and the shortest time between two
 /// comparisons with one peer.
@@ -41,12 +41,12 @@ struct Exchange {
     requests: mpsc::Sender<RemovalRequest>,
 }
 
-/// Starts to exchange removals with all peers, until `stop` is cancelled.
-pub fn start(index: &Index, network: &mut Network, stop: &CancellationToken) {
+/// Starts to exchange removals with all peers, until shutdown.
+pub fn start(index: &Index, network: &mut Network, tasks: &Tasks) {
     let exchange =
         Arc::new(Exchange { index: index.clone(), requests: network.removal_requests() });
     network.serve_removals(Arc::<Exchange>::clone(&exchange));
-    tokio::spawn(stop.clone().run_until_cancelled_owned(exchange.follow_peers()));
+    tasks.spawn_cancellable("removal exchange", exchange.follow_peers(tasks.clone()));
 }
 
 /// Sends a message to a node. Returns `None` if there is no response.
@@ -94,9 +94,9 @@ impl Exchange {
     }
 
     /// Runs one task for each connected peer.
-    async fn follow_peers(self: Arc<Self>) {
+    async fn follow_peers(self: Arc<Self>, tasks: Tasks) {
         let (live, news) = (self.index.live(), watch::Sender::new(()));
-        let (mut tasks, mut seen) = (BTreeMap::new(), None);
+        let (mut guards, mut seen) = (BTreeMap::new(), None);
         loop {
             let (peers, state) = {
                 let live = live.borrow();
@@ -107,14 +107,13 @@ impl Exchange {
             if seen.replace(state) != Some(state) {
                 news.send_replace(());
             }
-            tasks.retain(|(node, since), _| peers.get(node) == Some(since));
+            guards.retain(|(node, since), _| peers.get(node) == Some(since));
             for (node, since) in peers {
-                tasks.entry((node, since)).or_insert_with(|| {
-                    let (gone, task) = (
-                        CancellationToken::new(),
-                        Arc::clone(&self).follow(node, news.subscribe()),
-                    );
-                    tokio::spawn(gone.clone().run_until_cancelled_owned(task));
+                guards.entry((node, since)).or_insert_with(|| {
+                    let gone = tasks.token().child_token();
+                    let task = Arc::clone(&self).follow(node, news.subscribe());
+                    let task = gone.clone().run_until_cancelled_owned(task);
+                    tasks.spawn_cancellable("removal exchange with a peer", task);
                     gone.drop_guard()
                 });
             }

@@ -176,9 +176,13 @@ impl Runner {
                 let catalogue = shared.index.reader().catalogue(&key.agency);
                 let position = catalogue.and_then(|it| it.head.as_ref().map(Head::position));
                 let holding = Holding { role, dataset, position: position.unwrap_or_default() };
-                let task = tokio::spawn(fetch(shared, key, (bytes, needed), holding, cancel));
-                self.tasks
-                    .push(task.map(move |it| Finished::Fetch(key, outcome(&key, it))).boxed());
+                let (done, result) = oneshot::channel();
+                self.shared.tasks.spawn("replica download", async move {
+                    let fetched = fetch(shared, key, (bytes, needed), holding, cancel).await;
+                    done.send(outcome(&key, fetched)).ok();
+                });
+                let result = result.map(|it| it.unwrap_or(FetchOutcome::NoSource));
+                self.tasks.push(result.map(move |it| Finished::Fetch(key, it)).boxed());
             }
             Action::Delete { .. } | Action::Reassign { .. } => {}
         }
@@ -238,15 +242,15 @@ async fn fetch(
     kept.await.unwrap_or(Ok(false))
 }
 
-fn outcome(key: &FileKey, ended: Result<io::Result<bool>, tokio::task::JoinError>) -> FetchOutcome {
+fn outcome(key: &FileKey, ended: io::Result<bool>) -> FetchOutcome {
     match ended {
-        Ok(Ok(true)) => {
+        Ok(true) => {
             tracing::debug!(agency.id = %key.agency.short(), file = %key.file, "stored a replica");
             FetchOutcome::Stored
         }
-        Ok(Ok(false)) | Err(_) => FetchOutcome::NoSource,
+        Ok(false) => FetchOutcome::NoSource,
         // Whatever is wrong with the disk, other nodes should not wait for this one.
-        Ok(Err(error)) => {
+        Err(error) => {
             tracing::warn!(file = %key.file, %error, "cannot store a replica; trying again later");
             FetchOutcome::DiskFull
         }

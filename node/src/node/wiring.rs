@@ -1,0 +1,112 @@
+//! Opens the services that are built from the settings, and starts their background tasks.
+
+use dela_catalogue::language::Language;
+use dela_core::config::Config;
+use dela_core::federation::domain::Domains;
+use dela_core::federation::own_details::OwnDetails;
+use dela_core::fetch::Outbound;
+use dela_core::harvest::link_checker::{LinkAccess, LinkChecker};
+use dela_core::harvest::source::{Scheduler, SourceAccess, Sources};
+use dela_core::links::Links;
+use dela_core::ops::health::DataFolder;
+use dela_core::ops::problems;
+use dela_core::ops::webhook::{Dispatcher, follow_notifications};
+use dela_core::publish::inbox::Inbox;
+use dela_core::publish::{Publisher, Withdrawals, postponed};
+use dela_core::query::Index;
+use dela_core::tasks::Tasks;
+use dela_http::App;
+use dela_os::clock::now;
+use dela_os::data_folder;
+use dela_protocol::id::AgencyId;
+
+use super::{StartError, system};
+
+/// The inputs that all these services share.
+#[derive(Clone, Copy)]
+pub(super) struct Wiring<'a> {
+    pub(super) config: &'a Config,
+    pub(super) outbound: &'a Outbound,
+    pub(super) tasks: &'a Tasks,
+}
+
+impl Wiring<'_> {
+    /// Opens the results of domain verification.
+    pub(super) fn open_domains(self) -> Result<Domains, StartError> {
+        let Self { config, outbound, tasks } = self;
+        let (networks, contact) = (config.source_networks()?, config.public_url.clone());
+        let domains = Domains::open(&config.data, networks, contact, tasks.token());
+        Ok(domains.with_outbound(outbound.clone()))
+    }
+
+    /// Starts the link checker, which is idle unless the publisher has turned it on.
+    pub(super) fn start_link_checker(
+        self,
+        links: &Links,
+        index: &Index,
+        publisher: &Publisher,
+    ) -> Result<(), StartError> {
+        let Self { config, outbound, tasks } = self;
+        let (networks, contact) = (config.link_networks()?, config.public_url.clone());
+        let access = LinkAccess { networks, contact, ..LinkAccess::default() };
+        LinkChecker::new(links.clone(), index.clone(), publisher.clone(), access, tasks.token())
+            .with_outbound(outbound.clone())
+            .start_in(tasks);
+        Ok(())
+    }
+
+    /// Opens the harvest sources, and starts their scheduler.
+    pub(super) fn start_scheduler(
+        self,
+        publisher: Publisher,
+        agency: AgencyId,
+    ) -> Result<Scheduler, StartError> {
+        let Self { config, outbound, tasks } = self;
+        let sources =
+            Sources::open(&config.data.join(data_folder::SOURCES), publisher.shares().clone())
+                .map_err(system("opening the sources"))?;
+        let (networks, contact) = (config.source_networks()?, config.public_url.clone());
+        let access = SourceAccess { networks, contact, ..SourceAccess::default() };
+        let scheduler = Scheduler::new(sources, publisher, agency, access, tasks.token())
+            .with_outbound(outbound.clone());
+        scheduler.start_in(tasks);
+        Ok(scheduler)
+    }
+
+    /// Opens the postponed withdrawals, and starts the task that signs them when they are due.
+    pub(super) fn start_withdrawals(self, publisher: Publisher) -> Withdrawals {
+        let Self { config, tasks, .. } = self;
+        let withdrawals = Withdrawals::open(config.data.join(postponed::FILE_NAME), publisher);
+        tasks.spawn("postponed withdrawals", withdrawals.clone().follow(tasks.token(), now));
+        withdrawals
+    }
+
+    /// Adds the last services to the application, and starts the tasks that need all of it.
+    pub(super) fn complete(self, app: App, details: &OwnDetails) -> Result<App, StartError> {
+        let Self { config, tasks, .. } = self;
+        let inbox = Inbox::open(config.data.join(data_folder::INBOX));
+        let inbox = inbox.map_err(system("opening the inbox"))?;
+        tasks.spawn("inbox cleanup", inbox.clone().tidy(tasks.token()));
+        let app = app.with_inbox(inbox).with_data_folder(DataFolder::new(&config.data));
+        let app = app.with_own_details(details.clone());
+        tasks.spawn("federation renaming", details.clone().replace_placeholder(now()));
+        app.combiner().start_in(tasks);
+        self.start_notifications(app.clone())?;
+        Ok(app)
+    }
+
+    /// Starts checking for problems, and notifying the operator's webhook if there is one.
+    fn start_notifications(self, app: App) -> Result<(), StartError> {
+        let Self { config, outbound, tasks } = self;
+        if let Some(webhook) = config.webhook()? {
+            let (language, webhook) = (webhook.language(), webhook.with_outbound(outbound.clone()));
+            let dispatcher = Dispatcher::open(webhook, &config.data, tasks.token());
+            let pending = move || app.notifications(language).ok();
+            tasks.spawn("webhook", follow_notifications(dispatcher, pending));
+        } else {
+            let examine = move || drop(app.waiting(Language::English));
+            tasks.spawn("problem checks", problems::poll(examine, tasks.token()));
+        }
+        Ok(())
+    }
+}
