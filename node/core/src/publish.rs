@@ -300,16 +300,6 @@ impl Publisher {
         &self.shares
     }
 
-    /// Like [`Self::import_with`], but keeps datasets that have uploaded files, and omits the
-    /// report on files.
-    pub async fn import(
-        &self,
-        bytes: impl AsRef<[u8]> + Send + 'static,
-        request: ImportRequest,
-    ) -> Result<ImportReport, PublishError> {
-        Ok(self.import_with(bytes, request, UploadPolicy::Keep).await?.base)
-    }
-
     /// Imports a catalogue file: publishes its new and changed entries and, unless the request only
     /// adds, withdraws those that it lacks. Entries that a source owns are left unchanged.
     /// `uploads` decides whether datasets with uploaded files are withdrawn.
@@ -344,16 +334,6 @@ impl Publisher {
         let task = self.task(place, options.language, Some(options.profile));
         let reading = self.readers.file(Task { is_wanted: false, ..task }, bytes).await?;
         reading.account.check.ok_or(PublishError::Stopped)
-    }
-
-    /// Like [`Self::import_read_with`], but keeps datasets that have uploaded files, and omits the
-    /// report on files.
-    pub async fn import_read(
-        &self,
-        reading: impl Into<Arc<Reading>>,
-        request: &ImportRequest,
-    ) -> Result<ImportReport, PublishError> {
-        Ok(self.import_read_with(reading, request, UploadPolicy::Keep).await?.base)
     }
 
     /// Like [`Self::import_with`], for a catalogue that has already been parsed.
@@ -541,11 +521,6 @@ impl Publisher {
                 .collect(),
             position: published.position,
         })
-    }
-
-    /// Like [`Self::withdraw_all_with_files`], without the report on files.
-    pub async fn withdraw_all(&self, dry_run: bool) -> Result<ImportReport, PublishError> {
-        Ok(self.withdraw_all_with_files(dry_run).await?.base)
     }
 
     /// Withdraws all of the agency's entries that no source owns, in one publication, and reports

@@ -51,6 +51,7 @@ mod names;
 mod notes;
 mod quality;
 mod relations;
+mod released;
 mod search_source;
 pub mod specifications;
 mod start_page;

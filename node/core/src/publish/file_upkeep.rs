@@ -23,18 +23,13 @@ impl Publisher {
         &self.own_files
     }
 
-    /// Like [`Self::tidy_with`], but repairs files only from copies on this disk.
-    pub async fn tidy(self, stop: CancellationToken) {
-        self.maintain(None, &stop).await;
-    }
-
     /// Maintains the agency's files until `stop` is cancelled. Missing and damaged editions are
     /// repaired from this disk, or fetched from other nodes through `cache`.
     pub async fn tidy_with(self, cache: FileCache, stop: CancellationToken) {
         self.maintain(Some(&cache), &stop).await;
     }
 
-    async fn maintain(&self, cache: Option<&FileCache>, stop: &CancellationToken) {
+    pub(super) async fn maintain(&self, cache: Option<&FileCache>, stop: &CancellationToken) {
         tokio::select! {
             () = stop.cancelled() => {}
             () = Box::pin(self.run_upkeep()) => {}

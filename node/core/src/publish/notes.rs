@@ -21,11 +21,6 @@ use crate::query::Index;
 pub type NoteOutcome = Extended<NoteReport, NoteWarnings>;
 
 impl Publisher {
-    /// Like [`Self::note_with_warnings`], without the warnings.
-    pub async fn note(&self, new: NewNote, dry_run: bool) -> Result<NoteReport, PublishError> {
-        Ok(self.note_with_warnings(new, dry_run).await?.base)
-    }
-
     /// Publishes a note, or with `dry_run` only reports the result. The report lists similar notes
     /// and datasets.
     pub async fn note_with_warnings(

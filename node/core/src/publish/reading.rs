@@ -22,7 +22,7 @@ use super::editions::add;
 use super::{PublishError, Publisher, blocking, file_warnings};
 use crate::files::cache::DatasetRef;
 use crate::files::tables::{file_schemas, instructions};
-use crate::files::uploads::UploadId;
+
 use crate::sandbox::{Contents, MISFIT};
 
 /// How many warnings about the tables of one file a report lists.
@@ -191,28 +191,6 @@ impl ReadFile {
 }
 
 impl Publisher {
-    /// Reads a new file by inference.
-    pub async fn read(
-        &self,
-        received: Received,
-        name: &str,
-        media_type: Option<&str>,
-    ) -> Result<ReadFile, PublishError> {
-        self.read_by(received, (name, media_type), &Instructions::INFER).await
-    }
-
-    /// Reads a completed upload by inference.
-    pub async fn read_waiting(
-        &self,
-        upload: UploadId,
-        name: &str,
-        media_type: Option<&str>,
-    ) -> Result<ReadFile, PublishError> {
-        let uploads = self.uploads.clone();
-        let received = blocking(move || Ok(uploads.whole(&upload)?)).await?;
-        self.read(received, name, media_type).await
-    }
-
     /// Reads a file for one of the agency's datasets, or for a new dataset. It is read by the
     /// supplied schemas, or else by those that were last confirmed for the file, or else by
     /// inference.

@@ -1,16 +1,25 @@
-//! The released methods that share a file. Each is a call of `prepare` and `commit`.
+//! The released variants of [`Publisher`]'s methods, kept for compatibility.
+//!
+//! Each is a thin wrapper over the method that the node itself calls: `prepare` and `commit` for
+//! files, and otherwise the one that its comment names.
+
+use std::sync::Arc;
 
 use dela_catalogue::check::CheckOptions;
 use dela_catalogue::language::Language;
-use dela_files::Received;
-use dela_protocol::api::{EditionReport, NewDataset, NewDatasetDetails, PublishReport};
+use dela_catalogue::reading::Reading;
+use dela_files::{Instructions, Received};
+use dela_protocol::api::{
+    EditionReport, ImportReport, NewDataset, NewDatasetDetails, NewNote, NoteReport, PublishReport,
+};
 use dela_protocol::description::Description;
-use dela_protocol::id::EntityId;
+use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::record::RecordKind;
+use tokio_util::sync::CancellationToken;
 
 use super::{
-    EditionOptions, EditionPlan, EditionSource, FileOptions, PublishError, Publisher, ReadFile,
-    Submitter, UploadReport, blocking,
+    EditionOptions, EditionPlan, EditionSource, FileOptions, ImportRequest, PublishError,
+    Publisher, ReadFile, RemovalRequest, Submitter, UploadPolicy, UploadReport, blocking,
 };
 use crate::files::uploads::UploadId;
 use crate::query::DatasetName;
@@ -33,6 +42,79 @@ pub struct NewEdition {
 }
 
 impl Publisher {
+    /// Like [`Self::import_with`], but keeps datasets that have uploaded files, and omits the
+    /// report on files.
+    pub async fn import(
+        &self,
+        bytes: impl AsRef<[u8]> + Send + 'static,
+        request: ImportRequest,
+    ) -> Result<ImportReport, PublishError> {
+        Ok(self.import_with(bytes, request, UploadPolicy::Keep).await?.base)
+    }
+
+    /// Like [`Self::import_read_with`], but keeps datasets that have uploaded files, and omits the
+    /// report on files.
+    pub async fn import_read(
+        &self,
+        reading: impl Into<Arc<Reading>>,
+        request: &ImportRequest,
+    ) -> Result<ImportReport, PublishError> {
+        Ok(self.import_read_with(reading, request, UploadPolicy::Keep).await?.base)
+    }
+
+    /// Like [`Self::withdraw_all_with_files`], without the report on files.
+    pub async fn withdraw_all(&self, dry_run: bool) -> Result<ImportReport, PublishError> {
+        Ok(self.withdraw_all_with_files(dry_run).await?.base)
+    }
+
+    /// Like [`Self::note_with_warnings`], without the warnings.
+    pub async fn note(&self, new: NewNote, dry_run: bool) -> Result<NoteReport, PublishError> {
+        Ok(self.note_with_warnings(new, dry_run).await?.base)
+    }
+
+    /// Withdraws a file with all its editions, and deletes them.
+    pub async fn take_back(&self, dataset: DatasetName, name: String) -> Result<(), PublishError> {
+        self.take_back_editions(dataset, name, None).await
+    }
+
+    /// Withdraws one edition of a file, or all of them, and deletes the bytes.
+    pub async fn take_back_editions(
+        &self,
+        dataset: DatasetName,
+        name: String,
+        only: Option<FileId>,
+    ) -> Result<(), PublishError> {
+        let request = RemovalRequest { dataset, name, edition: only, is_personal_data: false };
+        self.remove(request).await.map(drop)
+    }
+
+    /// Like [`Self::tidy_with`], but repairs files only from copies on this disk.
+    pub async fn tidy(self, stop: CancellationToken) {
+        self.maintain(None, &stop).await;
+    }
+
+    /// Reads a new file by inference.
+    pub async fn read(
+        &self,
+        received: Received,
+        name: &str,
+        media_type: Option<&str>,
+    ) -> Result<ReadFile, PublishError> {
+        self.read_by(received, (name, media_type), &Instructions::INFER).await
+    }
+
+    /// Reads a completed upload by inference.
+    pub async fn read_waiting(
+        &self,
+        upload: UploadId,
+        name: &str,
+        media_type: Option<&str>,
+    ) -> Result<ReadFile, PublishError> {
+        let uploads = self.uploads.clone();
+        let received = blocking(move || Ok(uploads.whole(&upload)?)).await?;
+        self.read(received, name, media_type).await
+    }
+
     /// Shares a completed upload.
     pub async fn put_waiting(
         &self,

@@ -48,22 +48,6 @@ pub struct RemovalRequest {
 pub(super) type Placed = (EntityId, String, Edition);
 
 impl Publisher {
-    /// Withdraws a file with all its editions, and deletes them.
-    pub async fn take_back(&self, dataset: DatasetName, name: String) -> Result<(), PublishError> {
-        self.take_back_editions(dataset, name, None).await
-    }
-
-    /// Withdraws one edition of a file, or all of them, and deletes the bytes.
-    pub async fn take_back_editions(
-        &self,
-        dataset: DatasetName,
-        name: String,
-        only: Option<FileId>,
-    ) -> Result<(), PublishError> {
-        let request = RemovalRequest { dataset, name, edition: only, is_personal_data: false };
-        self.remove(request).await.map(drop)
-    }
-
     /// Removes a file or one of its editions from every node.
     #[doc(hidden)]
     pub async fn remove(&self, request: RemovalRequest) -> Result<RemovalReport, PublishError> {

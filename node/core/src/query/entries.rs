@@ -77,26 +77,6 @@ pub struct Visited {
 }
 
 impl Index {
-    /// Returns the selected entries.
-    pub fn entries(&self, selection: &Selection) -> Result<Entries, IndexError> {
-        let mut entries = Vec::new();
-        let visited = self.visit_entries(selection, |entry| {
-            entries.push(entry);
-            Ok::<_, IndexError>(())
-        })?;
-        Ok(Entries { total: visited.total, entries })
-    }
-
-    /// Calls `visit` for each selected entry, so that a page of large entries need not be in memory
-    /// at once. Stops at the first error.
-    pub fn visit_entries<E: From<IndexError>>(
-        &self,
-        selection: &Selection,
-        visit: impl FnMut(Entry) -> Result<(), E>,
-    ) -> Result<Visited, E> {
-        self.visit_refined(selection, &Refinement::default(), visit)
-    }
-
     /// Like [`Self::visit_entries`], for the entries that also satisfy a refinement.
     pub fn visit_refined<E: From<IndexError>>(
         &self,

@@ -139,15 +139,6 @@ impl Index {
         Ok(Listing { total: found.total, entries, next: last.filter(|_| more) })
     }
 
-    /// Returns the total number of entries, and the signing times of a range of them, in id order.
-    pub fn signed_at(
-        &self,
-        skip: usize,
-        limit: usize,
-    ) -> Result<(u64, Vec<SignedEntry>), IndexError> {
-        self.dated(skip, limit, |record| Ok(record.issued_at()))
-    }
-
     /// Returns the same as [`Self::signed_at`], with the time of an entry's newest edition if that
     /// is later.
     pub fn changed_at(
@@ -165,7 +156,7 @@ impl Index {
         })
     }
 
-    fn dated(
+    pub(super) fn dated(
         &self,
         skip: usize,
         limit: usize,
