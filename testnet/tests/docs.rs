@@ -3,8 +3,11 @@
 //!
 //! Invariant: every command on a page is run, or the test fails because it does not recognise the
 //! command. Results that take time to appear are polled.
+//!
+//! `dela-testnet up` stands in for `dela-demo`, which runs the same code but is another package's
+//! program.
 
-#![expect(clippy::unwrap_used, reason = "what fails in a helper is to end the test")]
+#![expect(clippy::unwrap_used, reason = "a failure in a helper should fail the test")]
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -18,8 +21,8 @@ use dela_testnet::cluster::free_ports;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_dela-testnet");
 
-/// How long what must happen may take, on a machine with other things to do.
-const PATIENCE: Duration = Duration::from_secs(60);
+/// How long to poll for an expected result. It allows for a busy machine.
+const POLL_TIMEOUT: Duration = Duration::from_secs(60);
 
 fn page(path: &str) -> String {
     fs::read_to_string(root().join(path)).unwrap()
@@ -53,33 +56,33 @@ fn commands(page: &str) -> Vec<String> {
     found
 }
 
-/// What a command did.
+/// The result of a command.
 #[derive(Debug)]
-struct Done {
+struct CommandOutput {
     code: Option<i32>,
-    /// What it said, data and talk.
+    /// Its stdout, followed by its stderr.
     text: String,
 }
 
-/// A reader in front of a terminal of his own.
+/// A simulated reader of the docs, with a temporary folder and the programs on the `PATH`.
 struct Reader {
     folder: tempfile::TempDir,
     up: Option<Child>,
-    /// The nodes that the reader starts himself.
+    /// The nodes that were started by commands on the page.
     nodes: Vec<Child>,
-    /// What `up` said when it was ready.
-    said: String,
-    /// What stands in the pages for what only the run can tell.
+    /// The summary that `up` printed when it was ready.
+    summary: String,
+    /// The placeholders in the pages, such as URLs and ids, with their values in this run.
     words: BTreeMap<&'static str, String>,
 }
 
 impl Reader {
-    /// Sits down with the programs, and nothing started.
+    /// Creates a reader who has the programs, without starting any node.
     fn alone() -> Self {
         let folder = tempfile::tempdir().unwrap();
         for (program, verb) in [("dela", "client"), ("delad", "node")] {
             let path = folder.path().join(program);
-            // Without the terminal of whoever runs the tests, where `dela` would ask for confirmation.
+            // Detach from the terminal of the test run, where `dela` would prompt for confirmation.
             let is_detached = program == "dela" && cfg!(target_os = "linux");
             let detach = if is_detached { "setsid -w " } else { "" };
             let script = format!("#!/bin/sh\nexec {detach}'{PROGRAM}' {verb} -- \"$@\"\n");
@@ -87,8 +90,8 @@ impl Reader {
             let mode = std::os::unix::fs::PermissionsExt::from_mode(0o755);
             fs::set_permissions(&path, mode).unwrap();
         }
-        let (nodes, said) = (Vec::new(), String::new());
-        Self { folder, up: None, nodes, said, words: BTreeMap::new() }
+        let (nodes, summary) = (Vec::new(), String::new());
+        Self { folder, up: None, nodes, summary, words: BTreeMap::new() }
     }
 
     /// Starts a federation by the first command of the first tutorial.
@@ -102,15 +105,15 @@ impl Reader {
             .stderr(fs::File::create(folder.path().join("up.log")).unwrap())
             .spawn()
             .unwrap();
-        let mut said = String::new();
+        let mut summary = String::new();
         let mut lines = BufReader::new(up.stdout.take().unwrap());
-        while !said.contains("\nor open ") {
-            assert!(lines.read_line(&mut said).unwrap() > 0, "`up` ended early: {said}");
+        while !summary.contains("\nor open ") {
+            assert!(lines.read_line(&mut summary).unwrap() > 0, "`up` ended early: {summary}");
         }
         reader.up = Some(up);
-        reader.said = said;
+        reader.summary = summary;
         let nodes: Vec<&str> =
-            reader.said.lines().filter(|line| line.contains("process")).collect();
+            reader.summary.lines().filter(|line| line.contains("process")).collect();
         for (line, [address, process]) in
             nodes.iter().zip([["$ONE", "PID1"], ["$TWO", "PID2"], ["$THREE", "PID3"]])
         {
@@ -121,25 +124,25 @@ impl Reader {
         reader
     }
 
-    /// Returns a command as this reader types it.
+    /// Replaces the placeholders and paths in a command with those of this run.
     fn typed(&self, command: &str) -> String {
-        // The words first: the name of the folder is made of chance, and can have one.
+        // Placeholders come first, because the folder's random name could contain one.
         let mut typed = command.to_owned();
-        // From behind, so that `PID3` goes before the `ID` in it.
+        // In reverse order, so that `PID3` is replaced before the `ID` in it.
         for (word, value) in self.words.iter().rev() {
             typed = typed.replace(word, value);
         }
         for (verb, program) in [("client", "dela"), ("node", "delad")] {
-            let said = format!("target/debug/dela-testnet {verb} ");
-            if let Some(rest) = typed.strip_prefix(&said) {
+            let prefix = format!("target/debug/dela-demo {verb} ");
+            if let Some(rest) = typed.strip_prefix(&prefix) {
                 typed = format!("{program} {rest}");
             }
         }
         typed.replace(" target/", &format!(" {}/", self.folder.path().display()))
     }
 
-    /// Types a command once.
-    fn run(&self, command: &str) -> Done {
+    /// Runs a command once.
+    fn run(&self, command: &str) -> CommandOutput {
         let path = format!("{}:{}", self.folder.path().display(), std::env::var("PATH").unwrap());
         let output = Command::new("sh")
             .args(["-c", &self.typed(command)])
@@ -149,24 +152,24 @@ impl Reader {
             .output()
             .unwrap();
         let text = [output.stdout, output.stderr].concat();
-        Done { code: output.status.code(), text: String::from_utf8(text).unwrap() }
+        CommandOutput { code: output.status.code(), text: String::from_utf8(text).unwrap() }
     }
 
-    /// Types a command, again and again where it only looks, until it ends with
-    /// `code` and says all of `phrases`.
+    /// Runs a command, and expects the exit code `code` and all of `phrases` in its output. A
+    /// read-only command is retried until it gives that result.
     fn expect(&self, command: &str, code: i32, phrases: &[&str]) -> String {
         let begun = Instant::now();
-        let looks = [" status", " agencies", " peers", " search ", " show", " motions", " audit"];
+        let queries = [" status", " agencies", " peers", " search ", " show", " motions", " audit"];
         loop {
             let done = self.run(command);
-            let says = phrases.iter().all(|phrase| done.text.contains(&self.typed(phrase)));
-            if done.code == Some(code) && says {
+            let has_phrases = phrases.iter().all(|phrase| done.text.contains(&self.typed(phrase)));
+            if done.code == Some(code) && has_phrases {
                 return done.text;
             }
-            let may_come =
-                looks.iter().any(|verb| command.contains(verb)) || command.ends_with(" federation");
+            let is_read_only = queries.iter().any(|verb| command.contains(verb))
+                || command.ends_with(" federation");
             assert!(
-                may_come && begun.elapsed() < PATIENCE,
+                is_read_only && begun.elapsed() < POLL_TIMEOUT,
                 "`{command}` should end with {code} and say {phrases:?}, and was: {done:#?}\n{}",
                 self.logs()
             );
@@ -174,7 +177,7 @@ impl Reader {
         }
     }
 
-    /// Returns what the testnet and its nodes have said.
+    /// Returns the logs of the testnet and its nodes.
     fn logs(&self) -> String {
         if self.up.is_none() {
             return String::new();
@@ -182,8 +185,8 @@ impl Reader {
         let nodes = ["havsvik", "tallmark", "isfarled"]
             .map(|name| self.folder.path().join("first-federation").join(name).join("delad.log"));
         let all = [self.folder.path().join("up.log")].into_iter().chain(nodes);
-        let said = |path: PathBuf| fs::read_to_string(&path).unwrap();
-        all.map(said).collect::<Vec<_>>().join("\n\n")
+        let read = |path: PathBuf| fs::read_to_string(&path).unwrap();
+        all.map(read).collect::<Vec<_>>().join("\n\n")
     }
 
     /// Starts a node that stays in the foreground of another terminal.
@@ -208,7 +211,7 @@ impl Drop for Reader {
             drop(node.stdin.take());
             node.wait().unwrap();
         }
-        // As Ctrl-C does: the nodes are stopped in order.
+        // Like Ctrl-C, this stops the nodes cleanly.
         if let Some(up) = &mut self.up {
             let stopped = Command::new("kill").arg(up.id().to_string()).status().unwrap();
             assert!(stopped.success());
@@ -227,10 +230,10 @@ fn the_tutorial_works_word_for_word() {
         if reads("cargo build")
             || reads("alias")
             || reads("ONE=")
-            || command.contains("dela-testnet -- up")
+            || reads("cargo run -p dela-demo")
         {
-            // Done by the reader, who has the addresses and the programs.
-        } else if reads("target/debug/dela-testnet node") {
+            // `Reader::new` has already done these steps.
+        } else if reads("target/debug/dela-demo node") {
             reader.start_node(&command);
         } else if reads("kill") || reads("sed") {
             reader.expect(&command, 0, &[]);
@@ -256,19 +259,19 @@ fn the_tutorial_works_word_for_word() {
     let proof = fs::read_to_string(reader.folder.path().join("proof.json")).unwrap();
     assert!(serde_json::from_str::<serde_json::Value>(&proof).unwrap().is_object());
 
-    // The node that came back holds what the others hold.
+    // The restarted node has the same records as the others.
     let status = reader.expect("dela --node $ONE status", 0, &[]);
     let root = status.lines().find(|line| line.trim_start().starts_with("root")).unwrap();
     reader.expect("dela --node $THREE status", 0, &[root]);
 }
 
-/// How a command ends, and what it says among other things.
+/// A command's exit code, and phrases that its output must contain.
 type Expected = (i32, &'static [&'static str]);
 
-/// What is said of a dataset that was withdrawn.
+/// The result of showing a withdrawn dataset.
 const WITHDRAWN: Expected = (1, &["was withdrawn", "Ersatt av en bättre mätning"]);
 
-/// Returns what a command of the tutorial does.
+/// Returns the expected result of a command in the tutorial.
 fn expected(command: &str) -> Option<Expected> {
     let expected: [(&str, i32, &'static [&'static str]); 17] = [
         ("ONE status", 0, &["is ready", "107 datasets of 3 agencies"]),
@@ -302,7 +305,7 @@ fn three_colleagues_found_a_federation_word_for_word() {
     }
     let mut typed = 0;
     for command in commands(&page("docs/tutorial/with-two-colleagues.md")) {
-        // The reader has the programs elsewhere.
+        // The programs are on the `PATH`.
         let command = command.strip_prefix("target/debug/").unwrap_or(&command).to_owned();
         if command.starts_with("cargo build") || command.starts_with("alias") {
             // They are built.
@@ -331,7 +334,7 @@ fn three_colleagues_found_a_federation_word_for_word() {
     assert_eq!(typed, 17, "say in `decided` what each command does");
 }
 
-/// Returns what the commands of the colleagues do, in their order.
+/// Returns the expected result of a command in the colleagues' tutorial, by its position.
 fn decided(number: usize) -> Expected {
     let all: [Expected; 17] = [
         (0, &["Havsviks kommun", "1 of 1 votes to admit", "has a seat"]),
@@ -359,21 +362,21 @@ fn decided(number: usize) -> Expected {
 fn the_commands_of_the_readme_do_what_it_says() {
     let readme = page("README.md");
     let all = commands(&readme);
-    // `scripts/try-install` covers the first two, which need a release build.
+    // `scripts/try-install` covers the last two, which need a release build.
     let install = r#"cargo install --locked --git "file://$PWD" dela-node dela-cli"#;
-    assert_eq!(all, [install, "delad", "cargo run --bin dela-testnet -- up", "scripts/test"]);
+    assert_eq!(all, ["cargo run -p dela-demo", "scripts/test", install, "delad"]);
 
     let reader = Reader::new();
     let tries: Vec<&str> =
-        reader.said.lines().filter(|line| line.contains(" client --node ")).collect();
-    assert_eq!(tries.len(), 3, "{}", reader.said);
+        reader.summary.lines().filter(|line| line.contains(" client --node ")).collect();
+    assert_eq!(tries.len(), 3, "{}", reader.summary);
     reader.expect(tries[0].trim(), 0, &["Havsviks kommun"]);
     reader.expect(tries[1].trim(), 0, &["Is- och farledsverket (this node)"]);
     reader.expect(tries[2].trim(), 0, &["nothing would change"]);
 }
 
 #[test]
-fn the_readme_shows_what_a_federation_prints() {
+fn the_tutorial_shows_the_output_of_the_sample_federation() {
     let mut child = Command::new(PROGRAM)
         .args(["up", "--once"])
         .env("TMPDIR", "/tmp")
@@ -381,16 +384,16 @@ fn the_readme_shows_what_a_federation_prints() {
         .stderr(Stdio::piped())
         .spawn()
         .unwrap();
-    let (mut talk, mut data) = (String::new(), String::new());
-    child.stderr.take().unwrap().read_to_string(&mut talk).unwrap();
+    let (mut stderr, mut data) = (String::new(), String::new());
+    child.stderr.take().unwrap().read_to_string(&mut stderr).unwrap();
     child.stdout.take().unwrap().read_to_string(&mut data).unwrap();
-    assert!(child.wait().unwrap().success(), "{talk}");
-    let shown = blocks(&page("README.md"), "text").remove(0);
-    let data = data.replace(PROGRAM, "target/debug/dela-testnet");
-    assert_eq!(masked(&shown), masked((talk + &data).trim_end()), "renew it in the README");
+    assert!(child.wait().unwrap().success(), "{stderr}");
+    let shown = blocks(&page("docs/tutorial/first-federation.md"), "text").remove(0);
+    let data = data.replace(PROGRAM, "target/debug/dela-demo");
+    assert_eq!(masked(&shown), masked((stderr + &data).trim_end()), "update the tutorial");
 }
 
-/// Returns a text without what differs from run to run: numbers and ids.
+/// Masks the numbers and ids in a text, which differ from run to run.
 fn masked(text: &str) -> String {
     let mut masked = String::new();
     let mut run = String::new();

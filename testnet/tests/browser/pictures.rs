@@ -1,5 +1,5 @@
 //! Checks the content of the main pages, and takes screenshots of them on request.
-//! `DELA_UPDATE_DOCS=1` writes the screenshots to docs/images, for the docs and for visual review.
+//! `DELA_UPDATE_DOCS=1` writes the screenshots to docs/images.
 
 use dela_testnet::{sample, up};
 
@@ -19,12 +19,13 @@ fn check(browser: &Browser, name: &str, url: &str, expected: [&str; 2]) {
 }
 
 /// Checks the heading and content of the open page. Saves a screenshot as `name` if
-/// `DELA_UPDATE_DOCS` is set.
+/// `DELA_UPDATE_DOCS` is set, except in dark mode and on a phone, which the docs do not show.
 fn check_open(browser: &Browser, name: &str, [heading, content]: [&str; 2]) {
     let main = browser.text("main");
     assert!(browser.text("h1").contains(heading), "{name} lacks the heading {heading:?}: {main}");
     assert!(main.contains(content), "{name} lacks {content:?}: {main}");
-    if std::env::var_os("DELA_UPDATE_DOCS").is_none() {
+    let is_variant = name.ends_with("-dark") || name.ends_with("-phone");
+    if is_variant || std::env::var_os("DELA_UPDATE_DOCS").is_none() {
         return;
     }
     let set_style = |style: &str| {
@@ -54,16 +55,16 @@ fn the_main_pages_show_their_content() {
         ("table", table, ["Badvattenprover", "Klippan"]),
         ("agency", format!("/agency/{agency}"), [agency_name, "Senast ändrade datamängder"]),
         ("federation", "/federation".to_owned(), ["Federationen", "Tallmarkstrafiken"]),
-        ("insight", "/insight".to_owned(), ["Statistik", "Öppen licens"]),
+        ("statistics", "/insight".to_owned(), ["Statistik", "Öppen licens"]),
         ("quality", "/quality".to_owned(), ["Statistik", "av 405 poäng"]),
         ("notes", "/notes".to_owned(), ["Frågor och önskemål", "Väntar på svar"]),
         ("year", format!("/agency/{agency}/year"), ["Vårt år", agency_name]),
     ];
     let dark = Reader { dark: true, ..DESK };
-    // Dark mode and phones cover only the pages that differ most, to keep docs/ small.
+    // Dark mode and phones cover only the pages that differ most.
     for (kind, reader, only) in [
         ("", DESK, None),
-        ("-dark", dark, Some(["search", "dataset", "insight"])),
+        ("-dark", dark, Some(["search", "dataset", "statistics"])),
         ("-phone", PHONE, Some(["search", "dataset", "table"])),
     ] {
         let browser = Browser::of(reader);

@@ -10,7 +10,7 @@ const INTRODUCTION: &str = "\
 # delad command line
 
 `delad` runs a node and maintains its data folder. This page is the `--help` output of every
-command. See also [configuration](configuration.md), [exit codes](exit-codes.md) and the
+command. See also [configuration](configuration.md), [exit codes](configuration.md#exit-codes) and the
 [command line of `dela`](cli.md), the client.
 ";
 

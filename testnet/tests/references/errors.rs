@@ -1,5 +1,5 @@
-//! Checks that `docs/reference/errors.md` lists exactly the problem types of the HTTP server, each
-//! with its status.
+//! Checks that `docs/reference/http-api.md` lists exactly the problem types of the HTTP server,
+//! each with its status.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,7 +7,7 @@ use ureq::http::StatusCode;
 
 use super::read;
 
-const PAGE: &str = "docs/reference/errors.md";
+const PAGE: &str = "docs/reference/http-api.md";
 const SOURCE: &str = "node/http/src/error.rs";
 
 /// Maps the pattern of each match arm whose value starts with `prefix` to the word after it.
