@@ -188,8 +188,8 @@ impl Cluster {
         loop {
             let member = self.member(index)?;
             member.check_alive()?;
-            let alone = member.client.status();
-            if let Ok(status) = alone.map(|answer| answer.value)
+            let response = member.client.status();
+            if let Ok(status) = response.map(|answer| answer.value)
                 && wanted(&status)
             {
                 return Ok(status);
@@ -274,7 +274,7 @@ impl Cluster {
                 bail!(
                     "timed out after {} s waiting for convergence on {datasets} datasets:{}",
                     patience.as_secs(),
-                    told(&statuses)
+                    describe_statuses(&statuses)
                 );
             }
             sleep(POLL);
@@ -293,7 +293,7 @@ impl Cluster {
 }
 
 /// Formats one line for each node, for the error when the nodes do not converge.
-fn told(statuses: &[Status]) -> String {
+fn describe_statuses(statuses: &[Status]) -> String {
     let line = |status: &Status| {
         format!(
             "\n  {}: root {}, {} datasets, {} records, {} peers, {} behind, search {} behind, {:?}",
@@ -315,7 +315,7 @@ impl Drop for Cluster {
         for member in &mut self.members {
             // A paused process would never notice the request to stop.
             member.resume().ok();
-            member.ask_to_stop();
+            member.close_stdin();
         }
         for member in &mut self.members {
             if let Err(error) = member.stop() {
@@ -340,7 +340,7 @@ const PORTS: u32 = 18_000;
 /// Returns unused TCP ports. They stay reserved against other testnet processes until this one
 /// exits, even while their node is down. Another program could still take one.
 pub fn free_ports(count: usize) -> anyhow::Result<Vec<u16>> {
-    static ASKED: AtomicU32 = AtomicU32::new(0);
+    static NEXT_OFFSET: AtomicU32 = AtomicU32::new(0);
     // A reservation is the UDP port with the same number, which nodes do not use.
     static RESERVED: Mutex<Vec<UdpSocket>> = Mutex::new(Vec::new());
     let start = std::process::id().wrapping_mul(97);
@@ -349,7 +349,7 @@ pub fn free_ports(count: usize) -> anyhow::Result<Vec<u16>> {
         if found.len() == count {
             return Ok(found);
         }
-        let offset = start.wrapping_add(ASKED.fetch_add(1, Ordering::Relaxed)) % PORTS;
+        let offset = start.wrapping_add(NEXT_OFFSET.fetch_add(1, Ordering::Relaxed)) % PORTS;
         let port = u16::try_from(FIRST_PORT + offset)?;
         let address = (Ipv4Addr::LOCALHOST, port);
         if let Ok(reservation) = UdpSocket::bind(address)
@@ -363,8 +363,8 @@ pub fn free_ports(count: usize) -> anyhow::Result<Vec<u16>> {
 }
 
 fn temporary_folder() -> anyhow::Result<PathBuf> {
-    static MADE: AtomicU32 = AtomicU32::new(0);
-    let number = MADE.fetch_add(1, Ordering::Relaxed);
+    static NEXT_NUMBER: AtomicU32 = AtomicU32::new(0);
+    let number = NEXT_NUMBER.fetch_add(1, Ordering::Relaxed);
     let folder = std::env::temp_dir().join(format!("dela-testnet-{}-{number}", std::process::id()));
     fs::create_dir_all(&folder).with_context(|| folder.display().to_string())?;
     Ok(folder)

@@ -60,10 +60,10 @@ const ISFARLED: &[SampleFile] =
     &[file!("https://data.isfarled.example/dataset/istjocklek-matningar", "istjocklek.csv")];
 
 /// An agency with a catalogue: its name, its folder, the catalogue and the files.
-type Known = (&'static str, &'static str, &'static str, &'static [SampleFile]);
+type SampleEntry = (&'static str, &'static str, &'static str, &'static [SampleFile]);
 
 /// The agencies with a catalogue, in the order in which they are started.
-const SAMPLES: [Known; 3] = [
+const SAMPLES: [SampleEntry; 3] = [
     (
         "Havsviks kommun",
         "havsvik",

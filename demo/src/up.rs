@@ -90,14 +90,14 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
         return Ok(());
     }
     crate::say("the federation is running; press Ctrl-C to stop it");
-    stay(&mut cluster)
+    run_until_stopped(&mut cluster)
 }
 
 /// Returns the indices of the members that have published no datasets. The others are left alone,
 /// because the user may have imported their catalogues.
 fn without_datasets(cluster: &Cluster) -> anyhow::Result<Vec<usize>> {
     let mut new = Vec::new();
-    for (place, member) in cluster.members.iter().enumerate() {
+    for (index, member) in cluster.members.iter().enumerate() {
         let agency = member.client.status()?.value.agency;
         let query = SearchQuery {
             filters: vec![("agency", agency.to_string())],
@@ -105,7 +105,7 @@ fn without_datasets(cluster: &Cluster) -> anyhow::Result<Vec<usize>> {
             ..SearchQuery::default()
         };
         if member.client.search(&query)?.value.total == 0 {
-            new.push(place);
+            new.push(index);
         }
     }
     Ok(new)
@@ -113,10 +113,10 @@ fn without_datasets(cluster: &Cluster) -> anyhow::Result<Vec<usize>> {
 
 /// Imports the catalogues and files of the members at these indices in parallel, and returns the
 /// total number of datasets.
-fn publish(cluster: &Cluster, places: &[usize]) -> anyhow::Result<u64> {
-    let imports: Vec<_> = places
+fn publish(cluster: &Cluster, indices: &[usize]) -> anyhow::Result<u64> {
+    let imports: Vec<_> = indices
         .iter()
-        .filter_map(|place| cluster.members.get(*place))
+        .filter_map(|index| cluster.members.get(*index))
         .filter_map(|member| {
             Some((member.client.clone(), member.sample.catalogue?, member.sample.files))
         })
@@ -139,9 +139,9 @@ fn publish(cluster: &Cluster, places: &[usize]) -> anyhow::Result<u64> {
 
 /// Publishes the sample notes of the members at these indices. The nodes must already have the
 /// datasets that the notes refer to.
-pub fn write_notes(cluster: &Cluster, places: &[usize]) -> anyhow::Result<()> {
+pub fn write_notes(cluster: &Cluster, indices: &[usize]) -> anyhow::Result<()> {
     for sample::SampleNote { agency, note } in sample::notes() {
-        let mut authors = places.iter().filter_map(|place| cluster.members.get(*place));
+        let mut authors = indices.iter().filter_map(|index| cluster.members.get(*index));
         let author = authors.find(|member| member.sample.name == agency);
         if let Some(author) = author {
             author.client.write_note(&note, false)?;
@@ -280,21 +280,21 @@ fn show(
 fn this_program() -> String {
     let Ok(program) = std::env::current_exe() else { return "dela-testnet".to_owned() };
     let here = std::env::current_dir().ok();
-    let near = here.and_then(|here| program.strip_prefix(here).ok().map(Path::to_owned));
-    near.unwrap_or(program).display().to_string()
+    let relative = here.and_then(|here| program.strip_prefix(here).ok().map(Path::to_owned));
+    relative.unwrap_or(program).display().to_string()
 }
 
 /// Keeps the federation running until a stop signal arrives, and reports any node that exits.
-fn stay(cluster: &mut Cluster) -> anyhow::Result<()> {
+fn run_until_stopped(cluster: &mut Cluster) -> anyhow::Result<()> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     runtime.block_on(async {
-        let mut look = tokio::time::interval(Duration::from_secs(1));
-        let stop = stop_asked();
+        let mut poll = tokio::time::interval(Duration::from_secs(1));
+        let stop = stop_signal();
         tokio::pin!(stop);
         loop {
             tokio::select! {
-                asked = &mut stop => return asked.context("could not listen for Ctrl-C"),
-                _ = look.tick() => report_ended(cluster),
+                signalled = &mut stop => return signalled.context("could not listen for Ctrl-C"),
+                _ = poll.tick() => report_ended(cluster),
             }
         }
     })?;
@@ -316,13 +316,13 @@ fn report_ended(cluster: &mut Cluster) {
     }
 }
 
-async fn stop_asked() -> std::io::Result<()> {
+async fn stop_signal() -> std::io::Result<()> {
     #[cfg(unix)]
     {
         use tokio::signal::unix::{SignalKind, signal};
         let mut terminate = signal(SignalKind::terminate())?;
         tokio::select! {
-            asked = tokio::signal::ctrl_c() => asked,
+            signalled = tokio::signal::ctrl_c() => signalled,
             _ = terminate.recv() => Ok(()),
         }
     }

@@ -149,7 +149,7 @@ macro_rules! snapshot {
 }
 
 #[tokio::test]
-async fn the_state_of_the_node_is_told() {
+async fn the_status_describes_the_node() {
     let node = node();
     snapshot!("status", get(&node, "/api/v1/status").await);
     snapshot!("peers", get(&node, "/api/v1/peers").await);
@@ -162,7 +162,7 @@ async fn the_state_of_the_node_is_told() {
 }
 
 #[tokio::test]
-async fn a_search_finds_with_facets_filters_and_pages() {
+async fn a_search_has_facets_filters_and_pages() {
     let node = node();
     snapshot!("search", get(&node, "/api/v1/datasets?q=luftkvalitet").await);
     let all: SearchPage = get(&node, "/api/v1/datasets").await.json();
@@ -189,7 +189,7 @@ async fn a_search_finds_with_facets_filters_and_pages() {
 }
 
 #[tokio::test]
-async fn a_dataset_is_found_by_id_by_its_beginning_and_by_iri() {
+async fn a_dataset_is_found_by_id_by_id_prefix_and_by_iri() {
     let node = node();
     let id = id_of(&node, "luftkvalitet").await;
     let whole = get(&node, &format!("/api/v1/datasets/{id}")).await;
@@ -208,7 +208,7 @@ async fn a_dataset_is_found_by_id_by_its_beginning_and_by_iri() {
 }
 
 #[tokio::test]
-async fn what_descriptions_score_is_told_for_one_an_agency_and_all() {
+async fn quality_scores_are_reported_for_a_dataset_an_agency_and_the_federation() {
     let node = node();
     let id = id_of(&node, "luftkvalitet&kind=dataset").await;
     let one: DatasetQuality = get(&node, &format!("/api/v1/datasets/{id}/quality")).await.json();
@@ -246,7 +246,7 @@ async fn the_proof_and_the_signed_bytes_are_those_of_the_record() {
 }
 
 #[tokio::test]
-async fn agencies_are_listed_and_their_catalogues_given_back() {
+async fn agencies_are_listed_and_their_catalogues_exported() {
     let node = node();
     snapshot!("agencies", get(&node, "/api/v1/agencies").await);
     let first: dela_protocol::api::AgencyList = get(&node, "/api/v1/agencies?limit=1").await.json();
@@ -267,7 +267,7 @@ async fn agencies_are_listed_and_their_catalogues_given_back() {
 }
 
 #[tokio::test]
-async fn a_dataset_is_given_in_the_form_the_client_accepts() {
+async fn a_dataset_is_returned_in_the_format_that_the_client_accepts() {
     let node = node();
     let id = id_of(&node, "luftkvalitet").await;
     for (extension, media_type) in [
@@ -303,7 +303,7 @@ async fn the_same_import_twice_changes_nothing() {
 }
 
 #[tokio::test]
-async fn an_import_withdraws_what_is_gone_and_a_dry_run_only_says_so() {
+async fn an_import_withdraws_missing_datasets_and_a_dry_run_only_reports_them() {
     let node = node();
     let smaller = OWN.replace("bad>", "badet>");
     let dry: ImportReport =
@@ -323,7 +323,7 @@ async fn an_import_withdraws_what_is_gone_and_a_dry_run_only_says_so() {
 }
 
 #[tokio::test]
-async fn what_an_import_notices_is_told_in_the_language_asked() {
+async fn import_warnings_are_in_the_requested_language() {
     let node = empty_node();
     let bad = OWN.replace("sjovik.example/luft.csv", "sjovik.example/luft data.csv");
     let noticed = async |query: &str| {
@@ -416,7 +416,7 @@ async fn a_file_is_checked_without_token_and_without_change() {
 }
 
 #[tokio::test]
-async fn while_the_own_catalogue_is_away_nothing_is_published_or_exported() {
+async fn nothing_is_published_or_exported_during_recovery() {
     let node = node();
     node.world.lock().unwrap().recover();
     let import = write(&node, "POST", "/api/v1/imports", "text/turtle", OWN).await;
@@ -428,7 +428,7 @@ async fn while_the_own_catalogue_is_away_nothing_is_published_or_exported() {
 }
 
 #[tokio::test]
-async fn a_node_that_lost_its_store_says_so_instead_of_that_nothing_is_there() {
+async fn a_node_that_lost_its_store_reports_that_instead_of_empty_results() {
     let node = empty_node();
     node.world.lock().unwrap().recover();
     let of_own = format!("/api/v1/agencies/{}", node.own);
@@ -457,7 +457,7 @@ async fn a_node_that_lost_its_store_says_so_instead_of_that_nothing_is_there() {
 }
 
 #[tokio::test]
-async fn while_the_search_is_being_built_nobody_sees_an_emptied_index() {
+async fn an_incomplete_search_index_is_never_served() {
     let node = node_without_search(8);
     for path in ["/api/v1/datasets", "/api/v1/datasets?q=luft", "/api/v1/agencies", "/readyz"] {
         let answer = get(&node, path).await;
@@ -485,7 +485,7 @@ async fn while_the_search_is_being_built_nobody_sees_an_emptied_index() {
 }
 
 #[tokio::test]
-async fn where_the_token_lies_is_told_to_clients_on_this_machine_only() {
+async fn the_token_path_is_shown_only_to_local_clients() {
     let node = node();
     let ask = async |address: &str, proxied: bool| {
         let mut request = Request::get("/api/v1/token-file");
@@ -530,7 +530,7 @@ async fn events_are_followed_from_any_number_and_end_when_the_node_stops() {
 }
 
 #[tokio::test]
-async fn one_who_followed_a_log_that_was_lost_is_told_so() {
+async fn an_event_number_from_a_lost_log_is_gone() {
     let node = node();
     // A rebuilt store numbers its changes from 1 again.
     for path in ["/api/v1/events?after=9", "/api/v1/events?after=18446744073709551615"] {
@@ -542,7 +542,7 @@ async fn one_who_followed_a_log_that_was_lost_is_told_so() {
 }
 
 #[tokio::test]
-async fn heads_are_answered_and_other_sites_may_read_but_not_write() {
+async fn head_requests_work_and_other_sites_may_read_but_not_write() {
     let node = node();
     for path in ["/api/v1/status", "/", "/datasets/dcat", "/metrics", "/style.css"] {
         let head = send(&node.router, Request::head(path).body(Body::empty()).unwrap()).await;
@@ -557,7 +557,7 @@ async fn heads_are_answered_and_other_sites_may_read_but_not_write() {
 }
 
 #[tokio::test]
-async fn the_page_speaks_two_languages_and_runs_nothing_of_others() {
+async fn the_web_ui_has_two_languages_and_runs_no_foreign_scripts() {
     let node = node();
     let swedish = get(&node, "/search").await.text();
     assert!(swedish.contains("<html lang=\"sv\">") && swedish.contains("Luftkvalitet i realtid"));
@@ -675,7 +675,7 @@ async fn wrong_input_gives_a_problem_with_a_hint() {
     let long_reason = format!("/api/v1/datasets/{own}?reason={}", "x".repeat(1_001));
     let of_this_node =
         [("DELETE", foreign.as_str(), NO_TYPE, ""), ("DELETE", long_reason.as_str(), NO_TYPE, "")];
-    let mut told: Vec<String> = Vec::new();
+    let mut responses: Vec<String> = Vec::new();
     for (method, path, media_type, body) in REFUSED.iter().chain(&of_this_node) {
         let path = path.replace('å', "%C3%A5").replace('ä', "%C3%A4");
         let answer = write(&node, method, &path, media_type, body).await;
@@ -691,12 +691,12 @@ async fn wrong_input_gives_a_problem_with_a_hint() {
         let hint = problem.hint.unwrap_or_else(|| panic!("{what}: no hint"));
         let shown: String = what.chars().take(70).collect();
         let Problem { status, problem_type, detail, .. } = problem;
-        told.push(format!(
+        responses.push(format!(
             "{shown}\n  {status} {problem_type}{line}\n  {detail}\n  hint: {hint}\n"
         ));
     }
     insta::with_settings!({ omit_expression => true }, {
-        insta::assert_snapshot!("wrong_input", told.concat());
+        insta::assert_snapshot!("wrong_input", responses.concat());
     });
     assert_eq!(node.world.lock().unwrap().commands, 1, "only the one the driver refuses");
 }
@@ -704,7 +704,7 @@ async fn wrong_input_gives_a_problem_with_a_hint() {
 #[tokio::test]
 async fn wrong_headers_give_a_problem_with_a_hint() {
     let node = node();
-    let mut told: Vec<String> = Vec::new();
+    let mut responses: Vec<String> = Vec::new();
     for (method, path, name, value) in [
         ("POST", "/api/v1/imports", "x-nothing", ""),
         ("DELETE", "/api/v1/datasets/00000000", "authorization", "Bearer fel"),
@@ -719,12 +719,12 @@ async fn wrong_headers_give_a_problem_with_a_hint() {
         let problem: Problem = answer.json();
         let Problem { status, problem_type, detail, hint, .. } = problem;
         let hint = hint.unwrap();
-        told.push(format!(
+        responses.push(format!(
             "{method} {path} {name}: {value}\n  {status} {problem_type}\n  {detail}\n  hint: {hint}\n"
         ));
     }
     insta::with_settings!({ omit_expression => true }, {
-        insta::assert_snapshot!("wrong_headers", told.concat());
+        insta::assert_snapshot!("wrong_headers", responses.concat());
     });
     let named = Request::get("/api/v1/status").header("host", "data.example.org:80");
     let answer = send(&node.router, named.body(Body::empty()).unwrap()).await;

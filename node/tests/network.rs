@@ -80,7 +80,13 @@ fn noise_bytes(length: usize) -> Vec<u8> {
 }
 
 /// Sends a request from `a` to `b`, responds to it, and checks that both arrive unchanged.
-async fn ask(a: &mut Network, b: &mut Network, id: u64, request: Request, response: Response) {
+async fn round_trip(
+    a: &mut Network,
+    b: &mut Network,
+    id: u64,
+    request: Request,
+    response: Response,
+) {
     let (from_a, to_b) = (a.node_id(), b.node_id());
     a.request(to_b, id, request.clone());
     let token = run(&mut [a, b], |index, event| match event {
@@ -105,11 +111,11 @@ async fn ask(a: &mut Network, b: &mut Network, id: u64, request: Request, respon
 }
 
 #[tokio::test]
-async fn two_nodes_ask_and_answer_up_to_large_pages() {
+async fn two_nodes_exchange_requests_and_responses_up_to_large_pages() {
     let (mut a, _) = start(config(1)).await;
     let (mut b, address) = start(config(2)).await;
     connect(&mut a, &mut b, &address).await;
-    ask(&mut a, &mut b, 1, status(), Response::Same).await;
+    round_trip(&mut a, &mut b, 1, status(), Response::Same).await;
 
     let page = |record: Vec<u8>| {
         Response::Page(Page { head: vec![9; 300], records: vec![record; 3], more: true })
@@ -119,8 +125,8 @@ async fn two_nodes_ask_and_answer_up_to_large_pages() {
         after: Position { epoch: 0, seq: 7 },
     };
     // Test both directions, one uncompressed and one compressed.
-    ask(&mut a, &mut b, 2, since.clone(), page(noise_bytes(512 * 1024))).await;
-    ask(&mut b, &mut a, 3, since, page(vec![b'x'; 512 * 1024])).await;
+    round_trip(&mut a, &mut b, 2, since.clone(), page(noise_bytes(512 * 1024))).await;
+    round_trip(&mut b, &mut a, 3, since, page(vec![b'x'; 512 * 1024])).await;
 }
 
 #[tokio::test]
@@ -142,7 +148,7 @@ async fn waiting_for_addresses_finds_those_of_all_listeners_and_keeps_their_even
 }
 
 #[tokio::test]
-async fn two_nodes_talk_over_tcp_and_part_in_good_order() {
+async fn two_nodes_communicate_over_tcp_and_disconnect_gracefully() {
     let over_tcp = |number| NetworkConfig {
         transport: TransportKind::Tcp,
         listen: vec!["/ip4/127.0.0.1/tcp/0".to_owned()],
@@ -162,7 +168,7 @@ async fn two_nodes_talk_over_tcp_and_part_in_good_order() {
     })
     .await;
     assert!(software.starts_with("dela/"), "{software}");
-    ask(&mut a, &mut b, 1, status(), Response::NotReady).await;
+    round_trip(&mut a, &mut b, 1, status(), Response::NotReady).await;
 
     let gone = b.node_id();
     let shutdown = tokio::spawn(b.shutdown());
@@ -193,7 +199,7 @@ async fn nodes_that_dial_each_other_are_connected_once() {
         (identified == [1, 1]).then_some(())
     })
     .await;
-    ask(&mut a, &mut b, 1, status(), Response::Same).await;
+    round_trip(&mut a, &mut b, 1, status(), Response::Same).await;
     assert_eq!(connected, [1, 1]);
     a.disconnect(b.node_id());
     let mut disconnected = [0, 0];
@@ -250,7 +256,7 @@ async fn receive(nodes: &mut [Network], at: usize, expected: &[u8]) -> u64 {
 }
 
 #[tokio::test]
-async fn an_announcement_goes_on_only_when_it_was_accepted() {
+async fn an_announcement_is_forwarded_only_once_it_is_accepted() {
     let alone = |number| NetworkConfig { discover: false, ..config(number) };
     let mut nodes = Vec::new();
     let mut addresses = Vec::new();
@@ -310,7 +316,7 @@ async fn an_announcement_of_the_largest_size_fits_and_a_larger_one_does_not() {
 }
 
 #[tokio::test]
-async fn nodes_of_another_federation_part_and_say_why() {
+async fn nodes_of_different_federations_disconnect_with_a_reason() {
     let other = NetworkConfig { federation: FederationId::open("other"), ..config(2) };
     let (mut a, _) = start(config(1)).await;
     let (mut b, address) = start(other).await;
@@ -337,7 +343,7 @@ async fn nodes_of_another_federation_part_and_say_why() {
 }
 
 #[tokio::test]
-async fn a_question_to_a_node_that_goes_away_fails() {
+async fn a_request_to_a_node_that_disconnects_fails() {
     let (mut a, _) = start(config(1)).await;
     let (mut b, address) = start(config(2)).await;
     connect(&mut a, &mut b, &address).await;
@@ -408,7 +414,7 @@ async fn a_configured_peer_is_dialled_again_when_it_comes_back() {
 }
 
 #[tokio::test]
-async fn a_node_does_not_dial_itself_and_says_so_once() {
+async fn a_node_does_not_dial_itself_and_reports_that_once() {
     let (a, address) = start(config(1)).await;
     let id = a.peer_id();
     timeout(PATIENCE, a.shutdown()).await.unwrap();
@@ -516,11 +522,11 @@ async fn a_node_that_is_full_keeps_the_connections_it_has() {
         (refused == 2).then_some(())
     })
     .await;
-    ask(&mut early, &mut full, 1, status(), Response::Same).await;
+    round_trip(&mut early, &mut full, 1, status(), Response::Same).await;
 }
 
 #[tokio::test]
-async fn a_wrong_address_is_named_with_what_is_wrong_with_it() {
+async fn the_error_for_an_invalid_address_names_it_and_the_reason() {
     let error = |change: fn(&mut NetworkConfig)| {
         let mut config = NetworkConfig::new([1; 32], FederationId::open("test"));
         change(&mut config);
@@ -571,7 +577,7 @@ async fn bytes_are_counted_on_both_sides_and_by_peer() {
         Response::Page(Page { head: vec![9; 300], records: vec![record], more: false })
     };
     let since = Request::Since { agency: AgencyId::from_bytes([5; 32]), after: Position::START };
-    ask(&mut a, &mut b, 1, since, page(noise_bytes(500_000))).await;
+    round_trip(&mut a, &mut b, 1, since, page(noise_bytes(500_000))).await;
     let received = a.bytes(&b.node_id()).received - from_a.received;
     let sent = b.bytes(&a.node_id()).sent - to_b.sent;
     // The page, its envelope, and any pings and gossip in the meantime.
@@ -582,7 +588,7 @@ async fn bytes_are_counted_on_both_sides_and_by_peer() {
 }
 
 #[tokio::test]
-async fn a_peer_that_takes_no_answers_gets_two_pages_and_others_still_get_theirs() {
+async fn a_peer_that_reads_no_responses_gets_two_pages_and_others_still_get_theirs() {
     let (mut a, _) = start(config(1)).await;
     let (mut b, address) = start(config(2)).await;
     let (mut c, _) = start(config(3)).await;
@@ -637,7 +643,7 @@ async fn a_peer_that_takes_no_answers_gets_two_pages_and_others_still_get_theirs
 }
 
 #[tokio::test]
-async fn a_hushed_peer_is_not_heard_and_still_answered() {
+async fn a_muted_peers_gossip_is_dropped_but_its_requests_are_served() {
     let (mut a, _) = start(config(1)).await;
     let (mut b, address) = start(config(2)).await;
     connect(&mut a, &mut b, &address).await;
@@ -648,21 +654,21 @@ async fn a_hushed_peer_is_not_heard_and_still_answered() {
         number += 1;
         assert!(number < 1_000_000, "nothing is ever heard");
         a.announce(number.to_be_bytes().to_vec());
-        ask_and_count(&mut a, &mut b, u64::from(number), &mut heard).await;
+        round_trip_and_count(&mut a, &mut b, u64::from(number), &mut heard).await;
     }
     b.hush(a.node_id(), PATIENCE * 10);
     heard = 0;
     for _ in 0..50 {
         number += 1;
         a.announce(number.to_be_bytes().to_vec());
-        ask_and_count(&mut a, &mut b, u64::from(number), &mut heard).await;
+        round_trip_and_count(&mut a, &mut b, u64::from(number), &mut heard).await;
     }
     assert!(heard <= 1, "{heard} heard: one may have been on its way");
     assert_eq!(b.dropped().hushed, 1);
 }
 
 /// Completes one request, and counts the announcements that arrived meanwhile.
-async fn ask_and_count(a: &mut Network, b: &mut Network, id: u64, heard: &mut u32) {
+async fn round_trip_and_count(a: &mut Network, b: &mut Network, id: u64, heard: &mut u32) {
     a.request(b.node_id(), id, status());
     loop {
         let token = run(&mut [&mut *a, &mut *b], |_, event| match event {

@@ -234,7 +234,7 @@ const DCAT: &str = "http://www.w3.org/ns/dcat#";
 const NAL: &str = "http://publications.europa.eu/resource/authority";
 
 /// A dataset under construction: its randomly chosen attributes, and its triples so far.
-struct Plan {
+struct DatasetDraft {
     dice: Dice,
     iri: String,
     subject: Subject,
@@ -255,7 +255,7 @@ pub(crate) fn dataset(number: u64) -> Description {
         1 => format!("http://{}/store/{}/resource/{number}", agency.1, dice.below(40)),
         _ => format!("https://www.{}/oppna-data/{:016x}-{number}", agency.1, dice.roll()),
     };
-    let mut plan = Plan {
+    let mut draft = DatasetDraft {
         place: dice.of(PLACES),
         period: dice.of(PERIODS),
         year: 1990 + dice.below(35),
@@ -265,25 +265,25 @@ pub(crate) fn dataset(number: u64) -> Description {
         subject,
         agency,
     };
-    plan.describe();
-    plan.date();
-    plan.embellish();
-    plan.publish();
-    for index in 0..=plan.dice.below(4) {
-        plan.distribute(index);
+    draft.describe();
+    draft.date();
+    draft.add_optional_properties();
+    draft.publish();
+    for index in 0..=draft.dice.below(4) {
+        draft.distribute(index);
     }
-    let iri = plan.iri.clone();
-    Description::new(&iri, plan.triples).expect("a dataset of ordinary size")
+    let iri = draft.iri.clone();
+    Description::new(&iri, draft.triples).expect("a dataset of ordinary size")
 }
 
-impl Plan {
-    fn say(&mut self, subject: &str, predicate: &str, object: Object) {
+impl DatasetDraft {
+    fn add_triple(&mut self, subject: &str, predicate: &str, object: Object) {
         self.triples.push((Node::Iri(subject.to_owned()), predicate.to_owned(), object));
     }
 
     fn is(&mut self, predicate: &str, object: Object) {
         let iri = self.iri.clone();
-        self.say(&iri, predicate, object);
+        self.add_triple(&iri, predicate, object);
     }
 
     fn prose(&mut self, sentences: &[&str], english: bool) -> String {
@@ -306,7 +306,7 @@ impl Plan {
     }
 
     fn describe(&mut self) {
-        let Plan { subject, place, .. } = *self;
+        let DatasetDraft { subject, place, .. } = *self;
         self.is(RDF_TYPE, Object::Iri(format!("{DCAT}Dataset")));
         let (of, title) = (self.year, format!("{} i {}", subject.0, place.0));
         let title = if self.dice.chance(40) { format!("{title} {of}") } else { title };
@@ -377,7 +377,7 @@ impl Plan {
     }
 
     /// Adds the optional properties that only some agencies use.
-    fn embellish(&mut self) {
+    fn add_optional_properties(&mut self) {
         for (percent, predicate, iri) in RARITIES {
             if self.dice.chance(*percent) {
                 self.is(predicate, Object::Iri((*iri).to_owned()));
@@ -400,22 +400,22 @@ impl Plan {
         let agent = format!("http://dataportal.se/organisation/SE{number}");
         self.is(term::DCTERMS_PUBLISHER, Object::Iri(agent.clone()));
         let organisation = "http://xmlns.com/foaf/0.1/Agent".to_owned();
-        self.say(&agent, RDF_TYPE, Object::Iri(organisation));
-        self.say(&agent, term::FOAF_NAME, Object::in_language(name, "sv"));
+        self.add_triple(&agent, RDF_TYPE, Object::Iri(organisation));
+        self.add_triple(&agent, term::FOAF_NAME, Object::in_language(name, "sv"));
         let kind = format!("http://purl.org/adms/publishertype/{kind}");
-        self.say(&agent, term::DCTERMS_TYPE, Object::Iri(kind));
-        self.say(&agent, term::FOAF_HOMEPAGE, Object::Iri(format!("https://www.{host}/")));
+        self.add_triple(&agent, term::DCTERMS_TYPE, Object::Iri(kind));
+        self.add_triple(&agent, term::FOAF_HOMEPAGE, Object::Iri(format!("https://www.{host}/")));
 
         let person = self.dice.of(PEOPLE);
         let contact = format!("https://data.{host}/kontakt/{}", self.dice.below(9));
         self.is(term::DCAT_CONTACT_POINT, Object::Iri(contact.clone()));
-        self.say(&contact, RDF_TYPE, Object::Iri(term::VCARD_ORGANIZATION.to_owned()));
-        self.say(&contact, term::VCARD_FN, Object::plain(person));
+        self.add_triple(&contact, RDF_TYPE, Object::Iri(term::VCARD_ORGANIZATION.to_owned()));
+        self.add_triple(&contact, term::VCARD_FN, Object::plain(person));
         let mail = format!("mailto:oppnadata@{host}");
-        self.say(&contact, term::VCARD_HAS_EMAIL, Object::Iri(mail));
+        self.add_triple(&contact, term::VCARD_HAS_EMAIL, Object::Iri(mail));
         if self.dice.chance(40) {
             let phone = format!("tel:+46-{}", 100_000_000 + self.dice.below(899_999_999));
-            self.say(&contact, term::VCARD_HAS_TELEPHONE, Object::Iri(phone));
+            self.add_triple(&contact, term::VCARD_HAS_TELEPHONE, Object::Iri(phone));
         }
     }
 
@@ -423,7 +423,7 @@ impl Plan {
         let host = self.agency.1;
         let iri = format!("{}/distribution/{index}", self.iri);
         self.is(term::DCAT_DISTRIBUTION, Object::Iri(iri.clone()));
-        self.say(&iri, RDF_TYPE, Object::Iri(format!("{DCAT}Distribution")));
+        self.add_triple(&iri, RDF_TYPE, Object::Iri(format!("{DCAT}Distribution")));
         let address = match self.dice.below(4) {
             0 => format!("https://api.{host}/v1/{}?format=csv", self.dice.below(9_999)),
             1 => {
@@ -432,9 +432,9 @@ impl Plan {
             2 => format!("https://data.{host}/rowstore/dataset/{:016x}", self.dice.roll()),
             _ => format!("https://data.{host}/filer/{}-{}.csv", self.dice.below(9_999), self.year),
         };
-        self.say(&iri, term::DCAT_ACCESS_URL, Object::Iri(address.clone()));
+        self.add_triple(&iri, term::DCAT_ACCESS_URL, Object::Iri(address.clone()));
         if self.dice.chance(25) {
-            self.say(&iri, term::DCAT_DOWNLOAD_URL, Object::Iri(address));
+            self.add_triple(&iri, term::DCAT_DOWNLOAD_URL, Object::Iri(address));
         }
         let format = self.dice.of(FORMATS);
         let format = if format.starts_with("http") {
@@ -442,36 +442,36 @@ impl Plan {
         } else {
             Object::plain(format)
         };
-        self.say(&iri, term::DCTERMS_FORMAT, format);
+        self.add_triple(&iri, term::DCTERMS_FORMAT, format);
         let licence = self.dice.of(LICENCES);
-        self.say(&iri, term::DCTERMS_LICENSE, Object::Iri(licence.to_owned()));
+        self.add_triple(&iri, term::DCTERMS_LICENSE, Object::Iri(licence.to_owned()));
         if self.dice.chance(60) {
             let title =
                 format!("{} som {}", self.subject.0, self.dice.of(&["fil", "API", "karta"]));
-            self.say(&iri, term::DCTERMS_TITLE, Object::in_language(title, "sv"));
+            self.add_triple(&iri, term::DCTERMS_TITLE, Object::in_language(title, "sv"));
         }
         if self.dice.chance(30) {
             let text = "Filen är teckenkodad i UTF-8 med semikolon som avgränsare.";
-            self.say(&iri, term::DCTERMS_DESCRIPTION, Object::in_language(text, "sv"));
+            self.add_triple(&iri, term::DCTERMS_DESCRIPTION, Object::in_language(text, "sv"));
         }
         if self.dice.chance(25) {
             let media = "https://www.iana.org/assignments/media-types/text/csv".to_owned();
-            self.say(&iri, term::DCAT_MEDIA_TYPE, Object::Iri(media));
+            self.add_triple(&iri, term::DCAT_MEDIA_TYPE, Object::Iri(media));
         }
         if self.dice.chance(15) {
             let status = format!("{NAL}/distribution-status/COMPLETED");
-            self.say(&iri, "http://www.w3.org/ns/adms#status", Object::Iri(status));
+            self.add_triple(&iri, "http://www.w3.org/ns/adms#status", Object::Iri(status));
             let size = Object::typed(
                 self.dice.below(90_000_000).to_string(),
                 format!("{}nonNegativeInteger", term::XSD),
             );
-            self.say(&iri, term::DCAT_BYTE_SIZE, size);
+            self.add_triple(&iri, term::DCAT_BYTE_SIZE, size);
         }
         if self.dice.chance(60) {
             let availability =
                 "http://publications.europa.eu/resource/authority/planned-availability/STABLE";
             let predicate = "http://data.europa.eu/r5r/availability";
-            self.say(&iri, predicate, Object::Iri(availability.to_owned()));
+            self.add_triple(&iri, predicate, Object::Iri(availability.to_owned()));
         }
     }
 }

@@ -144,7 +144,7 @@ fn a_question_demands_as_many_of_its_words_as_leave_enough_hits() {
 }
 
 #[test]
-fn what_is_typed_ranks_above_what_only_looks_like_it() {
+fn an_exact_match_ranks_above_a_similar_word() {
     let mut folded = document(0, "Mal", "Fjärilar");
     folded.modified = "2026-01-01".to_owned();
     let library = Library::of(&[
@@ -170,7 +170,7 @@ fn languages_are_stemmed_each_by_its_rules() {
 }
 
 #[test]
-fn what_names_a_dataset_exactly_finds_it() {
+fn an_exact_identifier_finds_its_dataset() {
     let mut documents = [document(0, "Luft", "a"), document(1, "Vatten", "b")];
     documents[1].resource.identifier = vec!["DNR 2024/17-B".to_owned(), "Lv-77".to_owned()];
     let library = Library::of(&documents);
@@ -180,7 +180,7 @@ fn what_names_a_dataset_exactly_finds_it() {
 }
 
 #[test]
-fn no_text_is_an_error() {
+fn no_query_text_causes_an_error() {
     let library = Library::of(&[document(0, "Luft: halter (2024)", "NO2 + PM10")]);
     let texts = [
         "\"",
@@ -293,7 +293,7 @@ fn a_word_is_found_at_the_end_of_a_longer_one() {
 }
 
 #[test]
-fn a_misspelt_word_is_taken_for_the_nearest_there_is() {
+fn a_misspelt_word_is_corrected_to_the_nearest_indexed_one() {
     let library = Library::of(&[
         document(0, "Luftkvalitet", "Halter av partiklar"),
         document(1, "Vattenkvalitet", "Halter av kväve"),
@@ -321,7 +321,7 @@ fn a_misspelt_word_is_taken_for_the_nearest_there_is() {
 }
 
 #[test]
-fn a_misspelt_beginning_of_a_compound_is_completed_as_it_begins() {
+fn a_misspelt_prefix_of_a_compound_is_corrected() {
     let library = Library::of(&[
         document(0, "Arbetslöshetsstatistik", "x"),
         document(1, "Arbetslöshetsersättning", "x"),
@@ -360,7 +360,7 @@ fn a_dataset_is_replaced_and_removed() {
 }
 
 #[test]
-fn an_index_comes_back_and_one_that_is_damaged_begins_anew() {
+fn an_index_is_reopened_and_a_damaged_one_is_rebuilt() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("search");
     let fill = || {
@@ -476,7 +476,7 @@ impl Source for Log {
 }
 
 #[test]
-fn the_first_change_after_a_pause_is_found_at_once_and_a_load_is_gathered() {
+fn the_first_change_after_a_pause_is_committed_at_once_and_a_burst_is_batched() {
     let dir = tempfile::tempdir().unwrap();
     let search = Search::open(dir.path()).unwrap();
     let log = Log::default();
@@ -501,7 +501,7 @@ fn the_first_change_after_a_pause_is_found_at_once_and_a_load_is_gathered() {
 }
 
 #[test]
-fn very_many_changes_are_gathered_until_they_pause() {
+fn very_many_changes_are_batched_until_they_pause() {
     let dir = tempfile::tempdir().unwrap();
     let search = Search::open(dir.path()).unwrap();
     let log = Log::default();
@@ -541,7 +541,7 @@ fn very_many_changes_are_gathered_until_they_pause() {
 }
 
 #[test]
-fn a_log_that_was_lost_or_does_not_reach_back_is_read_anew() {
+fn a_lost_or_truncated_log_causes_a_full_reindex() {
     let dir = tempfile::tempdir().unwrap();
     let log = Log::default();
     let now = Instant::now();

@@ -36,7 +36,7 @@ fn open(dir: &Path) -> SledStore {
 }
 
 #[test]
-fn it_keeps_the_promises_of_a_store() {
+fn the_store_passes_the_conformance_suite() {
     let dirs = RefCell::new(Vec::new());
     let last = || dirs.borrow().last().map(|dir: &TempDir| dir.path().to_owned()).unwrap();
     let fresh = || {
@@ -137,7 +137,7 @@ fn records_come_and_go_anywhere_as_in_memory() {
 }
 
 #[test]
-fn a_store_that_was_written_anew_is_smaller_and_the_same() {
+fn a_compacted_store_is_smaller_and_has_the_same_content() {
     let dir = tempfile::tempdir().unwrap();
     let publisher = Publisher::numbered(1);
     let path = dir.path().join("store");
@@ -174,7 +174,7 @@ fn a_store_that_was_written_anew_is_smaller_and_the_same() {
 
 #[cfg(unix)]
 #[test]
-fn a_store_on_another_disk_is_written_anew_there() {
+fn a_store_on_another_disk_is_compacted_there() {
     let (dir, disk) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let (link, place) = (dir.path().join("store"), disk.path().join("moved"));
     fs::create_dir(&place).unwrap();
@@ -195,7 +195,7 @@ fn a_store_on_another_disk_is_written_anew_there() {
 }
 
 #[test]
-fn readers_see_no_record_before_its_signature_was_found_to_hold() {
+fn readers_see_no_record_before_its_signature_is_verified() {
     let dir = tempfile::tempdir().unwrap();
     let mut store = open(dir.path());
     let reader = store.reader();
@@ -236,7 +236,7 @@ fn readers_see_no_record_before_its_signature_was_found_to_hold() {
 }
 
 #[test]
-fn readers_see_what_is_committed() {
+fn readers_see_committed_records() {
     let dir = tempfile::tempdir().unwrap();
     let mut store = open(dir.path());
     let reader = store.reader();
@@ -274,7 +274,7 @@ fn readers_see_what_is_committed() {
 }
 
 #[test]
-fn the_log_of_changes_goes_on_after_a_restart_and_has_a_name() {
+fn the_change_log_continues_after_a_restart_and_has_an_id() {
     let dir = tempfile::tempdir().unwrap();
     let publisher = Publisher::numbered(1);
     let (origin, last) = {
@@ -291,7 +291,7 @@ fn the_log_of_changes_goes_on_after_a_restart_and_has_a_name() {
 }
 
 #[test]
-fn the_log_of_changes_is_bounded_and_says_where_it_begins() {
+fn the_change_log_is_bounded_and_reports_its_first_entry() {
     let dir = tempfile::tempdir().unwrap();
     let options = Options { changes_max: 10, ..Options::default() };
     let (folder, high_water) = (dir.path().join("store"), dir.path().join("high-water"));
@@ -311,7 +311,7 @@ fn the_log_of_changes_is_bounded_and_says_where_it_begins() {
 }
 
 #[test]
-fn what_changed_since_a_moment_is_found_though_the_clock_goes_back() {
+fn changes_since_a_time_are_found_even_if_the_clock_goes_back() {
     let dir = tempfile::tempdir().unwrap();
     let mut store = open(dir.path());
     let reader = store.reader();
@@ -507,7 +507,7 @@ fn copy(from: &Path, to: &Path) {
 }
 
 #[test]
-fn flipped_bytes_are_found_and_never_answered_as_data() {
+fn flipped_bytes_are_detected_and_never_returned_as_data() {
     let original = tempfile::tempdir().unwrap();
     let whole = prepare(original.path());
     let length = fs::metadata(database(original.path())).unwrap().len();
@@ -611,7 +611,7 @@ fn a_newer_format_is_left_alone() {
 }
 
 #[test]
-fn a_folder_in_use_is_refused_and_a_file_is_no_folder() {
+fn a_folder_in_use_and_a_plain_file_are_refused() {
     let dir = tempfile::tempdir().unwrap();
     let store = open(dir.path());
     let error = try_open(dir.path()).unwrap_err().to_string();
@@ -647,7 +647,7 @@ fn a_torn_high_water_mark_is_an_error() {
 /// The indexer follows the store on its own thread, while thousands of records arrive, are verified
 /// in batches of another size, and become visible.
 #[test]
-fn whatever_comes_in_is_found_in_the_search() {
+fn every_incoming_record_becomes_searchable() {
     const PAGES: u64 = 24;
     const PAGE: u64 = 250;
     let dir = tempfile::tempdir().unwrap();

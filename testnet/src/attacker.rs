@@ -112,7 +112,7 @@ impl Attacker {
             // The connections run on worker threads, while this thread generates messages.
             let mut runtime = tokio::runtime::Builder::new_multi_thread();
             let runtime = runtime.worker_threads(2).enable_all().build()?;
-            let mut raid = Raid { attack, victim, chance, counts: count, stop: until };
+            let mut raid = AttackLoop { attack, victim, chance, counts: count, stop: until };
             runtime.block_on(raid.run())
         });
         Self { stop, counts, thread }
@@ -136,7 +136,7 @@ impl Attacker {
 #[derive(NetworkBehaviour)]
 struct Behaviour {
     gossip: gossipsub::Behaviour,
-    sync: request_response::Behaviour<Raw>,
+    sync: request_response::Behaviour<RawCodec>,
 }
 
 /// The size of the largest gossip message that a node accepts.
@@ -148,7 +148,7 @@ const BURST: usize = 32;
 
 /// The maximum number of outstanding requests on all streams, which is more than a node serves at
 /// once.
-const QUESTIONS_MAX: usize = 256;
+const REQUESTS_MAX: usize = 256;
 
 /// How long an attacker waits for a connection before it retries.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
@@ -159,7 +159,7 @@ const CONNECTION_TIME: Duration = Duration::from_secs(30);
 /// The number of identities that connect in parallel in the churn attack.
 const KEYS: usize = 32;
 
-struct Raid {
+struct AttackLoop {
     attack: Attack,
     victim: Victim,
     chance: Chance,
@@ -167,11 +167,11 @@ struct Raid {
     stop: Arc<AtomicBool>,
 }
 
-impl Raid {
+impl AttackLoop {
     async fn run(&mut self) -> anyhow::Result<()> {
         while !self.stop.load(Ordering::Relaxed) {
             if self.attack == Attack::Churn {
-                self.connect_and_go().await?;
+                self.connect_and_close().await?;
             } else {
                 self.connect_and_send().await?;
             }
@@ -202,7 +202,7 @@ impl Raid {
 
     /// Connects with many keys in parallel, and closes each connection as soon as it is
     /// established.
-    async fn connect_and_go(&mut self) -> anyhow::Result<()> {
+    async fn connect_and_close(&mut self) -> anyhow::Result<()> {
         let swarms: Result<Vec<_>, _> = (0..KEYS).map(|_| self.swarm()).collect();
         let visits = swarms?.into_iter().map(|mut swarm| async move {
             let connected = async {
@@ -232,11 +232,11 @@ impl Raid {
         let mut waiting = 0_usize;
         let mut forger = Forger::new(self.victim.federation, self.chance.number());
         while !self.stop.load(Ordering::Relaxed) {
-            let (patience, connected) = match peer {
+            let (time_limit, connected) = match peer {
                 Some(_) => (CONNECTION_TIME, true),
                 None => (CONNECT_TIMEOUT, false),
             };
-            if begun.elapsed() > patience {
+            if begun.elapsed() > time_limit {
                 break;
             }
             tokio::select! {
@@ -252,7 +252,7 @@ impl Raid {
                         break;
                     }
                     SwarmEvent::Behaviour(BehaviourEvent::Sync(event)) => {
-                        waiting = waiting.saturating_sub(self.note(&event));
+                        waiting = waiting.saturating_sub(self.count_completed(&event));
                     }
                     _ => {}
                 },
@@ -270,7 +270,7 @@ impl Raid {
     }
 
     /// Counts a response, and returns the number of requests that the event completed.
-    fn note(&self, event: &request_response::Event<Vec<u8>, Vec<u8>>) -> usize {
+    fn count_completed(&self, event: &request_response::Event<Vec<u8>, Vec<u8>>) -> usize {
         match event {
             request_response::Event::Message { message: Message::Response { .. }, .. } => {
                 Counts::add(&self.counts.answers, 1);
@@ -291,16 +291,16 @@ impl Raid {
     ) -> anyhow::Result<usize> {
         let mut sent = 0;
         for turn in 0..BURST {
-            let asks = match self.attack {
+            let is_request = match self.attack {
                 Attack::Questions | Attack::Deafness => true,
                 Attack::Garbage => turn % 2 == 0,
                 Attack::Announcements | Attack::Forgeries | Attack::Churn => false,
             };
-            if asks {
-                if *waiting >= QUESTIONS_MAX {
+            if is_request {
+                if *waiting >= REQUESTS_MAX {
                     continue;
                 }
-                let frame = self.question()?;
+                let frame = self.next_request()?;
                 self.counts.sent(frame.len());
                 swarm.behaviour_mut().sync.send_request(&peer, frame);
                 *waiting += 1;
@@ -324,7 +324,7 @@ impl Raid {
     }
 
     /// Returns a framed request, or random bytes for the garbage attack.
-    fn question(&mut self) -> anyhow::Result<Vec<u8>> {
+    fn next_request(&mut self) -> anyhow::Result<Vec<u8>> {
         let agency = self.victim.agency;
         let request = match self.attack {
             Attack::Garbage => return Ok(self.chance.bytes(256)),
@@ -353,9 +353,9 @@ fn topic(federation: &FederationId) -> IdentTopic {
     IdentTopic::new(format!("{TOPIC}/{federation}"))
 }
 
-type Fault = Box<dyn core::error::Error + Send + Sync>;
+type BoxError = Box<dyn core::error::Error + Send + Sync>;
 
-fn behaviour(deaf: bool, name: StreamProtocol) -> Result<Behaviour, Fault> {
+fn behaviour(deaf: bool, name: StreamProtocol) -> Result<Behaviour, BoxError> {
     let config = gossipsub::ConfigBuilder::default()
         .validation_mode(gossipsub::ValidationMode::Anonymous)
         // By default, all anonymous messages have the same id.
@@ -372,11 +372,11 @@ fn behaviour(deaf: bool, name: StreamProtocol) -> Result<Behaviour, Fault> {
         .build()?;
     let gossip = gossipsub::Behaviour::new(gossipsub::MessageAuthenticity::Anonymous, config)?;
     let sync = request_response::Behaviour::with_codec(
-        Raw { deaf },
+        RawCodec { deaf },
         [(name, ProtocolSupport::Full)],
         request_response::Config::default()
             .with_request_timeout(CONNECTION_TIME)
-            .with_max_concurrent_streams(QUESTIONS_MAX),
+            .with_max_concurrent_streams(REQUESTS_MAX),
     );
     Ok(Behaviour { gossip, sync })
 }
@@ -388,16 +388,16 @@ fn frame(body: &[u8]) -> anyhow::Result<Vec<u8>> {
 }
 
 /// The maximum size of a response that is read, which covers any that a node may send.
-const ANSWER_BYTES_MAX: u64 = 4 * 1024 * 1024;
+const RESPONSE_BYTES_MAX: u64 = 4 * 1024 * 1024;
 
 /// A codec that uses Dela's protocol name but writes arbitrary bytes.
 #[derive(Debug, Clone, Copy)]
-struct Raw {
+struct RawCodec {
     /// Whether responses are never read.
     deaf: bool,
 }
 
-impl request_response::Codec for Raw {
+impl request_response::Codec for RawCodec {
     type Protocol = StreamProtocol;
     type Request = Vec<u8>;
     type Response = Vec<u8>;
@@ -446,6 +446,6 @@ impl request_response::Codec for Raw {
 
 async fn read<T: AsyncRead + Unpin + Send>(io: &mut T) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
-    io.take(ANSWER_BYTES_MAX).read_to_end(&mut bytes).await?;
+    io.take(RESPONSE_BYTES_MAX).read_to_end(&mut bytes).await?;
     Ok(bytes)
 }

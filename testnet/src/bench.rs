@@ -260,7 +260,7 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
         rows: Vec::new(),
     };
     if !table.optimised && !quick {
-        talk("warning: this build is not optimised, so the results are not meaningful");
+        progress("warning: this build is not optimised, so the results are not meaningful");
     }
     let is_chosen = |measurement: &Measurement| {
         (arguments.only.is_empty() || arguments.only.contains(measurement))
@@ -271,7 +271,7 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
         tables::check_duckdb(&settings)?;
     }
     for measurement in Measurement::value_variants().iter().copied().filter(is_chosen) {
-        talk(&format!("{} ...", measurement.name()));
+        progress(&format!("{} ...", measurement.name()));
         let rows = measurement.take(&settings).with_context(|| measurement.name())?;
         table.rows.extend(rows);
     }
@@ -284,7 +284,7 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
 }
 
 /// Prints a progress message.
-fn talk(text: &str) {
+fn progress(text: &str) {
     crate::say(text);
 }
 

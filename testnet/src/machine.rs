@@ -22,8 +22,8 @@ pub fn run(words: &[&str]) -> anyhow::Result<()> {
     if output.status.success() {
         return Ok(());
     }
-    let said = String::from_utf8_lossy(&output.stderr);
-    bail!("`{}` failed: {}", words.join(" "), said.trim())
+    let stderr_text = String::from_utf8_lossy(&output.stderr);
+    bail!("`{}` failed: {}", words.join(" "), stderr_text.trim())
 }
 
 /// A tmpfs of a fixed size.

@@ -25,7 +25,7 @@ const CHUNK_BYTES: usize = 16 * 1024;
 const CHUNKS_MAX: usize = 64;
 
 /// The read timeout, after which a thread checks whether the proxy has been dropped.
-const LOOK: Duration = Duration::from_millis(200);
+const READ_TIMEOUT: Duration = Duration::from_millis(200);
 
 /// The latency and failure rate of a link.
 #[derive(Debug, Clone, Copy)]
@@ -69,7 +69,7 @@ impl Proxy {
         thread::spawn(move || {
             while !inside.ended.load(Ordering::Relaxed) {
                 match listener.accept() {
-                    Ok((stream, _)) => carry(&stream, &inside, &mut chance),
+                    Ok((stream, _)) => forward(&stream, &inside, &mut chance),
                     Err(_) => sleep(POLL),
                 }
             }
@@ -96,7 +96,7 @@ impl Drop for Proxy {
 }
 
 /// Forwards one connection, with a reader thread and a writer thread for each direction.
-fn carry(dialler: &TcpStream, shared: &Arc<Shared>, chance: &mut Chance) {
+fn forward(dialler: &TcpStream, shared: &Arc<Shared>, chance: &mut Chance) {
     let Ok(target) = TcpStream::connect(shared.to) else {
         // The target is down. Close at once, so that the dialler notices as it would without the
         // proxy.
@@ -108,13 +108,13 @@ fn carry(dialler: &TcpStream, shared: &Arc<Shared>, chance: &mut Chance) {
         let (Ok(from), Ok(to)) = (from.try_clone(), to.try_clone()) else { return };
         let (sender, receiver) = sync_channel(CHUNKS_MAX);
         let (inside, chance) = (Arc::clone(shared), Chance::new(chance.number()));
-        thread::spawn(move || take(from, &sender, &inside, chance));
-        thread::spawn(move || give(to, &receiver));
+        thread::spawn(move || read_chunks(from, &sender, &inside, chance));
+        thread::spawn(move || write_chunks(to, &receiver));
     }
 }
 
 /// Reads chunks from one end, and queues each with the time at which it is due at the other.
-fn take(
+fn read_chunks(
     mut from: TcpStream,
     sender: &SyncSender<(Instant, Vec<u8>)>,
     shared: &Shared,
@@ -122,7 +122,8 @@ fn take(
 ) {
     let mut buffer = vec![0; CHUNK_BYTES];
     // On some systems, an accepted connection inherits the listener's non-blocking mode.
-    let ready = from.set_nonblocking(false).and_then(|()| from.set_read_timeout(Some(LOOK)));
+    let ready =
+        from.set_nonblocking(false).and_then(|()| from.set_read_timeout(Some(READ_TIMEOUT)));
     let mut last_due = Instant::now();
     while ready.is_ok() && !shared.ended.load(Ordering::Relaxed) {
         let read = match from.read(&mut buffer) {
@@ -149,7 +150,7 @@ fn take(
 }
 
 /// Writes each queued chunk to the other end when it is due.
-fn give(mut to: TcpStream, receiver: &Receiver<(Instant, Vec<u8>)>) {
+fn write_chunks(mut to: TcpStream, receiver: &Receiver<(Instant, Vec<u8>)>) {
     while let Ok((due, chunk)) = receiver.recv() {
         sleep(due.saturating_duration_since(Instant::now()));
         if to.write_all(&chunk).is_err() {
@@ -188,7 +189,7 @@ mod tests {
     }
 
     #[test]
-    fn what_passes_is_late_and_otherwise_as_it_was() {
+    fn forwarded_bytes_are_delayed_but_unchanged() {
         let proxy = start(0);
         let mut stream = TcpStream::connect(proxy.at).unwrap();
         let sent: Vec<u8> = Chance::new(2).bytes(100_000);
@@ -207,7 +208,7 @@ mod tests {
     }
 
     #[test]
-    fn a_link_that_is_cut_ends_for_both() {
+    fn a_dropped_connection_is_closed_for_the_dialler() {
         let proxy = start(1);
         let mut stream = TcpStream::connect(proxy.at).unwrap();
         stream.write_all(b"lost").unwrap();

@@ -23,10 +23,10 @@ const TABLES: &str = include_str!("../questions/tables.tsv");
 
 /// The line that separates the natural-language questions from the keyword queries, whose words
 /// occur literally in titles.
-const PLAIN: &str = "# --- plain words";
+const KEYWORDS_MARKER: &str = "# --- plain words";
 
 /// The number of hits that are examined. A correct hit with a lower rank does not count.
-const LOOKED_AT: usize = 10;
+const HITS_EXAMINED: usize = 10;
 
 /// Arguments of `dela-testnet questions`.
 #[derive(Debug, clap::Args)]
@@ -71,7 +71,9 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
     });
     let questions = questions.transpose()?;
     let scores = match &arguments.node {
-        Some(node) => ask(&Client::new(node.parse()?), questions.as_deref().unwrap_or(QUESTIONS))?,
+        Some(node) => {
+            score_questions(&Client::new(node.parse()?), questions.as_deref().unwrap_or(QUESTIONS))?
+        }
         None => ask_made_up(&std::env::current_exe()?, questions.as_deref())?,
     };
     for (question, found) in &scores.missed {
@@ -110,7 +112,7 @@ pub fn ask_made_up(program: &Path, questions: Option<&str>) -> anyhow::Result<Sc
         let what = format!("the value {value} to be searchable");
         cluster.wait_for(0, &what, |_| client.search(&query).is_ok_and(|it| is_found(&it.json)))?;
     }
-    ask(&client, questions.unwrap_or(QUESTIONS))
+    score_questions(&client, questions.unwrap_or(QUESTIONS))
 }
 
 /// Shares one line of `tables.tsv` as a file of its dataset, and returns the table's first value.
@@ -140,11 +142,11 @@ fn values(json: &str) -> Vec<Value> {
 }
 
 /// Searches for each question, and checks whether a hit has the expected title and cell value.
-fn ask(client: &Client, questions: &str) -> anyhow::Result<Scores> {
+fn score_questions(client: &Client, questions: &str) -> anyhow::Result<Scores> {
     let mut scores = Scores::default();
     let mut is_plain = false;
     for (number, line) in (1..).zip(questions.lines()) {
-        is_plain |= line.starts_with(PLAIN);
+        is_plain |= line.starts_with(KEYWORDS_MARKER);
         if line.starts_with('#') || line.trim().is_empty() {
             continue;
         }
@@ -158,7 +160,7 @@ fn ask(client: &Client, questions: &str) -> anyhow::Result<Scores> {
             Regex::new(answer).with_context(|| format!("invalid pattern on line {number}"))?;
         let query = SearchQuery {
             words: question.to_owned(),
-            limit: Some(LOOKED_AT),
+            limit: Some(HITS_EXAMINED),
             ..SearchQuery::default()
         };
         let page = client.search(&query)?;
@@ -167,7 +169,7 @@ fn ask(client: &Client, questions: &str) -> anyhow::Result<Scores> {
             let id = hit.id.to_string();
             values.iter().any(|found| found["dataset"] == id && found["value"] == value)
         };
-        let is_answered = found.iter().take(rank.unwrap_or(LOOKED_AT)).any(|hit| {
+        let is_answered = found.iter().take(rank.unwrap_or(HITS_EXAMINED)).any(|hit| {
             hit.title.iter().any(|title| answer.is_match(&title.text))
                 && more.get(1).is_none_or(|value| has_value(hit, value))
         });

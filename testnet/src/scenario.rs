@@ -206,7 +206,7 @@ fn rounded(time: Duration) -> f64 {
 
 /// One line of `--json` output.
 #[derive(Debug, Serialize)]
-struct Played<'a> {
+struct ScenarioResult<'a> {
     scenario: &'a str,
     outcome: &'a str,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -243,7 +243,7 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
         if outcome.is_err() {
             failed.push(scenario.name());
         }
-        tell(&scenario.name(), &report, &outcome, arguments.json)?;
+        print_result(&scenario.name(), &report, &outcome, arguments.json)?;
     }
     if failed.is_empty() { Ok(()) } else { bail!("these scenarios failed: {}", failed.join(", ")) }
 }
@@ -280,7 +280,7 @@ impl Scenario {
     }
 }
 
-fn tell(
+fn print_result(
     name: &str,
     report: &Report,
     outcome: &anyhow::Result<Outcome>,
@@ -294,8 +294,8 @@ fn tell(
     let seconds = rounded(report.begun.elapsed());
     if json {
         let measured = &report.measured;
-        let played = Played { scenario: name, outcome: word, reason, seconds, measured };
-        crate::print(&serde_json::to_string(&played)?);
+        let result = ScenarioResult { scenario: name, outcome: word, reason, seconds, measured };
+        crate::print(&serde_json::to_string(&result)?);
         return Ok(());
     }
     let reason = reason.map_or(String::new(), |reason| format!(": {reason}"));

@@ -12,27 +12,27 @@ use dela_testnet::sample;
 const PROGRAM: &str = env!("CARGO_BIN_EXE_dela-testnet");
 
 /// Runs `dela` with a token file, and returns its output.
-fn typed(cluster: &Cluster, token: &Path, arguments: &[&str]) -> Output {
+fn run_dela(cluster: &Cluster, token: &Path, arguments: &[&str]) -> Output {
     let mut command = Command::new(PROGRAM);
     command.args(["client", "--", "--node", &cluster.members[0].http]).args(arguments);
     command.env("DELA_TOKEN_FILE", token).output().unwrap()
 }
 
 fn done(cluster: &Cluster, token: &Path, arguments: &[&str]) -> String {
-    let output = typed(cluster, token, arguments);
+    let output = run_dela(cluster, token, arguments);
     let beside = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success(), "dela {}: {beside}", arguments.join(" "));
     String::from_utf8(output.stdout).unwrap()
 }
 
 fn refused(cluster: &Cluster, token: &Path, arguments: &[&str]) -> String {
-    let output = typed(cluster, token, arguments);
+    let output = run_dela(cluster, token, arguments);
     assert_eq!(output.status.code(), Some(1), "dela {}", arguments.join(" "));
     String::from_utf8(output.stderr).unwrap()
 }
 
 #[test]
-fn an_operator_gives_out_tokens_and_sees_who_did_what_also_after_a_restart() {
+fn an_operator_issues_tokens_and_the_audit_log_survives_a_restart() {
     let mut cluster = Cluster::prepare_alone(Path::new(PROGRAM), sample::agencies(1)).unwrap();
     cluster.launch(0).unwrap();
     cluster.wait_for(0, "the node to answer", |_| true).unwrap();
@@ -41,9 +41,9 @@ fn an_operator_gives_out_tokens_and_sees_who_did_what_also_after_a_restart() {
     let token = done(&cluster, &operator, &["token", "add", "import", "--role", "publish"]);
     std::fs::write(&file, &token).unwrap();
     done(&cluster, &file, &["links", "on"]);
-    let told = refused(&cluster, &file, &["token", "list"]);
+    let message = refused(&cluster, &file, &["token", "list"]);
     let expected = "`import` has the role `publish`, but this request needs `govern`";
-    assert!(told.contains(expected), "{told}");
+    assert!(message.contains(expected), "{message}");
 
     cluster.restart(0).unwrap();
     cluster.wait_for(0, "the node to answer again", |_| true).unwrap();

@@ -136,8 +136,11 @@ fn a_citizen_asks_at_one_agency_and_another_one_answers() {
     let view: NoteView = first.client.note(&asked[0].id.to_string()).unwrap().value;
     assert_eq!(view.summary.state, Some(RequestState::Published));
     let citizen = Person::at(first, "203.0.113.7");
-    let told = citizen.open(&address);
-    assert!(told.contains("✓ Publicerat") && told.contains("/note/"), "{told}");
+    let status_page = citizen.open(&address);
+    assert!(
+        status_page.contains("✓ Publicerat") && status_page.contains("/note/"),
+        "{status_page}"
+    );
     let id = view.answers[0].answered_with[0].id.clone().unwrap();
     let page = citizen.open(&format!("/dataset/{id}?lang=sv"));
     for text in ["Artikel om lastcyklar", "Cykelplatser på tågen"] {

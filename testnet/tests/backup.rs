@@ -56,7 +56,7 @@ impl Scene {
         self.start(NodeState::Ready);
     }
 
-    fn begin_anew(&mut self) {
+    fn reset_catalogue(&mut self) {
         let wrapper = ["sh", "-c", "exec \"$@\" --reset-catalogue", "sh"];
         self.cluster.members[0].wrapper = wrapper.map(str::to_owned).to_vec();
         self.start_ready();
@@ -259,7 +259,7 @@ fn records_that_only_the_backup_has_come_back_beside_those_of_peers() {
 }
 
 #[test]
-fn a_node_that_had_peers_uses_its_backup_only_after_begin_anew() {
+fn a_node_that_had_peers_uses_its_backup_only_after_a_catalogue_reset() {
     let mut scene = Scene::with_a_peer();
     let dataset = scene.publish("Badvatten");
     scene.put(&dataset, "prover.csv", FIRST);
@@ -274,7 +274,7 @@ fn a_node_that_had_peers_uses_its_backup_only_after_begin_anew() {
     // The nightly backup runs meanwhile, and loses nothing.
     scene.back_up();
     scene.restore();
-    scene.begin_anew();
+    scene.reset_catalogue();
     assert_eq!(scene.file(&dataset, "prover.csv").unwrap(), FIRST);
 }
 
@@ -293,7 +293,7 @@ fn after_a_lost_store_files_wait_in_the_trash_and_the_backup_is_not_replaced() {
     assert!(fs::read(&scene.tar).unwrap() == good);
 
     scene.stop(0);
-    scene.begin_anew();
+    scene.reset_catalogue();
     scene.wait_for_trash(1);
     assert_eq!(scene.file(&dataset, "prover.csv"), None);
     // The trash is in a backup too.

@@ -82,7 +82,7 @@ fn a_peer_that_may_not_read_records_gets_no_files() {
 }
 
 #[test]
-fn visitors_who_ask_for_a_file_together_all_get_it() {
+fn concurrent_visitors_all_get_the_same_file() {
     const VISITORS: usize = 8;
     let mut cluster = Cluster::start(Path::new(PROGRAM), sample::agencies(2), None).unwrap();
     // Several pieces, so that the download outlasts the arrival of the requests.

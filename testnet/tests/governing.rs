@@ -35,7 +35,7 @@ const SEVENTH: usize = 6;
 
 /// Runs `dela` against one node as its operator. Returns whether it succeeded, its stdout and its
 /// stderr.
-fn typed(cluster: &Cluster, index: usize, arguments: &[&str]) -> (bool, String, String) {
+fn run_dela(cluster: &Cluster, index: usize, arguments: &[&str]) -> (bool, String, String) {
     let member = &cluster.members[index];
     // Detach from the test runner's terminal, where `dela` would prompt for confirmation.
     let detach: &[&str] = if cfg!(target_os = "linux") { &["setsid", "-w"] } else { &[] };
@@ -52,9 +52,9 @@ fn typed(cluster: &Cluster, index: usize, arguments: &[&str]) -> (bool, String, 
 
 /// Runs `dela`, which must succeed, and returns its stdout.
 pub(crate) fn dela(cluster: &Cluster, index: usize, arguments: &[&str]) -> String {
-    let (is_done, told, beside) = typed(cluster, index, arguments);
-    assert!(is_done, "dela {}: {told}{beside}", arguments.join(" "));
-    told
+    let (is_done, printed, stderr_text) = run_dela(cluster, index, arguments);
+    assert!(is_done, "dela {}: {printed}{stderr_text}", arguments.join(" "));
+    printed
 }
 
 pub(crate) fn read<T: serde::de::DeserializeOwned>(
@@ -62,8 +62,8 @@ pub(crate) fn read<T: serde::de::DeserializeOwned>(
     index: usize,
     arguments: &[&str],
 ) -> T {
-    let told = dela(cluster, index, &[&["--json"], arguments].concat());
-    serde_json::from_str(&told).unwrap()
+    let printed = dela(cluster, index, &[&["--json"], arguments].concat());
+    serde_json::from_str(&printed).unwrap()
 }
 
 /// Starts seven nodes, each in a federation of its own.
@@ -89,8 +89,8 @@ fn founded(cluster: &mut Cluster) -> String {
         cards.push(card.to_str().unwrap().to_owned());
     }
     found.extend(cards.iter().map(String::as_str));
-    let told = dela(cluster, 0, &found);
-    assert!(told.contains("now belongs to Öppna data i norr"), "{told}");
+    let printed = dela(cluster, 0, &found);
+    assert!(printed.contains("now belongs to Öppna data i norr"), "{printed}");
     let invited: InvitationText = read(cluster, 0, &["federation", "invite"]);
     assert_eq!((&*invited.name, invited.peers.len()), ("Öppna data i norr", 1));
     invited.invitation
@@ -102,7 +102,7 @@ fn found(client: &Client) -> Option<u64> {
 }
 
 /// Waits until a node that has moved serves searches, and checks that its first result is complete.
-fn never_emptied(cluster: &mut Cluster, index: usize, before: u64) {
+fn assert_complete_after_move(cluster: &mut Cluster, index: usize, before: u64) {
     let client = cluster.members[index].client.clone();
     let answers = |_: &Status| {
         let after = found(&client);
@@ -113,8 +113,8 @@ fn never_emptied(cluster: &mut Cluster, index: usize, before: u64) {
 }
 
 pub(crate) fn join(cluster: &Cluster, index: usize, invitation: &str) {
-    let told = dela(cluster, index, &["federation", "join", invitation]);
-    assert!(told.contains("the node now belongs to"), "{told}");
+    let printed = dela(cluster, index, &["federation", "join", invitation]);
+    assert!(printed.contains("the node now belongs to"), "{printed}");
 }
 
 /// Waits until the council report of each of the first `nodes` nodes satisfies `wanted`.
@@ -197,7 +197,7 @@ fn seven_agencies_found_admit_refuse_rotate_revoke_and_amend() {
     datasets(&mut cluster, &[0], held);
     let before = found(&cluster.members[0].client).unwrap();
     let invitation = founded(&mut cluster);
-    never_emptied(&mut cluster, 0, before);
+    assert_complete_after_move(&mut cluster, 0, before);
     for index in 1..FOUNDERS {
         join(&cluster, index, &invitation);
         let has_come = |report: &CouncilReport| report.charter.is_some();
@@ -253,8 +253,8 @@ fn seven_agencies_found_admit_refuse_rotate_revoke_and_amend() {
     publish(&cluster, 1, "Framtid");
     datasets(&mut cluster, &founders, held + 4);
     for index in founders {
-        let (is_found, told, _) = typed(&cluster, index, &["search", "stulet"]);
-        assert!(!is_found, "node {index}: {told}");
+        let (is_found, printed, _) = run_dela(&cluster, index, &["search", "stulet"]);
+        assert!(!is_found, "node {index}: {printed}");
         let found = dela(&cluster, index, &["search", "medlemskapet"]);
         assert!(found.contains("Före medlemskapet") && found.contains(&sixth), "{found}");
     }
@@ -303,10 +303,13 @@ fn admitted() -> (Cluster, String, u64) {
 }
 
 #[test]
-fn who_leaves_leaves_nothing_with_the_others_and_comes_back_by_a_new_card() {
+fn an_agency_that_resigns_leaves_no_records_and_rejoins_with_a_new_card() {
     let (mut cluster, _, held) = admitted();
-    let told = dela(&cluster, 0, &["leave", "--yes"]);
-    assert!(told.contains("withdrawn") && told.contains("is no longer a member"), "{told}");
+    let printed = dela(&cluster, 0, &["leave", "--yes"]);
+    assert!(
+        printed.contains("withdrawn") && printed.contains("is no longer a member"),
+        "{printed}"
+    );
     let has_left = |report: &CouncilReport| {
         report.members.iter().any(|member| member.standing == StandingView::Resigned)
     };
@@ -316,14 +319,14 @@ fn who_leaves_leaves_nothing_with_the_others_and_comes_back_by_a_new_card() {
     cluster.wait_for_peers(0).unwrap();
     confirmed(&mut cluster, &[0]);
     // Run again, it finds nothing left to do.
-    let told = dela(&cluster, 0, &["leave", "--yes"]);
-    assert!(told.contains("0 entries withdrawn") && !told.contains("member"), "{told}");
+    let printed = dela(&cluster, 0, &["leave", "--yes"]);
+    assert!(printed.contains("0 entries withdrawn") && !printed.contains("member"), "{printed}");
 
     let catalogue = cluster.members[0].sample.catalogue.unwrap();
     up::import(&cluster.members[0].client, catalogue).unwrap();
     let first = name(&cluster, 0);
-    let (is_done, _, beside) = typed(&cluster, 1, &["federation", "admit", &first]);
-    assert!(!is_done && beside.contains("new agency card"), "{beside}");
+    let (is_done, _, stderr_text) = run_dela(&cluster, 1, &["federation", "admit", &first]);
+    assert!(!is_done && stderr_text.contains("new agency card"), "{stderr_text}");
     datasets(&mut cluster, &[1], 0);
     let card = cluster.members[1].data.join("card");
     fs::write(&card, dela(&cluster, 0, &["federation", "card"])).unwrap();
@@ -364,8 +367,8 @@ fn a_node_blocks_an_agency_for_itself_and_takes_it_again() {
     publish(&cluster, 1, "Av den andra");
     datasets(&mut cluster, &[0, 1, 2], held + 1);
     let first = name(&cluster, 0);
-    let told = dela(&cluster, 2, &["federation", "block", &first]);
-    let id = told.lines().last().unwrap().to_owned();
+    let printed = dela(&cluster, 2, &["federation", "block", &first]);
+    let id = printed.lines().last().unwrap().to_owned();
     datasets(&mut cluster, &[2], 1);
     publish(&cluster, 0, "Medan den är blockerad");
     publish(&cluster, 1, "Också av den andra");
@@ -374,7 +377,7 @@ fn a_node_blocks_an_agency_for_itself_and_takes_it_again() {
     cluster.restart(2).unwrap();
     cluster.wait_for_peers(2).unwrap();
     datasets(&mut cluster, &[2], 2);
-    let (is_shown, _, _) = typed(&cluster, 2, &["search", "--agency", &id]);
+    let (is_shown, _, _) = run_dela(&cluster, 2, &["search", "--agency", &id]);
     assert!(!is_shown);
     dela(&cluster, 2, &["federation", "unblock", &id[..8]]);
     datasets(&mut cluster, &[0, 1, 2], held + 3);
@@ -460,8 +463,8 @@ fn amended(cluster: &mut Cluster) {
                 == 1
     });
     let seventh = name(cluster, SEVENTH);
-    let (is_done, _, beside) = typed(cluster, 4, &["federation", "admit", &seventh]);
-    assert!(!is_done && beside.contains("no seat"), "{beside}");
+    let (is_done, _, stderr_text) = run_dela(cluster, 4, &["federation", "admit", &seventh]);
+    assert!(!is_done && stderr_text.contains("no seat"), "{stderr_text}");
     let audit = dela(cluster, 4, &["federation", "audit"]);
     assert!(audit.contains("Nyckeln är stulen"), "{audit}");
 }

@@ -18,18 +18,18 @@ const PROGRAM: &str = env!("CARGO_BIN_EXE_dela-testnet");
 fn proxy() -> (String, Arc<Mutex<Vec<String>>>) {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = format!("http://{}", listener.local_addr().unwrap());
-    let asked = Arc::new(Mutex::new(Vec::new()));
-    let log = Arc::clone(&asked);
+    let targets = Arc::new(Mutex::new(Vec::new()));
+    let log = Arc::clone(&targets);
     thread::spawn(move || {
         for client in listener.incoming().map_while(Result::ok) {
             let log = Arc::clone(&log);
-            thread::spawn(move || carry(client, &log));
+            thread::spawn(move || tunnel(client, &log));
         }
     });
-    (address, asked)
+    (address, targets)
 }
 
-fn carry(mut client: TcpStream, asked: &Mutex<Vec<String>>) -> io::Result<()> {
+fn tunnel(mut client: TcpStream, targets: &Mutex<Vec<String>>) -> io::Result<()> {
     let mut head = Vec::new();
     while !head.ends_with(b"\r\n\r\n") {
         let mut byte = [0];
@@ -38,7 +38,7 @@ fn carry(mut client: TcpStream, asked: &Mutex<Vec<String>>) -> io::Result<()> {
     }
     let head = String::from_utf8(head).unwrap();
     let place = head.strip_prefix("CONNECT ").and_then(|rest| rest.split(' ').next()).unwrap();
-    asked.lock().unwrap().push(place.to_owned());
+    targets.lock().unwrap().push(place.to_owned());
     let mut node = TcpStream::connect(place)?;
     client.write_all(b"HTTP/1.1 200 Connection established\r\n\r\n")?;
     let (mut from_node, mut to_client) = (node.try_clone()?, client.try_clone()?);
@@ -47,9 +47,9 @@ fn carry(mut client: TcpStream, asked: &Mutex<Vec<String>>) -> io::Result<()> {
 }
 
 #[test]
-fn who_may_only_ask_a_proxy_takes_part_fully() {
+fn a_node_behind_an_http_proxy_takes_part_fully() {
     let mut cluster = Cluster::prepare(Path::new(PROGRAM), sample::agencies(2), None).unwrap();
-    let (address, asked) = proxy();
+    let (address, targets) = proxy();
     let place = cluster.members[0].http.trim_start_matches("http://").to_owned();
     let port = place.rsplit(':').next().unwrap().to_owned();
     // Neither node can discover another route to the other.
@@ -66,6 +66,6 @@ fn who_may_only_ask_a_proxy_takes_part_fully() {
         datasets += up::import(&member.client, member.sample.catalogue.unwrap()).unwrap().datasets;
     }
     cluster.wait_for_agreement(datasets).unwrap();
-    let asked = asked.lock().unwrap();
-    assert!(!asked.is_empty() && asked.iter().all(|one| *one == place), "{asked:?}");
+    let targets = targets.lock().unwrap();
+    assert!(!targets.is_empty() && targets.iter().all(|one| *one == place), "{targets:?}");
 }

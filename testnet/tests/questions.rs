@@ -9,7 +9,7 @@ const ANSWERED_MIN: usize = 173;
 const PLAIN_MIN: usize = 44;
 
 #[test]
-fn the_search_answers_what_people_ask() {
+fn the_search_answers_natural_language_questions() {
     let program = std::path::Path::new(env!("CARGO_BIN_EXE_dela-testnet"));
     let scores = questions::ask_made_up(program, None).unwrap();
     let questions::Scores { questions, plain, missed } = scores;

@@ -103,10 +103,10 @@ impl Scene {
     }
 
     /// Recovers the agency, using its key statements as another node reports them.
-    fn recover(&self, told_by: usize, before: &[&str]) {
+    fn recover(&self, source: usize, before: &[&str]) {
         let agency = self.agency.to_string();
-        let told = self.cluster.members[told_by].client.agency(&agency).unwrap().json;
-        fs::write(self.desk("agency.json"), told).unwrap();
+        let agency_json = self.cluster.members[source].client.agency(&agency).unwrap().json;
+        fs::write(self.desk("agency.json"), agency_json).unwrap();
         let draft = self.desk("draft");
         let statements = self.desk("agency.json");
         let mut begin = vec!["recovery", "begin", &*draft, "--statements", &*statements];
@@ -177,8 +177,8 @@ fn a_thief_with_all_keys_loses_the_agency_to_the_holders_of_its_recovery_keys() 
     // The recovery replaces the thief's statement instead of following it. No node then has a
     // catalogue that is signed with a key of this chain, so the agency starts a new one.
     scene.recover(1, &["--before", "2"]);
-    let anew = ["sh", "-c", "exec \"$@\" --begin-anew", "sh"];
-    scene.cluster.members[0].wrapper = anew.map(str::to_owned).to_vec();
+    let wrapper_words = ["sh", "-c", "exec \"$@\" --begin-anew", "sh"];
+    scene.cluster.members[0].wrapper = wrapper_words.map(str::to_owned).to_vec();
     scene.cluster.launch(0).unwrap();
     scene.cluster.wait_for_peers(0).unwrap();
     let catalogue = scene.cluster.members[0].sample.catalogue.unwrap();

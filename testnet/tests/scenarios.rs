@@ -28,7 +28,7 @@ fn a_node_that_is_killed_loses_nothing_it_acknowledged() {
 }
 
 #[test]
-fn files_are_whole_whenever_a_node_is_killed_and_nothing_stays_that_nobody_names() {
+fn a_killed_node_has_no_damaged_or_orphaned_files() {
     let report = passes(Scenario::Files, Some(4), None);
     assert!(number(&report, "answers") > 0);
 }
@@ -40,7 +40,7 @@ fn an_agency_with_nothing_but_its_keys_gets_every_record_back() {
 }
 
 #[test]
-fn a_catalogue_that_changes_whole_is_read_whole() {
+fn readers_get_a_complete_catalogue_while_it_is_replaced() {
     let report = passes(Scenario::Readers, Some(3), Some(210));
     assert!(number(&report, "pages") > 0 && number(&report, "catalogues_whole") > 0);
 }

@@ -23,8 +23,8 @@ fn swedish(text: &str) -> Vec<Text> {
 #[test]
 fn a_federation_starts_converges_and_stops() {
     let output = Command::new(PROGRAM).args(["up", "--once", "--json"]).output().unwrap();
-    let talk = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.success(), "{talk}");
+    let messages = String::from_utf8_lossy(&output.stderr);
+    assert!(output.status.success(), "{messages}");
     let line = String::from_utf8(output.stdout).unwrap();
     assert_eq!(line.lines().count(), 1, "{line}");
     let ready: serde_json::Value = serde_json::from_str(&line).unwrap();
@@ -41,9 +41,9 @@ fn the_samples_are_combined_at_two_nodes_and_not_doubled_by_a_third() {
         let up = ["up", "--once", "--nodes", nodes, "--data", folder.path().to_str().unwrap()];
         let output = Command::new(PROGRAM).args(up).output().unwrap();
         assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-        let told = String::from_utf8(output.stdout).unwrap();
-        assert_eq!(told.matches("/specification/").count(), 2, "{told}");
-        let number = told.split_once(" datasets)").unwrap().0.rsplit_once('(').unwrap().1;
+        let printed = String::from_utf8(output.stdout).unwrap();
+        assert_eq!(printed.matches("/specification/").count(), 2, "{printed}");
+        let number = printed.split_once(" datasets)").unwrap().0.rsplit_once('(').unwrap().1;
         number.parse::<usize>().unwrap()
     };
     let third = sample::agencies(3)[2].catalogue.unwrap().matches("a dcat:Dataset ").count();
@@ -51,7 +51,7 @@ fn the_samples_are_combined_at_two_nodes_and_not_doubled_by_a_third() {
 }
 
 #[test]
-fn a_federation_goes_on_from_what_somebody_has_imported() {
+fn a_restarted_federation_keeps_an_imported_catalogue() {
     let folder = tempfile::tempdir().unwrap();
     let agencies = sample::agencies(3);
     let other = agencies[1].catalogue.unwrap();
@@ -71,8 +71,8 @@ fn a_federation_goes_on_from_what_somebody_has_imported() {
     };
     let neighbours = u64::try_from(sample::joined::neighbour_datasets().len()).unwrap();
     let datasets = format!("({} datasets)", imported + of(1) + of(2) + neighbours);
-    let told = String::from_utf8(output.stdout).unwrap();
-    assert!(told.contains(&datasets), "{told}");
+    let printed = String::from_utf8(output.stdout).unwrap();
+    assert!(printed.contains(&datasets), "{printed}");
 }
 
 #[test]
@@ -105,7 +105,7 @@ fn a_killed_node_catches_up_and_a_late_one_holds_everything() {
 }
 
 #[test]
-fn a_file_is_had_from_nodes_that_did_not_publish_it_also_when_its_own_is_gone() {
+fn other_nodes_serve_a_file_even_after_its_publisher_is_gone() {
     let agencies = sample::agencies(3);
     let mut cluster = Cluster::start(Path::new(PROGRAM), agencies.clone(), None).unwrap();
     let client = &cluster.members[0].client;
@@ -129,7 +129,7 @@ fn fetch(cluster: &Cluster, member: usize, file: &SampleFile) -> anyhow::Result<
 }
 
 #[test]
-fn a_file_that_is_taken_back_goes_from_every_node_that_hears_of_it() {
+fn a_removed_file_is_deleted_from_the_caches_of_other_nodes() {
     let agencies = sample::agencies(3);
     let mut cluster = Cluster::start(Path::new(PROGRAM), agencies.clone(), None).unwrap();
     let client = cluster.members[0].client.clone();
@@ -203,7 +203,7 @@ fn a_node_with_nothing_but_its_keys_gets_its_catalogue_back_before_it_signs() {
 }
 
 #[test]
-fn nodes_reach_each_other_at_the_address_of_the_page() {
+fn nodes_connect_over_websockets_on_the_http_port() {
     let mut cluster = Cluster::prepare(Path::new(PROGRAM), sample::agencies(2), None).unwrap();
     let http = cluster.members[0].http.trim_start_matches("http://").to_owned();
     let port = http.rsplit_once(':').unwrap().1;

@@ -52,7 +52,7 @@ fn a_store_that_ends_who_opens_it_is_set_aside_and_the_node_starts() {
 }
 
 #[test]
-fn the_data_folder_of_every_version_opens_and_goes_on() {
+fn the_data_folder_of_every_version_opens_and_accepts_new_records() {
     let folders = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/folders");
     let folders: Vec<PathBuf> =
         fs::read_dir(folders).unwrap().map(|entry| entry.unwrap().path()).collect();

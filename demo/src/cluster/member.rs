@@ -18,14 +18,14 @@ use super::POLL;
 use crate::sample::Sample;
 
 /// The name of the open federation that nodes join by default.
-const OPEN: &str = "dela-open";
+const OPEN_FEDERATION: &str = "dela-open";
 
 /// The maximum number of peers in a node's settings. It discovers the others through these.
 const PEERS_MAX: usize = 8;
 
 /// The timeout for a graceful shutdown, in which a node flushes its store and waits three seconds
 /// for its connections.
-const STOP_PATIENCE: Duration = Duration::from_secs(60);
+const STOP_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The files that hold an agency's identity. They are the only part of a data folder that must be
 /// preserved.
@@ -83,7 +83,7 @@ impl Member {
             data,
             p2p,
             peers: Vec::new(),
-            federation: Some(OPEN.to_owned()),
+            federation: Some(OPEN_FEDERATION.to_owned()),
             discover: true,
             proxy: None,
             replica_settings: Vec::new(),
@@ -173,7 +173,7 @@ impl Member {
     }
 
     /// Closes the node's stdin, which makes it shut down.
-    pub(super) fn ask_to_stop(&mut self) {
+    pub(super) fn close_stdin(&mut self) {
         if let Some(process) = &mut self.process {
             drop(process.stdin.take());
         }
@@ -181,10 +181,10 @@ impl Member {
 
     /// Shuts the node down gracefully, and waits until it has exited.
     pub fn stop(&mut self) -> anyhow::Result<()> {
-        self.ask_to_stop();
+        self.close_stdin();
         let Some(mut process) = self.process.take() else { return Ok(()) };
         let begun = Instant::now();
-        while begun.elapsed() < STOP_PATIENCE {
+        while begun.elapsed() < STOP_TIMEOUT {
             if let Some(status) = process.try_wait()? {
                 ensure!(
                     status.success(),
@@ -198,7 +198,7 @@ impl Member {
         }
         process.kill()?;
         process.wait()?;
-        bail!("the node of {} did not stop within {} s", self.sample.name, STOP_PATIENCE.as_secs())
+        bail!("the node of {} did not stop within {} s", self.sample.name, STOP_TIMEOUT.as_secs())
     }
 
     /// Pauses the process with SIGSTOP, to simulate a suspended machine.

@@ -24,9 +24,9 @@ pub(super) struct CombinedPage {
 /// Publishes the sample specifications and their datasets that the federation lacks, through the
 /// members at these indices. The nodes must have converged, and the first member must have its
 /// sample catalogue if it is among them. Returns the number of new datasets.
-pub fn publish_specifications(cluster: &Cluster, places: &[usize]) -> anyhow::Result<u64> {
-    let member = |place: usize| cluster.members.get(place).filter(|_| places.contains(&place));
-    let Some(author) = places.first().and_then(|place| member(*place)) else { return Ok(0) };
+pub fn publish_specifications(cluster: &Cluster, indices: &[usize]) -> anyhow::Result<u64> {
+    let member = |index: usize| cluster.members.get(index).filter(|_| indices.contains(&index));
+    let Some(author) = indices.first().and_then(|index| member(*index)) else { return Ok(0) };
     for specification in [BATHING_PLACES, LEDGER] {
         if find(author, &specification)?.is_none() {
             add_specification(author, &specification)?;

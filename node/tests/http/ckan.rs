@@ -43,7 +43,7 @@ const JOINED: &str = "Luft, sammanställd";
 const FLOWS: &str = "Vattenflöden";
 
 #[tokio::test]
-async fn a_package_has_all_that_clients_count_on() {
+async fn a_package_has_every_field_that_clients_need() {
     let node = node();
     let found = result(&node, "package_search?q=luftkvalitet").await;
     let package = &found["results"][0];
@@ -64,7 +64,7 @@ async fn a_package_has_all_that_clients_count_on() {
 }
 
 #[tokio::test]
-async fn queries_and_filters_find_what_they_say() {
+async fn queries_and_filters_select_the_matching_packages() {
     let node = node();
     let organizations = result(&node, "organization_list").await;
     let organization = |title: &str| {
@@ -156,7 +156,7 @@ async fn pages_by_offset_neither_repeat_nor_miss_and_end_empty() {
 }
 
 #[tokio::test]
-async fn facets_count_what_was_found() {
+async fn facets_count_the_hits() {
     let node = node();
     let path = "package_search?rows=0&facet.field=[\"groups\",\"organization\",\"tags\",\
                 \"res_format\",\"license_id\"]&facet.limit=2";
@@ -258,7 +258,7 @@ async fn errors_are_those_of_ckan() {
 }
 
 #[tokio::test]
-async fn other_sites_may_ask_in_every_form() {
+async fn other_sites_may_call_actions_in_every_form() {
     let node = node();
     let answer = get(&node, "/api/3/action/site_read?callback=jQuery1_2").await;
     assert!(answer.header("content-type").starts_with("application/javascript"));

@@ -64,7 +64,7 @@ pub(super) fn found(node: Node, name: &str) -> (Node, FederationId) {
     (node, id)
 }
 
-pub(super) async fn told(node: &Node) -> CouncilReport {
+pub(super) async fn council_report(node: &Node) -> CouncilReport {
     get(node, "/api/v1/federation/council").await.json()
 }
 
@@ -74,9 +74,9 @@ pub(super) async fn post(node: &Node, path: &str, body: &str) -> (StatusCode, su
 }
 
 #[tokio::test]
-async fn an_open_federation_says_that_it_is_and_nobody_votes_in_it() {
+async fn an_open_federation_is_reported_as_open_and_has_no_votes() {
     let node = node();
-    let report = told(&node).await;
+    let report = council_report(&node).await;
     assert!(report.is_open && report.charter.is_none() && report.members.is_empty());
     let vote = r#"{"motion": "charter", "for": true}"#;
     let (status, answer) = post(&node, "/api/v1/federation/votes", vote).await;
@@ -115,7 +115,7 @@ async fn moving_and_voting_need_the_token_and_a_seat() {
 }
 
 #[tokio::test]
-async fn what_is_moved_is_counted_and_told() {
+async fn motions_are_counted_and_reported() {
     let (node, id) = governed();
     let own = format!(r#"{{"kind": "admit", "agency": "{}"}}"#, node.own);
     let (status, answer) = post(&node, "/api/v1/federation/motions", &own).await;
@@ -127,7 +127,7 @@ async fn what_is_moved_is_counted_and_told() {
     assert_eq!(status, StatusCode::CREATED);
     let moved = answer.json::<Voted>().motion.unwrap();
     assert_eq!((moved.kind, moved.progress), (MotionKind::Admit, MotionProgress::Passed));
-    let report = told(&node).await;
+    let report = council_report(&node).await;
     let member = report.members.iter().find(|member| member.name == "Ekby").unwrap();
     assert_eq!((member.standing, member.generation), (StandingView::Member, 1));
     assert!(member.organisation_number_is_sound);
@@ -139,7 +139,7 @@ async fn what_is_moved_is_counted_and_told() {
     let amend =
         format!(r#"{{"kind": "amend", "seats": ["{}"], "name": "Provet två"}}"#, report.own.agency);
     assert_eq!(post(&node, "/api/v1/federation/motions", &amend).await.0, StatusCode::CREATED);
-    let report = told(&node).await;
+    let report = council_report(&node).await;
     assert_eq!(report.charter.unwrap().number, 2);
     assert_eq!((&*report.federation.name, report.federation.id), ("Provet två", id));
     let member = report.members.iter().find(|member| member.name == "Ekby").unwrap();
@@ -169,14 +169,14 @@ pub(super) fn governed_by_two() -> (Node, FederationId, SecretKey) {
 }
 
 /// Delivers an act that the other seat has signed.
-fn hears(node: &Node, act: &Act) {
+fn deliver_act(node: &Node, act: &Act) {
     let mut federation = Federation::clone(&node.index.live().borrow().council);
     assert_eq!(federation.take(&[act.encode()]).unwrap().len(), 1);
     node.govern(federation);
 }
 
 #[tokio::test]
-async fn a_seat_is_asked_before_it_votes_for_what_it_may_not_mean() {
+async fn a_doubtful_vote_needs_confirmation() {
     let (node, id, other) = governed_by_two();
     let first = node.index.live().borrow().council.charter().unwrap().clone();
     let said = CharterStatement {
@@ -191,15 +191,15 @@ async fn a_seat_is_asked_before_it_votes_for_what_it_may_not_mean() {
     let statement = MotionStatement { charter, decision, reason, issued_at: NOW };
     let amendment = Motion::sign(&other, &id, &statement).unwrap();
     let amended = amendment.id();
-    hears(&node, &Act::Motion(amendment));
+    deliver_act(&node, &Act::Motion(amendment));
 
     // While the amendment is pending, both seats vote to admit an agency.
     let ekby = card_to_text(&card(3, "Ekby", id, &council_key()));
     let admit = format!(r#"{{"kind": "admit", "card": "{ekby}"}}"#);
     let admitted = post(&node, "/api/v1/federation/motions", &admit).await.1;
     let admitted = admitted.json::<Voted>().motion.unwrap().id;
-    hears(&node, &Act::Vote(Vote::sign(&other, &id, admitted, true, NOW)));
-    let report = told(&node).await;
+    deliver_act(&node, &Act::Vote(Vote::sign(&other, &id, admitted, true, NOW)));
+    let report = council_report(&node).await;
     assert_eq!(report.charters.len(), 1);
     let shown = report.motions.iter().find(|motion| motion.id == amended).unwrap();
     assert_eq!(shown.ends.len(), 1);
@@ -226,13 +226,13 @@ async fn a_seat_is_asked_before_it_votes_for_what_it_may_not_mean() {
     let body = vote(amended, r#""for": true, "anyway": true"#);
     let (status, answer) = post(&node, VOTES, &body).await;
     assert_eq!(status, StatusCode::CREATED, "{}", answer.text());
-    let report = told(&node).await;
+    let report = council_report(&node).await;
     assert_eq!(report.charters.len(), 2);
     assert!(report.members.iter().all(|member| member.name != "Ekby"), "it was told so");
 }
 
 #[tokio::test]
-async fn thresholds_that_somebody_chose_stay_and_a_seat_has_the_newest_key() {
+async fn custom_thresholds_are_kept_and_a_seat_has_the_newest_key() {
     let (node, id) = governed();
     let post = async |body: &str| {
         let (status, answer) = post(&node, "/api/v1/federation/motions", body).await;
@@ -243,21 +243,22 @@ async fn thresholds_that_somebody_chose_stay_and_a_seat_has_the_newest_key() {
         let ekby = card_to_text(&card(3, "Ekby", id, key));
         post(&format!(r#"{{"kind": "admit", "card": "{ekby}"}}"#)).await;
     }
-    let report = told(&node).await;
+    let report = council_report(&node).await;
     let ids: Vec<String> = report.members.iter().map(|one| format!("\"{}\"", one.agency)).collect();
     post(&format!(r#"{{"kind": "amend", "seats": [{}], "admit": 1}}"#, ids.join(", "))).await;
     // The motion is waiting for the other seat of the proposed council.
-    let charter = told(&node).await.motions.into_iter().find_map(|motion| motion.charter).unwrap();
+    let charter =
+        council_report(&node).await.motions.into_iter().find_map(|motion| motion.charter).unwrap();
     assert_eq!((charter.seats.len(), charter.admit, charter.amend), (2, 1, 2));
     let seat = charter.seats.iter().find(|seat| seat.name == "Ekby").unwrap();
     assert_eq!(seat.key, newest.public().to_string());
 }
 
 #[tokio::test]
-async fn what_cannot_be_moved_says_why() {
+async fn an_invalid_motion_is_refused_with_its_reason() {
     let (node, id) = governed();
     let elsewhere = card_to_text(&card(3, "Ekby", FederationId::ANY, &council_key()));
-    let ours = told(&node).await.own.agency;
+    let ours = council_report(&node).await.own.agency;
     for (body, status, said) in [
         (format!(r#"{{"kind": "admit", "card": "{elsewhere}"}}"#), 422, "another federation"),
         (r#"{"kind": "admit", "card": "ett kort"}"#.to_owned(), 422, "is not an agency card"),
@@ -279,13 +280,13 @@ async fn what_cannot_be_moved_says_why() {
     }
     let unknown = r#"{"motion": "abcdef", "for": true}"#;
     assert_eq!(post(&node, "/api/v1/federation/votes", unknown).await.0, StatusCode::NOT_FOUND);
-    assert!(told(&node).await.motions.is_empty(), "nothing was half done");
+    assert!(council_report(&node).await.motions.is_empty(), "nothing was half done");
     let card: CardText = get(&node, "/api/v1/federation/card").await.json();
     assert_eq!(card_from_text(&card.card).unwrap().statement().federation, id);
 }
 
 #[tokio::test]
-async fn who_is_blocked_is_shown_nowhere_and_the_policy_is_kept() {
+async fn a_blocked_agency_is_shown_nowhere_and_the_policy_is_saved() {
     let node = node();
     let uri = "/api/v1/federation/policy";
     let put = async |body: String| write(&node, "PUT", uri, "application/json", &body).await;
@@ -314,7 +315,7 @@ async fn who_is_blocked_is_shown_nowhere_and_the_policy_is_kept() {
 }
 
 #[tokio::test]
-async fn a_domain_is_asked_and_says_so_itself() {
+async fn a_domain_check_is_run_and_its_result_reported() {
     let (node, _) = governed();
     let own: DomainProof = get(&node, "/.well-known/dela.json").await.json();
     assert_eq!(own.agencies, [node.own.to_string()]);
@@ -326,14 +327,14 @@ async fn a_domain_is_asked_and_says_so_itself() {
     assert_eq!(status, StatusCode::OK, "{}", answer.text());
     let check: DomainCheck = answer.json();
     assert!(!check.holds() && check.web.outcome == DomainOutcome::Failed);
-    let report = told(&node).await;
+    let report = council_report(&node).await;
     assert_eq!(report.members[0].domain_check.as_ref(), Some(&check));
     let (status, _) = post(&node, "/api/v1/federation/domains", r#"{"agency": "x"}"#).await;
     assert_eq!(status, StatusCode::NOT_FOUND);
 }
 
 #[tokio::test]
-async fn an_invitation_says_where_to_go_and_moving_is_asked_for_once() {
+async fn an_invitation_names_its_peers_and_a_move_is_requested_once() {
     let node = node();
     let invited: InvitationText = get(&node, "/api/v1/federation/invitation").await.json();
     assert_eq!(invited.federation, "test");
@@ -373,7 +374,7 @@ async fn a_node_that_waits_for_its_own_catalogue_does_not_move() {
 }
 
 #[tokio::test]
-async fn a_node_that_has_come_from_elsewhere_answers_when_it_has_all_that_it_brought() {
+async fn a_node_that_has_moved_responds_once_its_catalogue_is_complete() {
     let node = node();
     let refused = "60000 records, where the agency may have at most 50000";
     let arrivals = [
@@ -396,7 +397,7 @@ async fn a_node_that_has_come_from_elsewhere_answers_when_it_has_all_that_it_bro
 }
 
 #[tokio::test]
-async fn a_key_that_cannot_be_replaced_yet_stays_and_who_asked_is_told_when() {
+async fn a_premature_key_change_is_refused_and_keeps_the_key() {
     let node = node();
     let before = node.make_keys();
     let (status, answer) = post(&node, "/api/v1/federation/key", "{}").await;
@@ -409,7 +410,7 @@ async fn a_key_that_cannot_be_replaced_yet_stays_and_who_asked_is_told_when() {
 }
 
 #[tokio::test]
-async fn a_federation_is_founded_with_cards_for_that() {
+async fn a_federation_is_founded_with_founding_cards() {
     let node = node();
     let wrong = card_to_text(&card(3, "Ekby", FederationId::open("test"), &council_key()));
     let found = format!(r#"{{"name": "Alla tillsammans", "cards": ["{wrong}"]}}"#);

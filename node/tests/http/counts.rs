@@ -40,7 +40,7 @@ async fn today(node: &Node) -> DayUses {
 }
 
 #[tokio::test]
-async fn counts_agree_with_what_people_did() {
+async fn counts_match_the_visits() {
     let node = node();
     let id = EntityId::of(&node.own, "https://data.sjovik.example/bad");
     let path = format!("/api/v1/datasets/{id}/files?name=prover.csv");
@@ -96,7 +96,7 @@ fn signed(node: &Node) -> Option<Counts> {
 }
 
 #[tokio::test]
-async fn searches_in_vain_are_counted_when_they_are_meant() {
+async fn only_deliberate_searches_without_results_are_counted() {
     let node = node();
     let search = async |visitor, words: &str, more| {
         let path = format!("/search?lang=sv&q={words}");
@@ -133,7 +133,7 @@ fn last_month(datasets: &[(EntityId, u64)], words: &[&str]) -> Counts {
 }
 
 #[tokio::test]
-async fn what_agencies_have_signed_is_added_up() {
+async fn signed_counts_of_agencies_are_summed() {
     let node = node();
     let id = EntityId::of(&node.own, "https://data.sjovik.example/bad");
     let made_up = EntityId::from_bytes([7; 16]);
@@ -175,7 +175,7 @@ async fn what_agencies_have_signed_is_added_up() {
 }
 
 #[tokio::test]
-async fn our_year_tells_what_is_known_and_nothing_else() {
+async fn the_annual_report_shows_only_known_figures() {
     let node = node();
     let id = EntityId::of(&node.own, "https://data.sjovik.example/bad");
     let sheet = async |agency| {

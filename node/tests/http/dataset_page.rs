@@ -30,7 +30,7 @@ async fn entry_and_page(node: &Node, iri: &str) -> (DatasetView, String) {
 }
 
 #[tokio::test]
-async fn what_belongs_to_an_entry_is_told_and_linked() {
+async fn related_resources_are_listed_and_linked() {
     let node = node();
     node.world.lock().unwrap().other_publishes(SERIES);
     let related = |view: &DatasetView| -> Vec<(Relation, String)> {
@@ -69,7 +69,7 @@ const TABLE: &str = r#"
 "#;
 
 #[tokio::test]
-async fn a_page_says_who_answers_for_data_and_where_they_are_and_makes_nothing_up() {
+async fn a_page_shows_the_publisher_and_the_links_and_invents_nothing() {
     let node = node();
     node.world.lock().unwrap().other_publishes(TABLE);
     let (_, page) = entry_and_page(&node, "https://data.alvar.example/tabell").await;
@@ -89,7 +89,7 @@ async fn a_page_says_who_answers_for_data_and_where_they_are_and_makes_nothing_u
 }
 
 #[tokio::test]
-async fn what_an_entry_was_before_is_told() {
+async fn earlier_versions_of_an_entry_are_listed() {
     let node = node();
     node.world.lock().unwrap().other_publishes(SERIES);
     let (first, page) = entry_and_page(&node, "https://data.alvar.example/2024").await;
@@ -113,7 +113,7 @@ async fn what_an_entry_was_before_is_told() {
 }
 
 #[tokio::test]
-async fn a_dataset_with_a_thousand_forms_has_a_page_all_the_same() {
+async fn a_dataset_with_a_thousand_distributions_still_has_a_page() {
     let node = node();
     let forms: Vec<String> = (0..1_000)
         .map(|n| {

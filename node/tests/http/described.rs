@@ -17,7 +17,7 @@ fn ids(table: &str) -> Vec<&str> {
 }
 
 #[tokio::test]
-async fn a_table_has_what_a_search_finds_and_leads_to_the_rest() {
+async fn a_search_exported_as_a_table_has_its_hits_and_links_to_the_next_page() {
     let node = node();
     let all = get(&node, "/api/v1/datasets.csv").await;
     assert_eq!(all.header("content-type"), "text/csv; charset=utf-8; header=present");
@@ -62,7 +62,7 @@ fn words(description: &Value, schema: &Value) -> Vec<String> {
 }
 
 #[tokio::test]
-async fn what_the_description_promises_is_taken() {
+async fn every_parameter_value_in_the_openapi_description_is_accepted() {
     let (node, _confirms) = super::replicas::start();
     let description: Value = get(&node, "/api/v1/openapi.json").await.json();
     let id = super::id_of(&node, "realtid").await;

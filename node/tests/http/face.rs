@@ -13,21 +13,21 @@ fn settings(folder: &std::path::Path) -> SiteSettings {
     std::fs::create_dir(folder.join("texts")).unwrap();
     let own = "# Öppettider\n\nSe https://exempelby.example/hitta. <b>Välkommen</b>";
     std::fs::write(folder.join("texts/about.sv.txt"), own).unwrap();
-    let said = |text: &str| Some(text.to_owned());
+    let some = |text: &str| Some(text.to_owned());
     SiteSettings {
-        name: said("Exempelby i siffror"),
+        name: some("Exempelby i siffror"),
         logo: Some("logo.svg".into()),
-        accent: said("#8a1538"),
-        email: said("data@exempelby.example"),
+        accent: some("#8a1538"),
+        email: some("data@exempelby.example"),
         contact: None,
         texts: Some("texts".into()),
-        reviewed: said("2026-11-30"),
-        reviewer: said("Granskarna AB"),
+        reviewed: some("2026-11-30"),
+        reviewer: some("Granskarna AB"),
     }
 }
 
 #[tokio::test]
-async fn the_start_page_tells_what_there_is_and_shows_no_hits() {
+async fn the_start_page_summarises_the_catalogue_and_shows_no_hits() {
     let node = node();
     let page = get(&node, "/?lang=sv").await.text();
     let heading = "<h1>Öppna data från Sjöviks kommun och en annan organisation</h1>";
@@ -40,8 +40,8 @@ async fn the_start_page_tells_what_there_is_and_shows_no_hits() {
     let count = page[before.len()..].split("<span class=\"number\">").nth(1).unwrap();
     let count = count.split('<').next().unwrap();
     let hits = get(&node, "/search?lang=sv&theme=ENVI").await.text();
-    let told = hits.split("<h2 class=\"count\">").nth(1).unwrap();
-    assert!(told.starts_with(&format!("{count} träff")), "{count}: {told}");
+    let hit_count = hits.split("<h2 class=\"count\">").nth(1).unwrap();
+    assert!(hit_count.starts_with(&format!("{count} träff")), "{count}: {hit_count}");
     // Old search URLs on the start page still work.
     for old in ["/?q=luft", "/?theme=ENVI", "/?sort=title"] {
         assert!(get(&node, old).await.text().contains("class=\"hit\""), "{old}");
@@ -102,12 +102,12 @@ async fn the_statement_names_the_configured_authority_and_no_review_that_is_yet_
 }
 
 #[tokio::test]
-async fn news_have_the_dates_that_agencies_give() {
+async fn recent_updates_use_the_dates_that_agencies_state() {
     let node = empty_node();
-    let dataset = |name: &str, said: &str| {
+    let dataset = |name: &str, snippet: &str| {
         format!(
             "<urn:x:{name}> a <http://www.w3.org/ns/dcat#Dataset> ; <http://purl.org/dc/terms/title> \
-             \"{name}\"@sv {said} .\n"
+             \"{name}\"@sv {snippet} .\n"
         )
     };
     let modified = "; <http://purl.org/dc/terms/modified> \"2019-05-02\"";
@@ -128,7 +128,7 @@ async fn news_have_the_dates_that_agencies_give() {
 }
 
 #[tokio::test]
-async fn an_agency_gives_the_site_its_own_face() {
+async fn an_agency_can_brand_the_site() {
     let folder = tempfile::tempdir().unwrap();
     let site = Site::read(&settings(folder.path()), None, folder.path()).unwrap();
     let node = node_looking_like(site);
@@ -185,7 +185,7 @@ async fn every_page_has_one_search_field_and_leads_to_the_accessibility_statemen
         assert_eq!(page.matches("type=\"search\"").count(), 1, "{path}");
     }
     let statement = get(&node, "/accessibility?lang=sv").await.text();
-    for said in [
+    for snippet in [
         "2018:1937",
         "delvis förenlig",
         "https://www.digg.se/tdosanmalan",
@@ -196,22 +196,22 @@ async fn every_page_has_one_search_field_and_leads_to_the_accessibility_statemen
         "Redogörelsen uppdaterades senast den <time",
         "href=\"/ask?kind=question&amp;lang=sv\"",
     ] {
-        assert!(statement.contains(said), "{said}: {statement}");
+        assert!(statement.contains(snippet), "{snippet}: {statement}");
     }
 }
 
 #[tokio::test]
-async fn a_link_that_is_passed_on_says_where_it_leads() {
+async fn a_shared_link_describes_its_page() {
     let node = node();
     let id = id_of(&node, "realtid").await;
     let page = get(&node, &format!("/dataset/{}?lang=sv&utm_source=x", &id[..12])).await.text();
-    for said in [
+    for snippet in [
         "<meta name=\"description\" content=\"".to_owned(),
         "<meta property=\"og:site_name\" content=\"Öppna data från Sjöviks kommun\">".to_owned(),
         "<meta property=\"og:title\" content=\"Luftkvalitet i realtid\">".to_owned(),
         format!("<link rel=\"canonical\" href=\"http://localhost/dataset/{id}?lang=sv\">"),
         format!("hreflang=\"en\" href=\"http://localhost/dataset/{id}?lang=en\">"),
     ] {
-        assert!(page.contains(&said), "{said}: {page}");
+        assert!(page.contains(&snippet), "{snippet}: {page}");
     }
 }

@@ -62,7 +62,7 @@ fn done<'a>(copied: &'a Copied, iri: &str) -> Option<&'a str> {
 }
 
 #[tokio::test]
-async fn who_reads_the_feed_has_what_the_index_has_and_knows_what_is_gone() {
+async fn a_copy_of_the_feed_matches_the_index_and_has_the_withdrawals() {
     let node = empty_node();
     let answer = write(&node, "POST", "/api/v1/imports", "text/turtle", OWN).await;
     assert_eq!(answer.status, 200, "{}", answer.text());
@@ -88,7 +88,7 @@ async fn who_reads_the_feed_has_what_the_index_has_and_knows_what_is_gone() {
 }
 
 #[tokio::test]
-async fn a_full_page_is_kept_for_ever_and_the_open_one_is_not() {
+async fn a_full_page_is_cached_for_ever_and_the_open_one_is_not() {
     let node = empty_node();
     let many: String = (0..250).map(dataset).collect();
     node.world.lock().unwrap().other_publishes(&many);
@@ -118,7 +118,7 @@ fn follow(page: &str) -> Vec<String> {
 }
 
 #[tokio::test]
-async fn what_changed_before_the_log_begins_is_in_the_feed_as_well() {
+async fn the_feed_includes_changes_from_before_the_log() {
     let node = node_with_short_log(50);
     for turn in 0..5 {
         let new: String = (turn * 60..(turn + 1) * 60).map(dataset).collect();
@@ -137,7 +137,7 @@ async fn what_changed_before_the_log_begins_is_in_the_feed_as_well() {
 }
 
 #[tokio::test]
-async fn the_feed_is_offered_only_in_forms_that_have_graphs() {
+async fn the_feed_is_offered_only_in_formats_with_named_graphs() {
     let node = node();
     for (accept, format) in [
         ("*/*", Format::TriG),
@@ -154,7 +154,7 @@ async fn the_feed_is_offered_only_in_forms_that_have_graphs() {
 }
 
 #[tokio::test]
-async fn what_another_agency_still_offers_is_not_told_to_be_gone() {
+async fn a_dataset_that_another_agency_still_publishes_is_not_listed_as_deleted() {
     let node = empty_node();
     let dataset = "<urn:x:1> a <http://www.w3.org/ns/dcat#Dataset> ;
         <http://purl.org/dc/terms/title> \"Samma\"@sv .";

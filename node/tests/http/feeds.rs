@@ -7,7 +7,7 @@ use super::fixture::{Node, node, node_without_search};
 use super::{Answer, get, send};
 
 /// Sends a GET request with one header.
-async fn asked(node: &Node, path: &str, name: &str, value: &str) -> Answer {
+async fn get_with_header(node: &Node, path: &str, name: &str, value: &str) -> Answer {
     let request = Request::get(path).header(name, value).body(Body::empty()).unwrap();
     send(&node.router, request).await
 }
@@ -21,14 +21,19 @@ async fn entries(node: &Node, path: &str) -> usize {
 }
 
 #[tokio::test]
-async fn a_feed_is_atom_with_ids_that_stay() {
+async fn a_feed_is_atom_with_stable_ids() {
     let node = node();
     let answer = get(&node, "/feeds/search.atom?q=luftkvalitet").await;
     insta::with_settings!({ omit_expression => true, snapshot_path => "../snapshots" }, {
         insta::assert_snapshot!("feed", answer.text());
     });
-    let elsewhere =
-        asked(&node, "/feeds/search.atom?q=luftkvalitet&lang=en", "host", "data.example.org").await;
+    let elsewhere = get_with_header(
+        &node,
+        "/feeds/search.atom?q=luftkvalitet&lang=en",
+        "host",
+        "data.example.org",
+    )
+    .await;
     let ids = |answer: &Answer| -> Vec<String> {
         let text = answer.text();
         text.lines().filter(|line| line.contains("<id>")).map(str::to_owned).collect()
@@ -71,20 +76,21 @@ async fn feeds_are_where_ckan_has_them_and_for_every_search() {
 }
 
 #[tokio::test]
-async fn what_a_reader_has_is_not_sent_again() {
+async fn an_unchanged_feed_is_not_sent_again() {
     let node = node();
     let path = "/feeds/dataset.atom";
     let first = get(&node, path).await;
     assert_eq!(first.header("last-modified"), "Thu, 01 Jan 2026 08:00:00 GMT");
-    let again = asked(&node, path, "if-none-match", first.header("etag")).await;
+    let again = get_with_header(&node, path, "if-none-match", first.header("etag")).await;
     assert_eq!((again.status, again.body.len()), (StatusCode::NOT_MODIFIED, 0));
-    let since = asked(&node, path, "if-modified-since", first.header("last-modified")).await;
+    let since =
+        get_with_header(&node, path, "if-modified-since", first.header("last-modified")).await;
     assert_eq!(since.status, StatusCode::NOT_MODIFIED);
     let head = send(&node.router, Request::head(path).body(Body::empty()).unwrap()).await;
     assert_eq!((head.status, head.header("etag")), (StatusCode::OK, first.header("etag")));
     let turtle = "<urn:x:ny> a <http://www.w3.org/ns/dcat#Dataset> .\n";
     node.world.lock().unwrap().other_publishes(turtle);
-    let changed = asked(&node, path, "if-none-match", first.header("etag")).await;
+    let changed = get_with_header(&node, path, "if-none-match", first.header("etag")).await;
     assert_eq!(changed.status, StatusCode::OK);
     assert!(changed.text().contains("urn:x:ny"), "without a title its address stands for it");
 }

@@ -283,7 +283,7 @@ async fn the_sitemap_follows_editions_and_the_ldes_feed_only_descriptions() {
 }
 
 #[tokio::test]
-async fn the_start_page_tells_a_new_edition_from_other_changes() {
+async fn the_start_page_distinguishes_a_new_edition_from_other_changes() {
     let node = empty_node();
     let id = publish_bare(&node, "prover").await;
     upload(&node, &id, "prover.csv", "text/csv", SAMPLES).await;

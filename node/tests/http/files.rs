@@ -24,7 +24,7 @@ async fn dataset_of(node: &Node, agency: AgencyId) -> String {
 }
 
 #[tokio::test]
-async fn a_file_is_shown_asked_and_fetched_and_goes_with_its_dataset() {
+async fn a_file_is_listed_queried_downloaded_and_withdrawn_with_its_dataset() {
     let node = node();
     let id = dataset_of(&node, node.own).await;
     let answer = put(&node, &id, "name=prover.csv", SAMPLES).await;
@@ -78,7 +78,7 @@ async fn a_file_is_shown_asked_and_fetched_and_goes_with_its_dataset() {
 }
 
 #[tokio::test]
-async fn a_table_is_drawn_of_all_rows_or_of_those_that_are_asked_for() {
+async fn a_chart_covers_all_rows_or_the_filtered_ones() {
     let node = node();
     let id = dataset_of(&node, node.own).await;
     let mut file = "Punkt;Månad;Antal;lat;lon\n".to_owned();
@@ -130,7 +130,7 @@ async fn a_dataset_is_found_by_the_columns_of_its_tables_as_long_as_it_has_them(
 }
 
 #[tokio::test]
-async fn what_is_shared_by_mistake_waits_for_a_yes() {
+async fn a_file_with_privacy_findings_needs_confirmation() {
     let node = node();
     let id = dataset_of(&node, node.own).await;
     let file = "Namn;Personnummer\nEva Provperson;19121212-1212\n";
@@ -144,7 +144,7 @@ async fn what_is_shared_by_mistake_waits_for_a_yes() {
 }
 
 #[tokio::test]
-async fn what_cannot_be_shared_is_refused_with_what_to_do() {
+async fn an_invalid_upload_is_refused_with_a_hint() {
     let node = node();
     let id = dataset_of(&node, node.own).await;
     for (query, status) in [
@@ -182,7 +182,7 @@ async fn harvesters_find_a_shared_file_as_a_distribution() {
 }
 
 #[tokio::test]
-async fn a_file_from_the_page_is_seen_before_it_is_shared_and_can_be_given_up() {
+async fn a_file_from_the_page_is_previewed_before_it_is_shared_and_can_be_discarded() {
     let node = node();
     let id = dataset_of(&node, node.own).await;
     let browser = Browser::sign_in(&node).await;
@@ -216,7 +216,7 @@ async fn a_file_from_the_page_is_seen_before_it_is_shared_and_can_be_given_up() 
 }
 
 #[tokio::test]
-async fn a_dataset_begins_with_a_file_and_both_are_there_together() {
+async fn a_dataset_that_starts_from_a_file_is_published_with_it() {
     let node = node();
     let browser = Browser::sign_in(&node).await;
     assert!(browser.get("/share?lang=sv").await.text().contains("Jag har en fil"));
@@ -249,7 +249,7 @@ async fn a_dataset_begins_with_a_file_and_both_are_there_together() {
 }
 
 #[tokio::test]
-async fn a_short_file_with_an_endless_answer_fills_no_memory() {
+async fn a_short_file_with_a_huge_response_does_not_exhaust_memory() {
     let node = node();
     let id = dataset_of(&node, node.own).await;
     let values = |mark: char| -> Vec<String> {

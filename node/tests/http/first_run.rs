@@ -4,7 +4,7 @@ use axum::http::StatusCode;
 use dela_node::belonging::card_to_text;
 use dela_protocol::api::{AgencySummary, InvitationText};
 
-use super::council::{card, found, post, told};
+use super::council::{card, council_report, found, post};
 use super::fixture::{OWN, council_key, empty_node, node, node_with};
 use super::share::Browser;
 use super::{get, write};
@@ -47,7 +47,7 @@ async fn the_guide_follows_the_node_until_all_steps_are_done() {
     let agency: AgencySummary = get(&node, &format!("/api/v1/agencies/{}", node.own)).await.json();
     assert_eq!(agency.name, "Havsviks kommun");
     assert_eq!(agency.profile.unwrap().organisation_number.as_deref(), Some("9999999999"));
-    let report = told(&node).await;
+    let report = council_report(&node).await;
     let (member, charter) = (&report.members[0], report.charter.as_ref().unwrap());
     assert_eq!([&member.name, &charter.name, &charter.seats[0].name], ["Havsviks kommun"; 3]);
     assert_eq!(member.organisation_number, "999999-9999");

@@ -225,12 +225,12 @@ impl World {
         (catalogue.cursor, catalogue.checked) = (position, position);
         agency.catalogue = batch.catalogue.clone();
         self.store.commit(batch).unwrap();
-        self.tell();
+        self.notify_indexer();
         position
     }
 
     /// Notifies the indexer of the changes, and waits until they are searchable.
-    fn tell(&self) {
+    fn notify_indexer(&self) {
         let last = self.store.reader().last_change().unwrap();
         if self.stalled {
             return;
@@ -447,9 +447,9 @@ pub(crate) fn node_without_search(datasets: usize) -> Node {
 }
 
 /// A change log that is always empty.
-struct Nothing;
+struct EmptyLog;
 
-impl Source for Nothing {
+impl Source for EmptyLog {
     fn origin(&self) -> u64 {
         1
     }
@@ -555,7 +555,7 @@ fn start_at(
     let search = Search::open(&dir.path().join("search")).unwrap();
     let shown = ShownReader::new(store.reader(), Hidden::default());
     let indexer = if stalled {
-        Indexer::start(Nothing, &search).unwrap()
+        Indexer::start(EmptyLog, &search).unwrap()
     } else {
         Indexer::start(SearchSource::new(shown.clone()), &search).unwrap()
     };
@@ -652,7 +652,7 @@ async fn drive(world: Arc<Mutex<World>>, mut commands: mpsc::Receiver<Command>) 
             }
             Command::Shown { agency, entity, reply } => {
                 world.store.note(&agency, entity, then()).unwrap();
-                world.tell();
+                world.notify_indexer();
                 assert!(reply.send(Ok(())).is_ok(), "the caller waits for the reply");
                 continue;
             }

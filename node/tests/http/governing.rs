@@ -5,7 +5,7 @@ use axum::http::StatusCode;
 use dela_node::belonging::card_to_text;
 use dela_protocol::api::{AgencySummary, MotionProgress, Resignation, StandingView, Voted};
 
-use super::council::{card, governed, governed_by_two, post, told};
+use super::council::{card, council_report, governed, governed_by_two, post};
 use super::fixture::{council_key, node};
 use super::get;
 use super::share::Browser;
@@ -35,7 +35,7 @@ async fn nobody_governs_without_the_secret_of_a_session_and_errors_say_why() {
 }
 
 #[tokio::test]
-async fn who_expels_reads_what_follows_and_types_the_name() {
+async fn an_expulsion_shows_its_consequences_and_needs_the_typed_name() {
     let (node, id) = governed();
     let ekby = card_to_text(&card(3, "Ekby", id, &council_key()));
     let admit = format!(r#"{{"kind": "admit", "card": "{ekby}"}}"#);
@@ -52,7 +52,7 @@ async fn who_expels_reads_what_follows_and_types_the_name() {
         assert!(asked.contains(said), "{said}: {asked}");
     }
     let standing = async || {
-        let report = told(&node).await;
+        let report = council_report(&node).await;
         report.members.iter().find(|one| one.agency == node.other).unwrap().standing
     };
     assert_eq!(standing().await, StandingView::Member, "it was only asked for");
@@ -70,7 +70,7 @@ async fn who_expels_reads_what_follows_and_types_the_name() {
 }
 
 #[tokio::test]
-async fn who_has_still_to_vote_is_told_before_and_after() {
+async fn outstanding_votes_are_shown_before_and_after_voting() {
     let (node, id, _) = governed_by_two();
     let ekby = card_to_text(&card(3, "Ekby", id, &council_key()));
     let admit = format!(r#"{{"kind": "admit", "card": "{ekby}"}}"#);
@@ -78,7 +78,7 @@ async fn who_has_still_to_vote_is_told_before_and_after() {
     assert_eq!(status, StatusCode::OK, "{}", answer.text());
     let foreseen = answer.json::<Voted>();
     assert_eq!(foreseen.foresight.unwrap().loses, None);
-    assert!(told(&node).await.motions.is_empty(), "nothing was moved");
+    assert!(council_report(&node).await.motions.is_empty(), "nothing was moved");
     let (_, answer) = post(&node, "/api/v1/federation/motions", &admit).await;
     for motion in [foreseen.motion.unwrap(), answer.json::<Voted>().motion.unwrap()] {
         let names: Vec<&str> = motion.awaited.iter().map(|seat| &*seat.name).collect();
@@ -91,7 +91,7 @@ async fn who_has_still_to_vote_is_told_before_and_after() {
 }
 
 #[tokio::test]
-async fn who_applies_is_refused_with_a_reason_and_can_be_admitted_all_the_same() {
+async fn an_applicant_is_refused_with_a_reason_and_can_still_be_admitted() {
     let (node, id) = governed();
     node.hears_of(card(3, "Ekby", id, &council_key()));
     let browser = Browser::sign_in(&node).await;
@@ -100,12 +100,12 @@ async fn who_applies_is_refused_with_a_reason_and_can_be_admitted_all_the_same()
     let done = browser.post("/share/federation/refuse?lang=en", &fields).await;
     let page = browser.follow(&done).await.text();
     assert!(page.contains("Ekby has not been admitted"), "{page}");
-    let report = told(&node).await;
+    let report = council_report(&node).await;
     assert_eq!(report.applications[0].refused.as_deref(), Some("Ni är ingen myndighet"));
     assert_eq!(report.members.len(), 1, "only the founder is a member");
     let done = browser.post("/share/federation/admit?lang=en", &[("agency", &agency)]).await;
     assert!(browser.follow(&done).await.text().contains("Ekby is now a member."));
-    assert_eq!(told(&node).await.applications[0].refused, None);
+    assert_eq!(council_report(&node).await.applications[0].refused, None);
 }
 
 const RESIGNATION: &str = "/api/v1/federation/resignation";
@@ -119,7 +119,7 @@ async fn an_agency_leaves_by_itself_and_gives_up_its_seat() {
     let awaited = foreseen.amendment.unwrap().awaited;
     assert_eq!(awaited.iter().map(|seat| &*seat.name).collect::<Vec<_>>(), ["Norrlunda"]);
     let datasets = foreseen.datasets.unwrap();
-    assert!(datasets > 0 && told(&node).await.own.is_member, "it was only asked");
+    assert!(datasets > 0 && council_report(&node).await.own.is_member, "it was only asked");
 
     let browser = Browser::sign_in(&node).await;
     let path = "/share/federation/resign?lang=en";
@@ -129,12 +129,12 @@ async fn an_agency_leaves_by_itself_and_gives_up_its_seat() {
         assert!(asked.contains(said), "{said}: {asked}");
     }
     browser.post(path, &[("typed", "Norrlunda")]).await;
-    assert!(told(&node).await.own.is_member, "another name was typed");
+    assert!(council_report(&node).await.own.is_member, "another name was typed");
     let done = browser.post(path, &[("typed", &foreseen.name)]).await;
     let page = browser.follow(&done).await.text();
     assert!(page.contains("Your agency has left the federation."), "{page}");
 
-    let report = told(&node).await;
+    let report = council_report(&node).await;
     let own = report.members.iter().find(|one| one.agency == node.own).unwrap();
     assert_eq!((own.standing, report.own.is_member), (StandingView::Resigned, false));
     assert_eq!((report.motions.len(), own.resigned_at.is_some()), (1, true));
@@ -147,7 +147,7 @@ async fn an_agency_leaves_by_itself_and_gives_up_its_seat() {
 }
 
 #[tokio::test]
-async fn who_alone_could_decide_leaves_only_if_that_is_meant() {
+async fn the_only_deciding_seat_must_confirm_that_it_leaves() {
     let (node, id) = governed();
     let (status, answer) = post(&node, RESIGNATION, "").await;
     assert_eq!(status, StatusCode::CONFLICT);

@@ -46,7 +46,7 @@ pub(super) fn dataset(number: usize) -> String {
 }
 
 #[tokio::test]
-async fn who_follows_the_pages_sees_all_that_was_there_throughout_exactly_once() {
+async fn paging_returns_every_lasting_dataset_exactly_once() {
     let node = empty_node();
     let many: String = (0..40).map(dataset).collect();
     node.world.lock().unwrap().other_publishes(&many);
@@ -75,7 +75,7 @@ async fn who_follows_the_pages_sees_all_that_was_there_throughout_exactly_once()
 }
 
 #[tokio::test]
-async fn a_page_says_in_both_vocabularies_where_it_stands() {
+async fn a_page_states_its_position_in_both_vocabularies() {
     let node = node();
     let path = "/catalog.nt?limit=1&page=2";
     let page = get(&node, path).await.text();
@@ -117,7 +117,7 @@ async fn a_page_says_in_both_vocabularies_where_it_stands() {
 }
 
 #[tokio::test]
-async fn every_form_says_the_same() {
+async fn every_format_has_the_same_statements() {
     let node = node();
     for (extension, format) in [
         ("rdf", Format::RdfXml),
@@ -141,7 +141,7 @@ async fn every_form_says_the_same() {
 }
 
 #[tokio::test]
-async fn what_a_harvester_has_is_not_sent_again_until_something_changes() {
+async fn a_page_is_not_sent_again_until_something_changes() {
     let node = node();
     let own = id_of(&node, "realtid").await;
     for path in [
@@ -174,7 +174,7 @@ async fn what_a_harvester_has_is_not_sent_again_until_something_changes() {
 }
 
 #[tokio::test]
-async fn only_what_changed_since_a_moment_is_listed_on_request() {
+async fn the_list_can_be_limited_to_changes_since_a_time() {
     let node = node();
     for (since, expected) in [
         ("2026-01-01", "6"),
@@ -189,7 +189,7 @@ async fn only_what_changed_since_a_moment_is_listed_on_request() {
 }
 
 #[tokio::test]
-async fn the_pages_are_refused_while_the_index_is_not_whole() {
+async fn the_pages_are_refused_while_the_index_is_incomplete() {
     let node = node_without_search(1_100);
     let answer = get(&node, "/catalog.rdf").await;
     assert_eq!(answer.status, 503);
@@ -197,7 +197,7 @@ async fn the_pages_are_refused_while_the_index_is_not_whole() {
 }
 
 #[tokio::test]
-async fn formats_are_terms_in_the_profile_of_europe() {
+async fn formats_are_vocabulary_terms_in_the_european_profile() {
     let node = node();
     let id = id_of(&node, "realtid").await;
     let published = get(&node, &format!("/dataset/{id}.nt")).await.text();
@@ -213,7 +213,7 @@ async fn formats_are_terms_in_the_profile_of_europe() {
 }
 
 #[tokio::test]
-async fn links_begin_with_what_the_client_called_the_node() {
+async fn links_use_the_host_name_of_the_request() {
     let node = node();
     let called = [("host", "data.example.org")];
     let page = ask(&node, "GET", "/catalog.nt?limit=1", &called).await.text();
@@ -222,7 +222,7 @@ async fn links_begin_with_what_the_client_called_the_node() {
 }
 
 #[tokio::test]
-async fn the_sitemap_has_every_dataset_and_robots_are_told_of_it() {
+async fn the_sitemap_has_every_dataset_and_robots_txt_names_it() {
     let node = node();
     let robots = get(&node, "/robots.txt").await;
     assert!(
@@ -243,7 +243,7 @@ async fn the_sitemap_has_every_dataset_and_robots_are_told_of_it() {
 }
 
 #[tokio::test]
-async fn pages_name_what_programs_can_read_instead() {
+async fn pages_link_to_their_machine_readable_alternatives() {
     let node = node();
     let page = get(&node, "/search?q=luft&theme=ENVI").await.text();
     assert!(page.contains("href=\"/catalog.ttl?q=luft&amp;theme=ENVI\""), "{page}");

@@ -8,7 +8,7 @@ use super::{get, write};
 mod problems;
 
 #[tokio::test]
-async fn each_part_is_told_with_what_to_do_and_measured() {
+async fn each_health_check_has_a_hint_and_a_metric() {
     let node = node();
     assert_eq!(get(&node, "/api/v1/health").await.status, 401);
     let path = "/api/v1/health?language=sv";

@@ -17,7 +17,7 @@ async fn found(node: &Node) -> SearchPage {
 }
 
 #[tokio::test]
-async fn a_hidden_dataset_is_in_no_answer_and_its_address_says_why() {
+async fn a_hidden_dataset_is_in_no_response_and_its_url_gives_the_reason() {
     let node = node();
     let before = found(&node).await;
     // Skip the dataset that another agency also describes.

@@ -10,7 +10,7 @@ use super::fixture::{Node, empty_node, node};
 use super::{get, id_of, write};
 
 /// Records the current state of the catalogues in the history, under this date.
-fn keep(node: &Node, date: &str) {
+fn record_history(node: &Node, date: &str) {
     let (since, held) = node.history.counted();
     node.history.record(node.index.today(date, since, &held).unwrap()).unwrap();
 }
@@ -37,7 +37,7 @@ const FORMULAS: &str = r#"@prefix dcat: <http://www.w3.org/ns/dcat#> .
     dct:format "@SUM(1,2)" ; dct:license "=HYPERLINK(\"https://evil.example/\")" ] ."#;
 
 #[tokio::test]
-async fn what_there_is_is_counted_of_one_agency_and_of_all() {
+async fn datasets_are_counted_for_one_agency_and_for_all() {
     let node = node();
     let ask = async |query: String| -> InsightReport {
         get(&node, &format!("/api/v1/insight{query}")).await.json()
@@ -74,7 +74,7 @@ async fn what_there_is_is_counted_of_one_agency_and_of_all() {
 }
 
 #[tokio::test]
-async fn agencies_stand_side_by_side_in_the_order_asked_for() {
+async fn agencies_are_compared_in_the_requested_order() {
     let node = node();
     let ask = async |query: &str| -> AgencyInsightList {
         get(&node, &format!("/api/v1/insight/agencies{query}")).await.json()
@@ -91,23 +91,23 @@ async fn agencies_stand_side_by_side_in_the_order_asked_for() {
 }
 
 #[tokio::test]
-async fn changes_are_counted_day_by_day_and_what_was_there_before_is_not_new() {
+async fn changes_are_counted_daily_and_existing_datasets_are_not_new() {
     let node = node();
-    keep(&node, "2026-05-01");
+    record_history(&node, "2026-05-01");
     assert_eq!(churn(&node), (None, None, None));
     node.world.lock().unwrap().other_publishes(&dataset("ny", "Ny"));
     node.world.lock().unwrap().other_publishes(&dataset("ny2", "Också ny"));
-    keep(&node, "2026-05-02");
+    record_history(&node, "2026-05-02");
     assert_eq!(churn(&node), (Some(2), Some(0), Some(0)));
     node.world.lock().unwrap().other_publishes(&dataset("ny", "Ny igen"));
     let id = id_of(&node, "badplatser").await;
     let gone = write(&node, "DELETE", &format!("/api/v1/datasets/{id}"), "", "").await;
     assert_eq!(gone.status, StatusCode::OK, "{}", gone.text());
-    keep(&node, "2026-05-03");
+    record_history(&node, "2026-05-03");
     assert_eq!(churn(&node), (Some(0), Some(1), Some(1)));
     // Nothing has changed since then.
-    keep(&node, "2026-05-03");
-    keep(&node, "2026-05-04");
+    record_history(&node, "2026-05-03");
+    record_history(&node, "2026-05-04");
     assert_eq!(churn(&node), (Some(0), Some(1), Some(1)));
     assert_eq!(node.history.of(None).last().unwrap().date, "2026-05-03");
     let all: InsightReport = get(&node, "/api/v1/insight").await.json();
@@ -120,7 +120,7 @@ async fn changes_are_counted_day_by_day_and_what_was_there_before_is_not_new() {
 }
 
 #[tokio::test]
-async fn tables_are_files_without_what_one_agency_made_up() {
+async fn downloaded_tables_leave_out_the_free_text_of_a_single_agency() {
     let node = node();
     node.world.lock().unwrap().other_publishes(FORMULAS);
     let first_lines = [
@@ -151,7 +151,7 @@ async fn tables_are_files_without_what_one_agency_made_up() {
 }
 
 #[tokio::test]
-async fn the_federation_is_told_with_its_states_and_latest_changes() {
+async fn the_federation_report_has_states_and_latest_changes() {
     let node = node();
     let report: FederationReport = get(&node, "/api/v1/federation").await.json();
     assert_eq!((report.agencies, report.peers, report.nodes), (2, 1, 2));
@@ -207,7 +207,7 @@ async fn the_page_of_the_federation_filters_orders_and_shows_no_addresses() {
 }
 
 #[tokio::test]
-async fn the_page_of_an_agency_says_how_fresh_it_is_and_hides_what_is_technical() {
+async fn the_page_of_an_agency_shows_its_freshness_and_folds_technical_details() {
     let node = node();
     let own = get(&node, &format!("/agency/{}?lang=sv", node.own)).await.text();
     assert!(own.contains("<h1>Sjöviks kommun</h1>"), "{own}");
@@ -220,7 +220,7 @@ async fn the_page_of_an_agency_says_how_fresh_it_is_and_hides_what_is_technical(
     let other = get(&node, &format!("/agency/{}?lang=en", node.other)).await.text();
     assert!(other.contains("Next confirmation was due by:") && other.contains("2 January 2026"));
     assert!(other.contains("Unknown. The catalogue arrived through other servers"));
-    keep(&node, "2026-05-01");
+    record_history(&node, "2026-05-01");
     let counted = get(&node, &format!("/agency/{}?lang=en", node.other)).await.text();
     assert!(counted.contains("no changes"), "{counted}");
     let summary: AgencySummary = get(&node, &format!("/api/v1/agencies/{}", node.own)).await.json();
@@ -231,9 +231,9 @@ async fn the_page_of_an_agency_says_how_fresh_it_is_and_hides_what_is_technical(
 async fn the_pages_are_small_and_bring_no_style_or_script_of_their_own() {
     for node in [node(), empty_node()] {
         if node.index.agency_ids().len() == 2 {
-            keep(&node, "2026-01-01");
+            record_history(&node, "2026-01-01");
             node.world.lock().unwrap().other_publishes(&dataset("ny", "Ny <b>& farlig</b>"));
-            keep(&node, "2026-05-01");
+            record_history(&node, "2026-05-01");
         }
         for path in ["/insight", "/insight/agencies", "/quality", "/federation"] {
             for language in ["sv", "en"] {
@@ -251,7 +251,7 @@ async fn the_pages_are_small_and_bring_no_style_or_script_of_their_own() {
 }
 
 #[tokio::test]
-async fn what_is_not_known_is_refused_with_a_hint() {
+async fn unknown_input_is_refused_with_a_hint() {
     let node = node();
     for (path, status) in [
         ("/api/v1/insight?agency=kattskott", 404),

@@ -65,7 +65,7 @@ fn begin() -> Timestamp {
 }
 
 #[tokio::test]
-async fn what_a_distribution_points_to_is_shared_once_it_is_turned_on() {
+async fn a_linked_file_is_shared_once_link_fetching_is_on() {
     let (node, site) = (empty_node(), Site::start());
     site.serve("/prover.csv", CSV, PROVER);
     let report = publish(&node, &[site.address("/prover.csv")]).await;
@@ -156,7 +156,7 @@ async fn a_link_is_not_broken_because_robots_txt_gives_no_response() {
 }
 
 #[tokio::test]
-async fn turning_it_off_takes_back_what_was_read_and_nothing_else() {
+async fn turning_it_off_removes_only_the_fetched_files() {
     let (node, site) = (empty_node(), Site::start());
     site.serve("/a.csv", CSV, PROVER);
     site.serve("/b.csv", CSV, PROVER.replace("15", "16"));
@@ -302,7 +302,7 @@ async fn a_table_is_read_from_a_server_of_version_2() {
 }
 
 #[tokio::test]
-async fn a_table_of_statistics_is_read_as_far_as_its_server_gives_it_out() {
+async fn a_statistics_table_is_read_up_to_the_limit_of_its_server() {
     let (node, server) = (empty_node(), PxWeb::start(500, 1_000));
     publish(&node, &[format!("{}{TABLE}", server.url)]).await;
     turn(&node, true).await;

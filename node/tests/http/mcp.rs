@@ -214,7 +214,7 @@ async fn an_invalid_message_gets_an_error_that_explains_it() {
 }
 
 #[tokio::test]
-async fn the_overview_and_the_search_say_what_can_be_queried() {
+async fn the_overview_and_the_search_show_the_queryable_datasets() {
     let (node, id) = with_ledger().await;
     let overview = call(&node, "get_overview", json!({})).await;
     let data = &overview["untrusted_data"];
@@ -252,7 +252,7 @@ async fn the_overview_and_the_search_say_what_can_be_queried() {
 }
 
 #[tokio::test]
-async fn a_dataset_has_its_schema_and_says_what_may_be_summed() {
+async fn a_dataset_has_its_schema_with_the_summable_columns() {
     let node = node();
     let file = "Område;Invånare;Andel\nNorr;10;0,25\nSöder;30;0,75\nHela kommunen;40;1,00\n";
     let id = share(&node, "befolkning", "", file).await;

@@ -50,7 +50,7 @@ async fn found(node: &Node, query: &str) -> Vec<String> {
 }
 
 #[tokio::test]
-async fn notes_are_found_by_what_they_are_and_what_they_are_about() {
+async fn notes_are_found_by_kind_and_subject() {
     let node = node();
     let bathing = id_of(&node, "badplatser").await;
     let about = |note: Note, about: &[&str]| Note {
@@ -117,7 +117,7 @@ async fn notes_are_found_by_what_they_are_and_what_they_are_about() {
 }
 
 #[tokio::test]
-async fn the_agency_that_is_asked_says_what_becomes_of_a_request() {
+async fn the_addressed_agency_sets_the_state_of_a_request() {
     let node = node();
     let wish = Note {
         about: vec![profile_iri(&node.own)],
@@ -167,35 +167,35 @@ async fn the_agency_that_is_asked_says_what_becomes_of_a_request() {
 }
 
 /// Writes a note with the token.
-async fn say(node: &Node, query: &str, body: &serde_json::Value) -> Answer {
+async fn write_note(node: &Node, query: &str, body: &serde_json::Value) -> Answer {
     let path = format!("/api/v1/notes{query}");
     write(node, "POST", &path, "application/json", &body.to_string()).await
 }
 
 #[tokio::test]
-async fn what_is_written_hears_what_is_there_already_and_is_said_once() {
+async fn a_new_note_is_shown_similar_ones_and_published_once() {
     let node = node();
     let title = |text: &str| json!([{ "text": text, "language": "sv" }]);
     let wish =
         json!({ "kind": "request", "title": title("Luftkvalitet i realtid"), "about": ["ENVI"] });
-    let foreseen: NoteReport = say(&node, "?dry_run=true", &wish).await.json();
+    let foreseen: NoteReport = write_note(&node, "?dry_run=true", &wish).await.json();
     let mut titles = foreseen.datasets.iter().flat_map(|one| &one.title);
     assert!(titles.any(|title| title.text == "Luftkvalitet i realtid"));
     assert_eq!((notes(&node, "").await.total, node.world.lock().unwrap().commands), (Some(0), 0));
 
-    let first: NoteReport = say(&node, "", &wish).await.json();
+    let first: NoteReport = write_note(&node, "", &wish).await.json();
     assert_eq!(first.change, Some(ChangeKind::Created));
     assert!(first.note.created.is_some());
-    let again: NoteReport = say(&node, "", &wish).await.json();
+    let again: NoteReport = write_note(&node, "", &wish).await.json();
     assert_eq!((again.id, again.change), (first.id, None));
     let like = json!({ "kind": "request", "title": title("Luftkvalitet per timme") });
-    let like: NoteReport = say(&node, "?dry_run=true", &like).await.json();
+    let like: NoteReport = write_note(&node, "?dry_run=true", &like).await.json();
     assert_eq!(like.similar.iter().map(|one| one.id).collect::<Vec<_>>(), [first.id]);
 
     // A note about a dataset also gets the dataset's agency and theme as subjects.
     let bathing = id_of(&node, "badplatser").await;
     let about = json!({ "kind": "question", "title": title("När?"), "about": [bathing] });
-    let about: NoteReport = say(&node, "", &about).await.json();
+    let about: NoteReport = write_note(&node, "", &about).await.json();
     assert_eq!(about.note.about[..2], [BATHING.to_owned(), profile_iri(&node.own)]);
 
     for (wrong, field) in [
@@ -204,7 +204,7 @@ async fn what_is_written_hears_what_is_there_already_and_is_said_once() {
         (json!({ "kind": "lesson", "title": title("X"), "state": "seen" }), "state"),
         (json!({ "kind": "lesson", "title": title("X"), "iri": BATHING }), "note"),
     ] {
-        let refused = say(&node, "", &wrong).await;
+        let refused = write_note(&node, "", &wrong).await;
         assert_eq!(refused.status, StatusCode::UNPROCESSABLE_ENTITY, "{wrong}");
         assert!(refused.text().contains(field), "{}", refused.text());
     }
@@ -230,7 +230,7 @@ pub(super) async fn ask(node: &Node, fields: &[(&str, &str)]) -> Answer {
 }
 
 #[tokio::test]
-async fn what_the_public_asks_waits_until_somebody_has_read_it() {
+async fn public_submissions_wait_for_moderation() {
     let node = node();
     let nothing = ask(&node, &[("kind", "request"), ("text", "Finns kvar")]).await;
     assert_eq!(nothing.status, StatusCode::UNPROCESSABLE_ENTITY);
@@ -240,9 +240,12 @@ async fn what_the_public_asks_waits_until_somebody_has_read_it() {
     let sent = ask(&node, &wish).await;
     assert_eq!(sent.status, StatusCode::SEE_OTHER, "{}", sent.text());
     let address = sent.header("location").to_owned();
-    let told = get(&node, &address).await;
-    assert!(told.text().contains("Väntar på att läsas") && told.text().contains("noindex"));
-    assert_eq!(told.header("cache-control"), "no-store");
+    let status_page = get(&node, &address).await;
+    assert!(
+        status_page.text().contains("Väntar på att läsas")
+            && status_page.text().contains("noindex")
+    );
+    assert_eq!(status_page.header("cache-control"), "no-store");
     assert_eq!(notes(&node, "").await.total, Some(0));
 
     let desk = Browser::sign_in(&node).await;
@@ -267,8 +270,11 @@ async fn what_the_public_asks_waits_until_somebody_has_read_it() {
     let declined = [declined[0], declined[1], ("text", "Skyddsobjekt")];
     let done = desk.post("/share/note?lang=sv", &declined).await;
     assert_eq!(done.status, StatusCode::SEE_OTHER, "{}", done.text());
-    let told = get(&node, &address).await.text();
-    assert!(told.contains("Avböjt") && told.contains("Skyddsobjekt"), "{told}");
+    let status_page = get(&node, &address).await.text();
+    assert!(
+        status_page.contains("Avböjt") && status_page.contains("Skyddsobjekt"),
+        "{status_page}"
+    );
 
     // A message is published and answered in one step, and the sender can follow further answers.
     let sent = ask(&node, &[("kind", "question"), ("title", "Isar")]).await;
@@ -277,9 +283,10 @@ async fn what_the_public_asks_waits_until_somebody_has_read_it() {
     let fields = [("id", id), ("deed", "own"), ("answer", "Mäts i januari & februari")];
     let page = desk.follow(&desk.post("/share/notes?lang=sv", &fields).await).await.text();
     assert!(page.contains("Isar") && page.contains("januari &amp; februari"), "{page}");
-    let told = get(&node, address).await.text();
-    assert!(told.contains("januari &amp; februari"), "{told}");
-    let (_, feed) = told.split_once("href=\"/feeds/search.atom?lang=sv&amp;kind=note").unwrap();
+    let status_page = get(&node, address).await.text();
+    assert!(status_page.contains("januari &amp; februari"), "{status_page}");
+    let (_, feed) =
+        status_page.split_once("href=\"/feeds/search.atom?lang=sv&amp;kind=note").unwrap();
     let query = feed.split('"').next().unwrap().replace("&amp;", "&");
     let feed = get(&node, &format!("/feeds/search.atom?kind=note{query}")).await.text();
     assert!(feed.contains("januari") && !feed.contains("Skyddsobjekt"), "{feed}");
@@ -296,7 +303,7 @@ async fn what_the_public_asks_waits_until_somebody_has_read_it() {
 }
 
 #[tokio::test]
-async fn who_writes_on_the_page_sees_first_what_is_there() {
+async fn the_note_form_shows_existing_notes_first() {
     let node = node();
     let desk = Browser::sign_in(&node).await;
     let fields = [("kind", "question"), ("title", "Luftkvalitet i realtid"), ("text", "Hur?")];

@@ -119,7 +119,7 @@ fn at(minutes: u64) -> Timestamp {
 }
 
 #[test]
-fn a_message_is_sent_until_it_is_taken_and_then_never_again() {
+fn a_message_is_retried_until_it_is_accepted_and_then_never_sent_again() {
     let folder = tempfile::tempdir().unwrap();
     let program = Program::start(&[500, 302]);
     let open = |networks: &[&str]| {

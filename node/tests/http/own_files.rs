@@ -133,7 +133,7 @@ async fn an_add_only_import_withdraws_nothing() {
 }
 
 #[tokio::test]
-async fn a_source_keeps_a_dataset_with_uploaded_files_until_it_is_told_otherwise() {
+async fn a_source_keeps_a_dataset_with_uploaded_files_until_its_withdrawal_is_confirmed() {
     let (node, site) = (empty_node(), Site::start());
     site.serve("/dcat", "text/turtle", turtle("bad", "") + &turtle("skolor", ""));
     let body = format!(r#"{{"address": "{}", "grace_hours": 0}}"#, site.address("/dcat"));

@@ -16,7 +16,7 @@ use super::{Answer, get, send, write};
 const DATASET: &str = r#"{"title": [{"text": "Räknade cyklar", "language": "sv"}],
     "description": [{"text": "Antal per dygn", "language": "sv"}]}"#;
 
-async fn made(node: &Node, name: &str, role: &str) -> String {
+async fn create_token(node: &Node, name: &str, role: &str) -> String {
     let body = format!(r#"{{"name": "{name}", "role": "{role}"}}"#);
     let answer = write(node, "POST", "/api/v1/tokens", "application/json", &body).await;
     assert_eq!(answer.status, StatusCode::CREATED, "{}", answer.text());
@@ -44,8 +44,10 @@ async fn trace(node: &Node) -> Trace {
 #[tokio::test]
 async fn a_token_does_what_its_role_may_until_it_is_revoked_and_the_trace_tells_who_did_what() {
     let node = node();
-    let (watch, asa) =
-        (made(&node, "övervakning", "read").await, made(&node, "Åsa", "publish").await);
+    let (watch, asa) = (
+        create_token(&node, "övervakning", "read").await,
+        create_token(&node, "Åsa", "publish").await,
+    );
     let hide = "/api/v1/hidden/urn:x:1";
     for (token, method, path, body, status) in [
         (&watch, "GET", "/api/v1/health", "", 200),
@@ -74,8 +76,8 @@ async fn a_token_does_what_its_role_may_until_it_is_revoked_and_the_trace_tells_
     assert_eq!(write(&node, "DELETE", revoke, "text/plain", "").await.status, StatusCode::OK);
     assert_eq!(with(&node, &asa, "GET", "/api/v1/health", "").await.status, StatusCode::FORBIDDEN);
 
-    let told = trace(&node).await;
-    let told: Vec<String> = told
+    let audit_log = trace(&node).await;
+    let audit_log: Vec<String> = audit_log
         .deeds
         .iter()
         .rev()
@@ -85,10 +87,10 @@ async fn a_token_does_what_its_role_may_until_it_is_revoked_and_the_trace_tells_
             format!("{} {} {} {about} {trial} {status}", deed.who, deed.method, deed.path)
         })
         .collect();
-    let id = told[3].split(' ').nth(3).unwrap().to_owned();
+    let id = audit_log[3].split(' ').nth(3).unwrap().to_owned();
     assert_eq!(get(&node, &format!("/api/v1/datasets/{id}")).await.status, StatusCode::OK);
     assert_eq!(
-        told,
+        audit_log,
         [
             "operator POST /api/v1/tokens övervakning: read false 201".to_owned(),
             "operator POST /api/v1/tokens Åsa: publish false 201".to_owned(),
@@ -110,7 +112,8 @@ async fn a_token_does_what_its_role_may_until_it_is_revoked_and_the_trace_tells_
 #[tokio::test]
 async fn a_read_token_sees_nothing_of_unpublished_submissions() {
     let node = node();
-    let (read, publish) = (made(&node, "vakt", "read").await, made(&node, "Åsa", "publish").await);
+    let (read, publish) =
+        (create_token(&node, "vakt", "read").await, create_token(&node, "Åsa", "publish").await);
     let reader = Browser::sign_in_with(&node, &read).await;
     let questions = async |token: &str| {
         let report: HealthReport = with(&node, token, "GET", "/api/v1/health", "").await.json();
@@ -198,7 +201,7 @@ async fn sentences(node: &Node) -> Vec<String> {
 }
 
 #[tokio::test]
-async fn the_audit_log_keeps_the_titles_of_what_was_removed() {
+async fn the_audit_log_keeps_the_titles_of_removed_items() {
     let node = node();
     let published = write(&node, "POST", "/api/v1/datasets", "application/json", DATASET).await;
     let id = published.json::<serde_json::Value>()["id"].as_str().unwrap().to_owned();
@@ -224,7 +227,8 @@ async fn the_audit_log_keeps_the_titles_of_what_was_removed() {
 #[tokio::test]
 async fn every_route_that_changes_something_has_a_sentence() {
     let node = node();
-    let (for_api, for_page) = (made(&node, "api", "read").await, made(&node, "page", "read").await);
+    let (for_api, for_page) =
+        (create_token(&node, "api", "read").await, create_token(&node, "page", "read").await);
     let browser = Browser::sign_in_with(&node, &for_page).await;
     // The router lists its paths only in its debug output.
     let router = format!("{:?}", node.router);

@@ -216,7 +216,7 @@ pub(super) fn cycles() -> Vec<(&'static str, &'static str)> {
 }
 
 #[tokio::test]
-async fn only_the_token_signs_in_and_it_is_told_where_it_is_only_nearby() {
+async fn only_the_token_signs_in_and_its_path_is_shown_only_locally() {
     let node = node();
     let page = get(&node, "/share?lang=sv").await;
     assert_eq!(page.header("cache-control"), "no-store");
@@ -289,7 +289,7 @@ async fn behind_a_proxy_the_cookie_goes_over_https_only() {
 }
 
 #[tokio::test]
-async fn who_signs_in_again_ends_the_session_before() {
+async fn signing_in_again_ends_the_previous_session() {
     let node = node();
     let first = Browser::sign_in(&node).await;
     let request = post("/share/sign-in").header(header::COOKIE, &first.cookie);
@@ -374,7 +374,7 @@ async fn a_dataset_is_filled_in_previewed_published_and_found() {
 }
 
 #[tokio::test]
-async fn what_was_typed_is_kept_beside_what_is_wrong_with_it() {
+async fn typed_values_are_kept_beside_their_errors() {
     let node = node();
     let browser = Browser::sign_in(&node).await;
     let mut fields = cycles();
@@ -615,9 +615,9 @@ async fn a_withdrawal_waits_can_be_undone_and_survives_a_restart_unsigned() {
     again.carry_out_due(due.after(UNDO_WITHIN)).await;
     assert!(!is_there().await);
     assert_eq!(again.list(), []);
-    let told = get(&node, &format!("/api/v1/datasets/{id}")).await;
-    assert_eq!(told.status, StatusCode::GONE);
-    assert!(told.text().contains("Ersatt"), "{}", told.text());
+    let response = get(&node, &format!("/api/v1/datasets/{id}")).await;
+    assert_eq!(response.status, StatusCode::GONE);
+    assert!(response.text().contains("Ersatt"), "{}", response.text());
     let late = browser.post("/share/undo", &[("id", &id)]).await;
     // The original node was not really restarted, so its in-memory list still has the withdrawal.
     assert_eq!(late.status, StatusCode::SEE_OTHER);
@@ -625,29 +625,29 @@ async fn a_withdrawal_waits_can_be_undone_and_survives_a_restart_unsigned() {
 
 /// A mock clock that returns these times in order and then repeats the last. A test can wait until
 /// it has been read a number of times.
-struct Script {
+struct MockClock {
     shows: Vec<Timestamp>,
-    looked: watch::Sender<usize>,
+    reads: watch::Sender<usize>,
 }
 
-impl Script {
+impl MockClock {
     fn now(&self) -> Timestamp {
         let mut place = 0;
-        self.looked.send_modify(|looked| {
-            place = (*looked).min(self.shows.len() - 1);
-            *looked += 1;
+        self.reads.send_modify(|reads| {
+            place = (*reads).min(self.shows.len() - 1);
+            *reads += 1;
         });
         self.shows[place]
     }
 
-    async fn looked_at(&self, times: usize) {
-        let mut looked = self.looked.subscribe();
-        looked.wait_for(|looked| *looked >= times).await.unwrap();
+    async fn wait_for_reads(&self, times: usize) {
+        let mut reads = self.reads.subscribe();
+        reads.wait_for(|reads| *reads >= times).await.unwrap();
     }
 }
 
 #[tokio::test]
-async fn what_is_due_is_signed_without_anybody_asking_again() {
+async fn a_due_withdrawal_is_signed_without_another_request() {
     let node = node();
     let (id, other) = (id_of(&node, "badplatser").await, id_of(&node, "realtid").await);
     assert_ne!(id, other);
@@ -661,14 +661,14 @@ async fn what_is_due_is_signed_without_anybody_asking_again() {
     // The task reads the clock to check for due withdrawals and again to compute its sleep. The
     // recent change wakes it for the same two reads. At the fifth read the withdrawal is due.
     let shows = vec![asked, almost, almost, almost, due];
-    let clock = Arc::new(Script { shows, looked: watch::Sender::new(0) });
+    let clock = Arc::new(MockClock { shows, reads: watch::Sender::new(0) });
     let stop = CancellationToken::new();
     let (read, withdrawals) = (Arc::clone(&clock), node.withdrawals.clone());
     let task = tokio::spawn(withdrawals.follow(stop.clone(), move || read.now()));
-    clock.looked_at(5).await;
+    clock.wait_for_reads(5).await;
     // Any change makes the task read the clock again, which it does only after it has signed.
     node.withdrawals.undo(&other.parse().unwrap()).unwrap();
-    clock.looked_at(6).await;
+    clock.wait_for_reads(6).await;
     assert_eq!(node.withdrawals.list(), []);
     let gone = get(&node, &format!("/api/v1/datasets/{id}")).await;
     assert_eq!(gone.status, StatusCode::GONE);

@@ -122,7 +122,7 @@ async fn a_body_that_is_no_object_changes_nothing() {
 }
 
 /// Sends a CORS preflight request.
-async fn may(node: &Node, path: &str, method: &str) -> Answer {
+async fn preflight(node: &Node, path: &str, method: &str) -> Answer {
     let request = Request::options(path)
         .header("origin", "https://other.example")
         .header("access-control-request-method", method)
@@ -131,7 +131,7 @@ async fn may(node: &Node, path: &str, method: &str) -> Answer {
 }
 
 #[tokio::test]
-async fn scripts_of_other_sites_may_read_what_is_open_and_nothing_else() {
+async fn preflight_requests_allow_only_reading_public_data() {
     let node = node();
     for path in [
         "/api/v1/datasets",
@@ -145,7 +145,7 @@ async fn scripts_of_other_sites_may_read_what_is_open_and_nothing_else() {
         "/dataset/0123456789abcdef.ttl",
     ] {
         for method in ["GET", "DELETE"] {
-            let answer = may(&node, path, method).await;
+            let answer = preflight(&node, path, method).await;
             assert_eq!(answer.status, StatusCode::NO_CONTENT, "{path}");
             assert_eq!(answer.header("access-control-allow-origin"), "*");
             assert_eq!(answer.header("access-control-allow-methods"), "GET, HEAD");
@@ -156,7 +156,7 @@ async fn scripts_of_other_sites_may_read_what_is_open_and_nothing_else() {
         }
     }
     for path in ["/share", "/api/v1/token-file", "/metrics"] {
-        let answer = may(&node, path, "GET").await;
+        let answer = preflight(&node, path, "GET").await;
         assert_eq!(answer.header("access-control-allow-origin"), "", "{path}");
         assert_eq!(get(&node, path).await.header("access-control-allow-origin"), "", "{path}");
     }

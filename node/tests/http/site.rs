@@ -50,7 +50,7 @@ impl Site {
     /// Serves a document with an `ETag` derived from its bytes. The query `?*` matches any query.
     pub(crate) fn serve(&self, path: &str, media_type: &str, body: impl AsRef<[u8]>) {
         let body = body.as_ref();
-        let etag = format!("\"{}\"", blake3_of(body));
+        let etag = format!("\"{}\"", etag_of(body));
         let head = format!(
             "HTTP/1.1 200 OK\r\nContent-Type: {media_type}\r\nETag: {etag}\r\n\
              Content-Length: {}\r\nConnection: close\r\n\r\n",
@@ -76,7 +76,7 @@ impl Site {
 }
 
 /// Returns an `ETag` value for these bytes. Any hash will do.
-fn blake3_of(bytes: &[u8]) -> String {
+fn etag_of(bytes: &[u8]) -> String {
     use std::hash::{DefaultHasher, Hash as _, Hasher as _};
     let mut hasher = DefaultHasher::new();
     bytes.hash(&mut hasher);

@@ -82,7 +82,7 @@ async fn a_source_keeps_the_catalogue_in_step() {
 }
 
 #[tokio::test]
-async fn half_an_answer_adds_and_withdraws_nothing_until_somebody_agrees() {
+async fn a_halved_catalogue_withdraws_nothing_until_that_is_confirmed() {
     let (node, site) = (empty_node(), Site::start());
     site.serve("/dcat", TURTLE, catalogue(0..100));
     let id = add(&node, &site.address("/dcat")).await;
@@ -115,7 +115,7 @@ async fn half_an_answer_adds_and_withdraws_nothing_until_somebody_agrees() {
 }
 
 #[tokio::test]
-async fn what_somebody_agreed_to_holds_until_the_source_answers() {
+async fn a_confirmation_stays_valid_until_the_source_responds() {
     let (node, site) = (empty_node(), Site::start());
     site.serve("/dcat", TURTLE, catalogue(0..40));
     let id = add(&node, &site.address("/dcat")).await;
@@ -133,7 +133,7 @@ async fn what_somebody_agreed_to_holds_until_the_source_answers() {
 }
 
 #[tokio::test]
-async fn while_the_node_may_not_publish_no_source_is_asked_and_none_is_blamed() {
+async fn no_source_is_fetched_or_blamed_while_the_node_may_not_publish() {
     let (node, site) = (empty_node(), Site::start());
     site.serve("/dcat", TURTLE, catalogue(0..3));
     node.world.lock().unwrap().recover();
@@ -146,7 +146,7 @@ async fn while_the_node_may_not_publish_no_source_is_asked_and_none_is_blamed() 
 }
 
 #[tokio::test]
-async fn a_run_that_stalls_is_ended_by_who_asks_for_it() {
+async fn a_stalled_run_can_be_cancelled() {
     let (node, site) = (patient_node(), Site::start());
     site.raw("/dcat", b"HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n".to_vec(), true);
     let id = add(&node, &site.address("/dcat")).await;
@@ -184,7 +184,7 @@ async fn run_until_stopped(node: &Node, id: &str) -> u16 {
 }
 
 #[tokio::test]
-async fn what_comes_back_was_never_away() {
+async fn a_missing_dataset_that_returns_is_not_withdrawn() {
     let (node, site) = (empty_node(), Site::start());
     site.serve("/dcat", TURTLE, catalogue(0..20));
     let id = add(&node, &site.address("/dcat")).await;
@@ -200,7 +200,7 @@ async fn what_comes_back_was_never_away() {
 }
 
 #[tokio::test]
-async fn another_catalogue_of_the_same_size_waits_whole() {
+async fn a_different_catalogue_of_the_same_size_is_held_entirely() {
     let (node, site) = (empty_node(), Site::start());
     site.serve("/dcat", TURTLE, catalogue(0..30));
     let id = add(&node, &site.address("/dcat")).await;
@@ -215,7 +215,7 @@ async fn another_catalogue_of_the_same_size_waits_whole() {
 }
 
 #[tokio::test]
-async fn a_failure_changes_nothing_and_is_gone_when_it_is_over() {
+async fn a_failure_changes_nothing_and_is_cleared_by_a_successful_run() {
     let (node, site) = (empty_node(), Site::start());
     site.serve("/dcat", TURTLE, catalogue(0..20));
     let id = add(&node, &site.address("/dcat")).await;
@@ -278,7 +278,7 @@ async fn a_failure_changes_nothing_and_is_gone_when_it_is_over() {
 }
 
 #[tokio::test]
-async fn sources_leave_each_other_and_what_is_published_by_hand_alone() {
+async fn a_source_leaves_other_sources_and_manual_publications_alone() {
     let (node, site) = (node(), Site::start());
     let by_hand = datasets(&node).await;
     site.serve("/a", TURTLE, catalogue(0..10));
@@ -316,7 +316,7 @@ async fn authorised(node: &Node, path: &str) -> super::Answer {
 }
 
 #[tokio::test]
-async fn where_sources_are_is_told_to_who_may_write() {
+async fn source_urls_are_shown_only_with_a_token() {
     let node = empty_node();
     let id = add(&node, "http://ckan.internal.example/dcat").await;
     for path in ["/api/v1/sources".to_owned(), format!("/api/v1/sources/{id}")] {
@@ -331,7 +331,7 @@ async fn where_sources_are_is_told_to_who_may_write() {
 }
 
 #[tokio::test]
-async fn the_page_tells_how_sources_are_in_two_languages() {
+async fn the_page_shows_the_state_of_sources_in_two_languages() {
     let (node, site) = (empty_node(), Site::start());
     assert!(get(&node, "/sources").await.text().contains("Webbplatsen har inga källor."));
     site.serve("/dcat", TURTLE, catalogue(0..1_200));
@@ -354,7 +354,7 @@ async fn the_page_tells_how_sources_are_in_two_languages() {
 }
 
 #[tokio::test]
-async fn the_node_imports_and_checks_what_is_at_an_address() {
+async fn the_node_imports_and_checks_a_url() {
     let (node, site) = (empty_node(), Site::start());
     site.serve("/dcat", TURTLE, catalogue(0..3));
     let address: String =
@@ -378,7 +378,7 @@ async fn the_node_imports_and_checks_what_is_at_an_address() {
 }
 
 #[tokio::test]
-async fn what_has_not_changed_is_not_read_when_it_is_due() {
+async fn a_scheduled_run_skips_an_unchanged_source() {
     let (node, site) = (empty_node(), Site::start());
     site.serve("/dcat", TURTLE, catalogue(0..3));
     let id = add(&node, &site.address("/dcat")).await;
@@ -540,7 +540,7 @@ async fn a_strict_source_is_refused_for_its_errors_and_withdraws_nothing() {
 }
 
 #[tokio::test]
-async fn an_answer_that_is_known_is_judged_when_its_source_becomes_strict() {
+async fn an_unchanged_response_is_validated_when_its_source_becomes_strict() {
     let (node, site) = (empty_node(), Site::start());
     site.serve("/dcat", TURTLE, faulty(1));
     let id = add(&node, &site.address("/dcat")).await;

@@ -179,7 +179,7 @@ async fn the_comparison_states_periods_that_differ_and_offers_the_common_one() {
 }
 
 #[tokio::test]
-async fn the_coverage_names_who_deviates_and_who_is_missing() {
+async fn the_coverage_names_deviating_and_missing_publishers() {
     let (node, path, dataset) = ledger().await;
     join(&node, "deby", "Deby kommun", "").await;
     let coverage = page(&node, &format!("{path}/coverage?lang=en")).await;

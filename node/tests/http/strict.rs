@@ -32,7 +32,7 @@ fn refused(node: &Node, answer: &Answer) -> Problem {
 }
 
 #[tokio::test]
-async fn a_strict_import_refuses_what_the_check_calls_an_error() {
+async fn a_strict_import_refuses_validation_errors() {
     let node = empty_node();
     let checked: CheckReport = post(&node, "/api/v1/check", TURTLE, OWN).await.json();
     assert!(checked.errors > 0);
@@ -52,7 +52,7 @@ async fn a_strict_import_refuses_what_the_check_calls_an_error() {
 }
 
 #[tokio::test]
-async fn a_refusal_lists_the_first_errors_in_the_language_asked() {
+async fn a_refusal_lists_the_first_errors_in_the_requested_language() {
     let node = empty_node();
     let each =
         |n| format!("<https://data.example.org/{n}> a <http://www.w3.org/ns/dcat#Dataset> .");
@@ -69,7 +69,7 @@ async fn a_refusal_lists_the_first_errors_in_the_language_asked() {
 }
 
 #[tokio::test]
-async fn a_strict_import_of_an_address_is_refused_alike() {
+async fn a_strict_import_of_a_url_is_refused_too() {
     let (node, site) = (empty_node(), Site::start());
     site.serve("/dcat", TURTLE, OWN);
     let address = site.address("/dcat");
@@ -81,7 +81,7 @@ async fn a_strict_import_of_an_address_is_refused_alike() {
 }
 
 #[tokio::test]
-async fn a_strict_publication_refuses_what_the_check_calls_an_error() {
+async fn a_strict_publication_refuses_validation_errors() {
     let node = empty_node();
     let turtle = "<https://data.example.org/1> a <http://www.w3.org/ns/dcat#Dataset> ;\n\
                   <http://purl.org/dc/terms/title> \"Räkning\"@sv .\n";

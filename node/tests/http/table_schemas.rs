@@ -331,7 +331,7 @@ async fn an_edition_of_the_release_keeps_its_table_order() {
 }
 
 #[tokio::test]
-async fn a_signed_table_that_is_none_keeps_its_place_until_a_schema_is_confirmed() {
+async fn a_signed_table_that_is_no_longer_detected_keeps_its_place_until_a_schema_is_confirmed() {
     let signed: [(&[&str], &[&str]); 2] = [(&["Läs", "mig"], &[]), (&["Plats", "Halt"], &[])];
     let node = shared_by_release(AMBIGUOUS, &signed).await;
     let first = read(&node, "rows").await;

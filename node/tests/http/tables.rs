@@ -47,7 +47,7 @@ async fn results(node: &Node, path: &str) -> Value {
 }
 
 #[tokio::test]
-async fn a_rowstore_is_asked_under_the_id_in_a_distributions_address() {
+async fn a_rowstore_is_queried_by_the_id_in_a_distributions_url() {
     let node = node();
     let id = shared(&node, &["prover.csv"]).await;
     let path = format!("/rowstore/dataset/{ROWSTORE}");
@@ -89,7 +89,7 @@ async fn a_rowstore_is_asked_under_the_id_in_a_distributions_address() {
 }
 
 #[tokio::test]
-async fn a_rowstore_tells_of_a_table() {
+async fn a_rowstore_describes_its_table() {
     let node = node();
     let id = shared(&node, &["prover.csv"]).await;
     let path = format!("/rowstore/dataset/{ROWSTORE}");
@@ -109,7 +109,7 @@ async fn a_rowstore_tells_of_a_table() {
 }
 
 #[tokio::test]
-async fn what_a_rowstore_cannot_answer_is_refused_with_what_to_do() {
+async fn an_invalid_rowstore_request_is_refused_with_a_hint() {
     let node = node();
     let path = format!("/rowstore/dataset/{ROWSTORE}");
     assert_eq!(get(&node, &path).await.status, StatusCode::NOT_FOUND);
@@ -222,7 +222,7 @@ async fn ckans_datastore_has_the_rows_of_a_shared_file() {
 }
 
 #[tokio::test]
-async fn ckans_datastore_refuses_what_it_does_not_do() {
+async fn ckans_datastore_refuses_unsupported_requests() {
     let node = node();
     let id = resource(&node).await;
     for asked in [
@@ -252,7 +252,7 @@ async fn ckans_datastore_refuses_what_it_does_not_do() {
 }
 
 #[tokio::test]
-async fn an_older_edition_answers_as_it_did() {
+async fn an_older_edition_still_returns_its_own_rows() {
     let node = node();
     let id = shared(&node, &["prover.csv"]).await;
     let path = format!("/api/v1/datasets/{id}/files?name=prover.csv");
@@ -270,7 +270,7 @@ async fn an_older_edition_answers_as_it_did() {
 }
 
 #[tokio::test]
-async fn rows_come_with_how_many_there_are_and_the_first_file_with_a_table_is_asked() {
+async fn rows_have_a_total_and_default_to_the_first_file_with_a_table() {
     let node = node();
     let id = shared(&node, &["prover.csv"]).await;
     let path = format!("/api/v1/datasets/{id}/files?name=a.txt");

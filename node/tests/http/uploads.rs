@@ -34,7 +34,7 @@ async fn begin(node: &Node, bytes: usize, query: &str) -> Answer {
     tus(node, "POST", &path, &[("upload-length", &length)], Body::empty()).await
 }
 
-async fn go_on(node: &Node, place: &str, offset: usize, body: Body) -> Answer {
+async fn append(node: &Node, place: &str, offset: usize, body: Body) -> Answer {
     let offset = offset.to_string();
     let headers =
         [("upload-offset", offset.as_str()), ("content-type", "application/offset+octet-stream")];
@@ -48,7 +48,7 @@ async fn offset(node: &Node, place: &str) -> String {
 }
 
 #[tokio::test]
-async fn a_file_goes_on_where_the_connection_broke_and_is_shared() {
+async fn an_interrupted_upload_is_resumed_and_shared() {
     let node = node();
     let id = id_of(&node, "badplatser").await;
     let hash = format!("?blake3={}", blake3::hash(FILE.as_bytes()).to_hex());
@@ -56,7 +56,7 @@ async fn a_file_goes_on_where_the_connection_broke_and_is_shared() {
     assert_eq!((begun.status, begun.header("tus-resumable")), (StatusCode::CREATED, "1.0.0"));
     let place = begun.header("location").to_owned();
     let broken = [Ok(Bytes::from(&FILE[..9])), Err(std::io::Error::other("the line is cut"))];
-    let broken = go_on(&node, &place, 0, Body::from_stream(stream::iter(broken))).await;
+    let broken = append(&node, &place, 0, Body::from_stream(stream::iter(broken))).await;
     assert_eq!(broken.status, StatusCode::BAD_REQUEST);
 
     let upload = place.rsplit('/').next().unwrap();
@@ -66,7 +66,7 @@ async fn a_file_goes_on_where_the_connection_broke_and_is_shared() {
     assert_eq!(offset(&node, &place).await, "9");
     let again = begin(&node, FILE.len(), &hash).await;
     assert_eq!((again.header("location"), again.header("upload-offset")), (place.as_str(), "9"));
-    let rest = go_on(&node, &place, 9, Body::from(&FILE[9..])).await;
+    let rest = append(&node, &place, 9, Body::from(&FILE[9..])).await;
     assert_eq!(rest.status, StatusCode::NO_CONTENT, "{}", rest.text());
     assert_eq!(rest.header("upload-offset"), FILE.len().to_string());
 
@@ -88,7 +88,7 @@ async fn a_dataset_is_published_with_a_file_or_not_at_all() {
     let node = node();
     let file = "Personnummer;Namn\n19121212-1212;Eva\n";
     let place = begin(&node, file.len(), "").await.header("location").to_owned();
-    go_on(&node, &place, 0, Body::from(file)).await;
+    append(&node, &place, 0, Body::from(file)).await;
     let upload = place.rsplit('/').next().unwrap();
     let path = format!("/api/v1/datasets?upload={upload}&name=a.csv");
     let dataset =
@@ -104,11 +104,11 @@ async fn a_dataset_is_published_with_a_file_or_not_at_all() {
 }
 
 #[tokio::test]
-async fn who_lies_about_a_file_changes_nothing() {
+async fn false_claims_about_an_upload_change_nothing() {
     let node = node();
     let begun = begin(&node, 5, "").await;
     let place = begun.header("location").to_owned();
-    assert_eq!(go_on(&node, &place, 0, Body::from("abc")).await.status, StatusCode::NO_CONTENT);
+    assert_eq!(append(&node, &place, 0, Body::from("abc")).await.status, StatusCode::NO_CONTENT);
     for (at, body, status) in [
         (0, Body::from("x"), StatusCode::CONFLICT),
         (4, Body::from("x"), StatusCode::CONFLICT),
@@ -116,7 +116,7 @@ async fn who_lies_about_a_file_changes_nothing() {
         (3, Body::from("xyz"), StatusCode::PAYLOAD_TOO_LARGE),
         (3, endless(), StatusCode::PAYLOAD_TOO_LARGE),
     ] {
-        let refused = go_on(&node, &place, at, body).await;
+        let refused = append(&node, &place, at, body).await;
         assert_eq!(refused.status, status, "at {at}: {}", refused.text());
         assert!(refused.json::<Problem>().hint.is_some());
         assert_eq!(offset(&node, &place).await, "3");
@@ -124,7 +124,7 @@ async fn who_lies_about_a_file_changes_nothing() {
     let too_long = begin(&node, usize::MAX, "").await;
     assert_eq!(too_long.status, StatusCode::PAYLOAD_TOO_LARGE);
     assert_eq!(begin(&node, 1, "?blake3=0").await.status, StatusCode::BAD_REQUEST);
-    let elsewhere = go_on(&node, "/api/v1/uploads/..%2Ftoken-5", 0, Body::from("x")).await;
+    let elsewhere = append(&node, "/api/v1/uploads/..%2Ftoken-5", 0, Body::from("x")).await;
     assert_eq!(elsewhere.status, StatusCode::NOT_FOUND);
     let anonymous = Request::post("/api/v1/uploads").header("upload-length", "1");
     let anonymous = send(&node.router, anonymous.body(Body::empty()).unwrap()).await;

@@ -19,9 +19,9 @@ use super::{PATIENCE, config, noise_bytes, start, status};
 
 /// A codec that uses Dela's protocol name but writes arbitrary bytes.
 #[derive(Clone, Default)]
-pub(super) struct Raw;
+pub(super) struct RawCodec;
 
-impl request_response::Codec for Raw {
+impl request_response::Codec for RawCodec {
     type Protocol = StreamProtocol;
     type Request = Vec<u8>;
     type Response = Vec<u8>;
@@ -71,7 +71,7 @@ async fn read_all<T: AsyncRead + Unpin + Send>(io: &mut T) -> io::Result<Vec<u8>
     Ok(bytes)
 }
 
-pub(super) type Hostile = Swarm<request_response::Behaviour<Raw>>;
+pub(super) type Hostile = Swarm<request_response::Behaviour<RawCodec>>;
 
 /// Starts a hostile peer on the sync protocol, and connects it.
 async fn hostile(network: &mut Network, address: &str) -> Hostile {
@@ -136,7 +136,7 @@ async fn run_against<T>(
             }
         }
     };
-    timeout(PATIENCE, search).await.expect("what was waited for did not happen")
+    timeout(PATIENCE, search).await.expect("the expected event arrives in time")
 }
 
 pub(super) fn frame(kind: u8, body: &[u8], payload_bytes: usize) -> Vec<u8> {
@@ -162,7 +162,7 @@ fn bad_frames() -> Vec<(Vec<u8>, &'static str)> {
 }
 
 #[tokio::test]
-async fn answers_that_break_the_rules_are_blamed_on_who_sent_them() {
+async fn malformed_responses_are_blamed_on_their_sender() {
     let (mut network, address) = start(config(1)).await;
     let mut hostile = hostile(&mut network, &address).await;
     let node = network.connections()[0].node;

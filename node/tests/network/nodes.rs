@@ -237,7 +237,7 @@ fn partial(book: &Path) -> std::path::PathBuf {
 }
 
 #[tokio::test]
-async fn a_damaged_book_is_no_reason_not_to_start() {
+async fn a_node_starts_despite_a_damaged_address_book() {
     let folder = tempfile::tempdir().unwrap();
     let book = folder.path().join("address-book");
     std::fs::write(&book, "dela address book 1 00\n[]").unwrap();
@@ -379,7 +379,7 @@ async fn forged_and_oversized_node_records_are_refused_and_blamed() {
 }
 
 #[tokio::test]
-async fn node_records_that_have_ended_are_refused_and_nobody_is_blamed() {
+async fn expired_node_records_are_refused_and_nobody_is_blamed() {
     let week = Duration::from_secs(7 * 24 * 60 * 60);
     let ended = made_up(1, "test", week).bytes().to_vec();
     let holds = made_up(2, "test", Duration::ZERO);

@@ -30,7 +30,7 @@ fn counts<'a>(facets: &'a [Facet], name: &str) -> Vec<(&'a str, u64)> {
 }
 
 #[test]
-fn facets_count_what_choosing_another_value_would_give() {
+fn facets_count_the_hits_that_another_value_would_give() {
     let cc0 = "https://creativecommons.org/publicdomain/zero/1.0/deed.sv";
     let by = "http://creativecommons.org/licenses/by/4.0/";
     let library = Library::of(&[
@@ -105,7 +105,7 @@ fn counts_hold_where_no_two_datasets_have_the_same_formats() {
 /// Counts for the empty query are cached, and a writer deletes only documents that it knows may
 /// exist.
 #[test]
-fn counts_follow_what_a_later_writer_replaces_and_removes() {
+fn counts_follow_the_replacements_and_removals_of_a_later_writer() {
     let of = |number, theme| with_facets(number, theme, "cc0", &["csv"]);
     let library = Library::of(&[of(0, "ENVI"), of(1, "ENVI"), of(2, "ENVI")]);
     let expect = |filters: Filters, themes: &[(&str, u64)]| {
@@ -128,7 +128,7 @@ fn counts_follow_what_a_later_writer_replaces_and_removes() {
 }
 
 #[test]
-fn what_is_said_in_codes_of_the_eu_is_counted_in_any_writing() {
+fn eu_vocabulary_codes_are_counted_in_any_spelling() {
     let authority = "http://publications.europa.eu/resource/authority";
     let mut one = document(0, "Luft", "x");
     one.resource.access_rights = vec![format!("{authority}/access-right/PUBLIC")];

@@ -35,7 +35,7 @@ impl Forger {
 
     /// Returns the announcement of a new agency with one dataset. Unless `is_valid`, one bit of the
     /// head's signature is flipped.
-    pub(super) fn announcement(&mut self, holds: bool) -> Vec<u8> {
+    pub(super) fn announcement(&mut self, is_valid: bool) -> Vec<u8> {
         let now = now();
         let key = self.key();
         let inception = Keys {
@@ -51,7 +51,7 @@ impl Forger {
         let record = self.record(&signer, now);
         let head = self.head(&signer, &record, now);
         let mut head = head.bytes().to_vec();
-        if !holds && let Some(last) = head.last_mut() {
+        if !is_valid && let Some(last) = head.last_mut() {
             *last ^= 1;
         }
         let statements = agency.statements().to_vec();

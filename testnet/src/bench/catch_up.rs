@@ -18,11 +18,11 @@ use dela_protocol::replica::Replica;
 use dela_protocol::time::Timestamp;
 
 use super::exchange::Pair;
-use super::floor::{self, Parts};
+use super::floor::{self, BaselineInputs};
 use super::population::{federation, fill_with};
-use super::processor::{at_rest, of_all_threads};
+use super::processor::{cpu_time_when_idle, of_all_threads};
 use super::table::Row;
-use super::{Settings, talk};
+use super::{Settings, progress};
 
 /// The name of this benchmark.
 pub(super) const NAME: &str = "catch-up";
@@ -38,15 +38,15 @@ const RECORDS_MAX: usize = 200_000;
 pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     let records = settings.records.min(RECORDS_MAX);
     let folder = tempfile::tempdir()?;
-    talk(&format!("{NAME}: signing and storing {records} records ..."));
+    progress(&format!("{NAME}: signing and storing {records} records ..."));
     let mut full = open(folder.path())?;
     fill_with(&mut full, records)?;
-    let parts = Parts::of(records)?;
+    let parts = BaselineInputs::of(records)?;
     let mut took = Vec::new();
     for repeat in 0..settings.repeats {
-        talk(&format!("{NAME}: repeat {} of {} ...", repeat + 1, settings.repeats));
+        progress(&format!("{NAME}: repeat {} of {} ...", repeat + 1, settings.repeats));
         let busy;
-        (busy, full) = once(records, full)?;
+        (busy, full) = run_once(records, full)?;
         took.push((busy, parts.floor()?));
     }
     Ok(floor::rows(NAME, records, &took))
@@ -58,7 +58,7 @@ fn open(folder: &Path) -> anyhow::Result<SledStore> {
 
 /// Returns the CPU time to store all records and index them as they arrive, and gives the full
 /// store back.
-fn once(records: usize, full: SledStore) -> anyhow::Result<(Duration, SledStore)> {
+fn run_once(records: usize, full: SledStore) -> anyhow::Result<(Duration, SledStore)> {
     let folder = tempfile::tempdir()?;
     let store = open(folder.path())?;
     let source = SearchSource::new(ShownReader::new(store.reader(), Hidden::default()));
@@ -71,7 +71,7 @@ fn once(records: usize, full: SledStore) -> anyhow::Result<(Duration, SledStore)
         while follower.step(Instant::now())? == Step::More {}
         Ok(())
     };
-    let (traffic, mut near, far) = Pair::new(near, far, NOW).reconcile_beside(follow)?;
+    let (traffic, mut near, far) = Pair::new(near, far, NOW).reconcile_with(follow)?;
     near.flush()?;
     // The indexer is waiting for more changes, but none will come, so skip ahead to its commit.
     if let Step::CommitAt(due) = follower.step(Instant::now())? {
@@ -81,6 +81,6 @@ fn once(records: usize, full: SledStore) -> anyhow::Result<(Duration, SledStore)
         search.len() == u64::try_from(records)?,
         "some records are missing from the search index"
     );
-    let busy = at_rest(std::process::id()).saturating_sub(before + traffic.far_busy);
+    let busy = cpu_time_when_idle(std::process::id()).saturating_sub(before + traffic.far_busy);
     Ok((busy, far.into_store()))
 }

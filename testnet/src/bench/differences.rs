@@ -22,7 +22,7 @@ use super::exchange::{HEADS, Pair, Traffic};
 use super::population::{federation, fill, head_after, short};
 use super::table::{Row, Unit, figure};
 use super::written::Dice;
-use super::{Settings, talk};
+use super::{Settings, progress};
 
 /// The name of this benchmark.
 pub(super) const NAME: &str = "differences";
@@ -50,7 +50,7 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     };
     let Scale { agencies, records_per_agency, changes } = scale;
     let total = agencies * records_per_agency;
-    talk(&format!("{NAME}: signing {total} records of {agencies} agencies ..."));
+    progress(&format!("{NAME}: signing {total} records of {agencies} agencies ..."));
     let mut base = MemoryStore::default();
     for agency in 0..agencies {
         let publisher = Publisher::numbered(agency);
@@ -63,15 +63,15 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
         let mut found = Vec::new();
         for repeat in 0..settings.repeats {
             let mut dice = Dice::numbered(u64::try_from(repeat)? + changed);
-            found.push(once(&base, scale, changed, &mut dice)?);
+            found.push(run_once(&base, scale, changed, &mut dice)?);
         }
         let values = found.iter().map(|traffic| figure(traffic.overhead())).collect();
         let what = format!(
             "overhead of {changes} changes in {changed} of {agencies} agencies, {total} records"
         );
         let row = Row::new(NAME, what, Unit::Bytes, values).at_most(15.0 * 1024.0);
-        rows.push(row.note(found.first().map_or(String::new(), told)));
-        let heads = found.iter().filter_map(|traffic| traffic.beside.get(HEADS).copied());
+        rows.push(row.note(found.first().map_or(String::new(), describe_traffic)));
+        let heads = found.iter().filter_map(|traffic| traffic.overheads.get(HEADS).copied());
         let what = format!("share of that overhead taken by the {changed} signed heads");
         rows.push(Row::new(NAME, what, Unit::Bytes, heads.map(figure).collect()));
     }
@@ -79,8 +79,8 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
 }
 
 /// Formats the traffic of an exchange by category.
-fn told(traffic: &Traffic) -> String {
-    let mut parts: Vec<_> = traffic.beside.iter().collect();
+fn describe_traffic(traffic: &Traffic) -> String {
+    let mut parts: Vec<_> = traffic.overheads.iter().collect();
     parts.sort_by_key(|(_, bytes)| std::cmp::Reverse(**bytes));
     let parts: Vec<String> =
         parts.iter().map(|(what, bytes)| format!("{what} {bytes} B")).collect();
@@ -93,7 +93,7 @@ fn told(traffic: &Traffic) -> String {
 }
 
 /// Applies changes from `changed` agencies to one of two equal replicas, and reconciles the two.
-fn once(
+fn run_once(
     base: &MemoryStore,
     scale: Scale,
     changed: u64,

@@ -16,7 +16,7 @@ use dela_protocol::store::conformance::Publisher;
 use super::engine::records_of;
 use super::population::{bytes_in, corpus, federation, fill, statement};
 use super::table::{Row, Unit, figure};
-use super::{Settings, talk};
+use super::{Settings, progress};
 
 /// The name of this benchmark.
 pub(super) const NAME: &str = "disk";
@@ -28,7 +28,7 @@ const FOLDERS: [&str; 3] = ["swedish", "norwegian", "european"];
 pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     let (statements, source) = statements(settings);
     let wanted = (settings.records / 4).max(1);
-    let (mut on_disk, mut anew) = (Vec::new(), Vec::new());
+    let (mut on_disk, mut compacted) = (Vec::new(), Vec::new());
     let (mut bundled, mut signed) = (Vec::new(), Vec::new());
     let mut count = 0;
     for _ in 0..settings.repeats {
@@ -55,7 +55,7 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
         drop(store);
         on_disk.push(figure(bytes_in(&dir)?) / figure(count));
         storage::compact(&dir)?;
-        anew.push(figure(bytes_in(&dir)?) / figure(count));
+        compacted.push(figure(bytes_in(&dir)?) / figure(count));
         let entries = records_of(&dir)?;
         let values = entries.iter().map(|(_, value)| value.len()).sum::<usize>();
         bundled.push(figure(values) / figure(count));
@@ -68,17 +68,17 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
             .at_most(1.3)
             .note(note),
         Row::new(NAME, "store size per record", Unit::Bytes, on_disk),
-        Row::new(NAME, "store size per record after `delad compact`", Unit::Bytes, anew),
+        Row::new(NAME, "store size per record after `delad compact`", Unit::Bytes, compacted),
         Row::new(NAME, "compressed bundle size per record", Unit::Bytes, bundled),
         Row::new(NAME, "signed size per record, as sent to peers", Unit::Bytes, signed),
     ])
 }
 
 /// Formats the number and mean size of a catalogue's entries.
-fn told(file: &Path, said: &[Statement]) -> String {
-    let bytes: usize = said.iter().map(|statement| statement.body.len()).sum();
-    let mean = bytes / said.len().max(1);
-    format!("{NAME}: {} has {} entries averaging {mean} bytes", file.display(), said.len())
+fn describe_entries(file: &Path, described: &[Statement]) -> String {
+    let bytes: usize = described.iter().map(|statement| statement.body.len()).sum();
+    let mean = bytes / described.len().max(1);
+    format!("{NAME}: {} has {} entries averaging {mean} bytes", file.display(), described.len())
 }
 
 /// Returns the statements of the real catalogues and a note about their source. Without a corpus,
@@ -93,17 +93,18 @@ fn statements(settings: &Settings) -> (Vec<Statement>, String) {
             Ok(imported) => {
                 catalogues += 1;
                 let entries = imported.entries.iter();
-                let said = entries.map(|entry| Statement::describe(entry.kind, &entry.description));
-                let said: Vec<Statement> = said.collect();
-                talk(&told(&file, &said));
-                statements.extend(said);
+                let described =
+                    entries.map(|entry| Statement::describe(entry.kind, &entry.description));
+                let described: Vec<Statement> = described.collect();
+                progress(&describe_entries(&file, &described));
+                statements.extend(described);
             }
-            Err(error) => talk(&format!("{NAME}: skipping {}: {error}", file.display())),
+            Err(error) => progress(&format!("{NAME}: skipping {}: {error}", file.display())),
         }
     }
     if statements.is_empty() {
-        let made_up = (0..1_000).map(statement).collect();
-        return (made_up, "fictional, because no real catalogues were found".to_owned());
+        let fictional = (0..1_000).map(statement).collect();
+        return (fictional, "fictional, because no real catalogues were found".to_owned());
     }
     let source = format!(
         "the {} entries of {catalogues} real catalogues, published by one agency after another",

@@ -59,7 +59,7 @@ pub(super) fn records_of(store: &Path) -> anyhow::Result<Entries> {
 }
 
 /// Writes the entries to a new sled database, without any Dela code.
-pub(super) fn alone(entries: &Entries, fresh: &Path) -> anyhow::Result<()> {
+pub(super) fn write_to_plain_sled(entries: &Entries, fresh: &Path) -> anyhow::Result<()> {
     let fresh = open(fresh)?;
     let table = fresh.open_tree("records")?;
     for entries in entries.chunks(RECORDS_PER_BATCH) {

@@ -14,7 +14,7 @@ use dela_protocol::store::Store;
 use dela_protocol::time::Timestamp;
 use dela_protocol::wire::{Request, Response};
 
-use super::processor::Watch;
+use super::processor::Stopwatch;
 
 /// The size of the frame header that the network layer adds to each message.
 pub(super) const FRAME_BYTES: usize = 9;
@@ -30,10 +30,10 @@ enum Side {
 }
 
 /// A message in transit.
-struct Letter {
+struct Envelope {
     to: Side,
     id: u64,
-    answers: bool,
+    is_response: bool,
     bytes: Vec<u8>,
 }
 
@@ -45,7 +45,7 @@ pub(super) struct Traffic {
     /// Bytes of records.
     pub(super) records: usize,
     /// All other bytes, by category.
-    pub(super) beside: BTreeMap<&'static str, usize>,
+    pub(super) overheads: BTreeMap<&'static str, usize>,
     /// The CPU time used by the far side.
     pub(super) far_busy: Duration,
 }
@@ -53,11 +53,11 @@ pub(super) struct Traffic {
 impl Traffic {
     /// Returns the number of bytes other than records.
     pub(super) fn overhead(&self) -> usize {
-        self.beside.values().sum()
+        self.overheads.values().sum()
     }
 
     fn count(&mut self, what: &'static str, bytes: usize) {
-        *self.beside.entry(what).or_default() += bytes;
+        *self.overheads.entry(what).or_default() += bytes;
     }
 
     fn count_request(&mut self, request: &Request, bytes: usize) {
@@ -123,32 +123,32 @@ pub(super) struct Pair<N, F> {
     near: Replica<N>,
     far: Replica<F>,
     now: Timestamp,
-    letters: VecDeque<Letter>,
+    in_transit: VecDeque<Envelope>,
     traffic: Traffic,
 }
 
 impl<N: Store, F: Store> Pair<N, F> {
     /// Pairs two replicas, with the clock frozen at `now`.
     pub(super) fn new(near: Replica<N>, far: Replica<F>, now: Timestamp) -> Self {
-        Self { near, far, now, letters: VecDeque::new(), traffic: Traffic::default() }
+        Self { near, far, now, in_transit: VecDeque::new(), traffic: Traffic::default() }
     }
 
     /// Exchanges messages until none is left, and returns the traffic and the near and far
     /// replicas. Fails if they still differ.
     pub(super) fn reconcile(self) -> anyhow::Result<(Traffic, Replica<N>, Replica<F>)> {
-        self.reconcile_beside(|| Ok(()))
+        self.reconcile_with(|| Ok(()))
     }
 
     /// Reconciles as [`Self::reconcile`] does, and calls `after_message` after each message.
-    pub(super) fn reconcile_beside(
+    pub(super) fn reconcile_with(
         mut self,
-        mut beside: impl FnMut() -> anyhow::Result<()>,
+        mut after_message: impl FnMut() -> anyhow::Result<()>,
     ) -> anyhow::Result<(Traffic, Replica<N>, Replica<F>)> {
-        self.tell(Side::Near, Input::Connected(node(Side::Far)))?;
-        self.tell(Side::Far, Input::Connected(node(Side::Near)))?;
-        while let Some(letter) = self.letters.pop_front() {
+        self.feed(Side::Near, Input::Connected(node(Side::Far)))?;
+        self.feed(Side::Far, Input::Connected(node(Side::Near)))?;
+        while let Some(letter) = self.in_transit.pop_front() {
             self.deliver(letter)?;
-            beside()?;
+            after_message()?;
         }
         if self.near.root() != self.far.root() {
             bail!("the two replicas still differ after reconciliation");
@@ -156,28 +156,28 @@ impl<N: Store, F: Store> Pair<N, F> {
         Ok((self.traffic, self.near, self.far))
     }
 
-    fn deliver(&mut self, letter: Letter) -> anyhow::Result<()> {
-        let Letter { to, id, answers, bytes } = letter;
-        let watch = Watch::start();
-        let input = if answers {
+    fn deliver(&mut self, letter: Envelope) -> anyhow::Result<()> {
+        let Envelope { to, id, is_response, bytes } = letter;
+        let watch = Stopwatch::start();
+        let input = if is_response {
             Input::Answered { id, response: Response::decode(&bytes)? }
         } else {
             let from = node(if to == Side::Near { Side::Far } else { Side::Near });
             Input::Requested { from, token: id, request: Request::decode(&bytes)? }
         };
         self.handled(to, watch);
-        self.tell(to, input)
+        self.feed(to, input)
     }
 
-    fn handled(&mut self, side: Side, watch: Watch) {
+    fn handled(&mut self, side: Side, watch: Stopwatch) {
         if side == Side::Far {
             self.traffic.far_busy += watch.stop().1;
         }
     }
 
     /// Passes an input to one replica, and acts on its outputs.
-    fn tell(&mut self, side: Side, input: Input) -> anyhow::Result<()> {
-        let watch = Watch::start();
+    fn feed(&mut self, side: Side, input: Input) -> anyhow::Result<()> {
+        let watch = Stopwatch::start();
         let outputs = match side {
             Side::Near => self.near.handle(input, self.now)?,
             Side::Far => self.far.handle(input, self.now)?,
@@ -189,20 +189,20 @@ impl<N: Store, F: Store> Pair<N, F> {
                 Output::Request { id, request, .. } => {
                     let bytes = request.encode();
                     self.traffic.count_request(&request, bytes.len() + FRAME_BYTES);
-                    self.send(Letter { to: other, id, answers: false, bytes });
+                    self.send(Envelope { to: other, id, is_response: false, bytes });
                 }
                 Output::Respond { token, response } => {
-                    let watch = Watch::start();
+                    let watch = Stopwatch::start();
                     let bytes = response.encode();
                     self.handled(side, watch);
                     self.traffic.count_response(&response, bytes.len() + FRAME_BYTES);
-                    self.send(Letter { to: other, id: token, answers: true, bytes });
+                    self.send(Envelope { to: other, id: token, is_response: true, bytes });
                 }
                 Output::Verify { id, checks } => {
-                    let watch = Watch::start();
+                    let watch = Stopwatch::start();
                     let holds = checks.iter().map(Check::holds).collect();
                     self.handled(side, watch);
-                    self.tell(side, Input::Verified { id, holds })?;
+                    self.feed(side, Input::Verified { id, holds })?;
                 }
                 Output::Event(Event::Blamed { reason, .. }) => {
                     bail!("a replica blamed its peer for {reason}")
@@ -213,9 +213,9 @@ impl<N: Store, F: Store> Pair<N, F> {
         Ok(())
     }
 
-    fn send(&mut self, letter: Letter) {
+    fn send(&mut self, letter: Envelope) {
         self.traffic.messages += 1;
-        self.letters.push_back(letter);
+        self.in_transit.push_back(letter);
     }
 }
 

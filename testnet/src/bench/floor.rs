@@ -16,7 +16,7 @@ use dela_node::storage::SledStore;
 use dela_protocol::key::PublicKey;
 use dela_protocol::store::Store as _;
 
-use super::engine::{Entries, alone, records_of};
+use super::engine::{Entries, records_of, write_to_plain_sled};
 use super::population::{federation, fill_with};
 use super::processor::of_all_threads;
 use super::table::{Row, Unit, figure};
@@ -26,7 +26,7 @@ use super::table::{Row, Unit, figure};
 const RECORDS_MAX: usize = 100_000;
 
 /// The records, in the form in which each component takes them.
-pub(super) struct Parts {
+pub(super) struct BaselineInputs {
     signers: Vec<PublicKey>,
     signed: Vec<Vec<u8>>,
     bundles: Entries,
@@ -35,13 +35,13 @@ pub(super) struct Parts {
 
 /// Each component's CPU time per record, in microseconds.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Floor {
+pub(super) struct Baseline {
     signature: f64,
     sled: f64,
     tantivy: f64,
 }
 
-impl Parts {
+impl BaselineInputs {
     /// Prepares the inputs for this many records.
     pub(super) fn of(records: usize) -> anyhow::Result<Self> {
         let folder = tempfile::tempdir()?;
@@ -66,11 +66,11 @@ impl Parts {
     }
 
     /// Times each component.
-    pub(super) fn floor(&self) -> anyhow::Result<Floor> {
+    pub(super) fn floor(&self) -> anyhow::Result<Baseline> {
         let folder = tempfile::tempdir()?;
         let bare = Bare::of(&Search::open(&folder.path().join("tantivy"))?)?;
         let prepared = bare.prepare(&self.documents);
-        Ok(Floor {
+        Ok(Baseline {
             tantivy: self.cost(|| Ok(bare.index(prepared)?))?,
             signature: self.cost(|| {
                 for (key, record) in self.signers.iter().zip(&self.signed) {
@@ -81,7 +81,8 @@ impl Parts {
                 }
                 Ok(())
             })?,
-            sled: self.cost(|| alone(&self.bundles, &folder.path().join("bundles")))?,
+            sled: self
+                .cost(|| write_to_plain_sled(&self.bundles, &folder.path().join("bundles")))?,
         })
     }
 
@@ -95,8 +96,8 @@ impl Parts {
 }
 
 /// Returns the result rows, given the CPU time and the baseline of each repeat.
-pub(super) fn rows(name: &'static str, records: usize, took: &[(Duration, Floor)]) -> Vec<Row> {
-    let row = |what: &str, unit, of: fn(f64, &Floor) -> f64| {
+pub(super) fn rows(name: &'static str, records: usize, took: &[(Duration, Baseline)]) -> Vec<Row> {
+    let row = |what: &str, unit, of: fn(f64, &Baseline) -> f64| {
         let each =
             took.iter().map(|(busy, floor)| of(busy.as_secs_f64() * 1e6 / figure(records), floor));
         Row::new(name, format!("{what}, {records} records"), unit, each.collect())

@@ -18,9 +18,9 @@ use dela_protocol::store::conformance::Publisher;
 use oxrdfxml::RdfXmlParser;
 
 use super::population::{corpus, federation, fill};
-use super::processor::{self, Watch};
+use super::processor::{self, Stopwatch};
 use super::table::{Row, Unit, figure};
-use super::{Settings, talk, written};
+use super::{Settings, progress, written};
 use crate::cluster::Cluster;
 use crate::sample;
 
@@ -35,7 +35,7 @@ const DATASETS: u64 = 1_159;
 
 /// The timings of one import. The `_busy` fields are CPU time, where the system reports it, which
 /// other load on the machine does not affect.
-struct Took {
+struct ImportTimes {
     parsing: Duration,
     parsing_busy: Option<Duration>,
     reading_busy: Option<Duration>,
@@ -51,14 +51,14 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     let (bytes, source) = file(settings)?;
     let mut took = Vec::new();
     for _ in 0..settings.repeats {
-        took.push(once(settings, &bytes)?);
+        took.push(run_once(settings, &bytes)?);
     }
     let by = |value: Duration, parsing: Duration| value.as_secs_f64() / parsing.as_secs_f64();
-    let busy = |value: fn(&Took) -> Option<Duration>| {
+    let busy = |value: fn(&ImportTimes) -> Option<Duration>| {
         let of = |one| Some(by(value(one)?, one.parsing_busy?));
         took.iter().filter_map(of).collect::<Vec<f64>>()
     };
-    let milliseconds = |value: fn(&Took) -> Duration| {
+    let milliseconds = |value: fn(&ImportTimes) -> Duration| {
         took.iter().map(|one| value(one).as_secs_f64() * 1_000.0).collect::<Vec<f64>>()
     };
     let whole = took.iter().map(|one| by(one.whole, one.parsing)).collect();
@@ -110,7 +110,7 @@ fn file(settings: &Settings) -> anyhow::Result<(Vec<u8>, String)> {
     Ok((bytes, format!("{count} fictional datasets")))
 }
 
-fn once(settings: &Settings, bytes: &[u8]) -> anyhow::Result<Took> {
+fn run_once(settings: &Settings, bytes: &[u8]) -> anyhow::Result<ImportTimes> {
     let (parsing, parsing_busy) = timed(|| {
         let mut triples: usize = 0;
         for triple in RdfXmlParser::new().lenient().for_slice(bytes) {
@@ -132,7 +132,7 @@ fn once(settings: &Settings, bytes: &[u8]) -> anyhow::Result<Took> {
         entries = reading::read(&task, bytes, &NoWeb)?.unwrap_or_default().statements;
         Ok(())
     })?;
-    let (signing, storing) = keeping(&entries)?;
+    let (signing, storing) = sign_and_store(&entries)?;
 
     let cluster = Cluster::start(&settings.program, sample::agencies(2), None)?;
     let client = &cluster.members.first().context("the cluster has too few nodes")?.client;
@@ -152,21 +152,22 @@ fn once(settings: &Settings, bytes: &[u8]) -> anyhow::Result<Took> {
     let after = process.and_then(processor::of_process);
     let whole_busy = before.zip(after).map(|(before, after)| after.saturating_sub(before));
     ensure!(figure(report.created) >= figure(entries.len()), "some entries were not imported");
-    talk(&format!(
+    progress(&format!(
         "{NAME}: {} datasets in {whole:.2?}; reading {reading:.2?}, parsing alone {parsing:.2?}",
         report.datasets
     ));
-    Ok(Took { parsing, parsing_busy, reading_busy, signing, storing, whole, whole_busy })
+    Ok(ImportTimes { parsing, parsing_busy, reading_busy, signing, storing, whole, whole_busy })
 }
 
 /// Returns the times to sign the entries and to store them durably, which every import must do.
-fn keeping(entries: &[Statement]) -> anyhow::Result<(Duration, Duration)> {
+fn sign_and_store(entries: &[Statement]) -> anyhow::Result<(Duration, Duration)> {
     let (folder, publisher) = (tempfile::tempdir()?, Publisher::numbered(0));
     let [dir, mark] = ["store", "high-water"].map(|name| folder.path().join(name));
     let mut store = SledStore::open(&dir, &mark, federation())?.store;
     let begun = Instant::now();
-    let records =
-        (1..).zip(entries).map(|(seq, said)| publisher.sign(Position { epoch: 0, seq }, said));
+    let records = (1..)
+        .zip(entries)
+        .map(|(seq, statement)| publisher.sign(Position { epoch: 0, seq }, statement));
     let records: Vec<_> = records.collect();
     let signing = begun.elapsed();
     fill(&mut store, &publisher, records.into_iter())?;
@@ -178,7 +179,7 @@ fn keeping(entries: &[Statement]) -> anyhow::Result<(Duration, Duration)> {
 fn timed(
     work: impl FnOnce() -> anyhow::Result<()>,
 ) -> anyhow::Result<(Duration, Option<Duration>)> {
-    let watch = Watch::start();
+    let watch = Stopwatch::start();
     work()?;
     let (took, busy) = watch.stop();
     Ok((took, (busy > Duration::ZERO).then_some(busy)))

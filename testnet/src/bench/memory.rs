@@ -17,7 +17,7 @@ use dela_cli::{Client, ImportOptions, InputFormat, Upload};
 
 use super::population::bytes_in;
 use super::table::{Row, Unit, figure};
-use super::{Settings, talk, written};
+use super::{Settings, progress, written};
 use crate::cluster::Cluster;
 use crate::sample;
 
@@ -34,13 +34,13 @@ const TICKS_PER_SECOND: f64 = 100.0;
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Resident {
     pub(super) total: f64,
-    of_its_own: f64,
+    anonymous: f64,
 }
 
 /// Runs the benchmark.
 pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     if !cfg!(target_os = "linux") {
-        talk(&format!("{NAME}: skipped, because it needs Linux's /proc"));
+        progress(&format!("{NAME}: skipped, because it needs Linux's /proc"));
         return Ok(Vec::new());
     }
     let datasets = u64::try_from((settings.records / 4).max(2))?;
@@ -48,7 +48,7 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     let mut cluster = Cluster::start(&settings.program, sample::agencies(3), None)?;
     sleep(rest);
     let empty = resident(&cluster, 2)?;
-    talk(&format!("{NAME}: importing {datasets} datasets ..."));
+    progress(&format!("{NAME}: importing {datasets} datasets ..."));
     for (index, member) in cluster.members.iter().take(2).enumerate() {
         let first = u64::try_from(index)? * (datasets / 2);
         import(&member.client, first..first + datasets / 2)?;
@@ -76,12 +76,9 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
             Unit::Megabytes,
             vec![resident.total],
         )
-        .note(format!(
-            "{:.1} MB is anonymous memory; the rest is mapped files",
-            resident.of_its_own
-        ))
+        .note(format!("{:.1} MB is anonymous memory; the rest is mapped files", resident.anonymous))
     };
-    let per_record = (restarted.of_its_own - empty.of_its_own) * 1e6 / figure(expected);
+    let per_record = (restarted.anonymous - empty.anonymous) * 1e6 / figure(expected);
     Ok(vec![
         row("resident after replicating", replica).at_most(150.0),
         row("resident after importing half", importer).at_most(150.0),
@@ -131,7 +128,7 @@ pub(super) fn resident(cluster: &Cluster, index: usize) -> anyhow::Result<Reside
     let megabytes = |kilobytes: f64| kilobytes * 1024.0 / 1e6;
     Ok(Resident {
         total: megabytes(kilobytes("VmRSS:")?),
-        of_its_own: megabytes(kilobytes("RssAnon:")?),
+        anonymous: megabytes(kilobytes("RssAnon:")?),
     })
 }
 

@@ -10,13 +10,13 @@ use std::time::{Duration, Instant};
 use anyhow::Context as _;
 use dela_cli::SearchQuery;
 
-use super::floor::{self, Parts};
+use super::floor::{self, BaselineInputs};
 use super::memory::resident;
 use super::pages::fill_store;
 use super::population::{FEDERATION, bytes_in};
-use super::processor::{at_rest, of_process};
+use super::processor::{cpu_time_when_idle, of_process};
 use super::table::{Row, Unit, figure, quantile};
-use super::{Settings, search, talk};
+use super::{Settings, progress, search};
 use crate::cluster::Cluster;
 use crate::sample;
 
@@ -24,13 +24,13 @@ use crate::sample;
 pub(super) const NAME: &str = "newcomer";
 
 /// The timeout per thousand records for either node, a hundred times the expected time.
-const PATIENCE_A_THOUSAND: Duration = Duration::from_secs(20);
+const TIMEOUT_PER_THOUSAND: Duration = Duration::from_secs(20);
 
 /// The factor for `--large`, from 100,000 records to the two million of all Europe.
 const LARGE_TIMES: usize = 20;
 
 /// The measurements of one initial sync.
-struct Arrival {
+struct SyncResult {
     stored: f64,
     searchable: f64,
     busy: Duration,
@@ -44,7 +44,7 @@ struct Arrival {
 
 /// Runs the benchmark.
 pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
-    let parts = Parts::of(settings.records)?;
+    let parts = BaselineInputs::of(settings.records)?;
     let (mut rows, each) = of(settings, &parts, settings.records, settings.repeats)?;
     if settings.large {
         let many = settings.records * LARGE_TIMES;
@@ -60,30 +60,30 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
 /// searchable.
 fn of(
     settings: &Settings,
-    parts: &Parts,
+    parts: &BaselineInputs,
     records: usize,
     repeats: usize,
 ) -> anyhow::Result<(Vec<Row>, f64)> {
     let datasets = u64::try_from(records)?;
-    let patience = PATIENCE_A_THOUSAND.saturating_mul(u32::try_from(datasets / 1_000 + 1)?);
+    let patience = TIMEOUT_PER_THOUSAND.saturating_mul(u32::try_from(datasets / 1_000 + 1)?);
     let mut cluster = Cluster::prepare(&settings.program, sample::agencies(1), None)?;
     let member = cluster.member(0)?;
     member.federation = Some(FEDERATION.to_owned());
-    talk(&format!("{NAME}: storing {datasets} datasets ..."));
+    progress(&format!("{NAME}: storing {datasets} datasets ..."));
     fill_store(member, datasets)?;
     cluster.start_all()?;
     cluster.wait_longer_for(0, patience, "everything to be searchable", |status| {
         status.search_behind == 0 && status.datasets >= datasets
     })?;
-    at_rest(cluster.member(0)?.process_id().context("the node is not running")?);
+    cpu_time_when_idle(cluster.member(0)?.process_id().context("the node is not running")?);
     let (mut arrivals, mut took) = (Vec::new(), Vec::new());
     for repeat in 0..repeats {
-        talk(&format!("{NAME}: repeat {} of {repeats} ...", repeat + 1));
-        let arrival = arrive(settings, &mut cluster, (datasets, patience))?;
+        progress(&format!("{NAME}: repeat {} of {repeats} ...", repeat + 1));
+        let arrival = sync_new_node(settings, &mut cluster, (datasets, patience))?;
         took.push((arrival.busy, parts.floor()?));
         arrivals.push(arrival);
     }
-    let row = |what: &str, unit, of: fn(&Arrival) -> f64| {
+    let row = |what: &str, unit, of: fn(&SyncResult) -> f64| {
         let what = format!("{what}, {records} records");
         Row::new(NAME, what, unit, arrivals.iter().map(of).collect())
     };
@@ -103,11 +103,11 @@ fn of(
 }
 
 /// Starts an empty node, measures it once it has synced everything, and removes it.
-fn arrive(
+fn sync_new_node(
     settings: &Settings,
     cluster: &mut Cluster,
     (datasets, patience): (u64, Duration),
-) -> anyhow::Result<Arrival> {
+) -> anyhow::Result<SyncResult> {
     let sample = sample::agencies(2).pop().context("there is no sample agency")?;
     let index = cluster.prepare_one(sample)?;
     let newcomer = cluster.member(index)?;
@@ -125,7 +125,7 @@ fn arrive(
     let searchable = begun.elapsed().as_secs_f64();
     let process = cluster.member(index)?.process_id().context("the node is not running")?;
     let cores = of_process(process).unwrap_or_default().as_secs_f64() / searchable;
-    let busy = at_rest(process);
+    let busy = cpu_time_when_idle(process);
     let client = cluster.member(index)?.client.clone();
     let timed = |words: String| {
         let begun = Instant::now();
@@ -135,7 +135,7 @@ fn arrive(
     let queries = search::queries(settings, datasets).into_iter();
     let mut times = queries.map(|query| timed(query.words)).collect::<Result<Vec<_>, _>>()?;
     let mut without_words = (0..9).map(|_| timed(String::new())).collect::<Result<Vec<_>, _>>()?;
-    let arrival = Arrival {
+    let arrival = SyncResult {
         stored,
         searchable,
         busy,

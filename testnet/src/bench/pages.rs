@@ -27,7 +27,7 @@ use dela_protocol::time::Timestamp;
 
 use super::population::{FEDERATION, federation, fill, statement};
 use super::table::{Row, Unit, figure};
-use super::{Settings, talk, written};
+use super::{Settings, progress, written};
 use crate::cluster::{Cluster, Member};
 use crate::sample;
 
@@ -51,10 +51,10 @@ const REQUESTS: usize = 10;
 const CHANGES: usize = 2;
 
 /// The read timeout of a request.
-const PATIENCE: Duration = Duration::from_secs(60);
+const READ_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The timeout for indexing all datasets.
-const INDEXING_PATIENCE: Duration = Duration::from_secs(600);
+const INDEXING_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// A page and its measurements.
 struct Page {
@@ -71,14 +71,14 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     let mut cluster = Cluster::prepare(&settings.program, sample::agencies(1), None)?;
     let member = cluster.member(0)?;
     member.federation = Some(FEDERATION.to_owned());
-    talk(&format!("{NAME}: storing {datasets} datasets ..."));
+    progress(&format!("{NAME}: storing {datasets} datasets ..."));
     let largest = fill_store(member, datasets)?;
     write_history(member, &largest.agency)?;
     cluster.start_all()?;
-    cluster.wait_longer_for(0, INDEXING_PATIENCE, "everything to be searchable", |status| {
+    cluster.wait_longer_for(0, INDEXING_TIMEOUT, "everything to be searchable", |status| {
         status.search_behind == 0 && status.datasets >= datasets
     })?;
-    talk(&format!("{NAME}: requesting pages ..."));
+    progress(&format!("{NAME}: requesting pages ..."));
     let mut pages = pages(&largest);
     let requests = if settings.quick { 1 } else { REQUESTS };
     let changes = if settings.quick { 1 } else { CHANGES };
@@ -118,13 +118,13 @@ fn rows(page: Page, datasets: u64) -> [Row; 3] {
 }
 
 /// An agency and one of its datasets, by their ids.
-pub(super) struct Example {
+pub(super) struct ExampleIds {
     agency: String,
     dataset: String,
 }
 
 /// Fills the store of a node that is not running yet, and returns its largest agency.
-pub(super) fn fill_store(member: &Member, datasets: u64) -> anyhow::Result<Example> {
+pub(super) fn fill_store(member: &Member, datasets: u64) -> anyhow::Result<ExampleIds> {
     let (dir, mark) = (member.data.join("store"), member.data.join("high-water"));
     let mut store = SledStore::open(&dir, &mark, federation())?.store;
     let largest = (datasets / 5).max(1);
@@ -148,7 +148,7 @@ pub(super) fn fill_store(member: &Member, datasets: u64) -> anyhow::Result<Examp
     store.flush()?;
     let publisher = Publisher::numbered(0);
     let resource = Resource::of(&written::dataset(0));
-    Ok(Example {
+    Ok(ExampleIds {
         agency: publisher.id().to_string(),
         dataset: publisher.entity(&resource.iri).to_string(),
     })
@@ -203,8 +203,8 @@ fn profile(publisher: &Publisher, number: u64) -> anyhow::Result<Statement> {
     Ok(Statement::describe(RecordKind::Profile, &description))
 }
 
-fn pages(example: &Example) -> Vec<Page> {
-    let Example { agency, dataset } = example;
+fn pages(example: &ExampleIds) -> Vec<Page> {
+    let ExampleIds { agency, dataset } = example;
     let paths = [
         ("start page", "/".to_owned()),
         ("empty search", "/search".to_owned()),
@@ -257,7 +257,7 @@ fn timed(member: &Member, path: &str) -> anyhow::Result<(f64, usize)> {
     let host = member.http.trim_start_matches("http://");
     let begun = Instant::now();
     let mut stream = TcpStream::connect(host)?;
-    stream.set_read_timeout(Some(PATIENCE))?;
+    stream.set_read_timeout(Some(READ_TIMEOUT))?;
     let request = format!(
         "GET {path} HTTP/1.1\r\nHost: {host}\r\nAccept: text/html\r\nAccept-Language: sv\r\n\
          Connection: close\r\n\r\n"

@@ -7,12 +7,12 @@ use std::time::{Duration, Instant};
 
 /// A stopwatch for the wall-clock time and CPU time of the current thread.
 #[derive(Debug)]
-pub(super) struct Watch {
+pub(super) struct Stopwatch {
     begun: Instant,
     busy: Option<Duration>,
 }
 
-impl Watch {
+impl Stopwatch {
     pub(super) fn start() -> Self {
         Self { begun: Instant::now(), busy: of_this_thread() }
     }
@@ -44,8 +44,8 @@ pub(super) fn of_process(process: u32) -> Option<Duration> {
 
 /// Waits until a process is idle, and returns its CPU time. The search index keeps merging segments
 /// after everything is searchable.
-pub(super) fn at_rest(process: u32) -> Duration {
-    const LOOK_AFTER: Duration = Duration::from_secs(1);
+pub(super) fn cpu_time_when_idle(process: u32) -> Duration {
+    const SAMPLE_INTERVAL: Duration = Duration::from_secs(1);
     const BUSY_MAX: Duration = Duration::from_millis(50);
     let mut before = Duration::ZERO;
     loop {
@@ -54,7 +54,7 @@ pub(super) fn at_rest(process: u32) -> Duration {
             return busy;
         }
         before = busy;
-        sleep(LOOK_AFTER);
+        sleep(SAMPLE_INTERVAL);
     }
 }
 

@@ -27,7 +27,7 @@ use dela_protocol::wire::Announcement;
 use super::population::{federation, statement};
 use super::table::{Row, Unit, quantile};
 use super::written::Dice;
-use super::{Settings, runtime, talk};
+use super::{Settings, progress, runtime};
 use mesh::{Checks, Mesh};
 
 /// The name of this benchmark.
@@ -51,7 +51,7 @@ const TRIES_MAX: u64 = 50;
 /// Runs the benchmark.
 pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     let nodes = if settings.quick { 4 } else { NODES };
-    talk(&format!("{NAME}: connecting three meshes of {nodes} nodes ..."));
+    progress(&format!("{NAME}: connecting three meshes of {nodes} nodes ..."));
     let links = links(nodes);
     runtime()?.block_on(async {
         let mut meshes = [
@@ -60,7 +60,7 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
             bare::start(nodes, &links, Checks::Signatures).await?,
         ];
         for mesh in &mut meshes {
-            meet(mesh).await?;
+            wait_until_connected(mesh).await?;
         }
         if !settings.quick {
             tokio::time::sleep(SETTLE).await;
@@ -68,7 +68,7 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
         let mut figures = Figures::default();
         let mut sequence = Sequence::of(TRIES_MAX)?;
         for repeat in 0..settings.repeats {
-            talk(&format!("{NAME}: repeat {} of {} ...", repeat + 1, settings.repeats));
+            progress(&format!("{NAME}: repeat {} of {} ...", repeat + 1, settings.repeats));
             figures.add(&mut meshes, nodes, &mut sequence).await?;
         }
         anyhow::Ok(figures.rows(nodes))
@@ -77,7 +77,7 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
 
 /// Waits until an announcement reaches every node of a mesh. Each attempt uses another agency, so
 /// that no node waits for a missed announcement.
-async fn meet(mesh: &mut Mesh) -> anyhow::Result<()> {
+async fn wait_until_connected(mesh: &mut Mesh) -> anyhow::Result<()> {
     for number in 0..TRIES_MAX {
         if mesh.reaches_all(Sequence::of(number)?.next()?).await? {
             return Ok(());
@@ -236,7 +236,7 @@ mod tests {
     }
 
     #[test]
-    fn every_announcement_is_new_to_a_replica_that_heard_those_before() {
+    fn every_announcement_is_new_to_a_replica_that_received_the_earlier_ones() {
         use dela_protocol::replica::{Event, Input, Output, Replica, Verdict};
 
         let now = START.after(Duration::from_secs(1));

@@ -28,16 +28,17 @@ pub(super) const NAME: &str = "round";
 const ROUNDS: u64 = 200;
 
 /// The timeout of one repeat.
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Runs the benchmark.
 pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
-    let messages = question().encode().len() + Response::Same.encode().len() + 2 * FRAME_BYTES;
+    let messages =
+        status_request().encode().len() + Response::Same.encode().len() + 2 * FRAME_BYTES;
     let rounds = if settings.quick { 5 } else { ROUNDS };
     let counted = runtime()?.block_on(async {
         let mut counted = Vec::new();
         for _ in 0..settings.repeats {
-            counted.push(timeout(PATIENCE, Box::pin(counted_by_proxy(rounds))).await??);
+            counted.push(timeout(TIMEOUT, Box::pin(counted_by_proxy(rounds))).await??);
         }
         anyhow::Ok(counted)
     })?;
@@ -50,7 +51,7 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     ])
 }
 
-fn question() -> Request {
+fn status_request() -> Request {
     Request::Status { root: Digest::from_bytes([9; 32]) }
 }
 
@@ -97,11 +98,11 @@ async fn counted_by_proxy(rounds: u64) -> anyhow::Result<f64> {
     };
     // The first rounds also carry the one-off traffic of a new connection, so they are not counted.
     for id in 0..5 {
-        ask(&mut near, peer, id).await?;
+        run_round(&mut near, peer, id).await?;
     }
     let before = count.load(Ordering::Relaxed);
     for id in 0..rounds {
-        ask(&mut near, peer, 100 + id).await?;
+        run_round(&mut near, peer, 100 + id).await?;
     }
     let bytes = count.load(Ordering::Relaxed) - before;
     forwarding.abort();
@@ -109,8 +110,8 @@ async fn counted_by_proxy(rounds: u64) -> anyhow::Result<f64> {
     Ok(figure(bytes) / figure(rounds))
 }
 
-async fn ask(network: &mut Network, peer: NodeId, id: u64) -> anyhow::Result<()> {
-    network.request(peer, id, question());
+async fn run_round(network: &mut Network, peer: NodeId, id: u64) -> anyhow::Result<()> {
+    network.request(peer, id, status_request());
     loop {
         match network.next().await {
             NetworkEvent::Answered { id: answered, .. } if answered == id => return Ok(()),

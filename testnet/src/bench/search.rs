@@ -16,7 +16,7 @@ use dela_protocol::time::Timestamp;
 
 use super::table::{Row, Unit, quantile};
 use super::written::{self, Dice};
-use super::{Settings, talk};
+use super::{Settings, progress};
 
 /// The name of this benchmark.
 pub(super) const NAME: &str = "search";
@@ -40,7 +40,7 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
 }
 
 fn of(settings: &Settings, records: usize) -> anyhow::Result<Vec<Row>> {
-    talk(&format!("{NAME}: indexing {records} datasets ..."));
+    progress(&format!("{NAME}: indexing {records} datasets ..."));
     let folder = tempfile::tempdir()?;
     let search = Search::open(folder.path())?;
     let mut writer = search.writer()?;
@@ -97,9 +97,9 @@ fn compare(
 }
 
 /// Returns the duration of a query in milliseconds.
-fn timed(ask: impl FnOnce() -> Result<(), SearchError>) -> Result<f64, SearchError> {
+fn timed(run_query: impl FnOnce() -> Result<(), SearchError>) -> Result<f64, SearchError> {
     let begun = Instant::now();
-    ask()?;
+    run_query()?;
     Ok(begun.elapsed().as_secs_f64() * 1_000.0)
 }
 

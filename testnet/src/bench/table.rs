@@ -94,10 +94,10 @@ impl Row {
     /// Formats the minimum, median and maximum. A single run has no spread to show.
     fn figures(&self) -> [String; 3] {
         if self.samples == 1 {
-            let value = format!("{} (single run)", written(self.median, self.unit));
+            let value = format!("{} (single run)", formatted(self.median, self.unit));
             return [String::new(), value, String::new()];
         }
-        [self.min, self.median, self.max].map(|value| written(value, self.unit))
+        [self.min, self.median, self.max].map(|value| formatted(value, self.unit))
     }
 }
 
@@ -134,7 +134,7 @@ impl Table {
                 min,
                 median,
                 max,
-                row.target.map_or(String::new(), |target| target.written(row.unit)),
+                row.target.map_or(String::new(), |target| target.formatted(row.unit)),
                 met.to_owned(),
             ]
         }));
@@ -167,15 +167,15 @@ fn aligned(cells: &[[String; 7]]) -> String {
 }
 
 impl Target {
-    fn written(self, unit: Unit) -> String {
+    fn formatted(self, unit: Unit) -> String {
         match self {
-            Self::AtMost(bound) => format!("≤ {}", written(bound, unit)),
+            Self::AtMost(bound) => format!("≤ {}", formatted(bound, unit)),
         }
     }
 }
 
 /// Formats a value with the precision and suffix of its unit.
-fn written(value: f64, unit: Unit) -> String {
+fn formatted(value: f64, unit: Unit) -> String {
     let digits = match unit {
         Unit::Ratio => 2,
         Unit::Seconds | Unit::Milliseconds | Unit::Percent | Unit::Megabytes => 1,
@@ -211,7 +211,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_row_orders_its_values_and_holds_the_median_against_the_target() {
+    fn a_row_sorts_its_values_and_compares_the_median_with_the_target() {
         let row = Row::new("a", "b", Unit::Ratio, vec![3.0, 1.0, 2.0]);
         assert_eq!((row.min, row.median, row.max), (1.0, 2.0, 3.0));
         assert_eq!(row.clone().at_most(2.0).met, Some(true));

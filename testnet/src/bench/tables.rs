@@ -17,7 +17,7 @@ use std::path::Path;
 use anyhow::ensure;
 
 use super::table::{Row, Unit, figure};
-use super::{Settings, talk};
+use super::{Settings, progress};
 use duckdb::DuckDb;
 use node::{Client, Node, Page};
 
@@ -103,7 +103,7 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     let mut parquet = Vec::new();
     for repeat in 1..=settings.repeats {
         for (size, times) in sizes.into_iter().zip(&mut times) {
-            talk(&format!("{NAME}: {size} rows, repeat {repeat} ..."));
+            progress(&format!("{NAME}: {size} rows, repeat {repeat} ..."));
             let mut run = Run::start(settings, size)?;
             let reading = run.read()?;
             let [page, sum] = [run.query(sorted_page)?, run.query(grouped_sum)?];

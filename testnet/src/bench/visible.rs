@@ -26,7 +26,7 @@ const DATASETS: usize = 10;
 const POLL: Duration = Duration::from_millis(1);
 
 /// The timeout for one dataset to become searchable.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Runs the benchmark.
 pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
@@ -42,7 +42,7 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
             if !settings.quick {
                 sleep(COMMIT_INTERVAL);
             }
-            let took = once(&one.client, &other.client, repeat * count + number)?;
+            let took = run_once(&one.client, &other.client, repeat * count + number)?;
             acknowledged.push(took.acknowledged);
             times.push(took.visible);
         }
@@ -74,14 +74,14 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
 }
 
 /// The latencies of one publication, in milliseconds.
-struct Took {
+struct Latencies {
     /// Until the publisher's node acknowledged it as durable.
     acknowledged: f64,
     /// Until the other node's search returned it.
     visible: f64,
 }
 
-fn once(publisher: &Client, searcher: &Client, number: usize) -> anyhow::Result<Took> {
+fn run_once(publisher: &Client, searcher: &Client, number: usize) -> anyhow::Result<Latencies> {
     let word = format!("mätning{number}ord");
     let text = |text: String| vec![Text { text, language: Some("sv".to_owned()) }];
     let dataset = NewDataset {
@@ -95,10 +95,10 @@ fn once(publisher: &Client, searcher: &Client, number: usize) -> anyhow::Result<
     publisher.publish(&dataset, PublishOptions::default()).context("could not publish")?;
     let acknowledged = milliseconds();
     while searcher.search(&query).context("could not search")?.value.total == 0 {
-        if begun.elapsed() > PATIENCE {
+        if begun.elapsed() > TIMEOUT {
             bail!("the published dataset did not reach the other node");
         }
         sleep(POLL);
     }
-    Ok(Took { acknowledged, visible: milliseconds() })
+    Ok(Latencies { acknowledged, visible: milliseconds() })
 }

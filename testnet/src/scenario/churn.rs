@@ -29,14 +29,14 @@ const SMALL_MEBIBYTES: u32 = 96;
 const ROUNDS: u32 = 30;
 
 /// The range of the pause between two faults.
-const CALM: (Duration, Duration) = (Duration::from_millis(200), Duration::from_secs(2));
+const FAULT_GAP: (Duration, Duration) = (Duration::from_millis(200), Duration::from_secs(2));
 
 /// The range of the time for which a node is down, paused or out of disk space.
-const LONG: (Duration, Duration) = (Duration::from_millis(500), Duration::from_secs(5));
+const FAULT_DURATION: (Duration, Duration) = (Duration::from_millis(500), Duration::from_secs(5));
 
 /// A fault that can be injected into a node. The report names each by its variant.
 #[derive(Debug, Clone, Copy)]
-enum Deed {
+enum Fault {
     Kill,
     Restart,
     Wipe,
@@ -44,10 +44,10 @@ enum Deed {
     Fill,
 }
 
-const DEEDS: [Deed; 5] = [Deed::Kill, Deed::Restart, Deed::Wipe, Deed::Pause, Deed::Fill];
+const FAULTS: [Fault; 5] = [Fault::Kill, Fault::Restart, Fault::Wipe, Fault::Pause, Fault::Fill];
 
 /// The state of a running scenario.
-struct Stage {
+struct ChurnRun {
     /// Declared before the cluster so that it is unmounted first. Otherwise the cluster could not
     /// remove its folder.
     disk: Option<SmallDisk>,
@@ -57,23 +57,23 @@ struct Stage {
     chance: Chance,
     /// The newest publication acknowledged by each author.
     newest: [Option<Acknowledged>; AUTHORS.len()],
-    done: [u32; DEEDS.len()],
+    done: [u32; FAULTS.len()],
     /// The number of times that the node exited on a full disk.
     ended_full: u32,
 }
 
 pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Outcome> {
     let rounds = options.rounds.unwrap_or(ROUNDS);
-    let mut stage = set_up(options, report)?;
+    let mut churn = set_up(options, report)?;
     for round in 1..=rounds {
-        sleep(stage.chance.time(CALM.0, CALM.1));
-        stage.take_notes();
-        let deed = *DEEDS.get(stage.chance.index(DEEDS.len())).context("no fault was chosen")?;
-        stage.act(round, deed, report)?;
+        sleep(churn.chance.time(FAULT_GAP.0, FAULT_GAP.1));
+        churn.collect_acknowledged();
+        let fault = *FAULTS.get(churn.chance.index(FAULTS.len())).context("no fault was chosen")?;
+        churn.act(round, fault, report)?;
     }
-    stage.revive(report)?;
+    churn.revive(report)?;
     report.say("stopped injecting faults and publishing; waiting for the nodes to converge");
-    let Stage { mut cluster, disk, publishing, mut ledger, done, ended_full, .. } = stage;
+    let ChurnRun { mut cluster, disk, publishing, mut ledger, done, ended_full, .. } = churn;
     let (broken_off, refused) = publishing.setbacks();
     ledger.remember(publishing.stop()?);
     let healing = Instant::now();
@@ -85,8 +85,8 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     }
     report.measure("full_disk", if disk.is_some() { "tmpfs" } else { "skipped" });
     drop(disk);
-    for (deed, count) in DEEDS.iter().zip(done) {
-        report.measure(&format!("{deed:?}").to_lowercase(), count);
+    for (fault, count) in FAULTS.iter().zip(done) {
+        report.measure(&format!("{fault:?}").to_lowercase(), count);
     }
     report.measure("ended_by_full_disk", ended_full);
     report.measure("acknowledged", ledger.promises());
@@ -98,7 +98,7 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     Ok(Outcome::Passed)
 }
 
-fn set_up(options: &Options, report: &Report) -> anyhow::Result<Stage> {
+fn set_up(options: &Options, report: &Report) -> anyhow::Result<ChurnRun> {
     let folder = options.folder("churn");
     let agencies = sample::agencies(NODES);
     let mut cluster = Cluster::prepare(&options.program, agencies, folder.as_deref())?;
@@ -116,20 +116,20 @@ fn set_up(options: &Options, report: &Report) -> anyhow::Result<Stage> {
     report.say(format_args!("{NODES} nodes are running, {} of them publishing", AUTHORS.len()));
     let clients = AUTHORS.map(|author| cluster.members.get(author).map(|one| one.client.clone()));
     let clients: Vec<Client> = clients.into_iter().flatten().collect();
-    Ok(Stage {
+    Ok(ChurnRun {
         publishing: Publishing::start(&clients, 1),
         cluster,
         disk,
         ledger: Ledger::default(),
         chance: options.chance(),
         newest: [const { None }; AUTHORS.len()],
-        done: [0; DEEDS.len()],
+        done: [0; FAULTS.len()],
         ended_full: 0,
     })
 }
 
-impl Stage {
-    fn take_notes(&mut self) {
+impl ChurnRun {
+    fn collect_acknowledged(&mut self) {
         for (index, one) in self.publishing.take() {
             if let Some(newest) = self.newest.get_mut(index) {
                 *newest = Some(one.clone());
@@ -138,35 +138,35 @@ impl Stage {
         }
     }
 
-    fn act(&mut self, round: u32, deed: Deed, report: &Report) -> anyhow::Result<()> {
-        let victim = match deed {
-            Deed::Fill if self.disk.is_none() => return Ok(()),
-            Deed::Fill => SMALL,
+    fn act(&mut self, round: u32, fault: Fault, report: &Report) -> anyhow::Result<()> {
+        let victim = match fault {
+            Fault::Fill if self.disk.is_none() => return Ok(()),
+            Fault::Fill => SMALL,
             _ => self.chance.index(NODES),
         };
         let name = self.cluster.member(victim)?.sample.name.clone();
-        report.say(format_args!("round {round}: {deed:?} {name}"));
-        let long = self.chance.time(LONG.0, LONG.1);
-        match deed {
-            Deed::Kill => {
+        report.say(format_args!("round {round}: {fault:?} {name}"));
+        let long = self.chance.time(FAULT_DURATION.0, FAULT_DURATION.1);
+        match fault {
+            Fault::Kill => {
                 self.cluster.member(victim)?.kill()?;
                 sleep(long);
                 self.cluster.launch(victim)?;
             }
-            Deed::Restart => {
+            Fault::Restart => {
                 self.cluster.member(victim)?.stop()?;
                 self.cluster.launch(victim)?;
             }
-            Deed::Pause => {
+            Fault::Pause => {
                 self.cluster.member(victim)?.pause()?;
                 sleep(long);
                 self.cluster.member(victim)?.resume()?;
             }
-            Deed::Wipe => self.wipe(victim)?,
-            Deed::Fill => self.fill(long, report)?,
+            Fault::Wipe => self.wipe(victim)?,
+            Fault::Fill => self.fill(long, report)?,
         }
         self.cluster.wait_for(victim, "a node to respond again", |_| true)?;
-        if let Some(count) = self.done.get_mut(deed as usize) {
+        if let Some(count) = self.done.get_mut(fault as usize) {
             *count += 1;
         }
         Ok(())
@@ -179,7 +179,7 @@ impl Stage {
         let author = AUTHORS.iter().position(|author| *author == victim);
         if let Some(author) = author {
             self.publishing.hold(author);
-            self.take_notes();
+            self.collect_acknowledged();
             let newest = self.newest.get(author).cloned().flatten();
             let other = if victim == 2 { 3 } else { 2 };
             if let (Some(newest), Some(member)) = (newest, self.cluster.members.get(other)) {

@@ -26,7 +26,7 @@ const SECONDS: u32 = 10 * 60;
 const ORIGINAL_BYTES_MAX: u64 = 512 * 1024;
 
 /// The maximum size of a mutated document.
-const MADE_BYTES_MAX: usize = 8 * 1024 * 1024;
+const MUTATED_BYTES_MAX: usize = 8 * 1024 * 1024;
 
 /// The number of concurrent clients.
 const CLIENTS: u64 = 3;
@@ -74,15 +74,15 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     let datasets = up::import(&client, catalogue)?.datasets;
     let mut originals = exported(&client)?;
     if let Some(documents) = &options.documents {
-        originals.extend(found(documents)?);
+        originals.extend(read_documents(documents)?);
     }
     let originals = Arc::new(originals);
     report.say(format_args!("mutating {} documents", originals.len()));
 
     let done = Arc::new(AtomicBool::new(false));
-    let looking = {
+    let monitor = {
         let (client, done) = (client.clone(), Arc::clone(&done));
-        thread::spawn(move || look(&client, &done))
+        thread::spawn(move || poll_status(&client, &done))
     };
     let until = Instant::now() + time;
     let sending: Vec<_> = (0..CLIENTS)
@@ -92,7 +92,7 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
             thread::spawn(move || send(&client, &originals, chance, until))
         })
         .collect();
-    let mut sent = Sent::default();
+    let mut sent = ResponseCounts::default();
     for sending in sending {
         let each = sending.join().map_err(|_| anyhow!("a client thread panicked"))??;
         sent.taken += each.taken;
@@ -100,7 +100,7 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
         sent.busy += each.busy;
     }
     done.store(true, Ordering::Relaxed);
-    let answers = looking.join().map_err(|_| anyhow!("the monitoring thread panicked"))??;
+    let answers = monitor.join().map_err(|_| anyhow!("the monitoring thread panicked"))??;
 
     let member = cluster.member(0)?;
     ensure!(member.ended().is_none(), "the node exited: {}", member.last_words());
@@ -136,14 +136,14 @@ fn exported(client: &Client) -> anyhow::Result<Vec<Document>> {
 }
 
 /// Returns the RDF documents in a folder and its subfolders.
-fn found(folder: &Path) -> anyhow::Result<Vec<Document>> {
+fn read_documents(folder: &Path) -> anyhow::Result<Vec<Document>> {
     let mut documents = Vec::new();
     for entry in fs::read_dir(folder).with_context(|| folder.display().to_string())? {
         let entry = entry?;
         let (path, about) = (entry.path(), entry.metadata()?);
         let name = path.display().to_string();
         if about.is_dir() {
-            documents.extend(found(&path)?);
+            documents.extend(read_documents(&path)?);
         } else if let Some(format) = InputFormat::of_file_name(&name)
             && about.len() <= ORIGINAL_BYTES_MAX
         {
@@ -155,7 +155,7 @@ fn found(folder: &Path) -> anyhow::Result<Vec<Document>> {
 
 /// The numbers of documents by the node's response.
 #[derive(Debug, Default)]
-struct Sent {
+struct ResponseCounts {
     taken: u64,
     refused: u64,
     busy: u64,
@@ -166,15 +166,15 @@ fn send(
     originals: &[Document],
     mut chance: Chance,
     until: Instant,
-) -> anyhow::Result<Sent> {
-    let mut sent = Sent::default();
+) -> anyhow::Result<ResponseCounts> {
+    let mut sent = ResponseCounts::default();
     while Instant::now() < until {
         let original =
             originals.get(chance.index(originals.len())).context("there are no documents")?;
         let seed = chance.number();
         let other =
             originals.get(chance.index(originals.len())).context("there are no documents")?;
-        let bytes = maltreat(&original.bytes, &other.bytes, &mut Chance::new(seed));
+        let bytes = mutate(&original.bytes, &other.bytes, &mut Chance::new(seed));
         let mut body = bytes.as_slice();
         let upload = Upload {
             bytes: u64::try_from(bytes.len())?,
@@ -211,7 +211,7 @@ fn send(
 }
 
 /// Applies one to four random mutations to a document. `other` supplies foreign fragments.
-fn maltreat(original: &[u8], other: &[u8], chance: &mut Chance) -> Vec<u8> {
+fn mutate(original: &[u8], other: &[u8], chance: &mut Chance) -> Vec<u8> {
     let mut bytes = original.to_vec();
     for _ in 0..=chance.below(4) {
         let from = chance.index(bytes.len());
@@ -222,8 +222,8 @@ fn maltreat(original: &[u8], other: &[u8], chance: &mut Chance) -> Vec<u8> {
             0 => drop(bytes.drain(from..to)),
             1 => bytes.truncate(to),
             2 => {
-                let harm = chance.bytes(part.len().min(8));
-                drop(bytes.splice(from..from + harm.len(), harm));
+                let noise = chance.bytes(part.len().min(8));
+                drop(bytes.splice(from..from + noise.len(), noise));
             }
             3 => {
                 let begin = chance.index(other.len());
@@ -234,19 +234,19 @@ fn maltreat(original: &[u8], other: &[u8], chance: &mut Chance) -> Vec<u8> {
             kind => {
                 let snippet = SNIPPETS.get(chance.index(SNIPPETS.len())).copied().unwrap_or("[");
                 let what = if kind == 4 { part.as_slice() } else { snippet.as_bytes() };
-                let room = MADE_BYTES_MAX.saturating_sub(bytes.len()) / what.len().max(1);
+                let room = MUTATED_BYTES_MAX.saturating_sub(bytes.len()) / what.len().max(1);
                 let times = 1 << chance.below(20);
                 let many = what.repeat(room.min(times));
                 drop(bytes.splice(from..from, many));
             }
         }
     }
-    bytes.truncate(MADE_BYTES_MAX);
+    bytes.truncate(MUTATED_BYTES_MAX);
     bytes
 }
 
 /// Polls the node's status until `done` is set, and returns each response time.
-fn look(client: &Client, done: &AtomicBool) -> anyhow::Result<Vec<Duration>> {
+fn poll_status(client: &Client, done: &AtomicBool) -> anyhow::Result<Vec<Duration>> {
     let mut times = Vec::new();
     while !done.load(Ordering::Relaxed) {
         let begun = Instant::now();

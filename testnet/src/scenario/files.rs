@@ -35,7 +35,7 @@ const BYTES_MAX: u64 = 4 * PIECE_BYTES;
 
 /// The acknowledged state of each file: its content, or `None` if it was removed. A file is left
 /// out while the outcome of its last request is unknown.
-type Promised = BTreeMap<&'static str, Option<Vec<u8>>>;
+type AcknowledgedFiles = BTreeMap<&'static str, Option<Vec<u8>>>;
 
 pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Outcome> {
     let rounds = options.rounds.unwrap_or(ROUNDS);
@@ -45,11 +45,11 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     let owner = cluster.member(0)?.client.clone();
     let dataset = publish(&owner, 1, PATIENCE)?.first().context("no dataset was published")?.entity;
     cluster.agree_within(HEALED_WITHIN, 1)?;
-    let mut sharing = Sharing {
+    let mut sharing = FileWorkload {
         owner,
         reader: cluster.member(1)?.client.clone(),
         dataset: dataset.to_string(),
-        promised: Promised::new(),
+        promised: AcknowledgedFiles::new(),
         answers: 0,
     };
     report
@@ -59,14 +59,14 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
         let choices = Chance::new(chance.number());
         let stop = AtomicBool::new(false);
         thread::scope(|scope| {
-            let worker = scope.spawn(|| sharing.go_on(choices, &stop));
+            let worker = scope.spawn(|| sharing.run_until(choices, &stop));
             let killed = kill::kill(&mut cluster, victim, &mut chance);
             stop.store(true, Ordering::Relaxed);
             worker.join().map_err(|_| anyhow!("a client thread panicked"))??;
             killed
         })?;
         cluster.agree_within(HEALED_WITHIN, 1)?;
-        sharing.look(&cluster).with_context(|| format!("round {round}"))?;
+        sharing.check_state(&cluster).with_context(|| format!("round {round}"))?;
     }
     let shared = sharing.files()?;
     for file in &shared {
@@ -85,17 +85,17 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
 }
 
 /// A client that shares files on one node and downloads them from the other.
-struct Sharing {
+struct FileWorkload {
     owner: Client,
     reader: Client,
     dataset: String,
-    promised: Promised,
+    promised: AcknowledgedFiles,
     answers: u64,
 }
 
-impl Sharing {
+impl FileWorkload {
     /// Shares, downloads and removes files at random until `stop` is set.
-    fn go_on(&mut self, mut chance: Chance, stop: &AtomicBool) -> anyhow::Result<()> {
+    fn run_until(&mut self, mut chance: Chance, stop: &AtomicBool) -> anyhow::Result<()> {
         while !stop.load(Ordering::Relaxed) {
             let name = NAMES.get(chance.index(NAMES.len())).context("no file name was chosen")?;
             let answered = match chance.below(5) {
@@ -144,7 +144,7 @@ impl Sharing {
 
     /// Checks that both nodes serve exactly the acknowledged content, and that their disks have no
     /// corrupt or leftover files.
-    fn look(&self, cluster: &Cluster) -> anyhow::Result<()> {
+    fn check_state(&self, cluster: &Cluster) -> anyhow::Result<()> {
         let files = self.files()?;
         for (name, promised) in &self.promised {
             let is_there = files.iter().any(|file| file.name == *name);
@@ -174,7 +174,7 @@ impl Sharing {
                 .join(folder);
             for file in files_in(&folder)? {
                 let bytes = fs::read(folder.join(file.to_string()))?;
-                ensure!(is_called(&bytes, &file), "{file} is corrupt in {}", folder.display());
+                ensure!(has_id(&bytes, &file), "{file} is corrupt in {}", folder.display());
             }
         }
         Ok(())
@@ -204,7 +204,7 @@ fn content(name: &str, chance: &mut Chance) -> Vec<u8> {
 }
 
 /// Returns whether `bytes` hash to the id `file`.
-fn is_called(bytes: &[u8], file: &FileId) -> bool {
+fn has_id(bytes: &[u8], file: &FileId) -> bool {
     let size = usize::try_from(PIECE_BYTES).unwrap_or(usize::MAX);
     let pieces: Vec<&[u8]> =
         if bytes.is_empty() { vec![bytes] } else { bytes.chunks(size).collect() };

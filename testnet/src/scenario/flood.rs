@@ -46,7 +46,7 @@ const DATASETS: u32 = 2_000;
 const AGENCIES_MIN: u64 = 3 + 18;
 
 /// The interval between samples of the victim's memory and peers.
-const LOOK: Duration = Duration::from_millis(100);
+const SAMPLE_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The number of nodes: the victim, and two honest ones that publish in turn.
 const NODES: usize = 3;
@@ -78,20 +78,20 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     for (attack, name) in ATTACKS {
         report.say(format_args!("{name}: {} s", time.as_secs()));
         let attacker = Attacker::start(attack, victim.clone(), Chance::new(chance.number()));
-        let watch = Watch::start(cluster.member(0)?)?;
-        let told = publish_for(&cluster, time);
+        let watch = Monitor::start(cluster.member(0)?)?;
+        let published = publish_for(&cluster, time);
         let done = attacker.stop()?;
-        let looked = watch.stop()?;
+        let observed = watch.stop()?;
         cluster.wait_for(0, "the victim to respond", |_| true)?;
-        let (promises, delays) = told.with_context(|| format!("during the {name} attack"))?;
+        let (promises, delays) = published.with_context(|| format!("during the {name} attack"))?;
         ledger.remember(promises);
-        seen_strikes += looked.strikes;
-        report.measure(name, figures(&done, &looked, delays));
+        seen_strikes += observed.strikes;
+        report.measure(name, figures(&done, &observed, delays));
         ensure!(done.messages + done.connections > 0, "{name}: the attacker did nothing");
         ensure!(
-            looked.memory <= MEMORY_MAX,
+            observed.memory <= MEMORY_MAX,
             "{name}: the victim used {} bytes of memory; the limit is {MEMORY_MAX}",
-            looked.memory
+            observed.memory
         );
     }
     report.say("the attacks have ended; waiting for the nodes to converge");
@@ -140,7 +140,7 @@ fn publish_for(
     Ok((promises, delays))
 }
 
-fn figures(done: &Done, looked: &Looked, mut delays: Vec<Duration>) -> Value {
+fn figures(done: &Done, observed: &Observations, mut delays: Vec<Duration>) -> Value {
     delays.sort_unstable();
     let millis = |index: usize| delays.get(index).map(Duration::as_millis);
     json!({
@@ -149,10 +149,10 @@ fn figures(done: &Done, looked: &Looked, mut delays: Vec<Duration>) -> Value {
         "answers": done.answers,
         "connections": done.connections,
         "ended": done.ended,
-        "memory_bytes": looked.memory,
-        "strikes_seen": looked.strikes,
-        "strike": looked.strike,
-        "throttled": looked.throttled,
+        "memory_bytes": observed.memory,
+        "strikes_seen": observed.strikes,
+        "strike": observed.strike,
+        "throttled": observed.throttled,
         "honest_publications": delays.len(),
         "visible_ms": { "median": millis(delays.len() / 2), "max": millis(delays.len().saturating_sub(1)) },
     })
@@ -160,7 +160,7 @@ fn figures(done: &Done, looked: &Looked, mut delays: Vec<Duration>) -> Value {
 
 /// Observations of the victim during an attack.
 #[derive(Debug, Default)]
-struct Looked {
+struct Observations {
     /// Its peak resident memory.
     memory: u64,
     /// The number of samples of a peer with strikes, plus the number of log lines about a peer that
@@ -173,14 +173,14 @@ struct Looked {
 }
 
 /// A thread that samples the victim's memory and peers.
-struct Watch {
+struct Monitor {
     stop: Arc<AtomicBool>,
-    thread: JoinHandle<Looked>,
+    thread: JoinHandle<Observations>,
     log: std::path::PathBuf,
     log_bytes: usize,
 }
 
-impl Watch {
+impl Monitor {
     fn start(victim: &Member) -> anyhow::Result<Self> {
         let stop = Arc::new(AtomicBool::new(false));
         let (until, client) = (Arc::clone(&stop), victim.client.clone());
@@ -188,39 +188,39 @@ impl Watch {
         let log = victim.log();
         let log_bytes = std::fs::read(&log)?.len();
         let thread = thread::spawn(move || {
-            let mut looked = Looked::default();
+            let mut observed = Observations::default();
             while !until.load(Ordering::Relaxed) {
                 if let Some((held, _)) = crate::cluster::memory(process) {
-                    looked.memory = looked.memory.max(held);
+                    observed.memory = observed.memory.max(held);
                 }
-                look_at_peers(&client, &mut looked);
-                sleep(LOOK);
+                sample_peers(&client, &mut observed);
+                sleep(SAMPLE_INTERVAL);
             }
-            looked
+            observed
         });
         Ok(Self { stop, thread, log, log_bytes })
     }
 
-    fn stop(self) -> anyhow::Result<Looked> {
+    fn stop(self) -> anyhow::Result<Observations> {
         self.stop.store(true, Ordering::Relaxed);
-        let mut looked =
+        let mut observed =
             self.thread.join().map_err(|_| anyhow!("the monitoring thread panicked"))?;
         let log = std::fs::read(&self.log)?;
         let log = String::from_utf8_lossy(log.get(self.log_bytes..).unwrap_or_default());
-        looked.strikes += log.lines().filter(|line| line.contains("cut off")).count();
-        Ok(looked)
+        observed.strikes += log.lines().filter(|line| line.contains("cut off")).count();
+        Ok(observed)
     }
 }
 
-fn look_at_peers(client: &Client, looked: &mut Looked) {
+fn sample_peers(client: &Client, observed: &mut Observations) {
     // A victim that does not respond now may do so at the next sample.
     let Ok(answer) = client.peers() else { return };
     for peer in answer.value.peers.iter().filter(|peer| peer.strikes > 0) {
-        looked.strikes += 1;
+        observed.strikes += 1;
         let last = peer.last_strikes.last().map(|strike| strike.reason.clone());
-        looked.strike = last.or(looked.strike.take());
+        observed.strike = last.or(observed.strike.take());
     }
     for throttled in answer.value.peers.iter().filter_map(|peer| peer.throttled) {
-        looked.throttled = looked.throttled.max(throttled.count);
+        observed.throttled = observed.throttled.max(throttled.count);
     }
 }

@@ -27,10 +27,10 @@ const PEER: usize = 1;
 const TWINS_PEER: usize = 2;
 
 /// The interval between checks of whether every node has reported the fork.
-const LOOK: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// The files of a data folder that belong to the node rather than to the agency.
-const OF_THE_NODE: [&str; 4] = ["node.key", "token", "delad.toml", "store.lock"];
+const NODE_FILES: [&str; 4] = ["node.key", "token", "delad.toml", "store.lock"];
 
 pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Outcome> {
     let records = options.records.unwrap_or(RECORDS);
@@ -63,10 +63,10 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     cluster.launch(PEER)?;
     // The process that has to yield first syncs from its peers, and then republishes the records
     // that only it had.
-    let told = Instant::now();
+    let reconnected = Instant::now();
     while reports(&cluster, &agency).len() < cluster.members.len() {
-        ensure!(told.elapsed() < HEALED_WITHIN, "not every node has reported the fork");
-        sleep(LOOK);
+        ensure!(reconnected.elapsed() < HEALED_WITHIN, "not every node has reported the fork");
+        sleep(POLL_INTERVAL);
     }
     let agreed = cluster.agree_within(HEALED_WITHIN, 1);
     report.measure_time("equal", begun.elapsed());
@@ -99,7 +99,7 @@ fn make_twin(cluster: &mut Cluster) -> anyhow::Result<()> {
     let folder = cluster.member(TWIN)?.data.clone();
     fs::remove_dir_all(&folder)?;
     cluster.member(ONE)?.back_up(&folder)?;
-    cluster.member(TWIN)?.wipe(&OF_THE_NODE)?;
+    cluster.member(TWIN)?.wipe(&NODE_FILES)?;
     let peers = [(ONE, Some(PEER)), (TWIN, Some(TWINS_PEER)), (PEER, None), (TWINS_PEER, None)];
     for (index, peer) in peers {
         let peers = match peer {

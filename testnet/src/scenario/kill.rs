@@ -24,16 +24,17 @@ const PUBLISHERS: usize = 2;
 const PUBLISHERS_EACH: usize = 2;
 
 /// The range of the time for which a node runs before it is killed.
-const LIFE: (Duration, Duration) = (Duration::from_millis(20), Duration::from_millis(600));
+const UPTIME: (Duration, Duration) = (Duration::from_millis(20), Duration::from_millis(600));
 
 /// On average, one round in this many kills the node a second time, during its startup.
 const KILLED_TWICE_EVERY: u64 = 4;
 
 /// The range of the time after which a starting node is killed.
-const INFANCY: (Duration, Duration) = (Duration::from_millis(1), Duration::from_millis(400));
+const STARTUP_KILL_DELAY: (Duration, Duration) =
+    (Duration::from_millis(1), Duration::from_millis(400));
 
 /// The number of rounds between two progress messages.
-const TOLD_EVERY: u32 = 20;
+const PROGRESS_EVERY: u32 = 20;
 
 pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Outcome> {
     let rounds = options.rounds.unwrap_or(ROUNDS);
@@ -64,7 +65,7 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
         for member in &cluster.members {
             ledger.note_heads(&member.client)?;
         }
-        if round % TOLD_EVERY == 0 {
+        if round % PROGRESS_EVERY == 0 {
             report.say(format_args!(
                 "round {round}: {} publications acknowledged",
                 ledger.promises()
@@ -98,10 +99,10 @@ pub(super) fn kill(
     victim: usize,
     chance: &mut Chance,
 ) -> anyhow::Result<Duration> {
-    sleep(chance.time(LIFE.0, LIFE.1));
+    sleep(chance.time(UPTIME.0, UPTIME.1));
     cluster.restart(victim)?;
     if chance.below(KILLED_TWICE_EVERY) == 0 {
-        sleep(chance.time(INFANCY.0, INFANCY.1));
+        sleep(chance.time(STARTUP_KILL_DELAY.0, STARTUP_KILL_DELAY.1));
         cluster.restart(victim)?;
     }
     let begun = Instant::now();

@@ -236,7 +236,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_position_used_twice_is_found_out() {
+    fn a_position_used_twice_is_detected() {
         let mut ledger = Ledger::default();
         let (agency, position) = (AgencyId::of_inception(b"a"), Position { epoch: 1, seq: 5 });
         ledger.note(agency, position, "record a".to_owned()).unwrap();

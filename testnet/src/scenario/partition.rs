@@ -58,16 +58,16 @@ fn enter(options: &Options, report: &mut Report) -> anyhow::Result<Outcome> {
     let mut line = String::new();
     inside.stdout.take().context("the child process has no stdout")?.read_to_string(&mut line)?;
     inside.wait()?;
-    let told: serde_json::Value =
+    let result: serde_json::Value =
         serde_json::from_str(&line).context("the child process printed invalid JSON")?;
-    if let Some(measured) = told.get("measured").and_then(serde_json::Value::as_object) {
+    if let Some(measured) = result.get("measured").and_then(serde_json::Value::as_object) {
         for (name, value) in measured {
             report.measure(name, value.clone());
         }
     }
     let reason =
-        told.get("reason").and_then(serde_json::Value::as_str).unwrap_or("no reason given");
-    match told.get("outcome").and_then(serde_json::Value::as_str) {
+        result.get("reason").and_then(serde_json::Value::as_str).unwrap_or("no reason given");
+    match result.get("outcome").and_then(serde_json::Value::as_str) {
         Some("passed") => Ok(Outcome::Passed),
         Some("skipped") => Ok(Outcome::Skipped(reason.to_owned())),
         _ => bail!("{reason}"),

@@ -19,11 +19,11 @@ const RECORDS: u32 = 50_000;
 
 /// The extra timeout for each record of the catalogue. An unoptimised build on a busy machine
 /// replicates a few hundred records a second.
-const PATIENCE_EACH: Duration = Duration::from_millis(12);
+const TIMEOUT_PER_RECORD: Duration = Duration::from_millis(12);
 
 pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Outcome> {
     let records = options.records.unwrap_or(RECORDS);
-    let patience = crate::cluster::PATIENCE + PATIENCE_EACH * records;
+    let patience = crate::cluster::PATIENCE + TIMEOUT_PER_RECORD * records;
     let folder = options.folder("wipe");
     let mut cluster = Cluster::start(&options.program, sample::agencies(3), folder.as_deref())?;
     let owner = cluster.member(0)?.client.clone();

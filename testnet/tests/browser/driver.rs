@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 use serde_json::{Value, json};
 
 /// The timeout of any action in a page. It is long, because two cores are shared with the nodes.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// How often a condition is checked, so that waiting leaves the cores to the nodes.
 const POLL: Duration = Duration::from_millis(20);
@@ -73,13 +73,13 @@ impl Browser {
             })
             .expect("chromedriver prints its port");
         let config = ureq::Agent::config_builder().http_status_as_error(false);
-        let agent = config.timeout_global(Some(2 * PATIENCE)).build().new_agent();
+        let agent = config.timeout_global(Some(2 * TIMEOUT)).build().new_agent();
         let session = format!("http://127.0.0.1:{port}/session");
         let mut browser = Self { driver, agent, session, has_scripts: reader.scripts };
         let started = browser.post("", &capabilities(reader));
         let id = started["sessionId"].as_str().expect("a session").to_owned();
         browser.session = format!("{}/{id}", browser.session);
-        let patience = u64::try_from(PATIENCE.as_millis()).unwrap();
+        let patience = u64::try_from(TIMEOUT.as_millis()).unwrap();
         browser.post("/timeouts", &json!({ "script": patience, "pageLoad": patience }));
         browser.resize(reader.window);
         browser
@@ -187,12 +187,12 @@ impl Browser {
     }
 
     /// Runs an action that navigates, and waits until the new page has loaded.
-    fn leave(&self, deed: impl FnOnce()) {
+    fn leave(&self, action: impl FnOnce()) {
         let page = self.element("html");
-        deed();
+        action();
         let begun = Instant::now();
         while self.root_of_the_page().is_none_or(|now| now == page) {
-            assert!(begun.elapsed() < PATIENCE, "it leads nowhere");
+            assert!(begun.elapsed() < TIMEOUT, "it leads nowhere");
             std::thread::sleep(POLL);
         }
         self.wait_until("document.readyState === 'complete'");
@@ -264,9 +264,9 @@ impl Browser {
     /// Returns the console messages since the last call: errors and Content-Security-Policy
     /// violations.
     pub(crate) fn console(&self) -> Vec<String> {
-        let said = self.post("/se/log", &json!({ "type": "browser" }));
-        let said = said.as_array().unwrap().iter();
-        said.map(|entry| entry["message"].as_str().unwrap_or_default().to_owned()).collect()
+        let entries = self.post("/se/log", &json!({ "type": "browser" }));
+        let entries = entries.as_array().unwrap().iter();
+        entries.map(|entry| entry["message"].as_str().unwrap_or_default().to_owned()).collect()
     }
 
     /// Prints the current page to PDF at its preferred paper size, and returns the number of

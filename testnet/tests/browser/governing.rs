@@ -40,7 +40,7 @@ fn decide(browser: &Browser, deed: &str) {
 }
 
 #[test]
-fn two_agencies_come_together_by_the_page() {
+fn two_agencies_form_a_federation_in_the_web_ui() {
     let mut cluster = alone();
     let [first, second] = [0, 1].map(|index| cluster.members[index].http.clone());
     let axe = axe();

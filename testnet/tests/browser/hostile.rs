@@ -69,13 +69,13 @@ fn what_agencies_write_is_shown_as_text_and_nothing_of_it_runs() {
                        .filter(h => !/^<script (src=\"\\/script.js\"|type=\"application\\/ld\\+json\")/.test(h))";
         let foreign = browser.run(foreign, &[]);
         assert_eq!(foreign.as_array().map(Vec::len), Some(0), "{path}: {foreign}");
-        let said: Vec<String> = browser
+        let messages: Vec<String> = browser
             .console()
             .into_iter()
             // The console reports an expected 404 page as an error.
-            .filter(|said| !said.contains("status of 404"))
+            .filter(|messages| !messages.contains("status of 404"))
             .collect();
-        assert!(said.is_empty(), "{path}: {said:?}");
+        assert!(messages.is_empty(), "{path}: {messages:?}");
     }
     browser.go(&format!("{}/dataset/{id}", site.first()));
     let seen = browser.text("main");

@@ -211,7 +211,7 @@ const CATALOGUE: &str = r#"
 "#;
 
 #[test]
-fn somebody_sees_what_happens_as_it_happens() {
+fn a_visitor_sees_live_updates() {
     let site = Site::with_catalogue(CATALOGUE);
     let browser = Browser::of(DESK);
     browser.go(&format!("{}/federation?lang=sv", site.second()));

@@ -18,7 +18,7 @@ use dela_protocol::federation::decision::Vote;
 use dela_protocol::time::Timestamp;
 use serde_json::json;
 
-use crate::http::council::{governed_by_two, post, told};
+use crate::http::council::{council_report, governed_by_two, post};
 use crate::http::fixture::{Node, council_key, empty_node};
 use crate::http::notices::Program;
 use crate::http::share::Browser;
@@ -229,7 +229,8 @@ async fn a_suspension_is_an_urgent_problem() {
     let motion = json!({ "kind": "suspend", "agency": node.own, "reason": "En läcka" });
     let (status, answer) = post(&node, "/api/v1/federation/motions", &motion.to_string()).await;
     assert_eq!(status, 201, "{}", answer.text());
-    let motion = told(&node).await.motions.into_iter().find(|it| it.reason == "En läcka").unwrap();
+    let motion =
+        council_report(&node).await.motions.into_iter().find(|it| it.reason == "En läcka").unwrap();
     let mut federation = (*node.index.live_federation()).clone();
     for key in [council_key(), other] {
         let vote = Act::Vote(Vote::sign(&key, &id, motion.id, true, now()));

@@ -38,7 +38,7 @@ async fn an_error_document_is_not_shared_as_a_first_edition() {
 }
 
 #[tokio::test]
-async fn a_link_goes_on_after_its_held_edition_is_accepted_or_discarded() {
+async fn a_link_is_fetched_again_after_its_held_edition_is_accepted_or_discarded() {
     let (node, site) = linked("/a.csv", &table(50, 0)).await;
     site.serve("/a.csv", CSV, table(10, 0));
     read(&node.link_reader, begin().after(DAY)).await;

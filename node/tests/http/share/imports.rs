@@ -69,7 +69,7 @@ async fn a_catalogue_that_shrinks_needs_a_tick_and_one_that_moved_is_shown_again
 }
 
 #[tokio::test]
-async fn sources_are_kept_from_the_page() {
+async fn sources_are_managed_on_the_page() {
     let node = node();
     let browser = Browser::sign_in(&node).await;
     let fields = [("address", "https://katalog.example/dcat"), ("every", "360"), ("grace", "72")];
@@ -104,7 +104,7 @@ async fn sources_are_kept_from_the_page() {
 }
 
 #[tokio::test]
-async fn an_address_is_compared_and_a_source_is_read_and_believed() {
+async fn a_url_is_compared_and_a_source_is_harvested_and_its_shrinking_confirmed() {
     let (node, site) = (empty_node(), Site::start());
     let dataset = |n: u32| {
         format!(

@@ -38,12 +38,12 @@ pub(super) async fn start(
             swarm.dial(place.clone())?;
         }
     }
-    let (told, heard) = mpsc::unbounded_channel();
-    let mut mesh = Mesh { voices: Vec::new(), heard, tasks: Vec::new() };
+    let (arrivals_sender, received) = mpsc::unbounded_channel();
+    let mut mesh = Mesh { announcers: Vec::new(), received, tasks: Vec::new() };
     for swarm in swarms {
-        let (voice, orders) = mpsc::channel(1);
-        mesh.voices.push(voice);
-        mesh.tasks.push(tokio::spawn(run(swarm, checks, orders, told.clone())));
+        let (announcer, announcements) = mpsc::channel(1);
+        mesh.announcers.push(announcer);
+        mesh.tasks.push(tokio::spawn(run(swarm, checks, announcements, arrivals_sender.clone())));
     }
     Ok(mesh)
 }
@@ -59,14 +59,14 @@ async fn listening(swarm: &mut Swarm<gossipsub::Behaviour>) -> Multiaddr {
 async fn run(
     mut swarm: Swarm<gossipsub::Behaviour>,
     checks: Checks,
-    mut orders: mpsc::Receiver<Vec<u8>>,
-    told: mpsc::UnboundedSender<(Instant, usize)>,
+    mut announcements: mpsc::Receiver<Vec<u8>>,
+    arrivals_sender: mpsc::UnboundedSender<(Instant, usize)>,
 ) {
     let topic = IdentTopic::new(TOPIC);
     let key = SecretKey::from_bytes(&[1; 32]).public();
     loop {
         let event = tokio::select! {
-            Some(bytes) = orders.recv() => {
+            Some(bytes) = announcements.recv() => {
                 // Publishing fails while the mesh is forming, and the caller then retries.
                 drop(swarm.behaviour_mut().publish(topic.hash(), bytes));
                 continue;
@@ -83,7 +83,7 @@ async fn run(
             let gossip = swarm.behaviour_mut();
             gossip.report_message_validation_result(&id, &from, MessageAcceptance::Accept);
         }
-        if told.send((Instant::now(), message.data.len())).is_err() {
+        if arrivals_sender.send((Instant::now(), message.data.len())).is_err() {
             return;
         }
     }

@@ -14,7 +14,7 @@ use tokio::sync::mpsc;
 use super::super::population::federation;
 use super::mesh::Mesh;
 
-type Told = mpsc::UnboundedSender<(Instant, usize)>;
+type ArrivalSender = mpsc::UnboundedSender<(Instant, usize)>;
 
 /// Starts the networks and links them.
 pub(super) async fn start(nodes: usize, links: &[(usize, usize)]) -> anyhow::Result<Mesh> {
@@ -35,14 +35,19 @@ pub(super) async fn start(nodes: usize, links: &[(usize, usize)]) -> anyhow::Res
         let place = places.get(*other).context("the mesh has no such node")?;
         networks.get_mut(*node).context("the mesh has no such node")?.dial(place)?;
     }
-    let (told, heard) = mpsc::unbounded_channel();
-    let mut mesh = Mesh { voices: Vec::new(), heard, tasks: Vec::new() };
+    let (arrivals_sender, received) = mpsc::unbounded_channel();
+    let mut mesh = Mesh { announcers: Vec::new(), received, tasks: Vec::new() };
     for (seed, network) in (0..).zip(networks) {
-        let (voice, orders) = mpsc::channel(1);
-        mesh.voices.push(voice);
+        let (announcer, announcements) = mpsc::channel(1);
+        mesh.announcers.push(announcer);
         let store = MemoryStore::default();
         let replica = Replica::open(store, Federation::open(federation()), None, seed, now())?;
-        let node = check_and_pass_on(network, Box::new(replica), orders, told.clone());
+        let node = validate_and_forward(
+            network,
+            Box::new(replica),
+            announcements,
+            arrivals_sender.clone(),
+        );
         mesh.tasks.push(tokio::spawn(node));
     }
     Ok(mesh)
@@ -56,15 +61,15 @@ async fn listening(network: &mut Network) -> String {
     }
 }
 
-async fn check_and_pass_on(
+async fn validate_and_forward(
     mut network: Network,
     mut replica: Box<Replica<MemoryStore>>,
-    mut orders: mpsc::Receiver<Vec<u8>>,
-    told: Told,
+    mut announcements: mpsc::Receiver<Vec<u8>>,
+    arrivals_sender: ArrivalSender,
 ) {
     loop {
         let event = tokio::select! {
-            Some(bytes) = orders.recv() => {
+            Some(bytes) = announcements.recv() => {
                 network.announce(bytes.clone());
                 // The publisher also stores its own announcement, because later ones build on it.
                 let own = Input::Announced { from: network.node_id(), token: 0, bytes };
@@ -82,7 +87,7 @@ async fn check_and_pass_on(
             match output {
                 Output::Judge { token, verdict } => network.judge(token, verdict),
                 Output::Event(Event::Changed { .. })
-                    if told.send((Instant::now(), length)).is_err() =>
+                    if arrivals_sender.send((Instant::now(), length)).is_err() =>
                 {
                     return;
                 }

@@ -17,7 +17,7 @@ use super::projection::{self, Cost, DAY, UnitCosts};
 use super::seed::{self, FILES_PER_DATASET};
 use super::{planners, probe};
 use crate::bench::table::{Row, Unit, figure};
-use crate::bench::{Settings, talk};
+use crate::bench::{Settings, progress};
 use crate::cluster::{Cluster, PATIENCE};
 
 /// The name of this benchmark.
@@ -72,7 +72,7 @@ struct Measured {
 
 pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     if !cfg!(target_os = "linux") {
-        talk(&format!("{NAME}: skipped, because it needs Linux's /proc"));
+        progress(&format!("{NAME}: skipped, because it needs Linux's /proc"));
         return Ok(Vec::new());
     }
     let mut cluster = nodes::found(settings, NODES)?;
@@ -101,20 +101,20 @@ fn measure_with(
 ) -> anyhow::Result<Measured> {
     let datasets = files.div_ceil(FILES_PER_DATASET);
     let files = datasets * FILES_PER_DATASET;
-    talk(&format!("{NAME}: preparing {files} files and their replicas ..."));
+    progress(&format!("{NAME}: preparing {files} files and their replicas ..."));
     stop(cluster)?;
     let numbers = published.len() / FILES_PER_DATASET..datasets;
     published.extend(seed::publish(&cluster.member(0)?.data, numbers)?);
     prepare_holders(cluster, published, datasets)?;
 
-    talk(&format!("{NAME}: measuring between audit rounds ..."));
+    progress(&format!("{NAME}: measuring between audit rounds ..."));
     start(cluster, "", datasets)?;
     wait_for_first_round(cluster, files)?;
     let quiet = period(cluster, settings.idle)?;
     stop(cluster)?;
 
     let seconds = u64::try_from(files / AUDITED_PER_SECOND)?.max(settings.idle.as_secs());
-    talk(&format!("{NAME}: measuring with an audit round every {seconds} s ..."));
+    progress(&format!("{NAME}: measuring with an audit round every {seconds} s ..."));
     start(cluster, &format!("audit_seconds = {seconds}"), datasets)?;
     let auditing = audit_round(cluster, Duration::from_secs(seconds))?;
     ensure!(
@@ -123,7 +123,7 @@ fn measure_with(
     );
     stop(cluster)?;
 
-    talk(&format!("{NAME}: measuring with replicas turned off ..."));
+    progress(&format!("{NAME}: measuring with replicas turned off ..."));
     cluster.members.iter().try_for_each(|member| member.wipe(&[REPLICAS]))?;
     start(cluster, "room_bytes = 0", datasets)?;
     wait_for_offers(cluster, 0)?;

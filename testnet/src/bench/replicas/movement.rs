@@ -12,7 +12,7 @@ use dela_protocol::limits::{REPLICAS_TARGET, SHARED_FILE_BYTES_MAX};
 
 use super::planners::{Federation, PROBE_EVERY};
 use crate::bench::table::{Row, Unit, figure, quantile};
-use crate::bench::{Settings, talk};
+use crate::bench::{Settings, progress};
 use crate::chance::Chance;
 
 /// The name of this benchmark.
@@ -49,7 +49,7 @@ struct Movement {
 pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     let agencies = if settings.quick { AGENCIES_QUICK } else { AGENCIES };
     let sizes = sizes(settings.files);
-    talk(&format!("{NAME}: placing {} files at {agencies} agencies ...", sizes.len()));
+    progress(&format!("{NAME}: placing {} files at {agencies} agencies ...", sizes.len()));
     let mut federation = Federation::new(agencies, &sizes)?;
     let first = federation.settle()?.fetched;
     let first = bytes(&federation, first.iter()) / replica_bytes(&federation);
@@ -59,7 +59,7 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
     // At least half of the agencies keep their files.
     let changes = settings.repeats.min(agencies / 2);
     for number in 0..changes {
-        talk(&format!("{NAME}: repeat {} of {changes} ...", number + 1));
+        progress(&format!("{NAME}: repeat {} of {changes} ...", number + 1));
         leaving.push(change(&mut federation, agencies, |all| all.leave(number))?);
         joining.push(change(&mut federation, agencies, |all| all.join(agencies + number))?);
     }

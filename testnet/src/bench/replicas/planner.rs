@@ -13,7 +13,7 @@ use dela_protocol::id::{EntityId, FileId};
 use super::planners::{START, ids, offers, rules};
 use super::projection::AGENCIES;
 use crate::bench::table::{Row, Unit, figure};
-use crate::bench::{Settings, talk};
+use crate::bench::{Settings, progress};
 use crate::chance::Chance;
 use crate::cluster::memory;
 
@@ -33,7 +33,7 @@ const FILE_BYTES: [u64; FILES_PER_DATASET] = [10_000, 300_000, 1_500_000, 3_000_
 
 pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     if !cfg!(target_os = "linux") {
-        talk(&format!("{NAME}: skipped, because it needs Linux's /proc"));
+        progress(&format!("{NAME}: skipped, because it needs Linux's /proc"));
         return Ok(Vec::new());
     }
     let files = settings.files * SCALE;

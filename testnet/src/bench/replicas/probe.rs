@@ -18,7 +18,7 @@ use tokio::time::timeout;
 use super::planners::ids;
 use super::projection::Cost;
 use crate::bench::Settings;
-use crate::bench::processor::Watch;
+use crate::bench::processor::Stopwatch;
 use crate::bench::round::{config, port_of};
 use crate::bench::table::figure;
 use crate::chance::Chance;
@@ -73,7 +73,7 @@ async fn mean_cost(probes: u8) -> anyhow::Result<Cost> {
         let mut auditor = Network::start(config(number))?;
         // The kernel updates a thread's CPU time when it sleeps.
         tokio::time::sleep(Duration::from_millis(1)).await;
-        let watch = Watch::start();
+        let watch = Stopwatch::start();
         Box::pin(probe(&mut auditor, &proxy.address())).await?;
         cpu += watch.stop().1;
     }

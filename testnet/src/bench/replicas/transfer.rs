@@ -17,7 +17,7 @@ use dela_protocol::id::FileId;
 
 use super::{nodes, plain_http};
 use crate::bench::table::{Row, Unit};
-use crate::bench::{Settings, talk};
+use crate::bench::{Settings, progress};
 use crate::chance::Chance;
 use crate::cluster::{Cluster, PATIENCE};
 use crate::sample;
@@ -74,7 +74,7 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
     let mut content = Chance::new(1).bytes(bytes);
     let mut repeats = Vec::new();
     for repeat in 1..=settings.repeats {
-        talk(&format!("{NAME}: repeat {repeat} of {} ...", settings.repeats));
+        progress(&format!("{NAME}: repeat {repeat} of {} ...", settings.repeats));
         // New nodes have not used any of each other's rate limits.
         let cluster = Cluster::start(&settings.program, sample::agencies(2), None)?;
         let pair = Pair { cluster, content: &mut content, datasets: 0, is_quick: settings.quick };

@@ -17,7 +17,7 @@ use super::node::{Client, Node, Page, rows_path};
 use super::visitors::ADDED_MEMORY_MAX;
 use super::{amount, difference, ledger};
 use crate::bench::table::{Row, Unit, quantile};
-use crate::bench::{Settings, talk};
+use crate::bench::{Settings, progress};
 
 /// The name of this benchmark.
 pub(in crate::bench) const NAME: &str = "combined";
@@ -96,16 +96,16 @@ struct Run {
 /// Runs the benchmark. The files are shared once, and the measurements are repeated.
 pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     let (count, rows_each) = (settings.municipalities, settings.municipality_rows);
-    talk(&format!("{NAME}: sharing {count} ledgers of {rows_each} rows ..."));
+    progress(&format!("{NAME}: sharing {count} ledgers of {rows_each} rows ..."));
     let mut run = Run::start(settings)?;
     let (idle, _) = run.node.memory()?;
 
-    talk(&format!("{NAME}: building the combined table ..."));
+    progress(&format!("{NAME}: building the combined table ..."));
     let first = run.wait_for_rows(Instant::now())?;
     let what = format!("first build, {count} files of {rows_each} rows");
     let mut rows = vec![Row::new(NAME, what, Unit::Seconds, vec![first])];
 
-    talk(&format!("{NAME}: querying ..."));
+    progress(&format!("{NAME}: querying ..."));
     for (task, kind) in QUERIES {
         let mut repeats = Vec::new();
         for repeat in (0..).take(settings.repeats) {
@@ -124,7 +124,7 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
         ]);
     }
 
-    talk(&format!("{NAME}: sharing new editions ..."));
+    progress(&format!("{NAME}: sharing new editions ..."));
     let visible = (1..).take(settings.repeats).map(|edition| run.update(edition));
     let visible = visible.collect::<anyhow::Result<Vec<f64>>>()?;
     rows.push(Row::new(NAME, "new edition visible", Unit::Seconds, visible).at_most(VISIBLE_MAX));

@@ -13,7 +13,7 @@ use anyhow::{anyhow, ensure};
 use super::node::{Client, Node, TITLE, rows_path};
 use super::{SCALE, amount, ledger};
 use crate::bench::table::{Row, Unit, figure, quantile};
-use crate::bench::{Settings, talk};
+use crate::bench::{Settings, progress};
 
 /// The name of this benchmark.
 pub(in crate::bench) const NAME: &str = "table-visitors";
@@ -76,7 +76,7 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
     let rows = settings.table_rows;
     let mut node = Node::start(settings)?;
     let path = node.scratch("ledger.csv");
-    talk(&format!("{NAME}: sharing {VISITORS} ledgers ..."));
+    progress(&format!("{NAME}: sharing {VISITORS} ledgers ..."));
     let mut datasets = Vec::new();
     for seed in 1..=VISITORS {
         let size = if seed == VISITORS { rows * SCALE } else { rows };
@@ -85,7 +85,7 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
     }
     node.restart()?;
     let (idle, _) = node.memory()?;
-    talk(&format!("{NAME}: querying ..."));
+    progress(&format!("{NAME}: querying ..."));
     let (queries, searches) = load(&node, &datasets, rows)?;
     let (_, peak) = node.memory()?;
     let memory = Row::new(NAME, "peak memory above idle", Unit::Megabytes, vec![peak - idle]);
