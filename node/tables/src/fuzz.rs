@@ -10,13 +10,16 @@ use std::sync::Arc;
 
 use flate2::Crc;
 
+use crate::exchange;
+use crate::model::table::Table;
+use crate::privacy::check_privacy;
+use crate::query::Query;
 use crate::read::pxweb::{self, Identity, Plan, ServerLimits};
+use crate::read::{Hint, Unreadable, read, read_with};
 use crate::schema::TableSchema;
 use crate::specification::Definition;
-use crate::{
-    Csv, Hint, Query, Table, TableFile, Unreadable, check_privacy, exchange, read, read_with,
-    write_csv,
-};
+use crate::store::TableFile;
+use crate::write::{Csv, write_csv};
 
 /// Every target by its name, which is also the name of its fuzzer and of its corpus.
 pub const TARGETS: &[Target] = &[

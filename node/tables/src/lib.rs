@@ -82,6 +82,7 @@ mod write;
 pub use about::{About, about};
 pub use chart::{Chart, ChartSeries, How, Series, Step, Summary, Wish};
 pub use map::{Locator, Places, Plot, PlotCounts, Position, RowLabel, coordinates as locate};
+pub use model::aggregate::{Aggregate, Function};
 pub use model::column::Column;
 pub use model::role::Role;
 pub use model::table::{HeadRow, Hidden, Table};
@@ -90,15 +91,15 @@ pub use privacy::{
     Finding, PrivacyReport, check_privacy, findings, has_identity_number, mask_identity_numbers,
 };
 pub use query::{
-    Aggregate, BETWEEN, Batch, Comparison, Cursor, Filter, Function, GroupBy, Page, Period, Query,
-    Request, RowSet, SortColumn, Unanswerable, is_grouping_parameter, searchable,
+    BETWEEN, Batch, Comparison, Cursor, Filter, GroupBy, Page, Period, Query, Request, RowSet,
+    SortColumn, is_grouping_parameter, searchable,
 };
 pub use read::{
     Hint, Unreadable, pxweb, read, read_cells, read_text, read_with, unpacked_bytes_max,
 };
 pub use store::field::Field;
 pub use store::format::Damaged;
-pub use store::{QueryError, Storage, TableFile};
+pub use store::{QueryError, Storage, TableFile, Unanswerable};
 pub use text::kind::Kind;
 pub use text::sentence::{Refusal, Sentence};
 pub use text::warning::{PARTIAL_TABLE, Warning};

@@ -13,7 +13,6 @@ mod shape;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use columns::is_coordinate;
 pub use identity::RowLabel;
 pub(crate) use locator::Location;
 pub use locator::Locator;

@@ -2,12 +2,15 @@
 //!
 //! Start with [`Table`](table::Table) and [`Column`](column::Column).
 
+pub(crate) mod aggregate;
 pub(crate) mod apply_schema;
 pub(crate) mod column;
+pub(crate) mod coordinate_names;
 mod drift;
 pub(crate) mod exact;
 pub(crate) mod grid;
 pub(crate) mod infer;
+pub mod reserved_columns;
 pub(crate) mod role;
 pub(crate) mod table;
 pub(crate) mod value;

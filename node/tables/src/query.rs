@@ -20,14 +20,15 @@ mod sort;
 mod subset;
 
 pub use batch::Batch;
-pub(crate) use compare::{first_where, has_amounts_as_text};
+pub(crate) use compare::has_amounts_as_text;
 pub use cursor::Cursor;
-pub use request::{Aggregate, Function, GroupBy, Period, Request, is_grouping_parameter};
+pub use request::{GroupBy, Period, Request, is_grouping_parameter};
 pub use sort::SortColumn;
 pub use subset::RowSet;
 
 use crate::model::column::Column;
 use crate::model::table::Table;
+use crate::store::Unanswerable;
 use crate::store::scan::Scan;
 use crate::text::sentence::{Refusal, excerpt, say};
 
@@ -147,11 +148,6 @@ impl Default for Query {
     }
 }
 
-/// Why a question has no answer, and what can be asked.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{0}")]
-pub struct Unanswerable(pub Refusal);
-
 impl Query {
     /// Reads the parameters of an address: `column__greater=5`, `column=x`, `_search=words`,
     /// `_sort=column`, `_sort_desc=column`, `column__sort=desc`, `_columns=a,b`, `_limit=20`
@@ -268,22 +264,6 @@ impl<'t> Page<'t> {
 }
 
 impl Table {
-    pub(crate) fn demand_column(&self, name: &str) -> Result<usize, Unanswerable> {
-        self.column_index(name).ok_or_else(|| self.no_column(name))
-    }
-
-    pub(crate) fn no_column(&self, name: &str) -> Unanswerable {
-        let names: Vec<&str> = self.columns.iter().map(Column::key).collect();
-        let (name, names) = (excerpt(name), excerpt(&names.join(", ")));
-        Unanswerable(Refusal::with_hint(
-            say(
-                format!("Det finns ingen kolumn ”{name}”."),
-                format!("there is no column “{name}”"),
-            ),
-            say(format!("Kolumnerna är: {names}"), format!("the columns are: {names}")),
-        ))
-    }
-
     /// Returns the numbers of all rows that match a query, in the order of the file.
     pub fn matching(&self, query: &Query) -> Result<Vec<u32>, Unanswerable> {
         Ok(Scan::in_memory(self).matching(query)?.iter_from(0).collect())

@@ -28,6 +28,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+pub use crate::model::reserved_columns as columns;
 use crate::schema::Meaning;
 use crate::store::format::is_default;
 use crate::text::kind::Kind;
@@ -36,38 +37,6 @@ pub use crate::limits::DEFINITION_BYTES_MAX;
 pub use conform::Conformed;
 pub use mapping::{Mapping, Matched, MatchedBy};
 pub use report::{Deviation, Example, Report};
-
-/// The names of the columns that a combined table adds. No specification may use them.
-pub mod columns {
-    /// The name of the dataset's publisher.
-    pub const PUBLISHER: &str = "source_publisher";
-    /// The name of the agency that signed the dataset.
-    pub const AGENCY: &str = "source_agency";
-    /// The id of that agency.
-    pub const AGENCY_ID: &str = "source_agency_id";
-    /// The id of the dataset.
-    pub const DATASET: &str = "source_dataset";
-    /// The name of the file.
-    pub const FILE: &str = "source_file";
-    /// The hash of the file's edition.
-    pub const EDITION: &str = "source_edition";
-    /// The position of the row in its table, from 1.
-    pub const ROW: &str = "source_row";
-    /// The row's deviations, each as `Column: code`, separated by `; `.
-    pub const DEVIATIONS: &str = "deviations";
-    /// Whether an earlier row of the publisher has the same key.
-    pub const DUPLICATE: &str = "duplicate";
-    /// The latitude in WGS 84, if the position can be trusted.
-    pub const LATITUDE: &str = "map_latitude";
-    /// The longitude in WGS 84, if the position can be trusted.
-    pub const LONGITUDE: &str = "map_longitude";
-
-    /// All reserved names.
-    pub const ALL: [&str; 11] = [
-        PUBLISHER, AGENCY, AGENCY_ID, DATASET, FILE, EDITION, ROW, DEVIATIONS, DUPLICATE, LATITUDE,
-        LONGITUDE,
-    ];
-}
 
 /// The columns of a specification, and the rules for their cells.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -7,6 +7,7 @@
 //! table's size. If the storage fails, the query fails; it never returns a part as the whole.
 
 pub(crate) mod bits;
+mod error;
 pub(crate) mod field;
 pub(crate) mod format;
 mod quantity;
@@ -17,12 +18,12 @@ use core::ops::Range;
 use std::io;
 use std::sync::Arc;
 
+pub use error::{QueryError, Unanswerable};
 use scan::Scan;
 
-use crate::limits::{CELL_BYTES_MAX, LOADED_BYTES_MAX};
+use crate::limits::LOADED_BYTES_MAX;
 use crate::model::column::{Column, Values};
 use crate::model::table::Table;
-use crate::query::{Cursor, Request, Unanswerable};
 use crate::schema::TableSchema;
 use crate::store::field::Field;
 use crate::store::format::Layout;
@@ -44,43 +45,6 @@ impl Storage for &[u8] {
 impl Storage for Vec<u8> {
     fn read_at(&self, offset: u64, buffer: &mut [u8]) -> io::Result<()> {
         self.as_slice().read_at(offset, buffer)
-    }
-}
-
-/// Why a query of a stored table has no result.
-#[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
-pub enum QueryError {
-    /// The query is invalid, or exceeds a limit.
-    #[error("{0}")]
-    Refused(Refusal),
-    /// The stored table cannot be read, or is damaged.
-    #[error("cannot read the stored table: {0}")]
-    Storage(#[source] io::Error),
-}
-
-impl From<Unanswerable> for QueryError {
-    fn from(error: Unanswerable) -> Self {
-        Self::Refused(error.0)
-    }
-}
-
-impl From<io::Error> for QueryError {
-    fn from(error: io::Error) -> Self {
-        if error.kind() != io::ErrorKind::FileTooLarge {
-            return Self::Storage(error);
-        }
-        let size = CELL_BYTES_MAX >> 20;
-        Self::Refused(Refusal::with_hint(
-            say(
-                format!("En cell eller rad i tabellen är större än {size} MiB."),
-                format!("a cell or row of the table is larger than {size} MiB"),
-            ),
-            say(
-                "Välj färre kolumner, eller hämta filen.",
-                "select fewer columns with _columns, or download the file",
-            ),
-        ))
     }
 }
 
@@ -197,21 +161,6 @@ impl TableFile {
             }
         });
         scan.finish(Ok(values))
-    }
-
-    /// Parses the parameters of a URL: those of [`Query::parse`](crate::Query::parse), and
-    /// `column__groupby`, `column__count`, `column__sum`, `column__avg`, `column__min` and
-    /// `column__max`. Other parameters without a value are ignored, as forms submit them.
-    pub fn request<'a>(
-        &self,
-        parameters: impl IntoIterator<Item = (&'a str, &'a str)>,
-    ) -> Result<Request, Unanswerable> {
-        Request::parse(self.outline(), parameters)
-    }
-
-    /// Filters and groups the rows. The cursor then reads those of the result.
-    pub fn run(&self, request: &Request) -> Result<Cursor, QueryError> {
-        Cursor::new(self, request)
     }
 
     /// In a combined table, returns the row after the last of each file.

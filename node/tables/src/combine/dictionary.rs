@@ -17,9 +17,8 @@ use foldhash::fast::RandomState;
 use hashbrown::HashTable;
 use hashbrown::hash_table::Entry;
 
-use crate::model::column::{Column, Values};
+use crate::model::column::{Column, Values, first_where};
 use crate::model::infer::Typing;
-use crate::query::first_where;
 use crate::store::format::Damaged;
 use crate::store::scan::Cells;
 

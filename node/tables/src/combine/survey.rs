@@ -6,10 +6,9 @@
 use std::collections::BTreeSet;
 
 use crate::limits::{EXACT_DIGITS_MAX, PARSED_NUMBERS_MAX, TOTALS_SEARCHED_MAX};
-use crate::model::column::{Column, Values};
+use crate::model::column::{Column, Values, first_where};
 use crate::model::role::{Contents, Likeness, likeness};
 use crate::model::value::ValueType;
-use crate::query::first_where;
 use crate::store::field::{Facts, SEARCHED_AT_WORD, TOTAL_WORDS};
 use crate::store::format::amount_width;
 use crate::text::kind::Kind;

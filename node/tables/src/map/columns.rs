@@ -3,28 +3,10 @@
 //! Invariant: in a combined table, no pair of numbers counts but the trusted position.
 
 use crate::model::column::Column;
+use crate::model::coordinate_names::{EAST, NORTH, is_named};
+use crate::model::reserved_columns::{DEVIATIONS, EDITION, LATITUDE, LONGITUDE, ROW};
 use crate::model::table::Table;
-use crate::specification::columns::{DEVIATIONS, EDITION, LATITUDE, LONGITUDE, ROW};
 use crate::text::kind::Kind;
-
-/// Words for coordinates in the names of columns. Sweden's `x` is often the northing.
-const NORTH: [&str; 11] =
-    ["lat", "latitud", "latitude", "northing", "geoy", "north", "nord", "norr", "n", "y", "x"];
-const EAST: [&str; 13] = [
-    "lon",
-    "lng",
-    "long",
-    "longitud",
-    "longitude",
-    "easting",
-    "geox",
-    "east",
-    "ost",
-    "öst",
-    "e",
-    "x",
-    "y",
-];
 
 /// The words for a northing that mean nothing else.
 const CERTAIN: [&str; 5] = ["lat", "latitud", "latitude", "northing", "geoy"];
@@ -58,21 +40,6 @@ pub(super) enum Naming {
     Likely,
     /// `x` and `y`, which may be anything.
     Letters,
-}
-
-/// Returns whether a column's name has one of the words. A single letter must stand alone, or
-/// beside a word such as `koordinat`.
-fn is_named(column: &Column, known: &[&str]) -> bool {
-    let name = column.name().trim().to_lowercase();
-    let takes_letter =
-        name.len() == 1 || ["koord", "coord", "sweref"].iter().any(|word| name.contains(word));
-    let mut words = name.split(|character: char| !character.is_alphanumeric());
-    words.any(|word| known.contains(&word) && (word.len() > 1 || takes_letter))
-}
-
-/// Returns whether a column is named like one of two coordinates.
-pub(crate) fn is_coordinate(column: &Column) -> bool {
-    is_named(column, &NORTH) || is_named(column, &EAST)
 }
 
 /// Returns the index of the column with exactly this key.

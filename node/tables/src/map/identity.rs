@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use super::Locator;
 use super::columns::{Columns, index_of, is_combined};
-use super::{Locator, is_coordinate};
+use crate::model::coordinate_names::is_coordinate;
+use crate::model::reserved_columns::{DEVIATIONS, EDITION, ROW};
 use crate::query::BETWEEN;
-use crate::specification::columns::{DEVIATIONS, EDITION, ROW};
 use crate::store::QueryError;
 use crate::store::scan::Cells;
 use crate::text::kind::Kind;

@@ -387,3 +387,17 @@ enum Cell {
     Odd,
     Missing,
 }
+
+/// Finds the first code below `end` that satisfies a condition, which all later ones satisfy too.
+pub(crate) fn first_where(end: u32, holds: impl Fn(u32) -> bool) -> u32 {
+    let (mut low, mut high) = (0, end);
+    while low < high {
+        let middle = low + (high - low) / 2;
+        if holds(middle) {
+            high = middle;
+        } else {
+            low = middle + 1;
+        }
+    }
+    low
+}

@@ -4,8 +4,8 @@
 //! permit arithmetic. Codes, years, row numbers and coordinates are not proposed as measures.
 
 use crate::limits::TOTALS_SEARCHED_MAX;
-use crate::map;
 use crate::model::column::Column;
+use crate::model::coordinate_names::is_coordinate;
 use crate::schema::ColumnRole;
 use crate::text::kind::Kind;
 use crate::text::sentence::trim;
@@ -265,7 +265,7 @@ impl Column {
     }
 
     fn role_of_numbers(&self, cells: &impl Contents) -> ColumnRole {
-        if map::is_coordinate(self) {
+        if is_coordinate(self) {
             return ColumnRole::Coordinate;
         }
         let Some((least, greatest)) = cells.range().filter(|_| self.is_drawable(cells)) else {

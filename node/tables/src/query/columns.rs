@@ -4,8 +4,8 @@
 
 use core::cmp::Reverse;
 
-use super::Unanswerable;
 use crate::model::table::{Table, fold_name};
+use crate::store::Unanswerable;
 
 impl Table {
     /// Returns the indices of the named columns, or of all columns if none is named.

@@ -8,9 +8,10 @@ use core::cmp::Ordering;
 use core::ops::Range;
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
-use super::{Comparison, Unanswerable};
-use crate::model::column::Column;
+use super::Comparison;
+use crate::model::column::{Column, first_where};
 use crate::model::exact::Exact;
+use crate::store::Unanswerable;
 use crate::store::bits::Bits;
 use crate::store::scan::Cells;
 use crate::text::date::{self, DAY, Span};
@@ -218,20 +219,6 @@ fn range_by(codes: Range<u32>, compare: impl Fn(u32) -> Ordering) -> Range<u32> 
         codes.start + first_where(codes.end - codes.start, |at| holds(compare(codes.start + at)))
     };
     first(Ordering::is_ge)..first(Ordering::is_gt)
-}
-
-/// Finds the first code below `end` that satisfies a condition, which all later ones satisfy too.
-pub(crate) fn first_where(end: u32, holds: impl Fn(u32) -> bool) -> u32 {
-    let (mut low, mut high) = (0, end);
-    while low < high {
-        let middle = low + (high - low) / 2;
-        if holds(middle) {
-            high = middle;
-        } else {
-            low = middle + 1;
-        }
-    }
-    low
 }
 
 /// Returns whether a text is a number, perhaps with a limit sign or a short unit, or a date.

@@ -10,12 +10,12 @@ use super::sort::{Order, SortColumn, WINDOW};
 use crate::limits::{BATCH_BYTES, BATCH_CELLS, CELL_BYTES_MAX};
 use crate::model::table::Table;
 use crate::query::group::{self, Grouped};
-use crate::query::{Query, Request, Unanswerable, is_grouping_parameter};
+use crate::query::{Query, Request, is_grouping_parameter};
 use crate::store::bits::Bits;
 use crate::store::field::Field;
 use crate::store::format::Damaged;
 use crate::store::scan::Scan;
-use crate::store::{QueryError, TableFile};
+use crate::store::{QueryError, TableFile, Unanswerable};
 use crate::text::warning::Warning;
 
 /// The rows that a request selects.
@@ -64,13 +64,26 @@ impl Source {
     }
 }
 
-impl Cursor {
-    pub(crate) fn new(file: &TableFile, request: &Request) -> Result<Self, QueryError> {
-        let scan = file.scan();
-        let cursor = Self::select(file, &scan, request);
-        scan.finish(cursor)
+impl TableFile {
+    /// Parses the parameters of a URL: those of [`Query::parse`](crate::Query::parse), and
+    /// `column__groupby`, `column__count`, `column__sum`, `column__avg`, `column__min` and
+    /// `column__max`. Other parameters without a value are ignored, as forms submit them.
+    pub fn request<'a>(
+        &self,
+        parameters: impl IntoIterator<Item = (&'a str, &'a str)>,
+    ) -> Result<Request, Unanswerable> {
+        Request::parse(self.outline(), parameters)
     }
 
+    /// Filters and groups the rows. The cursor then reads those of the result.
+    pub fn run(&self, request: &Request) -> Result<Cursor, QueryError> {
+        let scan = self.scan();
+        let cursor = Cursor::select(self, &scan, request);
+        scan.finish(cursor)
+    }
+}
+
+impl Cursor {
     fn select(file: &TableFile, scan: &Scan<'_>, request: &Request) -> Result<Self, Unanswerable> {
         let (mut before, mut after) = (request.query.clone(), Query::default());
         if request.is_grouped() {

@@ -7,8 +7,8 @@ use regex::RegexBuilder;
 use regex_automata::Input;
 use regex_automata::hybrid::dfa::DFA;
 
-use super::Unanswerable;
 use crate::limits::EXPRESSION_BYTES_MAX;
+use crate::store::Unanswerable;
 use crate::store::bits::Bits;
 use crate::store::scan::Cells;
 use crate::text::sentence::{Refusal, Sentence, excerpt, say};

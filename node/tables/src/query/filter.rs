@@ -6,9 +6,10 @@
 use memchr::memmem::Finder;
 use unicode_normalization::UnicodeNormalization as _;
 
-use super::{BETWEEN, Comparison, Filter, Query, Unanswerable, compare, expression, too_many};
+use super::{BETWEEN, Comparison, Filter, Query, compare, expression, too_many};
 use crate::limits::{EXPRESSION_BYTES_MAX, EXPRESSION_WORK_MAX, FILTERS_MAX, SEARCH_WORDS_MAX};
-use crate::specification::columns;
+use crate::model::reserved_columns;
+use crate::store::Unanswerable;
 use crate::store::bits::Bits;
 use crate::store::scan::{Cells, Scan};
 
@@ -69,7 +70,9 @@ impl Scan<'_> {
         }
         let is_searched = |cells: &Cells<'_>| {
             let key = cells.column.key();
-            !self.is_combined() || key == columns::PUBLISHER || !columns::ALL.contains(&key)
+            !self.is_combined()
+                || key == reserved_columns::PUBLISHER
+                || !reserved_columns::ALL.contains(&key)
         };
         for words in words.chunks((SEARCH_BITS / self.rows.max(1)).max(1)) {
             let finders: Vec<Finder<'_>> = words.iter().map(Finder::new).collect();

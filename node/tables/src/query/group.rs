@@ -14,14 +14,15 @@ use cautions::Checks;
 use key::Level;
 
 use crate::limits::{FILTERS_MAX, GROUP_CELLS_MAX, GROUP_TEXT_BYTES_MAX, GROUPS_MAX};
+use crate::model::aggregate::{Aggregate, Function};
 use crate::model::column::Column;
 use crate::model::table::Table;
-use crate::query::{Aggregate, Function, Request, Unanswerable, too_many};
+use crate::query::{Request, too_many};
 use crate::schema::ChartChoice;
-use crate::store::TableFile;
 use crate::store::bits::Bits;
 use crate::store::field::Field;
 use crate::store::scan::{BLOCK, Cells, Scan};
+use crate::store::{TableFile, Unanswerable};
 use crate::text::sentence::{Refusal, excerpt, say};
 use crate::text::warning::Warning;
 

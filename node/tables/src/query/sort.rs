@@ -7,7 +7,7 @@
 //! direction, and ties keep the file's order.
 
 use crate::limits::SPELLINGS_MAX;
-use crate::query::Unanswerable;
+use crate::store::Unanswerable;
 use crate::store::bits::Bits;
 use crate::store::scan::{BLOCK, Cells, Scan};
 use crate::text::kind::Kind;

@@ -15,10 +15,10 @@ use foldhash::fast::RandomState;
 use crate::limits::DISTINCT_ROWS_MAX;
 use crate::query::cursor::Selection;
 use crate::query::sort::{Order, SortColumn, first_spellings};
-use crate::query::{Cursor, Query, Unanswerable};
+use crate::query::{Cursor, Query};
 use crate::store::bits::Bits;
 use crate::store::scan::{BLOCK, Scan};
-use crate::store::{QueryError, TableFile};
+use crate::store::{QueryError, TableFile, Unanswerable};
 use crate::text::sentence::{Refusal, say};
 
 /// Some rows of one table. It takes one bit for each of the table's rows.

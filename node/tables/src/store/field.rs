@@ -7,10 +7,10 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use crate::limits::TOTALS_SEARCHED_MAX;
-use crate::model::column::{Column, Values};
+use crate::model::aggregate::Aggregate;
+use crate::model::column::{Column, Values, first_where};
 use crate::model::role::{Contents, Likeness, Role, likeness};
 use crate::model::value::{Amount, Value, ValueType};
-use crate::query::{Aggregate, first_where};
 use crate::schema::ColumnRole;
 use crate::store::format::is_default;
 use crate::text::kind::Kind;

@@ -13,7 +13,7 @@ use crate::limits::CELL_BYTES_MAX;
 use crate::model::column::{Column, Values};
 use crate::model::table::Table;
 use crate::model::value::{Amount, NO_AMOUNT};
-use crate::query::Unanswerable;
+use crate::store::Unanswerable;
 use crate::store::bits::Bits;
 use crate::store::format::{Damaged, Extent, Layout};
 

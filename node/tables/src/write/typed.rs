@@ -1,7 +1,7 @@
 //! The types of columns in the formats that have types: Parquet and workbooks.
 
+use crate::model::aggregate::Function;
 use crate::model::value::ValueType;
-use crate::query::Function;
 use crate::store::field::Field;
 
 /// The most decimals of an exact amount. Exchange rates have six and coordinates up to nine. More

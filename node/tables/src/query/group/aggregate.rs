@@ -7,13 +7,15 @@ use core::ops::Range;
 
 use super::key::read_within;
 use super::{Input, Merging};
+use crate::model::aggregate::{Aggregate, Function};
 use crate::model::column::{Column, Heading, Values};
 use crate::model::infer::{Notation, Typing};
 use crate::model::role::Role;
 use crate::model::value::{Amount, NO_AMOUNT, ValueType, float};
 use crate::query::batch::renumber;
-use crate::query::{Aggregate, Function, Unanswerable, has_amounts_as_text};
+use crate::query::has_amounts_as_text;
 use crate::schema::{ColumnRole, Meaning};
+use crate::store::Unanswerable;
 use crate::store::field::Field;
 use crate::text::kind::Kind;
 use crate::text::sentence::{Refusal, excerpt, say};

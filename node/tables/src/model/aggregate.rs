@@ -1,0 +1,55 @@
+//! The aggregate functions, and the names of their columns in a grouped result.
+
+/// A value that is computed from the rows of a group.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Aggregate {
+    /// The key of the column. It is empty for a count of rows.
+    pub column: String,
+    /// The aggregate function.
+    pub function: Function,
+}
+
+/// An aggregate function. Only a count includes odd cells, and none includes missing ones.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Function {
+    /// The number of cells with a value, or of rows.
+    Count,
+    /// The exact sum.
+    Sum,
+    /// The mean, rounded half away from zero to six more decimals than the column has.
+    Avg,
+    /// The first value in the column's order.
+    Min,
+    /// The last value in the column's order.
+    Max,
+}
+
+impl Aggregate {
+    /// Computes a function of a column.
+    pub fn new(column: impl Into<String>, function: Function) -> Self {
+        Self { column: column.into(), function }
+    }
+
+    /// Returns the name of its parameter and of its column in the result, such as `amount__sum`.
+    pub fn key(&self) -> String {
+        format!("{}__{}", self.column, self.function.word())
+    }
+}
+
+impl Function {
+    /// All functions.
+    pub const ALL: [Self; 5] = [Self::Count, Self::Sum, Self::Avg, Self::Min, Self::Max];
+
+    /// Returns its name in `column__sum`.
+    pub const fn word(self) -> &'static str {
+        match self {
+            Self::Count => "count",
+            Self::Sum => "sum",
+            Self::Avg => "avg",
+            Self::Min => "min",
+            Self::Max => "max",
+        }
+    }
+}
