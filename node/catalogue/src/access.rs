@@ -11,10 +11,12 @@ use core::fmt;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use dela_protocol::dcat::term;
-use dela_protocol::description::{Description, Node, Object, Subject};
+use dela_protocol::description::{Description, Object, Subject};
 
+use crate::import::MEMBERSHIP;
 use crate::language::words;
 use crate::rdf::{Notice, NoticeKind};
+use crate::triples::DescriptionExt as _;
 use crate::vocabulary::marks::Mark;
 use crate::vocabulary::web_address;
 
@@ -40,20 +42,8 @@ const UNCLEAR: NoticeKind = NoticeKind {
     ),
 };
 
-/// The properties by which a catalogue lists an entry. They are in the entry's description.
-const LISTS: [&str; 6] = [
-    term::DCAT_DATASET,
-    term::DCAT_SERVICE,
-    term::DCAT_CATALOG,
-    term::DCAT_RECORD,
-    term::DCAT_HAS_PART,
-    term::DCTERMS_HAS_PART,
-];
-
 const SERIES_MEMBER: &str = "http://www.w3.org/ns/dcat#seriesMember";
-const ADMS_STATUS: &str = "http://www.w3.org/ns/adms#status";
 const SCHEMA_NAME: &str = "http://schema.org/name";
-const SCHEMA_VALUE: &str = "http://schema.org/value";
 
 /// The local names of the properties that give the text of a statement.
 const LABELS: [&str; 6] =
@@ -115,7 +105,7 @@ fn local_name(property: &str) -> String {
 
 impl Reading {
     fn of(property: &str) -> Option<Self> {
-        if property == ADMS_STATUS {
+        if property == term::ADMS_STATUS {
             return Some(Self::Lifecycle);
         }
         Some(match &*local_name(property) {
@@ -180,7 +170,7 @@ impl<'a> Finder<'a> {
     }
 
     fn entity(&self) -> Option<&'a Subject> {
-        self.description.subject(&Node::Iri(self.description.iri().to_owned()))
+        self.description.subject(&self.description.entity())
     }
 
     fn objects(&self, property: &str) -> &'a [Object] {
@@ -194,7 +184,8 @@ impl<'a> Finder<'a> {
     /// Returns the catalogues and the series that the entry is part of.
     fn parents(&self) -> impl Iterator<Item = &'a str> + use<'a> {
         let subjects = self.description.subjects().iter();
-        let listing = subjects.filter(|it| LISTS.iter().any(|list| !it.objects(list).is_empty()));
+        let listing =
+            subjects.filter(|it| MEMBERSHIP.iter().any(|list| !it.objects(list).is_empty()));
         let series = [term::DCAT_IN_SERIES, term::DCTERMS_IS_PART_OF].map(|it| self.objects(it));
         let series = series.into_iter().flatten().filter_map(Object::text);
         listing.filter_map(|it| it.name.iri()).chain(series)
@@ -231,7 +222,7 @@ impl<'a> Finder<'a> {
         let pair = self.subject(pair)?;
         let name = pair.objects(SCHEMA_NAME).first()?.text()?;
         let reading = Reading::of(name).filter(|reading| *reading != Reading::Pair)?;
-        let values = pair.objects(SCHEMA_VALUE).iter();
+        let values = pair.objects(term::SCHEMA_VALUE).iter();
         let hold = strictest(values.map(|value| self.value(reading, value)))?;
         Some(Hold { text: quoted(&format!("{name}: {}", hold.text)), ..hold })
     }

@@ -5,7 +5,7 @@ use core::fmt;
 use dela_protocol::time::Timestamp;
 use time::{Date, Month, OffsetDateTime};
 
-use crate::language::Language;
+use crate::language::{Language, Words, words};
 
 /// Returns false if a text in the form of ISO 8601 names a month, a day or a time that does not
 /// exist. Parts that it lacks, or that have another form, are not checked.
@@ -120,33 +120,24 @@ fn short(month: &str) -> &str {
     month.get(..3).unwrap_or(month)
 }
 
+/// The names of the months, from January.
+pub(crate) const MONTHS: [Words; 12] = [
+    words("januari", "January"),
+    words("februari", "February"),
+    words("mars", "March"),
+    words("april", "April"),
+    words("maj", "May"),
+    words("juni", "June"),
+    words("juli", "July"),
+    words("augusti", "August"),
+    words("september", "September"),
+    words("oktober", "October"),
+    words("november", "November"),
+    words("december", "December"),
+];
+
 const fn month_name(month: Month, language: Language) -> &'static str {
-    match (language, month) {
-        (Language::Swedish, Month::January) => "januari",
-        (Language::Swedish, Month::February) => "februari",
-        (Language::Swedish, Month::March) => "mars",
-        (Language::Swedish, Month::April) => "april",
-        (Language::Swedish, Month::May) => "maj",
-        (Language::Swedish, Month::June) => "juni",
-        (Language::Swedish, Month::July) => "juli",
-        (Language::Swedish, Month::August) => "augusti",
-        (Language::Swedish, Month::September) => "september",
-        (Language::Swedish, Month::October) => "oktober",
-        (Language::Swedish, Month::November) => "november",
-        (Language::Swedish, Month::December) => "december",
-        (Language::English, Month::January) => "January",
-        (Language::English, Month::February) => "February",
-        (Language::English, Month::March) => "March",
-        (Language::English, Month::April) => "April",
-        (Language::English, Month::May) => "May",
-        (Language::English, Month::June) => "June",
-        (Language::English, Month::July) => "July",
-        (Language::English, Month::August) => "August",
-        (Language::English, Month::September) => "September",
-        (Language::English, Month::October) => "October",
-        (Language::English, Month::November) => "November",
-        (Language::English, Month::December) => "December",
-    }
+    MONTHS[month as usize - 1].text(language)
 }
 
 #[cfg(test)]

@@ -10,13 +10,15 @@ use std::collections::BTreeSet;
 
 use dela_protocol::api::{CheckReport, Finding, Severity};
 use dela_protocol::dcat::term;
-use dela_protocol::description::{Description, LiteralKind, Node, Object};
+use dela_protocol::description::{Description, Node, Object};
 use dela_protocol::record::RecordKind;
 
 use crate::export::Profile;
 use crate::import::{self, Imported};
 use crate::language::Language;
 use crate::rdf::{FINDINGS_MAX, Remark, decode, lines, shown};
+use crate::text::truncated;
+use crate::triples::{DescriptionExt as _, tag_of};
 
 mod forms;
 mod nodes;
@@ -151,11 +153,10 @@ impl Judge<'_> {
             Test::PresentForHighValue => {
                 is_high_value(self.description, node) && !objects.iter().any(has_value)
             }
-            Test::Languages => objects.iter().any(|object| match object {
-                Object::Literal(literal) => !matches!(literal.kind, LiteralKind::Language(_)),
-                Object::Iri(_) | Object::Blank(_) => false,
-            }),
-            Test::Form(form) => !objects.iter().all(|object| form.fits(object)),
+            Test::Languages => {
+                objects.iter().any(|it| matches!(it, Object::Literal(_)) && tag_of(it).is_none())
+            }
+            Test::HasForm(form) => !objects.iter().all(|object| form.fits(object)),
             Test::AtMostOne => objects.len() > 1,
             Test::Named => node.iri().is_none(),
         }
@@ -199,7 +200,7 @@ impl Judge<'_> {
 
     /// Checks the high-value dataset requirements that span several properties.
     fn high_value(&self, kind: RecordKind) -> Vec<Finding> {
-        let entity = Node::Iri(self.description.iri().to_owned());
+        let entity = self.description.entity();
         let applies = is_high_value(self.description, &entity);
         let has_category = !self.description.objects(&entity, term::DCATAP_HVD_CATEGORY).is_empty();
         let forms = self.nodes.of_class(Class::Distribution);
@@ -247,20 +248,9 @@ impl Judge<'_> {
 fn quoted(message: String, test: Test, objects: &[Object]) -> String {
     /// Enough to recognise the value.
     const QUOTED_CHARS_MAX: usize = 80;
-    let culprit = match test {
-        Test::Form(form) => objects.iter().find(|object| !form.fits(object)),
-        Test::Present
-        | Test::PresentForHighValue
-        | Test::Languages
-        | Test::AtMostOne
-        | Test::Named => None,
-    };
-    match culprit.and_then(Object::text) {
-        Some(text) if text.chars().count() > QUOTED_CHARS_MAX => {
-            let start: String = text.chars().take(QUOTED_CHARS_MAX).collect();
-            format!("{message}: {start}…")
-        }
-        Some(text) => format!("{message}: {text}"),
+    let Test::HasForm(form) = test else { return message };
+    match objects.iter().find(|object| !form.fits(object)).and_then(Object::text) {
+        Some(text) => format!("{message}: {}", truncated(text, QUOTED_CHARS_MAX)),
         None => message,
     }
 }

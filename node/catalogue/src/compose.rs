@@ -10,6 +10,7 @@ use dela_protocol::id::AgencyId;
 use oxiri::Iri;
 
 use crate::rdf::iri::escape;
+use crate::text::is_digits;
 use crate::vocabulary::{self, LicenceName};
 use draft::values;
 
@@ -128,6 +129,12 @@ pub(crate) fn distribution_name(offered: [&str; 3]) -> String {
     format!("distribution-{}", hash.get(..8).unwrap_or_default())
 }
 
+/// Returns the IRI of a dataset's part, as a fragment of the dataset's IRI.
+pub(crate) fn part_iri(dataset: &str, name: &str) -> String {
+    let separator = if dataset.contains('#') { '-' } else { '#' };
+    format!("{dataset}{separator}{name}")
+}
+
 /// Collects triples.
 ///
 /// Every part has an IRI under that of the dataset, because national portals
@@ -148,15 +155,13 @@ impl Composer {
 
     fn texts(&mut self, subject: &Node, predicate: &str, texts: Vec<Text>) {
         for text in texts {
-            let object = text.to_object();
-            self.add(subject, predicate, object);
+            self.add(subject, predicate, text.to_object());
         }
     }
 
     /// Creates a node of `class` whose IRI ends in `name`, and links `subject` to it.
     fn part(&mut self, subject: &Node, predicate: &str, class: &str, name: &str) -> Node {
-        let separator = if self.iri.contains('#') { '-' } else { '#' };
-        let iri = format!("{}{separator}{name}", self.iri);
+        let iri = part_iri(&self.iri, name);
         self.iri(subject, predicate, &iri);
         let node = Node::Iri(iri);
         self.iri(&node, RDF_TYPE, class);
@@ -268,8 +273,7 @@ pub fn address_meant(typed: &str) -> String {
     let is_host = host.contains('.')
         && host.split('.').all(|label| !label.is_empty())
         && !host.contains(['@', ' '])
-        && !port.is_empty()
-        && port.bytes().all(|byte| byte.is_ascii_digit());
+        && is_digits(port);
     if is_host { format!("https://{typed}") } else { typed.to_owned() }
 }
 

@@ -9,6 +9,7 @@
 //! ([`portal`]) are applied during export.
 
 use std::borrow::Cow;
+use std::collections::HashMap;
 
 use dela_protocol::description::{Description, Node, Object, Triple};
 
@@ -48,7 +49,7 @@ pub struct Document<'a> {
 impl<'a> Document<'a> {
     /// Merges descriptions into one document.
     pub fn of(descriptions: impl IntoIterator<Item = &'a Description>) -> Self {
-        merge::merge(descriptions, &merge::Nameless)
+        merge::merge(descriptions, |_, _| HashMap::new())
     }
 
     /// Adds a triple.

@@ -16,6 +16,7 @@ use crate::check::CheckOptions;
 use crate::export::{Document, Profile, portal};
 use crate::import::{self, Form, ImportOptions, Imported};
 use crate::rdf::{self, FINDINGS_MAX, Format};
+use crate::triples::DescriptionExt as _;
 use crate::{check, compose, export, prose, vocabulary};
 
 /// The targets by name, which is also the name of the fuzzer and of its corpus. [`export()`] is not
@@ -181,9 +182,7 @@ fn other_form(data: &[u8], form: Form) {
     let Some(found) = imported(data, form) else { return };
     entries(&found, data);
     for entry in &found.entries {
-        for (subject, predicate, object) in entry.description.triples() {
-            clean(&(subject.clone(), predicate.to_owned(), object.clone()));
-        }
+        entry.description.owned_triples().for_each(|triple| clean(&triple));
     }
     let again = imported(data, form).map(|again| again.entries);
     assert!(again.as_ref() == Some(&found.entries), "other records the second time");
@@ -307,7 +306,5 @@ pub fn dataset(data: &[u8]) {
     let Ok(composed) = compose::description(&new, &agency, None) else { return };
     assert_eq!(Description::decode(&composed.encode()).as_ref(), Ok(&composed));
     assert_eq!(compose::description(&new, &agency, None).as_ref(), Ok(&composed));
-    for (subject, predicate, object) in composed.triples() {
-        clean(&(subject.clone(), predicate.to_owned(), object.clone()));
-    }
+    composed.owned_triples().for_each(|triple| clean(&triple));
 }

@@ -35,6 +35,7 @@ pub(crate) use harvest::harvest_annotated;
 pub use harvest::{
     Harvest, HarvestError, HarvestOptions, Harvested, harvest, is_unfiltered_geodata, with_owner,
 };
+pub(crate) use split::MEMBERSHIP;
 
 /// Options for importing a file.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

@@ -55,4 +55,6 @@ pub mod rdf;
 pub mod reading;
 pub mod robots;
 pub mod shared_files;
+mod text;
+mod triples;
 pub mod vocabulary;

@@ -13,6 +13,7 @@ use dela_protocol::edition::is_bidi_control;
 use dela_protocol::limits::FILE_NAME_BYTES_MAX;
 use serde::{Deserialize, Serialize};
 
+use crate::text::prefix;
 use crate::vocabulary::{self, Service};
 
 /// The kind of resource behind a URL, as inferred from the description.
@@ -164,8 +165,7 @@ fn file_name(distribution: &Distribution, address: &str, mark: &str) -> String {
     let before = [plain(host).as_str(), &plain(stem)].join("_");
     let before = before.trim_matches(['.', '_', ' ']);
     let room = FILE_NAME_BYTES_MAX - mark.len() - end.len();
-    let cut = (0..=room.min(before.len())).rev().find_map(|length| before.get(..length));
-    format!("{}{mark}{end}", cut.unwrap_or_default().trim_end())
+    format!("{}{mark}{end}", prefix(before, room).trim_end())
 }
 
 /// Replaces the characters that are not allowed in a file name.

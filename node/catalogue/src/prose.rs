@@ -58,12 +58,7 @@ pub enum Part {
 impl Prose {
     /// Parses plain text, Markdown or HTML.
     pub fn read(text: &str) -> Self {
-        let mut end = text.len().min(BYTES_MAX);
-        while !text.is_char_boundary(end) {
-            end -= 1;
-        }
-        let text = text.get(..end).unwrap_or_default();
-        let text = unescaped(text);
+        let text = unescaped(crate::text::prefix(text, BYTES_MAX));
         let mut reader = Reader { keeps_lines: !markup::has_lines(&text), ..Reader::default() };
         for markup in markup::parts(&text) {
             match markup {

@@ -13,9 +13,10 @@
 //! thousand of them can be summed quickly. Their points are defined in one table.
 
 use dela_protocol::dcat::{Distribution, Resource};
-use dela_protocol::description::{Description, Node};
+use dela_protocol::description::Description;
 use dela_protocol::edition::DataFile;
 
+use crate::triples::DescriptionExt as _;
 use crate::vocabulary::Permission;
 use crate::{check, shared_files, vocabulary};
 
@@ -89,7 +90,7 @@ fn more(description: &Description, resource: &Resource) -> u64 {
     let bit = |holds: bool, bit: u32| u64::from(holds) << bit;
     let forms = &resource.distribution;
     let open = forms.iter().any(is_open) || resource.license.iter().any(|raw| is_open_licence(raw));
-    let entity = Node::Iri(description.iri().to_owned());
+    let entity = description.entity();
     let mut more = bit(open, Marks::OPEN_LICENCE);
     more |= bit(forms.iter().any(|form| !form.access_service.is_empty()), Marks::SERVICE);
     if !check::is_high_value(description, &entity) {

@@ -10,6 +10,8 @@
 
 use core::fmt;
 
+use crate::text::prefix;
+
 mod builder;
 pub(crate) mod decode;
 mod graph;
@@ -26,7 +28,7 @@ pub(crate) use builder::{Builder, MEDIA_TYPES, NamedGraphs, language_tag};
 pub use graph::Graph;
 pub(crate) use graph::{Annotations, PrivateEntry, TermId};
 pub(crate) use guard::geodata::refuse as refuse_geodata;
-pub(crate) use guard::{Checked, is_web_page, json_text, server_error};
+pub(crate) use guard::{Checked, is_web_page, json_text, line_at, server_error};
 pub use iri::FALLBACK_BASE;
 pub(crate) use iri::shown;
 pub(crate) use notice::{Notice, NoticeKind};
@@ -79,7 +81,7 @@ struct Facts {
     extensions: &'static [&'static str],
 }
 
-/// All formats. The first extension of each is used for output.
+/// All formats, in the order of the variants. The first extension of each is used for output.
 const FORMATS: [Facts; 6] = [
     Facts {
         format: Format::Turtle,
@@ -131,15 +133,7 @@ impl Format {
         [Self::Turtle, Self::RdfXml, Self::JsonLd, Self::NTriples, Self::NQuads, Self::TriG];
 
     fn facts(self) -> &'static Facts {
-        let [turtle, rdf_xml, json_ld, n_triples, n_quads, trig] = &FORMATS;
-        match self {
-            Self::Turtle => turtle,
-            Self::RdfXml => rdf_xml,
-            Self::JsonLd => json_ld,
-            Self::NTriples => n_triples,
-            Self::NQuads => n_quads,
-            Self::TriG => trig,
-        }
+        &FORMATS[self as usize]
     }
 
     /// Returns the name used in the API: `turtle`, `rdf-xml`, `json-ld`, ...
@@ -227,8 +221,7 @@ pub(crate) fn shorten(mut message: String) -> String {
     /// Enough to recognise the place.
     const MESSAGE_BYTES_MAX: usize = 300;
     if message.len() > MESSAGE_BYTES_MAX {
-        let end = (0..=MESSAGE_BYTES_MAX).rev().find(|at| message.is_char_boundary(*at));
-        message.truncate(end.unwrap_or_default());
+        message.truncate(prefix(&message, MESSAGE_BYTES_MAX).len());
         message.push('…');
     }
     message

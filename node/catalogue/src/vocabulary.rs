@@ -12,6 +12,8 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use dela_protocol::dcat::{Distribution, Resource};
 use dela_protocol::time::Timestamp;
 
+use crate::text::{one_line, truncated};
+
 mod access;
 mod address;
 pub mod ckan;
@@ -206,13 +208,12 @@ const UNKNOWN_CHARS_MAX: usize = 80;
 
 /// Returns an unrecognised value for display: on one line and truncated.
 fn unknown(raw: &str) -> String {
-    let words = raw.split_whitespace().collect::<Vec<_>>().join(" ");
-    let mut chars = words.chars();
-    let short: String = chars.by_ref().take(UNKNOWN_CHARS_MAX - 1).collect();
-    match (chars.next(), chars.next()) {
-        (None, _) => short,
-        (Some(last), None) => format!("{short}{last}"),
-        (Some(_), Some(_)) => format!("{short}…"),
+    let line = one_line(raw);
+    // The ellipsis counts towards the limit.
+    if line.chars().count() <= UNKNOWN_CHARS_MAX {
+        line
+    } else {
+        truncated(&line, UNKNOWN_CHARS_MAX - 1)
     }
 }
 

@@ -1,16 +1,17 @@
 //! Validates the form of a value: URL, IRI, typed date, vocabulary term and so on.
 
-use dela_protocol::dcat::term::XSD;
-use dela_protocol::description::{LiteralKind, Object};
+use dela_protocol::description::Object;
 
 use crate::language::{Words, words};
+use crate::rdf::namespace::AUTHORITY;
+use crate::text::is_digits;
+use crate::triples::{iri_of, xsd_type_of};
 use crate::vocabulary;
 
 /// The regulation on high-value datasets.
 pub(crate) const HIGH_VALUE_REGULATION: &str = "http://data.europa.eu/eli/reg_impl/2023/138/oj";
 
 const CC0: &str = "http://creativecommons.org/publicdomain/zero/1.0/";
-const AUTHORITY: &str = "http://publications.europa.eu/resource/authority/";
 const PUBLISHER_TYPES: &str = "http://purl.org/adms/publishertype/";
 const ORGANISATIONS: [&str; 2] =
     ["http://dataportal.se/organisation/SE", "http://id.kb.se/organisations/SE"];
@@ -86,24 +87,24 @@ impl Form {
     pub(super) fn fits(self, object: &Object) -> bool {
         match self {
             Self::WebAddress => {
-                iri(object).is_some_and(|iri| is_web_address(iri, &["http", "https"]))
+                iri_of(object).is_some_and(|iri| is_web_address(iri, &["http", "https"]))
             }
             Self::FileAddress => {
-                iri(object).is_some_and(|iri| is_web_address(iri, &["http", "https", "ftp"]))
+                iri_of(object).is_some_and(|iri| is_web_address(iri, &["http", "https", "ftp"]))
             }
-            Self::Iri => iri(object).is_some(),
+            Self::Iri => iri_of(object).is_some(),
             Self::Resource => !matches!(object, Object::Literal(_)),
             Self::Literal => matches!(object, Object::Literal(_)),
             Self::Date => is_date(object),
-            Self::Datatype(name) => datatype(object) == Some(name) && is_lexical(name, object),
+            Self::Datatype(name) => xsd_type_of(object) == Some(name) && is_lexical(name, object),
             Self::WholeNumber => match object {
                 Object::Literal(literal) => literal.text.trim().parse::<u64>().is_ok(),
                 Object::Iri(_) | Object::Blank(_) => false,
             },
             Self::Mailto => is_mailto(object),
-            Self::Cc0 => iri(object) == Some(CC0),
+            Self::Cc0 => iri_of(object) == Some(CC0),
             Self::Licence => {
-                iri(object).is_some_and(|iri| iri == CC0 || CREATIVE_COMMONS.contains(&iri))
+                iri_of(object).is_some_and(|iri| iri == CC0 || CREATIVE_COMMONS.contains(&iri))
                     || authority(object, "licence/").is_some()
             }
             Self::Theme => authority(object, "data-theme/")
@@ -294,22 +295,15 @@ fn datatype_remedy(name: &str) -> Words {
     }
 }
 
-fn iri(object: &Object) -> Option<&str> {
-    match object {
-        Object::Iri(iri) => Some(iri),
-        Object::Blank(_) | Object::Literal(_) => None,
-    }
-}
-
 /// Returns the rest of an IRI after `start`, if it is a single path segment.
 fn code_of<'a>(object: &'a Object, start: &str) -> Option<&'a str> {
-    let code = iri(object)?.strip_prefix(start)?;
+    let code = iri_of(object)?.strip_prefix(start)?;
     Some(code).filter(|code| !code.is_empty() && !code.contains(['/', '#', '?']))
 }
 
 /// Returns the code of a value of one of the EU's authority tables.
 fn authority<'a>(object: &'a Object, table: &str) -> Option<&'a str> {
-    let path = iri(object)?.strip_prefix(AUTHORITY)?;
+    let path = iri_of(object)?.strip_prefix(AUTHORITY)?;
     let code = path.strip_prefix(table)?;
     Some(code).filter(|code| !code.is_empty() && !code.contains(['/', '#', '?']))
 }
@@ -334,27 +328,15 @@ fn is_mailto(object: &Object) -> bool {
     }
 }
 
-/// Returns the name of a literal's XML Schema datatype.
-fn datatype(object: &Object) -> Option<&str> {
-    match object {
-        Object::Literal(literal) => match &literal.kind {
-            LiteralKind::Typed(datatype) => datatype.strip_prefix(XSD),
-            LiteralKind::Plain | LiteralKind::Language(_) => None,
-        },
-        Object::Iri(_) | Object::Blank(_) => None,
-    }
-}
-
 /// Returns whether a literal's text is valid for its datatype, as SHACL requires.
 fn is_lexical(datatype: &str, object: &Object) -> bool {
     let text = object.text().unwrap_or_default().trim();
-    let digits = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
     match datatype {
-        "nonNegativeInteger" => digits(text.strip_prefix('+').unwrap_or(text)),
+        "nonNegativeInteger" => is_digits(text.strip_prefix('+').unwrap_or(text)),
         "decimal" => {
             let number = text.strip_prefix(['+', '-']).unwrap_or(text);
             let (whole, part) = number.split_once('.').unwrap_or((number, ""));
-            digits(&format!("{whole}{part}"))
+            is_digits(&format!("{whole}{part}"))
         }
         "hexBinary" => {
             text.len().is_multiple_of(2) && text.bytes().all(|byte| byte.is_ascii_hexdigit())
@@ -367,7 +349,7 @@ fn is_lexical(datatype: &str, object: &Object) -> bool {
             let mut parts = text.trim_start_matches('-').splitn(2, 'T');
             let date = parts.next().unwrap_or_default();
             let year = date.split('-').next().unwrap_or_default();
-            digits(year.trim_end_matches('Z'))
+            is_digits(year.trim_end_matches('Z'))
                 && (datatype == "gYear" || crate::calendar::is_possible_date(text))
                 && (datatype != "dateTime" || parts.next().is_some())
         }
@@ -375,7 +357,7 @@ fn is_lexical(datatype: &str, object: &Object) -> bool {
 }
 
 fn is_date(object: &Object) -> bool {
-    datatype(object).is_some_and(|name| {
+    xsd_type_of(object).is_some_and(|name| {
         ["date", "dateTime", "gYear", "gYearMonth"].contains(&name) && is_lexical(name, object)
     })
 }
@@ -384,7 +366,7 @@ fn is_date(object: &Object) -> bool {
 /// library. A unit may follow the ten digits after a hyphen.
 fn is_organisation(object: &Object) -> bool {
     ORGANISATIONS.iter().any(|start| {
-        let rest = iri(object).and_then(|iri| iri.strip_prefix(start));
+        let rest = iri_of(object).and_then(|iri| iri.strip_prefix(start));
         rest.is_some_and(|rest| {
             let (number, after) = rest.split_at_checked(10).unwrap_or_default();
             number.len() == 10

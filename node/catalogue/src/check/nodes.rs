@@ -8,6 +8,7 @@ use dela_protocol::record::RecordKind;
 
 use super::rules::Class;
 use crate::rdf;
+use crate::triples::DescriptionExt as _;
 
 /// The length at which a path is no longer extended. Only generated descriptions are deeper, and
 /// the total size of the paths is quadratic in the depth.
@@ -53,7 +54,7 @@ fn by_class(kind: RecordKind, description: &Description) -> BTreeMap<Class, Vec<
         | RecordKind::Counts
         | RecordKind::Later(_) => return BTreeMap::new(),
     };
-    let entity = [Node::Iri(description.iri().to_owned())];
+    let entity = [description.entity()];
     let from = |nodes: &[Node], predicate: &str| -> Vec<Node> {
         nodes
             .iter()
@@ -77,7 +78,7 @@ fn by_class(kind: RecordKind, description: &Description) -> BTreeMap<Class, Vec<
 
 /// Finds a shortest path to every node that is reachable from the entity.
 fn paths(description: &Description) -> BTreeMap<Node, String> {
-    let entity = Node::Iri(description.iri().to_owned());
+    let entity = description.entity();
     let by_name: BTreeMap<&Node, _> =
         description.subjects().iter().map(|subject| (&subject.name, subject)).collect();
     let mut paths = BTreeMap::from([(entity.clone(), String::new())]);

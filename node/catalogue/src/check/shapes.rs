@@ -54,7 +54,7 @@ impl Violation<'_> {
     /// IRIs.
     pub(super) fn is_swedish_usage(&self) -> bool {
         let format = dela_protocol::dcat::term::DCTERMS_FORMAT;
-        self.property == format && self.test == Test::Form(Form::Resource)
+        self.property == format && self.test == Test::HasForm(Form::Resource)
     }
 }
 
@@ -78,7 +78,7 @@ impl Shape {
             return Some(Test::Present);
         }
         if let Some(form) = self.form.filter(|form| !values.iter().all(|value| form.fits(value))) {
-            return Some(Test::Form(form));
+            return Some(Test::HasForm(form));
         }
         Some(Test::AtMostOne).filter(|_| values.len() > self.count.1)
     }

@@ -41,7 +41,7 @@ pub(super) fn sentences(class: Class, property: &str, test: Test, language: Lang
             why: WHY_LANGUAGE.text(language).to_owned(),
             remedy: MARK_LANGUAGE.text(language).to_owned(),
         },
-        Test::Form(form) => Sentences {
+        Test::HasForm(form) => Sentences {
             message,
             why: why(form.why()),
             remedy: form.remedy().text(language).to_owned(),
@@ -76,8 +76,8 @@ fn message(class: Class, name: &str, test: Test, language: Language) -> String {
         }
         (Test::Languages, Language::Swedish) => format!("{name} utan språk"),
         (Test::Languages, Language::English) => format!("{} without a language tag", a(name)),
-        (Test::Form(form), Language::Swedish) => format!("{name} {}", form.fault().swedish),
-        (Test::Form(form), Language::English) => format!("{} {}", a(name), form.fault().english),
+        (Test::HasForm(form), Language::Swedish) => format!("{name} {}", form.fault().swedish),
+        (Test::HasForm(form), Language::English) => format!("{} {}", a(name), form.fault().english),
         (Test::AtMostOne, Language::Swedish) => format!("{class} har flera värden för {name}"),
         (Test::AtMostOne, Language::English) => format!("{class} has several values for {name}"),
         (Test::Named, Language::Swedish) => format!("{class} har ingen IRI"),

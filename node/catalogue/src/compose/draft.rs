@@ -10,9 +10,6 @@
 //!   whatever text it contains.
 //! - The same draft gives the same bytes.
 
-use dela_protocol::description::Description;
-use dela_protocol::id::AgencyId;
-
 mod existing;
 mod issuer;
 mod publisher;
@@ -20,7 +17,7 @@ mod read;
 pub(crate) mod values;
 mod write;
 
-pub use existing::{EditError, Existing, Kept};
+pub use existing::{EditError, Existing, Kept, composed};
 pub use issuer::Issuer;
 pub use publisher::{PublisherFields, with_publisher};
 pub use write::iri_for;
@@ -186,15 +183,6 @@ impl FieldFault {
     }
 }
 
-/// Composes the description of a new dataset of `agency`.
-pub fn composed(
-    draft: &Draft,
-    issuer: &Issuer,
-    agency: &AgencyId,
-) -> Result<Description, EditError> {
-    existing::composed(draft, issuer, agency)
-}
-
 impl Draft {
     /// Builds a draft from form fields, in the order they were sent. Unknown fields and
     /// distributions beyond [`DISTRIBUTIONS_MAX`] are ignored.
@@ -269,12 +257,10 @@ impl Draft {
         if index >= DISTRIBUTIONS_MAX {
             return;
         }
-        while self.distributions.len() <= index {
-            self.distributions.push(DraftDistribution::default());
+        if self.distributions.len() <= index {
+            self.distributions.resize_with(index + 1, DraftDistribution::default);
         }
-        if let Some(one) = self.distributions.get_mut(index)
-            && let Some(field) = one.field(part)
-        {
+        if let Some(field) = self.distributions[index].field(part) {
             *field = values::cleaned(value);
         }
     }

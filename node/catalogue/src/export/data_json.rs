@@ -13,17 +13,18 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use dela_protocol::dcat::{Contact, Distribution, Period, Resource, Text, term};
-use dela_protocol::description::{Description, LiteralKind, Node, Object};
+use dela_protocol::description::{Description, Node, Object};
 use serde_json::{Map, Value, json};
 
 use crate::geometry::Bounds;
+use crate::rdf::MEDIA_TYPES;
+use crate::triples::{DescriptionExt as _, datatype_of};
 use crate::vocabulary::dcat_us::{
     ACCESS_LEVELS, DESCRIBED_BY, POD, REFERENCES, SUB_ORGANIZATION_OF, interval,
 };
 use crate::vocabulary::{self, ckan};
 
 const SCHEMA: &str = "https://project-open-data.cio.gov/v1.1/schema";
-const MEDIA_TYPES: &str = "https://www.iana.org/assignments/media-types/";
 
 /// The order of preference: clients of this format expect English, but many agencies have only
 /// Swedish.
@@ -53,7 +54,7 @@ pub fn data_json(descriptions: &[Description], agency: &str, address: &str) -> V
     text.push_str(",\"dataset\":[");
     for (at, description) in data.into_iter().enumerate() {
         text.push_str(if at == 0 { "\n" } else { ",\n" });
-        let entity = Entity { description, node: Node::Iri(description.iri().to_owned()) };
+        let entity = Entity { description, node: description.entity() };
         text.push_str(&entity.dataset(&identifiers, agency).to_string());
     }
     text.push_str("\n]}\n");
@@ -61,11 +62,8 @@ pub fn data_json(descriptions: &[Description], agency: &str, address: &str) -> V
 }
 
 fn is_data(description: &Description) -> bool {
-    let entity = Node::Iri(description.iri().to_owned());
-    let classes = description.objects(&entity, term::RDF_TYPE).iter().filter_map(Object::text);
-    classes
-        .into_iter()
-        .any(|class| [term::DCAT_CLASS_DATASET, term::DCAT_DATASET_SERIES].contains(&class))
+    let mut classes = description.entity_objects(term::RDF_TYPE).iter().filter_map(Object::text);
+    classes.any(|class| [term::DCAT_CLASS_DATASET, term::DCAT_DATASET_SERIES].contains(&class))
 }
 
 /// The exported identifier of each dataset, by IRI.
@@ -75,9 +73,8 @@ impl<'a> Identifiers<'a> {
     /// Uses each dataset's own identifier if it is unique, and otherwise its IRI.
     fn of(data: &[&'a Description]) -> Self {
         let own = |one: &&'a Description| {
-            let entity = Node::Iri(one.iri().to_owned());
-            let said = one.objects(&entity, term::DCTERMS_IDENTIFIER);
-            said.iter().find_map(Object::text).filter(|text| !text.trim().is_empty())
+            let stated = one.entity_objects(term::DCTERMS_IDENTIFIER);
+            stated.iter().find_map(Object::text).filter(|text| !text.trim().is_empty())
         };
         let mut users: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
         for one in data {
@@ -187,7 +184,7 @@ impl Entity<'_> {
         fields.one("rights", self.said(term::DCTERMS_RIGHTS).into_iter().next());
         fields.one("conformsTo", self.said(term::DCTERMS_CONFORMS_TO).into_iter().next());
         fields.one("describedBy", self.said(DESCRIBED_BY).into_iter().next());
-        let subject = self.description.subjects().iter().find(|one| one.name == self.node);
+        let subject = self.description.subject(&self.node);
         for property in subject.map(|one| one.properties.as_slice()).unwrap_or_default() {
             let Some(name) = property.predicate.strip_prefix(POD) else { continue };
             let mut values: Vec<Value> = property.objects.iter().filter_map(value).collect();
@@ -306,13 +303,7 @@ fn place(resource: &Resource) -> Option<String> {
 /// Converts an RDF value to JSON, according to its datatype.
 fn value(object: &Object) -> Option<Value> {
     let text = object.text()?;
-    let datatype = match object {
-        Object::Literal(literal) => match &literal.kind {
-            LiteralKind::Typed(datatype) => datatype.rsplit('#').next().unwrap_or_default(),
-            LiteralKind::Plain | LiteralKind::Language(_) => "",
-        },
-        Object::Iri(_) | Object::Blank(_) => "",
-    };
+    let datatype = datatype_of(object).and_then(|iri| iri.rsplit('#').next()).unwrap_or_default();
     let is_json = ["boolean", "integer", "double", "JSON"].contains(&datatype);
     let read = is_json.then(|| serde_json::from_str(text).ok()).flatten();
     Some(read.unwrap_or_else(|| Value::from(text)))

@@ -16,32 +16,18 @@ const DEPTH_MAX: u32 = 16;
 
 pub(super) type Hash = [u8; 32];
 
-/// Assigns IRIs to the blank nodes of a description.
-pub(super) trait Namer {
-    /// Returns the IRIs of the blank nodes that get one.
-    fn names(&self, description: &Description, trees: &mut Trees<'_>) -> HashMap<u32, String>;
-}
-
-/// Leaves all blank nodes blank.
-pub(super) struct Nameless;
-
-impl Namer for Nameless {
-    fn names(&self, _: &Description, _: &mut Trees<'_>) -> HashMap<u32, String> {
-        HashMap::new()
-    }
-}
-
-/// Merges descriptions: sorted by subject, each triple once.
+/// Merges descriptions into one graph, sorted by subject and without duplicates. `name_blanks`
+/// returns the IRIs for those blank nodes of a description that should get one.
 pub(super) fn merge<'a>(
     descriptions: impl IntoIterator<Item = &'a Description>,
-    namer: &impl Namer,
+    name_blanks: impl Fn(&Description, &mut Trees<'_>) -> HashMap<u32, String>,
 ) -> Document<'a> {
     let mut triples: Vec<Triple<'a>> = Vec::new();
     let mut shared: HashMap<Hash, u32> = HashMap::new();
     let mut next = 0_u32;
     for description in descriptions {
         let mut trees = Trees::new(description);
-        let names = namer.names(description, &mut trees);
+        let names = name_blanks(description, &mut trees);
         let keys = trees.keys();
         let mut own: HashMap<u32, u32> = HashMap::new();
         let mut number = |blank: u32| {

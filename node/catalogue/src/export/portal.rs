@@ -21,7 +21,8 @@ use dela_protocol::description::{Description, Node, Object};
 use dela_protocol::id::AgencyId;
 
 use super::Document;
-use super::merge::{self, Namer, Trees, Triple};
+use super::merge::{self, Trees, Triple};
+use crate::triples::DescriptionExt as _;
 
 const VCARD: &str = "http://www.w3.org/2006/vcard/ns#";
 
@@ -46,7 +47,9 @@ pub struct Agency {
 
 /// Builds the catalogue of an agency's published descriptions.
 pub fn catalogue<'a>(descriptions: &'a [Description], agency: &Agency) -> Document<'a> {
-    let mut document = merge::merge(descriptions, &Names { agency: agency.id });
+    let mut document = merge::merge(descriptions, |description, trees| {
+        name_blanks(&agency.id, description, trees)
+    });
     drop_records(&mut document);
     separate_contacts(&mut document, &agency.id);
     let structure = Structure::of(&document, descriptions);
@@ -63,41 +66,38 @@ fn name(agency: &AgencyId, what: &str, says: &[u8]) -> String {
 }
 
 /// Assigns IRIs to blank distributions, agents and contacts, as the harvester requires.
-struct Names {
-    agency: AgencyId,
-}
-
-impl Namer for Names {
-    fn names(&self, description: &Description, trees: &mut Trees<'_>) -> HashMap<u32, String> {
-        let mut names = HashMap::new();
-        let mut taken = BTreeSet::new();
-        for (subject, predicate, object) in description.triples() {
-            let Object::Blank(blank) = object else { continue };
-            let what = match predicate {
-                term::DCAT_DISTRIBUTION => "distribution",
-                term::DCTERMS_PUBLISHER | term::DCTERMS_CREATOR => "agent",
-                term::DCAT_CONTACT_POINT => "contact",
-                _ => continue,
-            };
-            if names.contains_key(blank) {
-                continue;
-            }
-            let mut says = match what {
-                "distribution" => addresses(description, subject, *blank),
-                _ => trees.content_of(*blank).map(|hash| hash.to_vec()),
-            };
-            if what == "distribution" && says.as_ref().is_some_and(|says| taken.contains(says)) {
-                says = None;
-            }
-            // A duplicate, or a node that is not a tree, is identified by its number instead. The
-            // importer derived that number from the node's content.
-            let says =
-                says.unwrap_or_else(|| format!("{}\n{blank}", description.iri()).into_bytes());
-            names.insert(*blank, name(&self.agency, what, &says));
-            taken.insert(says);
+fn name_blanks(
+    agency: &AgencyId,
+    description: &Description,
+    trees: &mut Trees<'_>,
+) -> HashMap<u32, String> {
+    let mut names = HashMap::new();
+    let mut taken = BTreeSet::new();
+    for (subject, predicate, object) in description.triples() {
+        let Object::Blank(blank) = object else { continue };
+        let what = match predicate {
+            term::DCAT_DISTRIBUTION => "distribution",
+            term::DCTERMS_PUBLISHER | term::DCTERMS_CREATOR => "agent",
+            term::DCAT_CONTACT_POINT => "contact",
+            _ => continue,
+        };
+        if names.contains_key(blank) {
+            continue;
         }
-        names
+        let mut says = match what {
+            "distribution" => addresses(description, subject, *blank),
+            _ => trees.content_of(*blank).map(|hash| hash.to_vec()),
+        };
+        if what == "distribution" && says.as_ref().is_some_and(|says| taken.contains(says)) {
+            says = None;
+        }
+        // A duplicate, or a node that is not a tree, is identified by its number instead. The
+        // importer derived that number from the node's content.
+        let says = says.unwrap_or_else(|| format!("{}\n{blank}", description.iri()).into_bytes());
+        names.insert(*blank, name(agency, what, &says));
+        taken.insert(says);
     }
+    names
 }
 
 /// Returns the identifying content of a distribution: its dataset's IRI and its URLs.
@@ -209,8 +209,7 @@ impl Structure {
     fn of(document: &Document<'_>, descriptions: &[Description]) -> Self {
         let mut structure = Self::default();
         for description in descriptions {
-            let entity = Node::Iri(description.iri().to_owned());
-            let types = description.objects(&entity, term::RDF_TYPE);
+            let types = description.entity_objects(term::RDF_TYPE);
             let is = |class: &str| types.iter().any(|found| found.text() == Some(class));
             let is_data = is(term::DCAT_CLASS_DATASET) || is(term::DCAT_DATASET_SERIES);
             if is(term::DCAT_CLASS_CATALOG) && !is_data && !is(term::DCAT_DATA_SERVICE) {

@@ -12,10 +12,12 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 use dela_protocol::dcat::term;
-use dela_protocol::description::{LiteralKind, Node, Object};
+use dela_protocol::description::{Node, Object};
 use oxiri::Iri;
 
 use super::merge::Triple;
+use crate::text::is_digits;
+use crate::triples::xsd_type_of;
 use crate::vocabulary;
 
 /// The application profile in which a catalogue is written.
@@ -162,8 +164,8 @@ impl<'a> Translation<'a, '_> {
             let class = Object::Iri((*class).to_owned());
             self.say(node.clone(), Cow::Borrowed(term::RDF_TYPE), class);
             self.said.push((node, Cow::Borrowed(label), object.clone()));
-        } else if let Some(datatype) =
-            datatype(predicate, &literal.text).filter(|datatype| !is_of(&literal.kind, datatype))
+        } else if let Some(datatype) = datatype(predicate, &literal.text)
+            .filter(|datatype| xsd_type_of(object) != Some(datatype))
         {
             let datatype = format!("{}{datatype}", term::XSD);
             let object = Object::typed(literal.text.trim().to_owned(), datatype);
@@ -204,23 +206,18 @@ fn node_named(text: &str) -> Option<String> {
     (is_address && Iri::parse(text).is_ok()).then(|| text.to_owned())
 }
 
-fn is_of(kind: &LiteralKind, datatype: &str) -> bool {
-    matches!(kind, LiteralKind::Typed(iri) if iri.strip_prefix(term::XSD) == Some(datatype))
-}
-
 /// Returns the datatype that DCAT-AP expects for a property, if the text is valid for it.
 fn datatype(predicate: &str, text: &str) -> Option<&'static str> {
     let text = text.trim();
-    let digits = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
     match predicate {
         term::DCTERMS_ISSUED
         | term::DCTERMS_MODIFIED
         | term::DCAT_START_DATE
         | term::DCAT_END_DATE => date(text),
-        term::DCAT_BYTE_SIZE => digits(text).then_some("nonNegativeInteger"),
+        term::DCAT_BYTE_SIZE => is_digits(text).then_some("nonNegativeInteger"),
         DCAT_SPATIAL_RESOLUTION => {
             let (whole, part) = text.split_once('.').unwrap_or((text, "0"));
-            (digits(whole) && digits(part)).then_some("decimal")
+            (is_digits(whole) && is_digits(part)).then_some("decimal")
         }
         DCAT_TEMPORAL_RESOLUTION => {
             let is_duration = text.len() > 2

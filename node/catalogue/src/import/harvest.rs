@@ -10,6 +10,7 @@
 //!   exception is a CSW catalogue with a few broken records, which is marked as incomplete.
 //! - The number of requests and the memory used are limited, whatever the server returns.
 
+use self::error::unreadable;
 use crate::fetch::{Answer, Document, Fetch, FetchError, Request, Validators};
 use crate::rdf::{self, Annotations, FILE_BYTES_MAX, Format, Remark};
 use dela_protocol::api::SourceKind;
@@ -96,7 +97,7 @@ pub fn harvest(
     csw::refuse_incomplete(address, &annotations)?;
     let imported = super::refuse_all_private(&harvest.imported)
         .and_then(|()| crate::inventory::as_new(harvest.imported, agency))
-        .map_err(|error| HarvestError::Import { address: address.to_owned(), error })?;
+        .map_err(|error| unreadable(address, error))?;
     Ok(Harvested::Read(Box::new(Harvest { imported, ..harvest })))
 }
 
@@ -110,7 +111,7 @@ pub(crate) fn harvest_annotated(
 ) -> Result<Option<(Harvest, Annotations)>, HarvestError> {
     let mut session = Session::new(fetch);
     let Some(whole) = whole(&mut session, address, options, known)? else { return Ok(None) };
-    let import = |error| HarvestError::Import { address: address.to_owned(), error };
+    let import = |error| unreadable(address, error);
     let (imported, mut annotations) = divide(whole.page, agency, |entry| entry).map_err(import)?;
     annotations.extend(session.guessed.take());
     super::inspect::locate(&mut annotations, &whole.body);
@@ -207,7 +208,7 @@ fn is_feed(
     }
     let format = feed::format(document);
     let page = reader::named(&document.body, format, &document.address);
-    Ok(page.is_ok_and(|page| reader::is_feed(&page)))
+    Ok(page.is_ok_and(|page| reader::feed::is_feed(&page.graph)))
 }
 
 /// Reads a document that may be one of several.
@@ -220,8 +221,7 @@ fn document_page(document: &Document, options: &HarvestOptions) -> Result<Page, 
     };
     let base = Some(document.address.clone());
     let options = ImportOptions { format: form, base, is_whole: false };
-    reader::page(&document.body, &options)
-        .map_err(|error| HarvestError::Import { address: document.address.clone(), error })
+    reader::page(&document.body, &options).map_err(|error| unreadable(&document.address, error))
 }
 
 /// Returns the format that a document's media type or file name states. Returns `None` for XML and

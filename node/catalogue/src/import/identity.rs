@@ -70,8 +70,8 @@ pub(super) fn name(
         unnamed.iter().filter(|term| entities.kind(**term) == Some(RecordKind::Catalogue));
     let only_catalogue = catalogues.next().copied().filter(|_| catalogues.next().is_none());
     let own = |entity: TermId| {
-        let keys = KEYS.iter().zip(&keys);
-        keys.into_iter()
+        KEYS.iter()
+            .zip(&keys)
             .find_map(|(key, values)| Some((key.name, values.unique(entity)?.to_owned())))
             .or_else(|| (only_catalogue == Some(entity)).then(|| ("catalogue", String::new())))
     };
@@ -84,9 +84,9 @@ pub(super) fn name(
     let mut remarks = Vec::new();
     for entity in &unnamed {
         let (from, value) = own(*entity).unwrap_or_else(|| {
-            let shared = KEYS.iter().zip(&keys);
-            let shared = shared
-                .into_iter()
+            let shared = KEYS
+                .iter()
+                .zip(&keys)
                 .find_map(|(key, values)| Some((key.name, values.twins(*entity, &contents)?)));
             let content = contents.get(entity).map_or("", String::as_str);
             let (from, value) = shared.unwrap_or(("content", content));
@@ -164,16 +164,10 @@ impl<'a> Subjects<'a> {
         Self { graph, ids: graph.find(&wanted), references }
     }
 
-    fn triples_of(&self, subject: TermId) -> &'a [[TermId; 3]] {
-        let triples = self.graph.ids();
-        let start = triples.partition_point(|[s, ..]| *s < subject);
-        let end = triples.partition_point(|[s, ..]| *s <= subject);
-        triples.get(start..end).unwrap_or_default()
-    }
-
     fn objects(&self, subject: TermId, property: &str) -> impl Iterator<Item = TermId> {
         let property = self.ids.get(property).copied();
-        self.triples_of(subject)
+        self.graph
+            .triples_of(subject)
             .iter()
             .filter(move |[_, predicate, _]| Some(*predicate) == property)
             .map(|[_, _, object]| *object)
@@ -221,7 +215,7 @@ impl<'a> Subjects<'a> {
         let mut to_do = vec![entity];
         let mut triples = self.references.get(&entity).cloned().unwrap_or_default();
         while let Some(subject) = to_do.pop() {
-            for triple @ [_, _, object] in self.triples_of(subject) {
+            for triple @ [_, _, object] in self.graph.triples_of(subject) {
                 triples.push(*triple);
                 if entities.kind(*object).is_none() && seen.insert(*object) {
                     to_do.push(*object);

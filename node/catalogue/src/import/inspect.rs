@@ -5,11 +5,12 @@
 use std::collections::{BTreeSet, HashMap};
 
 use dela_protocol::dcat::term;
-use dela_protocol::description::{LiteralKind, Object};
+use dela_protocol::description::Object;
 
 use super::split::{Entities, Parts};
 use crate::language::words;
 use crate::rdf::{self, Annotations, Graph, Notice, NoticeKind, Noticed, TermId, decode, lines};
+use crate::triples::tag_of;
 
 mod text;
 
@@ -106,17 +107,11 @@ pub(super) fn locate(annotations: &mut Annotations, file: &[u8]) {
     lines::locate(source.as_bytes(), subjects);
 }
 
-fn triples_of(graph: &Graph, subject: TermId) -> &[[TermId; 3]] {
-    let start = graph.ids().partition_point(|[other, ..]| *other < subject);
-    let end = graph.ids().partition_point(|[other, ..]| *other <= subject);
-    graph.ids().get(start..end).unwrap_or_default()
-}
-
 /// Returns the IRI of a resource, or its title if the file gives it no IRI.
 fn name(graph: &Graph, node: TermId) -> String {
     let title = || {
         let is_title = |triple: &&[TermId; 3]| graph.iri(triple[1]) == Some(term::DCTERMS_TITLE);
-        graph.term(triples_of(graph, node).iter().find(is_title)?[2]).text()
+        graph.term(graph.triples_of(node).iter().find(is_title)?[2]).text()
     };
     let iri = graph.term(node).text();
     let own = iri.filter(|iri| !iri.starts_with("urn:dela:"));
@@ -133,7 +128,7 @@ fn listed(graph: &Graph, entities: &Entities) -> impl Iterator<Item = Notice> {
     let lost: BTreeSet<TermId> =
         members.filter(|member| entities.kind(*member).is_none()).collect();
     lost.into_iter().map(|member| {
-        let kind = if triples_of(graph, member).is_empty() { &UNDESCRIBED } else { &UNTYPED };
+        let kind = if graph.triples_of(member).is_empty() { &UNDESCRIBED } else { &UNTYPED };
         Notice::new(kind, name(graph, member))
     })
 }
@@ -155,7 +150,7 @@ fn shared(graph: &Graph, entities: &Entities) -> impl Iterator<Item = Notice> {
     let nodes: BTreeSet<TermId> =
         entities.iter().map(|(node, _)| node).chain(distributions).collect();
     nodes.into_iter().filter_map(move |node| {
-        let triples = triples_of(graph, node);
+        let triples = graph.triples_of(node);
         let two = |property| two_in_one_language(graph, triples, property);
         let (one, other) = two(title).or_else(|| two(description).and_then(|_| two(identifier)))?;
         Some(Notice::new(&SHARED_IRI, name(graph, node)).with(format!("{one}; {other}")))
@@ -170,10 +165,7 @@ fn two_in_one_language<'a>(
     let mut first: HashMap<Option<&str>, &str> = HashMap::new();
     triples.iter().filter(|triple| Some(triple[1]) == property).find_map(|[.., object]| {
         let Object::Literal(literal) = graph.term(*object) else { return None };
-        let language = match &literal.kind {
-            LiteralKind::Language(tag) => Some(tag.as_str()),
-            LiteralKind::Plain | LiteralKind::Typed(_) => None,
-        };
+        let language = tag_of(graph.term(*object));
         let text = Some(literal.text.trim()).filter(|text| !text.is_empty())?;
         let earlier = *first.entry(language).or_insert(text);
         (earlier != text).then_some((earlier, text))

@@ -110,7 +110,7 @@ fn text_page(text: &str, options: &ImportOptions) -> Result<Page, ImportError> {
         },
         read => (format, read?),
     };
-    if is_feed(&named) {
+    if feed::is_feed(&named.graph) {
         return feed::whole(&named);
     }
     let mut graph = named.merged();
@@ -128,11 +128,6 @@ pub(super) fn named(bytes: &[u8], format: Format, base: &str) -> Result<NamedGra
 pub(super) fn names_feed(bytes: &[u8]) -> bool {
     let names: [&[u8]; 2] = [b"w3id.org/ldes#", b"w3id.org/tree#"];
     names.iter().any(|name| bytes.windows(name.len()).any(|window| window == *name))
-}
-
-/// Whether a document is a page of a feed.
-pub(super) fn is_feed(page: &NamedGraphs) -> bool {
-    feed::is_feed(&page.graph)
 }
 
 /// Reads a document as the whole catalogue. One page of several is an error, or a warning if

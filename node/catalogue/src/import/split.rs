@@ -22,7 +22,7 @@ const CLASSES: [(&str, RecordKind); 4] = [
 ];
 
 /// The properties by which a catalogue lists its members.
-const MEMBERSHIP: [&str; 6] = [
+pub(crate) const MEMBERSHIP: [&str; 6] = [
     term::DCAT_DATASET,
     term::DCAT_SERVICE,
     term::DCAT_CATALOG,
@@ -296,7 +296,7 @@ impl Parts {
 
     /// Lists the subjects that belong to no entry, each with the reason.
     pub(super) fn not_carried(&self, graph: &Graph) -> NotCarried {
-        let rdf_type = graph.find(&[term::RDF_TYPE]).get(term::RDF_TYPE).copied();
+        let rdf_type = graph.id_of(term::RDF_TYPE);
         let mut classes: BTreeMap<TermId, Option<&str>> = BTreeMap::new();
         for [subject, predicate, object] in &self.rest {
             let class = classes.entry(*subject).or_default();
@@ -333,7 +333,7 @@ impl Parts {
 pub(super) fn found_instead(graph: &Graph) -> String {
     /// Enough to see what kind of file it is.
     const NAMED_MAX: usize = 5;
-    let rdf_type = graph.find(&[term::RDF_TYPE]).get(term::RDF_TYPE).copied();
+    let rdf_type = graph.id_of(term::RDF_TYPE);
     let mut classes: BTreeMap<&str, usize> = BTreeMap::new();
     for [_, predicate, object] in graph.ids() {
         if Some(*predicate) == rdf_type

@@ -5,22 +5,9 @@
 use dela_protocol::description::Object;
 use time::Date;
 
+use crate::calendar::MONTHS;
 use crate::compose::draft::values::date;
-
-const MONTHS: [[&str; 2]; 12] = [
-    ["januari", "january"],
-    ["februari", "february"],
-    ["mars", "march"],
-    ["april", "april"],
-    ["maj", "may"],
-    ["juni", "june"],
-    ["juli", "july"],
-    ["augusti", "august"],
-    ["september", "september"],
-    ["oktober", "october"],
-    ["november", "november"],
-    ["december", "december"],
-];
+use crate::language::Words;
 
 /// The Julian day of 1899-12-30, from which spreadsheets count days.
 const SERIAL_EPOCH: i32 = 2_415_019;
@@ -52,7 +39,10 @@ pub(super) fn parse(text: &str) -> Result<Object, &'static str> {
 
 fn month_named(name: &str) -> Option<u32> {
     let name = name.to_lowercase();
-    let is_it = |names: &[&str; 2]| name.len() > 2 && names.iter().any(|it| it.starts_with(&name));
+    let begins = |month: &str| {
+        name.len() > 2 && month.get(..name.len()).is_some_and(|it| it.eq_ignore_ascii_case(&name))
+    };
+    let is_it = |month: &Words| begins(month.swedish) || begins(month.english);
     (1..).zip(&MONTHS).find(|(_, names)| is_it(names)).map(|(number, _)| number)
 }
 

@@ -9,11 +9,12 @@ use dela_protocol::description::Node;
 use super::cells::{NONE, is_none};
 use super::columns::Field;
 use super::edit::{Editor, TOO_LONG, first, key};
-use super::graph::{Graph, object_of};
+use super::graph::Graph;
 use super::problems::NO_ADDRESS;
 use crate::compose::distribution_name;
 use crate::language::Language;
 use crate::rdf::Notice;
+use crate::triples::object_of;
 
 pub(super) const FIELDS: [Field; 4] =
     [Field::AccessUrl, Field::DownloadUrl, Field::Format, Field::Licence];

@@ -11,7 +11,7 @@ use dela_protocol::description::{Description, LiteralKind, Node, Object, Triple}
 use super::budget::Budget;
 use super::cells::{self, VALUES_MAX};
 use super::columns::Field;
-use super::graph::{Graph, object_of};
+use super::graph::Graph;
 use super::identity::Target;
 use super::problems::{self, Problems};
 use super::row::Row;
@@ -20,6 +20,7 @@ use crate::check::HIGH_VALUE_REGULATION;
 use crate::compose::draft::{Issuer, values::ends_before_it_begins};
 use crate::language::Language;
 use crate::rdf::Notice;
+use crate::triples::object_of;
 use crate::{import, vocabulary};
 
 pub(super) const LANGUAGES: [Language; 2] = [Language::Swedish, Language::English];

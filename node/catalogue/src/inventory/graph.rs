@@ -5,17 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use dela_protocol::dcat::term;
 use dela_protocol::description::{Description, Node, Object, Triple};
 
+use crate::compose::part_iri;
+use crate::triples::object_of;
+
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Graph {
     iri: String,
     subjects: BTreeMap<Node, BTreeSet<(String, Object)>>,
-}
-
-pub(super) fn object_of(node: &Node) -> Object {
-    match node {
-        Node::Iri(iri) => Object::Iri(iri.clone()),
-        Node::Blank(number) => Object::Blank(*number),
-    }
 }
 
 impl Graph {
@@ -79,12 +75,12 @@ impl Graph {
 
     /// Returns an unused IRI below the dataset's. National portals harvest no blank nodes.
     pub(super) fn unused_iri(&self, name: &str) -> Node {
-        let separator = if self.iri.contains('#') { '-' } else { '#' };
-        let mut node = Node::Iri(format!("{}{separator}{name}", self.iri));
+        let first = part_iri(&self.iri, name);
+        let mut node = Node::Iri(first.clone());
         let mut number = 1_u64;
         while self.subjects.contains_key(&node) {
             number += 1;
-            node = Node::Iri(format!("{}{separator}{name}-{number}", self.iri));
+            node = Node::Iri(format!("{first}-{number}"));
         }
         node
     }

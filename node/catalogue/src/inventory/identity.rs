@@ -16,6 +16,7 @@ use super::problems::{Problems, excerpt};
 use super::row::{Row, is_row};
 use crate::compose::draft::{Draft, iri_for};
 use crate::import::Entry;
+use crate::text::one_line;
 
 /// The dataset of a row.
 pub(super) struct Target<'a> {
@@ -28,7 +29,7 @@ fn key(field: Field, text: &str) -> (Field, String) {
     if field == Field::Identifier {
         return (field, tidy(text));
     }
-    (Field::Title, tidy(text).split_whitespace().collect::<Vec<_>>().join(" ").to_lowercase())
+    (Field::Title, one_line(&tidy(text)).to_lowercase())
 }
 
 fn title(row: &Row) -> Option<(Field, &str)> {
@@ -91,7 +92,7 @@ impl<'a> Register<'a> {
 
     /// Makes the IRI of a new dataset. A title gives the same IRI as in the dataset form.
     fn mint(&self, field: Field, text: &str) -> String {
-        let title = text.split_whitespace().collect::<Vec<_>>().join(" ");
+        let title = one_line(text);
         let draft = match field {
             Field::TitleEn => Draft { title_en: title, ..Draft::default() },
             Field::Identifier => {

@@ -9,6 +9,7 @@ use super::row::Row;
 use crate::import::count;
 use crate::language::{Language, words};
 use crate::rdf::{FINDINGS_MAX, Notice, NoticeKind, ParseError};
+use crate::text::{one_line, truncated};
 
 /// The maximum number of errors that a message lists. They fit on a screen or two, and the rest are
 /// counted.
@@ -117,9 +118,7 @@ const DOUBTFUL: NoticeKind = NoticeKind {
 
 /// Returns the start of a text on one line.
 pub(super) fn excerpt(text: &str) -> String {
-    let line = text.split_whitespace().collect::<Vec<_>>().join(" ");
-    let start: String = line.chars().take(QUOTED_CHARS_MAX).collect();
-    if start.len() < line.len() { format!("{start}…") } else { start }
+    truncated(&one_line(text), QUOTED_CHARS_MAX)
 }
 
 #[derive(Debug, Default)]

@@ -15,9 +15,8 @@ use super::graph::Graph;
 use crate::compose;
 use crate::compose::draft::{LICENCES_OFFERED, LINE_CHARS_MAX, values as form};
 use crate::language::Language;
+use crate::rdf::namespace::LANGUAGE;
 use crate::vocabulary::{self, Concept, LicenceName};
-
-const LANGUAGE: &str = "http://publications.europa.eu/resource/authority/language/";
 
 /// The formats that the template suggests.
 const FORMATS: [&str; 9] = ["CSV", "JSON", "XLSX", "XML", "GeoJSON", "WMS", "WFS", "HTML", "PDF"];

@@ -7,6 +7,8 @@ use dela_protocol::dcat::{Distribution, Resource, Text, term};
 use dela_protocol::description::Description;
 
 use crate::language::{Words, words};
+use crate::rdf::iri::TOP_LEVEL_TYPES;
+use crate::triples::DescriptionExt as _;
 use crate::{check, vocabulary};
 
 /// A category of indicators.
@@ -353,8 +355,7 @@ fn any_text(texts: &[Text]) -> bool {
 
 /// Returns the dataset indicators that a dataset meets.
 pub(super) fn met_by_dataset(description: &Description, resource: &Resource) -> u64 {
-    let entity = dela_protocol::description::Node::Iri(description.iri().to_owned());
-    let is_said = |predicate: &str| !description.objects(&entity, predicate).is_empty();
+    let is_said = |predicate: &str| !description.entity_objects(predicate).is_empty();
     let forms = &resource.distribution;
     bits([
         ("keyword_usage", any_text(&resource.keyword)),
@@ -418,10 +419,9 @@ fn is_file_type(raw: &str) -> bool {
 }
 
 fn is_media_type(raw: &str) -> bool {
-    const TOP_LEVEL: [&str; 9] =
-        ["application", "audio", "font", "image", "message", "model", "multipart", "text", "video"];
     let name = raw.split_once("/assignments/media-types/").map_or(raw, |(_, name)| name);
-    name.split_once('/').is_some_and(|(top, rest)| TOP_LEVEL.contains(&top) && !rest.is_empty())
+    name.split_once('/')
+        .is_some_and(|(top, rest)| TOP_LEVEL_TYPES.contains(&top) && !rest.is_empty())
 }
 
 /// Whether a licence is written as an IRI that the vocabularies know, in any of

@@ -15,7 +15,7 @@ use oxiri::Iri;
 use oxrdf::{BlankNode, GraphName, NamedOrBlankNode, Quad, Term};
 
 use super::graph::{Annotations, Graph, TermId};
-use super::iri::{self, FALLBACK_BASE};
+use super::iri;
 use super::{
     FILE_TEXT_BYTES_MAX, FILE_TRIPLES_MAX, FINDINGS_MAX, Notice, NoticeKind, Noticed, ParseError,
     Remark, lines, shorten, shortened,
@@ -78,7 +78,7 @@ impl NamedGraphs {
 }
 
 /// A graph under construction.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct Builder {
     terms: Vec<Arc<Object>>,
     ids: HashMap<Arc<Object>, TermId, foldhash::fast::RandomState>,
@@ -93,43 +93,19 @@ pub(crate) struct Builder {
     pub(crate) annotations: Annotations,
     /// Relative IRIs that look like media types. They become IANA IRIs if they are used as formats.
     media_types: BTreeMap<TermId, String>,
-    base: Iri<String>,
-    base_given: bool,
+    base: Option<Iri<String>>,
     deadline: Option<Instant>,
 }
 
-impl Default for Builder {
-    fn default() -> Self {
-        Self::on(Iri::parse_unchecked(FALLBACK_BASE.to_owned()))
-    }
-}
-
 impl Builder {
-    /// Creates a builder. Relative IRIs are resolved against `base`, or else [`FALLBACK_BASE`].
+    /// Creates a builder. Relative IRIs are resolved against `base`, or else [`iri::FALLBACK_BASE`].
     pub(crate) fn new(base: Option<&str>) -> Result<Self, ParseError> {
-        let Some(base) = base else { return Ok(Self::default()) };
-        let base = Iri::parse(base.to_owned()).map_err(bad_base)?;
-        Ok(Self { base_given: true, ..Self::on(base) })
+        let base = base.map(|base| Iri::parse(base.to_owned())).transpose().map_err(bad_base)?;
+        Ok(Self { base, ..Self::default() })
     }
 
-    fn on(base: Iri<String>) -> Self {
-        Self {
-            terms: Vec::new(),
-            ids: HashMap::default(),
-            blank_nodes: HashMap::new(),
-            blanks: 0,
-            subject: None,
-            text_bytes: 0,
-            triples: Vec::new(),
-            named: BTreeMap::new(),
-            named_triples: 0,
-            remarks: Vec::new(),
-            annotations: Annotations::default(),
-            media_types: BTreeMap::new(),
-            base,
-            base_given: false,
-            deadline: None,
-        }
+    fn base(&self) -> &Iri<String> {
+        self.base.as_ref().unwrap_or(&iri::FALLBACK)
     }
 
     /// Creates a builder for a parser's output, with a deadline of [`PARSE_TIME_MAX`].
@@ -295,7 +271,7 @@ impl Builder {
         }
         let reference = relative.as_deref().unwrap_or(&text);
         let id = if iri::is_media_type(reference) {
-            let id = self.id(Object::Iri(iri::resolve(reference, &self.base)));
+            let id = self.id(Object::Iri(iri::resolve(reference, self.base())));
             self.media_types.insert(id, reference.to_owned());
             id
         } else {
@@ -315,9 +291,9 @@ impl Builder {
         } else if let Some(read) = iri::with_scheme(text) {
             (read.clone(), Some(Noticed::IriWithoutScheme { repaired: read }))
         } else {
-            let read = iri::resolve(text, &self.base);
-            let is_as_written = self.base.resolve_unchecked(text).as_str() == read;
-            let what = match (self.base_given, is_as_written) {
+            let read = iri::resolve(text, self.base());
+            let is_as_written = self.base().resolve_unchecked(text).as_str() == read;
+            let what = match (self.base.is_some(), is_as_written) {
                 (false, _) => Some(Noticed::IriRelative),
                 (true, false) => Some(Noticed::IriCharacters { repaired: read.clone() }),
                 (true, true) => None,
@@ -345,14 +321,7 @@ impl Builder {
 
     /// Interns a typed literal.
     pub(crate) fn typed(&mut self, text: impl Into<String>, datatype: &str) -> TermId {
-        let kind = LiteralKind::Typed(datatype.to_owned());
-        self.id(Object::Literal(Literal { text: text.into(), kind }))
-    }
-
-    /// Interns a literal with a tag from [`language_tag`].
-    pub(crate) fn translation(&mut self, text: &str, tag: String) -> TermId {
-        let kind = LiteralKind::Language(tag);
-        self.id(Object::Literal(Literal { text: text.to_owned(), kind }))
+        self.id(Object::typed(text, datatype))
     }
 
     /// Warns about an IRI whose scheme can run code.
@@ -404,7 +373,7 @@ impl Builder {
                 let repaired = format!("{MEDIA_TYPES}{reference}");
                 named.insert(id, self.id(Object::Iri(repaired.clone())));
                 self.report(Remark::new(Noticed::IriWithoutScheme { repaired }, reference));
-            } else if !self.base_given {
+            } else if self.base.is_none() {
                 self.report(Remark::new(Noticed::IriRelative, reference));
             }
         }

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use dela_protocol::description::{Node, Object, Triple};
 
 use super::{Notice, Remark};
+use crate::triples::iri_of;
 
 /// The index of a term in its graph.
 pub(crate) type TermId = u32;
@@ -98,6 +99,13 @@ impl Graph {
         &self.triples
     }
 
+    /// Returns the triples with this subject.
+    pub(crate) fn triples_of(&self, subject: TermId) -> &[[TermId; 3]] {
+        let start = self.triples.partition_point(|[other, ..]| *other < subject);
+        let end = self.triples.partition_point(|[other, ..]| *other <= subject);
+        &self.triples[start..end]
+    }
+
     /// Adds triples of this graph's terms.
     pub(super) fn extend(&mut self, triples: impl Iterator<Item = [TermId; 3]>) {
         self.triples.extend(triples);
@@ -136,10 +144,7 @@ impl Graph {
 
     /// Returns a term's IRI, unless it is a blank node or a literal.
     pub(crate) fn iri(&self, id: TermId) -> Option<&str> {
-        match self.term(id) {
-            Object::Iri(iri) => Some(iri),
-            Object::Blank(_) | Object::Literal(_) => None,
-        }
+        iri_of(self.term(id))
     }
 
     pub(crate) fn is_blank(&self, id: TermId) -> bool {
@@ -157,6 +162,11 @@ impl Graph {
             }
         }
         found
+    }
+
+    /// Looks up the id of one IRI.
+    pub(crate) fn id_of(&self, iri: &'static str) -> Option<TermId> {
+        self.find(&[iri]).remove(iri)
     }
 
     /// Gives blank nodes IRIs. Two that get the same IRI become one.

@@ -11,6 +11,7 @@ use std::borrow::Cow;
 use super::{
     FILE_TEXT_BYTES_MAX, FINDINGS_MAX, Format, Notice, Noticed, ParseError, Remark, decode,
 };
+use crate::text::one_line;
 
 mod error_page;
 mod escapes;
@@ -102,9 +103,7 @@ fn rdf_xml<'a>(mut text: Cow<'a, str>, base: Option<&str>) -> Result<Checked<'a>
         return Ok(Checked { text, remarks: Vec::new(), notices, open_elements });
     }
     let remarks = remarks(&text, &stray_text, |place| {
-        let stray = text.get(place.clone()).unwrap_or_default();
-        let words: Vec<&str> = stray.split_whitespace().collect();
-        Remark::new(Noticed::StrayText, words.join(" "))
+        Remark::new(Noticed::StrayText, one_line(text.get(place.clone()).unwrap_or_default()))
     });
     let mut text = text.into_owned();
     for place in stray_text {
@@ -137,16 +136,11 @@ fn remarks(
 /// Normalises line endings as XML 1.0, section 2.11, requires. The parser does not, so a multi-line
 /// literal would otherwise depend on the system that wrote the file.
 fn xml_lines(text: &str) -> Cow<'_, str> {
-    let Some((first, rest)) = text.split_once('\r') else { return Cow::Borrowed(text) };
-    let mut ended = String::with_capacity(text.len());
-    ended.push_str(first);
-    for line in rest.split('\r') {
-        if !line.starts_with('\n') {
-            ended.push('\n');
-        }
-        ended.push_str(line);
+    if text.contains('\r') {
+        text.replace("\r\n", "\n").replace('\r', "\n").into()
+    } else {
+        text.into()
     }
-    Cow::Owned(ended)
 }
 
 /// Changes the XML declaration to name UTF-8, because the text is already decoded and the parser
@@ -246,7 +240,7 @@ fn text(bytes: &[u8]) -> Result<&str, ParseError> {
 }
 
 /// Returns the line of a byte, counted from 1.
-pub(super) fn line_at(bytes: &[u8], offset: usize) -> u64 {
+pub(crate) fn line_at(bytes: &[u8], offset: usize) -> u64 {
     let before = bytes.get(..offset.min(bytes.len())).unwrap_or_default();
     let lines = before.split(|byte| *byte == b'\n').count();
     u64::try_from(lines).unwrap_or(u64::MAX)

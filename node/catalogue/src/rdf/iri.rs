@@ -5,6 +5,7 @@
 //! invalid. It is therefore repaired, and the repair is reported.
 
 use std::borrow::Cow;
+use std::sync::LazyLock;
 
 use oxiri::Iri;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_encode_byte, utf8_percent_encode};
@@ -14,6 +15,14 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_encode_byte, utf8_per
 /// `.invalid` never resolves (RFC 2606), so such an IRI is easy to recognise, cannot lead anywhere
 /// by accident, and is the same in every format.
 pub const FALLBACK_BASE: &str = "http://relative.invalid/";
+
+/// [`FALLBACK_BASE`], parsed.
+pub(super) static FALLBACK: LazyLock<Iri<String>> =
+    LazyLock::new(|| Iri::parse_unchecked(FALLBACK_BASE.to_owned()));
+
+/// The top-level media types that catalogues use.
+pub(crate) const TOP_LEVEL_TYPES: [&str; 9] =
+    ["application", "audio", "font", "image", "message", "model", "multipart", "text", "video"];
 
 /// The sentinel base that is passed to parsers.
 ///
@@ -87,11 +96,9 @@ pub(super) fn with_scheme(reference: &str) -> Option<String> {
 
 /// Whether a relative IRI has the form of a media type.
 pub(crate) fn is_media_type(reference: &str) -> bool {
-    const KINDS: [&str; 9] =
-        ["application", "audio", "font", "image", "message", "model", "multipart", "text", "video"];
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b".+-_".contains(&byte);
     reference.split_once('/').is_some_and(|(kind, name)| {
-        KINDS.contains(&kind) && !name.is_empty() && name.bytes().all(is_plain)
+        TOP_LEVEL_TYPES.contains(&kind) && !name.is_empty() && name.bytes().all(is_plain)
     })
 }
 

@@ -9,8 +9,7 @@ use std::collections::BTreeSet;
 use std::io;
 
 use dela_protocol::dcat::term::RDF_TYPE;
-use dela_protocol::description::{LiteralKind, Node, Object};
-use oxiri::Iri;
+use dela_protocol::description::{Node, Object};
 use oxjsonld::JsonLdSerializer;
 use oxrdf::{BlankNode, GraphName, Literal, NamedNode, NamedOrBlankNode, Quad, Term, Triple};
 use oxrdfxml::RdfXmlSerializer;
@@ -18,8 +17,9 @@ use oxttl::{NQuadsSerializer, NTriplesSerializer, TriGSerializer, TurtleSerializ
 
 use super::Format;
 use super::builder::language_tag;
-use super::iri::{FALLBACK_BASE, repair};
+use super::iri::{FALLBACK, repair};
 use super::namespace;
+use crate::triples::{datatype_of, tag_of};
 
 /// The prefixes used in output, as in DCAT-AP and its profiles.
 const PREFIXES: [(&str, &str); 18] = [
@@ -71,14 +71,29 @@ pub type InGraph<'a> = (&'a Node, &'a str, &'a Object, Option<&'a str>);
 /// Serialises quads as `TriG`, JSON-LD or N-Quads. Other formats merge the graphs. The quads should
 /// be grouped by graph, and then by subject.
 pub fn write_graphs<'a>(quads: impl IntoIterator<Item = InGraph<'a>>, format: Format) -> Vec<u8> {
-    let terms = Terms::new();
-    let mut quads = quads.into_iter().map(|(subject, predicate, object, graph)| {
-        let graph = graph.map_or(GraphName::DefaultGraph, |name| terms.iri(name).into());
-        terms.triple((subject, predicate, object)).in_graph(graph)
-    });
+    serialise(quads.into_iter().map(quad), format, &FEED_PREFIXES)
+}
+
+/// Serialises triples, which should be grouped by subject.
+///
+/// RDF/XML cannot express a property whose IRI does not end in an XML name, or control characters.
+/// Such a triple is omitted and its property listed in a comment, and such a character is replaced.
+pub fn write<'a>(
+    triples: impl IntoIterator<Item = (&'a Node, &'a str, &'a Object)>,
+    format: Format,
+) -> Vec<u8> {
+    serialise(triples.into_iter().map(|(s, p, o)| quad((s, p, o, None))), format, &[])
+}
+
+/// Serialises quads. `more` has further prefixes, for the formats with named graphs.
+fn serialise(
+    mut quads: impl Iterator<Item = Quad>,
+    format: Format,
+    more: &[(&str, &str)],
+) -> Vec<u8> {
     let written = match format {
-        Format::TriG => trig(quads, &FEED_PREFIXES),
-        Format::JsonLd => json_ld(quads, &FEED_PREFIXES),
+        Format::TriG => trig(quads, more),
+        Format::JsonLd => json_ld(quads, more),
         Format::NQuads => {
             let mut writer = NQuadsSerializer::new().for_writer(Vec::new());
             quads.try_for_each(|quad| writer.serialize_quad(&quad)).map(|()| writer.finish())
@@ -95,39 +110,6 @@ pub fn write_graphs<'a>(quads: impl IntoIterator<Item = InGraph<'a>>, format: Fo
     written.expect("writing valid terms to memory cannot fail")
 }
 
-/// Serialises triples, which should be grouped by subject.
-///
-/// RDF/XML cannot express a property whose IRI does not end in an XML name, or control characters.
-/// Such a triple is omitted and its property listed in a comment, and such a character is replaced.
-pub fn write<'a>(
-    triples: impl IntoIterator<Item = (&'a Node, &'a str, &'a Object)>,
-    format: Format,
-) -> Vec<u8> {
-    let terms = Terms::new();
-    let mut triples = triples.into_iter().map(|triple| terms.triple(triple));
-    let written = match format {
-        Format::Turtle => turtle(triples),
-        Format::RdfXml => rdf_xml(triples),
-        Format::JsonLd => json_ld(triples.map(in_default_graph), &[]),
-        Format::TriG => trig(triples.map(in_default_graph), &[]),
-        Format::NTriples => {
-            let mut writer = NTriplesSerializer::new().for_writer(Vec::new());
-            triples
-                .try_for_each(|triple| writer.serialize_triple(&triple))
-                .map(|()| writer.finish())
-        }
-        Format::NQuads => {
-            let mut writer = NQuadsSerializer::new().for_writer(Vec::new());
-            triples
-                .try_for_each(|triple| {
-                    writer.serialize_quad(&triple.in_graph(GraphName::DefaultGraph))
-                })
-                .map(|()| writer.finish())
-        }
-    };
-    written.expect("writing valid terms to memory cannot fail")
-}
-
 fn turtle(triples: impl Iterator<Item = Triple>) -> io::Result<Vec<u8>> {
     let mut serializer = TurtleSerializer::new();
     for (prefix, namespace) in PREFIXES {
@@ -138,10 +120,6 @@ fn turtle(triples: impl Iterator<Item = Triple>) -> io::Result<Vec<u8>> {
         writer.serialize_triple(&triple)?;
     }
     writer.finish()
-}
-
-fn in_default_graph(triple: Triple) -> Quad {
-    triple.in_graph(GraphName::DefaultGraph)
 }
 
 fn trig(quads: impl Iterator<Item = Quad>, more: &[(&str, &str)]) -> io::Result<Vec<u8>> {
@@ -288,46 +266,29 @@ fn for_xml(mut triple: Triple) -> Triple {
     triple
 }
 
-/// Converts terms to valid `oxrdf` terms for the serialisers.
-struct Terms {
-    base: Iri<String>,
-}
-
-impl Terms {
-    fn new() -> Self {
-        Self { base: Iri::parse_unchecked(FALLBACK_BASE.to_owned()) }
-    }
-
-    fn iri(&self, iri: &str) -> NamedNode {
-        NamedNode::new_unchecked(repair(iri, &self.base).unwrap_or_else(|| iri.to_owned()))
-    }
-
-    fn triple(&self, (subject, predicate, object): (&Node, &str, &Object)) -> Triple {
-        let blank = |number: u32| BlankNode::new_unchecked(format!("b{number}"));
-        Triple {
-            subject: match subject {
-                Node::Iri(iri) => self.iri(iri).into(),
-                Node::Blank(number) => blank(*number).into(),
-            },
-            predicate: self.iri(predicate),
-            object: match object {
-                Object::Iri(iri) => self.iri(iri).into(),
-                Object::Blank(number) => blank(*number).into(),
-                Object::Literal(literal) => {
-                    let text = literal.text.clone();
-                    match &literal.kind {
-                        LiteralKind::Plain => Literal::new_simple_literal(text),
-                        LiteralKind::Typed(datatype) => {
-                            Literal::new_typed_literal(text, self.iri(datatype))
-                        }
-                        LiteralKind::Language(language) => match language_tag(language) {
-                            Some(tag) => Literal::new_language_tagged_literal_unchecked(text, tag),
-                            None => Literal::new_simple_literal(text),
-                        },
-                    }
-                    .into()
-                }
-            },
+/// Converts a quad to valid terms for the serialisers.
+fn quad((subject, predicate, object, graph): InGraph<'_>) -> Quad {
+    let named = |iri: &str| {
+        NamedNode::new_unchecked(repair(iri, &FALLBACK).unwrap_or_else(|| iri.to_owned()))
+    };
+    let blank = |number: u32| BlankNode::new_unchecked(format!("b{number}"));
+    let subject: NamedOrBlankNode = match subject {
+        Node::Iri(iri) => named(iri).into(),
+        Node::Blank(number) => blank(*number).into(),
+    };
+    let object: Term = match object {
+        Object::Iri(iri) => named(iri).into(),
+        Object::Blank(number) => blank(*number).into(),
+        Object::Literal(literal) => {
+            let text = literal.text.clone();
+            match (datatype_of(object), tag_of(object).and_then(language_tag)) {
+                (Some(datatype), _) => Literal::new_typed_literal(text, named(datatype)),
+                (_, Some(tag)) => Literal::new_language_tagged_literal_unchecked(text, tag),
+                (None, None) => Literal::new_simple_literal(text),
+            }
+            .into()
         }
-    }
+    };
+    let graph_name = graph.map_or(GraphName::DefaultGraph, |name| named(name).into());
+    Quad { subject, predicate: named(predicate), object, graph_name }
 }

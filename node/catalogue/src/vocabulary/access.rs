@@ -5,9 +5,10 @@
 //! one: most open datasets state nothing. Links are held on weaker grounds, by [`crate::access`].
 
 use dela_protocol::dcat::term;
-use dela_protocol::description::{Description, Node, Object};
+use dela_protocol::description::{Description, Object};
 
 use super::dcat_us::POD;
+use crate::triples::DescriptionExt as _;
 
 /// Values that restrict access, or the first words of such values: in lower case, with a space
 /// between words.
@@ -44,19 +45,15 @@ const RESTRICTING: [&str; 26] = [
 /// The start of INSPIRE's grounds for limiting public access, in the form of [`RESTRICTING`].
 const INSPIRE_LIMITATION: &str = "inspire directive article13";
 
-const RDFS_LABEL: &str = "http://www.w3.org/2000/01/rdf-schema#label";
-const SKOS_LABEL: &str = "http://www.w3.org/2004/02/skos/core#prefLabel";
-
 /// Returns whether the access rights of an entry are restricted or non-public. Where it states
 /// several, one restriction is enough.
 pub fn is_restricted(description: &Description) -> bool {
-    let entity = Node::Iri(description.iri().to_owned());
-    let rights = description.objects(&entity, term::DCTERMS_ACCESS_RIGHTS);
-    let levels = description.objects(&entity, &format!("{POD}accessLevel"));
+    let rights = description.entity_objects(term::DCTERMS_ACCESS_RIGHTS);
+    let levels = description.entity_objects(&format!("{POD}accessLevel"));
     rights.iter().chain(levels).any(|value| {
         let statement = value.as_node();
         let labels = statement.iter().flat_map(|statement| {
-            [RDFS_LABEL, SKOS_LABEL, term::DCTERMS_TITLE]
+            [term::RDFS_LABEL, term::SKOS_PREF_LABEL, term::DCTERMS_TITLE]
                 .into_iter()
                 .flat_map(|label| description.objects(statement, label))
         });

@@ -12,6 +12,7 @@ use dela_protocol::dcat::Resource;
 use dela_protocol::id::{AgencyId, EntityId};
 
 use super::licence;
+use crate::text::is_uuid;
 
 /// The maximum length of a name's slug. With the digits after it, it stays within CKAN's 100
 /// characters.
@@ -198,9 +199,8 @@ pub fn digits_of(name: &str) -> Option<String> {
     if [EntityId::BYTES * 2, AgencyId::BYTES * 2].contains(&bare.len()) && is_hex(&bare) {
         return Some(bare);
     }
-    let parts: Vec<&str> = bare.split('-').collect();
-    if parts.iter().map(|part| part.len()).eq([8, 4, 4, 4, 12]) && is_hex(&parts.concat()) {
-        return Some(parts.concat());
+    if is_uuid(&bare) {
+        return Some(bare.replace('-', ""));
     }
     let last = bare.rsplit('-').next().unwrap_or_default();
     (last.len() == NAME_DIGITS && is_hex(last)).then(|| last.to_owned())

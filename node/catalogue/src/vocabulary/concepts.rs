@@ -4,6 +4,7 @@
 use std::sync::LazyLock;
 
 use super::written;
+use crate::rdf::namespace::AUTHORITY;
 
 /// One value of a closed vocabulary.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -42,7 +43,6 @@ pub(super) fn read(vocabulary: &str) -> Vec<Concept> {
     lines.filter_map(concept).collect()
 }
 
-const AUTHORITY: &str = "http://publications.europa.eu/resource/authority/";
 const PUBLISHER_TYPE: &str = "http://purl.org/adms/publishertype/";
 const HIGH_VALUE: &str = "http://data.europa.eu/bna/";
 

@@ -5,9 +5,9 @@
 //! rather than an approximate one.
 
 use super::{bare, format};
+use crate::rdf::MEDIA_TYPES;
 
 const FILE_TYPE: &str = "http://publications.europa.eu/resource/authority/file-type/";
-const MEDIA_TYPE: &str = "https://www.iana.org/assignments/media-types/";
 
 /// A format by its key, its code among the file types, and its media type if it
 /// has one that is registered.
@@ -104,7 +104,7 @@ pub fn file_type(raw: &str) -> Option<String> {
 pub fn media_type(raw: &str) -> Option<String> {
     named(raw)
         .or_else(|| known(raw).and_then(|Known(.., media_type)| media_type.map(str::to_owned)))
-        .map(|name| format!("{MEDIA_TYPE}{name}"))
+        .map(|name| format!("{MEDIA_TYPES}{name}"))
 }
 
 fn is_file_type(raw: &str) -> bool {

@@ -4,24 +4,14 @@ use dela_protocol::api::{Finding, Severity};
 
 use super::{Saying, Sentences, WHY_LANGUAGE};
 use crate::language::{Language, Words, words};
-use crate::rdf::{Noticed, Remark, shorten};
+use crate::rdf::{Notice, NoticeKind, Noticed, Remark, shorten};
 
 /// Converts a parser or import warning to a finding in `language`.
 pub(in crate::check) fn finding(remark: &Remark, language: Language) -> Finding {
-    let whole = words("hela filen", "the whole file");
     if let Some(counts) = remark.not_public_counts() {
-        let Sentences { message, why, remedy } = NOT_PUBLIC.sentences(language);
-        return Finding {
-            severity: Severity::Warning,
-            rule: "ckan-not-public".to_owned(),
-            subject: whole.text(language).to_owned(),
-            path: None,
-            line: None,
-            message: format!("{message}: {}", not_public(counts, language)),
-            why,
-            remedy,
-        };
+        return Notice::new(&NOT_PUBLIC, "").with(not_public(counts, language)).finding(language);
     }
+    let whole = words("hela filen", "the whole file");
     let Sentences { message, why, remedy } = sentences(remark, language);
     let subject = if remark.subject.is_empty() { whole.text(language) } else { &remark.subject };
     Finding {
@@ -256,7 +246,8 @@ const INCOMPLETE: Saying = Saying {
     ),
     ..ONE_PAGE
 };
-const NOT_PUBLIC: Saying = Saying {
+const NOT_PUBLIC: NoticeKind = NoticeKind {
+    rule: "ckan-not-public",
     message: words(
         "utelämnat, eftersom CKAN inte visar det öppet",
         "left out as not public in CKAN",

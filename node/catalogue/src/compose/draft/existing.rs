@@ -13,9 +13,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use dela_protocol::dcat::{Text, term};
-use dela_protocol::description::{
-    Description, DescriptionError, LiteralKind, Node, Object, Triple,
-};
+use dela_protocol::description::{Description, DescriptionError, Node, Object, Triple};
 use dela_protocol::id::AgencyId;
 
 use super::read::{Read, read};
@@ -23,6 +21,8 @@ use super::values::given;
 use super::write::{WrittenFor, name_of, written};
 use super::{Draft, FieldFault, Issuer};
 use crate::import::{self, ImportError};
+use crate::text::truncated;
+use crate::triples::{DescriptionExt as _, tag_of};
 
 /// The maximum displayed length of a preserved value, enough to recognise it.
 const KEPT_CHARS_MAX: usize = 300;
@@ -90,17 +90,13 @@ impl Existing {
     #[doc(hidden)]
     #[deprecated(note = "use `kept`")]
     pub fn hidden(&self) -> usize {
-        let is_hidden = |(subject, predicate, object): &(&Node, &str, &Object)| {
-            let triple = ((*subject).clone(), (*predicate).to_owned(), (*object).clone());
-            !self.written.contains(self.spelled(&triple))
-        };
-        self.description.triples().filter(is_hidden).count()
+        let triples = self.description.owned_triples();
+        triples.filter(|triple| !self.written.contains(self.spelled(triple))).count()
     }
 
     /// Returns whether the dataset names a publisher.
     pub fn has_publisher(&self) -> bool {
-        let entity = Node::Iri(self.description.iri().to_owned());
-        !self.description.objects(&entity, term::DCTERMS_PUBLISHER).is_empty()
+        !self.description.entity_objects(term::DCTERMS_PUBLISHER).is_empty()
     }
 
     /// Lists the values that the form with this draft does not show and will preserve.
@@ -149,13 +145,6 @@ impl Existing {
 
     /// Returns a value as shortened display text. A node is shown as a list of its own values.
     fn words(&self, object: &Object) -> Text {
-        let language = match object {
-            Object::Literal(literal) => match &literal.kind {
-                LiteralKind::Language(language) => Some(language.clone()),
-                LiteralKind::Plain | LiteralKind::Typed(_) => None,
-            },
-            Object::Iri(_) | Object::Blank(_) => None,
-        };
         let inside = object.as_node().into_iter().flat_map(|node| {
             let all = self.description.triples().filter(move |(subject, ..)| **subject == node);
             all.filter_map(|(.., value)| match value {
@@ -170,12 +159,7 @@ impl Existing {
         } else {
             inside.join(", ")
         };
-        let mut chars = text.chars();
-        let mut short: String = chars.by_ref().take(KEPT_CHARS_MAX).collect();
-        if chars.next().is_some() {
-            short.push('…');
-        }
-        Text { text: short, language }
+        Text { text: truncated(&text, KEPT_CHARS_MAX), language: tag_of(object).map(str::to_owned) }
     }
 
     /// Applies an edited draft and returns the new description. `issuer` becomes the publisher if
@@ -209,9 +193,7 @@ impl Existing {
                 && !is_filled
                 && !untrue.contains(&(subject.clone(), predicate.as_str()))
         };
-        let kept = self.description.triples().map(|(subject, predicate, object)| {
-            (subject.clone(), predicate.to_owned(), object.clone())
-        });
+        let kept = self.description.owned_triples();
         let all = kept.filter(is_kept).chain(come.iter().map(|triple| (*triple).clone()));
         settled(self.description.iri(), self.led_to(all.collect()))
     }
@@ -261,7 +243,7 @@ impl Existing {
     /// Removes the triples that the edit made unreachable from the entity. Triples that were
     /// already unreachable are kept.
     fn led_to(&self, all: BTreeSet<Triple>) -> BTreeSet<Triple> {
-        let entity = Node::Iri(self.description.iri().to_owned());
+        let entity = self.description.entity();
         let before = reached(&entity, self.description.triples().map(|(s, _, o)| (s, o)));
         let now = reached(&entity, all.iter().map(|(s, _, o)| (s, o)));
         let apart: BTreeSet<&Node> =
@@ -286,7 +268,7 @@ fn typed(draft: &Draft, field: &str) -> (String, String, String) {
 }
 
 /// Composes the description of a new dataset of `agency`.
-pub(super) fn composed(
+pub fn composed(
     draft: &Draft,
     issuer: &Issuer,
     agency: &AgencyId,
@@ -332,16 +314,10 @@ pub(super) fn reached<'a>(
 
 /// Returns an unused blank node number.
 fn fresh(description: &Description) -> u32 {
-    let numbers = description.triples().flat_map(|(subject, _, object)| {
-        let subject = match subject {
-            Node::Blank(number) => Some(*number),
-            Node::Iri(_) => None,
-        };
-        let object = match object {
-            Object::Blank(number) => Some(*number),
-            Object::Iri(_) | Object::Literal(_) => None,
-        };
-        subject.into_iter().chain(object)
+    let nodes = description.triples().flat_map(|(s, _, o)| [Some(s.clone()), o.as_node()]);
+    let numbers = nodes.flatten().filter_map(|node| match node {
+        Node::Blank(number) => Some(number),
+        Node::Iri(_) => None,
     });
     numbers.max().map_or(0, |most| most.saturating_add(1))
 }

@@ -3,6 +3,7 @@
 use dela_protocol::dcat::{Agent, Text, term};
 use dela_protocol::description::{Description, Node, Object, Triple};
 
+use crate::triples::DescriptionExt as _;
 use crate::vocabulary;
 
 /// The source of a new dataset's publisher.
@@ -29,8 +30,7 @@ pub enum Issuer {
 impl Issuer {
     /// Returns the publisher of a dataset, if it has all properties that DCAT-AP-SE requires.
     pub fn of(description: &Description) -> Option<Self> {
-        let entity = Node::Iri(description.iri().to_owned());
-        let [Object::Iri(iri)] = description.objects(&entity, term::DCTERMS_PUBLISHER) else {
+        let [Object::Iri(iri)] = description.entity_objects(term::DCTERMS_PUBLISHER) else {
             return None;
         };
         let node = Node::Iri(iri.clone());
@@ -40,22 +40,13 @@ impl Issuer {
             .iter()
             .filter_map(|concept| known(concept.code))
             .any(|object| types.contains(&object));
-        let triples = description.triples().filter(|(subject, _, object)| {
-            **subject == node && !matches!(object, Object::Blank(_))
-        });
-        let triples: Vec<Triple> = triples
-            .map(|(subject, predicate, object)| {
-                (subject.clone(), predicate.to_owned(), object.clone())
-            })
+        let triples: Vec<Triple> = description
+            .triples()
+            .filter(|(subject, _, object)| **subject == node && !matches!(object, Object::Blank(_)))
+            .map(|(s, p, o)| (s.clone(), p.to_owned(), o.clone()))
             .collect();
-        let agent = agent(&node, &triples)?;
+        let agent = Agent::of(&Description::new(iri, triples.iter().cloned()).ok()?);
         let name = Text::in_languages(&agent.name, &["sv", "en"])?.to_owned();
         typed.then(|| Self::Known { name, iri: iri.clone(), triples })
     }
-}
-
-/// Parses the triples about `node` as an agent.
-fn agent(node: &Node, triples: &[Triple]) -> Option<Agent> {
-    let description = Description::new(node.iri()?, triples.iter().cloned()).ok()?;
-    Some(Agent::of(&description))
 }

@@ -6,11 +6,12 @@
 use std::collections::BTreeSet;
 
 use dela_protocol::dcat::term;
-use dela_protocol::description::{Description, LiteralKind, Node, Object, Triple};
+use dela_protocol::description::{Description, Node, Object, Triple};
 
 use super::existing::{reached, settled};
 use super::values::{self, given};
 use super::{Draft, EditError, Fault, FieldFault};
+use crate::triples::{DescriptionExt as _, object_of, tag_of};
 use crate::vocabulary;
 
 /// The national portal names an organisation by this prefix and its number.
@@ -37,7 +38,7 @@ impl PublisherFields {
     /// Reads the publisher of a dataset. Returns `None` if the form cannot edit it, because there
     /// are several or it is only a text.
     pub fn of(description: &Description) -> Option<Self> {
-        let entity = Node::Iri(description.iri().to_owned());
+        let entity = description.entity();
         let node = match description.objects(&entity, term::DCTERMS_PUBLISHER) {
             [] => return Some(Self::default()),
             [only] => only.as_node().filter(|node| *node != entity)?,
@@ -54,7 +55,8 @@ impl PublisherFields {
             let iri = vocabulary::publisher_type_iri(code).map(Object::Iri);
             iri.is_some_and(|iri| objects(term::DCTERMS_TYPE).contains(&iri))
         });
-        let triples = all(description)
+        let triples = description
+            .owned_triples()
             .filter(|(subject, _, object)| *subject == node && !matches!(object, Object::Blank(_)))
             .collect();
         Some(Self {
@@ -116,7 +118,8 @@ impl PublisherFields {
             term::RDF_TYPE => false,
             _ => is_other && is_renamed,
         };
-        let mut facts: Vec<_> = all(description)
+        let mut facts: Vec<_> = description
+            .owned_triples()
             .filter(|(subject, ..)| Some(subject) == self.node.as_ref())
             .filter(|(_, predicate, object)| !is_stale(predicate, object))
             .map(|(_, predicate, object)| (predicate, object))
@@ -164,30 +167,21 @@ pub fn with_publisher(
         _ if typed.number.is_empty() => Node::Iri(agency_iri.to_owned()),
         _ => Node::Iri(format!("{ORGANISATION}{}", typed.number)),
     };
-    let entity = Node::Iri(description.iri().to_owned());
+    let entity = description.entity();
     let is_replaced = |(subject, predicate, _): &Triple| {
         (*subject == entity && predicate == term::DCTERMS_PUBLISHER)
             || (*subject == node && old.node.as_ref() == Some(&node))
     };
-    let mut triples: BTreeSet<Triple> = all(&description).filter(|it| !is_replaced(it)).collect();
+    let mut triples: BTreeSet<Triple> =
+        description.owned_triples().filter(|it| !is_replaced(it)).collect();
     let facts = old.edited(&typed, &description).into_iter();
     triples.extend(facts.map(|(predicate, object)| (node.clone(), predicate, object)));
-    let link = match node {
-        Node::Iri(iri) => Object::Iri(iri),
-        Node::Blank(number) => Object::Blank(number),
-    };
-    triples.insert((entity.clone(), term::DCTERMS_PUBLISHER.to_owned(), link));
+    triples.insert((entity.clone(), term::DCTERMS_PUBLISHER.to_owned(), object_of(&node)));
     // The former publisher stays if another property, such as the creator, refers to it.
     let before = reached(&entity, description.triples().map(|(s, _, o)| (s, o)));
     let after = reached(&entity, triples.iter().map(|(s, _, o)| (s, o)));
     triples.retain(|(subject, ..)| after.contains(subject) || !before.contains(subject));
     settled(description.iri(), triples)
-}
-
-fn all(description: &Description) -> impl Iterator<Item = Triple> {
-    let triples = description.triples();
-    triples
-        .map(|(subject, predicate, object)| (subject.clone(), predicate.to_owned(), object.clone()))
 }
 
 fn is_named_by(node: &Node, number: &str) -> bool {
@@ -196,8 +190,7 @@ fn is_named_by(node: &Node, number: &str) -> bool {
 }
 
 fn is_swedish(name: &Object) -> bool {
-    let Object::Literal(literal) = name else { return false };
-    !matches!(&literal.kind, LiteralKind::Language(tag) if !tag.starts_with("sv"))
+    matches!(name, Object::Literal(_)) && tag_of(name).is_none_or(|tag| tag.starts_with("sv"))
 }
 
 #[cfg(test)]

@@ -6,15 +6,17 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use dela_protocol::dcat::term;
-use dela_protocol::description::{Description, LiteralKind, Node, Object, Triple};
+use dela_protocol::description::{Description, Node, Object, Triple};
 
 use super::super::LICENCES;
 use super::values;
-use super::write::{LANGUAGE, name_of};
+use super::write::name_of;
 use super::{
     DISTRIBUTIONS_MAX, Draft, DraftDistribution, Fault, LANGUAGES_OFFERED, LINE_CHARS_MAX,
     OTHER_LICENCE, TEXT_CHARS_MAX,
 };
+use crate::rdf::namespace::LANGUAGE;
+use crate::triples::{DescriptionExt as _, tag_of};
 use crate::vocabulary;
 
 /// The form contents read from a description, with the state needed to apply edits to it.
@@ -64,7 +66,7 @@ impl Crowded {
 
 /// Fills the form from a description.
 pub(super) fn read(description: &Description) -> Read {
-    let entity = Node::Iri(description.iri().to_owned());
+    let entity = description.entity();
     let mut reader = Reader { description, entity, read: Read::default() };
     reader.texts();
     reader.choices();
@@ -452,13 +454,7 @@ fn web(object: &Object) -> Option<&str> {
 
 /// Returns the language of a text, without its region.
 fn language_of(object: &Object) -> Option<&str> {
-    match object {
-        Object::Literal(literal) => match &literal.kind {
-            LiteralKind::Language(tag) => tag.split('-').next(),
-            LiteralKind::Plain | LiteralKind::Typed(_) => None,
-        },
-        Object::Iri(_) | Object::Blank(_) => None,
-    }
+    tag_of(object)?.split('-').next()
 }
 
 /// Returns the language whose field a value belongs to.

@@ -2,7 +2,8 @@
 
 use dela_protocol::api::Severity;
 use dela_protocol::dcat::{Resource, term};
-use dela_protocol::description::{Node, Object};
+use dela_protocol::description::{Description, Node, Object};
+use dela_protocol::id::AgencyId;
 use dela_protocol::record::RecordKind;
 use proptest::prelude::*;
 

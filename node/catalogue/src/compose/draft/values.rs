@@ -6,10 +6,11 @@
 use dela_protocol::dcat::term::XSD;
 use dela_protocol::description::Object;
 use dela_protocol::federation::card;
-use time::{Date, Month};
 
 use super::{ADDRESS_CHARS_MAX, Fault, LINE_CHARS_MAX};
+use crate::calendar::Day;
 use crate::compose::{LICENCES, address_meant, mailto, web};
+use crate::text::is_digits;
 use crate::vocabulary;
 
 /// Converts input with `read`. Invalid input becomes a plain literal, returned with its fault.
@@ -117,14 +118,8 @@ fn is_month(text: &str) -> bool {
 }
 
 fn is_day(text: &str) -> bool {
-    let Some((month, day)) = text.rsplit_once('-') else { return false };
-    let date = || {
-        let (year, month) = month.split_once('-')?;
-        let month = Month::try_from(u8::try_from(digits(month, 2)?).ok()?).ok()?;
-        let day = digits(day, 2)?.try_into().ok()?;
-        Date::from_calendar_date(digits(year, 4)?.try_into().ok()?, month, day).ok()
-    };
-    is_month(month) && date().is_some()
+    let has_form = |(month, day)| is_month(month) && digits(day, 2).is_some();
+    text.rsplit_once('-').is_some_and(has_form) && Day::parse(text).is_some()
 }
 
 /// Returns whether text is an XML Schema time: `08:30:00`, with an optional fraction and time zone.
@@ -145,8 +140,7 @@ fn is_time(text: &str) -> bool {
     };
     let Some((minutes, seconds)) = clock.rsplit_once(':') else { return false };
     let (whole, parts) = seconds.split_once('.').unwrap_or((seconds, "0"));
-    let parts = !parts.is_empty() && parts.bytes().all(|byte| byte.is_ascii_digit());
-    zone && parts
+    zone && is_digits(parts)
         && hour_and_minute(minutes, 23)
         && digits(whole, 2).is_some_and(|second| second < 60)
 }

@@ -20,9 +20,10 @@ use super::{
     LANGUAGES_OFFERED, LINE_CHARS_MAX, OTHER_LICENCE, TEXT_CHARS_MAX,
 };
 use crate::check::HIGH_VALUE_REGULATION;
+use crate::compose::part_iri;
+use crate::rdf::namespace::LANGUAGE;
+use crate::triples::object_of;
 use crate::vocabulary;
-
-pub(super) const LANGUAGE: &str = "http://publications.europa.eu/resource/authority/language/";
 
 /// The entity that a draft is written for, and its existing nodes.
 #[derive(Debug, Clone, Default)]
@@ -205,7 +206,7 @@ impl Writer<'_> {
         }
         let node = there.unwrap_or(Node::Blank(self.target.fresh));
         self.value(&node, term::SKOS_PREF_LABEL, "place_other", place, values::name);
-        self.add(&dataset, term::DCTERMS_SPATIAL, object_of(node));
+        self.add(&dataset, term::DCTERMS_SPATIAL, object_of(&node));
     }
 
     /// Links `subject` to the node `there`, or else to a new node of `class` whose IRI ends in
@@ -223,14 +224,12 @@ impl Writer<'_> {
         if is_new {
             self.add_iri(&node, RDF_TYPE, class);
         }
-        self.add(subject, predicate, object_of(node.clone()));
+        self.add(subject, predicate, object_of(&node));
         node
     }
 
     fn name_of_part(&self, name: &str) -> String {
-        let iri = &self.target.iri;
-        let separator = if iri.contains('#') { '-' } else { '#' };
-        format!("{iri}{separator}{name}")
+        part_iri(&self.target.iri, name)
     }
 
     fn contact(&mut self, draft: &Draft) {
@@ -393,13 +392,6 @@ impl Writer<'_> {
         let fault = fault.map(|fault| if chosen == OTHER_LICENCE { fault } else { Fault::Unknown });
         self.faults.extend(fault.map(|fault| FieldFault::new(field, fault)));
         Some(object)
-    }
-}
-
-fn object_of(node: Node) -> Object {
-    match node {
-        Node::Iri(iri) => Object::Iri(iri),
-        Node::Blank(number) => Object::Blank(number),
     }
 }
 

@@ -6,13 +6,14 @@
 
 use std::collections::BTreeSet;
 
+use super::error::unreadable;
 use crate::fetch::FetchError;
-use crate::import::ImportError;
 use crate::import::reader::Page;
 use crate::import::reader::ckan::Reader;
 use crate::import::reader::json::{self, Kind, Path, Value};
 use crate::import::url::Url;
-use crate::rdf::{self, FINDINGS_MAX, ParseError, Remark, shorten};
+use crate::rdf::{self, FINDINGS_MAX, Remark, shorten};
+use crate::text::is_uuid;
 
 use super::{ATTEMPTS_MAX, HarvestError, Session};
 
@@ -105,9 +106,7 @@ fn name_of(
     show: &str,
     id: &str,
 ) -> Result<String, HarvestError> {
-    let is_uuid = id.split('-').map(str::len).eq([8, 4, 4, 4, 12])
-        && id.bytes().all(|byte| byte == b'-' || byte.is_ascii_hexdigit());
-    if !is_uuid {
+    if !is_uuid(id) {
         return Ok(id.to_owned());
     }
     let group = action(session, &site.address, show, &id_query(id))?;
@@ -159,7 +158,7 @@ fn read(
     filter: &Filter,
 ) -> Result<Page, HarvestError> {
     let address = &site.address;
-    let import = |error| import(address, error);
+    let import = |error| unreadable(address, error);
     for _ in 0..ATTEMPTS_MAX {
         session.remarks.clear();
         let mut reader = Reader::new(Some(address)).map_err(import)?;
@@ -241,7 +240,7 @@ fn search(
             };
             if seen.insert(id.to_owned()) {
                 let path = Path::Root.item(before + at);
-                reader.package(package, &path).map_err(|error| import(site, error))?;
+                reader.package(package, &path).map_err(|error| unreadable(site, error))?;
             }
         }
         let came = crate::import::count(seen.len());
@@ -315,7 +314,7 @@ fn show(
     let mut packages = result.items().iter();
     packages
         .try_for_each(|package| reader.package(package, &Path::Root.item(at)))
-        .map_err(|error| import(site, error))
+        .map_err(|error| unreadable(site, error))
 }
 
 /// Calls an action of the API and returns its result.
@@ -355,10 +354,6 @@ fn strange(site: &str, action: &str, what: &str) -> HarvestError {
         hint: "check the response in a browser; if the site offers DCAT (/catalog.ttl), use that \
             URL",
     }
-}
-
-fn import(address: &str, error: ParseError) -> HarvestError {
-    HarvestError::Import { address: address.to_owned(), error: ImportError::Parse(error) }
 }
 
 #[cfg(test)]

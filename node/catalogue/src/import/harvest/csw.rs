@@ -11,7 +11,7 @@ use std::collections::HashSet;
 
 use dela_protocol::api::SourceKind;
 
-use super::pages::unreadable;
+use super::error::unreadable;
 use super::{ACCEPT, HarvestError, Session};
 use crate::fetch::{Document, FetchError};
 use crate::import::count;
@@ -132,7 +132,7 @@ pub(super) fn refuse_incomplete(
 fn file(document: &Document, owners: &[String]) -> Result<Page, HarvestError> {
     let address = document.address.clone();
     let page = csw::page(&document.body, Some(&address), owners)
-        .map_err(|error| unreadable(&address, error.into()))?;
+        .map_err(|error| unreadable(&address, error))?;
     let Some(page) = page else {
         return Err(HarvestError::Answer {
             address,
@@ -186,7 +186,7 @@ fn request(
         ) => Failure::Load(error),
         _ => Failure::Fatal(error),
     })?;
-    let failed = |error: ParseError| Failure::Records(unreadable(address, error.into()));
+    let failed = |error: ParseError| Failure::Records(unreadable(address, error));
     let answer = |what: &str| HarvestError::Answer {
         address: address.to_owned(),
         what: what.to_owned(),
@@ -272,7 +272,7 @@ fn read_all(
         let notice = Notice::new(&warnings::INCOMPLETE, Url::new(address).base);
         collection.warn_first(notice.with(detail.join(", ")));
     }
-    collection.finish(Paging::default()).map_err(|error| unreadable(address, error.into()))
+    collection.finish(Paging::default()).map_err(|error| unreadable(address, error))
 }
 
 /// Reads all pages once. Returns `None` if the number of matching records changed meanwhile.
@@ -283,7 +283,7 @@ fn read_once(
     owners: &[String],
     mut size_max: u64,
 ) -> Result<Option<Pass>, HarvestError> {
-    let invalid = |error: ParseError| unreadable(address, error.into());
+    let invalid = |error: ParseError| unreadable(address, error);
     let mut collection = Collection::new(owners).map_err(invalid)?;
     let (mut received, mut broken, mut total) = (HashSet::new(), Vec::new(), None);
     let (mut start, mut size) = (1_u64, size_max);

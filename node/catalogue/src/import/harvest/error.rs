@@ -114,3 +114,8 @@ impl HarvestError {
         }
     }
 }
+
+/// Returns the error for a response that is not a valid catalogue.
+pub(super) fn unreadable(address: &str, error: impl Into<ImportError>) -> HarvestError {
+    HarvestError::Import { address: address.to_owned(), error: error.into() }
+}

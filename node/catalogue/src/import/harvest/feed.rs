@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
+use super::error::unreadable;
 use crate::fetch::Document;
-use crate::import::ImportError;
 use crate::import::reader::feed::Feed;
 use crate::import::reader::{self, Page};
-use crate::rdf::{Format, ParseError};
+use crate::rdf::Format;
 
 use super::pages::rebased;
 use super::{HarvestError, Session};
@@ -27,10 +27,7 @@ pub(super) fn follow(session: &mut Session<'_>, first: Document) -> Result<Page,
     let mut document = first;
     let (mut number, mut empty_pages) = (0, 0);
     loop {
-        let import = |error: ParseError| HarvestError::Import {
-            address: document.address.clone(),
-            error: ImportError::Parse(error),
-        };
+        let import = |error| unreadable(&document.address, error);
         let format = format(&document);
         let page = reader::named(&document.body, format, &document.address).map_err(import)?;
         for link in feed.add(&page, number).map_err(import)? {
@@ -53,8 +50,7 @@ pub(super) fn follow(session: &mut Session<'_>, first: Document) -> Result<Page,
         let Some(next) = to_do.pop_front() else { break };
         document = session.document(&next, ACCEPT)?;
     }
-    let error = |error| HarvestError::Import { address: asked, error: ImportError::Parse(error) };
-    feed.finish().map_err(error)
+    feed.finish().map_err(|error| unreadable(&asked, error))
 }
 
 /// Returns the format of a page.

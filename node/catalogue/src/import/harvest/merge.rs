@@ -6,7 +6,7 @@
 //! Invariant: statements about a subject that are repeated on several pages are kept once, however
 //! the catalogue was paginated.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeSet, HashMap};
 
 use dela_protocol::api::NotCarried;
 use dela_protocol::description::Object;
@@ -20,6 +20,7 @@ use crate::rdf::{Builder, Graph, Notice, ParseError, Remark, TermId};
 const DEPTH_MAX: u32 = 8;
 
 /// Accumulates pages into one graph.
+#[derive(Default)]
 pub(super) struct Merger {
     builder: Builder,
     left_out: NotCarried,
@@ -30,15 +31,6 @@ pub(super) struct Merger {
 }
 
 impl Merger {
-    pub(super) fn new() -> Self {
-        Self {
-            builder: Builder::default(),
-            left_out: NotCarried::default(),
-            items: None,
-            said: BTreeSet::new(),
-        }
-    }
-
     /// Adds a page.
     pub(super) fn add(&mut self, page: &Page) -> Result<(), ParseError> {
         let graph = &page.graph;
@@ -97,30 +89,21 @@ fn hash(place: &str, look: &str) -> [u8; 32] {
     *blake3::hash(format!("{place}\n{look}").as_bytes()).as_bytes()
 }
 
-/// An index of a page's blank nodes, for comparing the trees that they form.
+/// The reference counts of a page's blank nodes, for comparing the trees that they form.
 struct Looks<'a> {
     graph: &'a Graph,
-    starts: BTreeMap<TermId, &'a [[TermId; 3]]>,
     references: HashMap<TermId, u32>,
 }
 
 impl<'a> Looks<'a> {
     fn of(graph: &'a Graph) -> Self {
-        let mut starts = BTreeMap::new();
-        for chunk in graph.ids().chunk_by(|[a, ..], [b, ..]| a == b) {
-            if let Some([subject, ..]) = chunk.first()
-                && graph.is_blank(*subject)
-            {
-                starts.insert(*subject, chunk);
-            }
-        }
         let mut references: HashMap<TermId, u32> = HashMap::new();
         for [_, _, object] in graph.ids() {
             if graph.is_blank(*object) {
                 *references.entry(*object).or_default() += 1;
             }
         }
-        Self { graph, starts, references }
+        Self { graph, references }
     }
 
     /// Returns a text that is equal for blank nodes with equal content, or `None` if `node` is not
@@ -130,7 +113,7 @@ impl<'a> Looks<'a> {
             return None;
         }
         let mut lines = Vec::new();
-        for [_, predicate, object] in self.starts.get(&node).copied().unwrap_or_default() {
+        for [_, predicate, object] in self.graph.triples_of(node) {
             let object = match self.graph.term(*object) {
                 Object::Blank(_) => format!("[{}]", self.tree(*object, depth - 1)?),
                 other @ (Object::Iri(_) | Object::Literal(_)) => format!("{other:?}"),
@@ -143,7 +126,7 @@ impl<'a> Looks<'a> {
 
     /// Collects the triples of a tree.
     fn below(&self, node: TermId, triples: &mut BTreeSet<[TermId; 3]>) {
-        for triple in self.starts.get(&node).copied().unwrap_or_default() {
+        for triple in self.graph.triples_of(node) {
             triples.insert(*triple);
             if self.graph.is_blank(triple[2]) {
                 self.below(triple[2], triples);

@@ -9,10 +9,11 @@ use std::collections::HashSet;
 use oxiri::Iri;
 use percent_encoding::{AsciiSet, utf8_percent_encode};
 
+use super::error::unreadable;
 use crate::fetch::Document;
 use crate::import::reader::{self, Page};
 use crate::import::url::Url;
-use crate::import::{Form, ImportError, ImportOptions};
+use crate::import::{Form, ImportOptions};
 use crate::language::words;
 use crate::rdf::{Notice, NoticeKind, iri, shorten};
 
@@ -82,8 +83,8 @@ fn once(
     }
     let mut seen = Seen::default();
     seen.page(&asked, &first.body);
-    let mut merger = Merger::new();
-    merger.add(&page).map_err(|error| unreadable(&asked, error.into()))?;
+    let mut merger = Merger::default();
+    merger.add(&page).map_err(|error| unreadable(&asked, error))?;
     let mut progress = Progress::default();
     progress.add(&page);
     let mut stopped = None;
@@ -103,7 +104,7 @@ fn once(
         if !seen.page(&next, &document.body) && progress.empty_pages == 0 {
             return circle(&asked, merger, form, total, next);
         }
-        merger.add(&page).map_err(|error| unreadable(&document.address, error.into()))?;
+        merger.add(&page).map_err(|error| unreadable(&document.address, error))?;
         link_to = link(&page, &document.address, &asked)?;
         last = page.paging.last.take().or(last);
         page.paging.last.clone_from(&last);
@@ -150,10 +151,6 @@ pub(super) fn later_page(
     let options =
         ImportOptions { format: Some(form), base: Some(base.to_owned()), is_whole: false };
     reader::page(&document.body, &options).map_err(|error| unreadable(&document.address, error))
-}
-
-pub(super) fn unreadable(address: &str, error: ImportError) -> HarvestError {
-    HarvestError::Import { address: address.to_owned(), error }
 }
 
 fn not_first(address: &str) -> HarvestError {

@@ -9,6 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use dela_protocol::dcat::term;
 use dela_protocol::record::RecordKind;
 
+use super::error::unreadable;
 use crate::fetch::FetchError;
 use crate::import::Form;
 use crate::import::reader::Page;
@@ -88,14 +89,14 @@ impl Pager<'_> {
         if page.as_ref().is_some_and(|second| self.is_repeated(&first_keys, &keys(second))) {
             return Ok(None);
         }
-        let mut merger = Merger::new();
+        let mut merger = Merger::default();
         let mut seen = BTreeSet::new();
         let mut add = |page: &Page| {
             let keys = keys(page);
             // Some servers return the last page again for every number after it.
             let is_new = !keys.is_empty() && seen.insert(keys);
             if is_new {
-                merger.add(page).map_err(|error| pages::unreadable(self.address, error.into()))?;
+                merger.add(page).map_err(|error| unreadable(self.address, error))?;
             }
             Ok::<_, HarvestError>(is_new)
         };

@@ -11,7 +11,7 @@
 use dela_protocol::api::NotCarried;
 use dela_protocol::dcat::term;
 
-use super::fields::{Field, How, Mapping, is_iri};
+use super::fields::{Done, Field, How, Mapping, is_iri};
 use super::json::{Kind, Path, Value};
 use super::{Page, Paging, json};
 use crate::import::form::Form;
@@ -29,8 +29,6 @@ use visibility::{Hidden, LeftOut, hidden};
 const ADDITIONAL_PROPERTY: &str = "http://schema.org/additionalProperty";
 const PROPERTY_VALUE: &str = "http://schema.org/PropertyValue";
 const SCHEMA_NAME: &str = "http://schema.org/name";
-const SCHEMA_VALUE: &str = "http://schema.org/value";
-const CHECKSUM: &str = "http://spdx.org/rdf/terms#";
 
 const WITHOUT_RESOURCES: NoticeKind = NoticeKind {
     rule: "ckan-resources-missing",
@@ -55,8 +53,6 @@ const TRANSLATED: [(&str, &str); 4] = [
     ("name", "name_translated"),
     ("description", "description_translated"),
 ];
-
-type Done = Result<(), ParseError>;
 
 /// Reads a file: an API response, a list of packages, or a dump with one package per line.
 pub(super) fn read(bytes: &[u8], base: Option<&str>) -> Result<Page, ParseError> {
@@ -343,12 +339,11 @@ impl Reader {
             self.map.written(node, term::DCTERMS_LICENSE, How::Either, licence)?;
         }
         if let Some(hash) = fields.text("hash") {
-            let (property, class) = (format!("{CHECKSUM}checksum"), format!("{CHECKSUM}Checksum"));
-            let checksum = self.map.nested(node, &property, &class, None)?;
-            self.map.add_text(checksum, &format!("{CHECKSUM}checksumValue"), hash)?;
+            let class = "http://spdx.org/rdf/terms#Checksum";
+            let checksum = self.map.nested(node, term::SPDX_CHECKSUM, class, None)?;
+            self.map.add_text(checksum, term::SPDX_CHECKSUM_VALUE, hash)?;
             if let Some(algorithm) = fields.text("hash_algorithm") {
-                let property = format!("{CHECKSUM}algorithm");
-                self.map.written(checksum, &property, How::Either, algorithm)?;
+                self.map.written(checksum, term::SPDX_ALGORITHM, How::Either, algorithm)?;
             }
         }
         self.rest(node, &fields, &DISTRIBUTION)
@@ -376,7 +371,7 @@ impl Reader {
     fn extra(&mut self, node: TermId, name: &str, value: &Value) -> Done {
         let extra = self.map.nested(node, ADDITIONAL_PROPERTY, PROPERTY_VALUE, None)?;
         self.map.add_text(extra, SCHEMA_NAME, name)?;
-        self.map.value(extra, SCHEMA_VALUE, value)
+        self.map.value(extra, term::SCHEMA_VALUE, value)
     }
 }
 

@@ -150,7 +150,7 @@ impl Envelope<'_> {
     fn item(&self, element: Element) -> Result<Item, ParseError> {
         let source = self.text.get(element.span.clone()).unwrap_or_default();
         let hash = blake3::hash(source.as_bytes());
-        let line = || xml::line_at(self.text, element.span.start);
+        let line = || rdf::line_at(self.text.as_bytes(), element.span.start);
         let (mut keys, content) = match element.name.as_str() {
             _ if iso::is_record(&element) => {
                 (iso::key(&element).into_iter().collect(), Content::Iso(element))

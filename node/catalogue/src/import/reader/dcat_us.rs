@@ -12,12 +12,13 @@ use std::collections::HashMap;
 use dela_protocol::api::NotCarried;
 use dela_protocol::dcat::term;
 
-use super::fields::{Field, How, Mapping, is_iri};
+use super::fields::{Done, Field, How, Mapping, is_iri};
 use super::json::{Kind, Path, Value};
 use super::{Page, Paging, json};
 use crate::import::count;
 use crate::import::form::Form;
 use crate::language::words;
+use crate::rdf::namespace::AUTHORITY;
 use crate::rdf::{Notice, NoticeKind, Noticed, ParseError, TermId};
 use crate::vocabulary::dcat_us::{
     ACCESS_LEVELS, DESCRIBED_BY, POD, REFERENCES, SUB_ORGANIZATION_OF,
@@ -26,7 +27,6 @@ use crate::vocabulary::dcat_us::{
 mod third;
 
 const ORG_ORGANIZATION: &str = "http://www.w3.org/ns/org#Organization";
-const ACCESS_RIGHT: &str = "http://publications.europa.eu/resource/authority/access-right/";
 
 const UNKNOWN_ACCESS: NoticeKind = NoticeKind {
     rule: "json-access-level",
@@ -74,8 +74,6 @@ const DISTRIBUTION: [Field<'static>; 9] = [
 /// The fields of a contact point.
 const CONTACT: [Field<'static>; 2] =
     [("fn", term::VCARD_FN, How::Text), ("hasEmail", term::VCARD_HAS_EMAIL, How::Mail)];
-
-type Done = Result<(), ParseError>;
 
 /// Reads a `data.json`.
 pub(super) fn read(bytes: &[u8], base: Option<&str>) -> Result<Page, ParseError> {
@@ -201,12 +199,7 @@ impl Reader {
                         self.map.place(node, place, &path)?;
                     }
                     if value.kind == Kind::Null {
-                        self.map.field(
-                            node,
-                            ("spatial", term::DCTERMS_SPATIAL, How::Text),
-                            value,
-                            &path,
-                        )?;
+                        self.map.warn(Noticed::Null, value, &path);
                     }
                 }
                 "theme" => {
@@ -226,18 +219,11 @@ impl Reader {
     /// Adds a field that datasets and the catalogue share.
     fn resource(&mut self, node: TermId, name: &str, value: &Value, path: &Path<'_>) -> Done {
         match name {
-            "publisher" => {
-                for publisher in value.items() {
-                    self.publisher(node, term::DCTERMS_PUBLISHER, publisher, path)?;
-                }
-                Ok(())
-            }
-            "contactPoint" => {
-                for contact in value.items() {
-                    self.contact(node, contact, path)?;
-                }
-                Ok(())
-            }
+            "publisher" => value
+                .items()
+                .iter()
+                .try_for_each(|it| self.publisher(node, term::DCTERMS_PUBLISHER, it, path)),
+            "contactPoint" => value.items().iter().try_for_each(|it| self.contact(node, it, path)),
             _ => self.table(node, &RESOURCE, name, value, path),
         }
     }
@@ -270,11 +256,8 @@ impl Reader {
         if let Some((_, right)) =
             levels.find(|(name, code)| letters(name) == level || letters(code) == level)
         {
-            self.map.add_iri(
-                node,
-                term::DCTERMS_ACCESS_RIGHTS,
-                &format!("{ACCESS_RIGHT}{right}"),
-            )?;
+            let iri = format!("{AUTHORITY}access-right/{right}");
+            self.map.add_iri(node, term::DCTERMS_ACCESS_RIGHTS, &iri)?;
         } else if let Some(text) = value.text() {
             let notice = Notice::new(&UNKNOWN_ACCESS, path.to_string()).with(text);
             self.unknown_levels.push(notice.at_line(value.line));
@@ -362,7 +345,7 @@ impl Reader {
 
     fn distributions(&mut self, node: TermId, value: &Value, path: &Path<'_>) -> Done {
         if value.kind == Kind::Null {
-            return self.map.field(node, ("", term::DCAT_DISTRIBUTION, How::Link), value, path);
+            self.map.warn(Noticed::Null, value, path);
         }
         for (at, item) in value.items().iter().enumerate() {
             let path = path.item(at);

@@ -37,7 +37,7 @@ const TREE_VIEW: &str = "https://w3id.org/tree#view";
 /// Returns whether a document is a page of a feed: it declares an event stream or has activities,
 /// and has no entities in its default graph. A catalogue may describe a feed as one of its
 /// datasets.
-pub(super) fn is_feed(graph: &Graph) -> bool {
+pub(in crate::import) fn is_feed(graph: &Graph) -> bool {
     let ids = graph.find(&[EVENT_STREAM, term::RDF_TYPE, AS_OBJECT]);
     let Some(rdf_type) = ids.get(term::RDF_TYPE) else { return false };
     let stream = ids.get(EVENT_STREAM);

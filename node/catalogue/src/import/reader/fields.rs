@@ -14,11 +14,10 @@ use oxiri::Iri;
 use super::json::{Kind, Path, Value};
 use crate::calendar::is_possible_date;
 use crate::rdf::{Builder, MEDIA_TYPES, Noticed, ParseError, Remark, TermId};
+use crate::text::is_digits;
 
 pub(super) const DCTERMS: &str = "http://purl.org/dc/terms/";
-pub(super) const LOCN_GEOMETRY: &str = "http://www.w3.org/ns/locn#geometry";
-const DCAT_BBOX: &str = "http://www.w3.org/ns/dcat#bbox";
-const WKT: &str = "http://www.opengis.net/ont/geosparql#wktLiteral";
+pub(super) const WKT: &str = "http://www.opengis.net/ont/geosparql#wktLiteral";
 const GEO_JSON: &str = "https://www.iana.org/assignments/media-types/application/vnd.geo+json";
 const RDF_JSON: &str = "http://www.w3.org/1999/02/22-rdf-syntax-ns#JSON";
 
@@ -51,7 +50,8 @@ pub(super) struct Mapping {
     entries: HashMap<TermId, blake3::Hash>,
 }
 
-type Done = Result<(), ParseError>;
+/// The result of adding triples, which fails if the graph exceeds its limits.
+pub(super) type Done = Result<(), ParseError>;
 
 impl Mapping {
     pub(super) fn new(base: Option<&str>) -> Result<Self, ParseError> {
@@ -132,7 +132,7 @@ impl Mapping {
         path: &Path<'_>,
     ) -> Done {
         if value.kind == Kind::Null {
-            self.null(value, path);
+            self.warn(Noticed::Null, value, path);
         }
         for (at, item) in value.items().iter().enumerate() {
             let path = if matches!(value.kind, Kind::List(_)) { &path.item(at) } else { path };
@@ -140,7 +140,7 @@ impl Mapping {
                 self.written(subject, property, how, &text)?;
             } else if how == How::Text && is_prose(property) && !item.translations().is_empty() {
                 for (tag, text) in item.translations() {
-                    let object = self.builder.translation(text, tag);
+                    let object = self.builder.in_language(text, Some(&tag));
                     self.add(subject, property, object)?;
                 }
             } else if matches!(item.kind, Kind::Object(_) | Kind::List(_)) {
@@ -169,15 +169,11 @@ impl Mapping {
                 Some(flag.to_string())
             }
             Kind::Null => {
-                self.null(value, path);
+                self.warn(Noticed::Null, value, path);
                 None
             }
             Kind::List(_) | Kind::Object(_) => None,
         }
-    }
-
-    fn null(&mut self, value: &Value, path: &Path<'_>) {
-        self.warn(Noticed::Null, value, path);
     }
 
     /// Adds text as a value of the given type, or as a plain literal if it is not one.
@@ -189,7 +185,6 @@ impl Mapping {
         text: &str,
     ) -> Done {
         let xsd = |name: &str| format!("{}{name}", term::XSD);
-        let digits = !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
         let object = match (how, date(text)) {
             (How::Link, _) => self.builder.iri(text.to_owned()),
             (How::MediaType, _) if is_media_type(text) => {
@@ -200,7 +195,9 @@ impl Mapping {
             }
             (How::Mail, _) if text.contains('@') => self.builder.iri(format!("mailto:{text}")),
             (How::Date, Some(datatype)) => self.builder.typed(text, &xsd(datatype)),
-            (How::Bytes, _) if digits => self.builder.typed(text, &xsd("nonNegativeInteger")),
+            (How::Bytes, _) if is_digits(text) => {
+                self.builder.typed(text, &xsd("nonNegativeInteger"))
+            }
             _ => self.builder.plain(text),
         };
         self.add(subject, property, object)
@@ -231,7 +228,7 @@ impl Mapping {
     /// Adds spatial coverage: an IRI, a name, a bounding box or a geometry.
     pub(super) fn place(&mut self, subject: TermId, value: &Value, path: &Path<'_>) -> Done {
         if let Some((geometry, datatype)) = geometry(value) {
-            return self.located(subject, LOCN_GEOMETRY, &geometry, datatype);
+            return self.located(subject, term::LOCN_GEOMETRY, &geometry, datatype);
         }
         let Some(text) = self.text(value, How::Either, path) else {
             return if matches!(value.kind, Kind::Object(_)) {
@@ -244,19 +241,16 @@ impl Mapping {
         if is_iri(&text) {
             self.add_iri(subject, term::DCTERMS_SPATIAL, &text)
         } else if let Some(polygon) = corners(&text) {
-            self.located(subject, DCAT_BBOX, &polygon, WKT)
+            self.located(subject, term::DCAT_BBOX, &polygon, WKT)
         } else {
-            let place = self.builder.fresh_blank();
-            self.add(subject, term::DCTERMS_SPATIAL, place)?;
-            self.class(place, &format!("{DCTERMS}Location"))?;
+            let place =
+                self.nested(subject, term::DCTERMS_SPATIAL, term::DCTERMS_LOCATION, None)?;
             self.add_text(place, term::SKOS_PREF_LABEL, &text)
         }
     }
 
     fn located(&mut self, subject: TermId, property: &str, text: &str, datatype: &str) -> Done {
-        let place = self.builder.fresh_blank();
-        self.add(subject, term::DCTERMS_SPATIAL, place)?;
-        self.class(place, &format!("{DCTERMS}Location"))?;
+        let place = self.nested(subject, term::DCTERMS_SPATIAL, term::DCTERMS_LOCATION, None)?;
         let geometry = self.builder.typed(text, datatype);
         self.add(place, property, geometry)
     }
@@ -268,8 +262,8 @@ impl Mapping {
         start: Option<&str>,
         end: Option<&str>,
     ) -> Done {
-        let class = format!("{DCTERMS}PeriodOfTime");
-        let period = self.nested(subject, term::DCTERMS_TEMPORAL, &class, None)?;
+        let period =
+            self.nested(subject, term::DCTERMS_TEMPORAL, term::DCTERMS_PERIOD_OF_TIME, None)?;
         for (property, text) in [(term::DCAT_START_DATE, start), (term::DCAT_END_DATE, end)] {
             if let Some(text) = text {
                 self.written(period, property, How::Date, text)?;

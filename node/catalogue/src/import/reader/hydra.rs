@@ -11,7 +11,6 @@ use std::collections::BTreeSet;
 
 use dela_protocol::api::NotCarried;
 use dela_protocol::dcat::term;
-use dela_protocol::description::Object;
 
 use super::super::count;
 use super::paging::Paging;
@@ -48,11 +47,15 @@ fn local_name(iri: &str) -> Option<&str> {
 
 /// Removes the pagination metadata from a graph and returns it.
 pub(in super::super) fn take_out(graph: &mut Graph) -> (Paging, NotCarried) {
-    let words = Words::of(graph);
+    let rdf_type = graph.id_of(term::RDF_TYPE);
+    // The Hydra term that a triple uses, as a property or as a class.
+    let hydra_term = |&[_, predicate, object]: &[TermId; 3]| {
+        local_name(graph.iri(if Some(predicate) == rdf_type { object } else { predicate })?)
+    };
     let pages: BTreeSet<TermId> = graph
         .ids()
         .iter()
-        .filter(|triple| words.is_paging(graph, triple))
+        .filter(|triple| hydra_term(triple).is_some_and(|name| PAGING.contains(&name)))
         .map(|[subject, ..]| *subject)
         .collect();
     if pages.is_empty() {
@@ -73,46 +76,16 @@ pub(in super::super) fn take_out(graph: &mut Graph) -> (Paging, NotCarried) {
         }
     }
     let before = graph.len();
-    let taken: Vec<[TermId; 3]> = graph
+    let taken: BTreeSet<[TermId; 3]> = graph
         .ids()
         .iter()
-        .filter(|triple| pages.contains(&triple[0]) && words.is_hydra(graph, triple))
+        .filter(|triple| pages.contains(&triple[0]) && hydra_term(triple).is_some())
         .copied()
         .collect();
-    let taken: BTreeSet<[TermId; 3]> = taken.into_iter().collect();
     graph.retain(|triple| !taken.contains(triple));
     let left_out = NotCarried {
         triples: count(before - graph.len()),
         subjects: vec!["paging metadata (Hydra), which is regenerated on export".to_owned()],
     };
     (paging, left_out)
-}
-
-/// The terms of Hydra that occur in a graph.
-struct Words {
-    rdf_type: Option<TermId>,
-}
-
-impl Words {
-    fn of(graph: &Graph) -> Self {
-        Self { rdf_type: graph.find(&[term::RDF_TYPE]).get(term::RDF_TYPE).copied() }
-    }
-
-    /// The word of Hydra that a triple uses, as a property or as a class.
-    fn word<'a>(&self, graph: &'a Graph, triple: &[TermId; 3]) -> Option<&'a str> {
-        let [_, predicate, object] = *triple;
-        let word = if Some(predicate) == self.rdf_type { object } else { predicate };
-        match graph.term(word) {
-            Object::Iri(iri) => local_name(iri),
-            Object::Blank(_) | Object::Literal(_) => None,
-        }
-    }
-
-    fn is_paging(&self, graph: &Graph, triple: &[TermId; 3]) -> bool {
-        self.word(graph, triple).is_some_and(|word| PAGING.contains(&word))
-    }
-
-    fn is_hydra(&self, graph: &Graph, triple: &[TermId; 3]) -> bool {
-        self.word(graph, triple).is_some()
-    }
 }

@@ -16,6 +16,7 @@ use super::{Page, Paging};
 use crate::import::form::Form;
 use crate::import::url::Url;
 use crate::rdf::{self, Format, Graph, Notice, ParseError, Remark, TermId};
+use crate::text::is_uuid;
 use crate::vocabulary;
 
 mod access;
@@ -63,9 +64,7 @@ pub(in crate::import) fn key(root: &Element) -> Option<String> {
 /// Turns a UUID into its URN, and leaves other identifiers unchanged.
 fn normalised(identifier: &str) -> String {
     let bare = identifier.trim_start_matches("urn:uuid:").trim_matches(['{', '}']);
-    let is_uuid = bare.split('-').map(str::len).eq([8, 4, 4, 4, 12])
-        && bare.bytes().all(|byte| byte == b'-' || byte.is_ascii_hexdigit());
-    if is_uuid { format!("urn:uuid:{}", bare.to_lowercase()) } else { identifier.to_owned() }
+    if is_uuid(bare) { format!("urn:uuid:{}", bare.to_lowercase()) } else { identifier.to_owned() }
 }
 
 /// Returns a link as a valid IRI, if it leads to a web or FTP server.

@@ -6,7 +6,7 @@
 
 use core::fmt;
 
-use json_event_parser::{JsonEvent, JsonSyntaxError, LowLevelJsonParser};
+use json_event_parser::{JsonEvent, LowLevelJsonParser};
 
 use crate::rdf::{self, ParseError, Remark};
 
@@ -295,7 +295,7 @@ impl<'a> Events<'a> {
             Some(Err(_)) if rest.is_empty() && read.trim_ascii().is_empty() => {
                 Err(self.truncated())
             }
-            Some(Err(error)) => Err(self.syntax(&error)),
+            Some(Err(error)) => Err(self.error(error.message())),
             None => Err(self.truncated()),
         }
     }
@@ -303,10 +303,6 @@ impl<'a> Events<'a> {
     fn truncated(&self) -> ParseError {
         let hint = "the file is truncated, or a quote or bracket is not closed";
         ParseError::new(Some(self.line), "invalid JSON: the file ends unexpectedly", hint)
-    }
-
-    fn syntax(&self, error: &JsonSyntaxError) -> ParseError {
-        self.error(error.message())
     }
 
     fn error(&self, message: &str) -> ParseError {

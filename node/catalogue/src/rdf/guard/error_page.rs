@@ -8,6 +8,7 @@ use quick_xml::events::Event;
 use serde_json::Value;
 
 use super::{ParseError, line_at};
+use crate::text::prefix;
 
 /// How much of a response is searched for its message. A stack trace fits.
 const RESPONSE_BYTES_MAX: usize = 64 * 1024;
@@ -65,8 +66,7 @@ fn has(names: &str, name: &str) -> bool {
 }
 
 fn head(text: &str) -> &str {
-    let end = (0..=RESPONSE_BYTES_MAX.min(text.len())).rfind(|at| text.is_char_boundary(*at));
-    text.get(..end.unwrap_or_default()).unwrap_or_default()
+    prefix(text, RESPONSE_BYTES_MAX)
 }
 
 /// Appends a server's message to ours, on one line and without control characters.

@@ -4,6 +4,7 @@ use quick_xml::Reader;
 use quick_xml::events::Event;
 
 use super::{ParseError, line_at};
+use crate::text::one_line;
 
 const HINT_RECORDS: &str = "import it as a catalogue, without setting a format";
 
@@ -78,7 +79,7 @@ fn exception(reader: &mut Reader<&[u8]>) -> String {
             Ok(_) => continue,
         };
         if !message.trim().is_empty() {
-            return message.split_whitespace().collect::<Vec<_>>().join(" ");
+            return one_line(&message);
         }
     }
 }

@@ -156,7 +156,7 @@ impl Reader {
             // A contact's title is a job title.
             let property = if (class, name) == ("Kind", "title") { "vcard:title" } else { name };
             if value.kind == Kind::Null {
-                self.map.field(node, (name, "", How::Text), value, &path)?;
+                self.map.warn(Noticed::Null, value, &path);
             }
             for (at, item) in value.items().iter().enumerate() {
                 let path = if matches!(value.kind, Kind::List(_)) { &path.item(at) } else { &path };

@@ -7,12 +7,13 @@ use std::collections::BTreeSet;
 
 use dela_protocol::dcat::term;
 
-use super::super::fields::{DCTERMS, How, Mapping};
+use super::super::fields::{DCTERMS, Done, How, Mapping, WKT};
 use super::access::{self, Access};
 use super::online::{self, Link};
 use super::record::{self, Party, Record, Text};
 use super::xml::Element;
 use super::{codes, terms, warnings, web_address};
+use crate::rdf::namespace::LANGUAGE;
 use crate::rdf::{Notice, NoticeKind, ParseError, TermId};
 use crate::vocabulary;
 use crate::vocabulary::marks::Mark;
@@ -20,8 +21,6 @@ use crate::vocabulary::marks::Mark;
 const ADMS: &str = "http://www.w3.org/ns/adms#";
 const PROV: &str = "http://www.w3.org/ns/prov#";
 const CODE_LISTS: &str = "http://inspire.ec.europa.eu/metadata-codelist/";
-const LANGUAGES: &str = "http://publications.europa.eu/resource/authority/language/";
-const WKT: &str = "http://www.opengis.net/ont/geosparql#wktLiteral";
 
 /// The roles that become attributions.
 const ATTRIBUTED: [&str; 8] = [
@@ -34,8 +33,6 @@ const ATTRIBUTED: [&str; 8] = [
     "author",
     "processor",
 ];
-
-type Done = Result<(), ParseError>;
 
 /// Writes the description of one record.
 pub(super) struct Describer<'a> {
@@ -316,7 +313,7 @@ impl Describer<'_> {
             let language = vocabulary::language(&record::language_code(value));
             self.optional(
                 term::DCTERMS_LANGUAGE,
-                language.map(|it| format!("{LANGUAGES}{}", it.code)),
+                language.map(|it| format!("{LANGUAGE}{}", it.code)),
             )?;
         }
         for system in root.all("referenceSystemInfo/*/referenceSystemIdentifier/*") {
@@ -340,7 +337,7 @@ impl Describer<'_> {
     fn access(&mut self, has_licence: bool) -> Done {
         for status in self.record.about.values_at("status") {
             if Mark::of_lifecycle(status).holds() {
-                self.mapping.add_text(self.node, &format!("{ADMS}status"), status)?;
+                self.mapping.add_text(self.node, term::ADMS_STATUS, status)?;
             }
         }
         let code = match access::rights(self.record, has_licence) {

@@ -6,6 +6,7 @@ use unicode_normalization::UnicodeNormalization as _;
 
 use super::warnings;
 use crate::rdf::{Annotations, Notice, ParseError, shorten};
+use crate::text::one_line;
 
 /// The maximum number of owners in a message. The national catalogue has a few hundred.
 const LISTED_MAX: usize = 30;
@@ -22,8 +23,7 @@ pub(super) struct Owners {
 
 /// Removes the differences in case, Unicode form and spacing.
 fn fold(name: &str) -> String {
-    let lower = name.nfkc().collect::<String>().to_lowercase();
-    lower.split_whitespace().collect::<Vec<_>>().join(" ")
+    one_line(&name.nfkc().collect::<String>().to_lowercase())
 }
 
 impl Owners {

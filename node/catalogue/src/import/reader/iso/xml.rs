@@ -11,8 +11,7 @@ use core::ops::Range;
 use quick_xml::Reader;
 use quick_xml::events::{BytesStart, Event};
 
-use crate::import::count;
-use crate::rdf::{FILE_BYTES_MAX, ParseError};
+use crate::rdf::{FILE_BYTES_MAX, ParseError, line_at};
 
 /// The maximum number of elements in a document. The largest file has about 800,000 if it holds
 /// real records, and each takes about 200 bytes of memory.
@@ -114,11 +113,6 @@ pub(in crate::import) fn root(bytes: &[u8]) -> Option<Element> {
     }
 }
 
-/// Returns the line of a byte, counted from 1.
-pub(in crate::import) fn line_at(text: &str, offset: usize) -> u64 {
-    count(text.as_bytes().get(..offset).unwrap_or_default().split(|byte| *byte == b'\n').count())
-}
-
 /// Parses a document without a byte order mark. Returns its top-level elements: several if files
 /// were concatenated.
 pub(in crate::import) fn parse(text: &str) -> Result<Vec<Element>, ParseError> {
@@ -136,7 +130,9 @@ pub(in crate::import) fn parse(text: &str) -> Result<Vec<Element>, ParseError> {
             Ok(event) => tree.take(&event, end),
             Err(error) => Err(malformed(error)),
         };
-        step.map_err(|(message, hint)| ParseError::new(Some(line_at(text, end)), message, hint))?;
+        step.map_err(|(message, hint)| {
+            ParseError::new(Some(line_at(text.as_bytes(), end)), message, hint)
+        })?;
     }
 }
 
