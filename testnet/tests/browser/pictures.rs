@@ -7,9 +7,12 @@ use super::driver::{Browser, DESK, PHONE, Reader};
 use super::first_run::{NewNode, agency_details, workbook};
 use super::site::{Site, sign_in};
 
-/// The height of a screenshot in the README or a tutorial, in CSS pixels. More would push the text
+/// The greatest height of a screenshot within a text, in CSS pixels. More would push the text
 /// around it out of sight.
 const SHORT: u32 = 1_400;
+
+/// The screenshots that are shown side by side at half their size, and so need no cropping.
+const GALLERY: [&str; 4] = ["start", "agency", "notes", "year"];
 
 /// Opens a page in Swedish, and checks it as [`check_open`] does.
 fn check(browser: &Browser, name: &str, url: &str, expected: [&str; 2]) {
@@ -31,7 +34,7 @@ fn check_open(browser: &Browser, name: &str, [heading, content]: [&str; 2]) {
     let set_style = |style: &str| {
         browser.run("document.body.style.cssText = arguments[0]", &[style.into()]);
     };
-    if ["combined", "dataset", "first-steps", "share-form"].contains(&name) {
+    if !GALLERY.contains(&name) {
         set_style(&format!("max-height: {SHORT}px; contain: paint"));
     }
     browser.picture(name);
