@@ -176,12 +176,12 @@ pub struct Agency {
     statements: Vec<Vec<u8>>,
     inception: Keys,
     /// The decoded statements after the inception, in order.
-    later: Vec<Stated>,
+    later: Vec<KeyChange>,
 }
 
 /// A decoded rotation or recovery.
 #[derive(Debug, Clone, PartialEq, Eq)]
-struct Stated {
+struct KeyChange {
     keys: Keys,
     change: Change,
     /// The signed payload.
@@ -217,14 +217,14 @@ impl Agency {
         if bytes > STATEMENTS_BYTES_MAX {
             return Err(AgencyError::TooLong { bytes });
         }
-        let signed = Signed::open(&statement)?;
+        let signed = MultiSigned::open(&statement)?;
         let (keys, change) = self.read_change(&signed.payload)?;
         match change {
             Change::Recovery => self.verify_recovery(&signed)?,
             Change::Rotation | Change::Inception => self.verify_rotation(&signed, &keys)?,
         }
         self.statements.push(statement);
-        self.later.push(Stated { keys, change, payload: signed.payload });
+        self.later.push(KeyChange { keys, change, payload: signed.payload });
         Ok(())
     }
 
@@ -233,7 +233,7 @@ impl Agency {
     pub fn sign_rotation(&self, keys: &Keys, present: &SecretKey, key: &SecretKey) -> Vec<u8> {
         let payload = self.change(keys, Change::Rotation);
         let sign = |key| cose::sign(key, Domain::Rotation, SCOPE, &payload);
-        together([present, key].map(sign).to_vec())
+        combine_signatures([present, key].map(sign).to_vec())
     }
 
     /// Signs the statement by which the holders of recovery keys give the agency
@@ -243,7 +243,7 @@ impl Agency {
         let mut by: Vec<&SecretKey> = recovery_keys.iter().collect();
         by.sort_by_key(|key| *key.public().as_bytes());
         let sign = |key| cose::sign(key, Domain::Recovery, SCOPE, &payload);
-        together(by.into_iter().map(sign).collect())
+        combine_signatures(by.into_iter().map(sign).collect())
     }
 
     fn change(&self, keys: &Keys, change: Change) -> Vec<u8> {
@@ -274,11 +274,11 @@ impl Agency {
     }
 
     /// Checks that the current key and the next one have signed, in that order.
-    fn verify_rotation(&self, signed: &Signed, keys: &Keys) -> Result<(), AgencyError> {
+    fn verify_rotation(&self, signed: &MultiSigned, keys: &Keys) -> Result<(), AgencyError> {
         if keys.key.commitment() != self.current().next_key_commitment {
             return Err(AgencyError::NotCommitted);
         }
-        signed.demand(2)?;
+        signed.expect_signatures(2)?;
         let by = [&self.current().key, &keys.key];
         let all = by.into_iter().zip(&signed.signatures);
         let holds = all.map(|(key, signature)| signed.verify(key, Domain::Rotation, signature));
@@ -287,9 +287,9 @@ impl Agency {
 
     /// Checks that exactly the required number of recovery keys have signed, in the order of their
     /// bytes. This gives each set of signers one encoding, and each key is tried once.
-    fn verify_recovery(&self, signed: &Signed) -> Result<(), AgencyError> {
+    fn verify_recovery(&self, signed: &MultiSigned) -> Result<(), AgencyError> {
         let needed = usize::from(self.current().recovery_threshold);
-        signed.demand(needed.max(1))?;
+        signed.expect_signatures(needed.max(1))?;
         let mut by: Vec<&PublicKey> = self.current().recovery_keys.iter().collect();
         by.sort_unstable_by_key(|key| *key.as_bytes());
         by.dedup();
@@ -315,7 +315,7 @@ impl Agency {
 
     /// Returns its current keys.
     pub fn current(&self) -> &Keys {
-        self.later.last().map_or(&self.inception, |stated| &stated.keys)
+        self.later.last().map_or(&self.inception, |later| &later.keys)
     }
 
     /// Returns the index of its current signing key, counted from 0.
@@ -330,7 +330,7 @@ impl Agency {
 
     /// Returns the keys and kind of each statement, starting with the inception.
     pub fn history(&self) -> impl Iterator<Item = (&Keys, Change)> {
-        let later = self.later.iter().map(|stated| (&stated.keys, stated.change));
+        let later = self.later.iter().map(|later| (&later.keys, later.change));
         core::iter::once((&self.inception, Change::Inception)).chain(later)
     }
 
@@ -338,7 +338,7 @@ impl Agency {
     /// extends the other, the longer wins. Otherwise, at the first difference, a recovery beats a
     /// rotation, and then the greater payload wins.
     pub fn preferred(&self, other: &Self) -> Ordering {
-        let rank = |stated: &Stated| stated.change == Change::Recovery;
+        let rank = |later: &KeyChange| later.change == Change::Recovery;
         for (ours, theirs) in self.later.iter().zip(&other.later) {
             let order = (rank(ours), &ours.payload).cmp(&(rank(theirs), &theirs.payload));
             if order != Ordering::Equal {
@@ -356,12 +356,12 @@ impl Agency {
     /// Returns whether this chain starts with the payloads of these statements. Their signatures
     /// are ignored.
     pub fn has_stated(&self, statements: &[Vec<u8>]) -> bool {
-        let says = |(place, statement): (usize, &Vec<u8>)| {
+        let is_known = |(place, statement): (usize, &Vec<u8>)| {
             let known = self.statements.get(place).is_some_and(|known| known == statement);
             let later = place.checked_sub(1).and_then(|place| self.later.get(place));
-            known || later.is_some_and(|later| Signed::says(statement, &later.payload))
+            known || later.is_some_and(|later| MultiSigned::has_payload(statement, &later.payload))
         };
-        statements.iter().enumerate().all(says)
+        statements.iter().enumerate().all(is_known)
     }
 }
 
@@ -382,12 +382,12 @@ const RECOVERY: u8 = 2;
 
 /// A payload signed by several keys: an array of `COSE_Sign1` that all have the same payload.
 #[derive(Debug)]
-struct Signed {
+struct MultiSigned {
     payload: Vec<u8>,
     signatures: Vec<[u8; 64]>,
 }
 
-impl Signed {
+impl MultiSigned {
     fn open(statement: &[u8]) -> Result<Self, AgencyError> {
         let parts: Vec<ByteBuf> = codec::decode(statement, SIGNED_BYTES_MAX)?;
         let mut signed = Self { payload: Vec::new(), signatures: Vec::new() };
@@ -402,11 +402,11 @@ impl Signed {
         Ok(signed)
     }
 
-    fn says(statement: &[u8], payload: &[u8]) -> bool {
+    fn has_payload(statement: &[u8], payload: &[u8]) -> bool {
         Self::open(statement).is_ok_and(|signed| signed.payload == payload)
     }
 
-    fn demand(&self, needed: usize) -> Result<(), AgencyError> {
+    fn expect_signatures(&self, needed: usize) -> Result<(), AgencyError> {
         let signed = self.signatures.len();
         if signed == needed { Ok(()) } else { Err(AgencyError::Signatures { signed, needed }) }
     }
@@ -422,7 +422,7 @@ impl Signed {
 }
 
 /// Combines several signatures of one payload into one statement.
-fn together(signed: Vec<Vec<u8>>) -> Vec<u8> {
+fn combine_signatures(signed: Vec<Vec<u8>>) -> Vec<u8> {
     codec::encode(&signed.into_iter().map(ByteBuf::from).collect::<Vec<_>>())
 }
 
@@ -475,7 +475,7 @@ mod tests {
     }
 
     #[test]
-    fn an_agency_is_named_by_its_inception_and_holds_its_key() {
+    fn an_agency_gets_its_id_and_key_from_its_inception() {
         let bytes = keys(1).sign_inception(&secret(1));
         let agency = Agency::open(vec![bytes.clone()]).unwrap();
         assert_eq!(agency.id(), AgencyId::of_inception(&bytes));
@@ -492,7 +492,7 @@ mod tests {
     }
 
     #[test]
-    fn a_rotation_takes_the_key_that_was_committed_to_and_keeps_the_name() {
+    fn a_rotation_uses_the_committed_key_and_keeps_the_id() {
         let mut agency = agency();
         let before = agency.id();
         agency.follow(agency.sign_rotation(&keys(2), &secret(1), &secret(2))).unwrap();
@@ -528,7 +528,7 @@ mod tests {
             &began.change(&elsewhere, Change::Rotation),
         );
         let alone = Err(AgencyError::Signatures { signed: 1, needed: 2 });
-        assert_eq!(began.clone().follow(together(vec![part])), alone);
+        assert_eq!(began.clone().follow(combine_signatures(vec![part])), alone);
         let both = began.sign_rotation(&keys(2), &secret(1), &secret(2));
         let turned: Vec<ByteBuf> = codec::decode(&both, SIGNED_BYTES_MAX).unwrap();
         let turned = codec::encode(&turned.into_iter().rev().collect::<Vec<_>>());
@@ -537,12 +537,12 @@ mod tests {
 
     #[test]
     fn who_has_two_keys_in_a_row_states_the_second_anew_until_a_recovery_in_its_place() {
-        let stated = |keys: &Keys| {
+        let rotated = |keys: &Keys| {
             let mut agency = agency();
             agency.follow(agency.sign_rotation(keys, &secret(1), &secret(2))).unwrap();
             agency
         };
-        let (own, thief) = (stated(&keys(2)), stated(&Keys { recovery_threshold: 1, ..keys(2) }));
+        let (own, thief) = (rotated(&keys(2)), rotated(&Keys { recovery_threshold: 1, ..keys(2) }));
         assert_ne!(own.preferred(&thief), Ordering::Equal, "all choose the same, whichever it is");
         let mut recovered = agency();
         let by = [101, 103].map(secret);
@@ -554,7 +554,7 @@ mod tests {
 
     /// Any chain that is accepted must fit in a saved catalogue.
     #[test]
-    fn statements_end_where_a_catalogue_has_no_room_for_more() {
+    fn the_longest_accepted_chain_fits_in_a_saved_catalogue() {
         let holders: Vec<SecretKey> = (100..116).map(secret).collect();
         let recovery_keys = holders.iter().map(SecretKey::public).collect();
         let keys = Keys { recovery_threshold: 16, recovery_keys, ..keys(1) };
@@ -594,7 +594,7 @@ mod tests {
     }
 
     #[test]
-    fn a_statement_holds_in_its_place_and_for_its_agency_only() {
+    fn a_statement_is_valid_only_for_its_agency_and_index() {
         let mut one = agency();
         let second = one.sign_rotation(&keys(2), &secret(1), &secret(2));
         one.follow(second.clone()).unwrap();
@@ -605,7 +605,7 @@ mod tests {
     }
 
     #[test]
-    fn a_recovery_takes_as_many_different_recovery_keys_as_were_stated() {
+    fn a_recovery_needs_exactly_the_threshold_of_distinct_keys() {
         let agency = agency();
         let signed_by = |by: &[u8]| {
             let by: Vec<SecretKey> = by.iter().copied().map(secret).collect();
@@ -632,7 +632,7 @@ mod tests {
     }
 
     #[test]
-    fn where_no_recovery_keys_were_stated_nobody_can_recover() {
+    fn an_agency_without_recovery_keys_cannot_be_recovered() {
         let keys = Keys { recovery_threshold: 0, recovery_keys: Vec::new(), ..keys(1) };
         let mut agency = Agency::open(vec![keys.sign_inception(&secret(1))]).unwrap();
         let statement = agency.sign_recovery(&keys, &[]);
@@ -642,7 +642,7 @@ mod tests {
     }
 
     #[test]
-    fn of_two_lines_all_prefer_the_one_that_was_recovered() {
+    fn a_recovery_is_preferred_to_a_rival_rotation() {
         let followed = |statement: Vec<u8>| {
             let mut agency = agency();
             agency.follow(statement).unwrap();
@@ -659,7 +659,7 @@ mod tests {
     }
 
     #[test]
-    fn statements_of_another_version_are_named_as_such() {
+    fn statements_of_another_version_are_reported_as_unknown() {
         let mut payload = codec::encode(&InceptionPayload(VERSION, KeysPayload::of(&keys(1))));
         if let Some(version) = payload.get_mut(1) {
             *version = 1;

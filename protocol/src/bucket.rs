@@ -107,7 +107,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn no_more_is_taken_than_the_burst_and_what_flowed_in(
+        fn no_more_is_taken_than_the_burst_and_the_refill(
             mut bucket in bucket(), steps in steps(),
         ) {
             let mut now = START;
@@ -127,7 +127,7 @@ mod tests {
         }
 
         #[test]
-        fn what_was_promised_is_there_then_and_not_before(
+        fn tokens_are_available_exactly_at_the_ready_time(
             mut bucket in bucket(), steps in steps(), wanted in 1_u64..1_000,
         ) {
             let mut now = START;

@@ -156,7 +156,7 @@ impl<'a> Items<'a> {
     }
 
     /// Reads the next item, and fails unless it equals `item`.
-    pub(crate) fn demand(&mut self, item: Item<'_>) -> Result<(), CodecError> {
+    pub(crate) fn expect_item(&mut self, item: Item<'_>) -> Result<(), CodecError> {
         if self.item()? == item { Ok(()) } else { Err(self.malformed()) }
     }
 
@@ -167,7 +167,7 @@ impl<'a> Items<'a> {
     }
 
     /// Reads the length of a non-empty array.
-    pub(crate) fn filled_array(&mut self) -> Result<usize, CodecError> {
+    pub(crate) fn non_empty_array(&mut self) -> Result<usize, CodecError> {
         let Item::Array(length @ 1..) = self.item()? else { return Err(self.malformed()) };
         Ok(length)
     }
@@ -198,7 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn the_one_form_is_read() {
+    fn the_deterministic_form_is_decoded() {
         assert_eq!(read(b"\x82\x05\x61a"), Ok((5, "a".to_owned())));
     }
 

@@ -67,7 +67,7 @@ struct Sign1<'a>(#[serde(borrow)] &'a Bytes, BTreeMap<u8, u8>, &'a Bytes, ByteAr
 
 /// An upper bound on the overhead around a payload, both in the `Sig_structure` and in the
 /// `COSE_Sign1`.
-const AROUND_BYTES: usize = 128;
+const OVERHEAD_BYTES: usize = 128;
 
 /// The number of bytes after the payload: the signature and its length prefix.
 pub(crate) const AFTER_PAYLOAD_BYTES: usize = 2 + 64;
@@ -123,7 +123,7 @@ pub(crate) fn sign(
         Bytes::new(payload),
         ByteArray::new(signature),
     );
-    [&[TAG], codec::encode_within(&sign1, payload.len() + AROUND_BYTES).as_slice()].concat()
+    [&[TAG], codec::encode_within(&sign1, payload.len() + OVERHEAD_BYTES).as_slice()].concat()
 }
 
 /// Checks that `key` signed `payload` as an object of `domain` in `federation`.
@@ -142,7 +142,7 @@ fn to_be_signed(domain: Domain, federation: &FederationId, payload: &[u8]) -> Ve
     let external_aad = domain.external_aad(federation);
     let structure =
         ("Signature1", Bytes::new(&PROTECTED), Bytes::new(&external_aad), Bytes::new(payload));
-    codec::encode_within(&structure, payload.len() + AROUND_BYTES)
+    codec::encode_within(&structure, payload.len() + OVERHEAD_BYTES)
 }
 
 #[cfg(test)]
@@ -157,7 +157,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_signed_opens_and_verifies() {
+    fn a_signed_payload_opens_and_verifies() {
         let (key, federation, bytes) = signed();
         let opened = open(&bytes, 1000).unwrap();
         assert_eq!(opened.payload, b"payload");
@@ -165,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn a_signature_is_worth_nothing_in_another_federation_or_as_another_type() {
+    fn a_signature_is_invalid_in_another_federation_or_as_another_type() {
         let (key, federation, bytes) = signed();
         let signature = open(&bytes, 1000).unwrap().signature;
         let other = FederationId::open("other");
@@ -178,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn the_bound_is_on_all_bytes() {
+    fn the_size_limit_includes_the_tag() {
         let (_, _, bytes) = signed();
         let bytes_max = bytes.len();
         open(&bytes, bytes_max).unwrap();

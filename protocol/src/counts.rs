@@ -170,7 +170,7 @@ mod tests {
     }
 
     #[test]
-    fn counts_come_back_as_they_were() {
+    fn counts_survive_a_round_trip() {
         assert_eq!(Counts::decode(&counts().encode()), Ok(counts()));
         let mut sum = Uses::default();
         counts().datasets.iter().for_each(|one| sum.add(one.uses));
@@ -178,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_have_been_counted_is_refused() {
+    fn impossible_counts_are_rejected() {
         let spoilt: [fn(&mut Counts); 6] = [
             |counts| counts.month = "2026-13".to_owned(),
             |counts| counts.month = "december".to_owned(),

@@ -165,10 +165,10 @@ impl Resource {
         let graph = Graph(description);
         let iri = description.iri().to_owned();
         let entity = Node::Iri(iri.clone());
-        let said = graph.said_of(&entity);
-        let values = |predicate| values(said(predicate));
-        let texts = |predicate| texts(said(predicate));
-        let first = |predicate| first(said(predicate));
+        let objects_for = graph.objects_of(&entity);
+        let values = |predicate| values(objects_for(predicate));
+        let texts = |predicate| texts(objects_for(predicate));
+        let first = |predicate| first(objects_for(predicate));
         Self {
             title: texts(term::DCTERMS_TITLE),
             description: texts(term::DCTERMS_DESCRIPTION),
@@ -234,7 +234,7 @@ impl Text {
     /// Returns the text in the first of `languages` that has one. Falls back to the first untagged
     /// text, and then to any. `sv` matches `sv-SE`.
     pub fn in_languages<'a>(texts: &'a [Self], languages: &[&str]) -> Option<&'a str> {
-        let speaks = |text: &Self, wanted: &str| {
+        let is_in = |text: &Self, wanted: &str| {
             text.language
                 .as_deref()
                 .and_then(|tag| tag.split('-').next())
@@ -242,7 +242,7 @@ impl Text {
         };
         languages
             .iter()
-            .find_map(|wanted| texts.iter().find(|text| speaks(text, wanted)))
+            .find_map(|wanted| texts.iter().find(|text| is_in(text, wanted)))
             .or_else(|| texts.iter().find(|text| text.language.is_none()))
             .or_else(|| texts.first())
             .map(|text| text.text.as_str())
@@ -267,7 +267,7 @@ fn texts(objects: &[Object]) -> Vec<Text> {
 impl<'a> Graph<'a> {
     /// Returns a function from a predicate to the subject's objects, so that the subject is looked
     /// up only once.
-    fn said_of(&self, subject: &Node) -> impl Fn(&str) -> &'a [Object] + use<'a> {
+    fn objects_of(&self, subject: &Node) -> impl Fn(&str) -> &'a [Object] + use<'a> {
         let subject = self.0.subject(subject);
         move |predicate| subject.map_or(&[], |subject| subject.objects(predicate))
     }
@@ -286,17 +286,17 @@ impl<'a> Graph<'a> {
     }
 
     fn agent(&self, node: &Node) -> Agent {
-        let said = self.said_of(node);
+        let objects_for = self.objects_of(node);
         Agent {
             iri: node.iri().map(str::to_owned),
-            name: texts(said(term::FOAF_NAME)),
-            agent_type: values(said(term::DCTERMS_TYPE)),
-            homepage: values(said(term::FOAF_HOMEPAGE)),
+            name: texts(objects_for(term::FOAF_NAME)),
+            agent_type: values(objects_for(term::DCTERMS_TYPE)),
+            homepage: values(objects_for(term::FOAF_HOMEPAGE)),
         }
     }
 
     fn contact(&self, node: &Node) -> Contact {
-        let said = self.said_of(node);
+        let objects_for = self.objects_of(node);
         // A phone number or address is either an IRI or a node that contains the value. Such a
         // node's own name is meaningless.
         let inner = |predicate| {
@@ -308,7 +308,7 @@ impl<'a> Graph<'a> {
                     None => object.text().map(str::to_owned).into_iter().collect(),
                 }
             };
-            said(predicate).iter().flat_map(value).collect::<Vec<_>>()
+            objects_for(predicate).iter().flat_map(value).collect::<Vec<_>>()
         };
         let without = |scheme: &str, values: Vec<String>| {
             values.iter().map(|v| v.strip_prefix(scheme).unwrap_or(v).to_owned()).collect()
@@ -317,7 +317,7 @@ impl<'a> Graph<'a> {
         let alone = node.iri().filter(|iri| iri.starts_with("mailto:")).map(str::to_owned);
         let emails = inner(term::VCARD_HAS_EMAIL).into_iter().chain(alone);
         Contact {
-            name: values(said(term::VCARD_FN)),
+            name: values(objects_for(term::VCARD_FN)),
             email: without("mailto:", emails.collect()),
             telephone: without("tel:", inner(term::VCARD_HAS_TELEPHONE)),
             url: inner(term::VCARD_HAS_URL),
@@ -345,8 +345,8 @@ impl<'a> Graph<'a> {
         let places = self.0.objects(entity, term::DCTERMS_SPATIAL);
         let places: Vec<Node> = places.iter().filter_map(Object::as_node).collect();
         let ways = [term::DCAT_BBOX, term::DCAT_CENTROID, term::LOCN_GEOMETRY];
-        let said = |place: &Node| ways.map(|way| self.values(place, way)).concat();
-        places.iter().flat_map(said).collect()
+        let objects_for = |place: &Node| ways.map(|way| self.values(place, way)).concat();
+        places.iter().flat_map(objects_for).collect()
     }
 
     fn period(&self, node: &Node) -> Period {
@@ -358,21 +358,21 @@ impl<'a> Graph<'a> {
     }
 
     fn distribution(&self, node: &Node) -> Distribution {
-        let said = self.said_of(node);
-        let values = |predicate| values(said(predicate));
+        let objects_for = self.objects_of(node);
+        let values = |predicate| values(objects_for(predicate));
         Distribution {
             iri: node.iri().map(str::to_owned),
-            title: texts(said(term::DCTERMS_TITLE)),
-            description: texts(said(term::DCTERMS_DESCRIPTION)),
+            title: texts(objects_for(term::DCTERMS_TITLE)),
+            description: texts(objects_for(term::DCTERMS_DESCRIPTION)),
             access_url: values(term::DCAT_ACCESS_URL),
             download_url: values(term::DCAT_DOWNLOAD_URL),
-            format: self.labelled(said(term::DCTERMS_FORMAT)),
-            media_type: self.labelled(said(term::DCAT_MEDIA_TYPE)),
+            format: self.labelled(objects_for(term::DCTERMS_FORMAT)),
+            media_type: self.labelled(objects_for(term::DCAT_MEDIA_TYPE)),
             license: values(term::DCTERMS_LICENSE),
             rights: values(term::DCTERMS_RIGHTS),
-            byte_size: first(said(term::DCAT_BYTE_SIZE)),
-            issued: first(said(term::DCTERMS_ISSUED)),
-            modified: first(said(term::DCTERMS_MODIFIED)),
+            byte_size: first(objects_for(term::DCAT_BYTE_SIZE)),
+            issued: first(objects_for(term::DCTERMS_ISSUED)),
+            modified: first(objects_for(term::DCTERMS_MODIFIED)),
             access_service: values(term::DCAT_ACCESS_SERVICE),
             page: values(term::FOAF_PAGE),
         }
@@ -399,7 +399,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_dataset_is_read_with_what_hangs_off_it() {
+    fn a_dataset_is_read_with_its_contacts_and_distributions() {
         let dataset = Node::Iri("https://example.org/d".to_owned());
         let triple =
             |node: &Node, predicate: &str, object| (node.clone(), predicate.to_owned(), object);

@@ -234,7 +234,7 @@ mod tests {
     }
 
     #[test]
-    fn editions_come_back_as_they_were() {
+    fn editions_survive_a_round_trip() {
         let editions = editions();
         assert_eq!(Editions::decode(&editions.encode()), Ok(editions.clone()));
         assert_eq!(editions.tables().count(), 1);
@@ -244,7 +244,7 @@ mod tests {
     }
 
     #[test]
-    fn names_that_lead_elsewhere_and_files_without_editions_are_refused() {
+    fn unsafe_names_and_files_without_editions_are_rejected() {
         for name in ["", ".", "..", "a/b", "a\\b", "C:x", " a", "a\nb", ".hidden", "a."] {
             assert!(!is_file_name(name), "{name:?}");
             let mut editions = editions();

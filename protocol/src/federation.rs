@@ -78,22 +78,22 @@ pub enum FederationError {
 
 impl FederationError {
     /// Returns whether the act is from a later version, which is not the sender's fault.
-    fn is_of_later(&self) -> bool {
+    fn is_from_later_version(&self) -> bool {
         matches!(self, Self::Later | Self::Decision(DecisionError::Later))
     }
 }
 
 /// The outcome of adding an act.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Taken {
+enum ActOutcome {
     /// It was stored.
     New,
     /// It was already known.
     Known,
     /// It cannot be checked yet, because it refers to an unknown charter or motion.
-    Unready,
+    Deferred,
     /// It is obsolete: its council was replaced, and the next charter does not carry it over.
-    Past,
+    Obsolete,
 }
 
 /// The council's decisions about an agency.
@@ -217,7 +217,7 @@ impl Federation {
             #[cfg(feature = "sim")]
             flaw: None,
         };
-        federation.digest = federation.digested();
+        federation.digest = federation.compute_digest();
         federation
     }
 
@@ -338,19 +338,19 @@ impl Federation {
     /// Fails if an act is provably invalid, which is the sender's fault. The acts before it are
     /// kept.
     pub fn take(&mut self, acts: &[Vec<u8>]) -> Result<Vec<Act>, (Vec<Act>, FederationError)> {
-        let (mut new, mut unready) = (Vec::new(), Vec::new());
+        let (mut new, mut deferred) = (Vec::new(), Vec::new());
         let mut take = |bytes: &Vec<u8>| match Act::decode(bytes, &self.id) {
-            Err(error) if error.is_of_later() => Ok(()),
-            act => self.take_or_put_off(act?, &mut new, &mut unready),
+            Err(error) if error.is_from_later_version() => Ok(()),
+            act => self.take_or_defer(act?, &mut new, &mut deferred),
         };
         let mut refused = acts.iter().try_for_each(&mut take).err();
         // Retry before evaluating: without its votes, a motion may exceed its mover's limit on
         // pending motions.
-        while refused.is_none() && !unready.is_empty() {
-            let (before, put_off) = (new.len(), core::mem::take(&mut unready));
-            let mut put_off = put_off.into_iter();
+        while refused.is_none() && !deferred.is_empty() {
+            let (before, retried) = (new.len(), core::mem::take(&mut deferred));
+            let mut retried = retried.into_iter();
             refused =
-                put_off.try_for_each(|act| self.take_or_put_off(act, &mut new, &mut unready)).err();
+                retried.try_for_each(|act| self.take_or_defer(act, &mut new, &mut deferred)).err();
             if new.len() == before {
                 break;
             }
@@ -362,16 +362,16 @@ impl Federation {
         }
     }
 
-    fn take_or_put_off(
+    fn take_or_defer(
         &mut self,
         act: Act,
         new: &mut Vec<Act>,
-        unready: &mut Vec<Act>,
+        deferred: &mut Vec<Act>,
     ) -> Result<(), FederationError> {
         match self.take_one(act.clone())? {
-            Taken::New => new.push(act),
-            Taken::Unready => unready.push(act),
-            Taken::Known | Taken::Past => {}
+            ActOutcome::New => new.push(act),
+            ActOutcome::Deferred => deferred.push(act),
+            ActOutcome::Known | ActOutcome::Obsolete => {}
         }
         Ok(())
     }
@@ -386,7 +386,7 @@ impl Federation {
         self.evaluate(Vec::new());
     }
 
-    fn take_one(&mut self, act: Act) -> Result<Taken, FederationError> {
+    fn take_one(&mut self, act: Act) -> Result<ActOutcome, FederationError> {
         if self.is_open {
             return Err(FederationError::Open);
         }
@@ -403,31 +403,31 @@ impl Federation {
                 (taken, self.motions.get(&motion).is_none_or(|one| proposed(one).is_some()))
             }
         };
-        if taken == Taken::New && bears_on_charters {
+        if taken == ActOutcome::New && bears_on_charters {
             self.follow_charters();
         }
         Ok(taken)
     }
 
-    fn take_charter(&mut self, charter: Charter) -> Result<Taken, FederationError> {
+    fn take_charter(&mut self, charter: Charter) -> Result<ActOutcome, FederationError> {
         if charter.federation() != self.id || charter.statement().number != 1 {
             return Err(FederationError::OtherFederation);
         }
         if self.first.is_some() {
-            return Ok(Taken::Known);
+            return Ok(ActOutcome::Known);
         }
         self.first = Some(charter);
-        Ok(Taken::New)
+        Ok(ActOutcome::New)
     }
 
-    fn take_motion(&mut self, motion: Motion) -> Result<Taken, FederationError> {
+    fn take_motion(&mut self, motion: Motion) -> Result<ActOutcome, FederationError> {
         if self.motions.contains_key(&motion.id()) {
-            return Ok(Taken::Known);
+            return Ok(ActOutcome::Known);
         }
         let statement = motion.statement();
         let at = self.chain.iter().position(|charter| charter.id() == statement.charter);
         let Some((at, council)) = at.and_then(|at| Some((at, self.chain.get(at)?))) else {
-            return Ok(Taken::Unready);
+            return Ok(ActOutcome::Deferred);
         };
         if council.seat(motion.mover()).is_none() && !self.counts_anyone() {
             return Err(FederationError::NoSeat);
@@ -447,15 +447,15 @@ impl Federation {
             | Decision::Quota { .. } => {
                 let is_past = successor.is_some_and(|next| !next.carried.contains(&motion.id()));
                 if is_past && !self.carries_all() {
-                    return Ok(Taken::Past);
+                    return Ok(ActOutcome::Obsolete);
                 }
             }
         }
         self.motions.insert(motion.id(), motion);
-        Ok(Taken::New)
+        Ok(ActOutcome::New)
     }
 
-    fn take_vote(&mut self, vote: Vote) -> Result<Taken, FederationError> {
+    fn take_vote(&mut self, vote: Vote) -> Result<ActOutcome, FederationError> {
         let founding = self.first.as_ref().filter(|first| founding(first) == vote.motion());
         let has_seat = match (founding, self.motions.get(&vote.motion())) {
             (Some(first), _) => first.seat(vote.voter()).is_some(),
@@ -466,7 +466,7 @@ impl Federation {
                 council.is_some_and(of) || next.is_some_and(of)
             }
             (None, None) if self.resigns(&vote) => true,
-            (None, None) => return Ok(Taken::Unready),
+            (None, None) => return Ok(ActOutcome::Deferred),
         };
         if !has_seat && !self.counts_anyone() {
             return Err(FederationError::NoSeat);
@@ -474,10 +474,10 @@ impl Federation {
         let ballot = self.votes.entry(vote.motion()).or_default();
         let by = (*vote.voter().as_bytes(), vote.is_for());
         if ballot.contains_key(&by) {
-            return Ok(Taken::Known);
+            return Ok(ActOutcome::Known);
         }
         ballot.insert(by, vote);
-        Ok(Taken::New)
+        Ok(ActOutcome::New)
     }
 
     /// Returns whether this vote is an agency's retraction of a card with which it was admitted.
@@ -523,11 +523,11 @@ impl Federation {
     /// Recounts all votes, and returns the new acts that are kept.
     fn evaluate(&mut self, mut new: Vec<Act>) -> Vec<Act> {
         // Drop lapsed motions first, so that they do not count against the limit on pending ones.
-        self.end_what_is_not_carried();
+        self.drop_lapsed_motions();
         self.drop_surplus(&new);
-        self.rivals = self.found_rivals();
-        self.members = self.decided();
-        self.digest = self.digested();
+        self.rivals = self.find_rivals();
+        self.members = self.compute_members();
+        self.digest = self.compute_digest();
         // A later act may have made an earlier one lapse.
         new.retain(|act| match act {
             Act::Charter(_) => true,
@@ -545,7 +545,8 @@ impl Federation {
             self.chain.extend(founded.cloned());
         }
         while let Some(council) = self.chain.last().filter(|_| self.chain.len() < CHARTERS_MAX) {
-            let passed = self.motions.values().filter(|motion| self.succeeds(motion, council));
+            let passed =
+                self.motions.values().filter(|motion| self.is_approved_successor(motion, council));
             let Some(chosen) = passed.max_by_key(|motion| motion.id()) else { break };
             let (by, Some(next)) = (chosen.id(), proposed(chosen).cloned()) else { break };
             self.amendments.push(by);
@@ -561,13 +562,14 @@ impl Federation {
     }
 
     /// Returns whether a motion proposes a successor to `council` that both councils have approved.
-    fn succeeds(&self, motion: &Motion, council: &Charter) -> bool {
+    fn is_approved_successor(&self, motion: &Motion, council: &Charter) -> bool {
         motion.statement().charter == council.id()
-            && proposed(motion)
-                .is_some_and(|next| self.is_carried_by(motion, council) && self.suits(motion, next))
+            && proposed(motion).is_some_and(|next| {
+                self.is_approved_by(motion, council) && self.is_approved_by_next(motion, next)
+            })
     }
 
-    fn found_rivals(&self) -> BTreeSet<MotionId> {
+    fn find_rivals(&self) -> BTreeSet<MotionId> {
         let mut passed: BTreeMap<CharterId, Vec<MotionId>> = BTreeMap::new();
         let amendments = self.motions.values().filter(|motion| proposed(motion).is_some());
         for motion in amendments.filter(|motion| self.has_passed(motion)) {
@@ -577,17 +579,17 @@ impl Federation {
     }
 
     /// Returns whether the council of `next` has approved the motion that proposes it.
-    fn suits(&self, motion: &Motion, next: &Charter) -> bool {
+    fn is_approved_by_next(&self, motion: &Motion, next: &Charter) -> bool {
         #[cfg(feature = "sim")]
         if self.has(Flaw::OldCouncilAlone) {
             return true;
         }
-        self.is_carried_by(motion, next)
+        self.is_approved_by(motion, next)
     }
 
     /// Drops the motions of replaced councils that were not carried over. No vote can give them any
     /// effect.
-    fn end_what_is_not_carried(&mut self) {
+    fn drop_lapsed_motions(&mut self) {
         let Some(first) = &self.first else { return };
         // The founding votes arrive one by one, before anything else.
         let mut kept: BTreeSet<MotionId> = BTreeSet::from([founding(first)]);
@@ -618,7 +620,7 @@ impl Federation {
     }
 
     /// Computes each agency's membership from the council's decisions.
-    fn decided(&self) -> BTreeMap<AgencyId, Member> {
+    fn compute_members(&self) -> BTreeMap<AgencyId, Member> {
         let Some(charter) = self.charter() else { return BTreeMap::new() };
         let records_max = charter.statement().records_max;
         let agencies = self.prevailing().into_iter();
@@ -635,7 +637,7 @@ impl Federation {
     /// Returns whether a decision about a member is in force.
     fn is_in_force(&self, motion: &Motion) -> bool {
         proposed(motion).is_none()
-            && self.council_of(motion).is_some_and(|council| self.is_carried_by(motion, council))
+            && self.council_of(motion).is_some_and(|council| self.is_approved_by(motion, council))
     }
 
     /// Returns the decisions in force that the council of `charter` made, including superseded
@@ -667,8 +669,8 @@ impl Federation {
 
     /// Returns whether a motion has all the votes it needs.
     fn has_passed(&self, motion: &Motion) -> bool {
-        self.council_of(motion).is_some_and(|council| self.is_carried_by(motion, council))
-            && proposed(motion).is_none_or(|next| self.suits(motion, next))
+        self.council_of(motion).is_some_and(|council| self.is_approved_by(motion, council))
+            && proposed(motion).is_none_or(|next| self.is_approved_by_next(motion, next))
     }
 
     fn council_of(&self, motion: &Motion) -> Option<&Charter> {
@@ -676,7 +678,7 @@ impl Federation {
     }
 
     /// Returns whether enough seats of `council` are in favour of a motion.
-    fn is_carried_by(&self, motion: &Motion, council: &Charter) -> bool {
+    fn is_approved_by(&self, motion: &Motion, council: &Charter) -> bool {
         let needed = motion.statement().decision.threshold(council);
         #[cfg(feature = "sim")]
         let needed = needed - usize::from(self.has(Flaw::OneFewer) && needed > 1);

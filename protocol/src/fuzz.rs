@@ -82,7 +82,7 @@ const IRI: &str = "https://data.example.se/luft";
 
 /// An agency with its key, and a foreign agency and federation. The keys are those of the golden
 /// files, so that their contents verify here.
-struct Scene {
+struct Fixture {
     federation: FederationId,
     elsewhere: FederationId,
     agency: Agency,
@@ -92,13 +92,13 @@ struct Scene {
     foreign_key: SecretKey,
 }
 
-static SCENE: LazyLock<Scene> = LazyLock::new(|| {
+static FIXTURE: LazyLock<Fixture> = LazyLock::new(|| {
     let federation = FederationId::open("golden");
     let [key, foreign_key] = [1, 7].map(|byte| SecretKey::from_bytes(&[byte; 32]));
     let (agency, signer) = open(&key);
     let (foreign, _) = open(&foreign_key);
     let elsewhere = FederationId::open("elsewhere");
-    Scene { federation, elsewhere, agency, signer, key, foreign, foreign_key }
+    Fixture { federation, elsewhere, agency, signer, key, foreign, foreign_key }
 });
 
 /// Returns the agency whose first key this is.
@@ -126,7 +126,7 @@ fn envelope(payload: &[u8], signature: &[u8; 64]) -> Vec<u8> {
 
 /// Checks that the value decoded from `data` encodes to the same bytes, and that `data` is within
 /// its size limit.
-fn one_form(data: &[u8], written: &[u8], bytes_max: usize) {
+fn assert_canonical(data: &[u8], written: &[u8], bytes_max: usize) {
     assert!(written == data, "read from one form and written in another");
     assert!(data.len() <= bytes_max, "{} bytes were read, of at most {bytes_max}", data.len());
 }
@@ -134,7 +134,7 @@ fn one_form(data: &[u8], written: &[u8], bytes_max: usize) {
 /// Checks that editions have one encoding, and valid file names.
 pub fn editions(data: &[u8]) {
     if let Ok(editions) = Editions::decode(data) {
-        one_form(data, &editions.encode(), RECORD_BYTES_MAX);
+        assert_canonical(data, &editions.encode(), RECORD_BYTES_MAX);
         assert!(editions.files.iter().all(|file| is_file_name(&file.name)));
     }
 }
@@ -143,18 +143,18 @@ pub fn editions(data: &[u8]) {
 pub fn specification(data: &[u8]) {
     let decoded = SpecificationBody::decode(data).ok();
     if let Some(body) = &decoded {
-        one_form(data, &body.encode(), RECORD_BYTES_MAX);
+        assert_canonical(data, &body.encode(), RECORD_BYTES_MAX);
     }
     if data.len() > DESCRIPTION_BYTES_MAX {
         return;
     }
-    let iri = decoded.as_ref().map(|body| body.iri(&SCENE.agency.id()));
+    let iri = decoded.as_ref().map(|body| body.iri(&FIXTURE.agency.id()));
     for signed_as in [iri.as_deref().unwrap_or(IRI), IRI] {
         let (kind, body) = (SpecificationBody::KIND, data.to_vec());
         let statement = Statement { iri: signed_as.to_owned(), kind, body };
         let at = Position::START.next();
-        let record = Record::sign(&SCENE.signer, &SCENE.federation, at, &statement, NOW);
-        assert_eq!(record.verify(&SCENE.agency, &SCENE.federation), Ok(()));
+        let record = Record::sign(&FIXTURE.signer, &FIXTURE.federation, at, &statement, NOW);
+        assert_eq!(record.verify(&FIXTURE.agency, &FIXTURE.federation), Ok(()));
         let expected = iri.clone().filter(|iri| iri == signed_as);
         assert_eq!(record.iri(), Ok(expected), "only a body about its own entity counts");
     }
@@ -163,7 +163,7 @@ pub fn specification(data: &[u8]) {
 /// Checks that counts have one encoding.
 pub fn counts(data: &[u8]) {
     if let Ok(counts) = Counts::decode(data) {
-        one_form(data, &counts.encode(), RECORD_BYTES_MAX);
+        assert_canonical(data, &counts.encode(), RECORD_BYTES_MAX);
     }
 }
 
@@ -171,7 +171,7 @@ pub fn counts(data: &[u8]) {
 /// hash.
 pub fn pieces(data: &[u8]) {
     if let Ok(question) = PieceQuestion::decode(data) {
-        one_form(data, &question.encode(), QUESTION_BYTES_MAX);
+        assert_canonical(data, &question.encode(), QUESTION_BYTES_MAX);
     }
     let pieces = u64::try_from(data.len() / 32).unwrap_or(u64::MAX);
     let read = Leaves::read(data, &FileId::from_bytes([7; 32]), pieces * PIECE_BYTES);
@@ -182,16 +182,16 @@ pub fn pieces(data: &[u8]) {
 /// an arbitrary hash.
 pub fn file_replicas(data: &[u8]) {
     if let Ok(offer) = Offer::decode(data) {
-        one_form(data, &offer.encode(), RECORD_BYTES_MAX);
+        assert_canonical(data, &offer.encode(), RECORD_BYTES_MAX);
     }
     if let Ok(question) = replica_wire::Question::decode(data) {
-        one_form(data, &question.encode(), replica_wire::QUESTION_BYTES_MAX);
+        assert_canonical(data, &question.encode(), replica_wire::QUESTION_BYTES_MAX);
     }
     if let Ok(message) = crate::removal::wire::Message::decode(data) {
-        one_form(data, &message.encode(), crate::limits::REMOVAL_MESSAGE_BYTES_MAX);
+        assert_canonical(data, &message.encode(), crate::limits::REMOVAL_MESSAGE_BYTES_MAX);
     }
     let Ok(answer) = replica_wire::Answer::decode(data) else { return };
-    one_form(data, &answer.encode(), replica_wire::ANSWER_BYTES_MAX);
+    assert_canonical(data, &answer.encode(), replica_wire::ANSWER_BYTES_MAX);
     for reply in answer.replies {
         let replica_wire::Reply::Proof(proof) = reply else { continue };
         for (bytes, chunk) in [(0, 0), (1, 0), (1_025, 1), (u64::MAX, u32::MAX)] {
@@ -203,7 +203,7 @@ pub fn file_replicas(data: &[u8]) {
 /// Checks that a presence message has one encoding.
 pub fn presence(data: &[u8]) {
     if let Ok(presence) = Presence::decode(data) {
-        one_form(data, &presence.encode(), PRESENCE_BYTES_MAX);
+        assert_canonical(data, &presence.encode(), PRESENCE_BYTES_MAX);
     }
 }
 
@@ -216,7 +216,7 @@ pub fn request(data: &[u8]) {
         return; // Its fields follow two bytes for the kind.
     }
     // The byte for the kind is not counted.
-    one_form(data, &own, MESSAGE_BYTES_MAX + 1);
+    assert_canonical(data, &own, MESSAGE_BYTES_MAX + 1);
     let (count, count_max) = match &request {
         Request::Summaries { buckets } => (buckets.len(), BUCKETS),
         Request::Heads { agencies } => (agencies.len(), AGENCIES_PER_MESSAGE_MAX),
@@ -237,7 +237,7 @@ pub fn response(data: &[u8]) {
     if let Response::Membership(_) = response {
         return; // Its fields follow two bytes for the kind.
     }
-    one_form(data, &own, MESSAGE_BYTES_MAX + 1);
+    assert_canonical(data, &own, MESSAGE_BYTES_MAX + 1);
     if let Response::Heads(heads) = &response {
         assert!(heads.len() <= HEADS_PER_MESSAGE_MAX);
     }
@@ -255,7 +255,7 @@ pub fn announcement(data: &[u8]) {
         Gossip::Acts(acts) => (encode_acts(acts), &Vec::new()),
         Gossip::Application(card) => (encode_application(card), &Vec::new()),
     };
-    one_form(data, &bytes, ANNOUNCEMENT_BYTES_MAX);
+    assert_canonical(data, &bytes, ANNOUNCEMENT_BYTES_MAX);
     assert!(statements.len() <= STATEMENTS_MAX);
 }
 
@@ -265,7 +265,7 @@ pub fn record(data: &[u8]) {
     if record_as_sent(&envelope(data, &[0; 64])) {
         signed_by_one_key(Domain::Record, data, |bytes| {
             let record = Record::decode(bytes).expect("the signature does not affect decoding");
-            record.verify(&SCENE.agency, &SCENE.federation).is_ok()
+            record.verify(&FIXTURE.agency, &FIXTURE.federation).is_ok()
         });
     }
     if data.len() <= DESCRIPTION_BYTES_MAX {
@@ -276,13 +276,13 @@ pub fn record(data: &[u8]) {
 /// Checks the bytes as a record, and returns whether they decode.
 fn record_as_sent(bytes: &[u8]) -> bool {
     let Ok(record) = Record::decode(bytes.to_vec()) else { return false };
-    one_form(bytes, record.bytes(), RECORD_BYTES_MAX);
+    assert_canonical(bytes, record.bytes(), RECORD_BYTES_MAX);
     assert_eq!(record.id(), RecordId::of(bytes));
     assert!(record.position() > Position::START);
-    assert!(record.verify(&SCENE.foreign, &SCENE.federation).is_err());
-    assert!(record.verify(&SCENE.agency, &SCENE.elsewhere).is_err());
-    if record.verify(&SCENE.agency, &SCENE.federation).is_ok() {
-        assert_eq!(record.agency(), SCENE.agency.id());
+    assert!(record.verify(&FIXTURE.foreign, &FIXTURE.federation).is_err());
+    assert!(record.verify(&FIXTURE.agency, &FIXTURE.elsewhere).is_err());
+    if record.verify(&FIXTURE.agency, &FIXTURE.federation).is_ok() {
+        assert_eq!(record.agency(), FIXTURE.agency.id());
         let iri = record.iri().expect("a verified body can be decoded");
         let is_named =
             iri.is_none_or(|iri| EntityId::of(&record.agency(), &iri) == record.entity());
@@ -309,8 +309,8 @@ fn record_with_body(body: &[u8]) {
     for (kind, holds) in kinds {
         let statement = Statement { iri: IRI.to_owned(), kind, body: body.to_vec() };
         let position = Position::START.next();
-        let record = Record::sign(&SCENE.signer, &SCENE.federation, position, &statement, NOW);
-        let verified = record.verify(&SCENE.agency, &SCENE.federation);
+        let record = Record::sign(&FIXTURE.signer, &FIXTURE.federation, position, &statement, NOW);
+        let verified = record.verify(&FIXTURE.agency, &FIXTURE.federation);
         assert_eq!(verified.is_ok(), holds, "{kind:?}: {verified:?}");
         assert_eq!(record.body(), body);
     }
@@ -320,7 +320,7 @@ fn record_with_body(body: &[u8]) {
 /// this type.
 fn signed_by_one_key(domain: Domain, payload: &[u8], holds: impl Fn(Vec<u8>) -> bool) {
     let other = if domain == Domain::Head { Domain::Record } else { Domain::Head };
-    let Scene { federation, elsewhere, key, foreign_key, .. } = &*SCENE;
+    let Fixture { federation, elsewhere, key, foreign_key, .. } = &*FIXTURE;
     let sign = |key, domain, place| cose::sign(key, domain, place, payload);
     let honest = sign(key, domain, federation);
     let held = holds(honest.clone());
@@ -343,19 +343,19 @@ pub fn head(data: &[u8]) {
     if head_as_sent(&envelope(data, &[0; 64])) {
         signed_by_one_key(Domain::Head, data, |bytes| {
             let head = Head::decode(bytes).expect("the signature does not affect decoding");
-            head.verify(&SCENE.agency, &SCENE.federation).is_ok()
+            head.verify(&FIXTURE.agency, &FIXTURE.federation).is_ok()
         });
     }
 }
 
 fn head_as_sent(bytes: &[u8]) -> bool {
     let Ok(head) = Head::decode(bytes.to_vec()) else { return false };
-    one_form(bytes, head.bytes(), HEAD_BYTES_MAX);
+    assert_canonical(bytes, head.bytes(), HEAD_BYTES_MAX);
     assert_eq!((head.rank().position, head.rank().id), (head.position(), HeadId::of(bytes)));
     assert_eq!(head.commitment().position, head.position());
-    assert!(head.verify(&SCENE.foreign, &SCENE.federation).is_err());
-    assert!(head.verify(&SCENE.agency, &SCENE.elsewhere).is_err());
-    let _ = head.verify(&SCENE.agency, &SCENE.federation);
+    assert!(head.verify(&FIXTURE.foreign, &FIXTURE.federation).is_err());
+    assert!(head.verify(&FIXTURE.agency, &FIXTURE.elsewhere).is_err());
+    let _ = head.verify(&FIXTURE.agency, &FIXTURE.federation);
     true
 }
 
@@ -364,9 +364,9 @@ fn head_as_sent(bytes: &[u8]) -> bool {
 pub fn agency(data: &[u8]) {
     agency_as_sent(vec![data.to_vec()]);
     let anywhere = &FederationId::ANY;
-    let signed = cose::sign(&SCENE.key, Domain::Inception, anywhere, data);
+    let signed = cose::sign(&FIXTURE.key, Domain::Inception, anywhere, data);
     if agency_as_sent(vec![signed]) {
-        let Scene { federation, key, foreign_key, .. } = &*SCENE;
+        let Fixture { federation, key, foreign_key, .. } = &*FIXTURE;
         for forged in [
             cose::sign(foreign_key, Domain::Inception, anywhere, data),
             cose::sign(key, Domain::Inception, federation, data),
@@ -404,7 +404,7 @@ fn agency_as_sent(statements: Vec<Vec<u8>>) -> bool {
 /// Checks that a description has one encoding, and that all its readers accept it.
 pub fn description(data: &[u8]) {
     let Ok(description) = Description::decode(data) else { return };
-    one_form(data, &description.encode(), DESCRIPTION_BYTES_MAX);
+    assert_canonical(data, &description.encode(), DESCRIPTION_BYTES_MAX);
     assert!(description.triples().count() <= TRIPLES_MAX);
     for (subject, predicate, object) in description.triples() {
         let found = description.objects(subject, predicate);
@@ -423,7 +423,7 @@ pub fn description(data: &[u8]) {
 /// Checks that a withdrawal's body has one encoding.
 pub fn withdrawal(data: &[u8]) {
     if let Ok(withdrawal) = Withdrawal::decode(data) {
-        one_form(data, &withdrawal.encode(), RECORD_BYTES_MAX);
+        assert_canonical(data, &withdrawal.encode(), RECORD_BYTES_MAX);
     }
 }
 
@@ -431,7 +431,7 @@ pub fn withdrawal(data: &[u8]) {
 pub fn cose(data: &[u8]) {
     for bytes_max in [HEAD_BYTES_MAX, RECORD_BYTES_MAX] {
         let Ok(opened) = cose::open(data, bytes_max) else { continue };
-        one_form(data, &envelope(&opened.payload, &opened.signature), bytes_max);
+        assert_canonical(data, &envelope(&opened.payload, &opened.signature), bytes_max);
         assert!(cose::open(&[data, &[0]].concat(), RECORD_BYTES_MAX).is_err());
     }
 }
@@ -450,7 +450,7 @@ pub fn codec(data: &[u8]) {
 fn strict<T: Serialize + DeserializeOwned>(data: &[u8]) {
     const MAX: usize = 4096;
     let Ok(value) = codec::decode::<T>(data, MAX) else { return };
-    one_form(data, &codec::encode(&value), MAX);
+    assert_canonical(data, &codec::encode(&value), MAX);
     let (_, shorter) = data.split_last().expect("empty input does not decode");
     assert!(codec::decode::<T>(shorter, MAX).is_err(), "read without its last byte");
     assert!(codec::decode::<T>(&[data, &[0]].concat(), MAX + 1).is_err(), "read with one more");
@@ -460,13 +460,13 @@ fn strict<T: Serialize + DeserializeOwned>(data: &[u8]) {
 
 /// Checks that a saved catalogue survives a round trip.
 pub fn catalogue(data: &[u8]) {
-    if let Ok(catalogue) = Catalogue::decode(data, &SCENE.federation) {
+    if let Ok(catalogue) = Catalogue::decode(data, &FIXTURE.federation) {
         let saved = catalogue.encode();
         // The encoding is shorter if an invalid head was dropped.
         assert!(saved == data || saved.len() < data.len(), "saved in another form");
-        assert_eq!(Catalogue::decode(&saved, &SCENE.federation).as_ref(), Ok(&catalogue));
+        assert_eq!(Catalogue::decode(&saved, &FIXTURE.federation).as_ref(), Ok(&catalogue));
         let has_head = catalogue.head.is_some() || catalogue.claimed.is_some();
-        let elsewhere = Catalogue::decode(data, &SCENE.elsewhere);
+        let elsewhere = Catalogue::decode(data, &FIXTURE.elsewhere);
         assert!(!has_head || elsewhere.is_ok_and(|held| held.head.is_none()));
         assert!(
             catalogue.is_complete() == (catalogue.head.is_some() && catalogue.claimed.is_none())
@@ -504,19 +504,19 @@ mod tests {
 
     /// Otherwise no fuzzer would get past a signature.
     #[test]
-    fn what_the_golden_files_hold_is_signed_by_the_agency_of_the_scene() {
+    fn the_golden_files_are_signed_by_the_fixture_agency() {
         let record = golden(include_str!("../tests/golden/record-dataset.hex"));
         let record = Record::decode(record).unwrap();
-        record.verify(&SCENE.agency, &SCENE.federation).unwrap();
+        record.verify(&FIXTURE.agency, &FIXTURE.federation).unwrap();
         let head = Head::decode(golden(include_str!("../tests/golden/head.hex"))).unwrap();
-        head.verify(&SCENE.agency, &SCENE.federation).unwrap();
+        head.verify(&FIXTURE.agency, &FIXTURE.federation).unwrap();
     }
 
     #[test]
-    fn a_broken_promise_is_noticed() {
+    fn the_harness_detects_a_violated_property() {
         let forms: [(&[u8], &[u8], usize); 2] = [(b"a", b"b", 1), (b"ab", b"ab", 1)];
         for (data, written, bytes_max) in forms {
-            std::panic::catch_unwind(|| one_form(data, written, bytes_max)).unwrap_err();
+            std::panic::catch_unwind(|| assert_canonical(data, written, bytes_max)).unwrap_err();
         }
         let anything = |_| true;
         std::panic::catch_unwind(|| signed_by_one_key(Domain::Record, b"", anything)).unwrap_err();

@@ -304,7 +304,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn text_round_trips_and_bad_text_says_what_was_expected() {
+    fn text_round_trips_and_a_parse_error_names_the_format() {
         let id = FederationId::open("dela");
         assert_eq!(id.to_string().parse::<FederationId>(), Ok(id));
         let error = "kattskott".parse::<EntityId>().unwrap_err();

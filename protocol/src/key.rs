@@ -123,7 +123,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_signature_holds_for_its_bytes_only() {
+    fn a_signature_is_valid_only_for_its_message() {
         let key = SecretKey::from_bytes(&[7; 32]);
         let signature = key.sign(b"data");
         assert_eq!(key.public().verify(b"data", &signature), Ok(()));

@@ -201,7 +201,7 @@ mod tests {
     }
 
     #[test]
-    fn a_record_says_what_was_signed_and_holds_in_its_federation_alone() {
+    fn a_record_keeps_its_content_and_is_valid_only_in_its_federation() {
         let record = sign(&statement()).unwrap();
         assert_eq!(record.verify(&federation()), Ok(()));
         assert_eq!(record.agency(), statement().agency);
@@ -230,7 +230,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_too_much_or_lasts_too_long_is_refused_by_its_form() {
+    fn a_record_beyond_the_limits_is_rejected() {
         let refused = |change: fn(&mut NodeStatement)| {
             let mut statement = statement();
             change(&mut statement);
@@ -250,7 +250,7 @@ mod tests {
     }
 
     #[test]
-    fn a_record_holds_from_a_day_before_it_was_signed_until_it_ends() {
+    fn a_record_is_valid_from_a_day_before_signing_until_it_expires() {
         let record = sign(&statement()).unwrap();
         let early = Timestamp::from_millis(NOW.as_millis() - 24 * 60 * 60 * 1_000);
         assert_eq!(record.check_time(early), Ok(()));

@@ -209,7 +209,8 @@ impl Note {
             description.objects(&entity, predicate).iter().filter_map(Text::of).collect()
         };
         let motivations = values(term::OA_MOTIVATED_BY);
-        let is_moved = |kind: &NoteKind| motivations.iter().any(|said| said == kind.motivation());
+        let has_motivation =
+            |kind: &NoteKind| motivations.iter().any(|said| said == kind.motivation());
         let states = values(term::ADMS_STATUS);
         let result = description.objects(&entity, term::SCHEMA_RESULT).first();
         let benefit = result.and_then(Object::as_node).map(|node| {
@@ -222,7 +223,7 @@ impl Note {
             }
         });
         Some(Self {
-            kind: NoteKind::ALL.into_iter().find(is_moved)?,
+            kind: NoteKind::ALL.into_iter().find(has_motivation)?,
             about: values(term::OA_HAS_TARGET),
             title: texts(term::DCTERMS_TITLE),
             text: texts(term::DCTERMS_DESCRIPTION),
@@ -357,7 +358,7 @@ mod tests {
     }
 
     #[test]
-    fn a_note_reads_back_as_it_was() {
+    fn a_note_survives_a_round_trip() {
         for kind in NoteKind::ALL {
             for note in [whole(kind), Note::new("urn:dela:note", kind)] {
                 let description = note.describe().unwrap();
@@ -368,7 +369,7 @@ mod tests {
     }
 
     #[test]
-    fn what_moves_nobody_known_is_no_note() {
+    fn an_annotation_with_an_unknown_motivation_is_not_a_note() {
         let triple = (
             Node::Iri("urn:a".to_owned()),
             term::OA_MOTIVATED_BY.to_owned(),

@@ -169,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn questions_come_back_as_they_were() {
+    fn requests_survive_a_round_trip() {
         let file = FileId::from_bytes([7; 32]);
         for question in [PieceQuestion::Leaves(file), PieceQuestion::Piece(file, 300)] {
             assert_eq!(PieceQuestion::decode(&question.encode()), Ok(question));

@@ -162,7 +162,7 @@ mod tests {
     }
 
     #[test]
-    fn lives_are_remembered_of_so_many_nodes() {
+    fn the_number_of_tracked_nodes_is_limited() {
         let mut lives = Lives::default();
         for number in 0..LIVES_MAX + 5 {
             let mut id = [0; 32];

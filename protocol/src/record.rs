@@ -168,10 +168,10 @@ pub enum RecordError {
 
 /// A well-formed signed record. [`Record::verify`] checks its signature. Clones share their bytes.
 #[derive(Debug, Clone)]
-pub struct Record(Arc<Parts>);
+pub struct Record(Arc<RecordParts>);
 
 #[derive(Debug)]
-struct Parts {
+struct RecordParts {
     bytes: Vec<u8>,
     /// Computed lazily, because serving, verifying and searching do not need it.
     id: OnceLock<RecordId>,
@@ -243,7 +243,7 @@ impl Record {
         let id = OnceLock::new();
         let payload = Payload(version, agency, entity, epoch, seq, key, kind, at, body.len());
         let payload_bytes = signed.len();
-        Ok(Self(Arc::new(Parts { bytes, id, signature, payload, payload_bytes })))
+        Ok(Self(Arc::new(RecordParts { bytes, id, signature, payload, payload_bytes })))
     }
 
     /// Returns the last `length` bytes of the payload.

@@ -142,7 +142,7 @@ fn verify(signed: &[u8], agency: &Agency) -> Result<(), RemovalError> {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-struct Entry {
+struct SignedRemoval {
     removal: Removal,
     /// The `COSE_Sign1`. It is empty while the agency's own node has yet to sign.
     signed: Vec<u8>,
@@ -150,14 +150,14 @@ struct Entry {
     is_resumed: bool,
 }
 
-/// The stored form of an [`Entry`].
-type StoredEntry = (Key, Timestamp, Timestamp, [u8; 3], ByteBuf);
+/// The stored form of an [`SignedRemoval`].
+type StoredRemoval = (Key, Timestamp, Timestamp, [u8; 3], ByteBuf);
 
 /// The removals of one agency that a node keeps.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RemovalSet {
     agency: Agency,
-    entries: BTreeMap<Key, Entry>,
+    entries: BTreeMap<Key, SignedRemoval>,
 }
 
 impl RemovalSet {
@@ -229,12 +229,14 @@ impl RemovalSet {
         // After a clock was set back, the new removal must not be the first to be evicted.
         removal.removed_at =
             self.removals().map(|it| it.removed_at).fold(removal.removed_at, Ord::max);
-        if let Some(Entry { removal: earlier, is_resumed, .. }) = self.entries.get(&removal.key()) {
+        if let Some(SignedRemoval { removal: earlier, is_resumed, .. }) =
+            self.entries.get(&removal.key())
+        {
             removal.through = removal.through.max(earlier.through);
             removal.is_personal_data |= earlier.is_personal_data;
             removal.is_linked |= earlier.is_linked && !is_resumed;
         }
-        let entry = Entry { removal, signed: Vec::new(), is_resumed: false };
+        let entry = SignedRemoval { removal, signed: Vec::new(), is_resumed: false };
         self.entries.insert(removal.key(), entry);
         self.evict();
     }
@@ -293,7 +295,7 @@ impl RemovalSet {
             let held = self.entries.get(&removal.key());
             if agency != self.agency || held.is_none_or(|held| held.signed != *signed) {
                 verify(signed, &agency)?;
-                verified.push(Entry { removal, signed: signed.clone(), is_resumed: false });
+                verified.push(SignedRemoval { removal, signed: signed.clone(), is_resumed: false });
             }
         }
         self.rekey(&agency, is_own);
@@ -348,25 +350,25 @@ impl RemovalSet {
 
     /// Returns the bytes to store.
     pub fn encode(&self) -> Vec<u8> {
-        let entries = self.entries.values().map(|Entry { removal, signed, is_resumed }| {
+        let entries = self.entries.values().map(|SignedRemoval { removal, signed, is_resumed }| {
             let flags = [removal.is_personal_data, removal.is_linked, *is_resumed].map(u8::from);
             let signed = ByteBuf::from(signed.clone());
             (removal.key(), removal.through, removal.removed_at, flags, signed)
         });
-        let entries: Vec<StoredEntry> = entries.collect();
+        let entries: Vec<StoredRemoval> = entries.collect();
         codec::encode(&(wire::to_wire(self.agency.statements()), entries))
     }
 
     /// Decodes the output of [`Self::encode`]. The signatures are not verified again.
     pub fn decode(bytes: &[u8]) -> Result<Self, RemovalError> {
-        let (statements, stored): (Vec<ByteBuf>, Vec<StoredEntry>) =
+        let (statements, stored): (Vec<ByteBuf>, Vec<StoredRemoval>) =
             codec::decode(bytes, 2 * REMOVAL_MESSAGE_BYTES_MAX)?;
         let mut set = Self::new(Agency::open(wire::from_wire(statements))?);
         for ((dataset, name, file), through, removed_at, flags, signed) in stored {
             let [is_personal_data, is_linked, is_resumed] = flags.map(|flag| flag == 1);
             let removal =
                 Removal { dataset, name, file, through, is_personal_data, removed_at, is_linked };
-            let entry = Entry { removal, signed: signed.into_vec(), is_resumed };
+            let entry = SignedRemoval { removal, signed: signed.into_vec(), is_resumed };
             set.entries.insert(removal.key(), entry);
         }
         Ok(set)

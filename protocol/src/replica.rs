@@ -66,13 +66,13 @@ use prefetch::Prefetch;
 pub use publish::{PublishError, Published};
 use quota::Quotas;
 pub use quota::{Quota, ThrottledAgency};
-use reconcile::Asked;
+use reconcile::Purpose;
 #[cfg(feature = "sim")]
 pub use sabotage::Sabotage;
 #[cfg(not(feature = "sim"))]
 use sabotage::Sabotage;
 pub use verify::Check;
-use verify::Checking;
+use verify::VerificationBatch;
 
 use crate::agency::{Agency, Signer};
 use crate::catalogue::Catalogue;
@@ -316,7 +316,7 @@ pub struct Replica<S> {
     store: S,
     federation: FederationId,
     council: Federation,
-    reception: Applicants,
+    applicants: Applicants,
     /// Agencies to pin once the current input has been handled, each with the peer that sent the
     /// head.
     pins: BTreeMap<AgencyId, NodeId>,
@@ -330,15 +330,15 @@ pub struct Replica<S> {
     peers: BTreeMap<NodeId, Peer>,
     accounts: PeerBudgets,
     quotas: Quotas,
-    asked: BTreeMap<u64, (NodeId, Asked)>,
-    chases: Fetches,
+    pending: BTreeMap<u64, (NodeId, Purpose)>,
+    fetches: Fetches,
     /// The agency slots that each network has used, which matters in an open federation.
-    room: AgencySlots,
+    slots: AgencySlots,
     /// Whether other agencies' data is refused because disk space is low.
     is_short_of_room: bool,
     /// Agencies that have records with unverified signatures.
     to_check: BTreeSet<AgencyId>,
-    checking: BTreeMap<u64, Checking>,
+    checking: BTreeMap<u64, VerificationBatch>,
     next_request: u64,
     next_round: Timestamp,
     chance: Chance,
@@ -376,9 +376,9 @@ struct Peer {
     /// Agencies whose heads have yet to be requested in this round.
     wanted: Vec<AgencyId>,
     /// Prefetches that have yet to be requested in this round.
-    promised: Vec<Prefetch>,
+    prefetches: Vec<Prefetch>,
     /// Whether a prefetch failed in the last round, so that the next round requests heads instead.
-    shows_heads_next: bool,
+    requests_heads_next: bool,
     /// When we last sent it a hello.
     greeted: Option<Timestamp>,
     /// The agency that has certified it.
@@ -390,7 +390,7 @@ struct Peer {
     /// The network that it connects from, or `None` for a configured peer.
     network: Option<u64>,
     /// Whether it has introduced a new agency.
-    has_brought: bool,
+    has_introduced_agency: bool,
 }
 
 impl<S: Store> Replica<S> {
@@ -405,7 +405,7 @@ impl<S: Store> Replica<S> {
         seed: u64,
         now: Timestamp,
     ) -> Result<Self, S::Error> {
-        let mut catalogues = Catalogues::stored(store.catalogues()?);
+        let mut catalogues = Catalogues::from_stored(store.catalogues()?);
         federation.take_kept(&store.acts()?);
         let mut is_rekeyed = false;
         let own = match own {
@@ -430,16 +430,16 @@ impl<S: Store> Replica<S> {
                     store.set_high_water(HighWater { reserved, published: held })?;
                 }
                 let is_claimed = known.is_some_and(|catalogue| catalogue.claimed.is_some());
-                let is_less = held < published || is_claimed;
-                let gate = if is_less { Gate::recovering() } else { Gate::open() };
+                let is_behind = held < published || is_claimed;
+                let gate = if is_behind { Gate::recovering() } else { Gate::open() };
                 Some(Own { signer, gate, resumed: None, is_rescuing: false, is_key_used_up: false })
             }
         };
         let mut chance = Chance::new(seed);
         let next_round = now.after(chance.jittered(RECONCILE_INTERVAL));
-        let mut chases = Fetches::default();
+        let mut fetches = Fetches::default();
         for catalogue in catalogues.iter().filter(|catalogue| catalogue.claimed.is_some()) {
-            chases.begin(catalogue.id());
+            fetches.begin(catalogue.id());
         }
         let unchecked = catalogues.iter().filter(|catalogue| !catalogue.is_checked());
         let to_check = unchecked.map(Catalogue::id).collect();
@@ -447,7 +447,7 @@ impl<S: Store> Replica<S> {
             store,
             federation: federation.id(),
             council: federation,
-            reception: Applicants::default(),
+            applicants: Applicants::default(),
             pins: BTreeMap::new(),
             overrun: BTreeSet::new(),
             policy: Policy::default(),
@@ -457,9 +457,9 @@ impl<S: Store> Replica<S> {
             peers: BTreeMap::new(),
             accounts: PeerBudgets::default(),
             quotas: Quotas::default(),
-            asked: BTreeMap::new(),
-            chases,
-            room: AgencySlots::default(),
+            pending: BTreeMap::new(),
+            fetches,
+            slots: AgencySlots::default(),
             is_short_of_room: false,
             to_check,
             checking: BTreeMap::new(),
@@ -486,36 +486,36 @@ impl<S: Store> Replica<S> {
     /// Fails only if the store does. The replica must then be dropped and reopened.
     pub fn handle(&mut self, input: Input, now: Timestamp) -> Result<Vec<Output>, S::Error> {
         self.now = now;
-        self.notice_sleep();
-        let doubt = self.doubt(&input);
+        self.compensate_for_sleep();
+        let cost = self.pending_cost(&input);
         match self.admit(input) {
             None => {}
-            Some(input) => self.take_in(input)?,
+            Some(input) => self.dispatch(input)?,
         }
-        self.take_up_pins()?;
+        self.apply_pins()?;
         self.cut_overrun()?;
-        self.settle_doubt(doubt);
+        self.settle_cost(cost);
         // This comes first, because the gate may open once nothing is left to verify.
-        self.check_all()?;
+        self.schedule_verification()?;
         self.check_gate()?;
         self.save()?;
-        self.chase_all();
+        self.advance_fetches();
         Ok(core::mem::take(&mut self.outputs))
     }
 
-    fn take_in(&mut self, input: Input) -> Result<(), S::Error> {
+    fn dispatch(&mut self, input: Input) -> Result<(), S::Error> {
         match input {
             Input::Connected(peer) => self.connected(peer),
             Input::Disconnected(peer) => self.disconnected(peer),
             Input::Announced { from, token, bytes } => {
-                let verdict = self.judge(from, &bytes)?;
+                let verdict = self.validate_gossip(from, &bytes)?;
                 self.outputs.push(Output::Judge { token, verdict });
             }
-            Input::Requested { from, token, request } => self.requested(from, token, &request)?,
-            Input::Answered { id, response } => self.answered(id, response)?,
-            Input::Failed { id, malformed } => self.failed(id, malformed),
+            Input::Requested { from, token, request } => self.on_request(from, token, &request)?,
+            Input::Answered { id, response } => self.on_response(id, response)?,
+            Input::Failed { id, malformed } => self.on_failure(id, malformed),
             Input::Misbehaved { peer, reason } => self.blame(peer, reason),
-            Input::Verified { id, holds } => self.verified(id, &holds)?,
+            Input::Verified { id, holds } => self.on_verified(id, &holds)?,
             Input::Wake => self.wake()?,
         }
         Ok(())
@@ -527,7 +527,7 @@ impl<S: Store> Replica<S> {
         [Some(self.next_round), self.heartbeat_at(), self.gate_at()]
             .into_iter()
             .flatten()
-            .chain(self.chases.next_after(self.now))
+            .chain(self.fetches.next_after(self.now))
             .chain(rounds)
             .min()
             .unwrap_or(self.next_round)
@@ -540,7 +540,7 @@ impl<S: Store> Replica<S> {
             let heads: Vec<u8> = self
                 .catalogues
                 .iter()
-                .filter(|catalogue| self.counts(&catalogue.id()))
+                .filter(|catalogue| self.is_compared(&catalogue.id()))
                 .filter_map(|catalogue| {
                     let (held, _) = self.counted_heads(catalogue);
                     Some((catalogue.id(), held?.id()))
@@ -560,22 +560,22 @@ impl<S: Store> Replica<S> {
     /// Withholding, blocked and over-quota agencies are not counted.
     pub fn behind(&self) -> usize {
         let wanted = self.catalogues.iter().filter(|catalogue| catalogue.claimed.is_some());
-        let may_be_had = |catalogue: &&Catalogue| {
+        let may_arrive = |catalogue: &&Catalogue| {
             let agency = catalogue.id();
             !self.is_withheld(&agency)
                 && !self.is_blocked(&agency)
-                && !self.offers_too_much(catalogue)
+                && !self.exceeds_size_quota(catalogue)
         };
-        wanted.filter(may_be_had).count()
+        wanted.filter(may_arrive).count()
     }
 
     /// Returns the agencies with a claimed head whose records no peer has delivered for minutes.
     pub fn withheld(&self) -> Vec<AgencyId> {
-        self.chases.in_vain().copied().collect()
+        self.fetches.withheld().copied().collect()
     }
 
     fn is_withheld(&self, agency: &AgencyId) -> bool {
-        self.chases.get(agency).is_some_and(Fetch::is_in_vain)
+        self.fetches.get(agency).is_some_and(Fetch::is_withheld)
     }
 
     /// Returns the agency this replica publishes for.
@@ -600,7 +600,7 @@ impl<S: Store> Replica<S> {
     }
 
     fn wake(&mut self) -> Result<(), S::Error> {
-        self.confirm_if_due()?;
+        self.heartbeat_if_due()?;
         if self.next_round <= self.now {
             self.next_round = self.now.after(self.chance.jittered(RECONCILE_INTERVAL));
             let peers: Vec<NodeId> = self.peers.keys().copied().collect();
@@ -614,12 +614,12 @@ impl<S: Store> Replica<S> {
         for peer in due {
             self.begin_round(peer);
         }
-        self.ask_for_own_head();
+        self.retry_own_head();
         Ok(())
     }
 
     /// Signs a heartbeat if one is due.
-    fn confirm_if_due(&mut self) -> Result<(), S::Error> {
+    fn heartbeat_if_due(&mut self) -> Result<(), S::Error> {
         let is_due = self.heartbeat_at().is_some_and(|at| at <= self.now);
         if is_due { self.heartbeat() } else { Ok(()) }
     }
@@ -663,7 +663,7 @@ impl<S: Store> Replica<S> {
         if completed {
             let held = self.catalogues.get(&agency).and_then(|held| held.head.clone());
             self.former.entry(agency).or_default().extend(held);
-            self.forget_former(agency);
+            self.trim_former_heads(agency);
             self.outputs.push(Output::Event(Event::Completed { agency, position }));
         }
         self.catalogues.committed(catalogue);
@@ -679,7 +679,7 @@ impl<S: Store> Replica<S> {
     }
 
     fn blame(&mut self, peer: NodeId, reason: impl Into<String>) {
-        self.chases.abandon(peer, self.now);
+        self.fetches.abandon(peer, self.now);
         let reason = reason.into();
         let is_last = self.accounts.strike(peer, &reason, self.now);
         self.outputs.push(Output::Event(Event::Blamed { peer, reason }));

@@ -148,7 +148,7 @@ impl Simulation {
                 let mut node = Node::new(seed, (index, key_number), now);
                 if index >= honest {
                     node.has_twin = has_twin;
-                    node.lies = liars.character(has_twin);
+                    node.lies = liars.draw_lies(has_twin);
                 }
                 node
             })
@@ -218,22 +218,22 @@ impl Simulation {
         self.heal()?;
         let healing = self.now;
         let end = healing.after(self.faults.healing);
-        self.run_until(end, Some(Whom::Honest))?;
+        self.run_until(end, Some(Agencies::Honest))?;
         let healed_after = self.now.since(healing);
-        self.demand(Whom::Honest)?;
+        self.check_agreement(Agencies::Honest)?;
         self.check_offers()?;
         self.publish_once_more()?;
         // Give the effects of lies during healing time to appear.
         let after = self.now.after(Duration::from_secs(20));
         self.run_until(after, None)?;
-        self.run_until(end.max(self.now).after(self.faults.healing), Some(Whom::All))?;
-        self.demand(Whom::All)?;
+        self.run_until(end.max(self.now).after(self.faults.healing), Some(Agencies::All))?;
+        self.check_agreement(Agencies::All)?;
         self.check_offers()?;
         self.check_equality()?;
         self.check_forks()?;
         self.check_fates()?;
         Ok(Outcome {
-            root: self.demand(Whom::Honest)?,
+            root: self.check_agreement(Agencies::Honest)?,
             digest: self.trace.digest(),
             healed_after,
             records: self.live_records(),
@@ -245,18 +245,18 @@ impl Simulation {
     }
 
     /// Fails unless all honest replicas agree on these agencies.
-    fn demand(&self, whom: Whom) -> Run<Digest> {
-        self.agreed(whom).ok_or_else(|| {
+    fn check_agreement(&self, scope: Agencies) -> Run<Digest> {
+        self.agreed(scope).ok_or_else(|| {
             let what = format!("not the same after healing: {}", self.differences());
-            let torn = whom == Whom::All && self.common_root().is_some();
+            let torn = scope == Agencies::All && self.common_root().is_some();
             self.broken(if torn { Violation::Torn } else { Violation::Diverged }, &what)
         })
     }
 
     /// Returns the root over the honest agencies, if all honest replicas agree.
-    fn agreed(&self, whom: Whom) -> Option<Digest> {
+    fn agreed(&self, scope: Agencies) -> Option<Digest> {
         self.common_root().filter(|_| self.agree_on_members()).filter(|_| {
-            whom == Whom::Honest || (self.agree_on_dishonest() && self.is_all_checked())
+            scope == Agencies::Honest || (self.agree_on_dishonest() && self.is_all_checked())
         })
     }
 
@@ -301,21 +301,21 @@ impl Simulation {
             self.happen(Happening::Freed { node })?;
             self.happen(Happening::Restart { node })?;
         }
-        self.remind()?;
+        self.resubmit_acts()?;
         self.register.has_changed = true;
         Ok(())
     }
 
     /// Runs until `end`, or until all honest replicas agree.
-    fn run_until(&mut self, end: Timestamp, common: Option<Whom>) -> Run {
+    fn run_until(&mut self, end: Timestamp, common: Option<Agencies>) -> Run {
         let mut steps = 0_u64;
         self.register.has_changed = true;
         loop {
-            if let Some(whom) = common
+            if let Some(scope) = common
                 && self.register.has_changed
                 && self.gates_are_open()
                 && core::mem::take(&mut self.register.has_changed)
-                && self.agreed(whom).is_some()
+                && self.agreed(scope).is_some()
             {
                 return Ok(());
             }
@@ -346,20 +346,20 @@ impl Simulation {
                 self.deliver(from, to, message)
             }
             Happening::Timeout { node, start, id } if is_started(node, start) => {
-                self.tell(node, Input::Failed { id, malformed: false })
+                self.handle_input(node, Input::Failed { id, malformed: false })
             }
             Happening::Wake { node, start } if is_started(node, start) => {
-                self.tell(node, Input::Wake)?;
+                self.handle_input(node, Input::Wake)?;
                 self.schedule_wake(node);
                 Ok(())
             }
             Happening::Verified { node, start, id, holds } if is_started(node, start) => {
-                self.tell(node, Input::Verified { id, holds })
+                self.handle_input(node, Input::Verified { id, holds })
             }
             Happening::Timeout { .. } | Happening::Wake { .. } | Happening::Verified { .. } => {
                 Ok(())
             }
-            Happening::Gone { node, peer } => self.tell(node, Input::Disconnected(peer)),
+            Happening::Gone { node, peer } => self.handle_input(node, Input::Disconnected(peer)),
             Happening::Publish { node, then_crash } => self.publish(node, then_crash),
             Happening::Lie { node } => self.lie(node),
             Happening::Move { number } => self.propose(number),
@@ -376,14 +376,14 @@ impl Simulation {
             | Happening::Freed { .. }
             | Happening::Jump { .. }
             | Happening::Ages => {
-                self.befall(&happening);
+                self.apply_fault(&happening);
                 Ok(())
             }
         }
     }
 
     /// Applies a fault that gives the replicas no input.
-    fn befall(&mut self, happening: &Happening) {
+    fn apply_fault(&mut self, happening: &Happening) {
         self.note(|| format!("{happening:?}"));
         match *happening {
             Happening::Copy { node } => {
@@ -486,7 +486,7 @@ impl Simulation {
 
 /// The agencies whose catalogues must agree.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Whom {
+enum Agencies {
     /// The honest agencies.
     Honest,
     /// All agencies.

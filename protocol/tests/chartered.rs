@@ -39,7 +39,7 @@ fn a_council_and_a_third_dishonest_13_to_19() {
 /// - 162: an agency could not replace its key although it had given up its lost records.
 /// - 213: an agency that had lost its disk accepted a thief's head as its own, and forwarded it.
 #[test]
-fn what_was_found_once_stays_found() {
+fn regression_seeds_pass() {
     run([41, 72, 145, 162, 213].into_iter());
 }
 
@@ -75,8 +75,8 @@ macro_rules! planted {
 }
 
 planted! {
-    a_replica_that_admits_whoever_gossips_is_found_out: AdmitByGossip,
-    a_replica_that_admits_whom_peers_show_is_found_out: AdmitByRound,
-    a_replica_that_ignores_a_pinned_head_is_found_out: IgnorePin,
-    a_replica_that_accepts_old_keys_is_found_out: AcceptOldKeys,
+    admitting_non_members_by_gossip_is_caught: AdmitByGossip,
+    admitting_non_members_by_reconciliation_is_caught: AdmitByRound,
+    ignoring_a_pinned_head_is_caught: IgnorePin,
+    accepting_old_keys_is_caught: AcceptOldKeys,
 }

@@ -97,11 +97,11 @@ macro_rules! planted {
 }
 
 planted! {
-    a_replica_that_accepts_older_heads_is_found_out: AcceptOlderHeads breaks RolledBack,
-    a_replica_that_skips_the_digest_is_found_out: SkipDigest breaks Omission,
-    a_replica_that_skips_signatures_is_found_out: SkipSignatures breaks Forged,
-    a_replica_that_takes_in_what_was_superseded_is_found_out: TakeInSuperseded breaks Resurrected,
-    a_replica_that_forgets_its_positions_is_found_out: ForgetPositions breaks SignedTwice,
-    a_replica_that_does_not_flush_is_found_out: SkipFlush breaks Omission,
-    a_replica_that_signs_before_asking_is_found_out: SkipGate breaks SignedTwice,
+    accepting_older_heads_is_caught: AcceptOlderHeads breaks RolledBack,
+    skipping_the_digest_is_caught: SkipDigest breaks Omission,
+    skipping_signatures_is_caught: SkipSignatures breaks Forged,
+    accepting_superseded_records_is_caught: TakeInSuperseded breaks Resurrected,
+    signing_unreserved_positions_is_caught: ForgetPositions breaks SignedTwice,
+    skipping_the_flush_is_caught: SkipFlush breaks Omission,
+    skipping_the_gate_is_caught: SkipGate breaks SignedTwice,
 }

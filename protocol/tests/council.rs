@@ -24,7 +24,7 @@ fn a_dishonest_minority_decides_nothing() {
 
 /// A run proves nothing about an event that did not occur in it.
 #[test]
-fn all_that_a_council_can_do_is_done() {
+fn every_council_event_occurs() {
     let tally = run(1_000..1_050);
     let missing: Vec<String> = Deed::ALL
         .iter()
@@ -50,31 +50,31 @@ fn is_found(flaw: Flaw, violation: Violation) {
 }
 
 #[test]
-fn a_node_that_counts_votes_against_as_votes_for_is_found_out() {
+fn counting_votes_against_as_in_favour_is_caught() {
     is_found(Flaw::CountAgainst, Violation::TooFewVotes);
 }
 
 #[test]
-fn a_node_that_takes_one_vote_fewer_is_found_out() {
+fn passing_with_one_vote_too_few_is_caught() {
     is_found(Flaw::OneFewer, Violation::TooFewVotes);
 }
 
 #[test]
-fn a_node_that_asks_the_old_council_alone_is_found_out() {
+fn amending_without_the_new_council_is_caught() {
     is_found(Flaw::OldCouncilAlone, Violation::TooFewVotes);
 }
 
 #[test]
-fn a_node_that_carries_everything_on_is_found_out() {
+fn keeping_lapsed_decisions_is_caught() {
     is_found(Flaw::CarryAll, Violation::NotCarried);
 }
 
 #[test]
-fn a_node_that_lets_anybody_resign_for_anybody_is_found_out() {
+fn resigning_for_another_agency_is_caught() {
     is_found(Flaw::ResignAnyone, Violation::Forged);
 }
 
 #[test]
-fn a_node_that_counts_keys_without_a_seat_is_found_out() {
+fn counting_keys_without_a_seat_is_caught() {
     is_found(Flaw::CountAnyone, Violation::TooFewVotes);
 }

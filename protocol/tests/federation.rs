@@ -242,7 +242,7 @@ fn a_threshold_is_met_by_different_seats_only() {
 }
 
 #[test]
-fn a_revocation_goes_before_a_suspension_and_a_higher_generation_before_both() {
+fn revocation_beats_suspension_and_a_higher_generation_beats_both() {
     let hall = Hall::new();
     let party = Party::new(9);
     let steps = [
@@ -272,7 +272,7 @@ fn a_revocation_goes_before_a_suspension_and_a_higher_generation_before_both() {
 }
 
 #[test]
-fn of_several_quotas_that_with_the_highest_serial_counts_in_its_generation() {
+fn the_quota_with_the_highest_serial_in_the_generation_prevails() {
     let hall = Hall::new();
     let (mut federation, party) = (hall.founded(), &hall.seats[4]);
     let steps = [
@@ -341,7 +341,7 @@ fn what_is_not_carried_on_ends_and_no_late_vote_revives_it() {
 
 /// Otherwise a council with more decisions than fit in a charter could never be amended.
 #[test]
-fn what_others_have_made_void_need_not_be_carried_on() {
+fn superseded_decisions_need_not_be_carried_over() {
     let hall = Hall::new();
     let [comes_back, stays, goes] = [9, 10, 11].map(Party::new);
     let mut federation = hall.founded();
@@ -451,7 +451,7 @@ fn a_newcomer_finds_what_has_passed_among_a_flood() {
 
 /// Otherwise the acts that a node keeps would depend on how they are batched.
 #[test]
-fn what_ends_in_the_same_batch_takes_no_room_from_what_is_moved_after_it() {
+fn motions_that_lapse_in_a_batch_do_not_count_against_later_ones() {
     let hall = Hall::new();
     let motion = |charter: &Charter, serial: usize| {
         let serial = u32::try_from(serial).unwrap();
@@ -586,7 +586,7 @@ fn a_motion_for_a_charter_out_of_its_place_is_refused() {
 
 /// The acts before a rejected one are kept, and can be forwarded.
 #[test]
-fn an_error_keeps_what_stood_before_it() {
+fn acts_before_an_invalid_one_are_kept() {
     let hall = Hall::new();
     let mut federation = hall.founded();
     let mut acts = hall.decided(&hall.first, suspend(&hall.seats[4], 0), 4);
@@ -648,7 +648,7 @@ fn a_history(hall: &Hall) -> Vec<Vec<u8>> {
 }
 
 #[test]
-fn what_an_act_is_about_is_what_it_says() {
+fn acts_survive_a_round_trip() {
     let hall = Hall::new();
     for bytes in a_history(&hall) {
         let act = Act::decode(&bytes, &hall.id).unwrap();
@@ -661,7 +661,7 @@ fn shuffled() -> impl Strategy<Value = Vec<Vec<u8>>> {
 }
 
 #[test]
-fn who_is_refused_is_told_why_and_can_be_admitted_all_the_same() {
+fn a_refusal_is_recorded_and_does_not_prevent_admission() {
     let hall = Hall::new();
     let mut federation = hall.founded();
     let (first, applicant) = (hall.first.clone(), Party::new(40));
@@ -718,7 +718,7 @@ fn a_member_resigns_by_itself_and_comes_back_by_a_new_card_alone() {
 }
 
 #[test]
-fn a_seat_that_resigns_leaves_its_votes_and_is_waited_for_no_more() {
+fn a_seat_that_resigns_keeps_its_votes_and_is_no_longer_awaited() {
     let hall = Hall::new();
     let (mut federation, party) = (hall.founded(), Party::new(40));
     let admission = hall.decided(&hall.first, hall.admit(&party, 1), 2);
@@ -741,7 +741,7 @@ fn a_seat_that_resigns_leaves_its_votes_and_is_waited_for_no_more() {
 }
 
 #[test]
-fn what_only_a_later_version_knows_is_passed_over_and_the_rest_is_taken() {
+fn acts_of_a_later_version_are_skipped_and_the_rest_are_added() {
     let hall = Hall::new();
     let mut federation = hall.founded();
     let applicant = Party::new(40);

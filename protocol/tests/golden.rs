@@ -262,7 +262,7 @@ fn bodies_keep_their_bytes() {
 }
 
 #[test]
-fn ids_and_digests_are_derived_as_ever() {
+fn ids_and_digests_keep_their_bytes() {
     let agency = agency().0.id();
     let record = record(1025, &Statement::describe(RecordKind::Dataset, &description()));
     let mut set = SetDigest::empty();
@@ -355,7 +355,7 @@ fn a_saved_catalogue_keeps_its_bytes() {
 }
 
 #[test]
-fn the_roots_and_buckets_that_nodes_compare_are_derived_as_ever() {
+fn roots_and_buckets_keep_their_bytes() {
     let mut store = MemoryStore::default();
     // One more agency than are listed without buckets.
     for number in 0..=u8::try_from(AGENCIES_WITHOUT_BUCKETS_MAX).unwrap() {
@@ -414,7 +414,7 @@ fn node_records_and_their_digests_keep_their_bytes() {
 }
 
 #[test]
-fn what_a_node_says_of_itself_keeps_its_bytes() {
+fn a_presence_message_keeps_its_bytes() {
     let presence = Presence { at: WHEN, life: 0x1234_5678_9abc_def0, is_double: true };
     let bytes = golden("presence", &presence.encode());
     assert_eq!(Presence::decode(&bytes), Ok(presence));

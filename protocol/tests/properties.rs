@@ -204,7 +204,7 @@ proptest! {
     #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn a_node_record_says_what_was_signed_and_any_changed_bit_is_found(
+    fn a_node_record_keeps_its_content_and_any_changed_bit_is_detected(
         addresses in vec("/dns/[a-z]{1,20}/tcp/[1-9][0-9]{0,3}", 0..=8_usize),
         millis in 0..u64::MAX / 2,
         bit in any::<Index>(),
@@ -221,7 +221,7 @@ proptest! {
     }
 
     #[test]
-    fn of_two_records_of_a_node_everybody_keeps_the_same(one in 0..3_u64, other in 0..3_u64) {
+    fn a_node_record_and_its_summary_rank_alike(one in 0..3_u64, other in 0..3_u64) {
         let record = |at, name: &str| {
             node_record(3, Timestamp::from_millis(at), &[format!("/dns/{name}/tcp/1")])
         };
@@ -266,7 +266,7 @@ proptest! {
     }
 
     #[test]
-    fn what_is_signed_reads_as_what_was_said(
+    fn records_and_heads_survive_a_round_trip(
         epoch in 0..=EPOCHS_PER_KEY, seq in 1..=SEQS_PER_KEY, title in any::<String>()
     ) {
         let scribe = Scribe::new(1);
@@ -283,7 +283,7 @@ proptest! {
     }
 
     #[test]
-    fn messages_read_as_what_was_sent(
+    fn messages_survive_a_round_trip(
         positions in vec((any::<u32>(), any::<u64>()), 0..40),
         buffers in vec(vec(any::<u8>(), 0..40), 0..10),
         id in any::<[u8; 32]>(),

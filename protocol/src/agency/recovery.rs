@@ -7,7 +7,7 @@
 use serde::{Deserialize, Serialize};
 use serde_bytes::ByteBuf;
 
-use super::{Agency, AgencyError, Change, Keys, SCOPE, together};
+use super::{Agency, AgencyError, Change, Keys, SCOPE, combine_signatures};
 use crate::codec::{self, CodecError};
 use crate::cose::{self, Domain};
 use crate::key::{KeyError, PublicKey, SecretKey};
@@ -223,7 +223,7 @@ impl RecoveryDraft {
         let needed = self.needed();
         let parts = self.signed.iter().take(needed).map(|(_, part)| part.clone()).collect();
         let mut agency = self.agency.clone();
-        agency.follow(together(parts))?;
+        agency.follow(combine_signatures(parts))?;
         Ok(agency)
     }
 
@@ -285,7 +285,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_holders_sign_and_only_what_they_were_shown() {
+    fn a_draft_accepts_only_holders_signatures_of_its_own_payload() {
         let mut draft = draft();
         let stranger = secret(1);
         let refused = RecoveryError::NotAHolder(Box::new(stranger.public()));
@@ -304,7 +304,7 @@ mod tests {
     }
 
     #[test]
-    fn who_named_nobody_is_not_recovered() {
+    fn a_draft_needs_an_agency_with_recovery_keys() {
         let without = Keys { recovery_threshold: 0, recovery_keys: Vec::new(), ..keys(1) };
         let agency = Agency::open(vec![without.sign_inception(&secret(1))]).unwrap();
         let begun = RecoveryDraft::begin(agency, String::new(), keys(50));
@@ -312,7 +312,7 @@ mod tests {
     }
 
     #[test]
-    fn recovery_keys_are_such_that_enough_different_ones_can_agree() {
+    fn recovery_keys_must_be_distinct_and_reach_their_threshold() {
         let [one, two] = [secret(101).public(), secret(102).public()];
         let threshold = |threshold| RecoveryKeys::new(threshold, vec![one, two]);
         assert!(threshold(1).is_ok() && threshold(2).is_ok());

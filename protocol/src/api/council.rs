@@ -580,7 +580,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_name_is_typed_in_any_case_and_nothing_else_is_it() {
+    fn a_typed_name_may_differ_only_in_case_and_spacing() {
         assert!(is_typed("Ekby  kommun", " ekby KOMMUN\n"));
         for other in ["", "Ekby", "Ekby kommuns"] {
             assert!(!is_typed("Ekby kommun", other), "{other}");

@@ -51,7 +51,7 @@ const COMMON: &[&str] = &[
 ];
 
 /// The maximum number of properties or values to preallocate, whatever count the input claims.
-const BELIEVED_MAX: usize = 64;
+const PREALLOCATED_MAX: usize = 64;
 
 const BEYOND_LIMITS: CodecError = CodecError::Invalid("a description beyond its limits");
 
@@ -88,34 +88,34 @@ pub(super) enum Step<'a> {
 /// entity.
 pub(super) fn walk<'a>(
     bytes: &'a [u8],
-    mut meet: impl FnMut(Step<'a>),
+    mut visit: impl FnMut(Step<'a>),
 ) -> Result<&'a str, CodecError> {
     let mut items = Items::of(bytes, DESCRIPTION_BYTES_MAX)?;
     let (mut entity, mut last_subject, mut triples) = (None, None, 0_usize);
-    for _ in 0..items.filled_array()? {
-        items.demand(Item::Array(2))?;
+    for _ in 0..items.non_empty_array()? {
+        items.expect_item(Item::Array(2))?;
         let ObjectRef::Node(subject) = object(&mut items)? else { return Err(items.malformed()) };
         match entity {
             None => entity = Some(subject),
             Some(entity) if entity == subject => return Err(CodecError::NotDeterministic),
-            Some(_) => ascend(&mut last_subject, subject)?,
+            Some(_) => check_ascending(&mut last_subject, subject)?,
         }
-        let (properties, mut last_predicate) = (items.filled_array()?, None);
-        meet(Step::Subject(subject, properties));
+        let (properties, mut last_predicate) = (items.non_empty_array()?, None);
+        visit(Step::Subject(subject, properties));
         for _ in 0..properties {
-            items.demand(Item::Array(2))?;
+            items.expect_item(Item::Array(2))?;
             let predicate = bounded(items.text()?)?;
-            ascend(&mut last_predicate, predicate)?;
-            let (objects, mut last_object) = (items.filled_array()?, None);
+            check_ascending(&mut last_predicate, predicate)?;
+            let (objects, mut last_object) = (items.non_empty_array()?, None);
             triples = triples.saturating_add(objects);
             if triples > TRIPLES_MAX {
                 return Err(BEYOND_LIMITS);
             }
-            meet(Step::Predicate(predicate, objects));
+            visit(Step::Predicate(predicate, objects));
             for _ in 0..objects {
                 let object = object(&mut items)?;
-                ascend(&mut last_object, object)?;
-                meet(Step::Object(object));
+                check_ascending(&mut last_object, object)?;
+                visit(Step::Object(object));
             }
         }
     }
@@ -125,7 +125,7 @@ pub(super) fn walk<'a>(
 }
 
 /// Checks that `next` sorts after `last`, and replaces `last` with it.
-fn ascend<T: Ord + Copy>(last: &mut Option<T>, next: T) -> Result<(), CodecError> {
+fn check_ascending<T: Ord + Copy>(last: &mut Option<T>, next: T) -> Result<(), CodecError> {
     if last.replace(next) < Some(next) { Ok(()) } else { Err(CodecError::NotDeterministic) }
 }
 
@@ -143,7 +143,7 @@ fn object<'a>(items: &mut Items<'a>) -> Result<ObjectRef<'a>, CodecError> {
         }
         Item::Array(3) => {
             let text = items.text()?;
-            items.demand(Item::Null)?;
+            items.expect_item(Item::Null)?;
             ObjectRef::Literal(text, KindRef::Typed(bounded(items.text()?)?))
         }
         Item::Array(_) | Item::Null => return Err(items.malformed()),
@@ -155,7 +155,7 @@ pub(super) fn subjects(bytes: &[u8]) -> Result<Vec<Subject>, CodecError> {
     let mut subjects: Vec<Subject> = Vec::new();
     walk(bytes, |step| match step {
         Step::Subject(name, count) => {
-            let properties = Vec::with_capacity(count.min(BELIEVED_MAX));
+            let properties = Vec::with_capacity(count.min(PREALLOCATED_MAX));
             subjects.push(Subject { name: name.copied(), properties });
         }
         Step::Predicate(predicate, count) => {
@@ -163,7 +163,7 @@ pub(super) fn subjects(bytes: &[u8]) -> Result<Vec<Subject>, CodecError> {
                 Some(common) => Cow::Borrowed(*common),
                 None => Cow::Owned(predicate.to_owned()),
             };
-            let objects = SmallVec::with_capacity(count.min(BELIEVED_MAX));
+            let objects = SmallVec::with_capacity(count.min(PREALLOCATED_MAX));
             if let Some(subject) = subjects.last_mut() {
                 subject.properties.push(Property { predicate, objects });
             }
@@ -212,15 +212,15 @@ mod tests {
 
     #[derive(Clone, Serialize, Deserialize)]
     #[serde(untagged)]
-    enum Said {
+    enum RawTerm {
         Iri(String),
         Blank(u32),
         Literal(Vec<Option<String>>),
     }
 
-    type Graph = Vec<(Said, Vec<(String, Vec<Said>)>)>;
+    type Graph = Vec<(RawTerm, Vec<(String, Vec<RawTerm>)>)>;
 
-    impl Said {
+    impl RawTerm {
         fn object(&self) -> Option<Object> {
             Some(match self {
                 Self::Iri(iri) => Object::Iri(iri.clone()),
@@ -238,7 +238,7 @@ mod tests {
     /// Decodes with the CBOR crate, following the module's invariant literally.
     fn by_definition(bytes: &[u8]) -> Option<Description> {
         let graph: Graph = codec::decode(bytes, DESCRIPTION_BYTES_MAX).ok()?;
-        let (Said::Iri(entity), _) = graph.first()? else { return None };
+        let (RawTerm::Iri(entity), _) = graph.first()? else { return None };
         let mut triples = Vec::new();
         for (subject, properties) in &graph {
             for (predicate, objects) in properties {
@@ -263,7 +263,7 @@ mod tests {
     }
 
     #[test]
-    fn whatever_byte_is_changed_added_or_lost_the_verdict_is_that_of_the_definition() {
+    fn the_parser_agrees_with_the_definition_for_any_single_byte_edit() {
         let objects = [0, 24, 256, 65_536].map(Object::Blank).into_iter().chain([
             Object::Iri("å".to_owned()),
             Object::plain("a"),
@@ -290,21 +290,21 @@ mod tests {
     }
 
     #[test]
-    fn limits_are_kept_to_the_byte_and_the_triple_and_nothing_is_empty() {
-        let accepts = |subject: &str, predicate: &str, objects: Vec<Said>| {
+    fn limits_are_exact_and_empty_lists_are_rejected() {
+        let accepts = |subject: &str, predicate: &str, objects: Vec<RawTerm>| {
             is_accepted(&codec::encode(&[(subject, [(predicate, objects)])]))
         };
         for (more, is_within) in [(0, true), (1, false)] {
             let long = "a".repeat(IRI_BYTES_MAX + more);
-            assert_eq!(accepts(&long, "p", vec![Said::Blank(0)]), is_within);
-            assert_eq!(accepts("s", &long, vec![Said::Blank(u32::MAX)]), is_within);
+            assert_eq!(accepts(&long, "p", vec![RawTerm::Blank(0)]), is_within);
+            assert_eq!(accepts("s", &long, vec![RawTerm::Blank(u32::MAX)]), is_within);
             let text = Some(long.clone());
-            assert!(accepts("s", "p", vec![Said::Literal(vec![text.clone()])]));
+            assert!(accepts("s", "p", vec![RawTerm::Literal(vec![text.clone()])]));
             let literals = [vec![text.clone(); 2], vec![text.clone(), None, text]];
-            for object in literals.map(Said::Literal).into_iter().chain([Said::Iri(long)]) {
+            for object in literals.map(RawTerm::Literal).into_iter().chain([RawTerm::Iri(long)]) {
                 assert_eq!(accepts("s", "p", vec![object]), is_within);
             }
-            let many = (0..).map(Said::Blank).take(TRIPLES_MAX + more).collect();
+            let many = (0..).map(RawTerm::Blank).take(TRIPLES_MAX + more).collect();
             assert_eq!(accepts("s", "p", many), is_within);
         }
         assert!(!accepts("s", "p", Vec::new()));

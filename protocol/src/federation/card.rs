@@ -182,8 +182,8 @@ pub fn organisation_number(text: &str) -> Option<String> {
         product / 10 + product % 10
     };
     let sum: u32 = digits.iter().enumerate().map(doubled).sum();
-    let is_of_no_person = digits.get(2).is_some_and(|third| *third >= 2);
-    (sum.is_multiple_of(10) && is_of_no_person).then_some(bare)
+    let is_organisation = digits.get(2).is_some_and(|third| *third >= 2);
+    (sum.is_multiple_of(10) && is_organisation).then_some(bare)
 }
 
 #[cfg(test)]
@@ -218,7 +218,7 @@ mod tests {
     }
 
     #[test]
-    fn a_card_stands_for_itself() {
+    fn a_card_is_self_contained() {
         let card = Card::sign(&agency(), &secret(1), statement()).unwrap();
         let read = Card::decode(card.bytes().to_vec()).unwrap();
         assert_eq!(read, card);
@@ -226,7 +226,7 @@ mod tests {
     }
 
     #[test]
-    fn a_card_of_another_key_or_that_cannot_be_shown_is_refused() {
+    fn a_card_with_a_wrong_key_or_an_invalid_name_is_rejected() {
         assert!(matches!(
             Card::sign(&agency(), &secret(2), statement()),
             Err(CardError::Signature(KeyError::BadSignature))
@@ -240,7 +240,7 @@ mod tests {
     }
 
     #[test]
-    fn organisation_numbers_are_known_by_their_form() {
+    fn organisation_numbers_are_validated() {
         for good in ["212000-0142", "2021002114", "202100-5489"] {
             assert!(organisation_number(good).is_some(), "{good}");
         }

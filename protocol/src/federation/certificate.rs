@@ -70,8 +70,8 @@ pub fn verify(
     }
     let key = &agency.current().key;
     cose::verify(key, Domain::Certificate, federation, &opened.payload, &opened.signature)?;
-    let is_sound = until.since(from) <= CERTIFICATE_LIFETIME;
-    if !is_sound || from > now.after(CLOCK_SKEW_MAX) || until <= now {
+    let is_within_lifetime = until.since(from) <= CERTIFICATE_LIFETIME;
+    if !is_within_lifetime || from > now.after(CLOCK_SKEW_MAX) || until <= now {
         return Err(CertificateError::NotNow { from, until });
     }
     Ok(())
@@ -84,7 +84,7 @@ mod tests {
     use crate::key::SecretKey;
 
     #[test]
-    fn a_certificate_is_good_for_one_node_in_one_federation_for_its_time() {
+    fn a_certificate_is_valid_for_one_node_federation_and_period() {
         let secret = |byte| SecretKey::from_bytes(&[byte; 32]);
         let keys = |byte: u8| Keys {
             key: secret(byte).public(),

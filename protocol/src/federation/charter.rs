@@ -50,8 +50,8 @@ pub struct Seat {
 impl Seat {
     /// Returns the seat of the agency with this card.
     pub fn of(card: &Card) -> Self {
-        let said = card.statement();
-        Self { agency: card.id(), key: said.council_key, name: said.name.clone() }
+        let statement = card.statement();
+        Self { agency: card.id(), key: statement.council_key, name: statement.name.clone() }
     }
 }
 

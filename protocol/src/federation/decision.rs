@@ -252,8 +252,14 @@ impl Motion {
             return Err(CodecError::Invalid("a reason too long or with control characters").into());
         }
         cose::verify(&mover, Domain::Motion, federation, &opened.payload, &opened.signature)?;
-        let parts =
-            Parts { kind, agency, generation, numbers, object: object.into_vec(), successor };
+        let parts = DecisionFields {
+            kind,
+            agency,
+            generation,
+            numbers,
+            object: object.into_vec(),
+            successor,
+        };
         let decision = parts.read(federation)?;
         let id = MotionId::of(&bytes);
         let statement = MotionStatement { charter, decision, reason, issued_at };
@@ -282,7 +288,7 @@ impl Motion {
 }
 
 /// The fields of a motion that depend on its kind.
-struct Parts {
+struct DecisionFields {
     kind: u8,
     agency: Option<AgencyId>,
     generation: u32,
@@ -291,7 +297,7 @@ struct Parts {
     successor: Option<AgencyId>,
 }
 
-impl Parts {
+impl DecisionFields {
     fn read(self, federation: &FederationId) -> Result<Decision, DecisionError> {
         let Self { kind, agency, generation, numbers, object, successor } = self;
         let unused = CodecError::Invalid("a motion with what its kind has no use for");

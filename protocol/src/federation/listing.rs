@@ -48,9 +48,9 @@ impl Federation {
         let is_resignation = move |id: &MotionId| *id != founding && !self.motions.contains_key(id);
         let resignations = self.votes.keys().copied().filter(is_resignation);
         core::iter::once((founding, None))
-            .chain(amendments.chain(passed).map(moved))
+            .chain(amendments.chain(passed).map(with_id))
             .chain(resignations.map(|id| (id, None)))
-            .chain(waiting.into_iter().map(moved))
+            .chain(waiting.into_iter().map(with_id))
     }
 
     /// Returns the keys of all acts, in the order of [`Self::acts`].
@@ -65,7 +65,7 @@ impl Federation {
         keys
     }
 
-    pub(super) fn digested(&self) -> Digest {
+    pub(super) fn compute_digest(&self) -> Digest {
         let mut keys = self.keys();
         keys.sort_unstable();
         let id = self.id.as_bytes().as_slice();
@@ -73,6 +73,6 @@ impl Federation {
     }
 }
 
-fn moved(motion: &Motion) -> (MotionId, Option<&Motion>) {
+fn with_id(motion: &Motion) -> (MotionId, Option<&Motion>) {
     (motion.id(), Some(motion))
 }

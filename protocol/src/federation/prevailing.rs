@@ -71,7 +71,7 @@ pub(super) fn prevailing<'a>(
     }
     for motion in in_force {
         if let Some(agency) = motion.statement().decision.agency() {
-            agencies.entry(agency).or_default().weigh(motion);
+            agencies.entry(agency).or_default().apply(motion);
         }
     }
     for agency in agencies.values_mut() {
@@ -88,7 +88,7 @@ impl<'a> Prevailing<'a> {
     }
 
     /// Applies a suspension, revocation or quota. The order of the calls does not matter.
-    fn weigh(&mut self, motion: &'a Motion) {
+    fn apply(&mut self, motion: &'a Motion) {
         match &motion.statement().decision {
             Decision::Suspend { generation, .. } => {
                 self.end(*generation, Severity::Suspended, motion);

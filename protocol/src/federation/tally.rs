@@ -71,10 +71,10 @@ impl Federation {
         let next = proposed(motion);
         let decision = &motion.statement().decision;
         let needed = decision.threshold(council);
-        let seats_for = self.seats_who(motion, council, true);
-        let seats_against = self.seats_who(motion, council, false);
+        let seats_for = self.seats_voting(motion, council, true);
+        let seats_against = self.seats_voting(motion, council, false);
         let is_lost = |council: &Charter| {
-            let firm = self.seats_who(motion, council, false).len();
+            let firm = self.seats_voting(motion, council, false).len();
             council.statement().seats.len() - firm < decision.threshold(council)
         };
         let progress = if self.has_passed(motion) {
@@ -95,7 +95,7 @@ impl Federation {
             needed,
             needed_of_next: next.map(|next| decision.threshold(next)),
             seats_for,
-            next_for: next.map_or_else(Vec::new, |next| self.seats_who(motion, next, true)),
+            next_for: next.map_or_else(Vec::new, |next| self.seats_voting(motion, next, true)),
             seats_against,
             awaited,
         })
@@ -109,9 +109,9 @@ impl Federation {
         councils: impl Iterator<Item = &'a Charter>,
     ) -> Vec<&'a Seat> {
         let mut awaited: Vec<&Seat> = Vec::new();
-        for council in councils.filter(|council| !self.is_carried_by(motion, council)) {
-            let mut voted = self.seats_who(motion, council, true);
-            voted.extend(self.seats_who(motion, council, false));
+        for council in councils.filter(|council| !self.is_approved_by(motion, council)) {
+            let mut voted = self.seats_voting(motion, council, true);
+            voted.extend(self.seats_voting(motion, council, false));
             let is_new = |seat: &&Seat| {
                 let has_voted = voted.iter().any(|(one, _)| one.agency == seat.agency);
                 let member = self.member(&seat.agency);
@@ -126,11 +126,11 @@ impl Federation {
 
     /// Returns the seats of a council that are in favour of a motion, or else those that have only
     /// voted against it.
-    fn seats_who<'a>(
+    fn seats_voting<'a>(
         &'a self,
         motion: &'a Motion,
         council: &'a Charter,
-        wants: bool,
+        is_in_favour: bool,
     ) -> Vec<(&'a Seat, Timestamp)> {
         let ballot = self.votes.get(&motion.id());
         let cast = |seat: &Seat, is_for| {
@@ -142,8 +142,11 @@ impl Federation {
             .filter_map(|seat| {
                 let moved = (*motion.mover() == seat.key).then(|| motion.statement().issued_at);
                 let is_for = moved.or_else(|| cast(seat, true));
-                let when =
-                    if wants { is_for } else { cast(seat, false).filter(|_| is_for.is_none()) };
+                let when = if is_in_favour {
+                    is_for
+                } else {
+                    cast(seat, false).filter(|_| is_for.is_none())
+                };
                 when.map(|when| (seat, when))
             })
             .collect()

@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
 use super::replica::Script;
-use super::{NOW, SCENE, envelope, one_form, open};
+use super::{FIXTURE, NOW, assert_canonical, envelope, open};
 use crate::agency::Agency;
 use crate::cose::{self, Domain};
 use crate::federation::card::{Card, CardStatement};
@@ -35,12 +35,12 @@ pub fn card(data: &[u8]) {
     card_as_sent(data);
     card_as_sent(&envelope(data, &[0; 64]));
     let anywhere = &FederationId::ANY;
-    let signed = cose::sign(&SCENE.key, Domain::Card, anywhere, data);
+    let signed = cose::sign(&FIXTURE.key, Domain::Card, anywhere, data);
     if card_as_sent(&signed) {
         for forged in [
-            cose::sign(&SCENE.foreign_key, Domain::Card, anywhere, data),
-            cose::sign(&SCENE.key, Domain::Card, &SCENE.federation, data),
-            cose::sign(&SCENE.key, Domain::Vote, anywhere, data),
+            cose::sign(&FIXTURE.foreign_key, Domain::Card, anywhere, data),
+            cose::sign(&FIXTURE.key, Domain::Card, &FIXTURE.federation, data),
+            cose::sign(&FIXTURE.key, Domain::Vote, anywhere, data),
         ] {
             assert!(!card_as_sent(&forged), "a forged card was accepted");
         }
@@ -49,7 +49,7 @@ pub fn card(data: &[u8]) {
 
 fn card_as_sent(bytes: &[u8]) -> bool {
     let Ok(card) = Card::decode(bytes.to_vec()) else { return false };
-    one_form(bytes, card.bytes(), CARD_BYTES_MAX);
+    assert_canonical(bytes, card.bytes(), CARD_BYTES_MAX);
     let CardStatement { name, organisation_number, domain, .. } = card.statement();
     for text in [name, organisation_number, domain] {
         assert!(text.len() <= CARD_TEXT_BYTES_MAX && !text.chars().any(char::is_control));
@@ -131,7 +131,7 @@ fn seats(agencies: &[Agency], keys: &[SecretKey], mask: u8) -> Vec<Seat> {
 pub fn act(data: &[u8]) {
     act_as_sent(data, &mut COUNCIL.founded.clone());
     if let Ok(charter) = Charter::decode(data.to_vec()) {
-        one_form(data, charter.bytes(), CHARTER_BYTES_MAX);
+        assert_canonical(data, charter.bytes(), CHARTER_BYTES_MAX);
     }
     let mut script = Script(data);
     let mut federation = COUNCIL.founded.clone();
@@ -169,7 +169,7 @@ fn act_as_sent(bytes: &[u8], federation: &mut Federation) {
             Act::Vote(_) => VOTE_BYTES_MAX,
         };
         // The byte for the kind is not counted.
-        one_form(bytes, &act.encode(), bytes_max + 1);
+        assert_canonical(bytes, &act.encode(), bytes_max + 1);
         assert!(!matches!(&act, Act::Motion(_) | Act::Vote(_)) || !is_elsewhere(bytes));
     }
     let before = federation.digest();
@@ -182,7 +182,7 @@ fn act_as_sent(bytes: &[u8], federation: &mut Federation) {
 
 /// Returns whether an act is valid in another federation.
 fn is_elsewhere(bytes: &[u8]) -> bool {
-    Act::decode(bytes, &SCENE.elsewhere).is_ok()
+    Act::decode(bytes, &FIXTURE.elsewhere).is_ok()
 }
 
 /// Returns the act for the script's next step.
@@ -266,8 +266,8 @@ fn decision(script: &mut Script<'_>, council: &Charter, motions: &[MotionId]) ->
 mod tests {
     use super::*;
 
-    fn told(story: &[u8]) -> Federation {
-        let (mut script, mut federation) = (Script(story), COUNCIL.founded.clone());
+    fn run_script(scenario: &[u8]) -> Federation {
+        let (mut script, mut federation) = (Script(scenario), COUNCIL.founded.clone());
         while !script.0.is_empty() {
             let bytes = step(&mut script, &federation);
             drop(federation.take(&[bytes]));
@@ -277,15 +277,15 @@ mod tests {
 
     /// Otherwise no fuzzer would reach the vote counting.
     #[test]
-    fn the_corpus_tells_of_members_charters_and_rivals() {
-        let told_in = |story| {
-            let federation = told(story);
+    fn the_corpus_reaches_members_charters_and_rivals() {
+        let summarise = |scenario| {
+            let federation = run_script(scenario);
             let (members, charters) = (federation.members().count(), federation.charters().count());
             (members, charters, federation.rivals().len())
         };
         let admitted = include_bytes!("../../../fuzz/corpus/act/admitted-and-suspended");
-        assert_eq!(told_in(admitted), (4, 1, 0));
-        assert_eq!(told_in(include_bytes!("../../../fuzz/corpus/act/amended")), (4, 2, 0));
-        assert_eq!(told_in(include_bytes!("../../../fuzz/corpus/act/rivals")), (3, 2, 2));
+        assert_eq!(summarise(admitted), (4, 1, 0));
+        assert_eq!(summarise(include_bytes!("../../../fuzz/corpus/act/amended")), (4, 2, 0));
+        assert_eq!(summarise(include_bytes!("../../../fuzz/corpus/act/rivals")), (3, 2, 2));
     }
 }

@@ -13,7 +13,7 @@ use core::time::Duration;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
-use super::{NOW, SCENE, open};
+use super::{FIXTURE, NOW, open};
 use crate::agency::{Agency, Signer};
 use crate::catalogue::Catalogue;
 use crate::federation::Federation;
@@ -48,8 +48,8 @@ struct Liars {
 }
 
 static LIARS: LazyLock<Liars> = LazyLock::new(|| {
-    let federation = &SCENE.federation;
-    let first = (SCENE.agency.clone(), SCENE.signer.clone());
+    let federation = &FIXTURE.federation;
+    let first = (FIXTURE.agency.clone(), FIXTURE.signer.clone());
     let second = open(&SecretKey::from_bytes(&[7; 32]));
     let own = open(&SecretKey::from_bytes(&[8; 32]));
     let mut replica = opened(MemoryStore::default(), &own, federation);
@@ -211,7 +211,7 @@ impl Script<'_> {
 }
 
 /// A replica and the state of its scenario.
-struct Story {
+struct Scenario {
     replica: Replica<MemoryStore>,
     now: Timestamp,
     connected: BTreeSet<NodeId>,
@@ -226,8 +226,8 @@ struct Story {
 /// Runs the input as a script of steps by untrusted peers and dishonest agencies.
 pub fn replica(data: &[u8]) {
     let liars = &*LIARS;
-    let mut story = Story {
-        replica: opened(liars.store.clone(), &liars.own, &SCENE.federation),
+    let mut scenario = Scenario {
+        replica: opened(liars.store.clone(), &liars.own, &FIXTURE.federation),
         now: NOW,
         connected: BTreeSet::new(),
         asked: Vec::new(),
@@ -236,30 +236,30 @@ pub fn replica(data: &[u8]) {
         highest: BTreeMap::new(),
         token: 0,
     };
-    story.check();
+    scenario.check();
     let mut script = Script(data);
     for _ in 0..STEPS_MAX {
         if script.0.is_empty() {
             break;
         }
-        story.step(&mut script);
-        story.check();
+        scenario.step(&mut script);
+        scenario.check();
     }
 }
 
-impl Story {
+impl Scenario {
     fn step(&mut self, script: &mut Script<'_>) {
         match script.byte() % 14 {
             0 => {
                 let peer = peer(script.byte());
                 self.connected.insert(peer);
-                self.tell(Input::Connected(peer));
+                self.handle(Input::Connected(peer));
             }
             1 => {
                 let peer = peer(script.byte());
                 self.connected.remove(&peer);
                 self.asked.retain(|(_, to, _)| *to != peer);
-                self.tell(Input::Disconnected(peer));
+                self.handle(Input::Disconnected(peer));
             }
             2 => {
                 let (from, bytes) = (peer(script.byte()), script.chunk());
@@ -274,18 +274,18 @@ impl Story {
             4 => {
                 let (id, bytes) = (self.answering(script).map(|(id, _)| id), script.chunk());
                 if let (Some(id), Ok(response)) = (id, Response::decode(&bytes)) {
-                    self.tell(Input::Answered { id, response });
+                    self.handle(Input::Answered { id, response });
                 }
             }
             5 => {
                 let malformed = script.byte() % 2 == 1;
                 if let Some((id, _)) = self.answering(script) {
-                    self.tell(Input::Failed { id, malformed });
+                    self.handle(Input::Failed { id, malformed });
                 }
             }
             6 => {
                 self.now = self.now.max(self.replica.wake_at());
-                self.tell(Input::Wake);
+                self.handle(Input::Wake);
                 assert!(
                     self.replica.wake_at() > self.now,
                     "it wants to be woken at once, for ever"
@@ -302,7 +302,7 @@ impl Story {
             12 => {
                 if let Some((id, request)) = self.answering(script) {
                     let response = self.response(&request, script);
-                    self.tell(Input::Answered { id, response });
+                    self.handle(Input::Answered { id, response });
                 }
             }
             _ => {
@@ -313,7 +313,7 @@ impl Story {
         }
     }
 
-    fn tell(&mut self, input: Input) -> Vec<Output> {
+    fn handle(&mut self, input: Input) -> Vec<Output> {
         let mut outputs =
             self.replica.handle(input, self.now).expect("the memory store cannot fail");
         while let Some(at) =
@@ -338,14 +338,14 @@ impl Story {
 
     fn announced(&mut self, from: NodeId, bytes: Vec<u8>) {
         self.token += 1;
-        let outputs = self.tell(Input::Announced { from, token: self.token, bytes });
+        let outputs = self.handle(Input::Announced { from, token: self.token, bytes });
         let judged = |output: &&Output| matches!(output, Output::Judge { token, .. } if *token == self.token);
         assert_eq!(outputs.iter().filter(judged).count(), 1, "an announcement is judged once");
     }
 
     fn requested(&mut self, from: NodeId, request: Request) {
         self.token += 1;
-        let outputs = self.tell(Input::Requested { from, token: self.token, request });
+        let outputs = self.handle(Input::Requested { from, token: self.token, request });
         let mut answers = 0;
         for output in &outputs {
             if let Output::Respond { token, response } = output
@@ -374,7 +374,7 @@ impl Story {
         let kind = RecordKind::from_number(kind % 8);
         if position.seq > 0 {
             let statement = statement(entity, kind, body);
-            let record = Record::sign(signer, &SCENE.federation, position, &statement, self.now);
+            let record = Record::sign(signer, &FIXTURE.federation, position, &statement, self.now);
             self.records.push(record);
         }
     }
@@ -399,7 +399,7 @@ impl Story {
         if lies & 16 != 0 {
             commitment.bytes = u64::MAX;
         }
-        self.heads.push(Head::sign(signer, &SCENE.federation, &commitment));
+        self.heads.push(Head::sign(signer, &FIXTURE.federation, &commitment));
     }
 
     fn announcement(&self, script: &mut Script<'_>) -> Vec<u8> {

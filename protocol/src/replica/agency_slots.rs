@@ -45,7 +45,7 @@ impl<S: Store> Replica<S> {
 
     /// Returns how often new agencies were refused because no slot was free.
     pub fn turned_away(&self) -> TurnedAway {
-        self.room.turned_away
+        self.slots.turned_away
     }
 
     /// Returns whether there are enough free slots for a new agency with these key statements,
@@ -54,50 +54,50 @@ impl<S: Store> Replica<S> {
         if self.is_short_of_room {
             return false;
         }
-        let has_room = self.has_share(from, room_of(statements));
+        let has_room = self.has_share(from, slots_of(statements));
         if !has_room {
-            self.turn_away();
+            self.count_turned_away();
         }
         has_room
     }
 
     /// Counts a refused agency.
-    pub(super) fn turn_away(&mut self) {
-        let TurnedAway { times, last_at } = &mut self.room.turned_away;
+    pub(super) fn count_turned_away(&mut self) {
+        let TurnedAway { times, last_at } = &mut self.slots.turned_away;
         (*times, *last_at) = (times.saturating_add(1), Some(self.now));
     }
 
     /// Returns whether to request an agency that only `from` has advertised. Without a free slot,
     /// it would be fetched and refused in every round.
-    pub(super) fn may_bring(&self, from: &NodeId) -> bool {
+    pub(super) fn may_introduce_agency(&self, from: &NodeId) -> bool {
         !self.is_short_of_room && self.has_share(from, 1)
     }
 
     fn has_share(&self, from: &NodeId, room: usize) -> bool {
         let share = self.peers.get(from).and_then(|peer| {
             // Node identities are free too, so the allowance for a node's first agency is limited.
-            let shares = if peer.has_brought { 1 } else { 2 };
+            let shares = if peer.has_introduced_agency { 1 } else { 2 };
             Some((peer.network?, shares * AGENCIES_PER_NETWORK_MAX))
         });
         let share = share.filter(|_| self.council.is_open());
         let has_share = share.is_none_or(|(network, share)| {
-            let taken = self.room.taken.get(&network).copied().unwrap_or_default();
+            let taken = self.slots.taken.get(&network).copied().unwrap_or_default();
             taken + room <= share
         });
         has_share && self.catalogues.len() < AGENCIES_MAX
     }
 
     /// Charges an accepted agency to the network of `from`.
-    pub(super) fn take_room(&mut self, from: &NodeId, statements: &[Vec<u8>]) {
+    pub(super) fn take_slots(&mut self, from: &NodeId, statements: &[Vec<u8>]) {
         let Some(peer) = self.peers.get_mut(from) else { return };
-        peer.has_brought = true;
+        peer.has_introduced_agency = true;
         if let Some(network) = peer.network {
-            *self.room.taken.entry(network).or_default() += room_of(statements);
+            *self.slots.taken.entry(network).or_default() += slots_of(statements);
         }
     }
 }
 
 /// Returns the number of slots that an agency with these key statements uses.
-fn room_of(statements: &[Vec<u8>]) -> usize {
+fn slots_of(statements: &[Vec<u8>]) -> usize {
     1 + statements.iter().map(Vec::len).sum::<usize>() / AGENCY_UNIT_BYTES
 }

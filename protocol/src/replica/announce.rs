@@ -1,7 +1,7 @@
 //! Gossip validation. Announcements that are self-contained are applied directly.
 
 use super::fetch::distinct;
-use super::heads::{Judgement, Way};
+use super::heads::{Channel, Judgement};
 use super::{Replica, Sabotage, Verdict};
 use crate::fork::Fork;
 use crate::head::Head;
@@ -13,20 +13,26 @@ use crate::wire::{Announcement, ForkProof, Gossip};
 impl<S: Store> Replica<S> {
     /// Validates a gossip message. Only provably invalid messages are rejected. Outdated, unknown
     /// and unverifiable ones are ignored without a strike.
-    pub(super) fn judge(&mut self, from: NodeId, bytes: &[u8]) -> Result<Verdict, S::Error> {
+    pub(super) fn validate_gossip(
+        &mut self,
+        from: NodeId,
+        bytes: &[u8],
+    ) -> Result<Verdict, S::Error> {
         match Gossip::decode(bytes) {
-            Ok(Gossip::Acts(acts)) => self.judge_acts(from, &acts),
+            Ok(Gossip::Acts(acts)) => self.validate_acts(from, &acts),
             Ok(_) if !self.is_member(&from) && !self.has(Sabotage::AdmitByGossip) => {
                 Ok(Verdict::Ignore)
             }
-            Ok(Gossip::Application(card)) => Ok(self.judge_application(from, card)),
-            Ok(Gossip::Fork(proof)) => Ok(self.judge_fork(from, proof)),
-            Ok(Gossip::Announcement(announcement)) => self.judge_announcement(from, announcement),
+            Ok(Gossip::Application(card)) => Ok(self.validate_application(from, card)),
+            Ok(Gossip::Fork(proof)) => Ok(self.validate_fork(from, proof)),
+            Ok(Gossip::Announcement(announcement)) => {
+                self.validate_announcement(from, announcement)
+            }
             Err(error) => Ok(self.reject(from, format!("an announcement: {error}"))),
         }
     }
 
-    fn judge_announcement(
+    fn validate_announcement(
         &mut self,
         from: NodeId,
         announcement: Announcement,
@@ -36,7 +42,7 @@ impl<S: Store> Replica<S> {
             Err(error) => return Ok(self.reject(from, error.to_string())),
         };
         let verdict =
-            match self.receive_head(from, Way::Gossip, announcement.statements, head.clone()) {
+            match self.receive_head(from, Channel::Gossip, announcement.statements, head.clone()) {
                 // The head is now known, but a blocked agency's records are not forwarded.
                 Ok(_) if self.is_blocked(&head.agency()) => return Ok(Verdict::Ignore),
                 Ok(Judgement::Newer) if !self.spend_head(head.agency()) => {
@@ -57,7 +63,7 @@ impl<S: Store> Replica<S> {
         let mut records = Vec::new();
         for bytes in announcement.records {
             match read_record(&head, bytes) {
-                Ok(record) if self.holds(&record) => records.push(record),
+                Ok(record) if self.is_authentic(&record) => records.push(record),
                 Ok(_) => return Ok(self.reject(from, "a record that its agency did not sign")),
                 Err(reason) => return Ok(self.reject(from, reason)),
             }
@@ -65,12 +71,12 @@ impl<S: Store> Replica<S> {
         if let Err(reason) = distinct(&records) {
             return Ok(self.reject(from, reason));
         }
-        self.take_in_whole(from, &head, records)?;
+        self.apply_announced_records(from, &head, records)?;
         Ok(verdict)
     }
 
     /// Validates a fork proof. One proof is kept for each agency, so only a newer one is forwarded.
-    fn judge_fork(&mut self, from: NodeId, proof: ForkProof) -> Verdict {
+    fn validate_fork(&mut self, from: NodeId, proof: ForkProof) -> Verdict {
         let [one, other] = proof.heads.map(Head::decode);
         let heads = match (one, other) {
             (Ok(one), Ok(other)) => [one, other],
@@ -96,14 +102,14 @@ impl<S: Store> Replica<S> {
             return Verdict::Ignore;
         }
         for head in heads {
-            match self.receive_head(from, Way::Gossip, proof.statements.clone(), head) {
+            match self.receive_head(from, Channel::Gossip, proof.statements.clone(), head) {
                 Ok(Judgement::Newer | Judgement::Known) => {}
                 Ok(Judgement::Undecided) => return Verdict::Ignore,
                 Err(reason) => return self.reject(from, reason),
             }
         }
         // Receiving the two heads may already have recorded the fork.
-        self.forked(fork);
+        self.record_fork(fork);
         if is_news { Verdict::Accept } else { Verdict::Ignore }
     }
 
@@ -119,7 +125,7 @@ impl<S: Store> Replica<S> {
 
     /// Applies an announcement's records if they lead exactly from the held head to the announced
     /// one. A heartbeat needs none. Otherwise the records are left to be fetched.
-    fn take_in_whole(
+    fn apply_announced_records(
         &mut self,
         from: NodeId,
         head: &Head,
@@ -135,18 +141,18 @@ impl<S: Store> Replica<S> {
             return Ok(());
         }
         let mut catalogue = catalogue.clone();
-        let remove = self.replaced(&mut catalogue, &records, Some(head))?;
+        let remove = self.remove_superseded(&mut catalogue, &records, Some(head))?;
         for record in &records {
             catalogue.add(record);
         }
         if !catalogue.completes(head) {
             return Ok(());
         }
-        Self::settle(&mut catalogue, head);
+        Self::adopt_head(&mut catalogue, head);
         let put = records.into_iter().map(|record| (record, Standing::Verified)).collect();
         let batch = Batch { remove, put, ..Batch::of(catalogue, self.now) };
         self.commit(batch, Some(from))?;
-        self.completed(agency);
+        self.on_complete(agency);
         Ok(())
     }
 }

@@ -29,7 +29,7 @@ pub(super) struct Digests {
 
 impl Catalogues {
     /// Creates the collection from the catalogues in the store.
-    pub(super) fn stored(catalogues: Vec<Catalogue>) -> Self {
+    pub(super) fn from_stored(catalogues: Vec<Catalogue>) -> Self {
         let known = catalogues.into_iter().map(|one| (one.id(), one)).collect();
         Self { known, ..Self::default() }
     }
@@ -67,7 +67,7 @@ impl Catalogues {
     /// one.
     pub(super) fn committed(&mut self, catalogue: Catalogue) -> Option<Catalogue> {
         self.unsaved.remove(&catalogue.id());
-        self.forget_digests();
+        self.clear_digests();
         self.known.insert(catalogue.id(), catalogue)
     }
 
@@ -82,12 +82,12 @@ impl Catalogues {
     /// Returns a catalogue for a change that need not be saved because it is rediscovered after a
     /// restart, such as a claimed head or the progress of verification.
     pub(super) fn note(&mut self, agency: &AgencyId) -> Option<&mut Catalogue> {
-        self.forget_digests();
+        self.clear_digests();
         self.known.get_mut(agency)
     }
 
     /// Clears the cached digests, for example because the set of included agencies has changed.
-    pub(super) fn forget_digests(&mut self) {
+    pub(super) fn clear_digests(&mut self) {
         self.digests = Digests::default();
     }
 

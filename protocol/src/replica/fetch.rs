@@ -10,7 +10,7 @@ use core::time::Duration;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::announce::read_record;
-use super::heads::{Judgement, Way};
+use super::heads::{Channel, Judgement};
 use super::repair::{Repair, positions_of};
 use super::{Replica, Sabotage};
 use crate::catalogue::Catalogue;
@@ -26,8 +26,8 @@ use crate::time::Timestamp;
 use crate::wire::{Page, Request};
 
 use super::quota::NEVER;
-use super::reconcile::{Asked, Part};
-use super::verify::Sifted;
+use super::reconcile::{FetchStep, Purpose};
+use super::verify::SiftedRecords;
 
 /// The initial and maximum backoff when a source has nothing newer than we do. The source is
 /// usually fetching the same records at that moment.
@@ -36,11 +36,11 @@ const WAIT_MAX: Duration = Duration::from_secs(30);
 
 /// The number of consecutive backoffs, about two minutes, after which the records count as
 /// withheld.
-const WAITS_IN_VAIN: u32 = 12;
+const WAITS_UNTIL_WITHHELD: u32 = 12;
 
 /// The maximum backoff for withheld records. Anyone can sign a head for records that do not exist,
 /// and every request for them costs two nodes time.
-const VAIN_WAIT_MAX: Duration = Duration::from_secs(60 * 60);
+const WITHHELD_WAIT_MAX: Duration = Duration::from_secs(60 * 60);
 
 /// The maximum number of fetches tried for one input when their sources are busy. The rest are
 /// tried with the next input.
@@ -86,17 +86,17 @@ impl Fetch {
         let doubled = |first: Duration, times: u32, most: Duration| {
             first.saturating_mul(1_u32.checked_shl(times).unwrap_or(u32::MAX)).min(most)
         };
-        let wait = match self.waits.checked_sub(WAITS_IN_VAIN) {
+        let wait = match self.waits.checked_sub(WAITS_UNTIL_WITHHELD) {
             None => doubled(WAIT_MIN, self.waits, WAIT_MAX),
-            Some(more) => doubled(WAIT_MAX, more + 1, VAIN_WAIT_MAX),
+            Some(more) => doubled(WAIT_MAX, more + 1, WITHHELD_WAIT_MAX),
         };
         self.retry_at = now.after(wait);
-        self.waits = (self.waits + 1).min(2 * WAITS_IN_VAIN);
+        self.waits = (self.waits + 1).min(2 * WAITS_UNTIL_WITHHELD);
     }
 
     /// Returns whether no source has delivered anything for minutes.
-    pub(super) fn is_in_vain(&self) -> bool {
-        self.waits >= WAITS_IN_VAIN
+    pub(super) fn is_withheld(&self) -> bool {
+        self.waits >= WAITS_UNTIL_WITHHELD
     }
 
     fn progressed(&mut self) {
@@ -128,26 +128,26 @@ impl Fetches {
         }
     }
 
-    fn put(&mut self, agency: AgencyId, chase: Fetch) {
-        self.in_flight += usize::from(chase.in_flight.is_some());
-        self.due.extend(chase.due_at().map(|at| (at, agency)));
-        self.all.insert(agency, chase);
+    fn put(&mut self, agency: AgencyId, fetch: Fetch) {
+        self.in_flight += usize::from(fetch.in_flight.is_some());
+        self.due.extend(fetch.due_at().map(|at| (at, agency)));
+        self.all.insert(agency, fetch);
     }
 
     pub(super) fn remove(&mut self, agency: &AgencyId) -> Option<Fetch> {
-        let chase = self.all.remove(agency)?;
-        self.in_flight -= usize::from(chase.in_flight.is_some());
-        if let Some(at) = chase.due_at() {
+        let fetch = self.all.remove(agency)?;
+        self.in_flight -= usize::from(fetch.in_flight.is_some());
+        if let Some(at) = fetch.due_at() {
             self.due.remove(&(at, *agency));
         }
-        Some(chase)
+        Some(fetch)
     }
 
     /// Modifies an agency's fetch, if it has one, and updates the index.
     fn change<T>(&mut self, agency: &AgencyId, change: impl FnOnce(&mut Fetch) -> T) -> Option<T> {
-        let mut chase = self.remove(agency)?;
-        let changed = change(&mut chase);
-        self.put(*agency, chase);
+        let mut fetch = self.remove(agency)?;
+        let changed = change(&mut fetch);
+        self.put(*agency, fetch);
         Some(changed)
     }
 
@@ -157,41 +157,41 @@ impl Fetches {
 
     /// Returns an agency's repair state, which does not affect the due time.
     pub(super) fn repair_mut(&mut self, agency: &AgencyId) -> Option<&mut Option<Repair>> {
-        self.all.get_mut(agency).map(|chase| &mut chase.repair)
+        self.all.get_mut(agency).map(|fetch| &mut fetch.repair)
     }
 
     /// Returns whether another repair may start, towards this head from this peer. Repairs are
     /// limited because each keeps its positions in memory until it ends, and a peer can be slow.
-    pub(super) fn has_room_to_mend(&self, peer: NodeId, head: &Head) -> bool {
-        let mended = || self.all.values().filter_map(|chase| chase.repair.as_ref());
-        let of_peer = mended().filter(|repair| repair.peer == peer).count();
-        let positions: u64 = mended().map(Repair::positions).sum();
-        let is_first = mended().next().is_none();
+    pub(super) fn may_start_repair(&self, peer: NodeId, head: &Head) -> bool {
+        let repairs = || self.all.values().filter_map(|fetch| fetch.repair.as_ref());
+        let of_peer = repairs().filter(|repair| repair.peer == peer).count();
+        let positions: u64 = repairs().map(Repair::positions).sum();
+        let is_first = repairs().next().is_none();
         let has_room = positions.saturating_add(positions_of(head)) <= REPAIR_POSITIONS_MAX;
-        is_first || (has_room && of_peer < REPAIRS_PER_PEER_MAX && mended().count() < REPAIRS_MAX)
+        is_first || (has_room && of_peer < REPAIRS_PER_PEER_MAX && repairs().count() < REPAIRS_MAX)
     }
 
     /// Delays a fetch because of a local limit, without counting it against the sources.
     pub(super) fn postpone(&mut self, agency: &AgencyId, now: Timestamp) {
-        self.change(agency, |chase| chase.retry_at = now.after(WAIT_MAX));
+        self.change(agency, |fetch| fetch.retry_at = now.after(WAIT_MAX));
     }
 
     /// Returns the agencies whose records no peer seems to have.
-    pub(super) fn in_vain(&self) -> impl Iterator<Item = &AgencyId> {
-        self.all.iter().filter(|(_, chase)| chase.is_in_vain()).map(|(agency, _)| agency)
+    pub(super) fn withheld(&self) -> impl Iterator<Item = &AgencyId> {
+        self.all.iter().filter(|(_, fetch)| fetch.is_withheld()).map(|(agency, _)| agency)
     }
 
     /// Records that a request for an agency has been answered or has failed.
     pub(super) fn settled(&mut self, agency: &AgencyId, id: u64) {
-        if self.get(agency).is_some_and(|chase| chase.in_flight == Some(id)) {
-            self.change(agency, |chase| chase.in_flight = None);
+        if self.get(agency).is_some_and(|fetch| fetch.in_flight == Some(id)) {
+            self.change(agency, |fetch| fetch.in_flight = None);
         }
     }
 
     /// Removes a disconnected peer from all fetches.
-    pub(super) fn left(&mut self, peer: NodeId) {
-        for chase in self.all.values_mut() {
-            chase.forget(peer);
+    pub(super) fn remove_peer(&mut self, peer: NodeId) {
+        for fetch in self.all.values_mut() {
+            fetch.forget(peer);
         }
     }
 
@@ -199,22 +199,22 @@ impl Fetches {
     /// possibly the same one, so it backs off first.
     pub(super) fn abandon(&mut self, peer: NodeId, now: Timestamp) {
         let mut alone = Vec::new();
-        for (agency, chase) in &mut self.all {
-            if chase.forget(peer) && chase.sources.is_empty() {
+        for (agency, fetch) in &mut self.all {
+            if fetch.forget(peer) && fetch.sources.is_empty() {
                 alone.push(*agency);
             }
         }
         for agency in alone {
-            self.change(&agency, |chase| chase.wait(now));
+            self.change(&agency, |fetch| fetch.wait(now));
         }
     }
 
     /// Resumes the parked fetches, after the quotas have changed.
     pub(super) fn unpark(&mut self) {
-        let parked = self.all.iter().filter(|(_, chase)| chase.is_parked);
+        let parked = self.all.iter().filter(|(_, fetch)| fetch.is_parked);
         let parked: Vec<AgencyId> = parked.map(|(agency, _)| *agency).collect();
         for agency in parked {
-            self.change(&agency, |chase| chase.is_parked = false);
+            self.change(&agency, |fetch| fetch.is_parked = false);
         }
     }
 
@@ -240,70 +240,70 @@ impl Fetches {
 
 impl<S: Store> Replica<S> {
     /// Records `peer` as a source of records that we may lack for `agency`.
-    pub(super) fn source(&mut self, agency: AgencyId, peer: NodeId) {
+    pub(super) fn add_source(&mut self, agency: AgencyId, peer: NodeId) {
         let claimed = self.catalogues.get(&agency).is_some_and(|held| held.claimed.is_some());
         if !claimed || self.is_blocked(&agency) {
             return;
         }
         // Start even if the peer has disconnected, because others may have the records.
-        self.chases.begin(agency);
+        self.fetches.begin(agency);
         if !self.peers.contains_key(&peer) {
             return;
         }
         let soon = self.now.after(WAIT_MAX);
-        self.chases.change(&agency, |chase| {
+        self.fetches.change(&agency, |fetch| {
             // The claimed head may now be within the quota.
-            chase.is_parked = false;
-            if chase.sources.contains(&peer) || chase.sources.len() >= SOURCES_PER_AGENCY_MAX {
+            fetch.is_parked = false;
+            if fetch.sources.contains(&peer) || fetch.sources.len() >= SOURCES_PER_AGENCY_MAX {
                 // The peer may have obtained the withheld records since.
-                chase.retry_at = chase.retry_at.min(soon);
+                fetch.retry_at = fetch.retry_at.min(soon);
             } else {
-                chase.sources.push(peer);
-                chase.progressed();
+                fetch.sources.push(peer);
+                fetch.progressed();
             }
         });
     }
 
     /// Records that reconciliation found this change, and gossip did not.
-    pub(super) fn found_by_round(&mut self, agency: AgencyId) {
-        self.chases.change(&agency, |chase| chase.found_by_round = true);
+    pub(super) fn mark_found_by_round(&mut self, agency: AgencyId) {
+        self.fetches.change(&agency, |fetch| fetch.found_by_round = true);
     }
 
     /// Sends the next request of each due fetch, up to the concurrency limit.
-    pub(super) fn chase_all(&mut self) {
-        self.chases.has_more = false;
+    pub(super) fn advance_fetches(&mut self) {
+        self.fetches.has_more = false;
         for _ in 0..TRIES_MAX {
-            if self.chases.in_flight >= PULLS_MAX {
+            if self.fetches.in_flight >= PULLS_MAX {
                 return;
             }
-            let Some(agency) = self.chases.next_due(self.now) else { return };
+            let Some(agency) = self.fetches.next_due(self.now) else { return };
             let at = self.may_fetch_at(&agency);
             if at <= self.now {
-                self.chase(agency);
+                self.advance_fetch(agency);
                 continue;
             }
-            self.chases.change(&agency, |chase| {
-                chase.is_parked = at == NEVER;
-                chase.retry_at = if at == NEVER { chase.retry_at } else { at };
+            self.fetches.change(&agency, |fetch| {
+                fetch.is_parked = at == NEVER;
+                fetch.retry_at = if at == NEVER { fetch.retry_at } else { at };
             });
         }
-        self.chases.has_more = true;
+        self.fetches.has_more = true;
     }
 
     /// Sends a fetch's next request, unless its sources are busy. If it has no source left, a
     /// random peer is tried.
-    fn chase(&mut self, agency: AgencyId) {
-        if self.chases.get(&agency).is_some_and(|chase| chase.sources.is_empty()) {
+    fn advance_fetch(&mut self, agency: AgencyId) {
+        if self.fetches.get(&agency).is_some_and(|fetch| fetch.sources.is_empty()) {
             let peers: Vec<NodeId> = self.peers.keys().copied().collect();
             let picked = self.chance.pick(&peers).copied();
-            self.chases.change(&agency, |chase| chase.sources.extend(picked));
+            self.fetches.change(&agency, |fetch| fetch.sources.extend(picked));
         }
-        let Some(chase) = self.chases.get(&agency) else { return };
+        let Some(fetch) = self.fetches.get(&agency) else { return };
         let Some(catalogue) = self.catalogues.get(&agency) else { return };
         let has_room = |peer: &NodeId| {
             self.peers.get(peer).is_some_and(|peer| peer.in_flight < REQUESTS_PER_PEER_MAX)
         };
-        let (peer, part, request) = match &chase.repair {
+        let (peer, part, request) = match &fetch.repair {
             // Invalid records must be discarded first, or finding them would take a full fetch.
             Some(_) if !catalogue.is_checked() => return,
             Some(repair) if has_room(&repair.peer) => {
@@ -311,29 +311,29 @@ impl<S: Store> Replica<S> {
                 (repair.peer, part, request)
             }
             Some(_) => return,
-            None => match chase.sources.iter().copied().find(has_room) {
+            None => match fetch.sources.iter().copied().find(has_room) {
                 Some(peer) => {
                     let after = catalogue.cursor;
-                    (peer, Part::Page { after }, Request::Since { agency, after })
+                    (peer, FetchStep::Page { after }, Request::Since { agency, after })
                 }
                 None => return,
             },
         };
-        let id = self.ask(peer, Asked::Catalogue(agency, part), request);
-        self.chases.change(&agency, |chase| chase.in_flight = Some(id));
+        let id = self.send_request(peer, Purpose::Catalogue(agency, part), request);
+        self.fetches.change(&agency, |fetch| fetch.in_flight = Some(id));
     }
 
     /// Handles a page of an agency's changes.
     ///
     /// If gossip has moved the cursor since the request, the page is dropped without a strike.
-    pub(super) fn page(
+    pub(super) fn on_page(
         &mut self,
         peer: NodeId,
         (agency, after): (AgencyId, Position),
         page: Page,
     ) -> Result<(), S::Error> {
         if self.catalogues.get(&agency).is_none_or(|held| held.cursor != after) {
-            self.not_ready(agency);
+            self.back_off(agency);
             return Ok(());
         }
         let more = page.more;
@@ -343,7 +343,7 @@ impl<S: Store> Replica<S> {
         let (head, records) = match read {
             Ok(Some(read)) if !is_overrun => read,
             Ok(_) => {
-                self.not_ready(agency);
+                self.back_off(agency);
                 return Ok(());
             }
             Err(reason) => {
@@ -354,40 +354,40 @@ impl<S: Store> Replica<S> {
         let Some(held) = self.catalogues.get(&agency).cloned() else { return Ok(()) };
         let is_older = held.head.as_ref().is_some_and(|held| head.rank() <= held.rank());
         if is_older && !self.has(Sabotage::AcceptOlderHeads) {
-            self.not_ready(agency);
+            self.back_off(agency);
             return Ok(());
         }
         if !records.is_empty() {
-            self.chases.change(&agency, Fetch::progressed);
+            self.fetches.change(&agency, Fetch::progressed);
         }
         let last = records.last().map_or(held.cursor, Record::position);
-        let Sifted { good, bad } = self.sift(&held, records)?;
+        let SiftedRecords { good, bad } = self.sift(&held, records)?;
         let head = Some(&head).filter(|_| !more);
         if let Some(head) = head.filter(|_| !bad.is_empty()) {
             // The head may commit to records with invalid signatures.
             let bad = bad.into_iter().map(|record| (record, Standing::Quarantined));
             let mut all: Vec<(Record, Standing)> = good.iter().cloned().chain(bad).collect();
             all.sort_by_key(|(record, _)| record.position());
-            let (mut batch, is_whole) = self.taken_in(&held, all, last, Some(head))?;
+            let (mut batch, is_whole) = self.prepare_batch(&held, all, last, Some(head))?;
             if is_whole {
-                Self::settle(&mut batch.catalogue, head);
+                Self::adopt_head(&mut batch.catalogue, head);
                 self.commit(batch, Some(peer))?;
-                self.completed(agency);
+                self.on_complete(agency);
                 return Ok(());
             }
         }
-        let (mut batch, is_whole) = self.taken_in(&held, good, last, head)?;
+        let (mut batch, is_whole) = self.prepare_batch(&held, good, last, head)?;
         let Catalogue { live_count, withdrawal_count, .. } = batch.catalogue;
         if live_count.saturating_add(withdrawal_count) > RECORDS_PER_AGENCY_MAX {
             // The peer gets no strike, because the agency signed all these records.
-            self.not_ready(agency);
+            self.back_off(agency);
             return Ok(());
         }
         let Some(head) = head else { return self.commit(batch, Some(peer)) };
         if is_whole {
-            Self::settle(&mut batch.catalogue, head);
+            Self::adopt_head(&mut batch.catalogue, head);
             self.commit(batch, Some(peer))?;
-            self.completed(agency);
+            self.on_complete(agency);
             return Ok(());
         }
         // Keep the received records during the repair.
@@ -398,7 +398,7 @@ impl<S: Store> Replica<S> {
     }
 
     /// Returns the batch that adds the records up to `last`, and whether it completes `head`.
-    fn taken_in(
+    fn prepare_batch(
         &self,
         held: &Catalogue,
         put: Vec<(Record, Standing)>,
@@ -407,7 +407,7 @@ impl<S: Store> Replica<S> {
     ) -> Result<(Batch, bool), S::Error> {
         let mut catalogue = held.clone();
         let records: Vec<Record> = put.iter().map(|(record, _)| record.clone()).collect();
-        let remove = self.replaced(&mut catalogue, &records, head)?;
+        let remove = self.remove_superseded(&mut catalogue, &records, head)?;
         for record in &records {
             catalogue.add(record);
         }
@@ -457,7 +457,7 @@ impl<S: Store> Replica<S> {
             return Err("the head of another agency".to_owned());
         }
         let is_blocked = self.is_blocked(&agency);
-        match self.receive_head(peer, Way::Answer, Vec::new(), head.clone())? {
+        match self.receive_head(peer, Channel::Answer, Vec::new(), head.clone())? {
             Judgement::Newer | Judgement::Known if !is_blocked => Ok(Some(head)),
             Judgement::Newer | Judgement::Known | Judgement::Undecided => Ok(None),
         }
@@ -468,7 +468,7 @@ impl<S: Store> Replica<S> {
     ///
     /// Each record is removed once, even if several reasons apply: a newer record for its entity,
     /// another record at its position, or pruning.
-    pub(super) fn replaced(
+    pub(super) fn remove_superseded(
         &self,
         catalogue: &mut Catalogue,
         records: &[Record],
@@ -495,7 +495,7 @@ impl<S: Store> Replica<S> {
     }
 
     /// Makes `head` the current head of a catalogue whose records match it.
-    pub(super) fn settle(catalogue: &mut Catalogue, head: &Head) {
+    pub(super) fn adopt_head(catalogue: &mut Catalogue, head: &Head) {
         catalogue.advance(head.position(), true);
         if catalogue.claimed.as_ref().is_some_and(|claimed| claimed.rank() <= head.rank()) {
             catalogue.claimed = None;
@@ -504,26 +504,26 @@ impl<S: Store> Replica<S> {
     }
 
     /// Backs off and moves to the next source, because the current one has nothing newer.
-    pub(super) fn not_ready(&mut self, agency: AgencyId) {
+    pub(super) fn back_off(&mut self, agency: AgencyId) {
         let now = self.now;
-        self.chases.change(&agency, |chase| {
-            chase.repair = None;
-            chase.wait(now);
+        self.fetches.change(&agency, |fetch| {
+            fetch.repair = None;
+            fetch.wait(now);
         });
     }
 
     /// Ends the fetch of a catalogue that has reached a head, unless a newer head is now claimed.
-    pub(super) fn completed(&mut self, agency: AgencyId) {
+    pub(super) fn on_complete(&mut self, agency: AgencyId) {
         if self.catalogues.get(&agency).is_some_and(|held| held.claimed.is_some()) {
-            self.not_ready(agency);
+            self.back_off(agency);
         } else {
-            self.ended(agency);
+            self.finish_fetch(agency);
         }
     }
 
     /// Ends an agency's fetch. If gossip had missed the change, reconciles with the peers.
-    pub(super) fn ended(&mut self, agency: AgencyId) {
-        if self.chases.remove(&agency).is_some_and(|chase| chase.found_by_round) {
+    pub(super) fn finish_fetch(&mut self, agency: AgencyId) {
+        if self.fetches.remove(&agency).is_some_and(|fetch| fetch.found_by_round) {
             self.begin_rounds();
         }
     }

@@ -13,7 +13,7 @@
 use core::time::Duration;
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::reconcile::Asked;
+use super::reconcile::Purpose;
 use super::{Event, Output, Replica, Sabotage};
 use crate::agency::Signer;
 use crate::head::Head;
@@ -180,7 +180,7 @@ impl<S: Store> Replica<S> {
 
     /// Extends the gate's timeouts if the clock has jumped far past the requested wake-up time. The
     /// machine was probably asleep, so peers had no chance to respond.
-    pub(super) fn notice_sleep(&mut self) {
+    pub(super) fn compensate_for_sleep(&mut self) {
         if self.own.as_ref().is_none_or(|own| own.gate.is_open()) {
             return;
         }
@@ -196,16 +196,16 @@ impl<S: Store> Replica<S> {
     }
 
     /// Requests a peer's heads for our own agency, if the gate is closed.
-    pub(super) fn ask_peer_for_own_head(&mut self, peer: NodeId) {
+    pub(super) fn request_own_head(&mut self, peer: NodeId) {
         let Some(own) = self.own.as_mut().filter(|own| !own.gate.is_open()) else { return };
         let agency = own.signer.agency();
         if own.gate.asked.insert(peer) {
-            self.ask(peer, Asked::OwnHead, Request::Heads { agencies: vec![agency] });
+            self.send_request(peer, Purpose::OwnHead, Request::Heads { agencies: vec![agency] });
         }
     }
 
     /// Retries the peers that have not reported their heads, if the retry is due.
-    pub(super) fn ask_for_own_head(&mut self) {
+    pub(super) fn retry_own_head(&mut self) {
         let now = self.now;
         let Some(own) = self.own.as_mut().filter(|own| !own.gate.is_open()) else { return };
         if own.gate.retry_at.take_if(|at| *at <= now).is_none() {
@@ -215,12 +215,12 @@ impl<S: Store> Replica<S> {
         let silent: Vec<NodeId> =
             self.peers.keys().filter(|peer| !answered.contains(peer)).copied().collect();
         for peer in silent {
-            self.ask_peer_for_own_head(peer);
+            self.request_own_head(peer);
         }
     }
 
     /// Handles a peer's heads for our own agency.
-    pub(super) fn own_head_answered(&mut self, peer: NodeId, heads: Vec<AgencyHead>) {
+    pub(super) fn on_own_head(&mut self, peer: NodeId, heads: Vec<AgencyHead>) {
         let own = self.own_agency();
         let foreign = |one: &AgencyHead| {
             Head::decode(one.head.clone()).map_or(true, |head| Some(head.agency()) != own)
@@ -229,7 +229,7 @@ impl<S: Store> Replica<S> {
             self.blame(peer, "another agency's head than the one asked for");
             return;
         }
-        let is_sound = self.heads(peer, heads).is_some();
+        let is_sound = self.on_heads(peer, heads).is_some();
         let now = self.now;
         if let Some(own) = self.own.as_mut().filter(|_| is_sound) {
             own.gate.forget(peer);
@@ -239,7 +239,7 @@ impl<S: Store> Replica<S> {
     }
 
     /// Schedules a retry after a request for our own heads has failed or the peer has disconnected.
-    pub(super) fn own_head_failed(&mut self, peer: NodeId) {
+    pub(super) fn on_own_head_failed(&mut self, peer: NodeId) {
         let at = self.now.after(self.chance.jittered(RECONCILE_RETRY));
         if let Some(own) = self.own.as_mut().filter(|own| !own.gate.is_open()) {
             own.gate.forget(peer);
@@ -249,7 +249,7 @@ impl<S: Store> Replica<S> {
 
     /// Starts recovery if `agency`, for which a peer has presented a newer head, is our own. That
     /// head was signed before our data was lost, or by another node with our key.
-    pub(super) fn own_head_elsewhere(&mut self, agency: AgencyId, newest: Position) {
+    pub(super) fn recover_if_own(&mut self, agency: AgencyId, newest: Position) {
         if self.has(Sabotage::SkipGate) {
             return;
         }
@@ -265,7 +265,7 @@ impl<S: Store> Replica<S> {
         self.outputs.push(Output::Event(Event::Recovering { position }));
         let peers: Vec<NodeId> = self.peers.keys().copied().collect();
         for peer in peers {
-            self.ask_peer_for_own_head(peer);
+            self.request_own_head(peer);
         }
     }
 
@@ -313,7 +313,7 @@ impl<S: Store> Replica<S> {
         }
         let later = |at: Timestamp, wait| Some(at.after(wait)).filter(|at| *at > self.now);
         let settled = gate.first_answer.and_then(|at| later(at, RECOVERY_SETTLE));
-        let given_up = gate.patience().and_then(|at| later(at, RECOVERY_PATIENCE));
+        let given_up = gate.last_progress().and_then(|at| later(at, RECOVERY_PATIENCE));
         [gate.retry_at, settled, given_up].into_iter().flatten().min()
     }
 
@@ -324,7 +324,7 @@ impl<S: Store> Replica<S> {
         if gate.is_open() {
             if gate.forked {
                 let newest = gate.newest;
-                self.own_gate(Gate::open());
+                self.replace_gate(Gate::open());
                 return self.begin_epoch(agency, newest);
             }
             return Ok(());
@@ -336,8 +336,8 @@ impl<S: Store> Replica<S> {
             let all_answered = self.peers.keys().all(|peer| gate.answered.contains(peer));
             if is_settled || all_answered {
                 let forked = gate.forked;
-                self.own_gate(Gate { forked, ..Gate::open() });
-                return self.confirm_if_due();
+                self.replace_gate(Gate { forked, ..Gate::open() });
+                return self.heartbeat_if_due();
             }
             return Ok(());
         }
@@ -351,32 +351,33 @@ impl<S: Store> Replica<S> {
         let published = self.store.high_water()?.published;
         let is_all =
             catalogue.claimed.is_none() && catalogue.is_checked() && held.position() >= published;
-        let in_vain = gate.patience().is_some_and(|at| at.after(RECOVERY_PATIENCE) <= self.now);
-        if is_all || in_vain { self.recovered(agency) } else { Ok(()) }
+        let has_timed_out =
+            gate.last_progress().is_some_and(|at| at.after(RECOVERY_PATIENCE) <= self.now);
+        if is_all || has_timed_out { self.finish_recovery(agency) } else { Ok(()) }
     }
 
     /// Ends recovery: starts a new epoch and republishes the records that only this node had.
-    fn recovered(&mut self, agency: AgencyId) -> Result<(), S::Error> {
+    fn finish_recovery(&mut self, agency: AgencyId) -> Result<(), S::Error> {
         let is_claimed = self.catalogues.get(&agency).is_some_and(|own| own.claimed.is_some());
         if is_claimed && let Some(own) = self.catalogues.change(&agency) {
             own.claimed = None;
-            self.chases.remove(&agency);
+            self.fetches.remove(&agency);
         }
-        let gate = self.own_gate(Gate::open());
+        let gate = self.replace_gate(Gate::open());
         let held = self.catalogues.get(&agency).and_then(|catalogue| catalogue.head.as_ref());
         let held = held.map(Head::position);
         if let Some(own) = &mut self.own {
             own.resumed = held;
         }
         self.begin_epoch(agency, gate.newest)?;
-        let statements = self.restated(&agency, gate.salvaged)?;
-        let restated = if statements.is_empty() { 0 } else { self.sign_again(statements)? };
+        let statements = self.statements_to_republish(&agency, gate.salvaged)?;
+        let restated = if statements.is_empty() { 0 } else { self.republish(statements)? };
         if restated == 0 && is_claimed {
             // No peer has the records of the claimed head. Supersede it with a head in the new
             // epoch, or peers would keep presenting it.
             self.heartbeat()?;
         }
-        self.confirm_if_due()?;
+        self.heartbeat_if_due()?;
         let head = self.catalogues.get(&agency).and_then(|catalogue| catalogue.head.as_ref());
         let position = head.map_or(Position::START, Head::position);
         self.outputs.push(Output::Event(Event::Recovered { position, restated }));
@@ -387,7 +388,7 @@ impl<S: Store> Replica<S> {
     ///
     /// A withdrawal has a higher position than the record that it supersedes. A record above the
     /// floor whose entity is not in the set was therefore never withdrawn.
-    fn restated(
+    fn statements_to_republish(
         &self,
         agency: &AgencyId,
         salvaged: BTreeMap<EntityId, Record>,
@@ -424,7 +425,7 @@ impl<S: Store> Replica<S> {
         };
         if !own.is_rescuing {
             own.is_rescuing = true;
-            self.ask(peer, Asked::Rescue { after }, Request::Since { agency, after });
+            self.send_request(peer, Purpose::Rescue { after }, Request::Since { agency, after });
         }
     }
 
@@ -435,7 +436,7 @@ impl<S: Store> Replica<S> {
     }
 
     /// Republishes a page of our own records from an earlier epoch, except for the superseded ones.
-    pub(super) fn rescued(
+    pub(super) fn on_rescued_page(
         &mut self,
         peer: NodeId,
         after: Position,
@@ -447,7 +448,7 @@ impl<S: Store> Replica<S> {
         let mut found = BTreeMap::new();
         for bytes in page.records {
             match Record::decode(bytes) {
-                Ok(record) if record.position() > last && self.holds(&record) => {
+                Ok(record) if record.position() > last && self.is_authentic(&record) => {
                     last = record.position();
                     found.insert(record.entity(), record);
                 }
@@ -458,9 +459,9 @@ impl<S: Store> Replica<S> {
                 }
             }
         }
-        let statements = self.restated(&agency, found)?;
+        let statements = self.statements_to_republish(&agency, found)?;
         if !statements.is_empty() {
-            let records = self.sign_again(statements)?;
+            let records = self.republish(statements)?;
             self.outputs.push(Output::Event(Event::Rescued { peer, records }));
         }
         if let Some(own) = &mut self.own {
@@ -468,7 +469,7 @@ impl<S: Store> Replica<S> {
             if page.more && last > after {
                 own.is_rescuing = true;
                 let request = Request::Since { agency, after: last };
-                self.ask(peer, Asked::Rescue { after: last }, request);
+                self.send_request(peer, Purpose::Rescue { after: last }, request);
             }
         }
         Ok(())
@@ -488,7 +489,7 @@ impl<S: Store> Replica<S> {
         self.begin_epoch(agency, Position::START)
     }
 
-    fn own_gate(&mut self, gate: Gate) -> Gate {
+    fn replace_gate(&mut self, gate: Gate) -> Gate {
         match &mut self.own {
             Some(own) => core::mem::replace(&mut own.gate, gate),
             None => gate,
@@ -512,7 +513,7 @@ impl<S: Store> Replica<S> {
 
 impl Gate {
     /// Returns the time of the last progress, from which [`RECOVERY_PATIENCE`] is measured.
-    fn patience(&self) -> Option<Timestamp> {
+    fn last_progress(&self) -> Option<Timestamp> {
         self.first_answer.max(self.progressed)
     }
 }

@@ -30,14 +30,14 @@ pub(super) enum Judgement {
 
 /// How a head reached this node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Way {
+pub(super) enum Channel {
     /// By gossip.
     Gossip,
     /// In a response.
     Answer,
 }
 
-impl Way {
+impl Channel {
     /// Returns the planted bug that admits every agency through this channel.
     fn sabotage(self) -> Sabotage {
         match self {
@@ -63,8 +63,8 @@ impl<S: Store> Replica<S> {
 
     /// Adopts the key statements that come with a pinned head, if the known ones cannot verify it
     /// because the agency's key has changed since. Returns whether it did. In that case
-    /// [`Replica::take_up_pins`] applies the pin once the input has been handled.
-    fn learns_pin(&mut self, from: NodeId, statements: &[Vec<u8>], head: &Head) -> bool {
+    /// [`Replica::apply_pins`] applies the pin once the input has been handled.
+    fn learn_pin_keys(&mut self, from: NodeId, statements: &[Vec<u8>], head: &Head) -> bool {
         let id = head.agency();
         let is_pin = matches!(self.admittance(&id), Admittance::Pinned(pin) if pin == head);
         let Some(held) = self.catalogues.get(&id).filter(|_| is_pin) else { return false };
@@ -84,7 +84,7 @@ impl<S: Store> Replica<S> {
     }
 
     /// Applies the pins whose keys have just been learnt.
-    pub(super) fn take_up_pins(&mut self) -> Result<(), S::Error> {
+    pub(super) fn apply_pins(&mut self) -> Result<(), S::Error> {
         for (id, from) in core::mem::take(&mut self.pins) {
             if let Admittance::Pinned(head) = self.admittance(&id) {
                 let head = head.clone();
@@ -93,7 +93,7 @@ impl<S: Store> Replica<S> {
                 } else {
                     self.pin(id, &head)?;
                 }
-                self.source(id, from);
+                self.add_source(id, from);
                 self.accounts.note_news();
             }
         }
@@ -102,12 +102,12 @@ impl<S: Store> Replica<S> {
 
     /// Returns the judgement on a head whose agency the council has restricted, or `None` if it
     /// should be processed normally.
-    fn kept_out(&self, head: &Head, way: Way) -> Option<Judgement> {
+    fn council_restriction(&self, head: &Head, channel: Channel) -> Option<Judgement> {
         match self.admittance(&head.agency()) {
             Admittance::Full => None,
             Admittance::Pinned(pin) if pin == head => Some(Judgement::Known),
             Admittance::Pinned(_) if self.has(Sabotage::IgnorePin) => None,
-            Admittance::None if self.has(way.sabotage()) => None,
+            Admittance::None if self.has(channel.sabotage()) => None,
             // The sender may not know of the decision yet.
             Admittance::Pinned(_) | Admittance::Frozen | Admittance::Hidden | Admittance::None => {
                 Some(Judgement::Undecided)
@@ -118,11 +118,16 @@ impl<S: Store> Replica<S> {
     /// Rejects a gossiped head whose statements are incomplete or wrongly signed, even if the valid
     /// ones are known here. A node that does not know the agency would reject it if we forwarded
     /// it.
-    fn demand_sound(&self, statements: &[Vec<u8>], head: &Head, way: Way) -> Result<(), String> {
+    fn check_gossiped_statements(
+        &self,
+        statements: &[Vec<u8>],
+        head: &Head,
+        channel: Channel,
+    ) -> Result<(), String> {
         let known = self.catalogues.get(&head.agency()).map(|held| held.agency.statements());
         // A new agency's statements are verified later anyway.
         let is_other = known.is_some_and(|known| !known.starts_with(statements));
-        if way == Way::Gossip && is_other {
+        if channel == Channel::Gossip && is_other {
             match Agency::open(statements.to_vec()) {
                 Ok(_) | Err(AgencyError::UnknownStatement) => {}
                 Err(error) => return Err(error.to_string()),
@@ -130,7 +135,7 @@ impl<S: Store> Replica<S> {
         }
         let is_whole =
             usize::try_from(head.key_index()).is_ok_and(|index| index < statements.len());
-        if way == Way::Gossip && !is_whole {
+        if channel == Channel::Gossip && !is_whole {
             return Err("a head without the statement that names its key".to_owned());
         }
         Ok(())
@@ -140,9 +145,9 @@ impl<S: Store> Replica<S> {
     /// first to have the statements of a key recovery, and the catalogue that it must fetch back is
     /// signed with the old key. Such a head is accepted only in a response, because an unsolicited
     /// one is a thief's.
-    fn takes_former_keys(&self, id: &AgencyId, way: Way) -> bool {
+    fn accepts_former_keys(&self, id: &AgencyId, channel: Channel) -> bool {
         let own = self.own.as_ref().filter(|own| own.signer.agency() == *id);
-        let is_asked_for = way == Way::Answer && own.is_some_and(|own| !own.gate.is_open());
+        let is_asked_for = channel == Channel::Answer && own.is_some_and(|own| !own.gate.is_open());
         is_asked_for || self.has(Sabotage::AcceptOldKeys)
     }
 
@@ -152,27 +157,27 @@ impl<S: Store> Replica<S> {
     pub(super) fn receive_head(
         &mut self,
         from: NodeId,
-        way: Way,
+        channel: Channel,
         statements: Vec<Vec<u8>>,
         head: Head,
     ) -> Result<Judgement, String> {
-        if self.learns_pin(from, &statements, &head) {
+        if self.learn_pin_keys(from, &statements, &head) {
             return Ok(Judgement::Newer);
         }
-        if let Some(judgement) = self.kept_out(&head, way) {
+        if let Some(judgement) = self.council_restriction(&head, channel) {
             return Ok(judgement);
         }
-        self.demand_sound(&statements, &head, way)?;
+        self.check_gossiped_statements(&statements, &head, channel)?;
         if !self.knows_signer(from, statements, &head)? {
             return Ok(Judgement::Undecided);
         }
         if self.knows_head(from, &head) {
             return Ok(Judgement::Known);
         }
-        if !self.is_valid(&head, way)? {
+        if !self.is_valid(&head, channel)? {
             return Ok(Judgement::Undecided);
         }
-        Ok(self.weigh(from, head))
+        Ok(self.compare_head(from, head))
     }
 
     /// Returns whether the head's agency is known or could be registered, and its statements are
@@ -187,7 +192,7 @@ impl<S: Store> Replica<S> {
             // The sender of an overruled chain may not know that it is, and gets no strike.
             Ok(!self.is_overruled(head.agency(), &statements)?)
         } else {
-            self.meet(from, statements, head)
+            self.register_agency(from, statements, head)
         }
     }
 
@@ -198,7 +203,7 @@ impl<S: Store> Replica<S> {
         let held = self.catalogues.get(&agency);
         let mut newest = held.into_iter().flat_map(|held| held.head.iter().chain(&held.claimed));
         if newest.any(|known| known == head) {
-            self.source(agency, from);
+            self.add_source(agency, from);
             return true;
         }
         self.former.get(&agency).is_some_and(|former| former.contains(head))
@@ -206,7 +211,7 @@ impl<S: Store> Replica<S> {
 
     /// Verifies a head. Returns `false` if it cannot be accepted now, or the reason for a strike if
     /// it is provably invalid.
-    fn is_valid(&self, head: &Head, way: Way) -> Result<bool, String> {
+    fn is_valid(&self, head: &Head, channel: Channel) -> Result<bool, String> {
         let agency = head.agency();
         let Some(catalogue) = self.catalogues.get(&agency) else { return Ok(false) };
         match head.verify(&catalogue.agency, &self.federation) {
@@ -215,18 +220,18 @@ impl<S: Store> Replica<S> {
             // The same index is another key on another chain, and the responder may not know that
             // its chain is overruled. We cannot tell, because only the first head in a response has
             // statements. Key 0 is the same on every chain.
-            Err(_) if way == Way::Answer && head.key_index() > 0 => return Ok(false),
+            Err(_) if channel == Channel::Answer && head.key_index() > 0 => return Ok(false),
             Err(error) => return Err(error.to_string()),
         }
-        let is_of_now = head.commitment().issued_at <= self.now.after(CLOCK_SKEW_MAX);
+        let is_timely = head.commitment().issued_at <= self.now.after(CLOCK_SKEW_MAX);
         // Only the agency's current key may sign heads.
         let is_by_key = head.key_index() == catalogue.agency.key_index();
-        Ok(is_of_now && (is_by_key || self.takes_former_keys(&agency, way)))
+        Ok(is_timely && (is_by_key || self.accepts_former_keys(&agency, channel)))
     }
 
     /// Compares a valid head with the known ones. Follows it if it is newer, and records a fork if
     /// it contradicts one.
-    fn weigh(&mut self, from: NodeId, head: Head) -> Judgement {
+    fn compare_head(&mut self, from: NodeId, head: Head) -> Judgement {
         let agency = head.agency();
         let Some(catalogue) = self.catalogues.get(&agency) else { return Judgement::Undecided };
         let former = self.former.get(&agency).into_iter().flatten();
@@ -239,7 +244,7 @@ impl<S: Store> Replica<S> {
             self.follow_head(from, head);
         }
         if let Some(fork) = fork {
-            self.forked(fork);
+            self.record_fork(fork);
         }
         if is_newer { Judgement::Newer } else { Judgement::Known }
     }
@@ -260,18 +265,18 @@ impl<S: Store> Replica<S> {
             // The set already matches, whichever heads were missed in between.
             let Some(catalogue) = self.catalogues.change(&agency) else { return };
             let superseded = catalogue.head.clone();
-            Self::settle(catalogue, &head);
+            Self::adopt_head(catalogue, &head);
             self.outputs.push(Output::Event(Event::Completed { agency, position }));
-            self.ended(agency);
+            self.finish_fetch(agency);
             superseded
         } else {
             let superseded = catalogue.claimed.replace(head);
-            self.source(agency, from);
+            self.add_source(agency, from);
             superseded
         };
         self.former.entry(agency).or_default().extend(superseded);
-        self.forget_former(agency);
-        self.own_head_elsewhere(agency, position);
+        self.trim_former_heads(agency);
+        self.recover_if_own(agency, position);
     }
 
     /// Removes stored records beyond the heads that were just adopted. No honest head commits to
@@ -286,14 +291,14 @@ impl<S: Store> Replica<S> {
             let Some(mut catalogue) = self.catalogues.get(agency).cloned() else { continue };
             let is_whole = catalogue.completes(&head);
             if is_whole {
-                Self::settle(&mut catalogue, &head);
+                Self::adopt_head(&mut catalogue, &head);
             } else {
                 catalogue.cursor = Position::START;
                 catalogue.checked = Position::START;
             }
             self.commit(Batch::of(catalogue, self.now), None)?;
             if is_whole {
-                self.ended(*agency);
+                self.finish_fetch(*agency);
             }
         }
         Ok(!overrun.is_empty())
@@ -302,7 +307,7 @@ impl<S: Store> Replica<S> {
     /// Stores a fork proof, and returns whether it is the first of its epoch. The first is reported
     /// and gossiped immediately. Of further forks in that epoch, the greatest proof is kept, and
     /// spreads only by reconciliation.
-    pub(super) fn forked(&mut self, fork: Fork) -> bool {
+    pub(super) fn record_fork(&mut self, fork: Fork) -> bool {
         let agency = fork.agency();
         let Some(catalogue) = self.catalogues.get(&agency) else { return false };
         let known = catalogue.fork.as_ref();
@@ -334,7 +339,7 @@ impl<S: Store> Replica<S> {
 
     /// Registers a new agency from one of its heads. Returns `false` if there is no free slot, or
     /// if the head cannot be verified with the statements or by this version.
-    fn meet(
+    fn register_agency(
         &mut self,
         from: NodeId,
         statements: Vec<Vec<u8>>,
@@ -355,14 +360,14 @@ impl<S: Store> Replica<S> {
             Err(HeadError::UnknownKey(_)) => return Ok(false),
             Err(error) => return Err(error.to_string()),
         }
-        self.take_room(&from, agency.statements());
+        self.take_slots(&from, agency.statements());
         self.catalogues.begin(Catalogue::new(agency));
         Ok(true)
     }
 
     /// Drops all but the most recent superseded heads of an agency. More are kept for our own
     /// agency, because no other node may have seen them.
-    pub(super) fn forget_former(&mut self, agency: AgencyId) {
+    pub(super) fn trim_former_heads(&mut self, agency: AgencyId) {
         let kept_max =
             if self.own_agency() == Some(agency) { OWN_FORMER_HEADS_MAX } else { FORMER_HEADS_MAX };
         if let Some(former) = self.former.get_mut(&agency) {
@@ -374,8 +379,8 @@ impl<S: Store> Replica<S> {
     /// have nothing to exchange.
     pub fn known(&self) -> Digest {
         *self.catalogues.digests().known.get_or_init(|| {
-            let counted = self.catalogues.iter().filter(|held| self.counts(&held.id()));
-            let heads: Vec<u8> = counted.flat_map(|held| self.known_of(held)).collect();
+            let counted = self.catalogues.iter().filter(|held| self.is_compared(&held.id()));
+            let heads: Vec<u8> = counted.flat_map(|held| self.digest_input(held)).collect();
             Digest::from_bytes(hash("dela 2 heads known", &[&heads]))
         })
     }
@@ -384,17 +389,20 @@ impl<S: Store> Replica<S> {
     /// head, the claimed head and the losing head of an unresolved fork, with zeros for an absent
     /// head. It is empty if the agency has signed no head, because no other node can know of that
     /// agency.
-    pub(super) fn known_of(&self, catalogue: &Catalogue) -> Vec<u8> {
+    pub(super) fn digest_input(&self, catalogue: &Catalogue) -> Vec<u8> {
         let (held, claimed) = self.counted_heads(catalogue);
         if held.is_none() && claimed.is_none() {
             return Vec::new();
         }
-        digested(&catalogue.id(), [held, claimed, self.open_fork(catalogue).map(Fork::loser)])
+        encode_digest_input(
+            &catalogue.id(),
+            [held, claimed, self.open_fork(catalogue).map(Fork::loser)],
+        )
     }
 }
 
-/// Returns the bytes of [`Replica::known_of`] for these heads.
-pub(super) fn digested(agency: &AgencyId, heads: [Option<&Head>; 3]) -> Vec<u8> {
+/// Returns the bytes of [`Replica::digest_input`] for these heads.
+pub(super) fn encode_digest_input(agency: &AgencyId, heads: [Option<&Head>; 3]) -> Vec<u8> {
     let heads = heads.map(|head| *head.map_or(HeadId::NONE, Head::id).as_bytes());
     [agency.as_bytes(), heads.as_flattened()].concat()
 }

@@ -10,7 +10,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::gate::{Gate, GateState};
-use super::reconcile::Asked;
+use super::reconcile::Purpose;
 use super::{Event, Output, Peer, Replica, Verdict};
 use crate::agency::{Agency, AgencyError, Signer};
 use crate::catalogue::Catalogue;
@@ -45,7 +45,7 @@ pub(super) struct Applicants {
 pub type TakenHere = Result<usize, FederationError>;
 
 /// The new acts, and the error if an invalid act stopped the processing.
-type Kept = (Vec<Vec<u8>>, Option<FederationError>);
+type StoredActs = (Vec<Vec<u8>>, Option<FederationError>);
 
 /// Why our own agency's key was not replaced. Nothing has been changed.
 #[derive(Debug, thiserror::Error)]
@@ -74,15 +74,15 @@ pub enum ChangeKeyError<E> {
 impl<S: Store> Replica<S> {
     /// Sets this node's id, which the replica certifies in its hellos.
     pub fn introduce_as(&mut self, node: NodeId) {
-        self.reception.node = Some(node);
+        self.applicants.node = Some(node);
     }
 
     /// Submits this card as an application to every peer, until our agency is a member.
     pub fn apply_with(&mut self, card: Card) {
-        self.reception.card = Some(card);
+        self.applicants.card = Some(card);
         let peers: Vec<NodeId> = self.peers.keys().copied().collect();
         for peer in peers {
-            self.apply_at(peer);
+            self.send_application(peer);
         }
     }
 
@@ -100,7 +100,7 @@ impl<S: Store> Replica<S> {
 
     /// Returns the pending applications, each with the time it was first received.
     pub fn applications(&self) -> impl Iterator<Item = (&Card, Timestamp)> {
-        self.reception.applications.values().map(|(card, since)| (card, *since))
+        self.applicants.applications.values().map(|(card, since)| (card, *since))
     }
 
     /// Returns how an agency's data is treated here. Our own agency is always fully admitted
@@ -113,7 +113,7 @@ impl<S: Store> Replica<S> {
     }
 
     /// Returns whether an agency is included in the digests that nodes compare.
-    pub(super) fn counts(&self, agency: &AgencyId) -> bool {
+    pub(super) fn is_compared(&self, agency: &AgencyId) -> bool {
         matches!(self.council.admittance(agency), Admittance::Full | Admittance::Pinned(_))
     }
 
@@ -144,14 +144,14 @@ impl<S: Store> Replica<S> {
         now: Timestamp,
     ) -> Result<(TakenHere, Vec<Output>), S::Error> {
         self.now = now;
-        let (new, refused) = self.keep_acts(acts)?;
-        self.tell_acts(&new);
+        let (new, refused) = self.store_acts(acts)?;
+        self.distribute_acts(&new);
         let taken = refused.map_or(Ok(new.len()), Err);
         Ok((taken, core::mem::take(&mut self.outputs)))
     }
 
     /// Stores council acts, and applies their decisions to the stored data.
-    fn keep_acts(&mut self, acts: &[Vec<u8>]) -> Result<Kept, S::Error> {
+    fn store_acts(&mut self, acts: &[Vec<u8>]) -> Result<StoredActs, S::Error> {
         let (new, refused) = match self.council.take(acts) {
             Ok(new) => (new, None),
             Err((new, error)) => (new, Some(error)),
@@ -167,7 +167,7 @@ impl<S: Store> Replica<S> {
 
     /// Distributes new acts by gossip if they fit. Otherwise compares acts with each peer, so that
     /// it requests them.
-    fn tell_acts(&mut self, new: &[Vec<u8>]) {
+    fn distribute_acts(&mut self, new: &[Vec<u8>]) {
         if new.is_empty() {
             return;
         }
@@ -184,7 +184,7 @@ impl<S: Store> Replica<S> {
 
     /// Applies the council's decisions and the operator's policy to all stored data.
     pub(super) fn enforce(&mut self) -> Result<(), S::Error> {
-        self.meet_members();
+        self.register_pinned_members();
         let held: Vec<AgencyId> = self.catalogues.agencies().copied().collect();
         for agency in held {
             if self.is_blocked(&agency) {
@@ -204,18 +204,18 @@ impl<S: Store> Replica<S> {
         }
         let own = self.own_agency();
         let council = &self.council;
-        self.reception.applications.retain(|agency, _| council.member(agency).is_none());
+        self.applicants.applications.retain(|agency, _| council.member(agency).is_none());
         if own.is_some_and(|own| council.admittance(&own) == Admittance::Full) {
-            self.reception.card = None;
+            self.applicants.card = None;
         }
-        self.chases.unpark();
-        self.catalogues.forget_digests();
+        self.fetches.unpark();
+        self.catalogues.clear_digests();
         Ok(())
     }
 
     /// Registers pinned agencies from their cards. They must be known before a peer presents a
     /// head, because the pinned head is the only one that will ever be accepted.
-    fn meet_members(&mut self) {
+    fn register_pinned_members(&mut self) {
         let pinned = self
             .council
             .members()
@@ -257,18 +257,18 @@ impl<S: Store> Replica<S> {
         // Records without a head were hidden, and are quarantined.
         self.drop_orphans(agency)?;
         // Clear the heads first, because the set matches none of them during the removal.
-        self.without_heads(agency)?;
-        self.chases.remove(&agency);
+        self.clear_heads(agency)?;
+        self.fetches.remove(&agency);
         self.remove_after(agency, head.position())?;
         let Some(held) = self.catalogues.get(&agency) else { return Ok(()) };
         let mut catalogue = held.clone();
         if catalogue.completes(head) {
-            Self::settle(&mut catalogue, head);
+            Self::adopt_head(&mut catalogue, head);
         } else {
             catalogue.claimed = Some(head.clone());
             catalogue.cursor = Position::START;
             catalogue.checked = Position::START;
-            self.chases.begin(agency);
+            self.fetches.begin(agency);
         }
         self.commit(Batch::of(catalogue, self.now), None)
     }
@@ -279,8 +279,8 @@ impl<S: Store> Replica<S> {
         if held.head.is_none() && held.claimed.is_none() {
             return Ok(());
         }
-        self.chases.remove(&agency);
-        self.stop_checks(agency);
+        self.fetches.remove(&agency);
+        self.cancel_verification(agency);
         let positions = self.store.positions(&agency)?;
         for part in positions.chunks(PURGED_AT_ONCE_MAX) {
             let Some(held) = self.catalogues.get(&agency) else { return Ok(()) };
@@ -293,7 +293,7 @@ impl<S: Store> Replica<S> {
             }
             self.commit(batch, None)?;
         }
-        self.without_heads(agency)
+        self.clear_heads(agency)
     }
 
     /// Deletes an agency's heads and records.
@@ -305,12 +305,12 @@ impl<S: Store> Replica<S> {
         if is_empty {
             return Ok(());
         }
-        self.chases.remove(&agency);
-        self.without_heads(agency)?;
+        self.fetches.remove(&agency);
+        self.clear_heads(agency)?;
         self.remove_all(agency)
     }
 
-    fn without_heads(&mut self, agency: AgencyId) -> Result<(), S::Error> {
+    fn clear_heads(&mut self, agency: AgencyId) -> Result<(), S::Error> {
         let Some(held) = self.catalogues.get(&agency) else { return Ok(()) };
         let catalogue = Catalogue { head: None, claimed: None, fork: None, ..held.clone() };
         self.commit(Batch::of(catalogue, self.now), None)?;
@@ -330,7 +330,7 @@ impl<S: Store> Replica<S> {
         agency: AgencyId,
         from: Position,
     ) -> Result<(), S::Error> {
-        self.stop_checks(agency);
+        self.cancel_verification(agency);
         let mut positions = self.store.positions(&agency)?;
         positions.retain(|position| *position >= from);
         for part in positions.chunks(PURGED_AT_ONCE_MAX) {
@@ -378,7 +378,7 @@ impl<S: Store> Replica<S> {
         let is_changed = held.rekey(theirs, &self.federation);
         let key_index = held.agency.key_index();
         if is_changed {
-            self.chases.remove(&agency);
+            self.fetches.remove(&agency);
         }
         self.accounts.note_news();
         self.outputs.push(Output::Event(Event::KeyChanged { agency, key_index }));
@@ -429,7 +429,7 @@ impl<S: Store> Replica<S> {
             held.agency = agency;
             held.claimed = None;
         }
-        self.chases.remove(&own);
+        self.fetches.remove(&own);
         self.renew_signer(own, signer).map_err(ChangeKeyError::Store)?;
         if !is_empty {
             self.heartbeat().map_err(ChangeKeyError::Store)?;
@@ -446,7 +446,7 @@ impl<S: Store> Replica<S> {
             state.greeted = Some(self.now);
         }
         let question = Question::Hello(self.introduction());
-        self.ask(peer, Asked::Membership, Request::Membership(question));
+        self.send_request(peer, Purpose::Membership, Request::Membership(question));
     }
 
     /// Repeats the hello in the next round, because the peer may have missed it.
@@ -464,7 +464,7 @@ impl<S: Store> Replica<S> {
     }
 
     fn introduction(&self) -> Introduction {
-        let Some((own, node)) = self.own.as_ref().zip(self.reception.node) else {
+        let Some((own, node)) = self.own.as_ref().zip(self.applicants.node) else {
             return Introduction::default();
         };
         let held = self.catalogues.get(&own.signer.agency());
@@ -474,8 +474,8 @@ impl<S: Store> Replica<S> {
     }
 
     /// Records the agency that a peer's hello proves it belongs to.
-    fn introduced(&mut self, peer: NodeId, theirs: Introduction) -> Result<(), String> {
-        let of = self.certified(peer, theirs)?;
+    fn on_introduction(&mut self, peer: NodeId, theirs: Introduction) -> Result<(), String> {
+        let of = self.certifying_agency(peer, theirs)?;
         if let Some(state) = self.peers.get_mut(&peer) {
             state.agency = of;
         }
@@ -484,7 +484,7 @@ impl<S: Store> Replica<S> {
 
     /// Returns the agency that has certified a peer, or `None` if its certificate is absent or
     /// cannot be verified. The peer is then a guest until it presents a valid one.
-    fn certified(
+    fn certifying_agency(
         &mut self,
         peer: NodeId,
         theirs: Introduction,
@@ -511,10 +511,10 @@ impl<S: Store> Replica<S> {
     }
 
     /// Responds to a membership request.
-    pub(super) fn tell(&mut self, from: NodeId, question: &Question) -> Answer {
+    pub(super) fn respond_to_membership(&mut self, from: NodeId, question: &Question) -> Answer {
         match question {
             Question::Hello(theirs) => {
-                if let Err(reason) = self.introduced(from, theirs.clone()) {
+                if let Err(reason) = self.on_introduction(from, theirs.clone()) {
                     self.blame(from, reason);
                 }
                 Answer::Hello(self.introduction())
@@ -522,9 +522,9 @@ impl<S: Store> Replica<S> {
             Question::Acts { digest } if *digest == self.council.digest() => Answer::Noted,
             Question::Acts { digest } => {
                 let state = self.peers.get_mut(&from);
-                let asks =
+                let is_changed =
                     state.is_some_and(|peer| peer.acts_compared.replace(*digest) != Some(*digest));
-                if asks {
+                if is_changed {
                     self.compare_acts(from);
                 }
                 let mut keys = self.council.keys();
@@ -533,7 +533,7 @@ impl<S: Store> Replica<S> {
             }
             Question::Give { keys } => Answer::Acts(self.acts_of(keys)),
             Question::Apply { card } => {
-                match self.applied_at_us(from, card.clone()) {
+                match self.on_peer_application(from, card.clone()) {
                     Ok(true) => self.outputs.push(Output::Announce(encode_application(card))),
                     Ok(false) => {}
                     Err(reason) => self.blame(from, reason),
@@ -566,14 +566,18 @@ impl<S: Store> Replica<S> {
         }
         let digest = self.council.digest();
         let question = Question::Acts { digest };
-        self.ask(peer, Asked::Membership, Request::Membership(question));
+        self.send_request(peer, Purpose::Membership, Request::Membership(question));
     }
 
     /// Handles a peer's membership response.
-    pub(super) fn told(&mut self, peer: NodeId, answer: Answer) -> Result<(), S::Error> {
+    pub(super) fn on_membership_response(
+        &mut self,
+        peer: NodeId,
+        answer: Answer,
+    ) -> Result<(), S::Error> {
         match answer {
-            Answer::Hello(theirs) => match self.introduced(peer, theirs) {
-                Ok(()) => self.met(peer),
+            Answer::Hello(theirs) => match self.on_introduction(peer, theirs) {
+                Ok(()) => self.on_greeted(peer),
                 Err(reason) => self.blame(peer, reason),
             },
             Answer::Noted | Answer::Denied => {}
@@ -583,16 +587,16 @@ impl<S: Store> Replica<S> {
                     theirs.into_iter().filter(|key| !ours.contains(key)).collect();
                 if !keys.is_empty() {
                     let question = Question::Give { keys };
-                    self.ask(peer, Asked::Membership, Request::Membership(question));
+                    self.send_request(peer, Purpose::Membership, Request::Membership(question));
                 }
             }
-            Answer::Acts(acts) => self.given(peer, &acts)?,
+            Answer::Acts(acts) => self.on_acts(peer, &acts)?,
         }
         Ok(())
     }
 
-    fn given(&mut self, peer: NodeId, acts: &[Vec<u8>]) -> Result<(), S::Error> {
-        let (new, refused) = self.keep_acts(acts)?;
+    fn on_acts(&mut self, peer: NodeId, acts: &[Vec<u8>]) -> Result<(), S::Error> {
+        let (new, refused) = self.store_acts(acts)?;
         if let Some(error) = refused {
             self.blame(peer, error.to_string());
             return Ok(());
@@ -610,7 +614,7 @@ impl<S: Store> Replica<S> {
     }
 
     /// Validates council acts that arrived by gossip.
-    pub(super) fn judge_acts(
+    pub(super) fn validate_acts(
         &mut self,
         from: NodeId,
         acts: &[Vec<u8>],
@@ -618,7 +622,7 @@ impl<S: Store> Replica<S> {
         if self.council.is_open() {
             return Ok(Verdict::Ignore);
         }
-        let (new, refused) = self.keep_acts(acts)?;
+        let (new, refused) = self.store_acts(acts)?;
         if let Some(error) = refused {
             self.blame(from, error.to_string());
             return Ok(Verdict::Reject);
@@ -635,8 +639,8 @@ impl<S: Store> Replica<S> {
     }
 
     /// Validates an application that arrived by gossip.
-    pub(super) fn judge_application(&mut self, from: NodeId, card: Vec<u8>) -> Verdict {
-        match self.applied(card) {
+    pub(super) fn validate_application(&mut self, from: NodeId, card: Vec<u8>) -> Verdict {
+        match self.record_application(card) {
             Ok(true) => Verdict::Accept,
             Ok(false) => Verdict::Ignore,
             Err(reason) => {
@@ -648,57 +652,57 @@ impl<S: Store> Replica<S> {
 
     /// Records a peer's application, and returns whether it is new. Each connection may submit one,
     /// and only for the peer's own agency, so that a stranger cannot fill every node's list.
-    fn applied_at_us(&mut self, from: NodeId, card: Vec<u8>) -> Result<bool, String> {
-        let whose = Card::decode(card.clone()).map_err(|error| error.to_string())?.id();
+    fn on_peer_application(&mut self, from: NodeId, card: Vec<u8>) -> Result<bool, String> {
+        let applicant = Card::decode(card.clone()).map_err(|error| error.to_string())?.id();
         let Some(state) = self.peers.get_mut(&from) else { return Ok(false) };
-        if state.agency != Some(whose) || state.has_applied {
+        if state.agency != Some(applicant) || state.has_applied {
             return Ok(false);
         }
         state.has_applied = true;
-        self.applied(card)
+        self.record_application(card)
     }
 
     /// Records an application, and returns whether it is new.
-    fn applied(&mut self, card: Vec<u8>) -> Result<bool, String> {
+    fn record_application(&mut self, card: Vec<u8>) -> Result<bool, String> {
         let card = Card::decode(card).map_err(|error| error.to_string())?;
         if card.statement().federation != self.federation {
             return Err("an application to another federation".to_owned());
         }
         let agency = card.id();
-        let known = self.reception.applications.get(&agency);
+        let known = self.applicants.applications.get(&agency);
         let is_known = known
             .is_some_and(|(known, _)| known.statement().issued_at >= card.statement().issued_at);
         if self.council.is_open() || is_known || self.council.member(&agency).is_some() {
             return Ok(false);
         }
-        if self.reception.applications.len() >= APPLICATIONS_MAX {
-            let oldest = self.reception.applications.iter().min_by_key(|(_, (_, since))| *since);
+        if self.applicants.applications.len() >= APPLICATIONS_MAX {
+            let oldest = self.applicants.applications.iter().min_by_key(|(_, (_, since))| *since);
             if let Some(oldest) = oldest.map(|(agency, _)| *agency) {
-                self.reception.applications.remove(&oldest);
+                self.applicants.applications.remove(&oldest);
             }
         }
-        self.reception.applications.insert(agency, (card, self.now));
+        self.applicants.applications.insert(agency, (card, self.now));
         self.accounts.note_news();
         self.outputs.push(Output::Event(Event::Applied { agency }));
         Ok(true)
     }
 
     /// Sends our application to a peer, if our agency is not yet a member.
-    fn apply_at(&mut self, peer: NodeId) {
-        let Some(card) = &self.reception.card else { return };
+    fn send_application(&mut self, peer: NodeId) {
+        let Some(card) = &self.applicants.card else { return };
         if self.council.is_open() || self.peers.get(&peer).is_none_or(|peer| peer.greeted.is_none())
         {
             return;
         }
         let question = Question::Apply { card: card.bytes().to_vec() };
-        self.ask(peer, Asked::Membership, Request::Membership(question));
+        self.send_request(peer, Purpose::Membership, Request::Membership(question));
     }
 
     /// Starts all other exchanges with a peer, once it has answered our hello.
-    fn met(&mut self, peer: NodeId) {
+    fn on_greeted(&mut self, peer: NodeId) {
         self.compare_acts(peer);
-        self.apply_at(peer);
-        self.ask_peer_for_own_head(peer);
+        self.send_application(peer);
+        self.request_own_head(peer);
         self.begin_round(peer);
     }
 }

@@ -36,13 +36,13 @@ const MINUTE: Duration = Duration::from_secs(60);
 
 /// The number of position lookups in one unit of work. A lookup that finds nothing takes a few
 /// microseconds.
-const LOOKUPS_A_UNIT: usize = 32;
+const LOOKUPS_PER_UNIT: usize = 32;
 
 /// The number of map positions in one unit of work. A scan takes a microsecond for each.
-const POSITIONS_A_UNIT: usize = 64;
+const POSITIONS_PER_UNIT: usize = 64;
 
 /// The number of heads in one unit of work. Heads are in memory.
-const HEADS_A_UNIT: usize = 16;
+const HEADS_PER_UNIT: usize = 16;
 
 /// The minimum size of a signed object, which bounds the number of signatures in a message.
 const SIGNED_BYTES_MIN: usize = 200;
@@ -106,11 +106,11 @@ pub struct Account {
     work: Bucket,
     served_bytes: Bucket,
     checks: Bucket,
-    pardon: Bucket,
+    strikes_left: Bucket,
     strikes: VecDeque<Strike>,
     throttled_since: Option<Timestamp>,
     throttled_last: Option<Timestamp>,
-    hushed_until: Timestamp,
+    muted_until: Timestamp,
     departed: Option<Timestamp>,
 }
 
@@ -134,11 +134,11 @@ impl Default for Account {
                 MINUTE,
             ),
             checks: per_second(VAIN_CHECKS_PER_PEER_BURST, VAIN_CHECKS_PER_PEER_A_SECOND),
-            pardon: Bucket::new(STRIKES_MAX, 1, STRIKE_FORGIVEN_AFTER),
+            strikes_left: Bucket::new(STRIKES_MAX, 1, STRIKE_FORGIVEN_AFTER),
             strikes: VecDeque::new(),
             throttled_since: None,
             throttled_last: None,
-            hushed_until: Timestamp::default(),
+            muted_until: Timestamp::default(),
             departed: None,
         }
     }
@@ -157,7 +157,7 @@ impl Account {
 
     /// Returns the number of unexpired strikes.
     pub fn strikes(&self, now: Timestamp) -> u64 {
-        STRIKES_MAX.saturating_sub(self.pardon.level(now))
+        STRIKES_MAX.saturating_sub(self.strikes_left.level(now))
     }
 
     /// Returns the last strikes, the newest last.
@@ -167,7 +167,7 @@ impl Account {
 
     /// Returns whether the peer is banned.
     pub fn is_cut_off(&self, now: Timestamp) -> bool {
-        self.pardon.level(now) == 0
+        self.strikes_left.level(now) == 0
     }
 
     fn is_throttled(&self, now: Timestamp) -> bool {
@@ -175,14 +175,14 @@ impl Account {
     }
 
     /// Returns whether the account has debts or strikes, which deleting it would clear.
-    fn owes(&self, now: Timestamp) -> bool {
+    fn has_debts(&self, now: Timestamp) -> bool {
         let budgets = [
             &self.announcements,
             &self.announced_bytes,
             &self.work,
             &self.served_bytes,
             &self.checks,
-            &self.pardon,
+            &self.strikes_left,
         ];
         budgets.into_iter().any(|bucket| !bucket.is_full(now))
     }
@@ -195,11 +195,11 @@ impl Account {
         }
         self.throttled_last = Some(now);
         self.totals.throttled = self.totals.throttled.saturating_add(1);
-        let tells = self.hushed_until <= now;
-        if tells {
-            self.hushed_until = now.after(HUSHED_FOR);
+        let is_reported = self.muted_until <= now;
+        if is_reported {
+            self.muted_until = now.after(HUSHED_FOR);
         }
-        tells
+        is_reported
     }
 
     fn admits_announcement(&mut self, bytes: u64, now: Timestamp) -> Result<(), Budget> {
@@ -251,7 +251,7 @@ impl PeerBudgets {
     /// Deletes the accounts of disconnected peers without debts, and then the oldest beyond the
     /// limit.
     fn forget_departed(&mut self, now: Timestamp) {
-        self.by_peer.retain(|_, account| account.departed.is_none() || account.owes(now));
+        self.by_peer.retain(|_, account| account.departed.is_none() || account.has_debts(now));
         let mut departed: Vec<(Timestamp, NodeId)> = self
             .by_peer
             .iter()
@@ -270,7 +270,7 @@ impl PeerBudgets {
         if account.is_cut_off(now) {
             return false;
         }
-        account.pardon.charge(1, now);
+        account.strikes_left.charge(1, now);
         account.totals.strikes = account.totals.strikes.saturating_add(1);
         self.totals.strikes = self.totals.strikes.saturating_add(1);
         let reason = reason.chars().take(STRIKE_REASON_CHARS_MAX).collect();
@@ -387,7 +387,7 @@ impl<S: Store> Replica<S> {
                 (*from, self.budget(from, |it| it.admits_request(now)))
             }
             Input::Answered { id, .. } => {
-                let Some((from, _)) = self.asked.get(id) else { return Some(input) };
+                let Some((from, _)) = self.pending.get(id) else { return Some(input) };
                 let from = *from;
                 let open = |it: &mut Account| match it.checks.level(now) {
                     0 => Err(Budget::Checks),
@@ -454,11 +454,11 @@ impl<S: Store> Replica<S> {
 
     /// Returns the signature checks that an input can cause, to be settled once it has been
     /// handled.
-    pub(super) fn doubt(&self, input: &Input) -> Option<PendingCost> {
+    pub(super) fn pending_cost(&self, input: &Input) -> Option<PendingCost> {
         let (peer, checks) = match input {
             Input::Announced { from, bytes, .. } => (*from, 1 + bytes.len() / SIGNED_BYTES_MIN),
             Input::Answered { id, response } => {
-                let (from, _) = self.asked.get(id)?;
+                let (from, _) = self.pending.get(id)?;
                 (*from, checks(response))
             }
             Input::Connected(_)
@@ -473,8 +473,8 @@ impl<S: Store> Replica<S> {
     }
 
     /// Charges for an input's signature checks if it yielded nothing new.
-    pub(super) fn settle_doubt(&mut self, doubt: Option<PendingCost>) {
-        if let Some(PendingCost { peer, checks, news }) = doubt
+    pub(super) fn settle_cost(&mut self, cost: Option<PendingCost>) {
+        if let Some(PendingCost { peer, checks, news }) = cost
             && self.accounts.news == news
         {
             self.accounts.charge_checks(peer, checks, self.now);
@@ -483,24 +483,24 @@ impl<S: Store> Replica<S> {
 }
 
 /// The units of work to scan all acts of a council, which takes 2 ms with 2,000 members.
-const LOOKED_THROUGH: usize = 20;
+const ACTS_SCAN_UNITS: usize = 20;
 
 /// The number of runs of positions in one unit of work. The store decompresses adjacent records
 /// together.
-const RUNS_A_UNIT: usize = 3;
+const RUNS_PER_UNIT: usize = 3;
 
 /// Returns the units of work that a response took. The bytes of records are charged separately.
 fn work(request: &Request, response: &Response) -> u64 {
     let asked = match request {
         Request::Records { positions, .. } => {
             let runs = positions.chunk_by(|one, next| one.next() == *next).count();
-            positions.len() / LOOKUPS_A_UNIT + runs / RUNS_A_UNIT
+            positions.len() / LOOKUPS_PER_UNIT + runs / RUNS_PER_UNIT
         }
-        Request::Heads { agencies } => agencies.len() / HEADS_A_UNIT,
+        Request::Heads { agencies } => agencies.len() / HEADS_PER_UNIT,
         // Half a unit for each signature verified, and one for signing our own certificate.
         Request::Membership(Question::Hello(theirs)) => 2 + signatures(&theirs.statements) / 2,
         Request::Membership(Question::Apply { card }) => 1 + card.len() / (2 * SIGNED_BYTES_MIN),
-        Request::Membership(Question::Give { .. }) => LOOKED_THROUGH,
+        Request::Membership(Question::Give { .. }) => ACTS_SCAN_UNITS,
         Request::Membership(Question::Acts { .. })
         | Request::Status { .. }
         | Request::Summaries { .. }
@@ -508,12 +508,12 @@ fn work(request: &Request, response: &Response) -> u64 {
         | Request::Map { .. } => 0,
     };
     let answered = match response {
-        Response::Summaries(summaries) => summaries.len() / HEADS_A_UNIT,
-        Response::Map { positions, .. } => positions.len() / POSITIONS_A_UNIT,
+        Response::Summaries(summaries) => summaries.len() / HEADS_PER_UNIT,
+        Response::Map { positions, .. } => positions.len() / POSITIONS_PER_UNIT,
         // Computing the buckets scans every agency.
-        Response::Buckets(buckets) => buckets.len() / HEADS_A_UNIT,
-        Response::Membership(Answer::Keys(_)) => LOOKED_THROUGH,
-        Response::Membership(Answer::Acts(acts)) => acts.len() / HEADS_A_UNIT,
+        Response::Buckets(buckets) => buckets.len() / HEADS_PER_UNIT,
+        Response::Membership(Answer::Keys(_)) => ACTS_SCAN_UNITS,
+        Response::Membership(Answer::Acts(acts)) => acts.len() / HEADS_PER_UNIT,
         Response::Same
         | Response::Membership(_)
         | Response::Heads(_)
@@ -557,10 +557,10 @@ mod tests {
     use crate::record::Position;
 
     #[test]
-    fn scattered_records_cost_more_to_ask_for_than_neighbours() {
+    fn scattered_records_cost_more_than_adjacent_ones() {
         let [neighbours, scattered] = [1, 2].map(|step| {
             let positions = (1..).step_by(step).map(|seq| Position { epoch: 0, seq });
-            let positions = positions.take(10 * RUNS_A_UNIT).collect();
+            let positions = positions.take(10 * RUNS_PER_UNIT).collect();
             let agency = AgencyId::from_bytes([1; 32]);
             work(&Request::Records { agency, positions }, &Response::NotReady)
         });

@@ -77,21 +77,21 @@ impl<S: Store> Replica<S> {
             return Err(PolicyError::OwnAgency);
         }
         self.policy = policy;
-        self.take_up_policy().map_err(PolicyError::Store)?;
+        self.apply_policy().map_err(PolicyError::Store)?;
         Ok(core::mem::take(&mut self.outputs))
     }
 
-    fn take_up_policy(&mut self) -> Result<(), S::Error> {
+    fn apply_policy(&mut self) -> Result<(), S::Error> {
         self.enforce()?;
         let claimed = self.catalogues.iter().filter(|held| held.claimed.is_some());
         let mut wanted: Vec<AgencyId> = claimed.map(Catalogue::id).collect();
         wanted.retain(|agency| !self.is_blocked(agency));
         for agency in wanted {
-            self.chases.begin(agency);
+            self.fetches.begin(agency);
         }
         self.save()?;
         self.begin_rounds();
-        self.chase_all();
+        self.advance_fetches();
         Ok(())
     }
 
@@ -117,9 +117,9 @@ impl<S: Store> Replica<S> {
         };
         let signed = |head: &Head| head.verify(&held.agency, &self.federation).is_ok();
         let newest = newest.filter(signed);
-        self.chases.remove(&agency);
-        let is_so = held.head.is_none() && held.claimed == newest && held.bytes == 0;
-        if is_so {
+        self.fetches.remove(&agency);
+        let is_done = held.head.is_none() && held.claimed == newest && held.bytes == 0;
+        if is_done {
             return Ok(());
         }
         let catalogue = Catalogue { head: None, claimed: newest, ..held.clone() };

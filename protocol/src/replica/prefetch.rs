@@ -9,7 +9,7 @@
 //! prefetch.
 
 use super::Replica;
-use super::reconcile::Asked;
+use super::reconcile::Purpose;
 use crate::catalogue::Catalogue;
 use crate::id::{AgencyId, NodeId};
 use crate::limits::{
@@ -31,7 +31,7 @@ pub(super) struct Prefetch {
 impl<S: Store> Replica<S> {
     /// Returns a prefetch if the advertised head is slightly ahead of a complete one. A difference
     /// of one position is a head without records, and those are cheaper to request in bulk.
-    pub(super) fn promise(
+    pub(super) fn plan_prefetch(
         &self,
         held: &Catalogue,
         key_index: u32,
@@ -50,22 +50,26 @@ impl<S: Store> Replica<S> {
 
     /// Sends a peer's pending prefetch requests, up to the concurrency limits. If none of its
     /// prefetches is in flight to free a slot, requests the heads of the rest instead.
-    pub(super) fn ask_promised(&mut self, peer: NodeId) {
+    pub(super) fn send_prefetches(&mut self, peer: NodeId) {
         loop {
             let asked = || {
-                self.asked.values().filter_map(|(to, asked)| {
-                    if let Asked::Promised(promise) = asked { Some((*to, *promise)) } else { None }
+                self.pending.values().filter_map(|(to, asked)| {
+                    if let Purpose::Prefetch(prefetch) = asked {
+                        Some((*to, *prefetch))
+                    } else {
+                        None
+                    }
                 })
             };
             let Some(state) = self.peers.get_mut(&peer) else { return };
             if state.in_flight >= REQUESTS_PER_PEER_MAX || asked().count() >= PULLS_MAX {
-                if !state.promised.is_empty() && asked().all(|(to, _)| to != peer) {
-                    self.ask_heads_instead(peer, None);
+                if !state.prefetches.is_empty() && asked().all(|(to, _)| to != peer) {
+                    self.fall_back_to_heads(peer, None);
                 }
                 return;
             }
-            let Some(promise) = state.promised.pop() else { return };
-            let Prefetch { agency, after, until } = promise;
+            let Some(prefetch) = state.prefetches.pop() else { return };
+            let Prefetch { agency, after, until } = prefetch;
             let held = self.catalogues.get(&agency).filter(|held| held.claimed.is_none());
             let held = held.map(|held| held.cursor);
             let coming = asked().find(|(_, other)| other.agency == agency);
@@ -73,26 +77,30 @@ impl<S: Store> Replica<S> {
                 Some(known) if known >= until => {
                     // Do not fetch the same records from every peer. The other peer may be lying,
                     // so compare with this one again soon, and then request its heads regardless.
-                    state.shows_heads_next = true;
+                    state.requests_heads_next = true;
                     self.plan_round(peer, self.now.after(RECONCILE_INTERVAL_MIN));
                 }
                 Some(known) if known == after => {
-                    self.ask(peer, Asked::Promised(promise), Request::Since { agency, after });
+                    self.send_request(
+                        peer,
+                        Purpose::Prefetch(prefetch),
+                        Request::Since { agency, after },
+                    );
                 }
-                Some(_) | None => return self.ask_heads_instead(peer, Some(agency)),
+                Some(_) | None => return self.fall_back_to_heads(peer, Some(agency)),
             }
         }
     }
 
     /// Handles a prefetched page. Its head is processed like any other, and its records as part of
     /// the fetch that this head starts.
-    pub(super) fn promised_page(
+    pub(super) fn on_prefetched_page(
         &mut self,
         peer: NodeId,
         Prefetch { agency, after, until }: Prefetch,
         page: Page,
     ) -> Result<(), S::Error> {
-        let was_chased = self.chases.get(&agency).is_some();
+        let was_fetching = self.fetches.get(&agency).is_some();
         let head = match self.read_head(peer, agency, page.head.clone()) {
             Ok(head) => head,
             Err(reason) => {
@@ -100,28 +108,28 @@ impl<S: Store> Replica<S> {
                 return Ok(());
             }
         };
-        if !was_chased && self.chases.get(&agency).is_some() {
-            self.found_by_round(agency);
+        if !was_fetching && self.fetches.get(&agency).is_some() {
+            self.mark_found_by_round(agency);
             if self.may_fetch_at(&agency) <= self.now {
-                self.page(peer, (agency, after), page)?;
+                self.on_page(peer, (agency, after), page)?;
             }
         }
         if head.is_some_and(|head| head.position() >= until) {
-            self.ask_promised(peer);
+            self.send_prefetches(peer);
         } else {
-            self.ask_heads_instead(peer, Some(agency));
+            self.fall_back_to_heads(peer, Some(agency));
         }
         Ok(())
     }
 
     /// Abandons a peer's pending prefetches, and requests their heads and that of `agency` instead.
-    pub(super) fn ask_heads_instead(&mut self, peer: NodeId, agency: Option<AgencyId>) {
+    pub(super) fn fall_back_to_heads(&mut self, peer: NodeId, agency: Option<AgencyId>) {
         let Some(state) = self.peers.get_mut(&peer) else { return };
-        let promised = state.promised.drain(..).map(|promise| promise.agency);
-        state.wanted.extend(promised.chain(agency));
+        let prefetches = state.prefetches.drain(..).map(|prefetch| prefetch.agency);
+        state.wanted.extend(prefetches.chain(agency));
         // If a request for heads is in flight, the rest are requested after its response.
-        if !self.asked.values().any(|asked| *asked == (peer, Asked::Heads)) {
-            self.ask_heads(peer);
+        if !self.pending.values().any(|asked| *asked == (peer, Purpose::Heads)) {
+            self.request_heads(peer);
         }
     }
 }

@@ -86,7 +86,7 @@ pub enum PublishError<E> {
 }
 
 /// The statements that change something, and the records that they supersede.
-type News = (Vec<Statement>, Vec<Record>);
+type ChangedStatements = (Vec<Statement>, Vec<Record>);
 
 /// The maximum size of a signed record apart from its body.
 const ENVELOPE_BYTES_MAX: usize = 1024;
@@ -112,7 +112,7 @@ impl<S: Store> Replica<S> {
     }
 
     /// Republishes records that only this node had, and returns their number.
-    pub(super) fn sign_again(&mut self, statements: Vec<Statement>) -> Result<usize, S::Error> {
+    pub(super) fn republish(&mut self, statements: Vec<Statement>) -> Result<usize, S::Error> {
         match self.publish_now(statements) {
             Ok(published) => Ok(published.signed),
             Err(PublishError::Store(error)) => Err(error),
@@ -131,7 +131,7 @@ impl<S: Store> Replica<S> {
         }
         let held = self.catalogues.get(&agency).ok_or(PublishError::NoAgency)?;
         let offered = statements.len();
-        let (statements, replaced) = self.news(&agency, statements)?;
+        let (statements, replaced) = self.changed_statements(&agency, statements)?;
         let mut catalogue = held.clone();
         if statements.is_empty() && catalogue.head.is_some() {
             let position = catalogue.head.as_ref().map_or(Position::START, Head::position);
@@ -182,11 +182,11 @@ impl<S: Store> Replica<S> {
     }
 
     /// Returns the statements that change something, and the records that they supersede.
-    fn news(
+    fn changed_statements(
         &self,
         agency: &AgencyId,
         statements: Vec<Statement>,
-    ) -> Result<News, PublishError<S::Error>> {
+    ) -> Result<ChangedStatements, PublishError<S::Error>> {
         let mut last = BTreeMap::new();
         for (order, statement) in statements.into_iter().enumerate() {
             if statement.body.len() + ENVELOPE_BYTES_MAX > RECORD_BYTES_MAX {
@@ -263,11 +263,11 @@ impl<S: Store> Replica<S> {
             heartbeat_by: self.now.after(HEARTBEAT_WITHIN),
         };
         let head = Head::sign(&signer, &self.federation, &commitment);
-        Self::settle(&mut catalogue, &head);
+        Self::adopt_head(&mut catalogue, &head);
         // Anyone can listen to gossip. If guests may not read, it carries no records, and members
         // request them.
-        let told: &[Record] = if self.federation().may_read(None) { &records } else { &[] };
-        let announcement = announcement(&catalogue, &head, told);
+        let gossiped: &[Record] = if self.federation().may_read(None) { &records } else { &[] };
+        let announcement = announcement(&catalogue, &head, gossiped);
         let changed = records.len();
         let agency = signer.agency();
         let put = records.into_iter().map(|record| (record, Standing::Verified)).collect();
@@ -279,7 +279,7 @@ impl<S: Store> Replica<S> {
         self.store.set_high_water(HighWater { reserved: last, published: last })?;
         let before = self.catalogues.committed(catalogue).and_then(|before| before.head);
         self.former.entry(agency).or_default().extend(before);
-        self.forget_former(agency);
+        self.trim_former_heads(agency);
         if changed > 0 {
             let event = Event::Changed { agency, records: changed, from: None };
             self.outputs.push(Output::Event(event));

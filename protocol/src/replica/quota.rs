@@ -31,7 +31,7 @@ const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// The number of scanned records that is charged as one change. Finding an agency's pruned
 /// withdrawals scans all its records.
-const LOOKED_THROUGH_A_CHANGE: u64 = 1_000;
+const SCANNED_RECORDS_PER_CHANGE: u64 = 1_000;
 
 /// The end of time, for a quota that waiting does not restore.
 pub(super) const NEVER: Timestamp = Timestamp::from_millis(u64::MAX);
@@ -123,7 +123,7 @@ impl<S: Store> Replica<S> {
     /// Stored records are still served, and our own agency can still publish.
     pub fn set_short_of_room(&mut self, is_short_of_room: bool) {
         if core::mem::replace(&mut self.is_short_of_room, is_short_of_room) != is_short_of_room {
-            self.chases.unpark();
+            self.fetches.unpark();
         }
     }
 
@@ -174,8 +174,8 @@ impl<S: Store> Replica<S> {
         let floor = |held: &Catalogue| held.head.as_ref().map_or(0, |head| head.commitment().floor);
         let is_pruned = floor(catalogue) > self.catalogues.get(&agency).map_or(0, floor);
         let records = catalogue.live_count.saturating_add(catalogue.withdrawal_count);
-        let looked_through = if is_pruned { records / LOOKED_THROUGH_A_CHANGE } else { 0 };
-        let changes = u64::try_from(changes).unwrap_or(u64::MAX).saturating_add(looked_through);
+        let scanned = if is_pruned { records / SCANNED_RECORDS_PER_CHANGE } else { 0 };
+        let changes = u64::try_from(changes).unwrap_or(u64::MAX).saturating_add(scanned);
         let usage = self.quotas.usage(agency, now);
         usage.changes.charge(changes, now);
         if completed {
@@ -196,7 +196,7 @@ impl<S: Store> Replica<S> {
         if self.is_short_of_room {
             return Some((Quota::Disk, NEVER));
         }
-        if let Some(quota) = quota_of_offer(claimed, self.records_max(&agency)) {
+        if let Some(quota) = exceeded_size_quota(claimed, self.records_max(&agency)) {
             return Some((quota, NEVER));
         }
         let held = catalogue.head.as_ref()?;
@@ -210,10 +210,10 @@ impl<S: Store> Replica<S> {
 
     /// Returns whether an agency's claimed head exceeds its quota, so that its records are not
     /// expected.
-    pub(super) fn offers_too_much(&self, catalogue: &Catalogue) -> bool {
+    pub(super) fn exceeds_size_quota(&self, catalogue: &Catalogue) -> bool {
         let records_max = self.records_max(&catalogue.id());
         let claimed = catalogue.claimed.as_ref();
-        claimed.is_some_and(|claimed| quota_of_offer(claimed, records_max).is_some())
+        claimed.is_some_and(|claimed| exceeded_size_quota(claimed, records_max).is_some())
     }
 
     /// Returns an agency's quota of records, which includes withdrawals.
@@ -223,7 +223,7 @@ impl<S: Store> Replica<S> {
     }
 }
 
-fn quota_of_offer(head: &Head, records_max: u64) -> Option<Quota> {
+fn exceeded_size_quota(head: &Head, records_max: u64) -> Option<Quota> {
     let commitment = head.commitment();
     let offered = commitment.live_count.saturating_add(commitment.withdrawal_count);
     if offered > records_max {

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeSet;
 
-use super::heads::{Judgement, Way, digested};
+use super::heads::{Channel, Judgement, encode_digest_input};
 use super::prefetch::Prefetch;
 use super::{Event, Output, Replica, Sabotage};
 use crate::catalogue::Catalogue;
@@ -26,7 +26,7 @@ use crate::wire::{AgencyHead, BUCKETS, Request, Response, Summary};
 
 /// The purpose of a request in flight.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Asked {
+pub(super) enum Purpose {
     /// Comparing the digests of known heads.
     Status,
     /// The summaries of the buckets that differ.
@@ -34,7 +34,7 @@ pub(super) enum Asked {
     /// Signed heads.
     Heads,
     /// A page of changes whose head we have not seen.
-    Promised(Prefetch),
+    Prefetch(Prefetch),
     /// The peer's heads for our own agency.
     OwnHead,
     /// The peer's records of our own agency from an earlier epoch.
@@ -45,12 +45,12 @@ pub(super) enum Asked {
     /// A membership request.
     Membership,
     /// A step in fetching one agency's catalogue.
-    Catalogue(AgencyId, Part),
+    Catalogue(AgencyId, FetchStep),
 }
 
 /// A step in fetching or repairing a catalogue.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Part {
+pub(super) enum FetchStep {
     /// A page of changes.
     Page {
         /// The position after which it starts.
@@ -69,18 +69,18 @@ impl<S: Store> Replica<S> {
             self.greet(peer);
             return;
         }
-        self.ask_peer_for_own_head(peer);
+        self.request_own_head(peer);
         self.begin_round(peer);
     }
 
     pub(super) fn disconnected(&mut self, peer: NodeId) {
         let lost: Vec<u64> =
-            self.asked.iter().filter(|(_, (to, _))| *to == peer).map(|(id, _)| *id).collect();
+            self.pending.iter().filter(|(_, (to, _))| *to == peer).map(|(id, _)| *id).collect();
         for id in lost {
-            self.failed(id, false);
+            self.on_failure(id, false);
         }
         self.peers.remove(&peer);
-        self.chases.left(peer);
+        self.fetches.remove_peer(peer);
     }
 
     /// Starts a round with a peer, or schedules one if the last was too recent.
@@ -100,13 +100,13 @@ impl<S: Store> Replica<S> {
             return;
         }
         self.compare_acts(peer);
-        self.ask(peer, Asked::Status, Request::Status { root });
+        self.send_request(peer, Purpose::Status, Request::Status { root });
     }
 
-    pub(super) fn ask(&mut self, to: NodeId, asked: Asked, request: Request) -> u64 {
+    pub(super) fn send_request(&mut self, to: NodeId, asked: Purpose, request: Request) -> u64 {
         self.next_request += 1;
         let id = self.next_request;
-        self.asked.insert(id, (to, asked));
+        self.pending.insert(id, (to, asked));
         if let Some(peer) = self.peers.get_mut(&to) {
             peer.in_flight += 1;
         }
@@ -114,32 +114,32 @@ impl<S: Store> Replica<S> {
         id
     }
 
-    fn settled(&mut self, id: u64) -> Option<(NodeId, Asked)> {
-        let (peer, asked) = self.asked.remove(&id)?;
+    fn settled(&mut self, id: u64) -> Option<(NodeId, Purpose)> {
+        let (peer, asked) = self.pending.remove(&id)?;
         if let Some(state) = self.peers.get_mut(&peer) {
             state.in_flight = state.in_flight.saturating_sub(1);
         }
-        if let Asked::Catalogue(agency, _) = &asked {
-            self.chases.settled(agency, id);
+        if let Purpose::Catalogue(agency, _) = &asked {
+            self.fetches.settled(agency, id);
         }
         Some((peer, asked))
     }
 
-    pub(super) fn failed(&mut self, id: u64, malformed: bool) {
+    pub(super) fn on_failure(&mut self, id: u64, malformed: bool) {
         let Some((peer, asked)) = self.settled(id) else { return };
         if malformed {
             self.blame(peer, "an answer that cannot be read");
         }
         match asked {
-            Asked::Catalogue(agency, _) => self.not_ready(agency),
-            Asked::OwnHead => self.own_head_failed(peer),
-            Asked::Rescue { .. } => self.rescue_failed(),
-            Asked::Membership => self.greet_again(peer),
+            Purpose::Catalogue(agency, _) => self.back_off(agency),
+            Purpose::OwnHead => self.on_own_head_failed(peer),
+            Purpose::Rescue { .. } => self.rescue_failed(),
+            Purpose::Membership => self.greet_again(peer),
             // A head may get through where a page does not.
-            Asked::Promised(_) => {
-                self.peers.entry(peer).and_modify(|state| state.shows_heads_next = true);
+            Purpose::Prefetch(_) => {
+                self.peers.entry(peer).and_modify(|state| state.requests_heads_next = true);
             }
-            Asked::Status | Asked::Summaries | Asked::Heads => {}
+            Purpose::Status | Purpose::Summaries | Purpose::Heads => {}
         }
         let at = self.now.after(self.chance.jittered(RECONCILE_RETRY));
         self.plan_round(peer, at);
@@ -160,44 +160,54 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    pub(super) fn answered(&mut self, id: u64, response: Response) -> Result<(), S::Error> {
+    pub(super) fn on_response(&mut self, id: u64, response: Response) -> Result<(), S::Error> {
         let Some((peer, asked)) = self.settled(id) else { return Ok(()) };
         match (asked, response) {
-            (Asked::Status, Response::Same) => {
+            (Purpose::Status, Response::Same) => {
                 let event = Event::Reconciled { peer, same: true, knows_own: true };
                 self.outputs.push(Output::Event(event));
             }
-            (Asked::Status, Response::Buckets(theirs)) => self.compare_buckets(peer, &theirs),
-            (Asked::Status | Asked::Summaries, Response::Summaries(theirs)) => {
-                let has_bucket = asked == Asked::Summaries
+            (Purpose::Status, Response::Buckets(theirs)) => self.compare_buckets(peer, &theirs),
+            (Purpose::Status | Purpose::Summaries, Response::Summaries(theirs)) => {
+                let has_bucket = asked == Purpose::Summaries
                     && self.peers.get(&peer).is_some_and(|state| state.has_own_bucket);
                 let knows_own = has_bucket || self.has_newest_own(&theirs);
                 let event = Event::Reconciled { peer, same: false, knows_own };
                 self.outputs.push(Output::Event(event));
                 self.compare_summaries(peer, &theirs);
             }
-            (Asked::Heads, Response::Heads(heads)) => {
-                if let Some(answered) = self.heads(peer, heads) {
-                    self.ask_for_the_rest(peer, &answered);
+            (Purpose::Heads, Response::Heads(heads)) => {
+                if let Some(answered) = self.on_heads(peer, heads) {
+                    self.request_remaining_heads(peer, &answered);
                 }
             }
-            (Asked::Promised(promise), Response::Page(page)) => {
-                self.promised_page(peer, promise, page)?;
+            (Purpose::Prefetch(prefetch), Response::Page(page)) => {
+                self.on_prefetched_page(peer, prefetch, page)?;
             }
-            (Asked::OwnHead, Response::Heads(heads)) => self.own_head_answered(peer, heads),
-            (Asked::Catalogue(agency, Part::Page { after }), Response::Page(page)) => {
-                self.page(peer, (agency, after), page)?;
+            (Purpose::OwnHead, Response::Heads(heads)) => self.on_own_head(peer, heads),
+            (Purpose::Catalogue(agency, FetchStep::Page { after }), Response::Page(page)) => {
+                self.on_page(peer, (agency, after), page)?;
             }
-            (Asked::Catalogue(agency, Part::Map), Response::Map { head, positions, more }) => {
-                self.map(peer, agency, head, (positions, more))?;
+            (
+                Purpose::Catalogue(agency, FetchStep::Map),
+                Response::Map { head, positions, more },
+            ) => {
+                self.on_map(peer, agency, head, (positions, more))?;
             }
-            (Asked::Catalogue(agency, Part::Records), Response::Records { head, records }) => {
-                self.mended(peer, agency, &head, records)?;
+            (
+                Purpose::Catalogue(agency, FetchStep::Records),
+                Response::Records { head, records },
+            ) => {
+                self.on_repair_records(peer, agency, &head, records)?;
             }
-            (Asked::Membership, Response::Membership(answer)) => self.told(peer, answer)?,
-            (Asked::Rescue { after }, Response::Page(page)) => self.rescued(peer, after, page)?,
+            (Purpose::Membership, Response::Membership(answer)) => {
+                self.on_membership_response(peer, answer)?;
+            }
+            (Purpose::Rescue { after }, Response::Page(page)) => {
+                self.on_rescued_page(peer, after, page)?;
+            }
             (asked, Response::NotReady | Response::Membership(Answer::Denied)) => {
-                self.put_off(peer, asked);
+                self.on_declined(peer, asked);
             }
             _ => self.blame(peer, "an answer to another question"),
         }
@@ -206,15 +216,15 @@ impl<S: Store> Replica<S> {
 
     /// Handles a peer that declined a request, because we exceeded its budget, it lacks the data,
     /// or it does not consider us a member.
-    fn put_off(&mut self, peer: NodeId, asked: Asked) {
+    fn on_declined(&mut self, peer: NodeId, asked: Purpose) {
         match asked {
-            Asked::Catalogue(agency, _) => self.not_ready(agency),
-            Asked::OwnHead => self.own_head_failed(peer),
-            Asked::Rescue { .. } => self.rescue_failed(),
-            Asked::Membership => self.greet_again(peer),
-            Asked::Promised(promise) => self.ask_heads_instead(peer, Some(promise.agency)),
+            Purpose::Catalogue(agency, _) => self.back_off(agency),
+            Purpose::OwnHead => self.on_own_head_failed(peer),
+            Purpose::Rescue { .. } => self.rescue_failed(),
+            Purpose::Membership => self.greet_again(peer),
+            Purpose::Prefetch(prefetch) => self.fall_back_to_heads(peer, Some(prefetch.agency)),
             // The next round retries.
-            Asked::Status | Asked::Summaries | Asked::Heads => {}
+            Purpose::Status | Purpose::Summaries | Purpose::Heads => {}
         }
     }
 
@@ -222,14 +232,14 @@ impl<S: Store> Replica<S> {
         let own = self.own_agency().map(|own| *own.as_bytes());
         let (mut buckets, mut knows_own, mut same) = (Vec::new(), own.is_some(), true);
         for ((bucket, held), theirs) in (0..=u8::MAX).zip(self.by_bucket()).zip(theirs) {
-            let heads: Vec<_> = held.iter().map(|held| self.known_of(held)).collect();
+            let heads: Vec<_> = held.iter().map(|held| self.digest_input(held)).collect();
             if digest(&heads) == *theirs {
                 continue;
             }
             // A peer's heads for our own agency matter even if they are old.
             let is_own = own.is_some_and(|[first, ..]| first == bucket);
             (knows_own, same) = (knows_own && !is_own, false);
-            if is_own || !self.was_ours(&held, heads, *theirs) {
+            if is_own || !self.is_earlier_bucket(&held, heads, *theirs) {
                 buckets.push(bucket);
             }
         }
@@ -237,7 +247,7 @@ impl<S: Store> Replica<S> {
             state.has_own_bucket = knows_own;
         }
         if !buckets.is_empty() {
-            self.ask(peer, Asked::Summaries, Request::Summaries { buckets });
+            self.send_request(peer, Purpose::Summaries, Request::Summaries { buckets });
         } else if !same {
             self.outputs.push(Output::Event(Event::Reconciled { peer, same, knows_own }));
         }
@@ -245,7 +255,12 @@ impl<S: Store> Replica<S> {
 
     /// Returns whether a peer's bucket equals ours without the most recent heads. If so, the peer
     /// has no head that we have not seen, and its summaries would add nothing.
-    fn was_ours(&self, held: &[&Catalogue], mut heads: Vec<Vec<u8>>, theirs: [u8; 8]) -> bool {
+    fn is_earlier_bucket(
+        &self,
+        held: &[&Catalogue],
+        mut heads: Vec<Vec<u8>>,
+        theirs: [u8; 8],
+    ) -> bool {
         // While a fetch is pending, summaries show which peers are sources.
         if held.iter().any(|held| held.claimed.is_some()) {
             return false;
@@ -263,7 +278,7 @@ impl<S: Store> Replica<S> {
         steps.sort_by_key(|(at, ..)| core::cmp::Reverse(*at));
         steps.into_iter().take(BUCKET_STEPS_BACK_MAX).any(|(_, index, head)| {
             if let Some(known) = heads.get_mut(index) {
-                *known = digested(&head.agency(), [Some(head), None, None]);
+                *known = encode_digest_input(&head.agency(), [Some(head), None, None]);
             }
             digest(&heads) == theirs
         })
@@ -280,14 +295,14 @@ impl<S: Store> Replica<S> {
     /// id.
     pub(super) fn buckets(&self) -> Vec<[u8; 8]> {
         let of = |held: &Vec<&Catalogue>| {
-            digest(&held.iter().map(|held| self.known_of(held)).collect::<Vec<_>>())
+            digest(&held.iter().map(|held| self.digest_input(held)).collect::<Vec<_>>())
         };
         self.by_bucket().iter().map(of).collect()
     }
 
     fn by_bucket(&self) -> Vec<Vec<&Catalogue>> {
         let mut buckets = vec![Vec::new(); BUCKETS];
-        for catalogue in self.catalogues.iter().filter(|held| self.counts(&held.id())) {
+        for catalogue in self.catalogues.iter().filter(|held| self.is_compared(&held.id())) {
             let [bucket, ..] = *catalogue.id().as_bytes();
             if let Some(bucket) = buckets.get_mut(usize::from(bucket)) {
                 bucket.push(catalogue);
@@ -299,7 +314,7 @@ impl<S: Store> Replica<S> {
     /// Requests the heads that are newer than ours, and unknown heads of the same epoch, which may
     /// prove a fork.
     fn compare_summaries(&mut self, peer: NodeId, theirs: &[Summary]) {
-        let (mut wanted, mut promised) = (Vec::new(), Vec::new());
+        let (mut wanted, mut prefetches) = (Vec::new(), Vec::new());
         for Summary(agency, key_index, epoch, seq, id) in theirs {
             let position = Position { epoch: *epoch, seq: *seq };
             let known = self.catalogues.get(agency);
@@ -310,15 +325,15 @@ impl<S: Store> Replica<S> {
                 continue;
             }
             let Some(known) = known else {
-                if self.may_bring(&peer) {
+                if self.may_introduce_agency(&peer) {
                     wanted.push(*agency);
                 } else {
-                    self.turn_away();
+                    self.count_turned_away();
                 }
                 continue;
             };
             if known.claimed.as_ref().is_some_and(is_it) {
-                self.source(*agency, peer);
+                self.add_source(*agency, peer);
                 continue;
             }
             if let Admittance::Pinned(pin) = self.admittance(agency)
@@ -344,8 +359,8 @@ impl<S: Store> Replica<S> {
             }
             let forked = known.open_fork().into_iter().flat_map(Fork::heads);
             if !former.chain(&known.head).chain(forked).any(is_it) {
-                match self.promise(known, *key_index, position) {
-                    Some(promise) => promised.push(promise),
+                match self.plan_prefetch(known, *key_index, position) {
+                    Some(prefetch) => prefetches.push(prefetch),
                     None => wanted.push(*agency),
                 }
             }
@@ -353,28 +368,28 @@ impl<S: Store> Replica<S> {
         let Some(state) = self.peers.get_mut(&peer) else { return };
         // Two summaries for one agency indicate a fork, and a page would not include its proof.
         let has_fork = !theirs.is_sorted_by(|one, next| one.0 < next.0);
-        if core::mem::take(&mut state.shows_heads_next)
+        if core::mem::take(&mut state.requests_heads_next)
             || has_fork
-            || promised.len() > PROMISES_PER_ROUND_MAX
+            || prefetches.len() > PROMISES_PER_ROUND_MAX
         {
-            wanted.extend(promised.drain(..).map(|promise| promise.agency));
+            wanted.extend(prefetches.drain(..).map(|prefetch| prefetch.agency));
         }
-        (state.wanted, state.promised) = (wanted, promised);
-        self.ask_heads(peer);
-        self.ask_promised(peer);
+        (state.wanted, state.prefetches) = (wanted, prefetches);
+        self.request_heads(peer);
+        self.send_prefetches(peer);
     }
 
-    pub(super) fn ask_heads(&mut self, peer: NodeId) {
+    pub(super) fn request_heads(&mut self, peer: NodeId) {
         let Some(state) = self.peers.get_mut(&peer) else { return };
         let agencies: Vec<AgencyId> =
             state.wanted.iter().take(AGENCIES_PER_MESSAGE_MAX).copied().collect();
         if !agencies.is_empty() {
-            self.ask(peer, Asked::Heads, Request::Heads { agencies });
+            self.send_request(peer, Purpose::Heads, Request::Heads { agencies });
         }
     }
 
     /// Processes the heads in a response. Returns their agencies, or `None` if a head was invalid.
-    pub(super) fn heads(
+    pub(super) fn on_heads(
         &mut self,
         peer: NodeId,
         heads: Vec<AgencyHead>,
@@ -383,13 +398,14 @@ impl<S: Store> Replica<S> {
         let mut before: Option<Head> = None;
         for AgencyHead { statements, head } in heads {
             let shown = Head::decode(head).map_err(|error| error.to_string()).and_then(|head| {
-                let judgement = self.receive_head(peer, Way::Answer, statements, head.clone())?;
+                let judgement =
+                    self.receive_head(peer, Channel::Answer, statements, head.clone())?;
                 let agency = head.agency();
                 if judgement != Judgement::Undecided {
                     // Neither head of a fork need be the newest.
                     if let Some(fork) = before.iter().find_map(|other| Fork::between(other, &head))
                     {
-                        self.forked(fork);
+                        self.record_fork(fork);
                     }
                     before = Some(head);
                 }
@@ -398,7 +414,7 @@ impl<S: Store> Replica<S> {
             match shown {
                 Ok((agency, Judgement::Newer)) => {
                     answered.insert(agency);
-                    self.found_by_round(agency);
+                    self.mark_found_by_round(agency);
                 }
                 Ok((agency, Judgement::Known | Judgement::Undecided)) => {
                     answered.insert(agency);
@@ -413,7 +429,7 @@ impl<S: Store> Replica<S> {
     }
 
     /// Requests the heads that did not fit in the response.
-    fn ask_for_the_rest(&mut self, peer: NodeId, answered: &BTreeSet<AgencyId>) {
+    fn request_remaining_heads(&mut self, peer: NodeId, answered: &BTreeSet<AgencyId>) {
         let Some(state) = self.peers.get_mut(&peer) else { return };
         let before = state.wanted.len();
         state.wanted.retain(|agency| !answered.contains(agency));
@@ -421,7 +437,7 @@ impl<S: Store> Replica<S> {
             // The peer no longer has any of the requested heads.
             state.wanted.drain(..before.min(AGENCIES_PER_MESSAGE_MAX));
         }
-        self.ask_heads(peer);
+        self.request_heads(peer);
     }
 }
 

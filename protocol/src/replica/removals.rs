@@ -43,7 +43,7 @@ impl<S: Store> Replica<S> {
         }
         if !batch.remove.is_empty() {
             // A repair that is under way would blame its peer for the missing records.
-            self.not_ready(agency);
+            self.back_off(agency);
             self.commit(batch, None)?;
         }
         Ok(core::mem::take(&mut self.outputs))

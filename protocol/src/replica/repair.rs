@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::Replica;
 use super::announce::read_record;
 use super::fetch::distinct;
-use super::reconcile::Part;
+use super::reconcile::FetchStep;
 use crate::head::Head;
 use crate::id::{AgencyId, EntityId, NodeId};
 use crate::limits::{POSITIONS_PER_REQUEST_MAX, REPAIR_BYTES_MAX};
@@ -43,13 +43,13 @@ impl Repair {
         positions_of(&self.head)
     }
 
-    pub(super) fn request(&self, agency: AgencyId) -> (Part, Request) {
+    pub(super) fn request(&self, agency: AgencyId) -> (FetchStep, Request) {
         if !self.map_is_whole {
             let after = self.map.last().copied().unwrap_or(Position::START);
-            return (Part::Map, Request::Map { agency, after });
+            return (FetchStep::Map, Request::Map { agency, after });
         }
         let positions = self.wanted.iter().take(POSITIONS_PER_REQUEST_MAX).copied().collect();
-        (Part::Records, Request::Records { agency, positions })
+        (FetchStep::Records, Request::Records { agency, positions })
     }
 }
 
@@ -62,11 +62,11 @@ pub(super) fn positions_of(head: &Head) -> u64 {
 impl<S: Store> Replica<S> {
     /// Starts a repair, or postpones the fetch if too many are in progress.
     pub(super) fn begin_repair(&mut self, peer: NodeId, agency: AgencyId, head: Head) {
-        if !self.chases.has_room_to_mend(peer, &head) {
-            self.chases.postpone(&agency, self.now);
+        if !self.fetches.may_start_repair(peer, &head) {
+            self.fetches.postpone(&agency, self.now);
             return;
         }
-        if let Some(repair) = self.chases.repair_mut(&agency) {
+        if let Some(repair) = self.fetches.repair_mut(&agency) {
             *repair = Some(Repair {
                 peer,
                 head,
@@ -80,7 +80,7 @@ impl<S: Store> Replica<S> {
     }
 
     /// Handles a page of the peer's map of positions.
-    pub(super) fn map(
+    pub(super) fn on_map(
         &mut self,
         peer: NodeId,
         agency: AgencyId,
@@ -92,7 +92,7 @@ impl<S: Store> Replica<S> {
         let head = match read {
             Ok(Some(head)) if !is_overrun => head,
             Ok(_) => {
-                self.not_ready(agency);
+                self.back_off(agency);
                 return Ok(());
             }
             Err(reason) => {
@@ -104,7 +104,7 @@ impl<S: Store> Replica<S> {
         let is_first = repair.map.is_empty();
         if head.rank() < repair.head.rank() || (!is_first && head != repair.head) {
             // The set has changed since the first page of the map.
-            self.not_ready(agency);
+            self.back_off(agency);
             return Ok(());
         }
         let is_ahead = repair.map.last() < positions.first() || positions.is_empty();
@@ -126,11 +126,11 @@ impl<S: Store> Replica<S> {
         let held: BTreeSet<Position> = self.store.positions(&agency)?.into_iter().collect();
         let Some(repair) = self.repair(&agency) else { return Ok(()) };
         repair.wanted = repair.map.difference(&held).copied().collect();
-        self.go_on(agency)
+        self.advance_repair(agency)
     }
 
     /// Handles the records that the repair requested.
-    pub(super) fn mended(
+    pub(super) fn on_repair_records(
         &mut self,
         peer: NodeId,
         agency: AgencyId,
@@ -140,7 +140,7 @@ impl<S: Store> Replica<S> {
         let Some(repair) = self.repair(&agency) else { return Ok(()) };
         if head != repair.head.bytes() {
             // The set has changed since the peer sent its map.
-            self.not_ready(agency);
+            self.back_off(agency);
             return Ok(());
         }
         let head = repair.head.clone();
@@ -163,22 +163,22 @@ impl<S: Store> Replica<S> {
                 return Ok(());
             }
             if held.is_none_or(|held| held.id() != record.id()) {
-                let holds = self.holds(&record);
+                let holds = self.is_authentic(&record);
                 let standing = if holds { Standing::Verified } else { Standing::Quarantined };
                 if let Some(repair) = self.repair(&agency) {
                     repair.found.push((record, standing));
                 }
             }
         }
-        self.go_on(agency)
+        self.advance_repair(agency)
     }
 
     fn repair(&mut self, agency: &AgencyId) -> Option<&mut Repair> {
-        self.chases.repair_mut(agency)?.as_mut()
+        self.fetches.repair_mut(agency)?.as_mut()
     }
 
     /// Checks the digest once all requested records have arrived.
-    fn go_on(&mut self, agency: AgencyId) -> Result<(), S::Error> {
+    fn advance_repair(&mut self, agency: AgencyId) -> Result<(), S::Error> {
         let Some(repair) = self.repair(&agency) else { return Ok(()) };
         let found_bytes: usize = repair.found.iter().map(|(record, _)| record.bytes().len()).sum();
         if found_bytes > REPAIR_BYTES_MAX {
@@ -192,7 +192,7 @@ impl<S: Store> Replica<S> {
                 self.blame(peer, "many records that their agency did not sign");
                 return Ok(());
             }
-            self.take_in_found(agency, records, peer)?;
+            self.store_found(agency, records, peer)?;
         }
         let Some(repair) = self.repair(&agency) else { return Ok(()) };
         if !repair.wanted.is_empty() {
@@ -201,8 +201,8 @@ impl<S: Store> Replica<S> {
         let map = repair.map.clone();
         let (peer, head) = (repair.peer, repair.head.clone());
         let found = repair.found.clone();
-        if self.mend(peer, agency, &head, &map, found)? {
-            self.completed(agency);
+        if self.apply_repair(peer, agency, &head, &map, found)? {
+            self.on_complete(agency);
             return Ok(());
         }
         let Some(repair) = self.repair(&agency) else { return Ok(()) };
@@ -221,7 +221,7 @@ impl<S: Store> Replica<S> {
 
     /// Makes the set exactly `map`, provided that it then matches `head` and has one record for
     /// each entity. Returns whether it did.
-    fn mend(
+    fn apply_repair(
         &mut self,
         peer: NodeId,
         agency: AgencyId,
@@ -253,13 +253,13 @@ impl<S: Store> Replica<S> {
             return Ok(false);
         }
         let remove = remove.into_iter().collect();
-        Self::settle(&mut catalogue, head);
+        Self::adopt_head(&mut catalogue, head);
         let batch = Batch { remove, put: found, ..Batch::of(catalogue, self.now) };
         self.commit(batch, Some(peer))?;
         Ok(true)
     }
 
-    fn take_in_found(
+    fn store_found(
         &mut self,
         agency: AgencyId,
         records: Vec<Record>,
@@ -276,7 +276,7 @@ impl<S: Store> Replica<S> {
             }
         }
         let put: Vec<Record> = put.into_values().collect();
-        let remove = self.replaced(&mut catalogue, &put, None)?;
+        let remove = self.remove_superseded(&mut catalogue, &put, None)?;
         for record in &put {
             catalogue.add(record);
         }

@@ -14,21 +14,23 @@ use crate::store::Store;
 use crate::wire::{AgencyHead, Page, Request, Response, Summary};
 
 impl<S: Store> Replica<S> {
-    pub(super) fn requested(
+    pub(super) fn on_request(
         &mut self,
         from: NodeId,
         token: u64,
         request: &Request,
     ) -> Result<(), S::Error> {
         let response = match request {
-            Request::Membership(question) => Response::Membership(self.tell(from, question)),
+            Request::Membership(question) => {
+                Response::Membership(self.respond_to_membership(from, question))
+            }
             _ if !self.may_read(&from) => membership::denied(),
             Request::Status { root } => {
                 if *root == self.known() {
                     Response::Same
                 } else {
                     self.begin_round(from);
-                    self.differs()
+                    self.mismatch_response()
                 }
             }
             Request::Summaries { buckets } => {
@@ -58,8 +60,8 @@ impl<S: Store> Replica<S> {
         Ok(())
     }
 
-    fn differs(&self) -> Response {
-        let known = self.catalogues.iter().filter(|held| self.counts(&held.id()));
+    fn mismatch_response(&self) -> Response {
+        let known = self.catalogues.iter().filter(|held| self.is_compared(&held.id()));
         let known = known.filter(|known| known.head.is_some() || known.claimed.is_some()).count();
         if known <= AGENCIES_WITHOUT_BUCKETS_MAX {
             Response::Summaries(self.summaries(|_| true))
@@ -73,7 +75,7 @@ impl<S: Store> Replica<S> {
             .iter()
             .filter(|held| {
                 let [bucket, ..] = *held.id().as_bytes();
-                wanted(bucket) && self.counts(&held.id())
+                wanted(bucket) && self.is_compared(&held.id())
             })
             .flat_map(|held| {
                 let (complete, claimed) = self.counted_heads(held);
@@ -89,7 +91,7 @@ impl<S: Store> Replica<S> {
     /// rest.
     fn heads_of(&self, agencies: &[AgencyId]) -> Vec<AgencyHead> {
         let mut bytes = 0;
-        let counted = agencies.iter().filter(|agency| self.counts(agency));
+        let counted = agencies.iter().filter(|agency| self.is_compared(agency));
         let catalogues = counted.filter_map(|agency| self.catalogues.get(agency));
         let heads = catalogues.flat_map(|catalogue| {
             let fork = self.open_fork(catalogue);
@@ -117,8 +119,8 @@ impl<S: Store> Replica<S> {
     }
 
     /// Returns an agency's head if its catalogue is complete and may be served.
-    fn complete(&self, agency: &AgencyId) -> Option<&Head> {
-        let is_served = self.counts(agency) && !self.is_blocked(agency);
+    fn servable_head(&self, agency: &AgencyId) -> Option<&Head> {
+        let is_served = self.is_compared(agency) && !self.is_blocked(agency);
         let catalogue: &Catalogue = self.catalogues.get(agency).filter(|_| is_served)?;
         let (counted, _) = self.counted_heads(catalogue);
         let head = catalogue.head.as_ref().filter(|head| Some(*head) == counted);
@@ -126,7 +128,7 @@ impl<S: Store> Replica<S> {
     }
 
     fn since(&self, agency: &AgencyId, after: Position) -> Result<Response, S::Error> {
-        let Some(head) = self.complete(agency) else { return Ok(Response::NotReady) };
+        let Some(head) = self.servable_head(agency) else { return Ok(Response::NotReady) };
         let records = self.store.records_after(agency, after, PAGE_BYTES)?;
         let more = match records.last() {
             Some(last) => !self.store.records_after(agency, last.position(), 0)?.is_empty(),
@@ -136,7 +138,7 @@ impl<S: Store> Replica<S> {
     }
 
     fn positions(&self, agency: &AgencyId, after: Position) -> Result<Response, S::Error> {
-        let Some(head) = self.complete(agency) else { return Ok(Response::NotReady) };
+        let Some(head) = self.servable_head(agency) else { return Ok(Response::NotReady) };
         let mut positions = self.store.positions_after(agency, after, POSITIONS_PER_MAP_MAX + 1)?;
         let more = positions.len() > POSITIONS_PER_MAP_MAX;
         positions.truncate(POSITIONS_PER_MAP_MAX);
@@ -144,7 +146,7 @@ impl<S: Store> Replica<S> {
     }
 
     fn records(&self, agency: &AgencyId, positions: &[Position]) -> Result<Response, S::Error> {
-        let Some(head) = self.complete(agency) else { return Ok(Response::NotReady) };
+        let Some(head) = self.servable_head(agency) else { return Ok(Response::NotReady) };
         let mut records: Vec<Record> = Vec::new();
         let mut total = 0;
         for position in positions {

@@ -37,14 +37,14 @@ impl Check {
 
 /// A batch of one agency's records that is being verified, in order of position.
 #[derive(Debug)]
-pub(super) struct Checking {
+pub(super) struct VerificationBatch {
     pub(super) agency: AgencyId,
     records: Vec<Record>,
 }
 
 /// The records of a page, split by validity.
 #[derive(Debug)]
-pub(super) struct Sifted {
+pub(super) struct SiftedRecords {
     /// Records that are valid or not yet verified.
     pub(super) good: Vec<(Record, Standing)>,
     /// Records with an invalid signature.
@@ -53,7 +53,7 @@ pub(super) struct Sifted {
 
 impl<S: Store> Replica<S> {
     /// Hands unverified records to the driver, in order and in one batch at a time for each agency.
-    pub(super) fn check_all(&mut self) -> Result<(), S::Error> {
+    pub(super) fn schedule_verification(&mut self) -> Result<(), S::Error> {
         while self.checking.len() < CHECKS_MAX {
             let being = |agency: &AgencyId| self.checking.values().any(|job| job.agency == *agency);
             let Some(agency) = self.to_check.iter().find(|agency| !being(agency)).copied() else {
@@ -80,7 +80,7 @@ impl<S: Store> Replica<S> {
             let checks = records.iter().map(check).collect();
             self.next_request += 1;
             let id = self.next_request;
-            self.checking.insert(id, Checking { agency, records });
+            self.checking.insert(id, VerificationBatch { agency, records });
             self.outputs.push(Output::Verify { id, checks });
         }
         Ok(())
@@ -88,13 +88,15 @@ impl<S: Store> Replica<S> {
 
     /// Abandons the verification of an agency's records, because the results would no longer apply
     /// to the stored ones. Records that are still unverified are handed out again.
-    pub(super) fn stop_checks(&mut self, agency: AgencyId) {
+    pub(super) fn cancel_verification(&mut self, agency: AgencyId) {
         self.checking.retain(|_, job| job.agency != agency);
     }
 
     /// Applies the results of a batch of signature checks.
-    pub(super) fn verified(&mut self, id: u64, holds: &[bool]) -> Result<(), S::Error> {
-        let Some(Checking { agency, records }) = self.checking.remove(&id) else { return Ok(()) };
+    pub(super) fn on_verified(&mut self, id: u64, holds: &[bool]) -> Result<(), S::Error> {
+        let Some(VerificationBatch { agency, records }) = self.checking.remove(&id) else {
+            return Ok(());
+        };
         let Some(held) = self.catalogues.get(&agency) else { return Ok(()) };
         if holds.len() != records.len() {
             return Ok(()); // The agency is still queued, so the batch is retried.
@@ -130,7 +132,7 @@ impl<S: Store> Replica<S> {
     }
 
     /// Returns whether a record is valid, by the same rule as [`Check::holds`].
-    pub(super) fn holds(&self, record: &Record) -> bool {
+    pub(super) fn is_authentic(&self, record: &Record) -> bool {
         let catalogue = self.catalogues.get(&record.agency());
         catalogue.is_some_and(|held| record.verify(&held.agency, &self.federation).is_ok())
             || self.has(Sabotage::SkipSignatures)
@@ -144,19 +146,19 @@ impl<S: Store> Replica<S> {
         &self,
         catalogue: &Catalogue,
         records: Vec<Record>,
-    ) -> Result<Sifted, S::Error> {
+    ) -> Result<SiftedRecords, S::Error> {
         let agency = catalogue.id();
         let is_short = records.len() <= CHECKED_AT_ONCE_MAX;
         let (mut good, mut bad) = (Vec::with_capacity(records.len()), Vec::new());
         for record in records {
             if !is_short && self.store.position(&agency, &record.entity())?.is_none() {
                 good.push((record, Standing::Unverified));
-            } else if self.holds(&record) {
+            } else if self.is_authentic(&record) {
                 good.push((record, Standing::Verified));
             } else {
                 bad.push(record);
             }
         }
-        Ok(Sifted { good, bad })
+        Ok(SiftedRecords { good, bad })
     }
 }

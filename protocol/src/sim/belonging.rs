@@ -4,7 +4,7 @@
 
 use super::charter::Fate;
 use super::disk::Disk;
-use super::node::{Seen, records_of};
+use super::node::{CatalogueHistory, records_of};
 use super::{Run, Simulation, Violation};
 use crate::catalogue::Catalogue;
 use crate::federation::Admittance;
@@ -75,7 +75,7 @@ impl Simulation {
             Response::Same | Response::Buckets(_) => Vec::new(),
             Response::Summaries(list) => {
                 let told = list.iter().map(|summary| summary.0);
-                return self.check_told(replica, (from, to), told);
+                return self.check_disclosed(replica, (from, to), told);
             }
             Response::Heads(list) => list.iter().map(|AgencyHead { head, .. }| &**head).collect(),
             Response::Page(page) => vec![&page.head],
@@ -83,25 +83,25 @@ impl Simulation {
         };
         let heads = heads.into_iter().filter_map(|head| Head::decode(head.to_vec()).ok());
         let heads: Vec<Head> = heads.collect();
-        self.check_told(replica, (from, to), heads.iter().map(Head::agency))?;
+        self.check_disclosed(replica, (from, to), heads.iter().map(Head::agency))?;
         heads.iter().try_for_each(|head| self.check_head(replica, from, head))
     }
 
-    fn check_told(
+    fn check_disclosed(
         &self,
         replica: &Replica<Disk>,
         (from, to): (usize, usize),
         mut agencies: impl Iterator<Item = AgencyId>,
     ) -> Run {
-        let asks = self.nodes.get(to).map(|node| node.agency.id());
-        if !replica.federation().may_read(asks.as_ref()) {
+        let requester = self.nodes.get(to).map(|node| node.agency.id());
+        if !replica.federation().may_read(requester.as_ref()) {
             return self.intruded(&format!("{from} tells {to}, which may not read"));
         }
-        let may_tell = |agency: &AgencyId| {
+        let may_disclose = |agency: &AgencyId| {
             let admittance = replica.federation().admittance(agency);
             matches!(admittance, Admittance::Full | Admittance::Pinned(_))
         };
-        match agencies.find(|agency| !may_tell(agency)) {
+        match agencies.find(|agency| !may_disclose(agency)) {
             Some(agency) => self.intruded(&format!("{from} tells {to} of {agency}")),
             None => Ok(()),
         }
@@ -129,7 +129,7 @@ impl Simulation {
     }
 
     /// Checks that a node forwards only members' gossip, signed with valid keys.
-    pub(super) fn check_passed_on(&self, index: usize, bytes: &[u8]) -> Run {
+    pub(super) fn check_forwarded(&self, index: usize, bytes: &[u8]) -> Run {
         let Some(replica) = self.honest_replica(index) else { return Ok(()) };
         let heads = match Gossip::decode(bytes) {
             Ok(Gossip::Announcement(announcement)) => vec![announcement.head],
@@ -249,8 +249,8 @@ impl Simulation {
         let ended = replica
             .catalogues()
             .filter(|held| replica.federation().admittance(&held.id()) != Admittance::Full);
-        let ended: Vec<(AgencyId, Seen)> =
-            ended.map(|held| (held.id(), Seen::at(held.head.as_ref()))).collect();
+        let ended: Vec<(AgencyId, CatalogueHistory)> =
+            ended.map(|held| (held.id(), CatalogueHistory::at(held.head.as_ref()))).collect();
         self.register.has_changed = true;
         if let Some(node) = self.nodes.get_mut(index) {
             node.shown.extend(ended);

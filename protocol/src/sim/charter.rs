@@ -305,7 +305,7 @@ impl Simulation {
             return Ok(());
         };
         let (id, bytes) = (act.id(), Act::Motion(act).encode());
-        if self.hand_in(0, &bytes)? == Some(0) {
+        if self.submit_act(0, &bytes)? == Some(0) {
             self.schedule(LATER, Happening::Move { number });
             return Ok(());
         }
@@ -317,7 +317,7 @@ impl Simulation {
         });
         let wait = Duration::from_millis(self.below(5000));
         self.schedule(wait, Happening::Second { number });
-        if let Some(node) = node.filter(|node| self.is_honest(*node) && self.is_put_out(*node)) {
+        if let Some(node) = node.filter(|node| self.is_honest(*node) && self.is_expelled(*node)) {
             self.lower_expectations_of(node, vec![node]);
         }
         Ok(())
@@ -339,7 +339,7 @@ impl Simulation {
         };
         let key = seat_key(self.seed, node);
         let vote = Act::Vote(Vote::sign(&key, &self.federation, subject, true, self.now)).encode();
-        if self.hand_in(node, &vote)? == Some(0) {
+        if self.submit_act(node, &vote)? == Some(0) {
             self.schedule(LATER, Happening::Move { number });
             return Ok(());
         }
@@ -362,7 +362,7 @@ impl Simulation {
 
     /// Returns whether a suspension, revocation or resignation of a node's agency has ever been
     /// started.
-    pub(super) fn is_put_out(&self, node: usize) -> bool {
+    pub(super) fn is_expelled(&self, node: usize) -> bool {
         let mut steps = self.charter.iter().flat_map(|charter| &charter.steps);
         steps.any(|step| step.node == node && step.change != Change::Admit && step.motion.is_some())
     }
@@ -415,7 +415,7 @@ impl Simulation {
         let Some(motion) = step.motion else { return Ok(()) };
         let key = seat_key(self.seed, 1);
         let vote = Act::Vote(Vote::sign(&key, &self.federation, motion, true, self.now)).encode();
-        if self.hand_in(1, &vote)? == Some(0) {
+        if self.submit_act(1, &vote)? == Some(0) {
             self.schedule(LATER, Happening::Second { number });
             return Ok(());
         }
@@ -432,7 +432,7 @@ impl Simulation {
 
     /// Submits an act to a node, and returns the number of new acts. That is 0 if the node is down
     /// or lacks the act's subject, and `None` if the node failed while storing it.
-    fn hand_in(&mut self, index: usize, act: &[u8]) -> Run<Option<usize>> {
+    fn submit_act(&mut self, index: usize, act: &[u8]) -> Run<Option<usize>> {
         let now = self.local(index);
         let Some(node) = self.nodes.get_mut(index) else { return Ok(Some(0)) };
         let State::Up(replica) = &mut node.state else { return Ok(Some(0)) };
@@ -448,11 +448,11 @@ impl Simulation {
     }
 
     /// Resubmits all signed acts, in case a disk loss has destroyed them.
-    pub(super) fn remind(&mut self) -> Run {
+    pub(super) fn resubmit_acts(&mut self) -> Run {
         let Some(charter) = &self.charter else { return Ok(()) };
         let acts: Vec<Vec<u8>> = charter.founding.iter().chain(&charter.signed).cloned().collect();
         for act in acts {
-            self.hand_in(0, &act)?;
+            self.submit_act(0, &act)?;
         }
         Ok(())
     }
@@ -491,7 +491,7 @@ impl Simulation {
         let signer = Signer::new(&agency, key).expect("the key of the statement");
         let old = core::mem::replace(&mut node.signer, signer);
         node.agency = agency;
-        node.is_robbed = true;
+        node.is_key_stolen = true;
         let (agency, heads, records) = (node.agency.id(), BTreeSet::new(), BTreeSet::new());
         if let Some(charter) = &mut self.charter {
             charter.theft = Some(Theft { agency, signer: old, statements, heads, records });
@@ -559,7 +559,7 @@ impl Simulation {
     }
 
     /// Draws whether a dishonest node uses the stolen key now.
-    pub(super) fn is_thievish(&mut self) -> bool {
+    pub(super) fn uses_stolen_key(&mut self) -> bool {
         let has_key = self.charter.as_ref().is_some_and(|charter| charter.theft.is_some());
         has_key && below(&mut self.liars.chance, 3) == 0
     }

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::node::{Node, Seen, records_of};
+use super::node::{CatalogueHistory, Node, records_of};
 use super::tally::Fault;
 use super::{Run, Simulation, Violation};
 use crate::catalogue::Catalogue;
@@ -27,7 +27,7 @@ pub(super) struct Register {
     /// Honest agencies of which one honest node has held two conflicting heads.
     provable: BTreeSet<AgencyId>,
     /// Agencies for which a fork was reported.
-    forks_told: BTreeSet<AgencyId>,
+    forks_reported: BTreeSet<AgencyId>,
     /// Whether any honest node's catalogue has changed since the last check.
     pub(super) has_changed: bool,
 }
@@ -78,7 +78,7 @@ impl Simulation {
         }
         let author = self.nodes.iter().position(|node| node.agency.id() == record.agency());
         let Some(author) = author.filter(|author| *author < self.honest) else { return Ok(()) };
-        if self.is_robbed(&record.agency()) {
+        if self.is_key_stolen(&record.agency()) {
             return Ok(()); // A thief may have signed it, and this node may not know yet.
         }
         let seen = self.nodes.get(index).and_then(|node| node.shown.get(&record.agency()));
@@ -119,7 +119,7 @@ impl Simulation {
     fn check_catalogue(&mut self, index: usize, agency: &AgencyId) -> Run {
         let is_author_honest = self.is_honest_agency(agency);
         let is_excused = self.is_excused(agency);
-        let is_robbed = self.is_robbed(agency);
+        let is_key_stolen = self.is_key_stolen(agency);
         let Some(replica) = self.nodes.get(index).and_then(super::node::Node::replica) else {
             return Ok(());
         };
@@ -160,7 +160,7 @@ impl Simulation {
             let what = format!("{index} calls a set complete that {agency} did not sign");
             return Err(self.broken(Violation::Omission, &what));
         }
-        if is_author_honest && !is_robbed {
+        if is_author_honest && !is_key_stolen {
             if seen.heads.iter().any(|former| Fork::between(former, &head).is_some()) {
                 self.register.provable.insert(*agency);
             }
@@ -176,14 +176,14 @@ impl Simulation {
     }
 
     /// Records that a node has reported a fork.
-    pub(super) fn told_of_fork(&mut self, index: usize, agency: AgencyId) -> Run {
+    pub(super) fn on_fork_reported(&mut self, index: usize, agency: AgencyId) -> Run {
         if !self.is_honest(index) {
             return Ok(());
         }
         self.tally.forks += 1;
-        self.register.forks_told.insert(agency);
+        self.register.forks_reported.insert(agency);
         let author = self.nodes.iter().take(self.honest).find(|one| one.agency.id() == agency);
-        if author.is_some_and(|author| !author.comeback.is_forgetful && !author.is_robbed) {
+        if author.is_some_and(|author| !author.comeback.is_forgetful && !author.is_key_stolen) {
             let what = format!("{index} says that {agency} forked, which is honest");
             return Err(self.broken(Violation::Fork, &what));
         }
@@ -193,7 +193,7 @@ impl Simulation {
     /// Checks that every unavoidable fork of an honest agency was reported, if a node had the
     /// proof.
     pub(super) fn check_forks(&self) -> Run {
-        match self.register.provable.difference(&self.register.forks_told).next() {
+        match self.register.provable.difference(&self.register.forks_reported).next() {
             None => Ok(()),
             Some(agency) => {
                 Err(self.broken(Violation::Fork, &format!("nobody said that {agency} forked")))
@@ -307,14 +307,15 @@ impl Simulation {
     /// of a loss, its only copies are gone, or its key was stolen.
     fn is_excused(&self, agency: &AgencyId) -> bool {
         let author = self.nodes.iter().find(|node| node.agency.id() == *agency);
-        let is_excused =
-            |node: &Node| node.comeback.is_forgetful || node.comeback.is_bereft || node.is_robbed;
+        let is_excused = |node: &Node| {
+            node.comeback.is_forgetful || node.comeback.has_lost_data || node.is_key_stolen
+        };
         author.is_some_and(is_excused)
     }
 
     /// Returns whether a thief signs in the name of an agency.
-    fn is_robbed(&self, agency: &AgencyId) -> bool {
-        self.nodes.iter().any(|node| node.is_robbed && node.agency.id() == *agency)
+    fn is_key_stolen(&self, agency: &AgencyId) -> bool {
+        self.nodes.iter().any(|node| node.is_key_stolen && node.agency.id() == *agency)
     }
 
     fn is_honest_agency(&self, agency: &AgencyId) -> bool {
@@ -324,7 +325,7 @@ impl Simulation {
 
 /// Compares the records at a head with those shown before, and describes any superseded record that
 /// has reappeared.
-fn resurrected(seen: &mut Seen, head: Position, records: &[Record]) -> Option<String> {
+fn resurrected(seen: &mut CatalogueHistory, head: Position, records: &[Record]) -> Option<String> {
     let live: BTreeMap<_, _> = records
         .iter()
         .filter(|record| record.kind() != RecordKind::Withdrawal)

@@ -43,7 +43,7 @@ const ROUNDS_MAX: usize = 40;
 
 /// The maximum number of times that a new node is sent all acts. It accepts 64 motions of a
 /// flooding seat each time, and each charter takes a few times.
-const SHOWINGS_MAX: usize = 100;
+const DELIVERIES_MAX: usize = 100;
 
 /// The invariant that was violated.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -200,7 +200,7 @@ impl Simulation {
         let now = self.now();
         self.people.iter_mut().for_each(|person| person.apply(&self.id, now));
         let first = Act::Charter(self.first.clone()).encode();
-        self.hand_in(0, &[first])?;
+        self.submit_acts(0, &[first])?;
         while self.step < STEPS {
             self.step += 1;
             self.deliver()?;
@@ -267,7 +267,7 @@ impl Simulation {
     }
 
     /// Gives a node the acts that its own seat has signed, and lets it forward them.
-    fn hand_in(&mut self, node: usize, acts: &[Vec<u8>]) -> Run {
+    fn submit_acts(&mut self, node: usize, acts: &[Vec<u8>]) -> Run {
         self.give(Sender::Node(node), node, acts)
     }
 
@@ -435,7 +435,7 @@ impl Simulation {
         if let Some(flaw) = self.flaw {
             newcomer.plant(flaw);
         }
-        for _ in 0..SHOWINGS_MAX {
+        for _ in 0..DELIVERIES_MAX {
             let mut acts = lacking(self.node(0), &newcomer);
             acts.reverse();
             match newcomer.take(&acts) {

@@ -4,7 +4,7 @@ use core::time::Duration;
 
 use super::disk::Disk;
 use super::network::Message;
-use super::node::{Loss, Node, Seen, State, complete_at};
+use super::node::{CatalogueHistory, Loss, Node, State, complete_at};
 use super::tally::Fault;
 use super::{Happening, Run, Simulation, Violation};
 use crate::id::{NodeId, hash};
@@ -43,11 +43,11 @@ impl Simulation {
                     let question = (!self.is_honest(to)).then(|| request.clone());
                     self.serving.insert(token, Serving { to: from, start, id, question });
                     let from = self.node_id(from);
-                    self.tell(to, Input::Requested { from, token, request })
+                    self.handle_input(to, Input::Requested { from, token, request })
                 }
                 Err(error) => {
                     let (peer, reason) = (self.node_id(from), error.to_string());
-                    self.tell(to, Input::Misbehaved { peer, reason })
+                    self.handle_input(to, Input::Misbehaved { peer, reason })
                 }
             },
             Message::Response { start, id, bytes } if is_started(start) => {
@@ -61,9 +61,9 @@ impl Simulation {
                         {
                             node.comeback.answered.insert(from);
                         }
-                        self.tell(to, Input::Answered { id, response })
+                        self.handle_input(to, Input::Answered { id, response })
                     }
-                    Err(_) => self.tell(to, Input::Failed { id, malformed: true }),
+                    Err(_) => self.handle_input(to, Input::Failed { id, malformed: true }),
                 }
             }
             Message::Response { .. } => Ok(()),
@@ -81,14 +81,14 @@ impl Simulation {
         node.next_token += 1;
         let token = node.next_token;
         node.judging.insert(token, (from, bytes.to_vec()));
-        self.tell(to, Input::Announced { from: sender, token, bytes: bytes.to_vec() })
+        self.handle_input(to, Input::Announced { from: sender, token, bytes: bytes.to_vec() })
     }
 
     /// Passes an input to a replica that is up, and performs its outputs.
-    pub(super) fn tell(&mut self, index: usize, input: Input) -> Run {
+    pub(super) fn handle_input(&mut self, index: usize, input: Input) -> Run {
         let flushes = self.below(10) == 0;
         let now = self.local(index);
-        let Some(input) = self.overhear(index, input) else { return Ok(()) };
+        let Some(input) = self.intercept(index, input) else { return Ok(()) };
         let Some(node) = self.nodes.get_mut(index) else { return Ok(()) };
         let State::Up(replica) = &mut node.state else { return Ok(()) };
         let result = replica.handle(input, now);
@@ -107,14 +107,14 @@ impl Simulation {
                     let node = self.nodes.get_mut(index);
                     let judged = node.and_then(|node| node.judging.remove(&token));
                     if let (Some((from, bytes)), Verdict::Accept) = (judged, verdict) {
-                        self.check_passed_on(index, &bytes)?;
+                        self.check_forwarded(index, &bytes)?;
                         self.flood(index, Some(from), &bytes);
                     }
                 }
                 Output::Request { to, id, request } => self.request(index, to, id, &request),
                 Output::Respond { token, response } => self.respond(index, token, &response)?,
                 Output::Verify { id, checks } => self.verify(index, id, &checks)?,
-                Output::Event(event) => self.hear_of(index, event)?,
+                Output::Event(event) => self.on_event(index, event)?,
             }
         }
         self.schedule_wake(index);
@@ -125,7 +125,7 @@ impl Simulation {
     fn verify(&mut self, index: usize, id: u64, checks: &[Check]) -> Run {
         let holds: Vec<bool> = checks.iter().map(Check::holds).collect();
         if self.below(2) == 0 {
-            return self.tell(index, Input::Verified { id, holds });
+            return self.handle_input(index, Input::Verified { id, holds });
         }
         let start = self.nodes.get(index).map_or(0, |node| node.starts);
         let late = Duration::from_millis(self.below(2000));
@@ -133,7 +133,7 @@ impl Simulation {
         Ok(())
     }
 
-    fn hear_of(&mut self, index: usize, event: Event) -> Run {
+    fn on_event(&mut self, index: usize, event: Event) -> Run {
         match event {
             Event::Blamed { peer, reason } => self.strike(index, peer, &reason),
             Event::CutOff { peer } => self.cut_off(index, peer),
@@ -141,7 +141,7 @@ impl Simulation {
                 self.throttled(index, peer);
                 Ok(())
             }
-            Event::Forked { agency, .. } => self.told_of_fork(index, agency),
+            Event::Forked { agency, .. } => self.on_fork_reported(index, agency),
             Event::Decided { .. } => {
                 self.forget_ended(index);
                 Ok(())
@@ -208,7 +208,7 @@ impl Simulation {
         }
         let message = Message::Gossip { bytes: bytes.into() };
         for to in self.neighbours(from) {
-            if Some(to) != except && !self.keeps_to_itself(from, to) {
+            if Some(to) != except && !self.withholds_gossip(from, to) {
                 self.send(from, to, &message);
             }
         }
@@ -296,7 +296,7 @@ impl Simulation {
         self.register.has_changed = true;
         let id = node.id;
         for other in others {
-            self.tell(other, Input::Disconnected(id))?;
+            self.handle_input(other, Input::Disconnected(id))?;
         }
         Ok(())
     }
@@ -325,7 +325,7 @@ impl Simulation {
         }
         for catalogue in replica.catalogues() {
             // It may no longer have this head's set, if it was fetching a newer one.
-            node.shown.insert(catalogue.id(), Seen::at(catalogue.head.as_ref()));
+            node.shown.insert(catalogue.id(), CatalogueHistory::at(catalogue.head.as_ref()));
         }
         node.state = State::Up(Box::new(replica));
         node.starts += 1;
@@ -333,16 +333,16 @@ impl Simulation {
         let lost = node.lost.take();
         self.note(|| format!("{index}: start"));
         if let Some(loss) = lost {
-            self.returns(index, loss);
+            self.note_unaware_restart(index, loss);
         }
         self.introduce(index)?;
         if !self.is_up(index) {
             return Ok(());
         }
         for other in self.neighbours(index) {
-            self.tell(other, Input::Connected(id))?;
+            self.handle_input(other, Input::Connected(id))?;
             let other = self.node_id(other);
-            self.tell(index, Input::Connected(other))?;
+            self.handle_input(index, Input::Connected(other))?;
         }
         self.schedule_wake(index);
         Ok(())

@@ -26,7 +26,7 @@ use crate::wire::{Gossip, Request, Response};
 
 use forgery::Forger;
 pub(super) use forgery::stolen;
-use tampering::{Told, tamper};
+use tampering::{TamperedResponse, tamper};
 
 /// The shared state of all dishonest peers.
 #[derive(Debug)]
@@ -37,7 +37,7 @@ pub(super) struct Liars {
 }
 
 /// Lies that cannot be proved, because they look like loss, delay or a different state.
-const SUBTLE: &[Lie] = &[
+const UNPROVABLE: &[Lie] = &[
     Lie::WithholdHeads,
     Lie::WithholdRecords,
     Lie::TruncatePage,
@@ -54,7 +54,7 @@ const SUBTLE: &[Lie] = &[
 ];
 
 /// Lies that expose the sender.
-const GROSS: &[Lie] = &[
+const PROVABLE: &[Lie] = &[
     Lie::EndlessPages,
     Lie::Graft,
     Lie::Forge,
@@ -90,12 +90,12 @@ impl Liars {
 
     /// Draws a node's repertoire of lies. One node in three also uses provable lies, and is soon
     /// banned.
-    pub(super) fn character(&mut self, has_twin: bool) -> Vec<Lie> {
-        let is_gross = below(&mut self.chance, 3) == 0;
+    pub(super) fn draw_lies(&mut self, has_twin: bool) -> Vec<Lie> {
+        let is_reckless = below(&mut self.chance, 3) == 0;
         let mut lies: Vec<Lie> =
-            SUBTLE.iter().filter(|_| below(&mut self.chance, 3) > 0).copied().collect();
-        if is_gross {
-            lies.extend(GROSS.iter().filter(|_| below(&mut self.chance, 2) > 0));
+            UNPROVABLE.iter().filter(|_| below(&mut self.chance, 3) > 0).copied().collect();
+        if is_reckless {
+            lies.extend(PROVABLE.iter().filter(|_| below(&mut self.chance, 2) > 0));
             lies.push(Lie::NewName);
         }
         if (has_twin || lies.is_empty()) && !lies.contains(&Lie::Equivocate) {
@@ -112,7 +112,7 @@ impl Liars {
 impl Simulation {
     /// Lets a dishonest node collect the data in an input, and filter out anything that contradicts
     /// its own story. An honest node's input is returned unchanged.
-    pub(super) fn overhear(&mut self, index: usize, input: Input) -> Option<Input> {
+    pub(super) fn intercept(&mut self, index: usize, input: Input) -> Option<Input> {
         let Some(node) = self.nodes.get(index).filter(|node| !node.is_honest()) else {
             return Some(input);
         };
@@ -121,16 +121,16 @@ impl Simulation {
             Input::Answered { response, .. } => self.liars.loot.answered(response),
             _ => {}
         }
-        if node.has_twin { unlearn(node, input) } else { Some(input) }
+        if node.has_twin { filter_own_agency(node, input) } else { Some(input) }
     }
 
     /// Draws whether a node withholds gossip that it should forward.
-    pub(super) fn keeps_to_itself(&mut self, from: usize, to: usize) -> bool {
+    pub(super) fn withholds_gossip(&mut self, from: usize, to: usize) -> bool {
         let Some(node) = self.nodes.get(from) else { return false };
         let withholds =
             node.lies.contains(&Lie::WithholdHeads) && below(&mut self.liars.chance, 2) == 0;
         if withholds {
-            self.told(from, to, Lie::WithholdHeads);
+            self.count_lie(from, to, Lie::WithholdHeads);
         }
         withholds
     }
@@ -156,12 +156,12 @@ impl Simulation {
             let Some(told) = tamper(lie, chance, loot, &forger, question, response) else {
                 continue;
             };
-            self.told(from, to, lie);
+            self.count_lie(from, to, lie);
             return match told {
-                Told::Response(response) => Some((response.encode(), Duration::ZERO)),
-                Told::Bytes(bytes) => Some((bytes, Duration::ZERO)),
-                Told::Late(late) => Some((truth.0, late)),
-                Told::Never => None,
+                TamperedResponse::Response(response) => Some((response.encode(), Duration::ZERO)),
+                TamperedResponse::Bytes(bytes) => Some((bytes, Duration::ZERO)),
+                TamperedResponse::Late(late) => Some((truth.0, late)),
+                TamperedResponse::Never => None,
             };
         }
         Some(truth)
@@ -171,11 +171,11 @@ impl Simulation {
     pub(super) fn lie(&mut self, index: usize) -> Run {
         let wait = 1000 + self.liars.chance.rand_range(0..3000);
         self.schedule(Duration::from_millis(wait), Happening::Lie { node: index });
-        self.come_back_renamed(index)?;
-        if self.is_thievish()
+        self.restart_with_new_id(index)?;
+        if self.uses_stolen_key()
             && let Some(bytes) = self.steal(index)
         {
-            self.say(index, Lie::StolenKey, &[Message::Gossip { bytes: bytes.into() }]);
+            self.send_lie(index, Lie::StolenKey, &[Message::Gossip { bytes: bytes.into() }]);
         }
         let Some(node) = self.nodes.get(index).filter(|node| node.is_up()) else { return Ok(()) };
         let able: Vec<Lie> =
@@ -218,16 +218,16 @@ impl Simulation {
             Lie::Oversize => vec![announcement(vec![0x83; 20_000]), request(forger.too_many())],
             _ => return Ok(()),
         };
-        self.say(index, lie, &messages);
+        self.send_lie(index, lie, &messages);
         Ok(())
     }
 
     /// Sends each message to some neighbours.
-    fn say(&mut self, from: usize, lie: Lie, messages: &[Message]) {
+    fn send_lie(&mut self, from: usize, lie: Lie, messages: &[Message]) {
         for message in messages {
             for to in self.neighbours(from) {
                 if below(&mut self.liars.chance, 2) == 0 {
-                    self.told(from, to, lie);
+                    self.count_lie(from, to, lie);
                     self.send(from, to, message);
                 }
             }
@@ -237,11 +237,11 @@ impl Simulation {
     /// Adds a record with an invalid signature to a dishonest agency's set, and signs a head for
     /// that set.
     pub(super) fn commit_to_forged(&mut self, index: usize) -> Run {
-        let is_so_minded = self
+        let uses_lie = self
             .nodes
             .get(index)
             .is_some_and(|node| node.is_up() && node.lies.contains(&Lie::CommitToForged));
-        if !is_so_minded || below(&mut self.liars.chance, 3) > 0 {
+        if !uses_lie || below(&mut self.liars.chance, 3) > 0 {
             return Ok(());
         }
         let (federation, now) = (self.federation, self.local(index));
@@ -253,13 +253,13 @@ impl Simulation {
             is_done = forgery::put_forged(disk, &signer, &federation, now).is_ok();
         })?;
         if is_done {
-            self.told(index, index, Lie::CommitToForged);
+            self.count_lie(index, index, Lie::CommitToForged);
         }
         self.start(index)
     }
 
     /// Restarts a node with a new identity once all its running honest neighbours have banned it.
-    fn come_back_renamed(&mut self, index: usize) -> Run {
+    fn restart_with_new_id(&mut self, index: usize) -> Run {
         let Some(node) = self.nodes.get(index) else { return Ok(()) };
         if !node.lies.contains(&Lie::NewName) || !node.is_up() {
             return Ok(());
@@ -271,7 +271,7 @@ impl Simulation {
             return Ok(());
         }
         self.crash(index, Loss::Unflushed)?;
-        self.told(index, index, Lie::NewName);
+        self.count_lie(index, index, Lie::NewName);
         if let Some(node) = self.nodes.get_mut(index) {
             let number = u64::try_from(index).unwrap_or(0).to_be_bytes();
             let name = hash("simulated alias", &[&number, &node.starts.to_be_bytes()]);
@@ -280,7 +280,7 @@ impl Simulation {
         self.start(index)
     }
 
-    fn told(&mut self, from: usize, to: usize, lie: Lie) {
+    fn count_lie(&mut self, from: usize, to: usize, lie: Lie) {
         self.tally.lie(lie);
         self.trace.happened(
             self.now,
@@ -294,7 +294,7 @@ impl Simulation {
 
 /// Filters a node's own agency out of an input, so that it continues its own chain while its twin
 /// publishes another.
-fn unlearn(node: &Node, input: Input) -> Option<Input> {
+fn filter_own_agency(node: &Node, input: Input) -> Option<Input> {
     let own = node.agency.id();
     let is_own = |head: &[u8]| {
         crate::head::Head::decode(head.to_vec()).is_ok_and(|head| head.agency() == own)

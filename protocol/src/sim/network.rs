@@ -153,9 +153,9 @@ impl Simulation {
             for (here, there) in [(a, b), (b, a)] {
                 let peer = self.node_id(there);
                 if opened && self.are_linked(a, b) {
-                    self.tell(here, Input::Connected(peer))?;
+                    self.handle_input(here, Input::Connected(peer))?;
                 } else if !opened {
-                    self.tell(here, Input::Disconnected(peer))?;
+                    self.handle_input(here, Input::Disconnected(peer))?;
                 }
             }
         }

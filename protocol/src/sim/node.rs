@@ -23,7 +23,7 @@ pub(super) struct Node {
     /// Its agency's first key.
     pub(super) first_key: SecretKey,
     /// Whether a thief signs with that key.
-    pub(super) is_robbed: bool,
+    pub(super) is_key_stolen: bool,
     /// Its repertoire of lies, which is empty for an honest node.
     pub(super) lies: Vec<Lie>,
     /// Whether another dishonest node publishes for the same agency.
@@ -45,7 +45,7 @@ pub(super) struct Node {
     /// An old copy of its disk.
     pub(super) copy: Option<MemoryStore>,
     /// The checks' history of each catalogue since the node started.
-    pub(super) shown: BTreeMap<AgencyId, Seen>,
+    pub(super) shown: BTreeMap<AgencyId, CatalogueHistory>,
     /// The statements submitted and acknowledged for each entity.
     pub(super) offers: BTreeMap<EntityId, Offer>,
     /// The newest position acknowledged to its publisher.
@@ -57,7 +57,7 @@ pub(super) struct Node {
 
 /// The checks' history of one agency's catalogue at one node.
 #[derive(Debug, Default)]
-pub(super) struct Seen {
+pub(super) struct CatalogueHistory {
     /// The newest head that was complete.
     pub(super) head: Option<Rank>,
     /// All heads that were complete, of an honest agency.
@@ -68,7 +68,7 @@ pub(super) struct Seen {
     pub(super) gone: BTreeMap<EntityId, Position>,
 }
 
-impl Seen {
+impl CatalogueHistory {
     /// Starts a new history at a head whose set may no longer be stored.
     pub(super) fn at(head: Option<&Head>) -> Self {
         Self { head: head.map(Head::rank), ..Self::default() }
@@ -85,7 +85,7 @@ pub(super) struct Comeback {
     /// Honest peers that have answered it since.
     pub(super) answered: BTreeSet<usize>,
     /// Whether an acknowledged publication may have no copy left.
-    pub(super) is_bereft: bool,
+    pub(super) has_lost_data: bool,
 }
 
 #[derive(Debug)]
@@ -125,7 +125,7 @@ impl Node {
         Self {
             id: NodeId::from_bytes(hash("simulated node", &[&bytes(number)])),
             first_key: key,
-            is_robbed: false,
+            is_key_stolen: false,
             agency,
             signer,
             lies: Vec::new(),

@@ -145,8 +145,8 @@ impl Simulation {
 
     pub(super) fn lower_expectations_of(&mut self, publisher: usize, keepers: Vec<usize>) {
         // Other nodes drop an expelled agency's records once they learn of the decision.
-        let is_put_out = self.is_put_out(publisher);
-        let keepers = keepers.into_iter().filter(|keeper| !is_put_out || *keeper == publisher);
+        let is_expelled = self.is_expelled(publisher);
+        let keepers = keepers.into_iter().filter(|keeper| !is_expelled || *keeper == publisher);
         let copies: Vec<MemoryStore> =
             keepers.filter_map(|keeper| Some(self.nodes.get(keeper)?.disk().flushed())).collect();
         let Some(node) = self.nodes.get_mut(publisher) else { return };
@@ -157,7 +157,7 @@ impl Simulation {
             .collect();
         let newest = complete.iter().map(|(position, _)| *position).max();
         if newest.unwrap_or(Position::START) < node.published {
-            node.comeback.is_bereft = true;
+            node.comeback.has_lost_data = true;
         }
         for (entity, offer) in &mut node.offers {
             // Use only the newest copies, because a value in an older one may be older than it
@@ -170,7 +170,7 @@ impl Simulation {
     }
 
     /// Records which peers could correct a node that restarted unaware of a loss.
-    pub(super) fn returns(&mut self, index: usize, loss: Loss) {
+    pub(super) fn note_unaware_restart(&mut self, index: usize, loss: Loss) {
         if !matches!(loss, Loss::Everything | Loss::OldCopy) {
             return;
         }
@@ -214,9 +214,9 @@ impl Simulation {
                 continue;
             }
             let Some(node) = self.nodes.get_mut(index) else { continue };
-            let is_bereft = node.comeback.is_bereft;
+            let has_lost_data = node.comeback.has_lost_data;
             if let State::Up(replica) = &mut node.state
-                && is_bereft
+                && has_lost_data
             {
                 // This is the operator's remedy when no peer has the catalogue any more.
                 let begun = replica.begin_anew();

@@ -26,18 +26,18 @@ use crate::time::Timestamp;
 /// Panics if the store breaks the trait's contract.
 pub fn check<S: Store>(mut fresh: impl FnMut() -> S, mut reopen: impl FnMut(S) -> S) {
     an_empty_store_knows_nothing(&fresh());
-    a_batch_is_taken_whole(&mut fresh());
+    a_batch_is_applied_atomically(&mut fresh());
     the_newest_record_is_the_last_put(&mut fresh());
-    an_entity_goes_only_with_its_newest_record(&mut fresh());
-    removal_of_what_is_not_held_changes_nothing(&mut fresh());
+    an_entity_is_removed_only_with_its_newest_record(&mut fresh());
+    removing_an_absent_record_changes_nothing(&mut fresh());
     pages_follow_the_order_of_positions(&mut fresh());
     a_page_is_bounded_in_bytes_and_never_empty(&mut fresh());
-    withdrawals_are_told_apart(&mut fresh());
-    what_is_unverified_is_found_until_it_is_judged(&mut fresh());
+    withdrawals_are_listed_separately(&mut fresh());
+    unverified_records_are_listed_until_checked(&mut fresh());
     agencies_are_kept_apart(&mut fresh());
-    catalogues_come_back_as_they_were(&mut fresh());
-    records_come_back_as_they_were(&mut fresh());
-    what_was_flushed_survives(fresh(), &mut reopen);
+    catalogues_survive_a_round_trip(&mut fresh());
+    records_survive_a_round_trip(&mut fresh());
+    flushed_data_survives_reopening(fresh(), &mut reopen);
     the_high_water_mark_is_durable_at_once(fresh(), &mut reopen);
 }
 
@@ -192,7 +192,7 @@ fn an_empty_store_knows_nothing<S: Store>(store: &S) {
     assert_eq!(must(store.high_water()), HighWater::default());
 }
 
-fn a_batch_is_taken_whole<S: Store>(store: &mut S) {
+fn a_batch_is_applied_atomically<S: Store>(store: &mut S) {
     let publisher = Publisher::numbered(1);
     let id = publisher.id();
     let first = publisher.dataset(at(1), ONE, "Luftkvalitet");
@@ -236,7 +236,7 @@ fn the_newest_record_is_the_last_put<S: Store>(store: &mut S) {
     assert_eq!(must(store.positions(&id)), [at(1), at(5), recovered]);
 }
 
-fn an_entity_goes_only_with_its_newest_record<S: Store>(store: &mut S) {
+fn an_entity_is_removed_only_with_its_newest_record<S: Store>(store: &mut S) {
     let publisher = Publisher::numbered(1);
     let id = publisher.id();
     let entity = publisher.entity(ONE);
@@ -252,7 +252,7 @@ fn an_entity_goes_only_with_its_newest_record<S: Store>(store: &mut S) {
     assert_eq!(must(store.positions(&id)), []);
 }
 
-fn removal_of_what_is_not_held_changes_nothing<S: Store>(store: &mut S) {
+fn removing_an_absent_record_changes_nothing<S: Store>(store: &mut S) {
     let publisher = Publisher::numbered(1);
     let record = publisher.dataset(at(1), ONE, "Luftkvalitet");
     let empty = Catalogue::new(publisher.agency.clone());
@@ -308,7 +308,7 @@ fn a_page_is_bounded_in_bytes_and_never_empty<S: Store>(store: &mut S) {
     assert_eq!(page(length(9)), 9);
 }
 
-fn withdrawals_are_told_apart<S: Store>(store: &mut S) {
+fn withdrawals_are_listed_separately<S: Store>(store: &mut S) {
     let publisher = Publisher::numbered(1);
     let id = publisher.id();
     let records = [
@@ -327,7 +327,7 @@ fn withdrawals_are_told_apart<S: Store>(store: &mut S) {
     assert_eq!(through(u64::MAX).len(), 4);
 }
 
-fn what_is_unverified_is_found_until_it_is_judged<S: Store>(store: &mut S) {
+fn unverified_records_are_listed_until_checked<S: Store>(store: &mut S) {
     let publisher = Publisher::numbered(1);
     let id = publisher.id();
     let records: Vec<Record> = (1..=6)
@@ -398,7 +398,7 @@ fn agencies_are_kept_apart<S: Store>(store: &mut S) {
     assert_eq!((held.len(), ids.len()), (260, 260));
 }
 
-fn catalogues_come_back_as_they_were<S: Store>(store: &mut S) {
+fn catalogues_survive_a_round_trip<S: Store>(store: &mut S) {
     let publisher = Publisher::numbered(1);
     let empty = Catalogue::new(publisher.agency.clone());
     must(store.commit(publisher.batch(&empty, &[], &[])));
@@ -412,7 +412,7 @@ fn catalogues_come_back_as_they_were<S: Store>(store: &mut S) {
     assert_eq!(must(store.catalogues()), [held]);
 }
 
-fn records_come_back_as_they_were<S: Store>(store: &mut S) {
+fn records_survive_a_round_trip<S: Store>(store: &mut S) {
     let publisher = Publisher::numbered(1);
     let mut later = Statement::withdraw("urn:dela:later", "");
     later.kind = RecordKind::Later(77);
@@ -433,7 +433,7 @@ fn records_come_back_as_they_were<S: Store>(store: &mut S) {
     }
 }
 
-fn what_was_flushed_survives<S: Store>(mut store: S, reopen: &mut impl FnMut(S) -> S) {
+fn flushed_data_survives_reopening<S: Store>(mut store: S, reopen: &mut impl FnMut(S) -> S) {
     let publisher = Publisher::numbered(1);
     let other = Publisher::numbered(2);
     let record = publisher.dataset(at(1), ONE, "Luftkvalitet");

@@ -194,7 +194,7 @@ mod tests {
     use crate::store::conformance;
 
     #[test]
-    fn it_keeps_the_promises_of_a_store() {
+    fn the_memory_store_passes_the_conformance_suite() {
         conformance::check(MemoryStore::default, |mut store| {
             store.crash();
             store

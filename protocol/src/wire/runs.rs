@@ -128,7 +128,7 @@ mod tests {
     }
 
     #[test]
-    fn the_highest_numbers_are_told_as_well() {
+    fn the_highest_numbers_survive_a_round_trip() {
         let at = |seq| Position { epoch: u32::MAX, seq };
         let positions = vec![at(1), at(u64::MAX - 2), at(u64::MAX - 1), at(u64::MAX)];
         assert_eq!(decode(&encode(&positions), 4), Ok(positions));
@@ -158,7 +158,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn positions_come_back(mut places in prop::collection::vec((0_u32..4, 1_u64..200), 0..200),
+        fn positions_survive_a_round_trip(mut places in prop::collection::vec((0_u32..4, 1_u64..200), 0..200),
                                high in any::<(u32, u64)>()) {
             places.push(high);
             let mut positions: Vec<Position> =

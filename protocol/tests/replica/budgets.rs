@@ -18,7 +18,7 @@ use crate::agencies::{Scribe, at, dataset};
 const MILLI: Duration = Duration::from_millis(1);
 
 fn misbehaved(town: &mut Town, peer: NodeId) {
-    town.tell(LUFT, Input::Misbehaved { peer, reason: "garbage".to_owned() });
+    town.handle(LUFT, Input::Misbehaved { peer, reason: "garbage".to_owned() });
 }
 
 fn cut_off(town: &Town) -> Vec<NodeId> {
@@ -38,24 +38,24 @@ fn throttled(town: &Town) -> Vec<Budget> {
 }
 
 /// Returns an authentic announcement, which is no longer new after the first time.
-fn old_news() -> Vec<u8> {
+fn known_announcement() -> Vec<u8> {
     let skog = scribe(SKOG);
     skog.announcement(&skog.head(9, HeadId::NONE, &[]), &[])
 }
 
 /// Makes the stranger send the same announcement `count` times.
 fn flood(town: &mut Town, count: u64) {
-    let bytes = old_news();
+    let bytes = known_announcement();
     for _ in 0..count {
         let from = stranger();
-        town.tell(LUFT, Input::Announced { from, token: u64::MAX - 1, bytes: bytes.clone() });
+        town.handle(LUFT, Input::Announced { from, token: u64::MAX - 1, bytes: bytes.clone() });
         town.log.retain(|(_, output)| matches!(output, Output::Event(_)));
     }
 }
 
-fn asks(town: &mut Town, request: Request) -> Response {
+fn response_to(town: &mut Town, request: Request) -> Response {
     town.log.clear();
-    town.tell(LUFT, Input::Requested { from: stranger(), token: u64::MAX - 1, request });
+    town.handle(LUFT, Input::Requested { from: stranger(), token: u64::MAX - 1, request });
     let mut answers = town.log.iter().filter_map(|(_, output)| match output {
         Output::Respond { response, .. } => Some(response.clone()),
         _ => None,
@@ -96,7 +96,7 @@ fn a_flood_of_announcements_is_throttled_without_blame_and_forgotten_after_a_whi
 }
 
 #[test]
-fn checking_signatures_in_vain_has_a_budget_and_good_news_costs_nothing_of_it() {
+fn only_signature_checks_that_yield_nothing_new_use_the_budget() {
     let mut town = Town::of(1);
     town.stranger_connects(LUFT);
     let skog = scribe(SKOG);
@@ -119,26 +119,26 @@ fn checking_signatures_in_vain_has_a_budget_and_good_news_costs_nothing_of_it() 
 }
 
 #[test]
-fn small_questions_without_end_are_answered_with_not_ready_and_nobody_is_blamed_for_that() {
+fn a_flood_of_requests_gets_not_ready_and_causes_no_strike() {
     let mut town = Town::of(1);
     town.stranger_connects(LUFT);
     let question = status(&town);
     for _ in 0..WORK_PER_PEER_BURST {
-        assert_eq!(asks(&mut town, question.clone()), Response::Same);
+        assert_eq!(response_to(&mut town, question.clone()), Response::Same);
     }
     for request in [
         question.clone(),
         Request::Summaries { buckets: vec![1] },
         Request::Heads { agencies: vec![scribe(LUFT).agency.id()] },
     ] {
-        assert_eq!(asks(&mut town, request), Response::NotReady);
+        assert_eq!(response_to(&mut town, request), Response::NotReady);
     }
     town.now = town.now.after(Duration::from_secs(1));
-    assert_eq!(asks(&mut town, question), Response::Same);
+    assert_eq!(response_to(&mut town, question), Response::Same);
 
     // In the other direction, a node that gets `NotReady` waits for the next round.
     town.log.clear();
-    town.tell(
+    town.handle(
         LUFT,
         Input::Requested {
             from: stranger(),
@@ -147,7 +147,7 @@ fn small_questions_without_end_are_answered_with_not_ready_and_nobody_is_blamed_
         },
     );
     town.now = town.now.after(Duration::from_secs(2));
-    town.tell(LUFT, Input::Wake);
+    town.handle(LUFT, Input::Wake);
     town.stranger_answers(Response::NotReady);
     assert_eq!(town.blamed(LUFT), []);
 }
@@ -181,16 +181,16 @@ fn the_third_strike_cuts_off_and_nothing_more_is_taken_from_the_peer() {
     }
     assert_eq!(cut_off(&town), []);
     // Reconnecting does not clear strikes.
-    town.tell(LUFT, Input::Disconnected(stranger()));
-    town.tell(LUFT, Input::Connected(stranger()));
+    town.handle(LUFT, Input::Disconnected(stranger()));
+    town.handle(LUFT, Input::Connected(stranger()));
     misbehaved(&mut town, stranger());
     assert_eq!(cut_off(&town), [stranger()]);
     misbehaved(&mut town, stranger());
     assert_eq!(cut_off(&town), [stranger()], "told once");
 
-    assert_eq!(town.announced(LUFT, old_news()), Verdict::Ignore);
+    assert_eq!(town.announced(LUFT, known_announcement()), Verdict::Ignore);
     let question = status(&town);
-    assert_eq!(asks(&mut town, question), Response::NotReady);
+    assert_eq!(response_to(&mut town, question), Response::NotReady);
     let replica = &town.replicas[LUFT];
     assert_eq!(replica.behind(), 0, "its announcement was not read");
     let told: Vec<_> = replica.cut_offs().collect();
@@ -218,28 +218,28 @@ fn a_strike_an_hour_is_forgiven_for_ever() {
 }
 
 #[test]
-fn accounts_of_those_who_left_are_closed_when_nothing_is_owed_and_are_bounded() {
+fn accounts_of_disconnected_peers_are_bounded_and_kept_only_for_debts() {
     let mut town = Town::of(1);
     let peer = |n: usize| {
         let mut bytes = [7; 32];
         bytes[..8].copy_from_slice(&n.to_be_bytes());
         NodeId::from_bytes(bytes)
     };
-    town.tell(LUFT, Input::Connected(peer(0)));
-    town.tell(LUFT, Input::Disconnected(peer(0)));
+    town.handle(LUFT, Input::Connected(peer(0)));
+    town.handle(LUFT, Input::Disconnected(peer(0)));
     assert!(town.replicas[LUFT].account(&peer(0)).is_none(), "nothing is owed");
     let count = ACCOUNTS_OF_DEPARTED_MAX + 10;
     for n in 0..count {
-        town.tell(LUFT, Input::Connected(peer(n)));
+        town.handle(LUFT, Input::Connected(peer(n)));
         misbehaved(&mut town, peer(n));
-        town.tell(LUFT, Input::Disconnected(peer(n)));
+        town.handle(LUFT, Input::Disconnected(peer(n)));
         town.now = town.now.after(MILLI);
-        town.look_away();
+        town.clear_log();
     }
     let kept = (0..count).filter(|n| town.replicas[LUFT].account(&peer(*n)).is_some());
     assert_eq!(kept.collect::<Vec<_>>(), (10..count).collect::<Vec<_>>());
     town.now = town.now.after(STRIKE_FORGIVEN_AFTER);
-    town.tell(LUFT, Input::Connected(peer(0)));
+    town.handle(LUFT, Input::Connected(peer(0)));
     assert!((1..count).all(|n| town.replicas[LUFT].account(&peer(n)).is_none()));
 }
 
@@ -273,7 +273,7 @@ fn heads_faster_than_their_rate_are_coalesced_and_the_newest_is_not_lost() {
 
     assert_eq!(town.replicas[LUFT].wake_at(), until, "it wakes for that alone");
     town.now = until;
-    town.tell(LUFT, Input::Wake);
+    town.handle(LUFT, Input::Wake);
     assert!(matches!(town.asked.last(), Some((_, _, Request::Since { after, .. }))
         if *after == at(2 * HEADS_PER_AGENCY_BURST)));
     let missing = records[burst..].iter().map(|record| record.bytes().to_vec()).collect();
@@ -284,7 +284,7 @@ fn heads_faster_than_their_rate_are_coalesced_and_the_newest_is_not_lost() {
 }
 
 #[test]
-fn an_agency_over_its_bytes_is_shown_and_goes_on_when_it_offers_less() {
+fn an_agency_over_the_byte_limit_is_throttled_until_it_shrinks() {
     let mut town = Town::of(1);
     town.stranger_connects(LUFT);
     let skog = scribe(SKOG);

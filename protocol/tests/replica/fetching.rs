@@ -12,7 +12,7 @@ use super::harness::{LUFT, SKOG, Town, VATTEN, node, scribe, stranger};
 use crate::agencies::{DAY, START, Scribe, at, dataset, federation, later};
 
 #[test]
-fn what_a_peer_that_left_had_announced_is_fetched_from_another() {
+fn records_announced_by_a_departed_peer_are_fetched_from_another() {
     let mut town = Town::connected(3);
     town.publish(LUFT, vec![dataset("luft", "Luft")]);
     town.settle();
@@ -26,13 +26,13 @@ fn what_a_peer_that_left_had_announced_is_fetched_from_another() {
     assert!(matches!(town.asked[..], [(VATTEN, _, Request::Since { .. })]));
     town.connect(VATTEN, SKOG);
     town.lose_messages();
-    town.tell(VATTEN, Input::Disconnected(stranger()));
+    town.handle(VATTEN, Input::Disconnected(stranger()));
     town.pass(Duration::from_secs(1));
     assert_eq!(town.live(VATTEN, LUFT).len(), 101);
 }
 
 #[test]
-fn a_source_that_is_not_ready_is_asked_again_after_ever_longer_waits() {
+fn a_source_that_is_not_ready_is_retried_with_backoff() {
     let mut town = Town::of(1);
     town.stranger_connects(LUFT);
     let skog = scribe(SKOG);
@@ -46,7 +46,7 @@ fn a_source_that_is_not_ready_is_asked_again_after_ever_longer_waits() {
         assert!(wake > town.now);
         waits.push(wake.since(town.now));
         town.now = wake;
-        town.tell(LUFT, Input::Wake);
+        town.handle(LUFT, Input::Wake);
         town.asked.retain(|(_, _, request)| matches!(request, Request::Since { .. }));
         if town.asked.is_empty() {
             break; // A round came first: the wait has grown that long.
@@ -69,24 +69,24 @@ fn catalogues_that_wait_for_their_turn_do_not_keep_the_replica_awake() {
     // Use enough peers to fill every fetch slot, and add one more catalogue.
     for number in 0..=PULLS_MAX {
         let from = node(100 + number);
-        town.tell(LUFT, Input::Connected(from));
+        town.handle(LUFT, Input::Connected(from));
         let agency = Scribe::new(150 + u8::try_from(number).unwrap());
         let head = agency.head(2, HeadId::NONE, &[agency.record(1, &dataset("a", "A"))]);
         let bytes = agency.announcement(&head, &[]);
-        town.tell(LUFT, Input::Announced { from, token: u64::MAX - 1, bytes });
+        town.handle(LUFT, Input::Announced { from, token: u64::MAX - 1, bytes });
     }
     let asked = pulls(&town);
     assert_eq!(asked.len(), PULLS_MAX);
     // One source is not ready, so the waiting catalogue takes its slot.
-    town.tell(LUFT, Input::Answered { id: asked[0], response: Response::NotReady });
+    town.handle(LUFT, Input::Answered { id: asked[0], response: Response::NotReady });
     assert_eq!(pulls(&town).len(), PULLS_MAX + 1);
     town.now = town.replicas[LUFT].wake_at();
-    town.tell(LUFT, Input::Wake);
+    town.handle(LUFT, Input::Wake);
     assert!(town.replicas[LUFT].wake_at() > town.now, "awake without anything to do");
 }
 
 #[test]
-fn a_mended_set_that_has_been_superseded_meanwhile_is_still_pursued() {
+fn fetching_continues_if_a_set_is_superseded_during_its_repair() {
     let mut town = Town::of(1);
     town.stranger_connects(LUFT);
     let skog = scribe(SKOG);
@@ -106,7 +106,7 @@ fn a_mended_set_that_has_been_superseded_meanwhile_is_still_pursued() {
     assert_eq!(town.head(LUFT, SKOG), Some(first));
     assert_eq!(town.replicas[LUFT].behind(), 1);
     town.now = town.now.after(Duration::from_secs(1));
-    town.tell(LUFT, Input::Wake);
+    town.handle(LUFT, Input::Wake);
     assert!(matches!(town.asked[..], [(LUFT, _, Request::Since { .. })]), "{:?}", town.asked);
 }
 
@@ -128,7 +128,7 @@ fn a_peer_that_shows_a_head_from_the_future_is_waited_for_and_not_blamed() {
 }
 
 #[test]
-fn a_set_of_which_more_is_missing_than_a_repair_holds_is_mended_too() {
+fn a_gap_larger_than_the_repair_buffer_is_repaired() {
     let mut town = Town::connected(2);
     let each = RECORD_BYTES_MAX - 2048;
     // With the last missing record, the repair's buffer is two records over its limit.
@@ -153,7 +153,7 @@ fn a_set_of_which_more_is_missing_than_a_repair_holds_is_mended_too() {
 /// The agency signed two conflicting sets. This node lacks one record of the other set, and has a
 /// different record at a position that both share.
 #[test]
-fn a_fork_in_which_records_are_missing_and_others_differ_is_mended() {
+fn a_fork_with_missing_and_differing_records_is_repaired() {
     let mut town = Town::of(1);
     town.stranger_connects(LUFT);
     let skog = scribe(SKOG);

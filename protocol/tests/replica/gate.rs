@@ -24,7 +24,7 @@ fn titles(town: &Town, index: usize, agency: usize) -> Vec<String> {
 }
 
 #[test]
-fn one_who_starts_again_publishes_once_a_peer_has_confirmed_what_it_holds() {
+fn a_restarted_node_publishes_once_a_peer_has_confirmed_its_head() {
     let mut town = Town::connected(2);
     town.publish(LUFT, vec![dataset("luft", "Luft")]);
     town.settle();
@@ -52,7 +52,7 @@ fn a_peer_that_falls_silent_is_asked_again() {
     town.connect(LUFT, SKOG);
     town.lose_messages();
     for id in 1..=4 {
-        town.tell(LUFT, dela_protocol::replica::Input::Failed { id, malformed: false });
+        town.handle(LUFT, dela_protocol::replica::Input::Failed { id, malformed: false });
     }
     assert!(town.replicas[LUFT].recovery().is_some());
     town.pass(Duration::from_secs(20));
@@ -108,7 +108,7 @@ fn a_forced_fork_ends_in_one_state_and_nothing_published_is_lost() {
     town.settle();
     assert_ne!(town.head(SKOG, LUFT), town.head(VATTEN, LUFT));
 
-    town.look_away();
+    town.clear_log();
     town.connect(SKOG, VATTEN);
     town.pass(Duration::from_secs(120));
     assert!(town.agrees());
@@ -170,7 +170,7 @@ fn a_fork_whose_loser_is_gone_is_shown_until_the_winner_publishes() {
 
 /// A node that missed the gossiped proof learns of it through reconciliation.
 #[test]
-fn who_missed_the_proof_of_a_fork_learns_of_it_by_rounds() {
+fn a_missed_fork_proof_spreads_by_reconciliation() {
     let mut town = Town::of(3);
     town.connect(LUFT, SKOG);
     let vatten = scribe(VATTEN);
@@ -195,7 +195,7 @@ fn who_missed_the_proof_of_a_fork_learns_of_it_by_rounds() {
 }
 
 #[test]
-fn what_proves_no_fork_is_rejected_and_a_known_fork_rests() {
+fn a_false_fork_proof_is_rejected_and_a_known_one_is_ignored() {
     let mut town = Town::of(1);
     town.stranger_connects(LUFT);
     let skog = scribe(SKOG);
@@ -214,7 +214,7 @@ fn what_proves_no_fork_is_rejected_and_a_known_fork_rests() {
 }
 
 #[test]
-fn what_nobody_can_deliver_any_more_does_not_hold_up_its_agency_for_ever() {
+fn recovery_eventually_gives_up_on_lost_records() {
     let mut town = Town::connected(2);
     town.publish(LUFT, vec![dataset("a", "A")]);
     town.settle();
@@ -245,7 +245,7 @@ fn what_nobody_can_deliver_any_more_does_not_hold_up_its_agency_for_ever() {
 /// The disk is lost along with the high-water mark, and the only reachable peer has missed the last
 /// publication. A peer that has it returns later.
 #[test]
-fn what_a_peer_that_was_away_still_has_of_ours_is_published_again() {
+fn own_records_from_a_returning_peer_are_republished() {
     let mut town = Town::connected(3);
     town.publish(LUFT, vec![dataset("a", "A"), dataset("b", "B")]);
     town.settle();
@@ -276,7 +276,7 @@ fn what_a_peer_that_was_away_still_has_of_ours_is_published_again() {
 
 /// The machine sleeps, or its clock is set, during recovery.
 #[test]
-fn time_that_nobody_lived_through_does_not_end_a_recovery() {
+fn sleep_does_not_time_out_a_recovery() {
     let mut town = Town::connected(2);
     let large: Vec<_> = (0..40).map(|n| dataset(&n.to_string(), &"x".repeat(2000))).collect();
     town.publish(LUFT, large);
@@ -289,7 +289,7 @@ fn time_that_nobody_lived_through_does_not_end_a_recovery() {
     }
     town.lose_messages();
     town.now = town.now.after(Duration::from_secs(8 * 60 * 60));
-    town.tell(LUFT, dela_protocol::replica::Input::Wake);
+    town.handle(LUFT, dela_protocol::replica::Input::Wake);
     assert!(town.replicas[LUFT].is_recovering());
     town.disconnect(LUFT, SKOG);
     town.connect(LUFT, SKOG);
@@ -299,7 +299,7 @@ fn time_that_nobody_lived_through_does_not_end_a_recovery() {
 }
 
 #[test]
-fn a_node_that_knows_nobody_need_ask_nobody() {
+fn a_node_without_known_peers_needs_no_confirmation() {
     let mut town = Town::of(1);
     town.publish(LUFT, vec![dataset("a", "A")]);
     town.restart(LUFT, MemoryStore::crash);

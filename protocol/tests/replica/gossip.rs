@@ -12,9 +12,9 @@ use super::harness::{LUFT, SKOG, Town, VATTEN, scribe, stranger};
 use crate::agencies::{DAY, START, Scribe, at, dataset, federation, later, withdrawal};
 
 #[test]
-fn what_one_publishes_the_others_hold_without_asking() {
+fn a_small_publication_spreads_without_requests() {
     let mut town = Town::connected(3);
-    town.look_away();
+    town.clear_log();
     town.publish(LUFT, vec![dataset("luft", "Luft")]);
     town.settle();
     for other in [SKOG, VATTEN] {
@@ -31,7 +31,7 @@ fn what_one_publishes_the_others_hold_without_asking() {
 #[test]
 fn a_large_publication_is_announced_by_its_head_alone_and_fetched() {
     let mut town = Town::connected(2);
-    town.look_away();
+    town.clear_log();
     let names: Vec<String> = (0..100).map(|number| number.to_string()).collect();
     town.publish(LUFT, names.iter().map(|name| dataset(name, "Luft")).collect());
     let announced = town.log.iter().find_map(|(_, output)| match output {
@@ -50,7 +50,7 @@ fn a_forged_record_is_rejected_and_changes_nothing() {
     let mut town = Town::connected(2);
     town.publish(LUFT, vec![dataset("luft", "Luft")]);
     town.settle();
-    town.look_away();
+    town.clear_log();
     let root = town.replicas[SKOG].root();
     let luft = scribe(LUFT);
     let forged = Scribe::new(77).record(3, &dataset("luft", "Skit"));
@@ -64,7 +64,7 @@ fn a_forged_record_is_rejected_and_changes_nothing() {
 }
 
 #[test]
-fn a_record_about_something_else_than_it_says_is_rejected() {
+fn a_record_whose_body_describes_another_entity_is_rejected() {
     let mut town = Town::of(1);
     let skog = scribe(SKOG);
     let mut statement = dataset("skog", "Skog");
@@ -99,7 +99,7 @@ fn a_forged_head_and_one_of_another_federation_are_rejected() {
 }
 
 #[test]
-fn an_old_head_said_again_is_ignored_without_blame() {
+fn a_replayed_old_head_is_ignored_without_a_strike() {
     let mut town = Town::connected(2);
     town.publish(LUFT, vec![dataset("luft", "Luft")]);
     let old = town.log.iter().find_map(|(_, output)| match output {
@@ -109,14 +109,14 @@ fn an_old_head_said_again_is_ignored_without_blame() {
     town.publish(LUFT, vec![dataset("luft", "Luft och buller")]);
     town.settle();
     let root = town.replicas[SKOG].root();
-    town.look_away();
+    town.clear_log();
     assert_eq!(town.announced(SKOG, old.unwrap()), Verdict::Ignore);
     assert!(town.blamed(SKOG).is_empty());
     assert_eq!(town.replicas[SKOG].root(), root);
 }
 
 #[test]
-fn records_that_someone_left_out_are_welcome_when_they_come() {
+fn records_are_applied_if_their_head_arrived_earlier() {
     let mut town = Town::of(2);
     let vatten = scribe(VATTEN);
     let record = vatten.record(1, &dataset("a", "A"));
@@ -176,7 +176,7 @@ fn a_head_signed_more_than_a_day_ahead_is_ignored_until_its_time() {
 }
 
 #[test]
-fn two_records_at_one_position_are_not_taken_in() {
+fn two_records_at_one_position_are_rejected() {
     let mut town = Town::of(1);
     let skog = scribe(SKOG);
     let records = [skog.record(1, &dataset("a", "A")), skog.record(1, &dataset("b", "B"))];
@@ -206,7 +206,7 @@ fn a_head_alone_from_someone_who_left_is_fetched_from_another() {
     town.publish(LUFT, vec![dataset("luft", "Luft")]);
     town.connect(LUFT, SKOG);
     town.lose_messages();
-    town.look_away();
+    town.clear_log();
     // The stranger is no longer connected when its announcement is validated.
     let head = town.head(LUFT, LUFT).unwrap();
     let alone = scribe(LUFT).announcement(&head, &[]);
@@ -249,7 +249,7 @@ fn a_fork_is_told_and_the_same_head_wins_everywhere() {
 #[test]
 fn a_root_that_differs_is_answered_with_the_heads() {
     let mut town = Town::connected(2);
-    town.look_away();
+    town.clear_log();
     town.disconnect(LUFT, SKOG);
     town.publish(LUFT, vec![dataset("luft", "Luft")]);
     town.connect(LUFT, SKOG);

@@ -124,28 +124,28 @@ impl Town {
 
     pub(crate) fn connect(&mut self, one: usize, other: usize) {
         self.links.extend([(one, other), (other, one)]);
-        self.tell(one, Input::Connected(node(other)));
-        self.tell(other, Input::Connected(node(one)));
+        self.handle(one, Input::Connected(node(other)));
+        self.handle(other, Input::Connected(node(one)));
     }
 
     /// Connects the stranger with a replica.
     pub(crate) fn stranger_connects(&mut self, to: usize) {
-        self.tell(to, Input::Connected(stranger()));
+        self.handle(to, Input::Connected(stranger()));
         // Answer the initial requests to a new peer, which no test is about.
         for (asker, id, _) in core::mem::take(&mut self.asked) {
-            self.tell(asker, Input::Answered { id, response: Response::Same });
+            self.handle(asker, Input::Answered { id, response: Response::Same });
         }
     }
 
     pub(crate) fn disconnect(&mut self, one: usize, other: usize) {
         for (one, other) in [(one, other), (other, one)] {
             self.links.remove(&(one, other));
-            self.tell(one, Input::Disconnected(node(other)));
+            self.handle(one, Input::Disconnected(node(other)));
         }
     }
 
     /// Passes an input to a replica, and performs its outputs.
-    pub(crate) fn tell(&mut self, index: usize, input: Input) {
+    pub(crate) fn handle(&mut self, index: usize, input: Input) {
         let outputs = self.replicas[index].handle(input, self.now).unwrap();
         self.carry_out(index, outputs);
         self.check(index);
@@ -181,7 +181,7 @@ impl Town {
                     let found = Input::Verified { id, holds };
                     match &mut self.slow_checks {
                         Some(slow) => slow.push((from, found)),
-                        None => self.tell(from, found),
+                        None => self.handle(from, found),
                     }
                 }
                 Output::Event(_) => {}
@@ -221,14 +221,14 @@ impl Town {
                 }
                 let token = u64::try_from(self.judging.len()).unwrap();
                 self.judging.push((to, bytes.clone()));
-                self.tell(to, Input::Announced { from: node(from), token, bytes });
+                self.handle(to, Input::Announced { from: node(from), token, bytes });
             }
             Message::Request { from, to, id, request } => {
                 if self.links.contains(&(from, to)) {
                     let token = u64::try_from(self.serving.len()).unwrap();
                     self.serving.push((from, id));
                     let request = Request::decode(&request.encode()).unwrap();
-                    self.tell(to, Input::Requested { from: node(from), token, request });
+                    self.handle(to, Input::Requested { from: node(from), token, request });
                 }
             }
             Message::Response { from, to, id, response } => {
@@ -238,7 +238,7 @@ impl Town {
                 };
                 if let Some(response) = heard.filter(|_| self.links.contains(&(from, to))) {
                     let response = Response::decode(&response.encode()).unwrap();
-                    self.tell(to, Input::Answered { id, response });
+                    self.handle(to, Input::Answered { id, response });
                 }
             }
         }
@@ -272,7 +272,7 @@ impl Town {
                 return;
             }
             self.now = self.now.max(at);
-            self.tell(index, Input::Wake);
+            self.handle(index, Input::Wake);
             assert!(self.replicas[index].wake_at() > self.now, "{index} wants no sleep");
         }
         panic!("a hundred thousand wakes, and no end");
@@ -339,12 +339,12 @@ impl Town {
     /// Delivers the held-back verification results, and stops holding them back.
     pub(crate) fn end_checks(&mut self) {
         for (index, found) in self.slow_checks.take().unwrap_or_default() {
-            self.tell(index, found);
+            self.handle(index, found);
         }
     }
 
     /// Sets a node's policy, and settles.
-    pub(crate) fn decide_alone(&mut self, index: usize, policy: Policy) {
+    pub(crate) fn set_policy(&mut self, index: usize, policy: Policy) {
         let outputs = self.replicas[index].set_policy(policy, self.now).unwrap();
         self.carry_out(index, outputs);
         self.check(index);
@@ -354,12 +354,12 @@ impl Town {
     /// Makes a node block exactly these agencies.
     pub(crate) fn block(&mut self, index: usize, agencies: &[usize]) {
         let blocked = agencies.iter().map(|agency| scribe(*agency).agency.id()).collect();
-        self.decide_alone(index, Policy { blocked, allowed: None });
+        self.set_policy(index, Policy { blocked, allowed: None });
     }
 
     /// Advances time, and returns the number of messages sent meanwhile.
-    pub(crate) fn sent_while(&mut self, time: Duration) -> usize {
-        self.look_away();
+    pub(crate) fn messages_during(&mut self, time: Duration) -> usize {
+        self.clear_log();
         self.pass(time);
         let is_message = |output: &&(usize, Output)| {
             matches!(output.1, Output::Request { .. } | Output::Announce(_))
@@ -394,7 +394,7 @@ impl Town {
         self.replicas.iter().all(|replica| replica.root() == root && replica.behind() == 0)
     }
 
-    pub(crate) fn look_away(&mut self) {
+    pub(crate) fn clear_log(&mut self) {
         self.log.clear();
         self.asked.clear();
     }
@@ -438,7 +438,7 @@ impl Town {
     /// Delivers an announcement from any peer, and returns the verdict.
     pub(crate) fn announced_by(&mut self, from: NodeId, to: usize, bytes: Vec<u8>) -> Verdict {
         let before = self.log.len();
-        self.tell(to, Input::Announced { from, token: u64::MAX - 1, bytes });
+        self.handle(to, Input::Announced { from, token: u64::MAX - 1, bytes });
         let verdict = self.log[before..].iter().find_map(|(_, output)| match output {
             Output::Judge { verdict, .. } => Some(*verdict),
             _ => None,
@@ -449,6 +449,6 @@ impl Town {
     /// Makes the stranger answer its latest request.
     pub(crate) fn stranger_answers(&mut self, response: Response) {
         let (asker, id, _) = self.asked.pop().expect("the stranger was not asked");
-        self.tell(asker, Input::Answered { id, response });
+        self.handle(asker, Input::Answered { id, response });
     }
 }

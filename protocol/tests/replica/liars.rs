@@ -145,7 +145,7 @@ fn what_an_agency_signed_for_and_did_not_sign_is_quarantined_by_every_path() {
 }
 
 #[test]
-fn a_lie_about_many_new_records_is_found_out_and_thrown_away() {
+fn a_large_page_of_forged_records_is_discarded() {
     let mut town = Town::of(1);
     town.stranger_connects(LUFT);
     let skog = scribe(SKOG);
@@ -187,7 +187,7 @@ fn one_who_withholds_records_is_blamed_and_another_heals() {
             }
             other => Some(other),
         });
-        town.look_away();
+        town.clear_log();
         town.connect(VATTEN, SKOG);
         town.settle();
         assert_eq!(town.held(VATTEN, LUFT).len(), 4);
@@ -207,7 +207,7 @@ fn position(bytes: &[u8]) -> Position {
 }
 
 #[test]
-fn a_map_that_leaves_out_what_is_held_removes_nothing() {
+fn a_map_that_omits_stored_records_removes_nothing() {
     let (mut town, _, head, records) = asked();
     let some = bytes(&[&records[0], &records[1]]);
     town.stranger_answers(Response::Page(Page { head: head.clone(), records: some, more: false }));
@@ -226,7 +226,7 @@ fn a_map_that_leaves_out_what_is_held_removes_nothing() {
 }
 
 #[test]
-fn one_who_keeps_lying_is_asked_ever_less_often() {
+fn a_persistent_liar_is_retried_with_backoff() {
     let (mut town, _, head, _) = asked();
     let mut answers = 0;
     let end = town.now.after(Duration::from_secs(20));
@@ -246,17 +246,17 @@ fn one_who_keeps_lying_is_asked_ever_less_often() {
                 }
                 _ => Response::Same,
             };
-            town.tell(asker, Input::Answered { id, response });
+            town.handle(asker, Input::Answered { id, response });
             assert!(answers < 100, "asked without a pause");
         }
         town.now = town.replicas[LUFT].wake_at();
-        town.tell(LUFT, Input::Wake);
+        town.handle(LUFT, Input::Wake);
     }
     assert!(answers < 20, "asked {answers} times in 20 seconds");
 }
 
 #[test]
-fn two_records_about_one_dataset_are_no_set_though_the_agency_signed_it() {
+fn a_signed_set_with_two_records_of_one_entity_is_never_complete() {
     let mut town = Town::of(1);
     town.stranger_connects(LUFT);
     let skog = scribe(SKOG);
@@ -274,7 +274,7 @@ fn two_records_about_one_dataset_are_no_set_though_the_agency_signed_it() {
 }
 
 #[test]
-fn an_answer_of_another_kind_than_was_asked_for_is_blamed() {
+fn a_response_of_the_wrong_kind_is_blamed() {
     let (_, _, head, records) = asked();
     let all = || bytes(&records.iter().collect::<Vec<_>>());
     let map =
@@ -303,7 +303,7 @@ fn an_answer_of_another_kind_than_was_asked_for_is_blamed() {
 }
 
 #[test]
-fn no_page_is_taken_once_an_agency_has_as_many_records_as_it_may() {
+fn a_page_beyond_the_limit_on_records_is_dropped() {
     let skog = scribe(SKOG);
     let records = [skog.record(1, &dataset("1", "Skog")), skog.record(2, &dataset("2", "Skog"))];
     let head = skog.head(9, HeadId::NONE, &records);
@@ -333,7 +333,7 @@ fn no_page_is_taken_once_an_agency_has_as_many_records_as_it_may() {
 /// record must not treat the set as complete. Other nodes could never complete it, and would give a
 /// strike to the node that serves it.
 #[test]
-fn a_head_that_commits_to_what_comes_after_it_is_fulfilled_by_nobody() {
+fn a_head_that_commits_to_later_records_is_never_complete() {
     let mut town = Town::of(1);
     town.stranger_connects(LUFT);
     let skog = scribe(SKOG);
@@ -353,7 +353,7 @@ fn a_head_that_commits_to_what_comes_after_it_is_fulfilled_by_nobody() {
 
 /// A repair keeps the peer's map in memory until it ends.
 #[test]
-fn a_peer_helps_to_mend_few_sets_at_a_time() {
+fn concurrent_repairs_from_one_peer_are_limited() {
     let mut town = Town::of(1);
     town.stranger_connects(LUFT);
     let mut mended = BTreeSet::new();
@@ -375,11 +375,11 @@ fn a_peer_helps_to_mend_few_sets_at_a_time() {
                     let head = heads[&agency].clone();
                     let page = Page { head, records: Vec::new(), more: false };
                     let response = Response::Page(page);
-                    town.tell(asker, Input::Answered { id, response });
+                    town.handle(asker, Input::Answered { id, response });
                 }
                 // The peer never responds.
                 Request::Map { agency, .. } => drop(mended.insert(agency)),
-                _ => town.tell(asker, Input::Answered { id, response: Response::Same }),
+                _ => town.handle(asker, Input::Answered { id, response: Response::Same }),
             }
         }
     }

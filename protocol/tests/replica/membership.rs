@@ -191,7 +191,7 @@ fn purged_is_gone_everywhere_and_stays_gone() {
 }
 
 #[test]
-fn hidden_is_kept_and_neither_shown_nor_served_until_the_agency_is_back() {
+fn hidden_records_are_kept_but_not_shown_or_served_until_readmission() {
     let mut town = town(4, Guests::Read);
     admit(&mut town, BERG, 1);
     town.publish(BERG, vec![dataset("berg", "Berg")]);
@@ -206,8 +206,8 @@ fn hidden_is_kept_and_neither_shown_nor_served_until_the_agency_is_back() {
     town.connect_all();
     let agency = scribe(BERG).agency.id();
     let asked = Request::Since { agency, after: Position::START };
-    town.look_away();
-    town.tell(LUFT, Input::Requested { from: node(SKOG), token: 0, request: asked });
+    town.clear_log();
+    town.handle(LUFT, Input::Requested { from: node(SKOG), token: 0, request: asked });
     let answer = town.log.iter().find_map(|(_, output)| match output {
         Output::Respond { response, .. } => Some(response.clone()),
         _ => None,
@@ -222,7 +222,7 @@ fn hidden_is_kept_and_neither_shown_nor_served_until_the_agency_is_back() {
 }
 
 #[test]
-fn hidden_stays_hidden_and_purged_unchecked_where_signatures_were_being_checked_meanwhile() {
+fn late_verification_results_do_not_undo_a_revocation() {
     for disposition in [Disposition::Hide, Disposition::Purge] {
         let mut town = town(4, Guests::Read);
         admit(&mut town, BERG, 1);
@@ -246,7 +246,7 @@ fn hidden_stays_hidden_and_purged_unchecked_where_signatures_were_being_checked_
 }
 
 #[test]
-fn an_agency_that_is_admitted_again_is_back_with_the_head_that_was_known_before() {
+fn a_readmitted_agency_returns_with_a_previously_known_head() {
     for disposition in [Disposition::Hide, Disposition::Purge, Disposition::Keep] {
         let mut town = town(4, Guests::Read);
         admit(&mut town, BERG, 1);
@@ -274,7 +274,7 @@ fn an_agency_that_is_admitted_again_is_back_with_the_head_that_was_known_before(
 }
 
 #[test]
-fn a_member_whose_records_are_kept_and_whoever_keeps_them_have_nothing_to_compare() {
+fn a_pinned_member_and_its_peers_have_equal_digests() {
     let mut town = town(4, Guests::Read);
     admit(&mut town, BERG, 1);
     town.publish(BERG, vec![dataset("berg", "Berg")]);
@@ -287,9 +287,9 @@ fn a_member_whose_records_are_kept_and_whoever_keeps_them_have_nothing_to_compar
     let known: Vec<_> = town.replicas.iter().map(Replica::known).collect();
     assert!(known.iter().all(|one| *one == known[LUFT]), "or they would compare for ever");
     let agency = scribe(BERG).agency.id();
-    town.look_away();
+    town.clear_log();
     let asked = Request::Since { agency, after: Position::START };
-    town.tell(BERG, Input::Requested { from: node(SKOG), token: 0, request: asked });
+    town.handle(BERG, Input::Requested { from: node(SKOG), token: 0, request: asked });
     let answer = town.log.iter().find_map(|(_, output)| match output {
         Output::Respond { response, .. } => Some(response.clone()),
         _ => None,
@@ -340,7 +340,7 @@ fn kept_is_frozen_at_the_head_that_was_named_also_where_more_was_held() {
 }
 
 #[test]
-fn a_newcomer_gets_what_is_kept_of_one_that_has_left() {
+fn a_newcomer_gets_a_pinned_catalogue() {
     let mut town = town(4, Guests::Read);
     admit(&mut town, BERG, 1);
     town.publish(BERG, vec![dataset("berg", "Berg")]);
@@ -357,7 +357,7 @@ fn a_newcomer_gets_what_is_kept_of_one_that_has_left() {
 }
 
 #[test]
-fn a_newcomer_gets_it_also_of_one_that_had_replaced_its_key() {
+fn a_newcomer_gets_a_catalogue_pinned_after_a_key_rotation() {
     let mut town = town(4, Guests::Read);
     admit(&mut town, BERG, 1);
     town.publish(BERG, vec![dataset("berg", "Berg")]);
@@ -415,7 +415,7 @@ fn a_member_publishes_no_more_than_the_council_lets_it() {
     }
     town.restart(VATTEN, MemoryStore::lose);
     town.connect(VATTEN, SKOG);
-    decide_apart(&mut town, quota(3, 2));
+    decide_without_luft(&mut town, quota(3, 2));
     town.pass(MINUTES);
     assert!(town.live(VATTEN, LUFT).is_empty());
     let throttled = town.replicas[VATTEN].throttled_agencies();
@@ -424,7 +424,7 @@ fn a_member_publishes_no_more_than_the_council_lets_it() {
 }
 
 /// Passes a decision while LUFT is offline, by submitting both acts at SKOG.
-fn decide_apart(town: &mut Town, decision: Decision) {
+fn decide_without_luft(town: &mut Town, decision: Decision) {
     let known = town.replicas[SKOG].federation();
     let (federation, charter) = (known.id(), known.charter().unwrap().id());
     let statement =
@@ -440,7 +440,7 @@ fn decide_apart(town: &mut Town, decision: Decision) {
 }
 
 #[test]
-fn a_key_is_not_replaced_before_what_was_lost_has_come_back() {
+fn a_key_is_not_replaced_before_recovery_has_finished() {
     let mut town = town(3, Guests::Read);
     town.publish(LUFT, vec![dataset("luft", "Luft")]);
     town.pass(MINUTES);
@@ -509,7 +509,7 @@ fn a_thief_of_a_key_that_was_replaced_adds_nothing_however_far_it_runs_ahead() {
     // SKOG accepts the thief's head before the key is replaced.
     let token = 1_000_000;
     let bytes = forged(HeadId::NONE).encode();
-    town.tell(SKOG, Input::Announced { from: node(VATTEN), token, bytes: bytes.clone() });
+    town.handle(SKOG, Input::Announced { from: node(VATTEN), token, bytes: bytes.clone() });
     rotate(&mut town, LUFT);
     town.pass(MINUTES);
     for index in [SKOG, VATTEN] {
@@ -517,8 +517,8 @@ fn a_thief_of_a_key_that_was_replaced_adds_nothing_however_far_it_runs_ahead() {
         assert_eq!(shown(&town, index, LUFT), 1, "old records stay valid");
     }
     assert!(town.agrees());
-    town.look_away();
-    town.tell(SKOG, Input::Announced { from: node(VATTEN), token, bytes });
+    town.clear_log();
+    town.handle(SKOG, Input::Announced { from: node(VATTEN), token, bytes });
     let verdict = town.log.iter().find_map(|(_, output)| match output {
         Output::Judge { verdict, .. } => Some(*verdict),
         _ => None,
@@ -550,8 +550,8 @@ fn the_old_key_adds_nothing_either_where_the_new_one_has_not_been_heard_yet() {
         head: head.bytes().to_vec(),
         records: Vec::new(),
     };
-    town.look_away();
-    town.tell(
+    town.clear_log();
+    town.handle(
         VATTEN,
         Input::Announced { from: node(SKOG), token: 1_000_000, bytes: told.encode() },
     );
@@ -564,7 +564,7 @@ fn the_old_key_adds_nothing_either_where_the_new_one_has_not_been_heard_yet() {
 }
 
 #[test]
-fn a_node_with_the_old_key_signs_no_more_when_it_hears_of_the_new_one() {
+fn a_node_with_the_old_key_stops_signing_once_it_learns_of_the_new_one() {
     let mut town = Town::in_federation(3, founded(Guests::Read));
     town.connect(LUFT, SKOG);
     town.publish(LUFT, vec![dataset("luft", "Luft")]);
@@ -586,11 +586,11 @@ fn a_node_with_the_old_key_signs_no_more_when_it_hears_of_the_new_one() {
 #[test]
 fn a_stranger_is_told_no_gossip_is_taken_from_it_and_it_applies_for_itself_only() {
     let mut town = town(3, Guests::Apply);
-    town.tell(LUFT, Input::Connected(stranger()));
+    town.handle(LUFT, Input::Connected(stranger()));
     let (asker, id, request) = town.asked.pop().unwrap();
     assert!(matches!(request, Request::Membership(Question::Hello(_))));
     let hello = Answer::Hello(Introduction::default());
-    town.tell(asker, Input::Answered { id, response: Response::Membership(hello) });
+    town.handle(asker, Input::Answered { id, response: Response::Membership(hello) });
     town.publish(SKOG, vec![dataset("skog", "Skog")]);
     town.settle();
     let skog = scribe(SKOG);
@@ -604,7 +604,7 @@ fn a_stranger_is_told_no_gossip_is_taken_from_it_and_it_applies_for_itself_only(
     let known = town.replicas[LUFT].federation().id();
     let card = card(BERG, known).bytes().to_vec();
     let request = Request::Membership(Question::Apply { card });
-    town.tell(LUFT, Input::Requested { from: stranger(), token: 0, request });
+    town.handle(LUFT, Input::Requested { from: stranger(), token: 0, request });
     assert_eq!(town.replicas[LUFT].applications().count(), 0, "it has not shown to be BERG's");
 }
 
@@ -638,8 +638,8 @@ fn what_was_made_for_another_federation_is_refused() {
     let commitment = skog.commitment(at(2), HeadId::NONE, &[]);
     let head = Head::sign(&skog.signer, &federation(), &commitment);
     let bytes = skog.announcement(&head, &[]);
-    town.look_away();
-    town.tell(LUFT, Input::Announced { from: node(VATTEN), token: 1_000_000, bytes });
+    town.clear_log();
+    town.handle(LUFT, Input::Announced { from: node(VATTEN), token: 1_000_000, bytes });
     let verdict = town.log.iter().find_map(|(_, output)| match output {
         Output::Judge { verdict, .. } => Some(*verdict),
         _ => None,
@@ -647,14 +647,14 @@ fn what_was_made_for_another_federation_is_refused() {
     assert_eq!(verdict, Some(Verdict::Reject));
     let elsewhere = card(BERG, federation()).bytes().to_vec();
     let request = Request::Membership(Question::Apply { card: elsewhere });
-    town.tell(LUFT, Input::Requested { from: node(SKOG), token: 0, request });
+    town.handle(LUFT, Input::Requested { from: node(SKOG), token: 0, request });
     assert_eq!(town.replicas[LUFT].applications().count(), 0);
 }
 
 /// Sends a request to a node, and returns its response.
 fn answer(town: &mut Town, index: usize, from: NodeId, request: Request) -> Response {
     let before = town.log.len();
-    town.tell(index, Input::Requested { from, token: 9_999, request });
+    town.handle(index, Input::Requested { from, token: 9_999, request });
     let answer = town.log[before..].iter().find_map(|(_, output)| match output {
         Output::Respond { response, .. } => Some(response.clone()),
         _ => None,
@@ -663,7 +663,7 @@ fn answer(town: &mut Town, index: usize, from: NodeId, request: Request) -> Resp
 }
 
 #[test]
-fn a_hello_that_is_not_its_own_gives_no_rights() {
+fn a_hello_with_an_invalid_certificate_grants_no_access() {
     let mut town = town(3, Guests::Apply);
     town.publish(SKOG, vec![dataset("skog", "Skog")]);
     town.pass(MINUTES);
@@ -682,7 +682,7 @@ fn a_hello_that_is_not_its_own_gives_no_rights() {
         ("that is none", vec![1, 2, 3]),
     ];
     for (what, certificate) in forged {
-        town.tell(LUFT, Input::Connected(stranger()));
+        town.handle(LUFT, Input::Connected(stranger()));
         let statements = skog.agency.statements().to_vec();
         let hello = Question::Hello(Introduction { statements, certificate });
         drop(answer(&mut town, LUFT, stranger(), Request::Membership(hello)));
@@ -690,18 +690,18 @@ fn a_hello_that_is_not_its_own_gives_no_rights() {
         let told = answer(&mut town, LUFT, stranger(), asked);
         let is_refused = matches!(told, Response::Membership(Answer::Denied) | Response::NotReady);
         assert!(is_refused, "a certificate {what} was believed: {told:?}");
-        town.tell(LUFT, Input::Disconnected(stranger()));
+        town.handle(LUFT, Input::Disconnected(stranger()));
         // Let the strikes expire.
         town.now = town.now.after(Duration::from_secs(3 * 3600));
     }
 }
 
 #[test]
-fn where_guests_may_only_apply_they_get_the_way_in_and_nothing_else() {
+fn guests_that_may_only_apply_get_only_membership_responses() {
     let mut town = town(3, Guests::Apply);
     town.publish(LUFT, vec![dataset("luft", "Luft")]);
     town.pass(MINUTES);
-    town.tell(LUFT, Input::Connected(stranger()));
+    town.handle(LUFT, Input::Connected(stranger()));
     let agency = scribe(LUFT).agency.id();
     let (after, positions) = (Position::START, vec![town.held(LUFT, LUFT)[0].position()]);
     for closed in [
@@ -734,8 +734,8 @@ fn a_head_and_a_record_made_for_another_federation_with_a_charter_are_refused() 
         let commitment = skog.commitment(at(2), HeadId::NONE, core::slice::from_ref(&record));
         let head = Head::sign(&skog.signer, &of_head, &commitment);
         let bytes = skog.announcement(&head, &[record]);
-        town.look_away();
-        town.tell(LUFT, Input::Announced { from: node(VATTEN), token: 1_000_000, bytes });
+        town.clear_log();
+        town.handle(LUFT, Input::Announced { from: node(VATTEN), token: 1_000_000, bytes });
         let verdict = town.log.iter().find_map(|(_, output)| match output {
             Output::Judge { verdict, .. } => Some(*verdict),
             _ => None,

@@ -37,8 +37,8 @@ fn town() -> Town {
 
 /// Sends a request from one node to another, and returns the response.
 fn asked(town: &mut Town, index: usize, from: usize, request: Request) -> Response {
-    town.look_away();
-    town.tell(index, Input::Requested { from: node(from), token: 0, request });
+    town.clear_log();
+    town.handle(index, Input::Requested { from: node(from), token: 0, request });
     let answer = town.log.iter().find_map(|(_, output)| match output {
         Output::Respond { response, .. } => Some(response.clone()),
         _ => None,
@@ -47,7 +47,7 @@ fn asked(town: &mut Town, index: usize, from: usize, request: Request) -> Respon
 }
 
 #[test]
-fn what_is_blocked_is_gone_at_once_and_back_when_it_is_not() {
+fn blocking_deletes_records_at_once_and_unblocking_restores_them() {
     let mut town = town();
     town.block(SKOG, &[LUFT]);
     assert!(town.held(SKOG, LUFT).is_empty() && town.head(SKOG, LUFT).is_none());
@@ -88,11 +88,11 @@ fn nodes_that_block_different_agencies_still_agree_about_all_others() {
 #[test]
 fn a_blocking_node_costs_no_more_messages_than_another() {
     let mut town = town();
-    let before = town.sent_while(Duration::from_secs(1200));
+    let before = town.messages_during(Duration::from_secs(1200));
     town.block(SKOG, &[LUFT]);
     town.publish(LUFT, vec![dataset("mer", "Mer")]);
     town.pass(MINUTES);
-    let after = town.sent_while(Duration::from_secs(1200));
+    let after = town.messages_during(Duration::from_secs(1200));
     assert!(after <= before + before / 4, "{before} messages before, {after} after");
     let agency = scribe(LUFT).agency.id();
     let records = |request: &&Request| {
@@ -103,14 +103,14 @@ fn a_blocking_node_costs_no_more_messages_than_another() {
 }
 
 #[test]
-fn gossip_of_who_is_blocked_is_not_passed_on_and_its_head_is_told_all_the_same() {
+fn a_blocked_agency_is_advertised_but_its_gossip_is_not_forwarded() {
     // SKOG is the only link between the other two.
     let mut town = Town::of(3);
     town.connect(LUFT, SKOG);
     town.connect(SKOG, VATTEN);
     town.settle();
     town.block(SKOG, &[LUFT]);
-    town.look_away();
+    town.clear_log();
     town.publish(LUFT, vec![dataset("luft", "Luft")]);
     town.settle();
     let verdicts: Vec<Verdict> = town
@@ -134,7 +134,7 @@ fn gossip_of_who_is_blocked_is_not_passed_on_and_its_head_is_told_all_the_same()
 }
 
 #[test]
-fn an_answer_that_was_on_its_way_is_not_taken_in() {
+fn a_response_in_flight_is_dropped_after_a_block() {
     let mut town = Town::of(2);
     let many = (0..40).map(|one| dataset(&format!("d{one}"), &"x".repeat(30_000))).collect();
     town.publish(LUFT, many);
@@ -155,7 +155,7 @@ fn a_policy_is_set_again_after_a_restart_before_anything_comes() {
     town.block(SKOG, &[LUFT]);
     town.restart(SKOG, |_| {});
     town.block(SKOG, &[LUFT]);
-    town.look_away();
+    town.clear_log();
     town.connect_all();
     town.pass(MINUTES);
     assert!(town.held(SKOG, LUFT).is_empty());
@@ -171,9 +171,9 @@ fn a_policy_is_set_again_after_a_restart_before_anything_comes() {
 }
 
 #[test]
-fn in_an_open_federation_a_node_may_take_only_those_it_names() {
+fn an_allow_list_limits_a_node_in_an_open_federation() {
     let mut town = town();
-    town.decide_alone(SKOG, only(&[VATTEN]));
+    town.set_policy(SKOG, only(&[VATTEN]));
     assert!(town.held(SKOG, LUFT).is_empty());
     town.publish(LUFT, vec![dataset("mer", "Mer")]);
     town.publish(VATTEN, vec![dataset("flod", "Flod")]);
@@ -183,15 +183,15 @@ fn in_an_open_federation_a_node_may_take_only_those_it_names() {
     assert!(town.held(SKOG, LUFT).is_empty(), "our own need not be named, others must");
     assert!(town.agrees());
     let both = Policy { blocked: BTreeSet::from([scribe(VATTEN).agency.id()]), ..only(&[VATTEN]) };
-    town.decide_alone(SKOG, both);
+    town.set_policy(SKOG, both);
     assert!(town.held(SKOG, VATTEN).is_empty(), "blocked is blocked");
-    town.decide_alone(SKOG, Policy::default());
+    town.set_policy(SKOG, Policy::default());
     town.pass(MINUTES);
     assert_eq!((town.live(SKOG, VATTEN).len(), town.live(SKOG, LUFT).len()), (2, 2));
 }
 
 #[test]
-fn nobody_blocks_its_own_agency_and_a_policy_that_is_refused_changes_nothing() {
+fn a_policy_that_blocks_the_own_agency_is_rejected_and_changes_nothing() {
     let mut town = town();
     town.block(SKOG, &[LUFT]);
     let now = town.now;
@@ -203,7 +203,7 @@ fn nobody_blocks_its_own_agency_and_a_policy_that_is_refused_changes_nothing() {
 }
 
 #[test]
-fn a_fork_that_a_blocked_agency_has_ended_is_ended_for_who_blocks_it_too() {
+fn a_fork_is_resolved_even_at_a_node_that_blocks_its_agency() {
     let mut town = town();
     town.block(SKOG, &[LUFT]);
     let luft = scribe(LUFT);
@@ -256,8 +256,8 @@ fn passed_on(town: &mut Town, to: usize, from: usize, of: usize, head: &Head) ->
     let statements = scribe(of).agency.statements().to_vec();
     let announced =
         Announcement { statements, head: head.bytes().to_vec(), records: Vec::new() }.encode();
-    town.look_away();
-    town.tell(to, Input::Announced { from: node(from), token: 1_000_000, bytes: announced });
+    town.clear_log();
+    town.handle(to, Input::Announced { from: node(from), token: 1_000_000, bytes: announced });
     let verdict = town.log.iter().find_map(|(_, output)| match output {
         Output::Judge { verdict, .. } => Some(*verdict),
         _ => None,
@@ -289,7 +289,7 @@ fn a_node_is_stricter_than_the_council_and_never_looser() {
 }
 
 #[test]
-fn what_the_council_hides_or_purges_is_not_brought_back_by_a_node_that_no_longer_blocks_it() {
+fn unblocking_does_not_restore_hidden_or_purged_records() {
     for disposition in [Disposition::Hide, Disposition::Purge] {
         let mut town = membership::town(4, Guests::Read);
         membership::admit(&mut town, BERG, 1);

@@ -12,12 +12,12 @@ use super::harness::{BERG, LUFT, SKOG, Town, VATTEN, scribe};
 use crate::agencies::{DAY, START, Scribe, at, dataset, federation, withdrawal};
 
 #[test]
-fn what_is_published_already_is_not_signed_again() {
+fn an_unchanged_statement_is_not_signed_again() {
     let mut town = Town::connected(2);
     let statements = || vec![dataset("luft", "Luft"), dataset("buller", "Buller")];
     let position = town.publish(LUFT, statements());
     town.settle();
-    town.look_away();
+    town.clear_log();
     let again = town.try_publish(LUFT, statements()).unwrap();
     assert_eq!((again.position, again.signed, again.unchanged), (position, 0, 2));
     assert!(town.log.is_empty());
@@ -26,7 +26,7 @@ fn what_is_published_already_is_not_signed_again() {
 }
 
 #[test]
-fn of_several_statements_about_one_dataset_the_last_counts() {
+fn the_last_statement_about_a_dataset_wins() {
     let mut town = Town::of(1);
     town.publish(LUFT, vec![dataset("luft", "Ett"), dataset("luft", "Två")]);
     let live = town.live(LUFT, LUFT);
@@ -35,7 +35,7 @@ fn of_several_statements_about_one_dataset_the_last_counts() {
 }
 
 #[test]
-fn what_is_withdrawn_stays_withdrawn_when_someone_offers_the_old_record() {
+fn a_withdrawal_wins_over_a_peer_with_the_old_record() {
     let mut town = Town::connected(3);
     town.publish(LUFT, vec![dataset("luft", "Luft")]);
     town.settle();
@@ -54,7 +54,7 @@ fn what_is_withdrawn_stays_withdrawn_when_someone_offers_the_old_record() {
 }
 
 #[test]
-fn one_who_comes_late_catches_up_with_everything_in_one_round() {
+fn a_late_node_catches_up_in_one_round() {
     let mut town = Town::of(4);
     for (one, other) in [(LUFT, SKOG), (SKOG, VATTEN), (VATTEN, LUFT)] {
         town.connect(one, other);
@@ -117,7 +117,7 @@ fn an_agency_that_lost_its_store_publishes_again_only_when_its_catalogue_is_back
 }
 
 #[test]
-fn an_operator_can_go_on_without_what_nobody_holds_any_more() {
+fn an_operator_can_end_a_recovery_without_the_lost_records() {
     let mut town = Town::of(2);
     let lost = town.publish(LUFT, vec![dataset("luft", "Luft")]);
     town.restart(LUFT, MemoryStore::lose);
@@ -189,7 +189,7 @@ fn a_heartbeat_is_followed_without_asking() {
     let mut town = Town::connected(2);
     town.publish(LUFT, vec![dataset("luft", "Luft")]);
     town.settle();
-    town.look_away();
+    town.clear_log();
     town.pass(DAY);
     assert_eq!(town.head(SKOG, LUFT).unwrap().position(), at(3));
     let fetched = |request: &&&dela_protocol::wire::Request| {
@@ -215,7 +215,7 @@ fn withdrawals_are_pruned_everywhere_after_ninety_days() {
     let head = town.head(LUFT, LUFT).unwrap().commitment();
     assert_eq!((head.live_count, head.withdrawal_count, head.floor), (1, 1, 5));
     assert_eq!(town.held(SKOG, LUFT), town.held(LUFT, LUFT));
-    town.look_away();
+    town.clear_log();
     town.connect(VATTEN, SKOG);
     town.settle();
     town.pass(Duration::from_secs(200));
@@ -226,7 +226,7 @@ fn withdrawals_are_pruned_everywhere_after_ninety_days() {
 
 /// A withdrawal that is both superseded by a new record and pruned is removed only once.
 #[test]
-fn a_withdrawal_that_is_superseded_and_pruned_is_taken_away_once() {
+fn a_superseded_and_pruned_withdrawal_is_removed_once() {
     let mut town = Town::connected(3);
     town.publish(LUFT, vec![dataset("a", "A"), dataset("b", "B")]);
     town.publish(LUFT, vec![withdrawal("a"), withdrawal("b")]);
@@ -237,7 +237,7 @@ fn a_withdrawal_that_is_superseded_and_pruned_is_taken_away_once() {
     town.settle();
     town.sleep(91 * DAY);
     assert!(town.head(LUFT, LUFT).unwrap().commitment().floor > 0);
-    town.look_away();
+    town.clear_log();
     town.connect(VATTEN, SKOG);
     town.settle();
     town.pass(Duration::from_secs(90));
@@ -247,7 +247,7 @@ fn a_withdrawal_that_is_superseded_and_pruned_is_taken_away_once() {
 }
 
 #[test]
-fn withdrawals_count_towards_the_most_an_agency_may_have() {
+fn withdrawals_count_towards_the_quota() {
     let Scribe { agency, signer } = scribe(LUFT);
     let mut store = MemoryStore::default();
     let mut catalogue = dela_protocol::catalogue::Catalogue::new(agency.clone());

@@ -85,7 +85,7 @@ fn held(town: &Town, index: usize, id: AgencyId) -> Catalogue {
 }
 
 #[test]
-fn a_new_machine_with_a_new_key_gets_back_what_the_former_key_signed() {
+fn a_new_machine_with_a_new_key_recovers_records_signed_with_the_old_one() {
     let mut town = Town::connected(3);
     town.publish(LUFT, vec![dataset("luft", "Luft"), dataset("buller", "Buller")]);
     town.settle();
@@ -114,7 +114,7 @@ fn a_new_machine_with_a_new_key_gets_back_what_the_former_key_signed() {
 }
 
 #[test]
-fn what_a_thief_has_signed_since_is_worth_nothing_and_honest_peers_are_not_blamed() {
+fn a_key_recovery_voids_stolen_heads_without_blaming_honest_peers() {
     let [began, stolen, recovered] = began_stolen_and_recovered();
     let (id, rekeyed) = (began.agency.id(), recovered.agency.clone());
     let mut town = Town::of(3);
@@ -161,7 +161,7 @@ fn what_a_thief_has_signed_since_is_worth_nothing_and_honest_peers_are_not_blame
 /// A later key outranks an earlier one at any position. It must not be able to make nodes serve
 /// records beyond their head, for which every new node would give them a strike.
 #[test]
-fn a_later_key_commits_to_nothing_that_stands_after_its_head() {
+fn a_later_key_cannot_commit_to_records_beyond_its_head() {
     let [began, stolen, _] = began_stolen_and_recovered();
     let id = began.agency.id();
     let mut town = Town::of(2);
@@ -192,14 +192,14 @@ fn a_later_key_commits_to_nothing_that_stands_after_its_head() {
 }
 
 /// Makes the stranger present an agency's heads through reconciliation.
-fn shown_by_a_round(town: &mut Town, of: AgencyId, heads: Vec<AgencyHead>) {
+fn present_by_reconciliation(town: &mut Town, of: AgencyId, heads: Vec<AgencyHead>) {
     let newest = Head::decode(heads[0].head.clone()).unwrap();
     let position = newest.position();
     let eight: [u8; 8] = newest.id().as_bytes()[..8].try_into().unwrap();
     let summary = Summary(of, newest.key_index(), position.epoch, position.seq, eight.into());
     let root = Digest::from_bytes([7; 32]);
     let (from, request) = (stranger(), Request::Status { root });
-    town.tell(LUFT, Input::Requested { from, token: u64::MAX - 1, request });
+    town.handle(LUFT, Input::Requested { from, token: u64::MAX - 1, request });
     town.pass(RECONCILE_INTERVAL_MIN);
     town.asked.retain(|(_, _, request)| matches!(request, Request::Status { .. }));
     town.stranger_answers(Response::Summaries(vec![summary]));
@@ -211,7 +211,7 @@ fn shown_by_a_round(town: &mut Town, of: AgencyId, heads: Vec<AgencyHead>) {
 }
 
 #[test]
-fn who_answers_with_heads_of_an_overruled_line_of_keys_is_not_blamed() {
+fn a_response_with_heads_of_an_overruled_chain_is_not_blamed() {
     let [began, stolen, recovered] = began_stolen_and_recovered();
     let mut town = Town::of(1);
     town.stranger_connects(LUFT);
@@ -226,7 +226,7 @@ fn who_answers_with_heads_of_an_overruled_line_of_keys_is_not_blamed() {
         },
         AgencyHead { statements: Vec::new(), head: first.bytes().to_vec() },
     ];
-    shown_by_a_round(&mut town, began.agency.id(), heads);
+    present_by_reconciliation(&mut town, began.agency.id(), heads);
     assert!(town.blamed(LUFT).is_empty(), "{:?}", town.blamed(LUFT));
     assert_eq!(held(&town, LUFT, began.agency.id()).head, Some(head));
 }
@@ -246,6 +246,6 @@ fn a_newcomer_learns_of_a_fork_that_has_a_later_head() {
     let statements = luft.agency.statements().to_vec();
     let heads =
         vec![shown(&newest, statements), shown(&one, Vec::new()), shown(&other, Vec::new())];
-    shown_by_a_round(&mut town, luft.agency.id(), heads);
+    present_by_reconciliation(&mut town, luft.agency.id(), heads);
     assert!(held(&town, LUFT, luft.agency.id()).fork.is_some());
 }

@@ -16,12 +16,12 @@ use crate::agencies::{DAY, START, Scribe, dataset, federation};
 const NETWORK: u64 = 4;
 
 /// A replica to which strangers announce agencies, one at a time.
-struct Told {
+struct Listener {
     replica: Replica<MemoryStore>,
     now: Timestamp,
 }
 
-impl Told {
+impl Listener {
     fn new() -> Self {
         let federation = Federation::open(federation());
         let replica = Replica::open(MemoryStore::default(), federation, None, 1, START).unwrap();
@@ -56,29 +56,29 @@ fn made_up(number: usize) -> Scribe {
 
 #[test]
 fn a_network_that_makes_up_agencies_without_end_takes_its_share_and_nobody_elses() {
-    let mut told = Told::new();
-    told.connect(stranger(), Some(NETWORK));
+    let mut listener = Listener::new();
+    listener.connect(stranger(), Some(NETWORK));
     for number in 0..AGENCIES_PER_NETWORK_MAX + 10 {
-        told.hears(stranger(), &made_up(number), &[]);
+        listener.hears(stranger(), &made_up(number), &[]);
     }
-    assert_eq!(told.replica.catalogues().count(), AGENCIES_PER_NETWORK_MAX);
-    assert_eq!(told.replica.turned_away().times, 10);
-    assert_eq!(told.replica.turned_away().last_at, Some(told.now));
+    assert_eq!(listener.replica.catalogues().count(), AGENCIES_PER_NETWORK_MAX);
+    assert_eq!(listener.replica.turned_away().times, 10);
+    assert_eq!(listener.replica.turned_away().last_at, Some(listener.now));
 
     // A new node on the same network may introduce one agency.
-    told.connect(node(1), Some(NETWORK));
-    told.hears(node(1), &made_up(90_000), &[]);
-    told.hears(node(1), &made_up(90_001), &[]);
-    assert!(told.knows(&made_up(90_000)));
-    assert!(!told.knows(&made_up(90_001)));
+    listener.connect(node(1), Some(NETWORK));
+    listener.hears(node(1), &made_up(90_000), &[]);
+    listener.hears(node(1), &made_up(90_001), &[]);
+    assert!(listener.knows(&made_up(90_000)));
+    assert!(!listener.knows(&made_up(90_001)));
 
     // Other networks and configured peers are unaffected.
     for (peer, network) in [(node(2), Some(NETWORK + 1)), (node(3), None)] {
-        told.connect(peer, network);
+        listener.connect(peer, network);
         for number in 0..3 {
             let agency = made_up(usize::from(peer.as_bytes()[0]) * 100_000 + number);
-            told.hears(peer, &agency, &[]);
-            assert!(told.knows(&agency));
+            listener.hears(peer, &agency, &[]);
+            assert!(listener.knows(&agency));
         }
     }
 }

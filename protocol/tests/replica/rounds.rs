@@ -29,7 +29,7 @@ fn after_an_absence() -> Town {
         town.publish(LUFT, vec![dataset(name, "Luft")]);
         town.settle();
     }
-    town.look_away();
+    town.clear_log();
     town
 }
 
@@ -44,7 +44,7 @@ fn asked(town: &Town, index: usize) -> [usize; 3] {
 }
 
 #[test]
-fn a_few_changes_come_with_their_head_and_who_is_ahead_does_not_ask_back() {
+fn small_changes_are_prefetched_and_the_node_ahead_requests_nothing() {
     let mut town = after_an_absence();
     town.connect(VATTEN, SKOG);
     town.settle();
@@ -54,7 +54,7 @@ fn a_few_changes_come_with_their_head_and_who_is_ahead_does_not_ask_back() {
 }
 
 #[test]
-fn who_is_ahead_in_one_thing_and_behind_in_another_asks_at_once() {
+fn a_node_both_ahead_and_behind_requests_at_once() {
     let mut town = after_an_absence();
     town.publish(VATTEN, vec![dataset("vatten", "Vatten")]);
     town.connect(VATTEN, SKOG);
@@ -63,7 +63,7 @@ fn who_is_ahead_in_one_thing_and_behind_in_another_asks_at_once() {
 }
 
 #[test]
-fn what_two_peers_promise_is_fetched_once() {
+fn a_change_advertised_by_two_peers_is_fetched_once() {
     let mut town = after_an_absence();
     town.connect(VATTEN, SKOG);
     town.connect(VATTEN, LUFT);
@@ -73,7 +73,7 @@ fn what_two_peers_promise_is_fetched_once() {
 }
 
 #[test]
-fn who_promises_and_falls_silent_holds_up_another_for_one_round() {
+fn an_unanswered_prefetch_delays_another_peer_by_one_round() {
     let mut town = after_an_absence();
     town.lie(SKOG, |response| match response {
         Response::Page(_) | Response::Heads(_) => None,
@@ -86,7 +86,7 @@ fn who_promises_and_falls_silent_holds_up_another_for_one_round() {
 }
 
 #[test]
-fn who_has_not_got_what_it_told_of_is_asked_for_the_head() {
+fn a_declined_prefetch_falls_back_to_the_head() {
     let mut town = after_an_absence();
     town.lie(SKOG, |response| match response {
         Response::Page(_) => Some(Response::NotReady),
@@ -99,7 +99,7 @@ fn who_has_not_got_what_it_told_of_is_asked_for_the_head() {
 }
 
 #[test]
-fn where_a_page_does_not_get_through_the_head_is_asked_for() {
+fn a_failed_prefetch_falls_back_to_the_head() {
     let mut town = after_an_absence();
     town.lie(SKOG, |response| Some(response).filter(|it| !matches!(it, Response::Page(_))));
     town.connect(VATTEN, SKOG);
@@ -108,7 +108,7 @@ fn where_a_page_does_not_get_through_the_head_is_asked_for() {
         Output::Request { id, request: Request::Since { .. }, .. } => Some(*id),
         _ => None,
     });
-    town.tell(VATTEN, Input::Failed { id: lost.unwrap(), malformed: false });
+    town.handle(VATTEN, Input::Failed { id: lost.unwrap(), malformed: false });
     town.pass(RECONCILE_INTERVAL_MIN);
     assert_eq!(town.replicas[VATTEN].behind(), 1);
 }

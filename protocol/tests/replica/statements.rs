@@ -58,7 +58,7 @@ fn what_a_newcomer_would_refuse_is_not_passed_on_by_who_knows_better() {
 }
 
 #[test]
-fn who_was_away_when_a_key_was_replaced_still_takes_up_what_is_kept() {
+fn a_node_that_missed_a_key_rotation_gets_the_pinned_catalogue() {
     let mut town = town(4, Guests::Read);
     admit(&mut town, BERG, 1);
     town.publish(BERG, vec![dataset("berg", "Berg")]);
@@ -81,7 +81,7 @@ fn who_was_away_when_a_key_was_replaced_still_takes_up_what_is_kept() {
 }
 
 #[test]
-fn who_blocks_a_member_that_is_kept_agrees_with_the_others_about_it() {
+fn a_node_that_blocks_a_pinned_member_has_the_same_root() {
     let mut town = town(4, Guests::Read);
     admit(&mut town, BERG, 1);
     town.publish(BERG, vec![dataset("berg", "Berg")]);
@@ -103,7 +103,7 @@ fn who_blocks_a_member_that_is_kept_agrees_with_the_others_about_it() {
 /// Otherwise an agency that forks and then recovers its key would make every node set its store
 /// aside at the next start.
 #[test]
-fn a_catalogue_opens_without_what_its_agency_has_signed_with_keys_that_gave_way() {
+fn a_saved_catalogue_opens_without_the_heads_of_an_overruled_chain() {
     let keys = |key: &SecretKey| Keys {
         key: key.public(),
         next_key_commitment: secret(202).public().commitment(),

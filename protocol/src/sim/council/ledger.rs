@@ -121,7 +121,7 @@ impl Ledger {
 }
 
 /// A node's acts, as the ledger counts them.
-struct Held<'a> {
+struct NodeActs<'a> {
     chain: Vec<&'a Charter>,
     motions: Vec<Motion>,
     supporters: Supporters,
@@ -129,7 +129,7 @@ struct Held<'a> {
 
 /// Recounts the acts that a node holds, and compares the result with the node's.
 pub(super) fn recount(node: &Federation) -> Checked {
-    let held = Held::of(node);
+    let held = NodeActs::of(node);
     let Some((first, last)) = held.chain.first().zip(held.chain.last()) else { return Ok(()) };
     let wrong = |what: String| Err(Broken(Violation::Miscounted, what));
     if let Some(next) = held.motions.iter().find_map(|motion| held.succeeds(motion, last)) {
@@ -154,7 +154,7 @@ pub(super) fn recount(node: &Federation) -> Checked {
     Ok(())
 }
 
-impl<'a> Held<'a> {
+impl<'a> NodeActs<'a> {
     fn of(node: &'a Federation) -> Self {
         let chain = node.charters().map(|(charter, _)| charter).collect();
         let (mut motions, mut supporters) = (Vec::new(), Supporters::new());
@@ -202,9 +202,9 @@ fn has_resigned(supporters: &Supporters, card: &Card) -> bool {
 }
 
 /// A member's generation, the severity of its suspension or revocation, and its quota.
-type Seen = (u32, u8, u64);
+type MemberState = (u32, u8, u64);
 
-fn seen(member: &Member) -> Seen {
+fn seen(member: &Member) -> MemberState {
     let harshness = match &member.standing {
         Standing::Member => 0,
         Standing::Suspended => 1,
@@ -222,7 +222,7 @@ fn expected(
     about: &[&Motion],
     usual: u64,
     supporters: &Supporters,
-) -> Seen {
+) -> MemberState {
     // The most severe decision in the highest generation prevails, even if that generation has no
     // admission.
     let (mut ending, mut quota) = ((0, 0), None);

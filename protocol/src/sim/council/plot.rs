@@ -60,7 +60,7 @@ impl Simulation {
             1 => self.intrude(),
             2 => self.move_rivals(&key),
             3 => self.replay(&key),
-            4 => self.go_on(&key),
+            4 => self.act_under_replaced_charter(&key),
             5 => self.mutate(),
             6 if self.floods => self.flood(&key),
             7 => self.name_last_generation(&key),
@@ -152,7 +152,7 @@ impl Simulation {
     }
 
     /// Moves and votes under a charter that some node has replaced.
-    fn go_on(&mut self, key: &SecretKey) {
+    fn act_under_replaced_charter(&mut self, key: &SecretKey) {
         let node = self.index(NODES);
         let replaced: Vec<Charter> =
             self.node(node).charters().map(|(charter, _)| charter.clone()).collect();

@@ -37,7 +37,7 @@ impl Simulation {
         if let Some(person) = self.people.get_mut(index) {
             person.apply(&id, now);
         }
-        self.hand_in(index, &[vote])
+        self.submit_acts(index, &[vote])
     }
 
     /// Signs a motion and records it in the ledger.
@@ -90,7 +90,7 @@ impl Simulation {
         }
         let vote = self.voted(&key, founding, true);
         self.has_voted(index, founding);
-        self.hand_in(index, &[vote])
+        self.submit_acts(index, &[vote])
     }
 
     fn has_voted(&mut self, index: usize, motion: MotionId) {
@@ -124,7 +124,7 @@ impl Simulation {
             }
             let votes: Vec<Vec<u8>> =
                 keys.iter().map(|key| self.voted(key, motion.id(), is_for)).collect();
-            self.hand_in(index, &votes)?;
+            self.submit_acts(index, &votes)?;
         }
         Ok(())
     }
@@ -190,7 +190,7 @@ impl Simulation {
         } else {
             self.has_voted(index, motion.id());
         }
-        self.hand_in(index, &[Act::Motion(motion).encode()])
+        self.submit_acts(index, &[Act::Motion(motion).encode()])
     }
 
     /// Returns whether an honest seat has moved a successor of a charter.

@@ -18,7 +18,7 @@ use crate::wire::{AgencyHead, Page, Request, Response, Summary};
 
 /// The response that is actually sent.
 #[derive(Debug)]
-pub(super) enum Told {
+pub(super) enum TamperedResponse {
     Response(Response),
     Bytes(Vec<u8>),
     /// The true response, after this delay.
@@ -34,32 +34,32 @@ pub(super) fn tamper(
     forger: &Forger<'_>,
     question: &Request,
     response: &Response,
-) -> Option<Told> {
+) -> Option<TamperedResponse> {
     let truth = response.clone();
     match lie {
-        Lie::WithholdHeads => withhold_heads(chance, truth).map(Told::Response),
-        Lie::WithholdRecords => withhold_records(chance, truth).map(Told::Response),
-        Lie::TruncatePage => truncate(chance, truth).map(Told::Response),
-        Lie::EndlessPages => endless(chance, truth).map(Told::Response),
-        Lie::ReplayHead => replay_head(chance, loot, truth).map(Told::Response),
-        Lie::Resurrect => resurrect(chance, loot, question, truth).map(Told::Response),
-        Lie::FalseMap => false_map(chance, truth).map(Told::Response),
-        Lie::Boast => boast(chance, loot, truth).map(Told::Response),
-        Lie::Graft => replace(chance, loot, forger, truth, true).map(Told::Response),
-        Lie::Forge => replace(chance, loot, forger, truth, false).map(Told::Response),
-        Lie::WrongAnswer => wrong_answer(chance, response).map(Told::Response),
-        Lie::Garbage => Some(Told::Bytes(Forger::garbage(chance))),
+        Lie::WithholdHeads => withhold_heads(chance, truth).map(TamperedResponse::Response),
+        Lie::WithholdRecords => withhold_records(chance, truth).map(TamperedResponse::Response),
+        Lie::TruncatePage => truncate(chance, truth).map(TamperedResponse::Response),
+        Lie::EndlessPages => endless(chance, truth).map(TamperedResponse::Response),
+        Lie::ReplayHead => replay_head(chance, loot, truth).map(TamperedResponse::Response),
+        Lie::Resurrect => resurrect(chance, loot, question, truth).map(TamperedResponse::Response),
+        Lie::FalseMap => false_map(chance, truth).map(TamperedResponse::Response),
+        Lie::Boast => boast(chance, loot, truth).map(TamperedResponse::Response),
+        Lie::Graft => replace(chance, loot, forger, truth, true).map(TamperedResponse::Response),
+        Lie::Forge => replace(chance, loot, forger, truth, false).map(TamperedResponse::Response),
+        Lie::WrongAnswer => wrong_answer(chance, response).map(TamperedResponse::Response),
+        Lie::Garbage => Some(TamperedResponse::Bytes(Forger::garbage(chance))),
         Lie::FlipBit => {
             let mut bytes = response.encode();
             let place = below(chance, bytes.len());
             *bytes.get_mut(place)? ^= 1 << below(chance, 8);
-            Some(Told::Bytes(bytes))
+            Some(TamperedResponse::Bytes(bytes))
         }
         Lie::Oversize => oversize(chance, truth),
         Lie::SlowLoris => Some(match below(chance, 3) {
-            0 => Told::Late(TIMEOUT.saturating_sub(Duration::from_secs(1))),
-            1 => Told::Late(TIMEOUT.saturating_add(Duration::from_secs(1))),
-            _ => Told::Never,
+            0 => TamperedResponse::Late(TIMEOUT.saturating_sub(Duration::from_secs(1))),
+            1 => TamperedResponse::Late(TIMEOUT.saturating_add(Duration::from_secs(1))),
+            _ => TamperedResponse::Never,
         }),
         Lie::ReplayAnnouncement
         | Lie::Equivocate
@@ -263,11 +263,11 @@ fn wrong_answer(chance: &mut Rand64, response: &Response) -> Option<Response> {
 
 /// Makes a list or message exceed its limit. The largest are rare, because they cost the simulator
 /// most.
-fn oversize(chance: &mut Rand64, mut response: Response) -> Option<Told> {
+fn oversize(chance: &mut Rand64, mut response: Response) -> Option<TamperedResponse> {
     if below(chance, 16) == 0 {
         let mut bytes = response.encode();
         bytes.resize(MESSAGE_BYTES_MAX + 1, 0);
-        return Some(Told::Bytes(bytes));
+        return Some(TamperedResponse::Bytes(bytes));
     }
     match &mut response {
         Response::Summaries(list) => {
@@ -289,5 +289,5 @@ fn oversize(chance: &mut Rand64, mut response: Response) -> Option<Told> {
         }
         _ => return None,
     }
-    Some(Told::Response(response))
+    Some(TamperedResponse::Response(response))
 }
