@@ -30,7 +30,7 @@ Geometry = Any
 
 ROOT = Path(__file__).resolve().parent.parent
 MUNICIPALITIES = ROOT / "node/catalogue/src/municipalities"
-MAP = ROOT / "node/http/src/ui/components/map"
+MAP = ROOT / "node/web/src/components/map"
 
 # The tolerance of country outlines in degrees, by area. `map/basemap.rs` has the same areas.
 TOLERANCES: list[tuple[Box, float]] = [((-11, 49, 32, 72), 0.012), ((-25, 34, 45, 72), 0.05)]

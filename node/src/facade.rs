@@ -115,9 +115,10 @@ pub mod history {
     pub use dela_os::data_folder::HISTORY as FILE_NAME;
 }
 
-/// Items of [`dela_http`].
+/// Items of [`dela_http`] and [`dela_web`].
 pub mod http {
-    pub use dela_http::{Access, App, ClientAddress, api_description, router, serve};
+    pub use dela_http::{Access, App, ClientAddress, api_description, serve};
+    pub use dela_web::router;
 }
 
 /// Items of [`dela_core::identity`].

@@ -12,12 +12,13 @@ pub use dela_catalogue::fuzz::Target;
 pub use dela_catalogue::fuzz::{
     ckan, data_json, dataset, feed, json_ld, n_quads, n_triples, rdf_xml, trig, turtle,
 };
-pub use dela_http::fuzz::{http_headers, http_query};
+pub use dela_http::fuzz::http_query;
 pub use dela_p2p::fuzz::{addresses, frame};
 use dela_protocol::dcat::Resource;
 use dela_protocol::description::Description;
 pub use dela_search::fuzz::search;
 use dela_search::fuzz::search_document;
+pub use dela_web::fuzz::http_headers;
 
 /// Every function here by its name, which is also the name of its fuzzer and of
 /// its corpus.

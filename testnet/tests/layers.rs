@@ -24,20 +24,26 @@ const CRATES: &[(&str, &[&str])] = &[
         &["protocol", "catalogue", "tables", "os", "outbound", "files", "store", "search", "p2p"],
     ),
     ("http", &["protocol", "catalogue", "tables", "os", "files", "search", "p2p", "core"]),
+    ("web", &["protocol", "catalogue", "tables", "os", "files", "search", "p2p", "core", "http"]),
 ];
 
 /// The subsystems of `dela-core`. Each may import only those before it.
-const CORE: &str = "erased telemetry control policy identity fetch oidc sandbox membership links \
-                    query files values publish replicas combined harvest site ops config usage \
-                    federation driver reports lib";
+const CORE: &str = "erased tasks telemetry control policy identity fetch oidc sandbox membership \
+                    links query files values publish replicas combined tables harvest site ops \
+                    config usage federation driver reports lib";
 
 /// The top-level modules of `dela-http`. Each may import only those before it.
 const HTTP: &str = "error url paths limits connection request response session access app \
-                    public_url middleware api compat mcp feeds ui router fuzz lib";
+                    public_url middleware tables search rdf inventory ckan_query api compat mcp \
+                    feeds router fuzz lib";
+
+/// The interfaces in `dela-http`. None may import another, and they are private, so that the web UI
+/// cannot import them either.
+const INTERFACES: [&str; 4] = ["api", "compat", "mcp", "feeds"];
 
 /// Libraries that only one part of the node may use, so that their types go no further.
 const CONFINED: &[(&str, &str)] = &[
-    ("axum", "node/http/"),
+    ("axum", "node/http/ node/web/"),
     ("hickory_resolver", "node/core/src/federation/domain"),
     ("libp2p", "node/p2p/"),
     ("openidconnect", "node/core/src/oidc"),
@@ -71,6 +77,14 @@ fn imported(code: &str, prefix: &str) -> BTreeSet<String> {
     names
 }
 
+/// Returns the top-level modules and items that a file imports. `path` is relative to `src/`.
+fn imported_from_root(text: &str, path: &str) -> BTreeSet<String> {
+    let code = code(text);
+    let mut names = imported(&code, "crate::");
+    names.extend(imported(&code, &"super::".repeat(path.split('/').count())));
+    names
+}
+
 fn check_layers(folder: &str, order: &str) {
     let order: Vec<&str> = order.split_whitespace().collect();
     let rank = |name: &str| order.iter().position(|layer| *layer == name);
@@ -84,9 +98,7 @@ fn check_layers(folder: &str, order: &str) {
             continue;
         };
         seen.insert(own);
-        let code = code(&file.text);
-        let mut names = imported(&code, "crate::");
-        names.extend(imported(&code, &"super::".repeat(inside.split('/').count())));
+        let names = imported_from_root(&file.text, inside);
         // An item of the crate root counts as part of `lib`.
         for name in names.iter().filter(|name| rank(name).unwrap_or(order.len() - 1) > own) {
             findings.add(&file.path, 1, format!("{layer} must not import {name}, which is higher"));
@@ -111,6 +123,25 @@ fn imports_in_the_core_run_one_way() {
 #[test]
 fn imports_in_the_http_server_run_one_way() {
     check_layers("node/http/src/", HTTP);
+}
+
+#[test]
+fn no_interface_imports_another() {
+    let (mut findings, mut seen) = (Findings::default(), BTreeSet::new());
+    for file in rust_files() {
+        let Some(inside) = file.path.strip_prefix("node/http/src/") else { continue };
+        let module = inside.split(['/', '.']).next().unwrap_or_default();
+        let Some(own) = INTERFACES.into_iter().find(|name| *name == module) else { continue };
+        seen.insert(own);
+        let names = imported_from_root(&file.text, inside);
+        for other in INTERFACES.iter().filter(|name| **name != own && names.contains(**name)) {
+            findings.add(&file.path, 1, format!("{own} must not import {other}"));
+        }
+    }
+    findings.none();
+    assert_eq!(seen.len(), INTERFACES.len());
+    let root = read("node/http/src/lib.rs").text;
+    assert!(INTERFACES.iter().all(|name| root.contains(&format!("\nmod {name};"))));
 }
 
 #[test]

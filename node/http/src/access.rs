@@ -18,8 +18,8 @@ use crate::error::{ApiError, HINT_TOKEN, Kind};
 use crate::session::Credential;
 
 mod audit_actions;
-pub(crate) mod audit_sentence;
-pub(crate) mod users;
+pub mod audit_sentence;
+pub mod users;
 
 /// The address of the peer of a connection.
 #[derive(Debug, Clone, Copy)]
@@ -87,22 +87,22 @@ impl Access {
     }
 
     /// Returns the addresses of the trusted reverse proxies.
-    pub(crate) fn proxies(&self) -> &Networks {
+    pub fn proxies(&self) -> &Networks {
         &self.inner.proxies
     }
 
     /// Returns the node's public URL, if it is configured.
-    pub(crate) fn public_url(&self) -> Option<&str> {
+    pub fn public_url(&self) -> Option<&str> {
         self.inner.public_url.as_deref()
     }
 
     /// Returns the path of the operator's token file.
-    pub(crate) fn token_file(&self) -> String {
+    pub fn token_file(&self) -> String {
         self.inner.token_file.display().to_string()
     }
 
     /// Returns the named tokens.
-    pub(crate) fn tokens(&self) -> &Tokens {
+    pub fn tokens(&self) -> &Tokens {
         &self.inner.tokens
     }
 
@@ -113,7 +113,7 @@ impl Access {
 
     /// Returns the holder of the token with this hash. Hashes are compared in constant time, to
     /// prevent timing attacks.
-    pub(crate) fn holder(&self, hash: &blake3::Hash) -> Option<TokenHolder> {
+    pub fn holder(&self, hash: &blake3::Hash) -> Option<TokenHolder> {
         if *hash == self.inner.token {
             return Some(TokenHolder { name: OPERATOR.to_owned(), role: Role::Govern });
         }
@@ -129,7 +129,7 @@ impl Access {
     }
 
     /// Records a sign-in to the web UI, or its refusal, in the audit log.
-    pub(crate) fn note_sign_in(&self, who: &str, method: &Method, path: &str, status: StatusCode) {
+    pub fn note_sign_in(&self, who: &str, method: &Method, path: &str, status: StatusCode) {
         self.trace().note(Deed {
             number: 0,
             at: now(),
@@ -143,7 +143,7 @@ impl Access {
     }
 
     /// Authenticates a request by its bearer token.
-    pub(crate) fn who(&self, headers: &HeaderMap) -> Result<TokenHolder, ApiError> {
+    pub fn who(&self, headers: &HeaderMap) -> Result<TokenHolder, ApiError> {
         let sent = headers.get(AUTHORIZATION).and_then(|value| value.to_str().ok());
         let Some(sent) = sent else {
             return Err(ApiError::new(Kind::Unauthorized, "no token was sent", HINT_TOKEN)
@@ -198,12 +198,12 @@ pub(crate) fn without_port(host: &str) -> &str {
 }
 
 /// Returns the hash that identifies a token.
-pub(crate) fn hash(token: &str) -> blake3::Hash {
+pub fn hash(token: &str) -> blake3::Hash {
     blake3::hash(token.trim().as_bytes())
 }
 
 /// Returns the error for a token that lacks the required role.
-pub(crate) fn lacks(holder: &TokenHolder, role: Role) -> ApiError {
+pub fn lacks(holder: &TokenHolder, role: Role) -> ApiError {
     ApiError::new(
         Kind::Forbidden,
         format!(

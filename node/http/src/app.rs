@@ -62,32 +62,33 @@ impl SignIns {
 }
 
 /// The contents of an [`App`].
+#[doc(hidden)]
 #[derive(Debug, Clone)]
 pub struct AppState {
-    pub(crate) index: Index,
-    pub(crate) publisher: Publisher,
-    pub(crate) scheduler: Option<Scheduler>,
-    pub(crate) access: Access,
+    pub index: Index,
+    pub publisher: Publisher,
+    pub scheduler: Option<Scheduler>,
+    pub access: Access,
     pub(crate) metrics: Metrics,
-    pub(crate) stop: CancellationToken,
-    pub(crate) limits: Arc<Limits>,
+    pub stop: CancellationToken,
+    pub limits: Arc<Limits>,
     pub(crate) response_cache: ResponseCache,
     pub(crate) export_writers: WriterLocks,
-    pub(crate) sessions: Sessions<AnyWorkspace>,
-    pub(crate) withdrawals: Option<Withdrawals>,
-    pub(crate) council: Option<Council>,
+    pub sessions: Sessions<AnyWorkspace>,
+    pub withdrawals: Option<Withdrawals>,
+    pub council: Option<Council>,
     pub(crate) file_cache: Option<FileCache>,
-    pub(crate) tables: Tables,
-    pub(crate) replicas: Option<Replicas>,
-    pub(crate) links: Option<Links>,
-    pub(crate) inbox: Option<Inbox>,
-    pub(crate) usage_counter: Option<UsageCounter>,
+    pub tables: Tables,
+    pub replicas: Option<Replicas>,
+    pub links: Option<Links>,
+    pub inbox: Option<Inbox>,
+    pub usage_counter: Option<UsageCounter>,
     /// The site as the settings describe it. Pages use [`App::current_site`].
-    pub(crate) site: Arc<Site>,
-    pub(crate) own_details: Option<OwnDetails>,
-    pub(crate) oidc: Option<Arc<Provider>>,
+    pub site: Arc<Site>,
+    pub own_details: Option<OwnDetails>,
+    pub oidc: Option<Arc<Provider>>,
     pub(crate) folder: DataFolder,
-    pub(crate) problems: ProblemTracker,
+    pub problems: ProblemTracker,
     pub(crate) inbound_peers: Option<mpsc::Sender<Call>>,
 }
 
@@ -143,7 +144,8 @@ impl App {
     }
 
     /// Returns the site, with the details that were saved in the web UI.
-    pub(crate) fn current_site(&self) -> Arc<Site> {
+    #[doc(hidden)]
+    pub fn current_site(&self) -> Arc<Site> {
         self.own_details.as_ref().map_or_else(|| Arc::clone(&self.site), OwnDetails::site)
     }
 
@@ -263,7 +265,8 @@ impl App {
     }
 
     /// Returns the services that report the node's status and health.
-    pub(crate) fn reporter(&self) -> HealthReporter<'_> {
+    #[doc(hidden)]
+    pub fn reporter(&self) -> HealthReporter<'_> {
         HealthReporter {
             index: &self.index,
             publisher: &self.publisher,

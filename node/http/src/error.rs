@@ -26,7 +26,7 @@ use dela_protocol::api::{Finding, Problem, Severity};
 use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
 use utoipa::openapi::RefOr;
 
-pub(crate) use self::cause::{Cause, ParameterFault, Situation};
+pub use self::cause::{Cause, ParameterFault, Situation};
 pub(crate) use self::tables::refused;
 
 /// The media type of a [`Problem`].
@@ -46,7 +46,8 @@ pub(crate) struct SelfExplained;
 
 /// What kinds of problem there are; their names are part of the API.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Kind {
+#[expect(missing_docs, reason = "`Kind::name` has the title of each")]
+pub enum Kind {
     BadRequest,
     Unauthorized,
     Forbidden,
@@ -133,7 +134,7 @@ impl Kind {
     }
 
     /// Returns what to say where a layer refused without a word.
-    pub(crate) fn of_status(status: StatusCode) -> ApiError {
+    pub fn of_status(status: StatusCode) -> ApiError {
         let (kind, detail, hint) = match status {
             StatusCode::UNAUTHORIZED => (Self::Unauthorized, "no token was sent", HINT_TOKEN),
             StatusCode::FORBIDDEN => (Self::Forbidden, "this request is not allowed", HINT_TOKEN),
@@ -170,7 +171,8 @@ impl Kind {
 
 /// Where all paths are described.
 pub(crate) const HINT_API: &str = "GET /api/v1/openapi.json describes every path and parameter";
-pub(crate) const HINT_PATHS: &str = "the API starts at /api/v1/status and the web UI at /; \
+/// The hint for an unknown path.
+pub const HINT_PATHS: &str = "the API starts at /api/v1/status and the web UI at /; \
     GET /api/v1/openapi.json lists every path";
 pub(crate) const HINT_LOG: &str =
     "for details, search the node's log for the X-Request-Id of this response";
@@ -193,17 +195,19 @@ const HINT_HIDDEN: &str = "the operator has hidden it on this node only; contact
 
 /// An error on its way to the client.
 #[derive(Debug, Clone)]
-pub(crate) struct ApiError {
-    pub(crate) problem: Box<Problem>,
-    pub(crate) kind: Kind,
+pub struct ApiError {
+    /// The body of the response.
+    pub problem: Box<Problem>,
+    /// The problem type.
+    pub kind: Kind,
     /// The specific cause, for the error page. It is not part of the JSON body.
-    pub(crate) cause: Option<Box<Cause>>,
+    pub cause: Option<Box<Cause>>,
     headers: HeaderMap,
 }
 
 impl ApiError {
     /// Says what happened and what to do.
-    pub(crate) fn new(kind: Kind, detail: impl Into<String>, hint: impl Into<String>) -> Self {
+    pub fn new(kind: Kind, detail: impl Into<String>, hint: impl Into<String>) -> Self {
         let (problem_type, title) = kind.name();
         let problem = Problem {
             problem_type: problem_type.to_owned(),
@@ -225,7 +229,8 @@ impl ApiError {
     }
 
     /// Adds the specific cause, which the error page explains.
-    pub(crate) fn because(mut self, cause: impl Into<Cause>) -> Self {
+    #[must_use]
+    pub fn because(mut self, cause: impl Into<Cause>) -> Self {
         self.cause = Some(Box::new(cause.into()));
         self
     }
@@ -239,7 +244,8 @@ impl ApiError {
     }
 
     /// Adds a header to the answer.
-    pub(crate) fn with(mut self, name: HeaderName, value: HeaderValue) -> Self {
+    #[must_use]
+    pub fn with(mut self, name: HeaderName, value: HeaderValue) -> Self {
         self.headers.insert(name, value);
         self
     }
@@ -251,12 +257,12 @@ impl ApiError {
     }
 
     /// Returns the status of the answer.
-    pub(crate) fn status(&self) -> StatusCode {
+    pub fn status(&self) -> StatusCode {
         StatusCode::from_u16(self.problem.status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR)
     }
 
     /// As [`Self::internal`], to who runs the node: it may know what is on the disk.
-    pub(crate) fn internal_for_operator(error: &dyn std::error::Error) -> Self {
+    pub fn internal_for_operator(error: &dyn std::error::Error) -> Self {
         let refusal = Self::internal(error);
         Self::new(
             Kind::Internal,
@@ -266,14 +272,14 @@ impl ApiError {
     }
 
     /// Logs what went wrong inside, and tells the client that something did.
-    pub(crate) fn internal(error: &dyn std::error::Error) -> Self {
+    pub fn internal(error: &dyn std::error::Error) -> Self {
         tracing::error!(error = %Causes(error), "a request failed with an internal error");
         Self::new(Kind::Internal, "an internal error occurred", HINT_LOG)
     }
 }
 
 /// Shortens what a stranger wrote to what fits a message.
-pub(crate) fn shown(text: &str) -> String {
+pub fn shown(text: &str) -> String {
     text.chars().filter(|c| !c.is_control()).take(80).collect()
 }
 

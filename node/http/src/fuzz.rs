@@ -66,7 +66,6 @@ pub fn http_headers(data: &[u8]) {
     conditional::fuzz(&headers);
     media_type(&headers);
     drop(imports::format_and_base(&mut Parameters::default(), &headers));
-    crate::ui::fuzz(&headers);
     let access = Access::new("hemlig", "token".into(), Vec::new());
     let text = value.to_str().unwrap_or_default();
     assert_eq!(access.who(&headers).is_ok(), carries(text, "hemlig"));

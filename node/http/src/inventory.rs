@@ -53,14 +53,17 @@ const INSTRUCTIONS: [Words; 4] = [
 
 /// The file to download.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Download {
-    pub(crate) is_csv: bool,
-    pub(crate) is_template: bool,
-    pub(crate) language: Language,
+pub struct Download {
+    /// Whether it is CSV instead of a workbook.
+    pub is_csv: bool,
+    /// Whether it has no rows.
+    pub is_template: bool,
+    /// The language of its headings and instructions.
+    pub language: Language,
 }
 
 /// Responds with the inventory as an attachment.
-pub(crate) async fn download(app: &App, wanted: Download) -> Result<Response, ApiError> {
+pub async fn download(app: &App, wanted: Download) -> Result<Response, ApiError> {
     let Download { is_csv, is_template, language } = wanted;
     let publisher = app.publisher.clone();
     let file = blocking_large(move || -> Result<Vec<u8>, ApiError> {

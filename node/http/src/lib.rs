@@ -1,4 +1,7 @@
-//! The HTTP server: the API, the web UI and the operations endpoints, built on axum.
+//! The HTTP server: the APIs, feeds and operations endpoints, built on axum.
+//!
+//! The public modules are the shared layer that the web UI (`dela-web`) also builds on. The
+//! interfaces (`api`, `compat`, `mcp` and `feeds`) are private, and none imports another.
 //!
 //! Each resource has its own file, and each handler carries its own OpenAPI annotation. Handlers
 //! call [`Index`](dela_core::query::Index) and [`Publisher`](dela_core::publish::Publisher), and do
@@ -8,35 +11,33 @@
 //! - No axum type is used outside the HTTP layer.
 //! - Every error response is a problem with a hint.
 //! - Connections, work, time and memory are limited, both per client and in total (`limits`).
-//! - Every feature works without JavaScript.
 
-mod access;
+pub mod access;
 mod api;
-mod app;
+pub mod app;
 mod ckan_query;
 mod compat;
 mod connection;
-mod error;
+pub mod error;
 mod feeds;
 #[cfg(feature = "fuzz")]
 pub mod fuzz;
-mod inventory;
-mod limits;
+pub mod inventory;
+pub mod limits;
 mod mcp;
-mod middleware;
-mod paths;
-mod public_url;
-mod rdf;
-mod request;
-mod response;
+pub mod middleware;
+pub mod paths;
+pub mod public_url;
+pub mod rdf;
+pub mod request;
+pub mod response;
 mod router;
-mod search;
-mod session;
-mod tables;
-mod ui;
-mod url;
+pub mod search;
+pub mod session;
+pub mod tables;
+pub mod url;
 
 pub use access::{Access, ClientAddress};
 pub use app::{App, AppState, SignIns};
 pub use connection::serve;
-pub use router::{api_description, router};
+pub use router::{WebUi, api_description, router};

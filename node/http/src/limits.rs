@@ -19,7 +19,7 @@ use crate::error::{ApiError, Kind};
 
 /// Who asks, as far as shares go.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub(crate) enum Client {
+pub enum Client {
     /// Whoever has the node's token.
     Agency,
     /// An address; of version 6 the network, in which a machine has as many as it
@@ -29,7 +29,7 @@ pub(crate) enum Client {
 
 impl Client {
     /// Returns the client at an address.
-    pub(crate) fn at(address: IpAddr) -> Self {
+    pub fn at(address: IpAddr) -> Self {
         Self::Network(match address.to_canonical() {
             IpAddr::V6(address) => {
                 let network = u128::from(address) & (u128::MAX << 64);
@@ -141,7 +141,7 @@ pub(crate) fn kibibytes(bytes: usize) -> usize {
 
 /// All that clients share.
 #[derive(Debug)]
-pub(crate) struct Limits {
+pub struct Limits {
     /// Threads that read the disk or search: more than there are processors, since
     /// some of them wait, and few enough that each goes on.
     pub(crate) work: ConcurrencyLimit,
@@ -189,9 +189,11 @@ const TURN_WITHIN: Duration = Duration::from_secs(20);
 
 /// Whose request a task works on.
 #[derive(Debug, Clone)]
-pub(crate) struct RequestContext {
-    pub(crate) client: Client,
-    pub(crate) limits: Arc<Limits>,
+pub struct RequestContext {
+    /// The client that sent the request.
+    pub client: Client,
+    /// The limits that its work counts against.
+    pub limits: Arc<Limits>,
 }
 
 tokio::task_local! {
@@ -201,12 +203,12 @@ tokio::task_local! {
 
 impl RequestContext {
     /// Works on a request for it.
-    pub(crate) async fn serve<T>(self, work: impl Future<Output = T>) -> T {
+    pub async fn serve<T>(self, work: impl Future<Output = T>) -> T {
         CONTEXT.scope(self, work).await
     }
 
     /// Returns whose request this task works on, if it does.
-    pub(crate) fn here() -> Option<Self> {
+    pub fn here() -> Option<Self> {
         CONTEXT.try_with(Clone::clone).ok()
     }
 }
@@ -233,7 +235,7 @@ pub(crate) async fn wait_for_download() -> Result<Option<Permit>, ApiError> {
 }
 
 /// Says that there is no room now.
-pub(crate) fn busy(detail: &str) -> ApiError {
+pub fn busy(detail: &str) -> ApiError {
     ApiError::new(Kind::Unavailable, detail, "retry in a few seconds, and request less at a time")
 }
 

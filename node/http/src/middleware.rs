@@ -1,11 +1,11 @@
 //! Middleware that runs around every handler.
 
-pub(crate) mod audit;
-pub(crate) mod auth;
+pub mod audit;
+pub mod auth;
 pub(crate) mod cors;
-pub(crate) mod request_context;
+pub mod request_context;
 pub(crate) mod request_log;
-pub(crate) mod security_headers;
-pub(crate) mod signed_in;
-pub(crate) mod usage;
+pub mod security_headers;
+pub mod signed_in;
+pub mod usage;
 pub(crate) mod websocket;

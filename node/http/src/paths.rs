@@ -5,10 +5,10 @@ use axum::http::Method;
 use dela_protocol::api::Role;
 
 /// The path of the MCP endpoint, which only reads although it takes POST.
-pub(crate) const MCP: &str = "/mcp";
+pub const MCP: &str = "/mcp";
 
 /// Returns whether a path belongs to what people sign in for.
-pub(crate) fn is_behind_sign_in(path: &str) -> bool {
+pub fn is_behind_sign_in(path: &str) -> bool {
     path == "/share" || path.starts_with("/share/")
 }
 
@@ -32,7 +32,7 @@ pub(crate) fn changes_something(path: &str) -> bool {
 
 /// Returns what role it takes to see a page behind the sign-in, or to send its form. What is
 /// not named here takes the most.
-pub(crate) fn required_role(method: &Method, path: &str) -> Role {
+pub fn required_role(method: &Method, path: &str) -> Role {
     const SEEN: [&str; 9] = [
         "/share",
         "/share/datasets",

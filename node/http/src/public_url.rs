@@ -17,17 +17,17 @@ use crate::error::ApiError;
 /// The scheme and authority of this node's addresses, and the path they begin
 /// with, without a slash at the end: `https://data.example.org`.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct PublicAddress(String);
+pub struct PublicAddress(String);
 
 impl PublicAddress {
     /// Returns the absolute address of a path of this node, which begins with a
     /// slash.
-    pub(crate) fn of(&self, path: &str) -> String {
+    pub fn of(&self, path: &str) -> String {
         format!("{}{path}", self.0)
     }
 
     /// Returns the address at which a request found this node.
-    pub(crate) fn called(parts: &Parts, app: &App) -> Self {
+    pub fn called(parts: &Parts, app: &App) -> Self {
         if let Some(configured) = app.access.public_url() {
             return Self(configured.trim_end_matches('/').to_owned());
         }

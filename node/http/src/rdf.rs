@@ -1,6 +1,6 @@
 //! RDF export of catalogues and datasets, with content negotiation.
 
-pub(crate) mod distributions;
+pub mod distributions;
 
 use axum::http::HeaderMap;
 use axum::http::header::ACCEPT;
@@ -21,7 +21,7 @@ use crate::response::conditional::{Preconditions, Version};
 ///
 /// A client that names RDF and HTML alike is a program, so RDF wins; one that
 /// takes anything gets `anything`.
-pub(crate) fn negotiate(
+pub fn negotiate(
     headers: &HeaderMap,
     anything: Option<Format>,
 ) -> Result<Option<Format>, ApiError> {
@@ -106,7 +106,7 @@ pub(crate) fn format_named(name: &str) -> Result<Format, ApiError> {
 }
 
 /// Returns what a form is called in `Content-Type`.
-pub(crate) fn media_type(format: Format) -> &'static str {
+pub fn media_type(format: Format) -> &'static str {
     match format {
         Format::Turtle => "text/turtle; charset=utf-8",
         other => other.media_type(),
@@ -114,12 +114,12 @@ pub(crate) fn media_type(format: Format) -> &'static str {
 }
 
 /// Reads in the words of which profile the answer is wanted.
-pub(crate) fn profile(parameters: &mut Parameters) -> Result<Profile, ApiError> {
+pub fn profile(parameters: &mut Parameters) -> Result<Profile, ApiError> {
     Ok(parameters.word("profile", &Profile::NAMES)?.unwrap_or_default())
 }
 
 /// Answers with an agency's catalogue as RDF, as it was published.
-pub(crate) async fn catalogue(
+pub async fn catalogue(
     app: App,
     agency: AgencyId,
     asked: Preconditions,
@@ -162,7 +162,7 @@ pub(crate) fn version_of(app: &App, agency: &AgencyId, kind: &str) -> Result<Ver
 }
 
 /// Answers with one dataset as RDF.
-pub(crate) async fn dataset(
+pub async fn dataset(
     app: App,
     name: DatasetName,
     format: Format,
@@ -191,7 +191,7 @@ pub(crate) async fn dataset(
 
 /// Returns the form asked for by parameter or header and the profile, and checks
 /// that nothing else was asked.
-pub(crate) fn chosen(
+pub fn chosen(
     parameters: &mut Parameters,
     headers: &HeaderMap,
 ) -> Result<(Format, Profile), ApiError> {

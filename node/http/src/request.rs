@@ -5,9 +5,9 @@
 //! Invariant: an unknown or invalid parameter is rejected with a hint, never ignored. Ignoring it
 //! would return a plausible result for a different query.
 
-pub(crate) mod lists;
-pub(crate) mod table;
-pub(crate) mod upload;
+pub mod lists;
+pub mod table;
+pub mod upload;
 
 use core::convert::Infallible;
 use core::fmt::Display;
@@ -23,7 +23,7 @@ use dela_catalogue::language::Language;
 use dela_protocol::time::Timestamp;
 use futures::StreamExt as _;
 
-pub(crate) use crate::error::shown;
+pub use crate::error::shown;
 use crate::error::{ApiError, Cause, HINT_API, HINT_SPLIT, Kind, ParameterFault, Situation};
 use crate::limits::{JSON_BYTES_MAX, Permit, busy, turn};
 
@@ -33,7 +33,7 @@ const PARAMETERS_MAX: usize = 256;
 
 /// The query of a request, decoded, before it is known what it may contain.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Parameters {
+pub struct Parameters {
     given: Vec<(String, String)>,
     known: Vec<&'static str>,
 }
@@ -48,7 +48,7 @@ impl<S: Sync> FromRequestParts<S> for Parameters {
 
 impl Parameters {
     /// Decodes a query.
-    pub(crate) fn read(query: &str) -> Result<Self, ApiError> {
+    pub fn read(query: &str) -> Result<Self, ApiError> {
         let pairs = form_urlencoded::parse(query.as_bytes());
         let given: Vec<_> =
             pairs.take(PARAMETERS_MAX + 1).map(|(k, v)| (k.into_owned(), v.into_owned())).collect();
@@ -62,7 +62,7 @@ impl Parameters {
     }
 
     /// Returns all values of a parameter that can be repeated.
-    pub(crate) fn many(&mut self, name: &'static str) -> Vec<String> {
+    pub fn many(&mut self, name: &'static str) -> Vec<String> {
         self.known.push(name);
         let (found, rest) =
             core::mem::take(&mut self.given).into_iter().partition(|(key, _)| key == name);
@@ -71,7 +71,7 @@ impl Parameters {
     }
 
     /// Returns the value of a parameter that may occur once; empty is none.
-    pub(crate) fn one(&mut self, name: &'static str) -> Result<Option<String>, ApiError> {
+    pub fn one(&mut self, name: &'static str) -> Result<Option<String>, ApiError> {
         let mut values = self.many(name);
         if values.len() > 1 {
             let error = bad(format!("{name} is given {} times", values.len()), "give it once");
@@ -81,11 +81,7 @@ impl Parameters {
     }
 
     /// Returns the value of a parameter, read as `T`.
-    pub(crate) fn parsed<T>(
-        &mut self,
-        name: &'static str,
-        expected: &str,
-    ) -> Result<Option<T>, ApiError>
+    pub fn parsed<T>(&mut self, name: &'static str, expected: &str) -> Result<Option<T>, ApiError>
     where
         T: FromStr<Err: Display>,
     {
@@ -97,7 +93,7 @@ impl Parameters {
     }
 
     /// Returns the value of a parameter that is one of a few words.
-    pub(crate) fn word<T: Copy>(
+    pub fn word<T: Copy>(
         &mut self,
         name: &'static str,
         words: &[(&str, T)],
@@ -107,7 +103,7 @@ impl Parameters {
     }
 
     /// Returns a number between two bounds.
-    pub(crate) fn limit(&mut self, default: usize, most: usize) -> Result<usize, ApiError> {
+    pub fn limit(&mut self, default: usize, most: usize) -> Result<usize, ApiError> {
         let expected = format!("a number from 1 to {most}");
         let cause = || parameter("limit", ParameterFault::OutOfRange(most));
         let limit = self.parsed("limit", &expected).map_err(|error| error.because(cause()))?;
@@ -132,7 +128,7 @@ impl Parameters {
     }
 
     /// Refuses what was given and not asked for.
-    pub(crate) fn finish(self) -> Result<(), ApiError> {
+    pub fn finish(self) -> Result<(), ApiError> {
         // An empty value means the same as none, as HTML forms send it.
         let Some((name, _)) = self.given.iter().find(|(_, value)| !value.is_empty()) else {
             return Ok(());
@@ -148,7 +144,7 @@ impl Parameters {
 }
 
 /// Finds a word among those possible.
-pub(crate) fn word<T: Copy>(name: &str, text: &str, words: &[(&str, T)]) -> Result<T, ApiError> {
+pub fn word<T: Copy>(name: &str, text: &str, words: &[(&str, T)]) -> Result<T, ApiError> {
     words.iter().find(|(word, _)| *word == text).map(|(_, value)| *value).ok_or_else(|| {
         let words: Vec<_> = words.iter().map(|(word, _)| (*word).to_owned()).collect();
         bad(
@@ -161,7 +157,7 @@ pub(crate) fn word<T: Copy>(name: &str, text: &str, words: &[(&str, T)]) -> Resu
 
 /// Reads a moment as harvesters write it: a date, or a date and time, of UTC
 /// unless it says otherwise.
-pub(crate) fn moment(name: &str, text: &str) -> Result<Timestamp, ApiError> {
+pub fn moment(name: &str, text: &str) -> Result<Timestamp, ApiError> {
     let text = text.trim();
     // A plus sign that was not percent-encoded is a space by now.
     let ways = [
@@ -202,7 +198,7 @@ fn parameter(name: &str, fault: ParameterFault) -> Cause {
 
 /// The one variable segment of the path, decoded.
 #[derive(Debug, Clone)]
-pub(crate) struct Segment(pub(crate) String);
+pub struct Segment(pub String);
 
 impl<S: Send + Sync> FromRequestParts<S> for Segment {
     type Rejection = ApiError;
@@ -215,7 +211,7 @@ impl<S: Send + Sync> FromRequestParts<S> for Segment {
 
 /// All variable segments of the path, decoded.
 #[derive(Debug, Clone)]
-pub(crate) struct Segments(pub(crate) Vec<String>);
+pub struct Segments(pub Vec<String>);
 
 impl<S: Send + Sync> FromRequestParts<S> for Segments {
     type Rejection = ApiError;
@@ -229,17 +225,13 @@ impl<S: Send + Sync> FromRequestParts<S> for Segments {
 }
 
 /// Whether the client declares a JSON body.
-pub(crate) fn media_type(headers: &HeaderMap) -> Option<&str> {
+pub fn media_type(headers: &HeaderMap) -> Option<&str> {
     let value = headers.get(axum::http::header::CONTENT_TYPE)?.to_str().ok()?;
     Some(value.split(';').next().unwrap_or(value).trim()).filter(|found| !found.is_empty())
 }
 
 /// Reads a body of at most `bytes_max`.
-pub(crate) async fn body(
-    headers: &HeaderMap,
-    body: Body,
-    bytes_max: usize,
-) -> Result<Bytes, ApiError> {
+pub async fn body(headers: &HeaderMap, body: Body, bytes_max: usize) -> Result<Bytes, ApiError> {
     let read = body_if_any(headers, body, bytes_max).await?;
     if read.is_empty() {
         return Err(bad("the request body is empty", HINT_API));
@@ -300,7 +292,7 @@ pub(crate) fn not_taken(error: &(dyn std::error::Error + 'static)) -> ApiError {
 }
 
 /// Reads what is sent as JSON, in a request without parameters.
-pub(crate) async fn sent<T: serde::de::DeserializeOwned>(
+pub async fn sent<T: serde::de::DeserializeOwned>(
     parameters: Parameters,
     headers: &HeaderMap,
     stream: Body,
@@ -323,7 +315,7 @@ pub(crate) async fn sent_or_default<T: serde::de::DeserializeOwned + Default>(
 
 /// Runs what may touch the disk or take long away from the event loop, when it is this
 /// client's turn.
-pub(crate) async fn blocking<T, E>(
+pub async fn blocking<T, E>(
     work: impl FnOnce() -> Result<T, E> + Send + 'static,
 ) -> Result<T, ApiError>
 where
@@ -334,7 +326,7 @@ where
 }
 
 /// The same for what may have a whole catalogue in memory.
-pub(crate) async fn blocking_large<T, E>(
+pub async fn blocking_large<T, E>(
     work: impl FnOnce() -> Result<T, E> + Send + 'static,
 ) -> Result<T, ApiError>
 where
@@ -345,7 +337,7 @@ where
 }
 
 /// The same for a query of a stored table.
-pub(crate) async fn blocking_query<T, E>(
+pub async fn blocking_query<T, E>(
     work: impl FnOnce() -> Result<T, E> + Send + 'static,
 ) -> Result<T, ApiError>
 where
@@ -376,7 +368,7 @@ where
 }
 
 /// Does what goes on to its end even if the client goes away.
-pub(crate) async fn to_the_end<T, E>(
+pub async fn to_the_end<T, E>(
     work: impl Future<Output = Result<T, E>> + Send + 'static,
 ) -> Result<T, ApiError>
 where
@@ -407,7 +399,7 @@ impl From<Infallible> for ApiError {
 
 /// The status a JSON error deserves: 400 where it is not JSON at all, 422
 /// where it is JSON of another shape.
-pub(crate) fn json<T: serde::de::DeserializeOwned>(bytes: &[u8]) -> Result<T, ApiError> {
+pub fn json<T: serde::de::DeserializeOwned>(bytes: &[u8]) -> Result<T, ApiError> {
     // A list would be read as an object whose members are left out.
     let first = bytes.iter().find(|byte| !byte.is_ascii_whitespace());
     if first.is_some_and(|first| b"[\"0123456789-tfn".contains(first)) {

@@ -1,11 +1,11 @@
 //! Building responses: conditional requests, the response cache, CSV, workbooks and downloads.
 
-pub(crate) mod attachment;
-pub(crate) mod cache;
-pub(crate) mod conditional;
-pub(crate) mod csv;
-pub(crate) mod download;
-pub(crate) mod range;
+pub mod attachment;
+pub mod cache;
+pub mod conditional;
+pub mod csv;
+pub mod download;
+pub mod range;
 pub(crate) mod workbook;
 
 /// A mark on an answer whose bytes are counted already, because others read them too.

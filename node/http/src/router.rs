@@ -3,11 +3,13 @@
 use core::time::Duration;
 
 use axum::Router;
+use axum::extract::{Request, State};
 use axum::http::StatusCode;
-use axum::middleware::{from_fn, from_fn_with_state};
-use axum::response::{IntoResponse as _, Response};
-use axum::routing::{get, post};
+use axum::middleware::{Next, from_fn, from_fn_with_state};
+use axum::response::Response;
+use axum::routing::{MethodRouter, get, post};
 use dela_core::harvest::source;
+use futures::future::BoxFuture;
 use tower::ServiceBuilder;
 use tower_http::catch_panic::CatchPanicLayer;
 use tower_http::timeout::TimeoutLayer;
@@ -25,7 +27,7 @@ use crate::compat::{ckan, data_json, rowstore};
 use crate::feeds::{atom, hydra, ldes, sitemap};
 use crate::limits::IMPORT_TIMEOUT;
 use crate::middleware::{auth, cors, request_context, request_log, security_headers, websocket};
-use crate::{error, mcp, middleware, paths, ui};
+use crate::{error, mcp, middleware, paths};
 
 mod description;
 
@@ -145,19 +147,21 @@ fn figures() -> OpenApiRouter<App> {
         .routes(routes!(usage::days))
 }
 
-/// Returns the pages of specifications and their combined tables.
-fn specification_pages() -> Router<App> {
-    Router::new()
-        .route("/specifications", get(ui::specification_page::all))
-        .route("/specification/{id}", get(ui::specification_page::rows))
-        .route("/specification/{id}/compare", get(ui::specification_page::compare))
-        .route("/specification/{id}/coverage", get(ui::specification_page::coverage))
-        .route("/specification/{id}/coverage/{dataset}", get(ui::specification_page::participant))
-        .route("/specification/{id}/columns", get(ui::specification_page::columns))
+/// The parts of the router that the web UI supplies.
+#[derive(Debug)]
+pub struct WebUi {
+    /// The pages.
+    pub pages: Router<App>,
+    /// The pages that may receive a file or fetch a source, and have a longer timeout.
+    pub slow_pages: Router<App>,
+    /// The handler of unknown paths.
+    pub not_found: MethodRouter<App>,
+    /// The middleware that renders an error as a page, if a browser made the request.
+    pub error_pages: fn(State<App>, Request, Next) -> BoxFuture<'static, Response>,
 }
 
-/// Returns the router of the whole HTTP side.
-pub fn router(app: App) -> Router {
+/// Returns the router of the whole server.
+pub fn router(app: App, web: WebUi) -> Router {
     let (api, _) = api_routes().split_for_parts();
     let by_extension = hydra::EXTENSIONS.iter().fold(Router::new(), |router, extension| {
         router.route(&format!("/catalog.{extension}"), get(hydra::pages))
@@ -168,39 +172,11 @@ pub fn router(app: App) -> Router {
         .route("/robots.txt", get(sitemap::robots))
         .route("/sitemap.xml", get(sitemap::index))
         .route("/sitemap/{part}", get(sitemap::part))
-        .route("/", get(ui::start))
-        .route("/search", get(ui::search))
-        .route("/dataset/{id}", get(ui::dataset_or_graph))
-        .route("/dataset/{id}/table", get(ui::table_page::table))
-        .route("/dataset/{id}/changes", get(ui::changes))
-        .route("/dataset/{id}/chart.svg", get(ui::chart_download::chart_image))
-        .merge(specification_pages())
-        .route("/notes", get(ui::notes))
-        .route("/note/{id}", get(ui::note))
-        .route("/agencies", get(ui::agency_list))
-        .route("/agency/{id}", get(ui::agency))
-        .route("/agency/{id}/year", get(ui::year))
-        .route("/agency/{id}/year.svg", get(ui::year_picture))
-        .route("/federation", get(ui::federation))
-        .route("/federation/council", get(ui::council))
-        .route("/insight", get(ui::insight))
-        .route("/insight/agencies", get(ui::side_by_side))
-        .route("/insight/uses", get(ui::uses))
-        .route("/insight/sought", get(ui::sought))
         .route("/insight/{table}", get(statistics::table))
-        .route("/quality", get(ui::quality))
-        .route("/sources", get(ui::sources))
-        .route("/about", get(ui::about))
-        .route("/accessibility", get(ui::accessibility))
-        .route("/privacy", get(ui::privacy))
-        .route("/style.css", get(ui::style))
-        .route("/script.js", get(ui::script))
-        .route("/icon.svg", get(ui::icon))
-        .route("/logo", get(ui::logo))
-        .merge(ui::share_routes())
+        .merge(web.pages)
         .layer(TimeoutLayer::with_status_code(StatusCode::REQUEST_TIMEOUT, REQUEST_TIMEOUT))
         .merge(
-            ui::share_slow_routes()
+            web.slow_pages
                 .layer(TimeoutLayer::with_status_code(StatusCode::REQUEST_TIMEOUT, RUN_TIMEOUT)),
         );
     let roles: auth::RoleLookup = description::requirement;
@@ -208,7 +184,7 @@ pub fn router(app: App) -> Router {
         .layer(from_fn_with_state(app.clone(), request_log::trace))
         .layer(from_fn_with_state(app.clone(), security_headers::set))
         .layer(from_fn(cors::allow_public_reads))
-        .layer(from_fn_with_state(app.clone(), ui::error_page::render))
+        .layer(from_fn_with_state(app.clone(), web.error_pages))
         .layer(from_fn(error::explain))
         .layer(CatchPanicLayer::custom(|_| error::panicked()))
         .layer(from_fn_with_state(app.clone(), auth::check_host))
@@ -220,14 +196,10 @@ pub fn router(app: App) -> Router {
         .merge(atom::routes())
         .route(paths::MCP, post(mcp::post))
         .layer(TimeoutLayer::with_status_code(StatusCode::REQUEST_TIMEOUT, REQUEST_TIMEOUT));
-    api.merge(page).merge(others).fallback(nothing_there).layer(outside).with_state(app)
+    api.merge(page).merge(others).fallback(web.not_found).layer(outside).with_state(app)
 }
 
 /// Returns the description of the API.
 pub fn api_description() -> utoipa::openapi::OpenApi {
     openapi::narrow(api_routes().into_openapi())
-}
-
-async fn nothing_there(visit: ui::PageRequest) -> Response {
-    ui::nothing_there(&visit).unwrap_or_else(|| StatusCode::NOT_FOUND.into_response())
 }

@@ -11,7 +11,7 @@ use crate::error::ApiError;
 use crate::request::lists::search_request;
 use crate::request::{Parameters, blocking};
 
-pub(crate) mod values;
+pub mod values;
 
 /// The fields that a page of results has gained since its release.
 pub(crate) type SearchDetails = Extended<FilterNotices, MatchingValues>;

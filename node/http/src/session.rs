@@ -48,7 +48,8 @@ const SECRET_BYTES: usize = 32;
 
 /// The grounds on which a session has access.
 #[derive(Debug, Clone)]
-pub(crate) enum Credential {
+#[expect(missing_docs, reason = "each variant describes its fields")]
+pub enum Credential {
     /// The hash of a token, which is looked up for every request.
     Token(blake3::Hash),
     /// A one-time link or single sign-on. Neither can be checked again, so the access has an end.
@@ -80,9 +81,12 @@ impl Credential {
 /// The kinds of failed sign-ins. Each has its own rate limit, so that one person's mistyped token
 /// does not block single sign-on for the whole office.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Attempt {
+pub enum Attempt {
+    /// A wrong token.
     Token,
+    /// An unknown or expired one-time link.
     Link,
+    /// A failed single sign-on.
     SignOn,
     /// A refusal by the identity provider. Its limit applies only to the node's log.
     Denied,
@@ -90,7 +94,7 @@ pub(crate) enum Attempt {
 
 /// Names a session inside the process: the hash of its secret.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct SessionKey([u8; SECRET_BYTES]);
+pub struct SessionKey([u8; SECRET_BYTES]);
 
 impl SessionKey {
     fn of(secret: &str) -> Self {
@@ -100,28 +104,28 @@ impl SessionKey {
 
 /// A secret for a browser. It is not shown where it is debugged.
 #[derive(Clone, PartialEq, Eq)]
-pub(crate) struct Secret(String);
+pub struct Secret(String);
 
 impl Secret {
     /// Creates a random secret.
-    pub(crate) fn new() -> Result<Self, getrandom::Error> {
+    pub fn new() -> Result<Self, getrandom::Error> {
         let mut bytes = [0; SECRET_BYTES];
         getrandom::fill(&mut bytes)?;
         Ok(Self(HEXLOWER.encode(&bytes)))
     }
 
     /// Keeps a secret that was made elsewhere.
-    pub(crate) fn of(text: String) -> Self {
+    pub fn of(text: String) -> Self {
         Self(text)
     }
 
     /// Returns it for the one answer that carries it.
-    pub(crate) fn reveal(&self) -> &str {
+    pub fn reveal(&self) -> &str {
         &self.0
     }
 
     /// Compares in constant time.
-    pub(crate) fn is(&self, sent: &str) -> bool {
+    pub fn is(&self, sent: &str) -> bool {
         blake3::hash(self.0.as_bytes()) == blake3::hash(sent.as_bytes())
     }
 }
@@ -135,12 +139,12 @@ impl fmt::Debug for Secret {
 /// A session's workspace with its type erased, so that the shared state does not depend on the
 /// web UI, which defines the contents.
 #[derive(Debug, Default)]
-pub(crate) struct AnyWorkspace(Option<Box<dyn Any + Send>>);
+pub struct AnyWorkspace(Option<Box<dyn Any + Send>>);
 
 impl AnyWorkspace {
     /// Returns the contents, which are created on first use. Returns `None` if they were created
     /// with another type.
-    pub(crate) fn contents<T: Any + Send + Default>(&mut self) -> Option<&mut T> {
+    pub fn contents<T: Any + Send + Default>(&mut self) -> Option<&mut T> {
         self.0.get_or_insert_with(|| Box::new(T::default())).downcast_mut()
     }
 }
@@ -148,7 +152,7 @@ impl AnyWorkspace {
 /// The sessions, each with a desk on which the page keeps what is being worked
 /// on. Cloning shares them.
 #[derive(Debug)]
-pub(crate) struct Sessions<Workspace> {
+pub struct Sessions<Workspace> {
     state: Arc<Mutex<State<Workspace>>>,
 }
 
@@ -182,7 +186,7 @@ struct Session<Workspace> {
 
 /// A session without its secrets and its workspace.
 #[derive(Debug)]
-pub(crate) struct OpenSession {
+pub struct OpenSession {
     pub(crate) key: SessionKey,
     pub(crate) credential: Credential,
     pub(crate) started_at: Timestamp,
@@ -202,7 +206,7 @@ impl<Workspace: Default> Sessions<Workspace> {
     }
 
     /// Begins a session, and returns the secret for its cookie.
-    pub(crate) fn begin(
+    pub fn begin(
         &self,
         credential: Credential,
         now: Timestamp,
@@ -233,11 +237,7 @@ impl<Workspace: Default> Sessions<Workspace> {
 
     /// Finds the session of a secret, which is now in use, with the secret its
     /// forms carry and its credential.
-    pub(crate) fn find(
-        &self,
-        secret: &str,
-        now: Timestamp,
-    ) -> Option<(SessionKey, Secret, Credential)> {
+    pub fn find(&self, secret: &str, now: Timestamp) -> Option<(SessionKey, Secret, Credential)> {
         let key = SessionKey::of(secret);
         let mut state = self.state();
         state.forget_ended(now);
@@ -247,7 +247,7 @@ impl<Workspace: Default> Sessions<Workspace> {
     }
 
     /// Returns all sessions, oldest first. The token of one may no longer be valid.
-    pub(crate) fn list(&self, now: Timestamp) -> Vec<OpenSession> {
+    pub fn list(&self, now: Timestamp) -> Vec<OpenSession> {
         let mut state = self.state();
         state.forget_ended(now);
         let open = state.open.iter().map(|(key, session)| OpenSession {
@@ -262,24 +262,24 @@ impl<Workspace: Default> Sessions<Workspace> {
     }
 
     /// Returns whether a session is still open.
-    pub(crate) fn is_open(&self, key: &SessionKey) -> bool {
+    pub fn is_open(&self, key: &SessionKey) -> bool {
         self.state().open.contains_key(key)
     }
 
     /// Continues a session with another credential.
-    pub(crate) fn set_credential(&self, key: &SessionKey, credential: Credential) {
+    pub fn set_credential(&self, key: &SessionKey, credential: Credential) {
         if let Some(session) = self.state().open.get_mut(key) {
             session.credential = credential;
         }
     }
 
     /// Ends a session.
-    pub(crate) fn end(&self, key: &SessionKey) {
+    pub fn end(&self, key: &SessionKey) {
         self.state().open.remove(key);
     }
 
     /// Looks at what lies on the desk of a session; `None` where it has ended.
-    pub(crate) fn with_workspace<T>(
+    pub fn with_workspace<T>(
         &self,
         key: &SessionKey,
         look: impl FnOnce(&mut Workspace) -> T,
@@ -288,14 +288,14 @@ impl<Workspace: Default> Sessions<Workspace> {
     }
 
     /// Looks at every desk, for what all together may not be too much of.
-    pub(crate) fn for_each_workspace(&self, mut look: impl FnMut(&mut Workspace)) {
+    pub fn for_each_workspace(&self, mut look: impl FnMut(&mut Workspace)) {
         for session in self.state().open.values_mut() {
             look(&mut session.workspace);
         }
     }
 
     /// Returns whether a client may try to sign in; else how long it has to wait.
-    pub(crate) fn may_try(
+    pub fn may_try(
         &self,
         attempt: Attempt,
         client: Option<IpAddr>,
@@ -308,7 +308,7 @@ impl<Workspace: Default> Sessions<Workspace> {
     }
 
     /// Counts a failed sign-in.
-    pub(crate) fn was_wrong(&self, attempt: Attempt, client: Option<IpAddr>, now: Timestamp) {
+    pub fn was_wrong(&self, attempt: Attempt, client: Option<IpAddr>, now: Timestamp) {
         let mut state = self.state();
         state.wrong.retain(|_, wrong| now.since(wrong.since) < TRIES_WITHIN);
         let client = (attempt, network(client));

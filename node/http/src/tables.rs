@@ -25,7 +25,7 @@ use crate::request::table::Question;
 use crate::request::{blocking, blocking_large};
 use crate::url;
 
-pub(crate) mod response;
+pub mod response;
 
 /// The largest file that a visit to its dataset's page fetches, and the largest stored table that
 /// it loads. Either takes some milliseconds.
@@ -36,16 +36,21 @@ const PAGE_WAIT: Duration = Duration::from_secs(2);
 
 /// The difference between two editions of a file.
 #[derive(Debug)]
-pub(crate) struct Compared {
-    pub(crate) name: String,
-    pub(crate) old: Edition,
-    pub(crate) new: Edition,
-    pub(crate) difference: Difference,
+pub struct Compared {
+    /// The name of the file.
+    pub name: String,
+    /// The earlier edition.
+    pub old: Edition,
+    /// The later edition.
+    pub new: Edition,
+    /// The changes to the table.
+    pub difference: Difference,
 }
 
+#[doc(hidden)]
 impl App {
     /// Finds the edition that a query names.
-    pub(crate) async fn edition(
+    pub async fn edition(
         &self,
         dataset: DatasetName,
         question: &Question,
@@ -55,11 +60,7 @@ impl App {
     }
 
     /// Opens a table of an edition. The file is fetched or parsed first if necessary.
-    pub(crate) async fn table(
-        &self,
-        shared: &SharedEdition,
-        index: usize,
-    ) -> Result<OpenTable, ApiError> {
+    pub async fn table(&self, shared: &SharedEdition, index: usize) -> Result<OpenTable, ApiError> {
         let (app, wanted) = (self.clone(), shared.clone());
         match blocking(move || app.tables.open_local(&wanted, index)).await? {
             Some(table) => Ok(table),
@@ -68,7 +69,7 @@ impl App {
     }
 
     /// Opens the table that a query names, and counts the use.
-    pub(crate) async fn find_table(
+    pub async fn find_table(
         &self,
         dataset: DatasetName,
         question: &Question,
@@ -81,7 +82,7 @@ impl App {
 
     /// Returns the combined table of the specification with this id, id prefix or IRI, as of this
     /// call. It waits a bounded time for files, and is then partial.
-    pub(crate) async fn combined(&self, name: &str) -> Result<Arc<CombinedTable>, ApiError> {
+    pub async fn combined(&self, name: &str) -> Result<Arc<CombinedTable>, ApiError> {
         let (app, name) = (self.clone(), name.to_owned());
         match blocking(move || app.tables.combined_local(&name)).await? {
             (_, Some(table)) => Ok(table),
@@ -90,13 +91,13 @@ impl App {
     }
 
     /// Returns the specification with this id, id prefix or IRI.
-    pub(crate) async fn specification(&self, name: &str) -> Result<Arc<Specification>, ApiError> {
+    pub async fn specification(&self, name: &str) -> Result<Arc<Specification>, ApiError> {
         let (index, name) = (self.index.clone(), name.to_owned());
         blocking(move || index.specification(&name)).await
     }
 
     /// Loads the main table of an edition if it is small, and here or quickly fetched.
-    pub(crate) async fn small_table(&self, shared: SharedEdition) -> Option<Arc<Table>> {
+    pub async fn small_table(&self, shared: SharedEdition) -> Option<Arc<Table>> {
         let (app, wanted) = (self.clone(), shared.clone());
         let bytes = blocking(move || {
             let cache = app.file_cache.as_ref().map(FileCache::files);
@@ -111,7 +112,7 @@ impl App {
     }
 
     /// Compares a table with the same one in the edition `_since`, or else in the previous edition.
-    pub(crate) async fn compare_editions(
+    pub async fn compare_editions(
         &self,
         dataset: DatasetName,
         question: &Question,
@@ -145,7 +146,7 @@ pub(crate) fn combined_path(combined: &CombinedTable, endpoint: &str) -> String 
 }
 
 /// Returns a citation of an edition. `here` is the node's public URL.
-pub(crate) fn citation(
+pub fn citation(
     here: &str,
     view: &DatasetView,
     file: &DataFile,

@@ -1,24 +1,11 @@
 //! URL helpers: building this site's URLs and displaying the URLs that agencies publish.
 
-use dela_catalogue::vocabulary;
-pub(crate) use dela_catalogue::vocabulary::web_address as followable;
+pub use dela_catalogue::vocabulary::web_address as followable;
 use dela_protocol::api::DatasetKind;
 use dela_protocol::id::EntityId;
-use maud::{Markup, html};
-
-/// Shows an address: as a link if it can be followed, else as the text that was
-/// written.
-pub(crate) fn address(address: &str) -> Markup {
-    html! {
-        @match followable(address) {
-            Some(href) => a href=(href) rel="external noopener" { (href) },
-            None => span { (vocabulary::written(address)) },
-        }
-    }
-}
 
 /// Returns the path of the page about an entry.
-pub(crate) fn entry_page(kind: DatasetKind, id: &EntityId) -> String {
+pub fn entry_page(kind: DatasetKind, id: &EntityId) -> String {
     match kind {
         DatasetKind::Note => format!("/note/{id}"),
         _ => format!("/dataset/{id}"),
@@ -26,28 +13,25 @@ pub(crate) fn entry_page(kind: DatasetKind, id: &EntityId) -> String {
 }
 
 /// Percent-encodes a text for use as a path segment, or as a file name in a header.
-pub(crate) fn segment(text: &str) -> String {
+pub fn segment(text: &str) -> String {
     const ESCAPED: &percent_encoding::AsciiSet =
         &percent_encoding::NON_ALPHANUMERIC.remove(b'.').remove(b'-').remove(b'_');
     percent_encoding::utf8_percent_encode(text, ESCAPED).to_string()
 }
 
 /// Returns what follows the question mark of an address.
-pub(crate) fn query<'a>(pairs: impl IntoIterator<Item = (&'a str, &'a str)>) -> String {
+pub fn query<'a>(pairs: impl IntoIterator<Item = (&'a str, &'a str)>) -> String {
     form_urlencoded::Serializer::new(String::new()).extend_pairs(pairs).finish()
 }
 
 /// Returns an address of this site with a query.
-pub(crate) fn with_query<'a>(
-    path: &str,
-    pairs: impl IntoIterator<Item = (&'a str, &'a str)>,
-) -> String {
+pub fn with_query<'a>(path: &str, pairs: impl IntoIterator<Item = (&'a str, &'a str)>) -> String {
     let query = query(pairs);
     if query.is_empty() { path.to_owned() } else { format!("{path}?{query}") }
 }
 
 /// Returns `here` in another language.
-pub(crate) fn in_language(here: &str, tag: &str) -> String {
+pub fn in_language(here: &str, tag: &str) -> String {
     let (path, query) = here.split_once('?').unwrap_or((here, ""));
     let kept: Vec<_> =
         form_urlencoded::parse(query.as_bytes()).filter(|(name, _)| name != "lang").collect();
@@ -74,18 +58,6 @@ pub(crate) fn query_of(query: &str, page: u64, after: Option<EntityId>) -> Strin
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn an_address_is_a_link_or_the_text_that_was_written() {
-        let shown = |raw: &str| address(raw).into_string();
-        assert_eq!(shown("http://relative.invalid/se%20bilaga"), "<span>se bilaga</span>");
-        assert_eq!(shown("javascript:alert(1)"), "<span>javascript:alert(1)</span>");
-        assert_eq!(
-            shown("http://relative.invalid/www.norrvik.example"),
-            "<a href=\"https://www.norrvik.example\" rel=\"external noopener\">\
-             https://www.norrvik.example</a>"
-        );
-    }
 
     #[test]
     fn a_segment_escapes_everything_but_ascii_letters_digits_and_three_marks() {

@@ -50,7 +50,7 @@ pub(super) fn serve(
     let listener = listener.into_std().map_err(system("keeping the HTTP listener"))?;
     let serving = share(&listener).map_err(system("keeping the HTTP listener"))?;
     let handover = Handover { listener, sign_ins: app.sign_ins() };
-    let (router, stop) = (dela_http::router(app), stop.clone());
+    let (router, stop) = (dela_web::router(app), stop.clone());
     let server = tokio::spawn(async move {
         if live.changed().await.is_err() {
             // The driver has ended, and reports why.

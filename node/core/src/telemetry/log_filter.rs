@@ -1,4 +1,4 @@
-//! Keeps log filters working that name modules of release 0.1.0, such as `dela_node::network=debug`.
+//! Keeps log filters working that name modules of earlier releases, such as `dela_node::network=debug`.
 //!
 //! A directive matches every module whose path starts with its target, and the longest target
 //! wins. Each moved module therefore gets the directive that won for it at its old path.
@@ -11,13 +11,18 @@ pub(super) fn with_current_paths(filter: &str) -> String {
     let mut directives: Vec<(&str, &str)> = filter
         .split(',')
         .map(|directive| directive.split_at(directive.find(['[', '=']).unwrap_or(directive.len())))
-        .filter(|(target, _)| target.starts_with("dela_n"))
+        .filter(|(target, _)| target.starts_with("dela_n") || target.starts_with("dela_h"))
         .collect();
     // Of two directives with the same target, the later one wins.
     directives.sort_by_key(|(target, _)| target.len());
     let mut added = Vec::new();
     for (target, rest) in directives {
-        if "dela_node::".starts_with(target) {
+        if "dela_http::ui".starts_with(target) {
+            // In 0.2.0, the web UI was a module of `dela_http`.
+            added.push(format!("dela_web{rest}"));
+        } else if let Some(path) = target.strip_prefix("dela_http::ui") {
+            added.push(format!("dela_web{path}{rest}"));
+        } else if "dela_node::".starts_with(target) {
             added.extend(CRATES.map(|name| format!("{name}{rest}")));
         } else if let Some(path) = target.strip_prefix("dela_node::") {
             added.extend(current_paths(path).map(|path| format!("{path}{rest}")));
@@ -56,6 +61,14 @@ mod tests {
     }
 
     #[test]
+    fn a_filter_for_the_http_server_also_selects_the_web_ui() {
+        assert!(logs_debug("info,dela_http=debug", "dela_web::admin"));
+        assert!(logs_debug("info,dela_http::ui::admin=debug", "dela_web::admin::auth"));
+        assert!(!logs_debug("info,dela_http::ui::admin=debug", "dela_web::public"));
+        assert!(!logs_debug("info,dela_http::api=debug", "dela_web::admin"));
+    }
+
+    #[test]
     fn a_released_module_path_selects_the_moved_module() {
         for (old, selected, other) in [
             ("network", "dela_p2p::dialler", "dela_store"),
@@ -63,7 +76,7 @@ mod tests {
             ("network::book::file", "dela_p2p::address_book::file", "dela_p2p::address_book"),
             ("stor", "dela_store::commit", "dela_search"),
             ("links", "dela_core::harvest::link_checker", "dela_core::harvest::source"),
-            ("http::page", "dela_http::ui::admin::auth", "dela_http::api::rows"),
+            ("http::page", "dela_web::admin::auth", "dela_http::api::rows"),
             ("daemon", "dela_node::daemon::backup", "dela_core::driver"),
         ] {
             let filter = format!("info,dela_node::{old}=debug");

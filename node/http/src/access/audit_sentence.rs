@@ -113,7 +113,7 @@ pub(crate) fn target(entry: &AuditEntry) -> Option<(TargetKind, &str)> {
 }
 
 /// Returns the sentence for an entry.
-pub(crate) fn sentence(entry: &AuditEntry, language: Language) -> String {
+pub fn sentence(entry: &AuditEntry, language: Language) -> String {
     let (action, id) = action(entry);
     let (verbs, rest) = first_word(action.text(language));
     let (past, infinitive) = verbs.split_once('|').unwrap_or((verbs, verbs));
@@ -211,7 +211,7 @@ fn quote(name: &str, language: Language) -> String {
 
 /// Names the author of an entry. The kind is always given, because a token or a person can have any
 /// name.
-pub(crate) fn actor(who: &str, language: Language) -> String {
+pub fn actor(who: &str, language: Language) -> String {
     let text = |swedish, english| words(swedish, english).text(language);
     match Actor::parse(who) {
         Actor::Operator => text("Nodens operatör", "The node's operator").to_owned(),

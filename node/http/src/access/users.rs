@@ -16,14 +16,15 @@ use crate::request::shown;
 use crate::session::{AnyWorkspace, Sessions};
 
 /// The users of a node. The node stores none; they are derived from its sessions and tokens.
-pub(crate) struct Users<'a> {
+#[derive(Debug)]
+pub struct Users<'a> {
     pub(crate) access: &'a Access,
     pub(crate) sessions: &'a Sessions<AnyWorkspace>,
 }
 
 impl Users<'_> {
     /// Returns the users who have a session, and the people whose access goes beyond their own token.
-    pub(crate) fn list(&self) -> Vec<UserAccess> {
+    pub fn list(&self) -> Vec<UserAccess> {
         let mut users = self.all();
         users.retain(|user| match Actor::parse(&user.who) {
             Actor::Person { .. } => true,
@@ -34,7 +35,7 @@ impl Users<'_> {
     }
 
     /// Finds a user by id, or by a name or subject that fits only one.
-    pub(crate) fn find(&self, name: &str) -> Result<UserAccess, ApiError> {
+    pub fn find(&self, name: &str) -> Result<UserAccess, ApiError> {
         let mut users = self.all();
         let is_id = users.iter().any(|user| user.id == name);
         users.retain(
@@ -56,7 +57,7 @@ impl Users<'_> {
 
     /// Ends a user's sessions, and revokes their tokens. Returns the user with the tokens that were
     /// revoked. This writes to the disk.
-    pub(crate) fn end(&self, mut user: UserAccess) -> Result<UserAccess, ApiError> {
+    pub fn end(&self, mut user: UserAccess) -> Result<UserAccess, ApiError> {
         // The sessions end first, so that they cannot create another token.
         for session in self.sessions.list(now()) {
             let holder = self.access.user_of(session.credential);

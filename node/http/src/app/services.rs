@@ -21,9 +21,10 @@ use crate::error::{ApiError, HINT_API, Kind};
 use crate::request::{blocking, to_the_end};
 use crate::response::attachment::send_private;
 
+#[doc(hidden)]
 impl App {
     /// Returns who asks the sources.
-    pub(crate) fn scheduler(&self) -> Result<&Scheduler, ApiError> {
+    pub fn scheduler(&self) -> Result<&Scheduler, ApiError> {
         self.scheduler.as_ref().ok_or_else(|| {
             ApiError::new(
                 Kind::Unavailable,
@@ -33,7 +34,7 @@ impl App {
         })
     }
 
-    pub(crate) fn sources(&self) -> Result<Sources, ApiError> {
+    pub fn sources(&self) -> Result<Sources, ApiError> {
         Ok(self.scheduler()?.sources().clone())
     }
 
@@ -45,16 +46,13 @@ impl App {
     }
 
     /// Returns a reporter for one request. Its methods block.
-    pub(crate) fn replica_reporter(
-        &self,
-        language: Language,
-    ) -> Result<ReplicaReporter<'_>, ApiError> {
+    pub fn replica_reporter(&self, language: Language) -> Result<ReplicaReporter<'_>, ApiError> {
         Ok(ReplicaReporter::new(&self.index, self.replica_service()?, language))
     }
 
     /// Starts the checks of a dataset's holders that are due, and waits at most `wait` for holders
     /// that have not responded before.
-    pub(crate) async fn check_holders(
+    pub async fn check_holders(
         &self,
         dataset: DatasetName,
         coverage: Coverage,
@@ -74,7 +72,7 @@ impl App {
     }
 
     /// Changes a pin or an exclusion. The change completes even if the client disconnects.
-    pub(crate) async fn change_replica_rule(
+    pub async fn change_replica_rule(
         &self,
         subject: SubjectName,
         change: RuleChange,
@@ -89,14 +87,14 @@ impl App {
     }
 
     /// Returns who tells of the council.
-    pub(crate) fn council(&self) -> Result<Council, ApiError> {
+    pub fn council(&self) -> Result<Council, ApiError> {
         self.council.clone().ok_or_else(|| {
             ApiError::new(Kind::Unavailable, "this node is not part of a federation", HINT_API)
         })
     }
 
     /// Returns what is known of the links.
-    pub(crate) fn links(&self) -> Result<&Links, ApiError> {
+    pub fn links(&self) -> Result<&Links, ApiError> {
         self.links.as_ref().ok_or_else(|| {
             let hint = "upload the files instead: POST /api/v1/datasets/{id}/files";
             ApiError::new(Kind::Unavailable, "this node has no link checker", hint)
@@ -105,7 +103,7 @@ impl App {
 
     /// Turns link checking off, or on. That checks all links now, also those that an ordinary
     /// removal has paused.
-    pub(crate) async fn turn_links(&self, is_on: bool) -> Result<(), ApiError> {
+    pub async fn turn_links(&self, is_on: bool) -> Result<(), ApiError> {
         let links = self.links()?.clone();
         if is_on {
             self.publisher.resume_ordinary_links().await?;
@@ -114,7 +112,7 @@ impl App {
     }
 
     /// Leaves out of a report what the node does already, or cannot do.
-    pub(crate) fn without_read_links(&self, mut report: ImportOutcome) -> ImportOutcome {
+    pub fn without_read_links(&self, mut report: ImportOutcome) -> ImportOutcome {
         let is_possible = self.links.as_ref().is_some_and(|links| !links.is_on());
         if !is_possible {
             report.base.unread_links = 0;
@@ -123,17 +121,13 @@ impl App {
     }
 
     /// Responds with a file in the trash.
-    pub(crate) async fn send_trashed(
-        &self,
-        id: &str,
-        request: Request,
-    ) -> Result<Response, ApiError> {
+    pub async fn send_trashed(&self, id: &str, request: Request) -> Result<Response, ApiError> {
         let (file, path) = self.publisher.trashed_file(id).await?;
         send_private(&path, file.name.as_ref().unwrap_or(&file.id), request).await
     }
 
     /// Responds with the file of a held edition.
-    pub(crate) async fn send_held(&self, id: &str, request: Request) -> Result<Response, ApiError> {
+    pub async fn send_held(&self, id: &str, request: Request) -> Result<Response, ApiError> {
         let (held, path) = self.publisher.held_file(id).await?;
         send_private(&path, &held.name, request).await
     }

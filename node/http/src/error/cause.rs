@@ -8,7 +8,8 @@ use dela_tables::Refusal;
 
 /// The reason for an error, in more detail than its problem type.
 #[derive(Debug, Clone)]
-pub(crate) enum Cause {
+#[expect(missing_docs, reason = "each variant describes its fields")]
+pub enum Cause {
     /// Its agency withdrew the entry.
     Withdrawn { iri: String, at: Timestamp, reason: String },
     /// This node's operator hid the entry.
@@ -25,7 +26,7 @@ pub(crate) enum Cause {
 
 /// The way in which a query parameter is invalid.
 #[derive(Debug, Clone)]
-pub(crate) enum ParameterFault {
+pub enum ParameterFault {
     /// Its value cannot be parsed.
     Invalid,
     /// It occurs more than once.
@@ -40,7 +41,8 @@ pub(crate) enum ParameterFault {
 
 /// A cause that a fixed text explains.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Situation {
+#[expect(missing_docs, reason = "the error page has the text of each")]
+pub enum Situation {
     NoDataset,
     NoAgency,
     NoNote,

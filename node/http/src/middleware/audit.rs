@@ -38,7 +38,7 @@ const NEEDS_DONE: [&str; 3] =
 
 /// The audit entry of the current request, to which a handler adds what the route does not show.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct About(Arc<Mutex<Draft>>);
+pub struct About(Arc<Mutex<Draft>>);
 
 #[derive(Debug, Default)]
 struct Draft {
@@ -50,12 +50,12 @@ struct Draft {
 
 impl About {
     /// Names the target. The first name counts.
-    pub(crate) fn is(&self, name: impl Display) {
+    pub fn is(&self, name: impl Display) {
         self.draft().name.get_or_insert_with(|| name.to_string());
     }
 
     /// Names the file that the request concerns.
-    pub(crate) fn file(&self, name: &str) {
+    pub fn file(&self, name: &str) {
         self.draft().details.file = Some(shortened(name)).filter(|name| !name.is_empty());
     }
 
@@ -65,7 +65,7 @@ impl About {
     }
 
     /// Records that a form was sent back without taking effect.
-    pub(crate) fn changed_nothing(&self) {
+    pub fn changed_nothing(&self) {
         self.draft().details.changed = Some(false);
     }
 
@@ -81,7 +81,7 @@ impl About {
     }
 
     /// Takes the file's name and the chosen option from a request's fields.
-    pub(crate) fn read_fields<'a>(&self, field: impl Fn(&str) -> &'a str) {
+    pub fn read_fields<'a>(&self, field: impl Fn(&str) -> &'a str) {
         let yes_or_no = |name: &str| if field(name) == "yes" { "yes" } else { "no" };
         let choice = match self.path().as_str() {
             "/share/files/take-back" | "/api/v1/datasets/{id}/files" | "/api/v1/previews" => {
@@ -112,7 +112,7 @@ impl About {
 
     /// Looks up the target's title, unless it is known. This must precede an action that removes
     /// the target.
-    pub(crate) async fn find_title(&self, app: &App) {
+    pub async fn find_title(&self, app: &App) {
         let is_wanted = |entry: &AuditEntry| entry.more.title.is_none() && target(entry).is_some();
         let Some(entry) = self.entry().filter(is_wanted) else { return };
         let app = app.clone();
@@ -194,7 +194,7 @@ fn is_sent_back(path: &str, location: &str) -> bool {
 
 /// Returns a page of the log, newest first, and the next page's cursor. Entries without a title get
 /// their target's present one. This reads the disk.
-pub(crate) fn read_log(
+pub fn read_log(
     app: &App,
     before: Option<u64>,
     limit: usize,

@@ -20,7 +20,7 @@ use axum::response::{IntoResponse as _, Response};
 use dela_protocol::api::{Deed, Role};
 use dela_protocol::time::Timestamp;
 
-pub(crate) use super::audit::About;
+pub use super::audit::About;
 use super::audit::PendingAuditEntry;
 use super::signed_in::who_is_signed_in;
 use crate::access::{ClientAddress, lacks, without_port};
@@ -54,7 +54,7 @@ pub(crate) async fn check_host(State(app): State<App>, request: Request, next: N
 
 /// Returns whether a request comes from a page of this site, as far as its
 /// browser says: every browser of today says where a form was sent from.
-pub(crate) async fn is_same_origin(parts: &mut Parts, app: &App) -> bool {
+pub async fn is_same_origin(parts: &mut Parts, app: &App) -> bool {
     let header = |name: &str| parts.headers.get(name).map(|value| value.to_str().unwrap_or("?"));
     if header("sec-fetch-site").is_some_and(|site| !matches!(site, "same-origin" | "none")) {
         return false;
@@ -75,7 +75,7 @@ pub(crate) async fn is_same_origin(parts: &mut Parts, app: &App) -> bool {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct RouteRequirement {
     /// The role of who asks.
-    pub(crate) role: Role,
+    pub role: Role,
     /// Whether it can be asked what would follow.
     pub(crate) has_dry_run: bool,
 }
@@ -146,7 +146,7 @@ fn is_dry_run(parts: &Parts) -> bool {
 
 /// Returns whether the client is on this machine, and not behind a proxy that
 /// is.
-pub(crate) fn is_local(client: Option<ClientAddress>, headers: &HeaderMap) -> bool {
+pub fn is_local(client: Option<ClientAddress>, headers: &HeaderMap) -> bool {
     let proxied = ["forwarded", "x-forwarded-for", "x-forwarded-host", "x-real-ip", "via"]
         .iter()
         .any(|name| headers.contains_key(*name));

@@ -114,7 +114,7 @@ fn changes(request: &Parts) -> bool {
 
 /// Returns the address of who asks: where proxies that are trusted hand requests on,
 /// the last one that they name and that is none of them.
-pub(crate) fn behind_proxies(peer: IpAddr, headers: &HeaderMap, proxies: &Networks) -> IpAddr {
+pub fn behind_proxies(peer: IpAddr, headers: &HeaderMap, proxies: &Networks) -> IpAddr {
     let is_proxy = |address: &IpAddr| proxies.contains(address.to_canonical());
     if !is_proxy(&peer) {
         return peer;

@@ -15,10 +15,10 @@ const CONTENT_SECURITY_POLICY: &str = "default-src 'none'; script-src 'self'; \
 
 /// A mark on a page that shows something to one who is signed in, and nobody else.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct PrivatePage;
+pub struct PrivatePage;
 
 /// Sets the security headers of a response.
-pub(crate) async fn set(State(app): State<App>, request: Request, next: Next) -> Response {
+pub async fn set(State(app): State<App>, request: Request, next: Next) -> Response {
     let is_shared = paths::is_behind_sign_in(request.uri().path());
     // These URLs carry one-time codes.
     let has_code = request.uri().path().starts_with("/share/sign-in/");

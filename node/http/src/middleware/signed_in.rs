@@ -16,15 +16,12 @@ use crate::session::{Secret, SessionKey};
 /// Returns the name of the cookie. It has the agency's id in it, because
 /// browsers do not tell the ports of a machine apart: two nodes on one would
 /// sign each other's people out.
-pub(crate) fn cookie_name(app: &App) -> String {
+pub fn cookie_name(app: &App) -> String {
     format!("dela-session-{}", app.index.own().short())
 }
 
 /// Finds the session that a request belongs to, as long as its credential is valid.
-pub(crate) fn session_of(
-    app: &App,
-    headers: &HeaderMap,
-) -> Option<(SessionKey, Secret, TokenHolder)> {
+pub fn session_of(app: &App, headers: &HeaderMap) -> Option<(SessionKey, Secret, TokenHolder)> {
     let cookie = cookie(headers, &cookie_name(app))?;
     let (key, secret, credential) = app.sessions.find(&cookie, now())?;
     Some((key, secret, app.access.user_of(credential)?))
@@ -36,19 +33,19 @@ pub(crate) fn who_is_signed_in(app: &App, headers: &HeaderMap) -> Option<TokenHo
 }
 
 /// Returns the node's users, with their sessions and tokens.
-pub(crate) fn users(app: &App) -> Users<'_> {
+pub fn users(app: &App) -> Users<'_> {
     Users { access: &app.access, sessions: &app.sessions }
 }
 
 /// Ends a user's sessions and tokens, and names them in the request's audit entry.
-pub(crate) fn end_access(app: &App, name: &str, about: &About) -> Result<UserAccess, ApiError> {
+pub fn end_access(app: &App, name: &str, about: &About) -> Result<UserAccess, ApiError> {
     let user = users(app).find(name)?;
     about.is(&user.who);
     users(app).end(user).inspect(|ended| about.revoked(&ended.tokens))
 }
 
 /// Returns the value of a cookie.
-pub(crate) fn cookie(headers: &HeaderMap, name: &str) -> Option<String> {
+pub fn cookie(headers: &HeaderMap, name: &str) -> Option<String> {
     let lines = headers.get_all(COOKIE).into_iter().filter_map(|line| line.to_str().ok());
     let mut pairs = lines.flat_map(|line| line.split(';')).filter_map(|pair| pair.split_once('='));
     pairs.find(|(key, _)| key.trim() == name).map(|(_, value)| value.trim().to_owned())

@@ -51,7 +51,7 @@ const TYPING: &str = "x-typing";
 
 /// What a request has used.
 #[derive(Debug)]
-pub(crate) enum Use {
+pub enum Use {
     /// A dataset.
     Of(EntityId, UsageKind),
     /// Words that find nothing.
@@ -60,7 +60,7 @@ pub(crate) enum Use {
 
 /// Where a handler notes what it has answered.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct UsageRecorder(Arc<OnceLock<Use>>);
+pub struct UsageRecorder(Arc<OnceLock<Use>>);
 
 tokio::task_local! {
     /// Known to all that is done for a request, so that no handler has to hand it on.
@@ -69,12 +69,12 @@ tokio::task_local! {
 
 impl UsageRecorder {
     /// Returns the note of the request that this task works on.
-    pub(crate) fn here() -> Self {
+    pub fn here() -> Self {
         RECORDER.try_with(Clone::clone).unwrap_or_default()
     }
 
     /// Says what was used; the first word counts.
-    pub(crate) fn put(&self, used: Use) {
+    pub fn put(&self, used: Use) {
         drop(self.0.set(used));
     }
 }
@@ -111,7 +111,7 @@ impl Reader {
 }
 
 /// Counts what a request has used.
-pub(crate) async fn count(State(app): State<App>, request: Request, next: Next) -> Response {
+pub async fn count(State(app): State<App>, request: Request, next: Next) -> Response {
     let reader = Reader::of(request.method(), request.headers());
     let (Some(counting), true) = (app.usage_counter.clone(), reader != Reader::Nobody) else {
         return next.run(request).await;

@@ -27,7 +27,7 @@ pub(crate) fn shared_with(
 }
 
 /// Returns the address of a file at this node, which stays when its bytes change.
-pub(crate) fn address(here: &PublicAddress, dataset: &EntityId, file: &DataFile) -> String {
+pub fn address(here: &PublicAddress, dataset: &EntityId, file: &DataFile) -> String {
     here.of(&format!("/dataset/{dataset}/file/{}", url::segment(&file.name)))
 }
 

@@ -18,7 +18,8 @@ pub(crate) const LIMIT_MAX: usize = 100;
 /// Which words must occur.
 const MATCHINGS: [(&str, Matching); 2] = [("all", Matching::All), ("most", Matching::Most)];
 
-pub(crate) const SORTS: [(&str, Sort); 3] =
+/// The sort orders of datasets.
+pub const SORTS: [(&str, Sort); 3] =
     [("relevance", Sort::Relevance), ("modified", Sort::Modified), ("title", Sort::Title)];
 
 pub(crate) const KINDS: [(&str, DatasetKind); 5] = [
@@ -30,7 +31,7 @@ pub(crate) const KINDS: [(&str, DatasetKind); 5] = [
 ];
 
 /// The orders there are.
-pub(crate) const AGENCY_SORTS: [(&str, AgencySort); 4] = [
+pub const AGENCY_SORTS: [(&str, AgencySort); 4] = [
     ("name", AgencySort::Name),
     ("datasets", AgencySort::Datasets),
     ("confirmed", AgencySort::Confirmed),
@@ -38,7 +39,7 @@ pub(crate) const AGENCY_SORTS: [(&str, AgencySort); 4] = [
 ];
 
 /// The states there are, what is well first.
-pub(crate) const AGENCY_STATES: [(&str, AgencyState); 5] = [
+pub const AGENCY_STATES: [(&str, AgencyState); 5] = [
     ("complete", AgencyState::Complete),
     ("catching_up", AgencyState::CatchingUp),
     ("stale", AgencyState::Stale),
@@ -47,7 +48,7 @@ pub(crate) const AGENCY_STATES: [(&str, AgencyState); 5] = [
 ];
 
 /// The orders there are.
-pub(crate) const INSIGHT_SORTS: [(&str, InsightSort); 5] = [
+pub const INSIGHT_SORTS: [(&str, InsightSort); 5] = [
     ("datasets", InsightSort::Datasets),
     ("name", InsightSort::Name),
     ("points", InsightSort::Points),
@@ -56,7 +57,7 @@ pub(crate) const INSIGHT_SORTS: [(&str, InsightSort); 5] = [
 ];
 
 /// Reads what is searched for from a query.
-pub(crate) fn search_request(parameters: &mut Parameters) -> Result<SearchRequest, ApiError> {
+pub fn search_request(parameters: &mut Parameters) -> Result<SearchRequest, ApiError> {
     let filters = filters(parameters)?;
     Ok(SearchRequest {
         matching: parameters.word("match", &MATCHINGS)?.unwrap_or(Matching::Most),
@@ -69,7 +70,7 @@ pub(crate) fn search_request(parameters: &mut Parameters) -> Result<SearchReques
 
 /// Reads words and filters from a query, and not how to page through what they
 /// find.
-pub(crate) fn filters(parameters: &mut Parameters) -> Result<SearchRequest, ApiError> {
+pub fn filters(parameters: &mut Parameters) -> Result<SearchRequest, ApiError> {
     let mut filters = Filters::default();
     for term in Term::FACETS.into_iter().chain(Term::BESIDE) {
         let mut values = parameters.many(term.name());
@@ -145,7 +146,7 @@ pub(crate) struct FilterParameters {
 }
 
 /// Reads which agencies are asked for.
-pub(crate) fn agency_request(
+pub fn agency_request(
     parameters: &mut Parameters,
     limit: usize,
 ) -> Result<AgencyRequest, ApiError> {
@@ -161,15 +162,15 @@ pub(crate) fn agency_request(
 
 /// Which notes somebody asks for, before what they are about was looked up.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct NotesQuery {
+pub struct NotesQuery {
     notes: NotesRequest,
     /// What they are about, as it was named.
-    pub(crate) about: Vec<String>,
+    pub about: Vec<String>,
 }
 
 impl NotesQuery {
     /// Reads what is asked for from a query.
-    pub(crate) fn read(parameters: &mut Parameters) -> Result<Self, ApiError> {
+    pub fn read(parameters: &mut Parameters) -> Result<Self, ApiError> {
         let kinds = parameters.many("kind");
         for kind in &kinds {
             word("kind", kind, &NoteKind::ALL.map(|kind| (kind.name(), ())))?;
@@ -192,7 +193,7 @@ impl NotesQuery {
     }
 
     /// Looks up what the notes are to be about.
-    pub(crate) fn request(self, index: &Index) -> Result<NotesRequest, IndexError> {
+    pub fn request(self, index: &Index) -> Result<NotesRequest, IndexError> {
         let about = self.about.iter().map(|name| index.subject_named(name));
         Ok(self.notes.about(about.collect::<Result<Vec<_>, _>>()?))
     }

@@ -7,27 +7,27 @@ use crate::error::{ApiError, Kind, refused};
 use crate::request::shown;
 
 /// The parameter that requests CSV that is safe to open in a spreadsheet.
-pub(crate) const ESCAPE_FORMULAS: &str = "_escape_formulas";
+pub const ESCAPE_FORMULAS: &str = "_escape_formulas";
 
 /// The parameter with the hash of an older edition. It stays in `rest`, so that URLs built from
 /// the query keep it.
-pub(crate) const EDITION: &str = "_edition";
+pub const EDITION: &str = "_edition";
 
 /// A query on one of a dataset's tables, parsed from URL parameters.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct Question {
+pub struct Question {
     /// The name of the file. The default is the first file that has a table.
-    pub(crate) file: Option<String>,
+    pub file: Option<String>,
     /// The index of the table in the file.
-    pub(crate) table: usize,
+    pub table: usize,
     /// The remaining parameters, such as filters and the sort order.
-    pub(crate) rest: Vec<(String, String)>,
+    pub rest: Vec<(String, String)>,
 }
 
 impl Question {
     /// Parses a query string. Names that begin with `_` are reserved, and all others are column
     /// filters.
-    pub(crate) fn read(query: &str) -> Result<Self, ApiError> {
+    pub fn read(query: &str) -> Result<Self, ApiError> {
         let mut question = Self::default();
         for (name, value) in form_urlencoded::parse(query.as_bytes()) {
             match &*name {
@@ -47,30 +47,30 @@ impl Question {
     }
 
     /// Removes a parameter and returns its value.
-    pub(crate) fn take(&mut self, name: &str) -> Option<String> {
+    pub fn take(&mut self, name: &str) -> Option<String> {
         let at = self.rest.iter().position(|(one, _)| one == name)?;
         Some(self.rest.remove(at).1)
     }
 
     /// Parses the remaining parameters as a table query.
-    pub(crate) fn query(&self) -> Result<Query, ApiError> {
+    pub fn query(&self) -> Result<Query, ApiError> {
         let asked = self.asked().filter(|(name, _)| *name != EDITION);
         Query::parse(asked).map_err(|error| refused(&error.0))
     }
 
     /// Parses the remaining parameters as a query on `table`, which may group its rows.
-    pub(crate) fn request(&self, table: &TableFile) -> Result<Request, ApiError> {
+    pub fn request(&self, table: &TableFile) -> Result<Request, ApiError> {
         let asked = self.asked().filter(|(name, _)| *name != EDITION);
         table.request(asked).map_err(|error| refused(&error.0))
     }
 
     /// Returns the hash of the requested edition, if one is given.
-    pub(crate) fn edition(&self) -> Result<Option<FileId>, ApiError> {
+    pub fn edition(&self) -> Result<Option<FileId>, ApiError> {
         self.hash(EDITION)
     }
 
     /// Returns the hash of an edition in a parameter.
-    pub(crate) fn hash(&self, parameter: &str) -> Result<Option<FileId>, ApiError> {
+    pub fn hash(&self, parameter: &str) -> Result<Option<FileId>, ApiError> {
         let named = self.asked().find(|(name, _)| *name == parameter);
         named.map(|(_, hash)| hash.parse()).transpose().map_err(|_| {
             let hint = "use a hash from the file's `editions`, or omit the parameter to get the \
@@ -90,7 +90,7 @@ impl Question {
     }
 
     /// Returns the parameters without the empty fields that HTML forms submit.
-    pub(crate) fn asked(&self) -> impl Iterator<Item = (&str, &str)> {
+    pub fn asked(&self) -> impl Iterator<Item = (&str, &str)> {
         let needs_no_value = |name: &str| {
             name.ends_with("null") || name.ends_with("blank") || is_grouping_parameter(name)
         };

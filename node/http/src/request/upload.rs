@@ -13,12 +13,12 @@ use crate::error::ApiError;
 use crate::request::{blocking, not_taken};
 
 /// Returns the number in a header, if there is one.
-pub(crate) fn number(headers: &HeaderMap, name: impl AsHeaderName) -> Option<u64> {
+pub fn number(headers: &HeaderMap, name: impl AsHeaderName) -> Option<u64> {
     headers.get(name)?.to_str().ok()?.parse().ok()
 }
 
 /// Writes a file as it comes; `declared` is how long it is said to be, if that is known.
-pub(crate) async fn write<E: std::error::Error + 'static>(
+pub async fn write<E: std::error::Error + 'static>(
     files: &Files,
     pieces: impl Stream<Item = Result<Bytes, E>>,
     declared: u64,

@@ -12,7 +12,7 @@ use crate::response::Accounted;
 use crate::url;
 
 /// Says under which name a browser saves a file (RFC 6266).
-pub(crate) fn saved_as(name: &str) -> String {
+pub fn saved_as(name: &str) -> String {
     let name = name.replace(is_bidi_control, "_");
     format!("attachment; filename*=UTF-8''{}", url::segment(&name))
 }

@@ -32,13 +32,13 @@ const SETTLED: Duration = Duration::from_secs(2);
 
 /// What a request says about how it wants to be answered.
 #[derive(Debug, Clone)]
-pub(crate) struct Preconditions {
+pub struct Preconditions {
     /// The path.
-    pub(crate) path: String,
+    pub path: String,
     /// What follows the question mark.
-    pub(crate) query: String,
+    pub query: String,
     /// All headers.
-    pub(crate) headers: HeaderMap,
+    pub headers: HeaderMap,
     is_head: bool,
 }
 
@@ -57,7 +57,7 @@ impl<S: Sync> FromRequestParts<S> for Preconditions {
 
 /// The version of an answer.
 #[derive(Debug, Clone)]
-pub(crate) struct Version {
+pub struct Version {
     tag: blake3::Hasher,
     modified: Option<SystemTime>,
     /// Whether times may go back, so that only the very same one counts.
@@ -67,7 +67,7 @@ pub(crate) struct Version {
 
 impl Version {
     /// Begins the version of an answer of this kind.
-    pub(crate) fn of(kind: &str) -> Self {
+    pub fn of(kind: &str) -> Self {
         let mut tag = blake3::Hasher::new();
         // Another version of this software may write the same otherwise.
         tag.update(dela_os::VERSION.as_bytes());
@@ -76,7 +76,7 @@ impl Version {
 
     /// Adds something that the answer depends on.
     #[must_use]
-    pub(crate) fn with(mut self, part: impl AsRef<[u8]>) -> Self {
+    pub fn with(mut self, part: impl AsRef<[u8]>) -> Self {
         let part = part.as_ref();
         self.tag.update(&u64::try_from(part.len()).unwrap_or(u64::MAX).to_be_bytes());
         self.tag.update(part);
@@ -95,7 +95,7 @@ impl Version {
     /// Says when what it is made of was signed. An agency's clock may go back, and
     /// this time with it.
     #[must_use]
-    pub(crate) fn signed_at(self, at: Timestamp) -> Self {
+    pub fn signed_at(self, at: Timestamp) -> Self {
         Self { is_exact: true, ..self.modified_at(Some(at)) }
     }
 
@@ -108,7 +108,7 @@ impl Version {
 
     /// Answers: with what `make` makes, if the client wants it and has not got
     /// it.
-    pub(crate) fn answer(
+    pub fn answer(
         self,
         asked: &Preconditions,
         media_type: &'static str,
@@ -190,7 +190,7 @@ pub(crate) fn untold() -> Body {
 
 /// Reads the conditions of a request, whatever they are. See the `fuzz` module.
 #[cfg(feature = "fuzz")]
-pub(crate) fn fuzz(headers: &HeaderMap) {
+pub fn fuzz(headers: &HeaderMap) {
     let version = Version::of("fuzz").modified_at(Some(Timestamp::from_millis(1_000)));
     version.is_held("\"tag\"", headers);
 }

@@ -10,7 +10,7 @@ pub(crate) const MEDIA_TYPE: &str = "text/csv; charset=utf-8; header=present";
 
 /// A table that is being written.
 #[derive(Debug)]
-pub(crate) struct Table {
+pub struct Table {
     text: String,
     /// Whether the row has a cell already.
     begun: bool,
@@ -18,7 +18,7 @@ pub(crate) struct Table {
 
 impl Table {
     /// Begins a table with the names of its columns.
-    pub(crate) fn new(columns: &[&str]) -> Self {
+    pub fn new(columns: &[&str]) -> Self {
         let mut table = Self { text: String::new(), begun: false };
         for column in columns {
             table.text(column);
@@ -27,19 +27,19 @@ impl Table {
     }
 
     /// Begins a row.
-    pub(crate) fn row(&mut self) {
+    pub fn row(&mut self) {
         self.text.push_str("\r\n");
         self.begun = false;
     }
 
     /// Adds a cell with text of whatever origin.
-    pub(crate) fn text(&mut self, text: &str) {
+    pub fn text(&mut self, text: &str) {
         self.separate();
         self.text.push_str(&spreadsheet_field(text, ','));
     }
 
     /// Adds a cell with a number.
-    pub(crate) fn number(&mut self, number: u64) {
+    pub fn number(&mut self, number: u64) {
         self.separate();
         self.text.push_str(&number.to_string());
     }
@@ -53,7 +53,7 @@ impl Table {
     }
 
     /// Adds a cell with a number that has one decimal, after a point.
-    pub(crate) fn decimal(&mut self, number: f64) {
+    pub fn decimal(&mut self, number: f64) {
         self.separate();
         let text = format!("{number:.1}");
         self.text.push_str(&text);
@@ -65,7 +65,7 @@ impl Table {
     }
 
     /// Ends the table.
-    pub(crate) fn into_string(mut self) -> String {
+    pub fn into_string(mut self) -> String {
         self.text.push_str("\r\n");
         self.text
     }

@@ -60,8 +60,8 @@ pub(crate) fn chunked<S: Send + 'static>(
 /// Stops work that writes to the disk when it is no longer wanted or the disk is nearly full.
 #[derive(Debug, Clone)]
 pub(crate) struct Watchdog {
-    pub(crate) files: Files,
-    pub(crate) cancelled: CancellationToken,
+    pub files: Files,
+    pub cancelled: CancellationToken,
 }
 
 impl Watchdog {

@@ -91,7 +91,7 @@ impl MatchingValues {
 }
 
 /// Returns the query string that selects a value's rows in its dataset.
-pub(crate) fn rows_query(found: &ValueMatch) -> String {
+pub fn rows_query(found: &ValueMatch) -> String {
     let (table, name) = (found.table.to_string(), parameter(&found.column));
     let table = (found.table > 0).then_some(("_table", table.as_str()));
     let file = [("_file", found.file.as_str())].into_iter().chain(table);
@@ -99,7 +99,7 @@ pub(crate) fn rows_query(found: &ValueMatch) -> String {
 }
 
 /// Returns the query string that selects a value's rows in a combined table.
-pub(crate) fn combined_query(filter: &CombinedFilter) -> String {
+pub fn combined_query(filter: &CombinedFilter) -> String {
     url::query([(parameter(&filter.column).as_str(), filter.value.as_str())])
 }
 

@@ -19,7 +19,7 @@ const CELLS_MAX: usize = 200_000;
 pub(crate) const TOTAL: HeaderName = HeaderName::from_static("x-total-count");
 
 /// The codes of the warnings about a table, for formats that have no place for them.
-pub(crate) const WARNINGS: HeaderName = HeaderName::from_static("x-table-warnings");
+pub const WARNINGS: HeaderName = HeaderName::from_static("x-table-warnings");
 
 /// The maximum size of a response that is built in memory, the same as for a whole catalogue. A
 /// small file can store a value once and use it in many rows.
@@ -27,7 +27,7 @@ pub(crate) const ANSWER_BYTES_MAX: usize = 64 * 1024 * 1024;
 
 /// A response buffer that returns an error when it would exceed the size limit.
 #[derive(Debug, Default)]
-pub(crate) struct Answer(pub(crate) Vec<u8>);
+pub struct Answer(pub Vec<u8>);
 
 impl Write for Answer {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {

@@ -50,7 +50,7 @@ pub(crate) async fn describe(
                 warnings.extend(all.filter(|it| seen.insert((it.code.clone(), it.column.clone()))));
             }
             Err(error) => {
-                warnings.push(unchecked(specification, &ApiError::from(error).problem.detail))
+                warnings.push(unchecked(specification, &ApiError::from(error).problem.detail));
             }
         }
     }

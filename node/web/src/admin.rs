@@ -1,0 +1,216 @@
+//! The admin pages ("Share data"). Agency staff sign in with a token to add, edit, import and
+//! withdraw datasets, manage sources and govern the federation.
+//!
+//! Invariants:
+//! - CSRF protection: a request changes nothing if it comes from another site or if its body lacks
+//!   the session's CSRF token ([`auth::Submitted`]).
+//! - A session gives access to the web UI but not to the API. The token never appears in a URL, and
+//!   no response may be cached.
+//! - Every change is followed by a redirect, so that reloading a page does not repeat it.
+
+pub(super) use auth::csrf_token_of;
+use axum::Router;
+use axum::extract::DefaultBodyLimit;
+use axum::response::Response;
+use axum::routing::{get, post};
+use dela_http::app::App;
+use dela_http::middleware::security_headers::PrivatePage;
+use dela_http::session::SessionKey;
+use dela_protocol::limits::FILE_BYTES_MAX;
+pub(super) use files::offer;
+
+use super::i18n::language::Language;
+
+mod ask;
+mod auth;
+mod confirm;
+mod dataset;
+mod dataset_form;
+mod datasets;
+mod draft;
+mod editions;
+mod field;
+mod files;
+mod findings;
+mod govern;
+mod health;
+mod held;
+mod import;
+mod joining;
+mod layout;
+mod links;
+mod notes;
+mod overview;
+mod placement;
+mod preview;
+mod removal;
+mod replicas;
+mod review;
+mod setup;
+mod sign_in;
+mod sources;
+mod specifications;
+mod tokens;
+mod trash;
+mod waiting;
+
+use files::Chosen;
+use layout::FormPage;
+use waiting::WaitingFile;
+
+/// The parts of an upload beside the file itself: the form's secret and the
+/// borders between parts.
+const UPLOAD_FRAME_BYTES: usize = 64 * 1024;
+
+/// How much of what was typed is shown again where it could not be used: as much
+/// as an address may have.
+const TYPED_CHARS_MAX: usize = 2_000;
+
+/// What lies on somebody's desk: what is being worked on in one session.
+#[derive(Debug, Default)]
+struct Workspace {
+    drafts: draft::SavedDrafts,
+    import: Option<import::StagedImport>,
+    /// The file under review for a published dataset, and that dataset's name in URLs.
+    file: Option<(String, WaitingFile)>,
+    typed: Typed,
+    /// The specification that is being added or revised.
+    specification: Option<specifications::draft::StagedSpecification>,
+    /// A token that was just made, until it was shown once.
+    made: Option<tokens::NewTokenView>,
+    /// The result of changing a pin or an exclusion, until it was shown once.
+    replica_rule: replicas::rules::Outcome,
+}
+
+impl Workspace {
+    /// Returns the file that is under review for a dataset or a draft.
+    fn waiting(&mut self, target: Chosen<'_>) -> Option<&mut WaitingFile> {
+        match target {
+            Chosen::Dataset(id) => {
+                self.file.as_mut().filter(|(of, _)| of == id).map(|(_, file)| file)
+            }
+            Chosen::Draft(id) => self.drafts.file_mut(id),
+        }
+    }
+}
+
+/// Access to the unfinished work of each session.
+trait Workspaces {
+    /// Calls `visit` with the workspace of a session. Returns `None` if the session has ended.
+    fn with_workspace<T>(
+        &self,
+        key: &SessionKey,
+        visit: impl FnOnce(&mut Workspace) -> T,
+    ) -> Option<T>;
+
+    /// Calls `visit` with every workspace, to enforce the limits that apply to all together.
+    fn for_each_workspace(&self, visit: impl FnMut(&mut Workspace));
+}
+
+impl Workspaces for App {
+    fn with_workspace<T>(
+        &self,
+        key: &SessionKey,
+        visit: impl FnOnce(&mut Workspace) -> T,
+    ) -> Option<T> {
+        self.sessions.with_workspace(key, |workspace| workspace.contents().map(visit)).flatten()
+    }
+
+    fn for_each_workspace(&self, mut visit: impl FnMut(&mut Workspace)) {
+        self.sessions.for_each_workspace(|workspace| {
+            if let Some(workspace) = workspace.contents() {
+                visit(workspace);
+            }
+        });
+    }
+}
+
+/// What was typed about an address and could not be used, to be shown again. Not
+/// in the address of the page: it may be internal, or carry a key.
+#[derive(Debug, Clone, Default)]
+struct Typed {
+    address: String,
+    owner: String,
+    every: String,
+    grace: String,
+}
+
+/// Has no cache keep a page, and its forms say where they come from.
+pub(super) fn mark_private(mut response: Response) -> Response {
+    response.extensions_mut().insert(PrivatePage);
+    response
+}
+
+/// Returns the routes that answer at once.
+pub(crate) fn routes() -> Router<App> {
+    Router::new()
+        .route("/share", get(overview::page))
+        .merge(sign_in::routes())
+        .route(setup::DISMISS_PATH, post(setup::dismiss))
+        .route("/share/dataset", get(dataset::form).post(dataset::submit))
+        .route("/share/dataset/check", post(dataset::check))
+        .route("/share/dataset/preview", get(dataset::preview))
+        .route("/share/datasets", get(datasets::list))
+        .route("/share/withdraw", get(datasets::confirm).post(datasets::withdraw))
+        .route("/share/undo", post(datasets::undo))
+        .route("/share/resume", post(datasets::resume))
+        .route(files::PATH, get(files::page))
+        .route(removal::PATH, get(removal::next_steps).post(removal::remove))
+        .route(removal::RESUME_PATH, post(removal::resume))
+        .route(joining::membership::JOIN_PATH, post(joining::membership::join))
+        .route(joining::membership::LEAVE_PATH, post(joining::membership::leave))
+        .merge(specifications::routes())
+        .route(trash::PATH, get(trash::list))
+        .route("/share/trash/file", get(trash::download))
+        .route("/share/trash/delete", post(trash::delete))
+        .route("/share/import", get(import::form))
+        .route("/share/import/difference", get(import::difference))
+        .route(import::INVENTORY_PATH, get(import::download_inventory))
+        .route("/share/import/report", get(import::report))
+        .route("/share/sources", get(sources::list).post(sources::add))
+        .route("/share/sources/run", post(sources::run))
+        .route("/share/sources/accept", post(sources::accept))
+        .route("/share/sources/change", post(sources::change))
+        .route("/share/sources/remove", post(sources::remove))
+        .route(replicas::PATH, get(replicas::page))
+        .route(replicas::COPIES_PATH, get(replicas::copies))
+        .route(replicas::rules::RULE_PATH, post(replicas::rules::change))
+        .route("/share/health", get(health::page))
+        .route(tokens::PATH, get(tokens::page).post(tokens::add))
+        .route("/share/access/revoke", post(tokens::revoke))
+        .route(notes::PATH, get(notes::list).post(notes::settle))
+        .route("/share/note", get(notes::form).post(notes::submit))
+        .merge(ask::routes())
+        .route(links::PATH, get(links::list).post(links::set_link_checking))
+        .route("/share/federation", get(govern::page))
+        .route(govern::invite::PATH, get(govern::invite::page))
+        .route(govern::join::PATH, get(govern::join::page).post(govern::join::check))
+        .route("/share/federation/show", post(govern::unhide))
+        .route("/share/federation/domain", post(govern::domain))
+        .route("/share/federation/{deed}", get(confirm::ask).post(confirm::execute))
+}
+
+/// Returns the routes that read whole catalogues or files.
+pub(crate) fn slow_routes() -> Router<App> {
+    Router::new()
+        .route("/share/import/file", post(import::read_file))
+        .route("/share/import/address", post(import::read_address))
+        .route(setup::PATH, get(setup::page).post(setup::save))
+        .route("/share/trash/restore", post(trash::restore))
+        .route(editions::CURRENT_PATH, post(editions::make_current))
+        .merge(held::routes())
+        .route("/share/dataset/publish", post(dataset::publish))
+        .route(review::PATH, get(review::page).post(review::change))
+        .route(joining::page::PATH, get(joining::page::show).post(joining::page::change))
+        .route(joining::page::SAVE_PATH, post(joining::page::save))
+        .merge(specifications::slow_routes())
+        .route("/share/import/do", post(import::execute))
+        .layer(DefaultBodyLimit::max(FILE_BYTES_MAX + UPLOAD_FRAME_BYTES))
+        .merge(
+            // As long as a file may be: it is written as it comes.
+            Router::new()
+                .route("/share/files/send", post(files::send))
+                .route("/share/files/share", post(files::share))
+                .layer(DefaultBodyLimit::disable()),
+        )
+}

@@ -1,0 +1,251 @@
+//! The public submission form, and the page where the sender checks for an answer. Anyone can
+//! request data, ask a question or report a use without an account.
+//!
+//! Invariant: a submission stays in this node's inbox until someone at the agency has read it, and
+//! the form explains this before the user starts writing.
+
+use core::net::{IpAddr, Ipv4Addr};
+use std::borrow::Cow;
+
+use axum::Router;
+use axum::body::Body;
+use axum::extract::State;
+use axum::http::{HeaderMap, StatusCode};
+use axum::response::Response;
+use axum::routing::get;
+use dela_catalogue::compose::address_meant;
+use dela_catalogue::language::Words;
+use dela_core::publish::inbox::{
+    Inbox, InboxError, LINE_CHARS_MAX, Outcome, Received, Submission, TEXT_CHARS_MAX,
+};
+use dela_core::query::DatasetName;
+use dela_http::error::{ApiError, HINT_PATHS, Kind};
+use dela_http::limits::{Client, RequestContext};
+use dela_http::request::Segment;
+use dela_http::url;
+use dela_os::clock::now;
+use dela_protocol::api::{NoteView, Subject};
+use dela_protocol::note::NoteKind;
+use maud::{Markup, html};
+
+use super::auth::{Fields, apart, asked};
+use super::field::{Fields as Form, Line};
+use super::layout::go;
+use super::mark_private;
+use crate::components::layout::Frame;
+use crate::i18n::language::Language;
+use crate::i18n::notes::{HEADING_ANSWERS, ask as say};
+use crate::public::dataset::date;
+use crate::public::notes::{follow, reply, standing, subject};
+use crate::{App, PageRequest, respond};
+
+/// What the public can write.
+const KINDS: [NoteKind; 3] = [NoteKind::Request, NoteKind::Question, NoteKind::Use];
+
+/// Returns the routes.
+pub(crate) fn routes() -> Router<App> {
+    Router::new().route("/ask", get(form).post(send)).route("/ask/{id}", get(answer))
+}
+
+/// The form.
+async fn form(State(app): State<App>, visit: PageRequest) -> Response {
+    let about = asked(&visit, "about");
+    let letter = Submission {
+        kind: kind_named(&asked(&visit, "kind")),
+        title: asked(&visit, "title").chars().take(LINE_CHARS_MAX).collect(),
+        text: String::new(),
+        creator: String::new(),
+        page: String::new(),
+        about: Some(about).filter(|about| !about.is_empty()).into_iter().collect(),
+        language: visit.language.tag().to_owned(),
+    };
+    show(app, visit, letter, None).await
+}
+
+/// Takes what somebody wrote.
+async fn send(
+    State(app): State<App>,
+    visit: PageRequest,
+    headers: HeaderMap,
+    stream: Body,
+) -> Response {
+    let fields = match Fields::read(&headers, stream, visit.language).await {
+        Ok(fields) => fields,
+        Err(response) => return response,
+    };
+    let letter = letter(&fields, visit.language);
+    if let Some(fault) = fault(&letter) {
+        return show(app, visit, letter, Some(fault)).await;
+    }
+    let (inbox, index, from) = (app.inbox.clone(), app.index.clone(), place());
+    let (sent, form) = (letter.clone(), fields.one("form").to_owned());
+    let taken = apart(visit.language, move || {
+        let inbox = inbox.ok_or_else(closed)?;
+        // What nobody here knows is not what it is about.
+        let about = sent.about.iter().filter_map(|about| index.subject_named(about).ok());
+        let sent = Submission { about: about.collect(), ..sent };
+        Ok(inbox.receive(sent, &form, from, now()))
+    });
+    match taken.await {
+        Err(response) => response,
+        Ok(Ok(id)) => go(visit.language, &format!("/ask/{id}"), [], ""),
+        Ok(Err(InboxError::Disk(error))) => respond(Err(ApiError::internal(&error)), &visit),
+        Ok(Err(error)) => {
+            let why = match error {
+                InboxError::TooMany => say::TOO_MANY,
+                InboxError::Full => say::FULL,
+                InboxError::Form | InboxError::Disk(_) => say::FORM,
+            };
+            show(app, visit, letter, Some(why)).await
+        }
+    }
+}
+
+/// What became of a letter, for who knows its address.
+async fn answer(
+    State(app): State<App>,
+    segment: Result<Segment, ApiError>,
+    visit: PageRequest,
+) -> Response {
+    let found = segment.and_then(|Segment(id)| {
+        let found = app.inbox.as_ref().and_then(|inbox| inbox.find(&id));
+        found.ok_or_else(|| ApiError::new(Kind::NotFound, "submission not found", HINT_PATHS))
+    });
+    let response = visit.show_asked(app, found, |index, frame, received| {
+        let note = match received.outcome {
+            // It may have been withdrawn since.
+            Some(Outcome::Published(id)) => index.note(&DatasetName::Id(id)).ok(),
+            _ => None,
+        };
+        Ok(outcome(frame, &received, note.as_ref()))
+    });
+    mark_private(response.await)
+}
+
+fn closed() -> ApiError {
+    ApiError::new(
+        Kind::Unavailable,
+        "this site does not accept submissions",
+        "contact the agency directly",
+    )
+}
+
+fn kind_named(name: &str) -> NoteKind {
+    KINDS.into_iter().find(|kind| kind.name() == name).unwrap_or(NoteKind::Question)
+}
+
+/// Returns from where somebody asks. Who is signed in, or asks from within, is here.
+fn place() -> IpAddr {
+    match RequestContext::here().map(|context| context.client) {
+        Some(Client::Network(address)) => address,
+        Some(Client::Agency) | None => Ipv4Addr::LOCALHOST.into(),
+    }
+}
+
+fn letter(fields: &Fields, language: Language) -> Submission {
+    let line = |name| fields.one(name).split_whitespace().collect::<Vec<_>>().join(" ");
+    let page = address_meant(&line("page"));
+    Submission {
+        kind: kind_named(fields.one("kind")),
+        title: line("title"),
+        text: fields.one("text").trim().replace('\r', ""),
+        creator: line("creator"),
+        page: url::followable(&page).map(Cow::into_owned).unwrap_or_default(),
+        about: fields
+            .pairs()
+            .filter(|(name, _)| *name == "about")
+            .map(|(_, about)| about.to_owned())
+            .take(1)
+            .collect(),
+        language: language.tag().to_owned(),
+    }
+}
+
+/// Says what is wrong with a letter.
+fn fault(letter: &Submission) -> Option<Words> {
+    let is_long = |text: &String| text.chars().count() > LINE_CHARS_MAX;
+    let lines = [&letter.title, &letter.creator, &letter.page];
+    if letter.title.is_empty() {
+        Some(say::MISSING)
+    } else if lines.into_iter().any(is_long) || letter.text.chars().count() > TEXT_CHARS_MAX {
+        Some(say::TOO_LONG)
+    } else {
+        None
+    }
+}
+
+/// Shows the form, with what was written and why it was not taken.
+async fn show(app: App, visit: PageRequest, letter: Submission, why: Option<Words>) -> Response {
+    let proof = app.inbox.as_ref().map(|inbox: &Inbox| inbox.form(place(), now()));
+    let proof = proof.ok_or_else(closed);
+    let response = visit.show_asked(app, proof, move |index, frame, proof| {
+        let about = letter.about.first().and_then(|name| index.subject_named(name).ok());
+        let about = about.map(|iri| index.subject_of(&iri)).transpose()?;
+        Ok(page(frame, &letter, about.as_ref(), &proof, why))
+    });
+    let mut response = mark_private(response.await);
+    if why.is_some() && response.status() == StatusCode::OK {
+        *response.status_mut() = StatusCode::UNPROCESSABLE_ENTITY;
+    }
+    response
+}
+
+fn page(
+    frame: &Frame,
+    letter: &Submission,
+    about: Option<&Subject>,
+    proof: &str,
+    why: Option<Words>,
+) -> Markup {
+    let fields = Form { language: frame.language, faults: &[], kept: &[] };
+    let kinds = KINDS.map(|kind| (kind.name(), say::choice(kind), None));
+    let main = html! {
+        div.wide.narrow.share {
+            h1 { (frame.text(say::TITLE)) }
+            p { (frame.text(say::LEDE)) }
+            @if let Some(why) = why { p.error role="alert" { span aria-hidden="true" { "⚠ " } (frame.text(why)) } }
+            form method="post" action=(frame.path("/ask")) {
+                input type="hidden" name="form" value=(proof);
+                @if let Some(about) = about {
+                    input type="hidden" name="about" value=(about.iri);
+                    p { (frame.text(say::ABOUT)) ": " (subject(frame, about)) }
+                }
+                (fields.radios("kind", say::KIND, None, letter.kind.name(), &kinds))
+                (fields.line(Line::new("title", say::LINE, &letter.title).hint(say::LINE_HINT).needed()))
+                (fields.area(Line::new("text", say::TEXT, &letter.text).hint(say::TEXT_HINT), 6))
+                (fields.line(Line::new("page", say::PAGE, &letter.page).hint(say::PAGE_HINT).kind("url")))
+                (fields.line(Line::new("creator", say::CREATOR, &letter.creator).hint(say::CREATOR_HINT)))
+                p { button.button type="submit" { (frame.text(say::SEND)) } }
+            }
+        }
+    };
+    frame.around(frame.text(say::TITLE), &html! {}, &main)
+}
+
+fn outcome(frame: &Frame, received: &Received, note: Option<&NoteView>) -> Markup {
+    let main = html! {
+        div.wide.narrow {
+            h1 { (received.letter.title) }
+            p.quiet { (frame.text(say::RECEIVED)) " " (date(&received.at.to_string())) }
+            @match &received.outcome {
+                None => p { (frame.text(say::WAITS)) },
+                Some(Outcome::PassedOver(reason)) => {
+                    p { (frame.text(say::PASSED_OVER)) }
+                    p { (reason) }
+                },
+                Some(Outcome::Published(id)) => {
+                    p { (frame.text(say::PUBLISHED)) }
+                    @if let Some(note) = note {
+                        p.tags { (standing(frame, &note.summary)) }
+                        @if !note.answers.is_empty() { h2 { (frame.text(HEADING_ANSWERS)) } }
+                        @for answer in &note.answers { (reply(frame, answer)) }
+                        (follow(frame, &note.summary))
+                    }
+                    p { a.button href=(frame.path(&format!("/note/{id}"))) { (frame.text(say::OPEN)) } }
+                },
+            }
+        }
+    };
+    let head = html! { meta name="robots" content="noindex"; };
+    frame.around(frame.text(say::TITLE), &head, &main)
+}

@@ -1,0 +1,264 @@
+//! Authentication, authorisation and CSRF protection for the admin pages.
+//!
+//! Invariants:
+//! - Handlers that change state get their form fields only from [`Submitted`], which requires a
+//!   same-origin request, a session and that session's CSRF token.
+//! - A request counts as signed in only if its user has the role that the route requires
+//!   ([`required_role`]).
+
+use axum::body::Body;
+use axum::extract::{FromRequest, FromRequestParts, Multipart, Request};
+use axum::http::request::Parts;
+use axum::http::{HeaderMap, Method, StatusCode};
+use axum::response::{IntoResponse as _, Response};
+use dela_core::identity::actor::Actor;
+use dela_core::identity::tokens::TokenHolder;
+use dela_core::query::Index;
+use dela_http::app::App;
+use dela_http::error::ApiError;
+use dela_http::middleware::auth::{About, is_same_origin};
+use dela_http::middleware::signed_in::session_of;
+use dela_http::paths::required_role;
+use dela_http::request::{blocking, body};
+use dela_http::session::{Secret, SessionKey};
+use dela_protocol::api::Role;
+use maud::Markup;
+
+use super::FormPage;
+use super::layout::{go, refuse};
+use crate::i18n::language::Language;
+use crate::i18n::{admin as say, sign_in};
+use crate::{Frame, PageRequest, respond};
+
+/// The longest form: a dataset with long descriptions in two languages and
+/// forty distributions.
+const FORM_BYTES_MAX: usize = 512 * 1024;
+
+/// The most fields a form has: forty distributions of nine fields, and all
+/// themes and places ticked.
+const FIELDS_MAX: usize = 1_000;
+
+/// Somebody who is signed in.
+pub(super) struct SignedIn {
+    pub(super) key: SessionKey,
+    pub(super) csrf_token: Secret,
+    /// The user's role, and the name that pages show.
+    pub(super) holder: TokenHolder,
+    /// The user's name in the audit log.
+    pub(super) who: String,
+    pub(super) visit: PageRequest,
+    /// What is done to what, for the trace.
+    pub(super) about: About,
+}
+
+impl SignedIn {
+    /// Finds the session that a request belongs to.
+    async fn find(parts: &mut Parts, app: &App) -> Result<Self, PageRequest> {
+        let Ok(visit) = PageRequest::from_request_parts(parts, app).await;
+        let about = parts.extensions.get::<About>().cloned().unwrap_or_default();
+        let Some((key, csrf_token, TokenHolder { name: who, role })) =
+            session_of(app, &parts.headers)
+        else {
+            return Err(visit);
+        };
+        let name = match Actor::parse(&who) {
+            Actor::Person { name, .. } => name,
+            Actor::Link(_) => sign_in::LINK_USER.text(visit.language),
+            Actor::Operator | Actor::Token(_) => &who,
+        };
+        let holder = TokenHolder { name: name.to_owned(), role };
+        Ok(Self { key, csrf_token, holder, who, visit, about })
+    }
+
+    /// Returns what to say where they may not ask for this.
+    fn lacks_role(&self, parts: &Parts) -> Option<Response> {
+        let needed = required_role(&parts.method, parts.uri.path());
+        if self.holder.role >= needed {
+            return None;
+        }
+        let text = match needed {
+            Role::Read | Role::Publish => sign_in::TAKES_PUBLISH,
+            Role::Govern => sign_in::TAKES_GOVERN,
+        };
+        Some(refuse(self.language(), StatusCode::FORBIDDEN, sign_in::LACKS_ROLE, text))
+    }
+
+    pub(super) fn language(&self) -> Language {
+        self.visit.language
+    }
+
+    /// Returns a parameter of the address.
+    pub(super) fn asked(&self, name: &'static str) -> String {
+        asked(&self.visit, name)
+    }
+
+    /// Makes a page, away from the event loop.
+    pub(super) async fn show(
+        self,
+        app: App,
+        make: impl FnOnce(&Index, &FormPage<'_>) -> Result<Markup, ApiError> + Send + 'static,
+    ) -> Response {
+        let Self { csrf_token, holder, visit, .. } = self;
+        let show = move |index: &Index, frame: &Frame| {
+            make(index, &FormPage { frame, csrf_token: &csrf_token, holder: &holder })
+        };
+        visit.show(app, show).await
+    }
+}
+
+/// Returns a parameter of the address; the first, where it is given twice.
+pub(super) fn asked(visit: &PageRequest, name: &str) -> String {
+    let mut pairs = form_urlencoded::parse(visit.query.as_bytes());
+    pairs.find(|(key, _)| key == name).map(|(_, value)| value.into_owned()).unwrap_or_default()
+}
+
+impl FromRequestParts<App> for SignedIn {
+    type Rejection = Response;
+
+    /// Sends whoever is not signed in to where one signs in, and back.
+    async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Response> {
+        let here = parts.uri.path_and_query().map(ToString::to_string).unwrap_or_default();
+        match Self::find(parts, app).await {
+            Ok(signed) => signed.lacks_role(parts).map_or(Ok(signed), Err),
+            Err(visit) if parts.method == Method::GET || parts.method == Method::HEAD => {
+                Err(go(visit.language, "/share", [("to", here.as_str())], ""))
+            }
+            Err(visit) => Err(signed_out(visit.language)),
+        }
+    }
+}
+
+fn signed_out(language: Language) -> Response {
+    refuse(language, StatusCode::FORBIDDEN, say::SIGNED_OUT, say::SIGNED_OUT_TEXT)
+}
+
+/// Answers a form that is not from this page.
+pub(super) fn foreign(language: Language) -> Response {
+    refuse(language, StatusCode::FORBIDDEN, say::FOREIGN, say::FOREIGN_TEXT)
+}
+
+/// A form that was sent by somebody who is signed in, from this page.
+pub(super) struct Submitted {
+    pub(super) signed: SignedIn,
+    pub(super) fields: Fields,
+}
+
+impl FromRequest<App> for Submitted {
+    type Rejection = Response;
+
+    async fn from_request(request: Request, app: &App) -> Result<Self, Response> {
+        let (mut parts, stream) = request.into_parts();
+        let signed = entitled(&mut parts, app).await?;
+        let fields = Fields::read(&parts.headers, stream, signed.language()).await?;
+        if !signed.csrf_token.is(fields.one("secret")) {
+            return Err(foreign(signed.language()));
+        }
+        // The session may have been ended while the form was being sent.
+        if !app.sessions.is_open(&signed.key) {
+            return Err(signed_out(signed.language()));
+        }
+        let names = ["id", "dataset", "motion", "agency"].map(|name| fields.one(name));
+        if let Some(name) = names.into_iter().find(|name| !name.is_empty()) {
+            signed.about.is(name);
+        }
+        signed.about.read_fields(|name| fields.one(name));
+        signed.about.find_title(app).await;
+        Ok(Self { signed, fields })
+    }
+}
+
+/// Finds who sends a form, and refuses one from another site. The secret in the
+/// form remains to be compared.
+pub(super) async fn entitled(parts: &mut Parts, app: &App) -> Result<SignedIn, Response> {
+    let own = is_same_origin(parts, app).await;
+    match SignedIn::find(parts, app).await {
+        Ok(signed) if own => signed.lacks_role(parts).map_or(Ok(signed), Err),
+        Ok(signed) => Err(foreign(signed.language())),
+        Err(visit) if own => Err(signed_out(visit.language)),
+        Err(visit) => Err(foreign(visit.language)),
+    }
+}
+
+/// Begins to read a form with a file. The secret comes first, so that nothing is kept for who
+/// has none.
+pub(super) async fn begin_upload(
+    app: &App,
+    request: Request,
+) -> Result<(SignedIn, Multipart), Response> {
+    let (mut parts, stream) = request.into_parts();
+    let signed = entitled(&mut parts, app).await?;
+    let foreign = |_| foreign(signed.language());
+    let request = Request::from_parts(parts, stream);
+    let mut form = Multipart::from_request(request, app).await.map_err(foreign)?;
+    let secret = match form.next_field().await {
+        Ok(Some(field)) if field.name() == Some("secret") => field.text().await.ok(),
+        _ => None,
+    };
+    if secret.is_some_and(|secret| signed.csrf_token.is(&secret)) {
+        Ok((signed, form))
+    } else {
+        Err(self::foreign(signed.language()))
+    }
+}
+
+/// The fields of a form, in the order they were sent.
+#[derive(Debug, Default, Clone)]
+pub(super) struct Fields(Vec<(String, String)>);
+
+impl Fields {
+    /// Reads what an address asks for, as a form sends it that changes nothing.
+    pub(super) fn of_address(query: &str) -> Self {
+        Self::of_pairs(form_urlencoded::parse(query.as_bytes()))
+    }
+
+    fn of_pairs(pairs: form_urlencoded::Parse<'_>) -> Self {
+        let pairs = pairs.take(FIELDS_MAX);
+        Self(pairs.map(|(name, value)| (name.into_owned(), value.into_owned())).collect())
+    }
+
+    /// Reads the fields of a form, as far as there may be so many.
+    pub(super) async fn read(
+        headers: &HeaderMap,
+        stream: Body,
+        language: Language,
+    ) -> Result<Self, Response> {
+        let bytes = body(headers, stream, FORM_BYTES_MAX)
+            .await
+            .map_err(|refusal| respond(Err(refusal), language))?;
+        Ok(Self::of_pairs(form_urlencoded::parse(&bytes)))
+    }
+
+    /// Returns the value of a field; empty where it was not sent.
+    pub(super) fn one(&self, name: &str) -> &str {
+        self.sent(name).unwrap_or_default()
+    }
+
+    /// Returns the value of a field, if it was sent.
+    pub(super) fn sent(&self, name: &str) -> Option<&str> {
+        self.0.iter().find(|(key, _)| key == name).map(|(_, value)| value.as_str())
+    }
+
+    /// Returns all fields.
+    pub(super) fn pairs(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.0.iter().map(|(name, value)| (name.as_str(), value.as_str()))
+    }
+}
+
+/// Returns the secret that the forms carry of somebody who asks, is signed in and may publish.
+pub(crate) fn csrf_token_of(app: &App, headers: &HeaderMap) -> Option<Secret> {
+    let (_, secret, holder) = session_of(app, headers)?;
+    (holder.role >= Role::Publish).then_some(secret)
+}
+
+/// Runs what reads the disk, and answers with a page where it fails.
+pub(super) async fn apart<T: Send + 'static>(
+    language: Language,
+    work: impl FnOnce() -> Result<T, ApiError> + Send + 'static,
+) -> Result<T, Response> {
+    blocking(work).await.map_err(|refusal| refused(refusal, language))
+}
+
+/// Answers with a page that shows a problem.
+pub(super) fn refused(refusal: impl Into<ApiError>, language: Language) -> Response {
+    respond(Err(refusal.into()), language).into_response()
+}

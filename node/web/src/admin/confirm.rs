@@ -1,0 +1,510 @@
+//! Confirmation pages for governance actions: preview the impact, then execute.
+//!
+//! Invariants:
+//! - Submitting an action's form only opens a page that shows the consequences, who is affected and
+//!   how many datasets are involved. Only the form on that page executes the action.
+//! - If the action causes an irreversible loss, the user must type the affected party's name.
+
+use axum::extract::State;
+use axum::response::Response;
+use dela_catalogue::language::Words;
+use dela_core::federation::council::{Council, CouncilError};
+use dela_core::membership::Invitation;
+use dela_core::query::{DatasetName, IndexError};
+use dela_core::reports::notices::motion_name;
+use dela_http::error::{ApiError, HINT_PATHS, Kind};
+use dela_http::request::Segment;
+use dela_os::clock::now;
+use dela_protocol::api::{
+    CharterView, Foresight, HiddenEntry, MotionKind, MotionProgress, MotionView, NewKey, NewMotion,
+    NewResignation, NewVote, Resignation, Voted, is_typed,
+};
+use dela_protocol::federation::decision::Disposition;
+use maud::{Markup, html};
+
+use super::auth::{Fields, SignedIn, Submitted, apart, refused};
+use super::govern::{PATH, invite, join, why};
+use super::layout::go;
+use super::{FormPage, Language};
+use crate::App;
+use crate::i18n::language::Localised as _;
+use crate::i18n::{admin, council as say};
+use crate::public::council as shown;
+
+/// What can become of records, as forms have it.
+pub(super) const DISPOSITIONS: [(&str, Disposition); 3] =
+    [("keep", Disposition::Keep), ("hide", Disposition::Hide), ("purge", Disposition::Purge)];
+
+/// Fields that are of one page, and not of the deed.
+const OF_THE_PAGE: [&str; 4] = ["lang", "secret", "typed", "fault"];
+
+/// Something that admits, removes, moves or cannot be taken back.
+#[derive(Debug, Clone)]
+enum Action {
+    Motion(NewMotion),
+    Vote(NewVote),
+    /// The agency's key is replaced.
+    Key,
+    /// The node moves to where this invites it.
+    Join(String),
+    /// The agency leaves the federation.
+    Resign,
+    /// This node does not show an entry any more.
+    Hide {
+        /// What it may have been named by, the likeliest first.
+        names: Vec<DatasetName>,
+        reason: String,
+    },
+}
+
+/// Why the fields of a form are no deed.
+enum Unclear {
+    /// No form has this name.
+    Unknown,
+    /// A field is missing or cannot be read: the name by which the page says so.
+    Field(&'static str),
+}
+
+impl Action {
+    /// Reads what the form of that name asks for.
+    fn read(name: &str, fields: &Fields) -> Result<Self, Unclear> {
+        let (agency, reason) = (fields.one("agency").to_owned(), why(fields));
+        Ok(match name {
+            "admit" => Self::Motion(NewMotion::Admit { agency: Some(agency), card: None, reason }),
+            "refuse" => Self::Motion(NewMotion::Refuse { agency, reason }),
+            "suspend" => Self::Motion(NewMotion::Suspend { agency, reason }),
+            "revoke" => {
+                let wanted = fields.one("records");
+                let found = DISPOSITIONS.into_iter().find(|(key, _)| *key == wanted);
+                let (_, disposition) = found.ok_or(Unclear::Field("records"))?;
+                Self::Motion(NewMotion::Revoke { agency, disposition, successor: None, reason })
+            }
+            "quota" => {
+                let digits = fields.one("records").chars().filter(|c| !c.is_whitespace());
+                let records_max = digits.collect::<String>().parse();
+                let records_max = records_max.map_err(|_| Unclear::Field("number"))?;
+                Self::Motion(NewMotion::Quota { agency, records_max, reason })
+            }
+            "amend" => Self::Motion(amendment(fields, reason)),
+            "vote" => Self::Vote(NewVote {
+                motion: fields.one("motion").to_owned(),
+                is_for: fields.one("for") == "yes",
+                anyway: fields.one("anyway") == "yes",
+            }),
+            "key" => Self::Key,
+            "join" => Self::Join(fields.one("invitation").to_owned()),
+            "resign" => Self::Resign,
+            "hide" => Self::Hide { names: names(fields.one("dataset")), reason },
+            _ => return Err(Unclear::Unknown),
+        })
+    }
+
+    /// Tells what would follow.
+    fn foresee(&self, council: &Council) -> Result<Foreseen, CouncilError> {
+        Ok(match self {
+            Self::Motion(new) => Foreseen::Voted(council.foresee_motion(new.clone(), now())?),
+            Self::Vote(new) => Foreseen::Voted(council.foresee_vote(new, now())?),
+            Self::Key => Foreseen::Key(council.own_name()),
+            Self::Join(text) => {
+                Foreseen::Moved(Invitation::parse(text)?, council.datasets_of_own())
+            }
+            Self::Resign => {
+                Foreseen::Resigned(council.foresee_resignation(NewResignation::default(), now())?)
+            }
+            Self::Hide { names, reason } => {
+                let mut found = names.iter().map(|name| council.to_hide(name, reason, now()));
+                let unknown = || IndexError::BadName(String::new()).into();
+                let first = found.next().unwrap_or_else(|| Err(unknown()));
+                Foreseen::Hidden(first.or_else(|error| found.find_map(Result::ok).ok_or(error))?)
+            }
+        })
+    }
+}
+
+/// Returns what somebody may mean who names a dataset: by its id or its IRI, or by the
+/// address of its page at a node.
+fn names(text: &str) -> Vec<DatasetName> {
+    let text = text.trim();
+    let of_page = text.rsplit_once("/dataset/").map(|(_, rest)| rest);
+    let of_page = of_page.and_then(|rest| rest.split(['?', '#', '.', '/']).next());
+    let of_page = of_page.and_then(|id| id.parse().ok()).map(DatasetName::Id);
+    text.parse().ok().into_iter().chain(of_page).collect()
+}
+
+fn amendment(fields: &Fields, reason: String) -> NewMotion {
+    let seats = fields.pairs().filter(|(name, _)| *name == "seat");
+    NewMotion::Amend {
+        seats: Some(seats.map(|(_, id)| id.to_owned()).collect()),
+        name: Some(fields.one("name").trim().to_owned()),
+        purpose: Some(fields.one("purpose").trim().to_owned()),
+        admit: None,
+        revoke: None,
+        amend: None,
+        guests_read: None,
+        anyway: fields.one("anyway") == "yes",
+        reason,
+    }
+}
+
+/// What would follow from a deed.
+enum Foreseen {
+    Voted(Voted),
+    /// The agency with this name signs with another key.
+    Key(String),
+    /// The node is there, with so many datasets of its agency.
+    Moved(Invitation, Option<u64>),
+    /// The agency is no member any more.
+    Resigned(Resignation),
+    /// An entry is not shown here, for a reason.
+    Hidden(HiddenEntry),
+}
+
+impl Foreseen {
+    /// Returns the name to be typed: of who loses what it cannot take back.
+    fn typed(&self) -> Option<&str> {
+        match self {
+            Self::Voted(voted) => voted.foresight.as_ref()?.loses.as_deref(),
+            Self::Key(name) => Some(name),
+            Self::Resigned(resigned) => Some(&resigned.name),
+            Self::Moved(..) | Self::Hidden(_) => None,
+        }
+    }
+}
+
+/// Finds what a form asks for, and who would do it.
+fn begin(
+    app: &App,
+    name: Result<Segment, ApiError>,
+    fields: &Fields,
+    language: Language,
+) -> Result<(String, Action, Council), Box<Response>> {
+    let refused = |refusal| Box::new(refused(refusal, language));
+    let Segment(name) = name.map_err(refused)?;
+    let council = app.council().map_err(refused)?;
+    match Action::read(&name, fields) {
+        Ok(deed) => Ok((name, deed, council)),
+        Err(Unclear::Field(fault)) => Err(Box::new(go(language, PATH, [("fault", fault)], ""))),
+        Err(Unclear::Unknown) => {
+            let refusal = ApiError::new(Kind::NotFound, "page not found", HINT_PATHS);
+            Err(refused(refusal))
+        }
+    }
+}
+
+/// Tells what would follow, and asks whether it is to be done.
+pub(super) async fn ask(
+    State(app): State<App>,
+    name: Result<Segment, ApiError>,
+    signed: SignedIn,
+) -> Response {
+    let fields = Fields::of_address(&signed.visit.query);
+    let (name, deed, council) = match begin(&app, name, &fields, signed.language()) {
+        Ok(begun) => begun,
+        Err(response) => return *response,
+    };
+    let signed = match &deed {
+        Action::Join(text) => match join::accept(&app, signed, text).await {
+            Ok((signed, _)) => signed,
+            Err(response) => return response,
+        },
+        _ => signed,
+    };
+    let of = app.clone();
+    let make = move |_: &_, sheet: &FormPage<'_>| {
+        let foreseen = deed.foresee(&council)?;
+        let before = council.report().charter;
+        let preview = match &foreseen {
+            Foreseen::Moved(to, _) if council.way_back().is_some_and(|back| back == *to) => {
+                Preview {
+                    title: format!("{}?", sheet.text(say::MOVE_BACK)),
+                    text: html! { p { (sheet.text(say::MOVE_BACK_TEXT)) } },
+                }
+            }
+            _ => told(sheet, &of, &foreseen, before.as_ref()),
+        };
+        Ok(page(sheet, &name, &fields, &preview, &foreseen))
+    };
+    signed.show(app, make).await
+}
+
+/// Does what its page has told.
+pub(super) async fn execute(
+    State(app): State<App>,
+    name: Result<Segment, ApiError>,
+    submitted: Submitted,
+) -> Response {
+    let Submitted { signed, fields } = submitted;
+    let language = signed.language();
+    let (name, deed, council) = match begin(&app, name, &fields, language) {
+        Ok(begun) => begun,
+        Err(response) => return *response,
+    };
+    if let Action::Join(text) = &deed {
+        return join::execute(app, signed, text).await;
+    }
+    let (wanted, of) = (deed.clone(), council.clone());
+    let foreseen = match apart(language, move || Ok(wanted.foresee(&of)?)).await {
+        Ok(foreseen) => foreseen,
+        Err(response) => return response,
+    };
+    if foreseen.typed().is_some_and(|name| !is_typed(name, fields.one("typed"))) {
+        let asked = fields.pairs().filter(|(name, _)| !OF_THE_PAGE.contains(name));
+        return go(language, &format!("{PATH}/{name}"), asked.chain([("fault", "typed")]), "");
+    }
+    if let Foreseen::Hidden(entry) = foreseen {
+        return match council.hide(entry).await {
+            Ok(_) => go(language, PATH, [("done", "hidden")], "hidden"),
+            Err(error) => refused(error, language),
+        };
+    }
+    let done = match deed {
+        Action::Motion(new) => council.move_motion(new, now()).await.map(|voted| of_motion(&voted)),
+        Action::Vote(new) => council.vote(new, now()).await.map(|voted| of_motion(&voted)),
+        Action::Key => council.rotate(NewKey::default(), now()).await.map(|_| "key".to_owned()),
+        Action::Resign => {
+            council.resign(NewResignation::default(), now()).await.map(|_| "resigned".to_owned())
+        }
+        Action::Hide { .. } | Action::Join(_) => return go(language, PATH, [], ""),
+    };
+    match done {
+        Ok(done) => go(language, PATH, [("done", done.as_str())], ""),
+        Err(error) => refused(error, language),
+    }
+}
+
+/// Returns by what the page is told what was done.
+fn of_motion(voted: &Voted) -> String {
+    voted.motion.as_ref().map_or_else(|| "charter".to_owned(), |motion| motion.id.to_string())
+}
+
+/// What a page tells before somebody decides.
+struct Preview {
+    title: String,
+    text: Markup,
+}
+
+fn page(
+    sheet: &FormPage<'_>,
+    name: &str,
+    fields: &Fields,
+    told: &Preview,
+    foreseen: &Foreseen,
+) -> Markup {
+    let is_wrong = fields.one("fault") == "typed";
+    let asked = fields.pairs().filter(|(name, _)| !OF_THE_PAGE.contains(name));
+    let main = html! {
+        h1 { (told.title) }
+        (told.text)
+        form method="post" action=(sheet.path(&format!("{PATH}/{name}"))) {
+            (sheet.csrf_field())
+            @for (name, value) in asked { input type="hidden" name=(name) value=(value); }
+            @if let Some(whose) = foreseen.typed() {
+                p.warning role="note" { "⚠ " (sheet.text(say::NOT_UNDONE)) }
+                div.field {
+                    label for="typed" { (sheet.text(say::TYPE_NAME)) " " strong { (whose) } }
+                    @if is_wrong {
+                        p.error #typed-error { span aria-hidden="true" { "⚠ " } (sheet.text(say::TYPED_WRONG)) }
+                    }
+                    input #typed type="text" name="typed" autocomplete="off" required
+                        aria-invalid=[is_wrong.then_some("true")]
+                        aria-describedby=[is_wrong.then_some("typed-error")];
+                }
+            }
+            p.buttons {
+                button.button #confirm type="submit" { (sheet.text(say::DO)) }
+                " " a href=(sheet.path(PATH)) { (sheet.text(admin::CANCEL)) }
+            }
+        }
+    };
+    sheet.around(&told.title, PATH, &main)
+}
+
+fn told(
+    sheet: &FormPage<'_>,
+    app: &App,
+    foreseen: &Foreseen,
+    before: Option<&CharterView>,
+) -> Preview {
+    let text = |words| sheet.text(words);
+    match foreseen {
+        Foreseen::Voted(Voted { motion: Some(motion), foresight, .. }) => Preview {
+            title: format!("{} {}?", text(motion_name(motion.kind)), motion.name),
+            text: of_vote(sheet, motion, foresight.as_ref(), before),
+        },
+        Foreseen::Voted(voted) => Preview {
+            title: format!("{}?", text(say::SIGN)),
+            text: html! {
+                p { (text(say::SIGN_MEANS)) }
+                p { (text(if voted.is_founded { say::FOUNDED_AT_ONCE } else { say::NOT_FOUNDED })) }
+            },
+        },
+        Foreseen::Hidden(entry) => Preview {
+            title: format!("{} {}?", text(say::HIDE_ENTRY), named(entry)),
+            text: html! {
+                p { (text(say::HIDE_ENTRY_MEANS)) }
+                dl { dt { (text(say::HIDE_REASON)) } dd { (entry.reason) } }
+            },
+        },
+        Foreseen::Key(_) => Preview {
+            title: format!("{}?", text(say::ROTATE)),
+            text: html! { p { (text(say::KEY_TEXT)) } },
+        },
+        Foreseen::Resigned(resigned) => Preview {
+            title: format!("{}?", text(say::RESIGN)),
+            text: of_resignation(sheet, resigned),
+        },
+        Foreseen::Moved(invitation, datasets) => Preview {
+            title: match invitation.name.as_str() {
+                "" => format!("{}?", text(say::ELSEWHERE)),
+                name => format!("{} {name}?", text(say::JOIN)),
+            },
+            text: html! {
+                (invite::unnamed(sheet, app))
+                (join::reach_warning(sheet, invitation))
+                p { (text(say::ELSEWHERE_TEXT)) }
+                dl {
+                    dt { (text(say::FEDERATION_NAME)) }
+                    dd { (invitation.name) }
+                    (count(sheet, say::DATASETS_ALONG, *datasets))
+                }
+                details.checkers {
+                    summary { (sheet.frame.words.technical) }
+                    p { code.id { (invitation.home.federation) } }
+                }
+            },
+        },
+    }
+}
+
+/// Tells what becomes of an agency that leaves, and of its seat.
+fn of_resignation(sheet: &FormPage<'_>, resigned: &Resignation) -> Markup {
+    html! {
+        p { (sheet.text(say::RESIGN_MEANS)) }
+        dl {
+            dt { (sheet.text(say::AGENCY)) }
+            dd { strong { (resigned.name) } " " code { (resigned.agency.short()) } }
+            (count(sheet, say::DATASETS_GO, resigned.datasets))
+            dt { (sheet.text(say::WHO_DECIDES)) }
+            dd { (sheet.text(say::AT_ONCE)) }
+        }
+        @if let Some(amendment) = &resigned.amendment {
+            p.warning role="note" {
+                "⚠ " (sheet.text(say::RESIGN_SEAT)) " " (shown::awaited(sheet.frame, amendment))
+            }
+        }
+    }
+}
+
+/// Returns what to call a hidden entry.
+pub(super) fn named(entry: &HiddenEntry) -> &str {
+    if entry.title.is_empty() { &entry.iri } else { &entry.title }
+}
+
+/// Tells what a decision does to whom, and who decides it.
+fn of_vote(
+    sheet: &FormPage<'_>,
+    motion: &MotionView,
+    foresight: Option<&Foresight>,
+    before: Option<&CharterView>,
+) -> Markup {
+    let (means, datasets) = match (motion.kind, motion.disposition) {
+        (MotionKind::Admit, _) => (say::ADMIT_MEANS, None),
+        (MotionKind::Refuse, _) => (say::REFUSE_MEANS, None),
+        (MotionKind::Suspend, _) => (say::SUSPEND_MEANS, Some(say::DATASETS_STAY)),
+        (MotionKind::Revoke, Some(Disposition::Purge)) => {
+            (say::PURGE_MEANS, Some(say::DATASETS_GO))
+        }
+        (MotionKind::Revoke, Some(Disposition::Hide)) => {
+            (say::HIDE_MEANS, Some(say::DATASETS_HIDDEN))
+        }
+        (MotionKind::Revoke, _) => (say::KEEP_MEANS, Some(say::DATASETS_STAY)),
+        (MotionKind::Quota, _) => (say::QUOTA_MEANS, Some(say::DATASETS_NOW)),
+        (MotionKind::Amend, _) => (say::AMEND_MEANS, None),
+    };
+    let changed = motion.charter.as_ref().zip(before);
+    html! {
+        p { (sheet.text(means)) }
+        dl {
+            @if let Some(agency) = motion.agency {
+                dt { (sheet.text(say::AGENCY)) }
+                dd { strong { (motion.name) } " " code { (agency.short()) } }
+            }
+            @if let Some(records) = motion.records_max {
+                (count(sheet, say::MOST_RECORDS, Some(records)))
+            }
+            @if let Some(label) = datasets {
+                (count(sheet, label, foresight.and_then(|known| known.datasets)))
+            }
+            @if let Some((after, before)) = changed { (changes(sheet, before, after)) }
+            dt { (sheet.text(say::WHO_DECIDES)) }
+            dd { (deciding(sheet, motion)) }
+        }
+        @if !motion.ends.is_empty() { (shown::ends(sheet.frame, &motion.ends)) }
+    }
+}
+
+fn count(sheet: &FormPage<'_>, label: Words, count: Option<u64>) -> Markup {
+    html! {
+        dt { (sheet.text(label)) }
+        dd {
+            @match count {
+                Some(count) => strong { (sheet.language().number(count)) },
+                None => (sheet.text(say::UNKNOWN_NOW)),
+            }
+        }
+    }
+}
+
+/// Says whether this one vote is enough, and otherwise who has still to vote.
+fn deciding(sheet: &FormPage<'_>, motion: &MotionView) -> Markup {
+    html! {
+        @if motion.progress == MotionProgress::Passed { (sheet.text(say::AT_ONCE)) }
+        @else { (shown::awaited(sheet.frame, motion)) }
+    }
+}
+
+/// Tells what another charter changes.
+fn changes(sheet: &FormPage<'_>, before: &CharterView, after: &CharterView) -> Markup {
+    let lacking = |these: &CharterView, those: &CharterView| {
+        let sits = |agency| these.seats.iter().any(|seat| seat.agency == agency);
+        let names = those.seats.iter().filter(|seat| !sits(seat.agency));
+        names.map(|seat| seat.name.clone()).collect::<Vec<String>>().join(", ")
+    };
+    let of = |charter: &CharterView| {
+        let seats = charter.seats.len();
+        format!("{}, {}, {} / {seats}", charter.admit, charter.revoke, charter.amend)
+    };
+    let new = |before: &str, after: &str| if before == after { "" } else { after }.to_owned();
+    let thresholds = new(&of(before), &of(after));
+    let rows = [
+        (say::FEDERATION_NAME, new(&before.name, &after.name)),
+        (say::PURPOSE, new(&before.purpose, &after.purpose)),
+        (say::SEATS_NEW, lacking(before, after)),
+        (say::SEATS_GONE, lacking(after, before)),
+        (say::THRESHOLDS, thresholds),
+    ];
+    html! {
+        @for (label, value) in rows.into_iter().filter(|(_, value)| !value.is_empty()) {
+            dt { (sheet.text(label)) }
+            dd { (value) }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_dataset_is_named_by_its_id_its_iri_or_the_address_of_its_page() {
+        let id = "ab".repeat(16);
+        let by_id = DatasetName::Id(id.parse().unwrap());
+        assert_eq!(names(&format!(" {id} ")), vec![by_id.clone()]);
+        for rest in ["", "?lang=sv", ".ttl", "#main"] {
+            let address = format!("https://nod.example/dataset/{id}{rest}");
+            assert_eq!(names(&address), [DatasetName::Iri(address.clone()), by_id.clone()]);
+        }
+        assert_eq!(names("urn:x"), [DatasetName::Iri("urn:x".to_owned())]);
+        assert!(names("cyklar").is_empty());
+    }
+}

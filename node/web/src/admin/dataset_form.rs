@@ -1,0 +1,397 @@
+//! The dataset form, worded for data owners rather than metadata specialists.
+//!
+//! It asks for a title, a description and a licence, and folds the other fields into sections.
+//!
+//! Invariants:
+//! - Every field is in the page, so a folded value is submitted like any other.
+//! - A section is open if one of its fields has a fault, is the target of a link, or is required
+//!   and empty.
+//! - A file's privacy findings, and who will be able to download it, are never folded.
+
+use dela_catalogue::compose::draft::{Draft, Fault, FieldFault, Kept, OTHER_LICENCE};
+use dela_catalogue::language::{Language, Words};
+use dela_catalogue::vocabulary;
+use dela_protocol::edition::DataFile;
+use maud::{Markup, html};
+
+use super::draft::SavedDraft;
+use super::field::{Fields, Line};
+use super::files::{Chosen, chooser};
+use super::joining::Following;
+use super::waiting::WaitingFile;
+use super::{FormPage, review};
+use crate::i18n::admin::form as say;
+use crate::i18n::{admin as common, files, review as correct};
+use crate::public::dataset::files::rows;
+use crate::public::table::cut;
+
+mod distributions;
+mod sections;
+
+use distributions::distribution_texts;
+
+/// The contents of the form.
+pub(super) struct FormView<'a> {
+    pub(super) sketch: &'a SavedDraft,
+    pub(super) faults: &'a [FieldFault],
+    /// The field or section that a link leads to, if any.
+    pub(super) linked: &'a str,
+    /// The files that the dataset will share.
+    pub(super) files: &'a [DataFile],
+    /// Whether the dataset has publishers that the form cannot edit.
+    pub(super) has_fixed_publisher: bool,
+    /// The properties that the form does not change.
+    pub(super) kept: &'a [Kept],
+    /// Whether the dataset comes from a source.
+    pub(super) is_kept: bool,
+    /// Whether its upload has expired.
+    pub(super) lacks_file: bool,
+    /// The specifications that concern its file.
+    pub(super) following: &'a Following,
+}
+
+/// Returns the page with the form.
+pub(super) fn page(sheet: &FormPage<'_>, shown: &FormView<'_>) -> Markup {
+    let FormView { sketch, faults, .. } = shown;
+    let fields = Fields { language: sheet.language(), faults, kept: shown.kept };
+    let (draft, file) = (&sketch.draft, sketch.file.as_ref());
+    let heading = sheet.text(if sketch.of.is_some() { say::EDIT_TITLE } else { say::NEW_TITLE });
+    let language = sketch.main_language(sheet.language());
+    let buttons = html! {
+        p.buttons {
+            button.button type="submit" name="do" value="preview" { (sheet.text(say::PREVIEW)) }
+            " " a href=(sheet.path("/share/datasets")) { (sheet.text(common::CANCEL)) }
+        }
+    };
+    let main = html! {
+        h1 { (heading) }
+        @if shown.is_kept { p.warning { (sheet.text(common::KEPT_BY_SOURCE)) } }
+        @if !faults.is_empty() { (summary(&fields, draft)) }
+        @if let Some(file) = file { (file_notices(sheet, shown, file)) } @else { p { (sheet.text(say::LEAD)) } }
+        form.dataset-form #dataset-form method="post" action=(sheet.path("/share/dataset"))
+            data-live=(sheet.path("/share/dataset/check")) data-live-target="#check" data-short[file.is_some()] {
+            (sheet.csrf_field())
+            input type="hidden" name="draft" value=(sketch.id);
+            @if let Some(of) = sketch.of {
+                input type="hidden" name="of" value=(of.id);
+                input type="hidden" name="record" value=(of.record);
+            }
+            // Enter activates the form's first button, which must not add or remove anything.
+            button.hidden type="submit" name="do" value="preview" tabindex="-1" aria-hidden="true" {
+                (sheet.text(say::PREVIEW))
+            }
+            div.essentials {
+                div #what { (texts(&fields, draft, language, true, file.is_none())) }
+                div #use { (licence(&fields, sketch)) }
+            }
+            @if shown.files.is_empty() {
+                section #where {
+                    h2 { (sheet.text(say::WHERE)) }
+                    (distributions::show(&fields, draft, &[], shown.linked))
+                }
+            } @else {
+                (access_rule(sheet, draft, file.is_some()))
+                (buttons)
+            }
+            h2 { (sheet.text(say::FURTHER)) }
+            (folded_sections(&fields, shown, language))
+            (sections::unchanged(&fields))
+            div #check {}
+            (buttons)
+        }
+        @if let Some(file) = file { (attached(sheet, shown, file)) }
+    };
+    let title = if faults.is_empty() {
+        heading.to_owned()
+    } else {
+        format!("{}{heading}", sheet.text(say::FAULTS_TITLE))
+    };
+    let here = if sketch.of.is_some() { "/share/datasets" } else { "/share/dataset" };
+    sheet.around(&title, here, &main)
+}
+
+/// Names the attached file, and shows everything about it that must not be missed.
+fn file_notices(sheet: &FormPage<'_>, shown: &FormView<'_>, file: &WaitingFile) -> Markup {
+    html! {
+        p.attached {
+            (sheet.text(say::ATTACHED)) " " a href="#file-contents" { (file.name()) }
+            @if let Some(table) = file.read.edition.tables.first() { ", " (rows(sheet.frame, table.rows)) }
+        }
+        @if shown.lacks_file {
+            p.warning {
+                (sheet.text(files::FILE_GONE)) ". " a href="#file" { (sheet.text(files::FILE_GONE_TEXT)) }
+            }
+        }
+        (review::privacy_findings(sheet.frame, file))
+        (shown.following.notice(sheet))
+    }
+}
+
+/// Shows the attached file, with ways to correct how it is read or to choose another. Reads the
+/// disk.
+fn attached(sheet: &FormPage<'_>, shown: &FormView<'_>, file: &WaitingFile) -> Markup {
+    let (id, is_gone) = (shown.sketch.id.as_str(), shown.lacks_file);
+    let has_table = !file.schemas.is_empty() && !is_gone;
+    html! {
+        section {
+            h2 { (sheet.text(say::THE_FILE)) }
+            details.fold #attached {
+                summary { (sheet.text(say::SHOW_FILE)) }
+                div.preview #file-contents {
+                    (review::contents(sheet.frame, file, file.table().as_ref()))
+                    @if has_table {
+                        // A button, unlike a link, saves what has been typed in the form.
+                        p { button.button.second type="submit" form="dataset-form" name="do" value="correct" {
+                            (sheet.text(correct::CORRECT))
+                        } }
+                    }
+                }
+            }
+            details.fold open[is_gone || shown.linked == "file"] {
+                summary { (sheet.text(files::CHOOSE_OTHER)) }
+                (chooser(sheet.frame, sheet.csrf_token, Chosen::Draft(id), false))
+            }
+            @if has_table { (shown.following.panel(sheet, Chosen::Draft(id), Some("dataset-form"))) }
+        }
+    }
+}
+
+fn is_restricted(draft: &Draft) -> bool {
+    matches!(draft.access_rights.as_str(), "RESTRICTED" | "NON_PUBLIC")
+}
+
+/// States who can download the dataset's files, or that the chosen access excludes files.
+fn access_rule(sheet: &FormPage<'_>, draft: &Draft, is_upload: bool) -> Markup {
+    html! {
+        @if is_restricted(draft) {
+            p.warning #access-rule { a href="#access_rights" { (sheet.text(files::NOT_PUBLIC_TEXT)) } }
+        } @else if is_upload {
+            p #access-rule { (sheet.text(say::OPEN_TO_ALL)) }
+        }
+    }
+}
+
+/// Returns the id of the section that has a field. `main` is the language of the unfolded texts.
+fn section_of(field: &str, main: Language) -> &str {
+    match field {
+        "themes" | "keywords_sv" | "keywords_en" => "about",
+        "access_rights" => "access",
+        "frequency" | "issued" | "modified" | "period_start" | "period_end" | "places"
+        | "place_other" => "when",
+        "contact_name" | "contact_email" | "contact_telephone" => "who",
+        "publisher_name" | "publisher_type" | "publisher_number" => "issuer",
+        "landing_page" | "conforms_to" | "languages" | "high_value" => "more",
+        "title_sv" | "description_sv" if main == Language::English => "translation",
+        "title_en" | "description_en" if main == Language::Swedish => "translation",
+        _ if field.strip_prefix('d').is_some_and(|rest| rest.starts_with(char::is_numeric)) => {
+            "where"
+        }
+        _ => field,
+    }
+}
+
+/// Shows the optional fields. Each section's heading repeats its main values, defaults included.
+fn folded_sections(fields: &Fields<'_>, shown: &FormView<'_>, main: Language) -> Markup {
+    let (draft, tag) = (&shown.sketch.draft, fields.language.tag());
+    let (is_new, has_files) = (shown.sketch.of.is_none(), !shown.files.is_empty());
+    let mut wanted: Vec<&str> = fields.faults.iter().map(|fault| fault.field.as_str()).collect();
+    wanted.push(shown.linked);
+    wanted.extend((is_new && draft.publisher_name.trim().is_empty()).then_some("issuer"));
+    wanted.extend((has_files && is_restricted(draft)).then_some("access"));
+    let fold = |id: &str, title: Words, values: &[&str], inside: Markup| {
+        let values: Vec<&str> =
+            values.iter().map(|it| it.trim()).filter(|it| !it.is_empty()).collect();
+        html! {
+            details.fold id=(id) open[wanted.iter().any(|field| section_of(field, main) == id)] {
+                summary {
+                    (fields.text(title))
+                    @if !values.is_empty() { " " span.quiet { (cut(&values.join(", "))) } }
+                }
+                (inside)
+            }
+        }
+    };
+    let themes = draft.themes.iter().filter_map(|code| vocabulary::theme(code));
+    let themes: Vec<&str> = themes.map(|theme| theme.label(tag)).collect();
+    let access = sections::ACCESS_RIGHTS.iter().find(|(code, ..)| *code == draft.access_rights);
+    let access = access.map_or("", |(_, label, _)| fields.text(*label));
+    let kind = vocabulary::PUBLISHER_TYPES.iter().find(|kind| kind.code == draft.publisher_type);
+    let kind = kind.map_or("", |kind| kind.label(tag));
+    let files = shown.files.iter().map(|file| file.name.as_str());
+    let places: Vec<&str> =
+        files.chain(draft.distributions.iter().map(|it| &*it.access_url)).collect();
+    let period = format!("{} – {}", draft.period_start, draft.period_end);
+    let period = if period == " – " { "" } else { &period };
+    let (_, other) = both(main);
+    let translation = if other == Language::Swedish { say::IN_SWEDISH } else { say::IN_ENGLISH };
+    let publisher = sections::publisher(fields, draft, is_new, shown.has_fixed_publisher);
+    html! {
+        (fold("about", say::ABOUT, &themes, sections::about(fields, draft)))
+        (fold("access", say::ACCESS_SHORT, &[access], sections::access(fields, draft, has_files)))
+        @if has_files {
+            (fold("where", say::WHERE, &places, distributions::show(fields, draft, shown.files, shown.linked)))
+        }
+        (fold("when", say::WHEN, &[period, &draft.place_other], sections::time_and_place(fields, draft)))
+        (fold("who", say::CONTACT, &[&draft.contact_email], sections::contact(fields, draft)))
+        (fold("issuer", say::PUBLISHER, &[&draft.publisher_name, kind, &draft.publisher_number], publisher))
+        (fold("translation", translation, &[texts_of(draft, other)[0]], texts(fields, draft, other, false, false)))
+        (fold("more", say::MORE, &[], sections::more(fields, draft)))
+    }
+}
+
+/// Lists the faults above the form.
+fn summary(fields: &Fields<'_>, draft: &Draft) -> Markup {
+    html! {
+        div.errors #errors tabindex="-1" role="alert" aria-labelledby="errors-title" {
+            h2 #errors-title { (fields.text(say::FAULTS)) }
+            (faults(fields, draft))
+        }
+    }
+}
+
+/// Lists what is wrong, each with a link to its field.
+pub(super) fn faults(fields: &Fields<'_>, draft: &Draft) -> Markup {
+    html! {
+        ul {
+            @for fault in fields.faults {
+                li {
+                    a href=(format!("#{}", fault.field)) {
+                        (name_of(fields, draft, fault)) (fields.fault(&fault.field).unwrap_or_default())
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// Returns what stands before what is wrong: which distribution it is about, and what
+/// the field is called, unless the fault is that it is empty, which names it.
+fn name_of(fields: &Fields<'_>, draft: &Draft, fault: &FieldFault) -> String {
+    let (which, part) = match Draft::in_distribution(&fault.field) {
+        Some((number, part)) => (distribution_name(fields, draft, number) + ": ", part),
+        None => (String::new(), fault.field.as_str()),
+    };
+    if fault.fault == Fault::Missing {
+        return which;
+    }
+    format!("{which}{}: ", fields.text(label_of(part, !which.is_empty())))
+}
+
+fn distribution_name(fields: &Fields<'_>, draft: &Draft, number: usize) -> String {
+    let (own, other) = both(fields.language);
+    let one = draft.distributions.get(number);
+    let titles = one.map(|one| [own, other].map(|language| distribution_texts(one, language)[0]));
+    let title = titles.into_iter().flatten().map(str::trim).find(|title| !title.is_empty());
+    title
+        .map_or_else(|| format!("{} {}", fields.text(say::DISTRIBUTION), number + 1), str::to_owned)
+}
+
+/// Returns what a field is called on the page, of the dataset or of a distribution.
+fn label_of(field: &str, is_of_distribution: bool) -> Words {
+    match field {
+        "access_url" => say::ACCESS_URL,
+        "download_url" => say::DOWNLOAD_URL,
+        "format" => say::FORMAT,
+        "availability" => say::AVAILABILITY,
+        "title_sv" if is_of_distribution => say::D_TITLE_SV,
+        "title_en" if is_of_distribution => say::D_TITLE_EN,
+        "description_sv" if is_of_distribution => say::D_DESCRIPTION_SV,
+        "description_en" if is_of_distribution => say::D_DESCRIPTION_EN,
+        "licence" if is_of_distribution => say::D_LICENCE,
+        "title_sv" => say::TITLE_SV,
+        "title_en" => say::TITLE_EN,
+        "description_sv" => say::DESCRIPTION_SV,
+        "description_en" => say::DESCRIPTION_EN,
+        "keywords_sv" => say::KEYWORDS_SV,
+        "keywords_en" => say::KEYWORDS_EN,
+        "themes" => say::THEMES,
+        "licence" => say::LICENCE,
+        "licence_other" => say::LICENCE_OTHER,
+        "access_rights" => say::ACCESS,
+        "frequency" => say::FREQUENCY,
+        "issued" => say::ISSUED,
+        "modified" => say::MODIFIED,
+        "period_start" | "period_end" => say::PERIOD,
+        "places" => say::PLACES,
+        "place_other" => say::PLACE_OTHER,
+        "languages" => say::LANGUAGES,
+        "high_value" => say::HIGH_VALUE,
+        "contact_name" => say::CONTACT_NAME,
+        "contact_email" => say::CONTACT_EMAIL,
+        "contact_telephone" => say::CONTACT_TELEPHONE,
+        "landing_page" => say::LANDING_PAGE,
+        "conforms_to" => say::CONFORMS_TO,
+        "publisher_name" => say::PUBLISHER_NAME,
+        "publisher_number" => say::PUBLISHER_NUMBER,
+        _ => say::PUBLISHER_TYPE,
+    }
+}
+
+/// Returns a language, and the other one.
+fn both(language: Language) -> (Language, Language) {
+    match language {
+        Language::Swedish => (Language::Swedish, Language::English),
+        Language::English => (Language::English, Language::Swedish),
+    }
+}
+
+/// Returns the title and the description in a language.
+fn texts_of(draft: &Draft, language: Language) -> [&str; 2] {
+    match language {
+        Language::Swedish => [&draft.title_sv, &draft.description_sv],
+        Language::English => [&draft.title_en, &draft.description_en],
+    }
+}
+
+/// Shows the title and the description in one language. The main ones are required unless the other
+/// language has them.
+fn texts(
+    fields: &Fields<'_>,
+    draft: &Draft,
+    language: Language,
+    is_main: bool,
+    has_hints: bool,
+) -> Markup {
+    let [title_name, description_name] =
+        ["title", "description"].map(|name| format!("{name}_{}", language.tag()));
+    let [title, description] = texts_of(draft, language);
+    let [other_title, other_description] = texts_of(draft, both(language).1);
+    let line = |name, text, hint, elsewhere: &str| Line {
+        hint: has_hints.then_some(hint),
+        needed: is_main && elsewhere.trim().is_empty(),
+        ..Line::new(name, label_of(name, false), text)
+    };
+    html! {
+        (fields.line(line(&title_name, title, say::TITLE_HINT, other_title)))
+        (fields.area(line(&description_name, description, say::DESCRIPTION_HINT, other_description), 4))
+    }
+}
+
+/// Shows the licences, with their explanations folded. A new dataset has none preselected unless the
+/// agency has used one.
+fn licence(fields: &Fields<'_>, sketch: &SavedDraft) -> Markup {
+    let draft = &sketch.draft;
+    let explained = [
+        ("CC0-1.0", say::CC0, say::CC0_HINT),
+        ("CC-BY-4.0", say::CC_BY, say::CC_BY_HINT),
+        ("CC-BY-SA-4.0", say::CC_BY_SA, say::CC_BY_SA_HINT),
+        (OTHER_LICENCE, say::OTHER_LICENCE, say::OTHER_LICENCE_HINT),
+        ("", say::NO_LICENCE, say::LICENCE_HINT),
+    ];
+    let choices = explained.map(|(key, label, _)| (key, label, None));
+    let is_unanswered = sketch.of.is_none() && draft.licence.is_empty();
+    let chosen = if is_unanswered { "unanswered" } else { &draft.licence };
+    html! {
+        (fields.radios("licence", say::LICENCE, None, chosen, &choices))
+        div.other-licence {
+            (fields.line(Line::new("licence_other", say::LICENCE_OTHER, &draft.licence_other).kind("url")))
+        }
+        details {
+            summary { (fields.text(say::LICENCES_EXPLAINED)) }
+            dl { @for (_, label, meaning) in explained {
+                dt { (fields.text(label)) }
+                dd { (fields.text(meaning)) }
+            } }
+        }
+    }
+}

@@ -1,0 +1,153 @@
+//! The part of the dataset form that lists files and services at other addresses.
+
+use dela_catalogue::compose::draft::{DISTRIBUTIONS_MAX, Draft, DraftDistribution};
+use dela_catalogue::language::Language;
+use dela_protocol::edition::DataFile;
+use maud::{Markup, html};
+
+use super::{both, label_of};
+use crate::admin::field::{Fields, Line};
+use crate::i18n::admin::form as say;
+
+/// The formats offered, by their key, those for everybody first.
+const FORMATS: [&str; 24] = [
+    "CSV",
+    "XLSX",
+    "ODS",
+    "JSON",
+    "GeoJSON",
+    "XML",
+    "TXT",
+    "PDF",
+    "HTML",
+    "ZIP",
+    "GeoPackage",
+    "Shapefile",
+    "GML",
+    "WMS",
+    "WFS",
+    "KML",
+    "GeoTIFF",
+    "GTFS",
+    "NetCDF",
+    "Parquet",
+    "JSON-LD",
+    "RDF/XML",
+    "Turtle",
+    "RSS",
+];
+
+/// Shows the distributions, after the names of the `files` that the dataset shares itself.
+pub(super) fn show(fields: &Fields<'_>, draft: &Draft, files: &[DataFile], linked: &str) -> Markup {
+    html! {
+        @if !files.is_empty() {
+            p { (fields.text(say::SHARED_HERE)) }
+            ul { @for file in files { li { (file.name) } } }
+            p.hint { (fields.text(say::SHARED_HERE_HINT)) }
+        }
+        @for (number, one) in draft.distributions.iter().enumerate() {
+            (distribution(fields, number, one, linked == "where"))
+        }
+        @if draft.distributions.len() < DISTRIBUTIONS_MAX {
+            p {
+                button.button.second type="submit" name="do" value="add" {
+                    (fields.text(say::ADD_DISTRIBUTION))
+                }
+            }
+        }
+    }
+}
+
+/// Returns the title and the description of a distribution in a language.
+pub(super) fn distribution_texts(one: &DraftDistribution, language: Language) -> [&str; 2] {
+    match language {
+        Language::Swedish => [&one.title_sv, &one.description_sv],
+        Language::English => [&one.title_en, &one.description_en],
+    }
+}
+
+fn distribution(
+    fields: &Fields<'_>,
+    number: usize,
+    one: &DraftDistribution,
+    is_linked: bool,
+) -> Markup {
+    let name = |part: &str| format!("d{number}.{part}");
+    let none = [("", fields.text(say::UNSAID))];
+    let formats: Vec<_> = none.iter().copied().chain(FORMATS.map(|key| (key, key))).collect();
+    let heading = format!("{} {}", fields.text(say::DISTRIBUTION), number + 1);
+    let title = format!("title_{}", fields.language.tag());
+    let [text, _] = distribution_texts(one, fields.language);
+    html! {
+        fieldset.part id=(format!("d{number}")) tabindex="-1" {
+            legend { (heading) }
+            input type="hidden" name=(name("node")) value=(one.node);
+            (fields.line(Line::new(&name("access_url"), say::ACCESS_URL, &one.access_url)
+                .hint(say::ACCESS_URL_HINT).kind("url")))
+            (fields.line(Line::new(&name("download_url"), say::DOWNLOAD_URL, &one.download_url)
+                .hint(say::DOWNLOAD_URL_HINT).kind("url")))
+            (fields.select(Line::new(&name("format"), say::FORMAT, &one.format), &formats))
+            (fields.line(Line::new(&name(&title), label_of(&title, true), text)))
+            (more_of_distribution(fields, &name, one, is_linked))
+            p {
+                button.plain type="submit" name="do" value=(format!("remove-{number}")) {
+                    (fields.text(say::REMOVE_DISTRIBUTION)) span.hidden { " " (heading) }
+                }
+            }
+        }
+    }
+}
+
+/// Shows the fields that few distributions need, folded unless one has a value or a fault.
+fn more_of_distribution(
+    fields: &Fields<'_>,
+    name: &impl Fn(&str) -> String,
+    one: &DraftDistribution,
+    is_linked: bool,
+) -> Markup {
+    let licences = [
+        ("", fields.text(say::D_SAME)),
+        ("CC0-1.0", "CC0"),
+        ("CC-BY-4.0", "CC BY 4.0"),
+        ("CC-BY-SA-4.0", "CC BY-SA 4.0"),
+        ("other", fields.text(say::OTHER_LICENCE)),
+    ];
+    let times = [
+        ("", fields.text(say::UNSAID)),
+        ("STABLE", fields.text(say::STABLE)),
+        ("AVAILABLE", fields.text(say::AVAILABLE)),
+        ("TEMPORARY", fields.text(say::TEMPORARY)),
+        ("EXPERIMENTAL", fields.text(say::EXPERIMENTAL)),
+    ];
+    let (own, other) = both(fields.language);
+    let [_, description] = distribution_texts(one, own);
+    let [other_title, other_description] = distribution_texts(one, other);
+    let parts = [
+        (format!("description_{}", own.tag()), description),
+        (format!("title_{}", other.tag()), other_title),
+        (format!("description_{}", other.tag()), other_description),
+        ("licence".to_owned(), &one.licence),
+        ("licence_other".to_owned(), &one.licence_other),
+        ("availability".to_owned(), &one.availability),
+    ];
+    let is_open = parts.iter().any(|(part, text)| {
+        let name = name(part);
+        !text.is_empty() || fields.fault(&name).is_some() || fields.kept(&name).is_some()
+    });
+    html! {
+        details open[is_open || is_linked] {
+            summary { (fields.text(say::D_MORE)) }
+            @for (part, text) in &parts {
+                @let name = name(part);
+                @let line = Line::new(&name, label_of(part, true), text);
+                @match part.as_str() {
+                    "licence" => (fields.select(line, &licences)),
+                    "licence_other" => (fields.line(line.kind("url"))),
+                    "availability" => (fields.select(line, &times)),
+                    title if title.starts_with("title") => (fields.line(line)),
+                    _ => (fields.area(line, 3)),
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,325 @@
+//! The admin pages for searching, editing and withdrawing this agency's datasets.
+
+use std::sync::Arc;
+
+use axum::extract::State;
+use axum::response::Response;
+use dela_core::publish::Withdrawals;
+use dela_core::publish::postponed::{Postponed, PostponedState};
+use dela_core::query::specifications::Specification;
+use dela_core::query::{DatasetName, IndexError, SearchRequest};
+use dela_http::error::{ApiError, Kind};
+use dela_os::clock::now;
+use dela_protocol::api::{DatasetKind, DatasetSummary, SearchPage, Sort};
+use dela_protocol::id::EntityId;
+use dela_protocol::time::Timestamp;
+use dela_search::{Filters, Matching, Term};
+use maud::{Markup, html};
+
+use super::FormPage;
+use super::auth::{SignedIn, Submitted, apart, refused};
+use super::findings::technical;
+use super::joining::combined_link;
+use super::layout::go;
+use super::preview::day;
+use crate::App;
+use crate::i18n::language::Localised as _;
+use crate::i18n::{admin as say, files};
+
+/// How many datasets one page lists.
+const LISTED_MAX: usize = 50;
+
+/// The longest reason for a withdrawal: a few sentences, kept by every node.
+pub(super) const REASON_CHARS_MAX: usize = 1_000;
+
+/// The own datasets, and what waits to be withdrawn.
+pub(super) async fn list(State(app): State<App>, signed: SignedIn) -> Response {
+    let (words, after) = (signed.asked("q"), signed.asked("after"));
+    let (done, id) = (signed.asked("done"), signed.asked("id"));
+    let waiting = app.withdrawals.as_ref().map(Withdrawals::list).unwrap_or_default();
+    signed
+        .show(app, move |index, sheet| {
+            let request = SearchRequest {
+                words: words.clone(),
+                matching: Matching::Most,
+                filters: Filters::default().with(Term::Agency, [index.own().to_string()]),
+                sort: if words.trim().is_empty() { Sort::Title } else { Sort::Relevance },
+                limit: LISTED_MAX,
+                after: Some(after).filter(|after| !after.is_empty()),
+            };
+            let found = match index.search(&request) {
+                // The catalogue of an agency that has never published.
+                Err(IndexError::NoAgency(_)) => None,
+                found => Some(found?),
+            };
+            let id: Option<EntityId> = id.parse().ok();
+            let followed = id.map(|id| index.specifications_of(&index.own(), &id)).transpose()?;
+            let followed = followed.unwrap_or_default();
+            Ok(page(sheet, &DatasetsView { words, done, id, followed, waiting, found }))
+        })
+        .await
+}
+
+struct DatasetsView {
+    words: String,
+    done: String,
+    id: Option<EntityId>,
+    /// The specifications of the dataset that was just published.
+    followed: Vec<Arc<Specification>>,
+    waiting: Vec<Postponed>,
+    found: Option<SearchPage>,
+}
+
+fn page(sheet: &FormPage<'_>, shown: &DatasetsView) -> Markup {
+    let hits = shown.found.as_ref().map_or(&[][..], |found| &found.datasets);
+    let total = shown.found.as_ref().map_or(0, |found| found.total);
+    let main = html! {
+        h1 { (sheet.text(say::OWN)) }
+        (done(sheet, shown))
+        (waiting(sheet, &shown.waiting))
+        form.search role="search" action="/share/datasets" {
+            input type="hidden" name="lang" value=(sheet.language().tag());
+            input type="search" name="q" value=(shown.words) aria-label=(sheet.text(say::SEARCH_OWN))
+                placeholder=(sheet.text(say::SEARCH_OWN));
+            button type="submit" { (sheet.text(say::SEARCH)) }
+        }
+        @if hits.is_empty() {
+            p { (sheet.text(if shown.words.is_empty() { say::NONE_OWN } else { say::NOTHING_OWN })) }
+        } @else {
+            p.count { (sheet.text(say::FOUND)) " " (sheet.language().number(total)) }
+            ul.own { @for hit in hits { li { (row(sheet, hit, &shown.waiting)) } } }
+        }
+        @if let Some(next) = shown.found.as_ref().and_then(|found| found.next.as_deref()) {
+            p {
+                a href=(sheet.path_with("/share/datasets", [("q", shown.words.as_str()), ("after", next)])) {
+                    (sheet.text(say::NEXT_PAGE))
+                }
+            }
+        }
+    };
+    sheet.around(sheet.text(say::OWN), "/share/datasets", &main)
+}
+
+fn done(sheet: &FormPage<'_>, shown: &DatasetsView) -> Markup {
+    let told = match shown.done.as_str() {
+        "published" => say::PUBLISHED,
+        "unchanged" => say::UNCHANGED,
+        "undone" => say::UNDONE,
+        "too-late" => say::TOO_LATE,
+        _ => return html! {},
+    };
+    html! {
+        p.done role="status" {
+            "✓ " (sheet.text(told))
+            @if let Some(id) = shown.id {
+                " " a href=(sheet.path(&format!("/dataset/{id}"))) { (sheet.text(say::VIEW)) }
+            }
+        }
+        @for one in &shown.followed { p { (combined_link(sheet, one)) } }
+    }
+}
+
+fn row(sheet: &FormPage<'_>, hit: &DatasetSummary, waiting: &[Postponed]) -> Markup {
+    let language = sheet.language();
+    let (title, spoken) =
+        language.choose_text(&hit.title).unwrap_or((sheet.frame.words.untitled, None));
+    let id = hit.id.to_string();
+    let waits = waiting.iter().any(|one| one.id == hit.id);
+    html! {
+        div {
+            a href=(sheet.path(&format!("/dataset/{id}"))) lang=[spoken] { (title) }
+            div.quiet {
+                (language.kind(hit.kind)) " · " (sheet.text(say::CHANGED_AT)) " " (day(&hit.modified))
+            }
+        }
+        div.actions {
+            @if hit.kind == DatasetKind::Dataset {
+                a.button.second href=(sheet.path_with("/share/dataset", [("of", id.as_str())])) {
+                    (sheet.text(say::CHANGE)) span.hidden { " " (title) }
+                }
+                a.button.second href=(sheet.path_with("/share/files", [("dataset", id.as_str())])) {
+                    (sheet.text(files::FILES)) span.hidden { " " (title) }
+                }
+            }
+            @if !waits {
+                a.button.second href=(sheet.path_with("/share/withdraw", [("id", id.as_str())])) {
+                    (sheet.text(say::WITHDRAW)) span.hidden { " " (title) }
+                }
+            }
+        }
+    }
+}
+
+/// Shows what waits to be withdrawn, and how to undo it.
+fn waiting(sheet: &FormPage<'_>, waiting: &[Postponed]) -> Markup {
+    html! {
+        @if !waiting.is_empty() {
+            section.pending aria-labelledby="pending" {
+                h2 #pending { (sheet.text(say::PENDING)) }
+                ul.own { @for one in waiting { li { (pending(sheet, one)) } } }
+            }
+        }
+    }
+}
+
+fn pending(sheet: &FormPage<'_>, one: &Postponed) -> Markup {
+    let button = |path: &str, name: dela_catalogue::language::Words, class: &str| {
+        html! {
+            form method="post" action=(sheet.path(path)) {
+                (sheet.csrf_field())
+                input type="hidden" name="id" value=(one.id);
+                button class=(class) type="submit" { (sheet.text(name)) span.hidden { " " (one.title) } }
+            }
+        }
+    };
+    let stopped = html! {
+        (button("/share/undo", say::KEEP, "button"))
+        (button("/share/resume", say::WITHDRAW_AFTER_ALL, "button second"))
+    };
+    html! {
+        div {
+            strong { (one.title) }
+            div {
+                @match &one.state {
+                    PostponedState::Due(at) => {
+                        (sheet.text(say::DUE)) " " (remaining(*at)) " " (sheet.text(say::SECONDS)) ". "
+                        noscript { span.quiet { (sheet.text(say::DUE_HINT)) } }
+                    },
+                    PostponedState::Signing => (sheet.text(say::SIGNING)),
+                    PostponedState::Interrupted => (sheet.text(say::INTERRUPTED)),
+                    PostponedState::Failed(why) => {
+                        (sheet.text(say::FAILED)) (technical::english(sheet.language(), [why.as_str()]))
+                    },
+                }
+            }
+        }
+        div.actions {
+            @match &one.state {
+                PostponedState::Due(_) => (button("/share/undo", say::UNDO, "button")),
+                PostponedState::Signing => {},
+                PostponedState::Interrupted | PostponedState::Failed(_) => (stopped),
+            }
+        }
+    }
+}
+
+/// Writes how many seconds remain until a moment. The page's script counts them down,
+/// and then shows how it went.
+fn remaining(at: Timestamp) -> Markup {
+    html! { time datetime=(at) data-countdown { (at.since(now()).as_secs()) } }
+}
+
+/// Asks whether an entry is to be withdrawn.
+pub(super) async fn confirm(State(app): State<App>, signed: SignedIn) -> Response {
+    let name = signed.asked("id");
+    let (shares, own_files) = (app.publisher.shares().clone(), app.publisher.own_files().clone());
+    signed
+        .show(app, move |index, sheet| {
+            let (id, title) = own_entry(index, &name)?;
+            let kept = shares.keeper(&id).is_some();
+            let uploaded = own_files.uploaded(&id)?;
+            let shared = index.editions(&index.own(), &id)?.map_or(0, |it| it.files.len());
+            let main = html! {
+                h1 { (sheet.text(say::WITHDRAW_TITLE)) }
+                p { strong { (title) } }
+                p { (sheet.text(say::WITHDRAW_TEXT)) }
+                @if !uploaded.is_empty() {
+                    p.warning { (sheet.text(files::FILES_WILL_BE_TRASHED)) }
+                    ul { @for name in &uploaded { li { (name) } } }
+                }
+                @if shared > uploaded.len() { p.warning { (sheet.text(say::WITHDRAW_LINKED)) } }
+                @if shared > 0 { p { (sheet.text(say::WITHDRAW_COPIES)) } }
+                @if kept { p.warning { (sheet.text(say::KEPT_BY_SOURCE)) } }
+                form method="post" action=(sheet.path("/share/withdraw")) {
+                    (sheet.csrf_field())
+                    input type="hidden" name="id" value=(id);
+                    div.field {
+                        label for="reason" { (sheet.text(say::REASON)) }
+                        p.hint #reason-hint { (sheet.text(say::REASON_HINT)) }
+                        input #reason name="reason" autocomplete="off" maxlength=(REASON_CHARS_MAX)
+                            aria-describedby="reason-hint";
+                    }
+                    p { (sheet.text(say::WITHDRAW_UNDO)) }
+                    p.buttons {
+                        button.button type="submit" { (sheet.text(say::WITHDRAW)) }
+                        " " a href=(sheet.path("/share/datasets")) { (sheet.text(say::CANCEL)) }
+                    }
+                }
+            };
+            Ok(sheet.around(sheet.text(say::WITHDRAW_TITLE), "/share/datasets", &main))
+        })
+        .await
+}
+
+/// Finds an entry of the agency's own, with its title.
+fn own_entry(index: &dela_core::query::Index, name: &str) -> Result<(EntityId, String), ApiError> {
+    let id: EntityId = name.parse().map_err(|_| IndexError::BadName(String::new()))?;
+    let described = index.described(&DatasetName::Id(id))?;
+    if described.record.agency() != index.own() {
+        return Err(IndexError::NotFound(id.to_string()).into());
+    }
+    let resource = dela_protocol::dcat::Resource::of(&described.description);
+    let title = resource.title_in(&["sv", "en"]).unwrap_or(&resource.iri).to_owned();
+    Ok((id, title))
+}
+
+/// Has an entry withdrawn, in a while.
+pub(super) async fn withdraw(State(app): State<App>, submitted: Submitted) -> Response {
+    let Submitted { signed, fields } = submitted;
+    let language = signed.language();
+    let name = fields.one("id").to_owned();
+    let reason: String = fields.one("reason").trim().chars().take(REASON_CHARS_MAX).collect();
+    let postponed = apart(language, move || {
+        let withdrawals = withdrawals(&app)?;
+        let (id, title) = own_entry(&app.index, &name)?;
+        Ok(withdrawals.postpone(id, &title, &reason, now())?)
+    });
+    match postponed.await {
+        Ok(()) => go(language, "/share/datasets", [], "pending"),
+        Err(response) => response,
+    }
+}
+
+/// Leaves an entry published that waited to be withdrawn.
+pub(super) async fn undo(State(app): State<App>, submitted: Submitted) -> Response {
+    let Submitted { signed, fields } = submitted;
+    let language = signed.language();
+    let id = match id_of(fields.one("id")) {
+        Ok(id) => id,
+        Err(refusal) => return refused(refusal, language),
+    };
+    let undone = apart(language, move || Ok(withdrawals(&app)?.undo(&id)?)).await;
+    match undone {
+        Ok(true) => go(language, "/share/datasets", [("done", "undone")], ""),
+        Ok(false) => go(language, "/share/datasets", [("done", "too-late")], ""),
+        Err(response) => response,
+    }
+}
+
+/// Has withdrawn after all what was stopped.
+pub(super) async fn resume(State(app): State<App>, submitted: Submitted) -> Response {
+    let Submitted { signed, fields } = submitted;
+    let language = signed.language();
+    let id = match id_of(fields.one("id")) {
+        Ok(id) => id,
+        Err(refusal) => return refused(refusal, language),
+    };
+    match apart(language, move || Ok(withdrawals(&app)?.resume(&id, now())?)).await {
+        Ok(()) => go(language, "/share/datasets", [], "pending"),
+        Err(response) => response,
+    }
+}
+
+fn id_of(text: &str) -> Result<EntityId, ApiError> {
+    text.parse().map_err(|_| IndexError::BadName(String::new()).into())
+}
+
+fn withdrawals(app: &App) -> Result<Withdrawals, ApiError> {
+    app.withdrawals.clone().ok_or_else(|| {
+        ApiError::new(
+            Kind::Unavailable,
+            "this node does not support withdrawing datasets in the web UI",
+            "use `dela withdraw`",
+        )
+    })
+}

@@ -1,0 +1,285 @@
+//! Drafts of datasets being edited in the form, and their conversion to publishable descriptions.
+
+use data_encoding::HEXLOWER;
+use dela_catalogue::calendar::Day;
+use dela_catalogue::compose::draft::{
+    Draft, DraftDistribution, EditError, Existing, Fault, FieldFault, Issuer, Kept,
+    PublisherFields, composed, iri_for, with_publisher,
+};
+use dela_catalogue::language::Language;
+use dela_core::publish::specifications::with_conforms_to;
+use dela_core::query::{DatasetName, Described, Index, IndexError};
+use dela_core::site::Site;
+use dela_http::error::{ApiError, Kind};
+use dela_os::clock::now;
+use dela_protocol::agency::profile_iri;
+use dela_protocol::dcat::term;
+use dela_protocol::description::Description;
+use dela_protocol::edition::DataFile;
+use dela_protocol::id::{EntityId, RecordId};
+use dela_protocol::record::RecordKind;
+
+use super::waiting::WaitingFile;
+
+mod defaults;
+
+/// How many drafts a session keeps: somebody who has more open has forgotten the
+/// first. Each may have 512 KiB.
+const SKETCHES_MAX: usize = 4;
+
+/// A dataset that is being filled in.
+#[derive(Debug, Clone, Default)]
+pub(super) struct SavedDraft {
+    /// Its name in the session.
+    pub(super) id: String,
+    /// What was typed.
+    pub(super) draft: Draft,
+    /// Which published dataset it changes.
+    pub(super) of: Option<BaseRevision>,
+    /// The file that is shared with it.
+    pub(super) file: Option<WaitingFile>,
+}
+
+/// A published dataset, as it was when somebody opened it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct BaseRevision {
+    pub(super) id: EntityId,
+    pub(super) record: RecordId,
+}
+
+/// What a sketch comes to.
+pub(super) enum Outcome {
+    /// A description, and what of it the form does not change.
+    Made(Box<Description>, Closed),
+    /// Fields are to be mended.
+    Faults(Vec<FieldFault>),
+    /// The dataset was changed by somebody else meanwhile.
+    Moved,
+}
+
+/// Which fields are not on the form of a dataset, so that nobody is sent there.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Closed {
+    kept: Vec<Kept>,
+    /// Whether the dataset has publishers that the form cannot edit.
+    has_fixed_publisher: bool,
+}
+
+impl Closed {
+    /// Returns whether a field is missing.
+    pub(super) fn has(&self, field: &str) -> bool {
+        let is_contact = field.starts_with("contact_");
+        let is_kept = |kept: &Kept| {
+            kept.field.as_deref() == Some(field)
+                || (is_contact && kept.property == term::DCAT_CONTACT_POINT)
+        };
+        (self.has_fixed_publisher && field.starts_with("publisher_"))
+            || self.kept.iter().any(is_kept)
+    }
+}
+
+/// The sketches of one session, the latest last.
+#[derive(Debug, Default)]
+pub(super) struct SavedDrafts(Vec<SavedDraft>);
+
+impl SavedDrafts {
+    /// Keeps a sketch, under a new name if it has none, and returns its name.
+    pub(super) fn keep(&mut self, mut sketch: SavedDraft) -> Result<String, getrandom::Error> {
+        if !self.0.iter().any(|known| known.id == sketch.id) || sketch.id.is_empty() {
+            let mut bytes = [0; 8];
+            getrandom::fill(&mut bytes)?;
+            sketch.id = HEXLOWER.encode(&bytes);
+        }
+        let known = self.0.iter().position(|known| known.id == sketch.id);
+        let known = known.map(|place| self.0.remove(place));
+        // A form carries no file.
+        sketch.file = sketch.file.or(known.and_then(|known| known.file));
+        if self.0.len() >= SKETCHES_MAX {
+            self.0.remove(0);
+        }
+        let id = sketch.id.clone();
+        self.0.push(sketch);
+        Ok(id)
+    }
+
+    /// Finds a sketch.
+    pub(super) fn find(&self, id: &str) -> Option<SavedDraft> {
+        self.0.iter().find(|known| known.id == id).cloned()
+    }
+
+    /// Returns the file of a draft.
+    pub(super) fn file_mut(&mut self, id: &str) -> Option<&mut WaitingFile> {
+        self.0.iter_mut().find(|known| known.id == id)?.file.as_mut()
+    }
+
+    /// Forgets a sketch.
+    pub(super) fn forget(&mut self, id: &str) {
+        self.0.retain(|known| known.id != id);
+    }
+}
+
+impl SavedDraft {
+    /// Returns a new dataset with today's date, the agency's defaults and one empty distribution.
+    /// Reads the disk.
+    pub(super) fn blank(index: &Index, site: &Site) -> Result<Self, ApiError> {
+        let today = Day::of(now()).to_string();
+        let mut draft = Draft {
+            access_rights: "PUBLIC".to_owned(),
+            issued: today.clone(),
+            modified: today,
+            contact_email: site.email.clone().unwrap_or_default(),
+            distributions: vec![DraftDistribution::default()],
+            ..Draft::default()
+        };
+        defaults::fill(index, &mut draft)?;
+        Ok(Self { draft, ..Self::default() })
+    }
+
+    /// Returns the language of the form's main fields: that of the page, unless only the other
+    /// language has a title.
+    pub(super) fn main_language(&self, page: Language) -> Language {
+        match (self.draft.title_sv.trim().is_empty(), self.draft.title_en.trim().is_empty()) {
+            (false, true) => Language::Swedish,
+            (true, false) => Language::English,
+            _ => page,
+        }
+    }
+
+    /// Returns the files that the dataset will share: the published ones and the one that waits.
+    pub(super) fn files(&self, index: &Index) -> Result<Vec<DataFile>, ApiError> {
+        let published = self.of.map(|of| index.editions(&index.own(), &of.id)).transpose()?;
+        let mut files = published.flatten().map(|editions| editions.files).unwrap_or_default();
+        files.extend(self.file.as_ref().map(WaitingFile::listed));
+        Ok(files)
+    }
+
+    /// A new dataset, with what its file says of itself. Reads the disk.
+    pub(super) fn begun_with(
+        index: &Index,
+        site: &Site,
+        file: WaitingFile,
+        language: Language,
+    ) -> Result<Self, ApiError> {
+        let mut sketch = Self::blank(index, site)?;
+        let (draft, about) = (&mut sketch.draft, &file.read.contents.about);
+        // The file is where the data are.
+        draft.distributions.clear();
+        if about.is_swedish {
+            draft.languages = vec!["SWE".to_owned()];
+        }
+        let texts = if about.is_swedish || language == Language::Swedish {
+            (&mut draft.title_sv, &mut draft.description_sv, &about.description.swedish)
+        } else {
+            (&mut draft.title_en, &mut draft.description_en, &about.description.english)
+        };
+        let (title, description, said) = texts;
+        title.clone_from(&about.title);
+        description.clone_from(said);
+        if let Some((first, last)) = &about.period {
+            (draft.period_start, draft.period_end) = (first.clone(), last.clone());
+        }
+        sketch.file = Some(file);
+        Ok(sketch)
+    }
+
+    /// Makes the description, or says why there is none, in the fields of a form in
+    /// this language. Reads the disk.
+    pub(super) fn outcome(&self, index: &Index, language: Language) -> Result<Outcome, ApiError> {
+        let (own, language) = (index.own(), self.main_language(language));
+        let mut closed = Closed::default();
+        let made = if let Some(of) = self.of {
+            let (described, existing) = own_dataset(index, of.id)?;
+            if described.record.id() != of.record {
+                return Ok(Outcome::Moved);
+            }
+            closed.kept = existing.kept(&self.draft);
+            closed.has_fixed_publisher = PublisherFields::of(&described.description).is_none();
+            existing.edited(&self.draft, None)
+        } else {
+            self.composed(index)?
+        };
+        let made = made.and_then(|made| with_publisher(made, &self.draft, &profile_iri(&own)));
+        match made {
+            Ok(description) => {
+                let joins = Vec::from_iter(self.file.as_ref().and_then(|file| file.joins.clone()));
+                Ok(Outcome::Made(Box::new(with_conforms_to(description, &joins)?), closed))
+            }
+            Err(EditError::Fields(faults)) => Ok(Outcome::Faults(in_fields_of(language, faults))),
+            Err(EditError::Description(_)) => {
+                let faults = vec![FieldFault::new("description", Fault::TooMuch)];
+                Ok(Outcome::Faults(in_fields_of(language, faults)))
+            }
+            Err(error @ EditError::Unsettled(_)) => Err(ApiError::new(
+                Kind::BadContent,
+                error.to_string(),
+                "edit it at its source, or publish it as RDF with `dela publish`",
+            )),
+        }
+    }
+
+    /// Composes a new dataset with the agency's usual publisher. Reads the disk.
+    fn composed(&self, index: &Index) -> Result<Result<Description, EditError>, ApiError> {
+        let (own, issuer) = (index.own(), defaults::issuer(index, &self.draft)?);
+        let is_unknown = matches!(&issuer, Issuer::Known { triples, .. } if triples.is_empty());
+        let (made, mut faults) = match composed(&self.draft, &issuer, &own) {
+            Err(EditError::Fields(faults)) => (None, faults),
+            made => (Some(made), Vec::new()),
+        };
+        if made.is_some() && is_published(index, EntityId::of(&own, &iri_for(&self.draft, &own)))? {
+            faults.push(FieldFault::new("title", Fault::Taken));
+        }
+        if is_unknown && self.draft.publisher_name.trim().is_empty() {
+            faults.push(FieldFault::new("publisher_name", Fault::Missing));
+        }
+        Ok(made.filter(|_| faults.is_empty()).unwrap_or(Err(EditError::Fields(faults))))
+    }
+}
+
+/// Assigns the faults of the title and the description to their fields in this language.
+fn in_fields_of(language: Language, mut faults: Vec<FieldFault>) -> Vec<FieldFault> {
+    for fault in &mut faults {
+        if matches!(fault.field.as_str(), "title" | "description") {
+            fault.field = format!("{}_{}", fault.field, language.tag());
+        }
+    }
+    faults
+}
+
+/// Returns a dataset of the agency's own, as far as the form shows it.
+pub(super) fn own_dataset(index: &Index, id: EntityId) -> Result<(Described, Existing), ApiError> {
+    let described = index.described(&DatasetName::Id(id))?;
+    let record = &described.record;
+    if record.agency() != index.own() || record.kind() != RecordKind::Dataset {
+        return Err(IndexError::NotFound(id.to_string()).into());
+    }
+    let existing = Existing::read(described.description.clone());
+    Ok((described, existing))
+}
+
+fn is_published(index: &Index, id: EntityId) -> Result<bool, ApiError> {
+    match index.record(&DatasetName::Id(id)) {
+        Ok(_) => Ok(true),
+        Err(IndexError::NotFound(_) | IndexError::Withdrawn { .. }) => Ok(false),
+        Err(error) => Err(error.into()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_desk_keeps_the_latest_few_sketches_and_names_them_itself() {
+        let mut drafts = SavedDrafts::default();
+        let named = |id: &str| SavedDraft { id: id.to_owned(), ..SavedDraft::default() };
+        let first = drafts.keep(named("of somebody else")).unwrap();
+        assert_ne!(first, "of somebody else");
+        assert_eq!(drafts.keep(named(&first)).unwrap(), first, "what is changed stays the same");
+        let others: Vec<String> =
+            (0..SKETCHES_MAX).map(|_| drafts.keep(named("")).unwrap()).collect();
+        assert!(drafts.find(&first).is_none());
+        assert!(others.iter().all(|id| drafts.find(id).is_some()));
+        drafts.forget(&others[0]);
+        assert!(drafts.find(&others[0]).is_none() && drafts.find("").is_none());
+    }
+}

@@ -1,0 +1,126 @@
+//! The values that a new dataset starts with: its publisher and its licence.
+//!
+//! Invariant: every default comes from the agency's details or from its published datasets. A value
+//! that is not known stays empty.
+
+use dela_catalogue::compose::draft::{Draft, Issuer, LICENCES_OFFERED, PublisherFields};
+use dela_catalogue::vocabulary::{PUBLISHER_TYPES, publisher_type_iri};
+use dela_core::query::{Index, IndexError, SearchRequest};
+use dela_core::site::profile;
+use dela_http::error::ApiError;
+use dela_protocol::agency::profile_iri;
+use dela_protocol::api::Sort;
+use dela_protocol::record::RecordKind;
+use dela_search::{Filters, Term};
+
+/// How many of the agency's records are searched for its publisher. Agencies that describe their
+/// publisher at all do so in every dataset.
+const RECORDS_SEARCHED_MAX: usize = 500;
+
+/// Fills in the publisher and the licence of a new dataset. Reads the disk.
+pub(super) fn fill(index: &Index, draft: &mut Draft) -> Result<(), ApiError> {
+    draft.licence = usual_licence(index);
+    let agency = Agency::of(index)?;
+    let usual = usual_publisher(index, &agency)?;
+    usual.fill(draft);
+    // The agency's number and type are not those of an organisation that it publishes for.
+    if !usual.name.is_empty() && !agency.is(&usual) {
+        return Ok(());
+    }
+    if !agency.name.is_empty() {
+        draft.publisher_name = agency.name;
+    }
+    if let Some(number) = agency.number {
+        draft.publisher_number = number;
+    }
+    let stated = index.profile(&index.own())?.agent_type;
+    let mut codes = PUBLISHER_TYPES.iter().map(|kind| kind.code);
+    if let Some(code) = codes.find(|code| publisher_type_iri(code) == stated) {
+        code.clone_into(&mut draft.publisher_type);
+    }
+    Ok(())
+}
+
+fn is_same(one: &str, other: &str) -> bool {
+    one.to_lowercase() == other.to_lowercase()
+}
+
+/// The details by which the agency is recognised among publishers, also after it is renamed.
+struct Agency {
+    /// Empty if it has none.
+    name: String,
+    number: Option<String>,
+    iri: String,
+}
+
+impl Agency {
+    fn of(index: &Index) -> Result<Self, IndexError> {
+        let own = index.own();
+        let name = profile::chosen_name(index.reader(), &own)?.unwrap_or_default();
+        Ok(Self { name, number: profile::organisation_number(index)?, iri: profile_iri(&own) })
+    }
+
+    fn is(&self, publisher: &PublisherFields) -> bool {
+        is_same(&publisher.name, &self.name)
+            || self.number.as_ref() == Some(&publisher.number)
+            || publisher.reusable().is_some_and(|(iri, _)| iri == self.iri)
+    }
+}
+
+/// Returns the publisher of the agency's datasets: the fullest description of the agency itself, or
+/// else one that has a type.
+fn usual_publisher(index: &Index, agency: &Agency) -> Result<PublisherFields, ApiError> {
+    let own = index.own();
+    let mut best = ([false; 3], PublisherFields::default());
+    for record in index.reader().records(&own).take(RECORDS_SEARCHED_MAX) {
+        let record = record.map_err(IndexError::from)?;
+        if record.kind() != RecordKind::Dataset {
+            continue;
+        }
+        // An unreadable record is reported on its own page.
+        let Ok(Some(description)) = record.description() else { continue };
+        let found = PublisherFields::of(&description);
+        let Some(found) = found.filter(|it| !it.name.is_empty() && it.reusable().is_some()) else {
+            continue;
+        };
+        // An unnamed agency's own datasets are those that were described on this node.
+        let is_own = agency.is(&found)
+            || (agency.name.is_empty() && description.iri().starts_with("urn:dela:"));
+        let has_type = !found.kind.is_empty();
+        let rank = [is_own, !found.number.is_empty(), has_type];
+        if (is_own || has_type) && rank > best.0 {
+            best = (rank, found);
+        }
+        if best.0 == [true; 3] {
+            break;
+        }
+    }
+    Ok(best.1)
+}
+
+/// Returns the publisher that a new dataset has before the fields of its form are applied.
+pub(super) fn issuer(index: &Index, draft: &Draft) -> Result<Issuer, ApiError> {
+    let usual = usual_publisher(index, &Agency::of(index)?)?;
+    let typed = draft.publisher_name.trim();
+    let (iri, triples) = match usual.reusable() {
+        Some((iri, triples)) if typed.is_empty() || is_same(typed, &usual.name) => {
+            (iri.to_owned(), triples.to_vec())
+        }
+        _ => (profile_iri(&index.own()), Vec::new()),
+    };
+    Ok(Issuer::Known { name: usual.name, iri, triples })
+}
+
+/// Returns the licence of the dataset that the agency changed last, if the form offers it.
+fn usual_licence(index: &Index) -> String {
+    let request = SearchRequest {
+        filters: Filters::default().with(Term::Agency, [index.own().to_string()]),
+        sort: Sort::Modified,
+        limit: 1,
+        ..SearchRequest::default()
+    };
+    // The form also works while the index is being built.
+    let found = index.search(&request).map(|found| found.datasets).unwrap_or_default();
+    let mut used = found.into_iter().flat_map(|dataset| dataset.licences);
+    used.find(|key| LICENCES_OFFERED.contains(&key.as_str())).unwrap_or_default()
+}

@@ -1,0 +1,72 @@
+//! The earlier editions of a file on its dataset's page of files, and going back to one.
+
+use std::collections::BTreeSet;
+
+use axum::extract::State;
+use axum::response::Response;
+use dela_catalogue::language::{Words, words};
+use dela_http::request::to_the_end;
+use dela_http::url;
+use dela_protocol::api::DatasetView;
+use dela_protocol::edition::DataFile;
+use dela_protocol::id::FileId;
+use maud::{Markup, html};
+
+use super::FormPage;
+use super::auth::{Submitted, foreign, refused};
+use super::files::{PATH, own_dataset};
+use super::layout::go;
+use crate::App;
+use crate::public::dataset::size;
+use crate::public::sources::moment;
+
+pub(super) const CURRENT_PATH: &str = "/share/files/current";
+
+const EARLIER: Words = words("Tidigare utgåvor", "Earlier editions");
+const MAKE_CURRENT: Words = words("Gå tillbaka till den här", "Go back to this one");
+
+/// Lists the earlier editions of a file, each once.
+pub(super) fn earlier(sheet: &FormPage<'_>, view: &DatasetView, file: &DataFile) -> Markup {
+    let (dataset, mut seen) = (view.summary.id, BTreeSet::new());
+    let distinct = file.editions.iter().filter(|edition| seen.insert(edition.file));
+    let earlier: Vec<_> = distinct.skip(1).collect();
+    let address = format!("/dataset/{dataset}/file/{}", url::segment(&file.name));
+    html! {
+        @if !earlier.is_empty() { details {
+            summary { (sheet.text(EARLIER)) span.hidden { " " (file.name) } }
+            ul.own { @for edition in earlier { li {
+                @let hash = edition.file.to_string();
+                div {
+                    a href=(url::with_query(&address, [("edition", hash.as_str())])) { (moment(edition.issued_at)) }
+                    @if let Some(size) = size(sheet.language(), &edition.bytes.to_string()) { div.quiet { (size) } }
+                }
+                form method="post" action=(sheet.path(CURRENT_PATH)) {
+                    (sheet.csrf_field())
+                    input type="hidden" name="dataset" value=(dataset);
+                    input type="hidden" name="name" value=(file.name);
+                    input type="hidden" name="edition" value=(hash);
+                    button.button.second type="submit" {
+                        (sheet.text(MAKE_CURRENT)) span.hidden { " " (moment(edition.issued_at)) }
+                    }
+                }
+            } } }
+        } }
+    }
+}
+
+/// Makes an earlier edition current.
+pub(super) async fn make_current(State(app): State<App>, submitted: Submitted) -> Response {
+    let Submitted { signed, fields } = submitted;
+    let (language, dataset) = (signed.language(), fields.one("dataset"));
+    let Ok(edition) = fields.one("edition").parse::<FileId>() else { return foreign(language) };
+    let id = match own_dataset(&app, dataset, language).await {
+        Ok(id) => id,
+        Err(refusal) => return refusal,
+    };
+    let name = fields.one("name").to_owned();
+    let work = async move { app.publisher.make_current(id, &name, edition, language).await };
+    match to_the_end(Box::pin(work)).await {
+        Ok(_) => go(language, PATH, [("dataset", dataset), ("done", "current")], ""),
+        Err(refusal) => refused(refusal, language),
+    }
+}

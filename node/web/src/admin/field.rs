@@ -1,0 +1,268 @@
+//! Form field components: label, hint, error message and input.
+//!
+//! Invariant: hints and error messages are associated with their field for screen readers, and
+//! errors are always described in text.
+
+use dela_catalogue::compose::draft::{Draft, Fault, FieldFault, Kept};
+use dela_catalogue::language::Words;
+use dela_catalogue::vocabulary::Concept;
+use maud::{Markup, html};
+
+use crate::i18n::admin::form as say;
+use crate::i18n::language::Language;
+
+/// Makes fields in one language, each with what is wrong with it.
+#[derive(Clone, Copy)]
+pub(super) struct Fields<'a> {
+    pub(super) language: Language,
+    pub(super) faults: &'a [FieldFault],
+    /// What the dataset says and the form does not change.
+    pub(super) kept: &'a [Kept],
+}
+
+/// A line to write on.
+#[derive(Clone, Copy)]
+pub(super) struct Line<'a> {
+    pub(super) name: &'a str,
+    pub(super) label: Words,
+    pub(super) hint: Option<Words>,
+    pub(super) value: &'a str,
+    /// What is written there, for the keyboard of a telephone: `text`, `url`, `email`,
+    /// `tel`. Not the type of the input: a browser would judge by its own rules, in a
+    /// language of its own.
+    pub(super) kind: &'static str,
+    pub(super) autocomplete: &'static str,
+    pub(super) needed: bool,
+}
+
+impl<'a> Line<'a> {
+    /// A line of text.
+    pub(super) const fn new(name: &'a str, label: Words, value: &'a str) -> Self {
+        Self { name, label, hint: None, value, kind: "text", autocomplete: "off", needed: false }
+    }
+
+    pub(super) const fn hint(self, hint: Words) -> Self {
+        Self { hint: Some(hint), ..self }
+    }
+
+    pub(super) const fn kind(self, kind: &'static str) -> Self {
+        Self { kind, ..self }
+    }
+
+    pub(super) const fn autocomplete(self, autocomplete: &'static str) -> Self {
+        Self { autocomplete, ..self }
+    }
+
+    pub(super) const fn needed(self) -> Self {
+        Self { needed: true, ..self }
+    }
+}
+
+impl Fields<'_> {
+    pub(super) fn text(&self, words: Words) -> &'static str {
+        words.text(self.language)
+    }
+
+    pub(super) fn fault(&self, name: &str) -> Option<String> {
+        let found = self.faults.iter().find(|fault| fault.field == name)?;
+        Some(fault_text(self.language, found))
+    }
+
+    /// Returns what the dataset says in place of a field that has no room for it.
+    pub(super) fn kept(&self, name: &str) -> Option<&Kept> {
+        self.kept.iter().find(|kept| kept.field.as_deref() == Some(name))
+    }
+
+    /// Shows what there is no room for, in the place of its field.
+    pub(super) fn unchanged(&self, name: &str, label: Words, kept: &Kept) -> Markup {
+        html! {
+            div.field id=(name) tabindex="-1" {
+                strong { (self.text(label)) }
+                p.quiet { (kept.values.len()) " " (self.text(say::KEPT_HERE)) }
+                (values(kept))
+            }
+        }
+    }
+
+    fn described_by(&self, name: &str, has_hint: bool) -> Option<String> {
+        let hint = has_hint.then(|| format!("{name}-hint"));
+        let fault = self.fault(name).map(|_| format!("{name}-error"));
+        let ids: Vec<String> = hint.into_iter().chain(fault).collect();
+        (!ids.is_empty()).then(|| ids.join(" "))
+    }
+
+    /// Shows a hint, and what is wrong.
+    pub(super) fn beside(&self, name: &str, hint: Option<Words>) -> Markup {
+        html! {
+            @if let Some(hint) = hint { p.hint id=(format!("{name}-hint")) { (self.text(hint)) } }
+            @if let Some(fault) = self.fault(name) {
+                p.error id=(format!("{name}-error")) { span aria-hidden="true" { "⚠ " } (fault) }
+            }
+        }
+    }
+
+    fn label(&self, line: &Line<'_>) -> Markup {
+        html! {
+            label for=(line.name) {
+                (self.text(line.label)) @if line.needed { span aria-hidden="true" { " *" } }
+            }
+        }
+    }
+
+    /// A line to write on.
+    pub(super) fn line(&self, line: Line<'_>) -> Markup {
+        let name = line.name;
+        if let Some(kept) = self.kept(name) {
+            return self.unchanged(name, line.label, kept);
+        }
+        html! {
+            div.field {
+                (self.label(&line))
+                (self.beside(name, line.hint))
+                input id=(name) name=(name) type="text" inputmode=(line.kind) value=(line.value)
+                    autocomplete=(line.autocomplete)
+                    aria-required=[line.needed.then_some("true")]
+                    aria-invalid=[self.fault(name).map(|_| "true")]
+                    aria-describedby=[self.described_by(name, line.hint.is_some())];
+            }
+        }
+    }
+
+    /// Several lines to write on.
+    pub(super) fn area(&self, line: Line<'_>, rows: u8) -> Markup {
+        let name = line.name;
+        if let Some(kept) = self.kept(name) {
+            return self.unchanged(name, line.label, kept);
+        }
+        html! {
+            div.field {
+                (self.label(&line))
+                (self.beside(name, line.hint))
+                // The first line end after the tag is not of the text.
+                textarea id=(name) name=(name) rows=(rows)
+                    aria-required=[line.needed.then_some("true")]
+                    aria-invalid=[self.fault(name).map(|_| "true")]
+                    aria-describedby=[self.described_by(name, line.hint.is_some())] {
+                    "\n" (line.value)
+                }
+            }
+        }
+    }
+
+    /// One of several, from a list.
+    pub(super) fn select(&self, line: Line<'_>, options: &[(&str, &str)]) -> Markup {
+        let name = line.name;
+        if let Some(kept) = self.kept(name) {
+            return self.unchanged(name, line.label, kept);
+        }
+        let is_listed = options.iter().any(|(value, _)| *value == line.value);
+        html! {
+            div.field {
+                (self.label(&line))
+                (self.beside(name, line.hint))
+                select id=(name) name=(name)
+                    aria-required=[line.needed.then_some("true")]
+                    aria-invalid=[self.fault(name).map(|_| "true")]
+                    aria-describedby=[self.described_by(name, line.hint.is_some())] {
+                    @for (value, label) in options {
+                        option value=(value) selected[*value == line.value] { (label) }
+                    }
+                    // What is published and not offered stays what it is.
+                    @if !is_listed { option value=(line.value) selected { (line.value) } }
+                }
+            }
+        }
+    }
+
+    /// One of several, all seen at once, each with what it means.
+    pub(super) fn radios(
+        &self,
+        name: &str,
+        legend: Words,
+        hint: Option<Words>,
+        value: &str,
+        options: &[(&str, Words, Option<Words>)],
+    ) -> Markup {
+        if let Some(kept) = self.kept(name) {
+            return self.unchanged(name, legend, kept);
+        }
+        html! {
+            fieldset.field aria-describedby=[self.described_by(name, hint.is_some())] {
+                legend { (self.text(legend)) }
+                (self.beside(name, hint))
+                @for (number, (option, label, means)) in options.iter().enumerate() {
+                    // The first has the name of the field, so that the list of
+                    // faults leads to it.
+                    @let id = if number == 0 { name.to_owned() } else { format!("{name}-{number}") };
+                    div.choice {
+                        input id=(id) type="radio" name=(name) value=(option)
+                            checked[*option == value]
+                            aria-describedby=[means.map(|_| format!("{id}-means"))];
+                        div {
+                            label for=(id) { (self.text(*label)) }
+                            @if let Some(means) = means {
+                                p.hint id=(format!("{id}-means")) { (self.text(*means)) }
+                            }
+                        }
+                    }
+                }
+            }
+        }
+    }
+
+    /// Any of several.
+    pub(super) fn boxes(&self, name: &str, concepts: &[Concept], chosen: &[String]) -> Markup {
+        html! {
+            div.choices {
+                @for (number, concept) in concepts.iter().enumerate() {
+                    @let id = if number == 0 { name.to_owned() } else { format!("{name}-{number}") };
+                    div.choice {
+                        input id=(id) type="checkbox" name=(name) value=(concept.code)
+                            checked[chosen.iter().any(|code| code == concept.code)];
+                        label for=(id) { (concept.label(self.language.tag())) }
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// Lists the values of something that is kept.
+pub(super) fn values(kept: &Kept) -> Markup {
+    html! {
+        ul.quiet { @for one in &kept.values { li lang=[one.language.as_deref()] { (one.text) } } }
+    }
+}
+
+/// Says what to write in a field that is empty.
+fn missing(field: &str) -> Words {
+    match Draft::in_distribution(field).map_or(field, |(_, part)| part) {
+        "title_sv" | "title_en" => say::MISSING_TITLE,
+        "description_sv" | "description_en" => say::MISSING_DESCRIPTION,
+        "access_url" => say::MISSING_ADDRESS,
+        "licence_other" => say::MISSING_LICENCE,
+        "contact_email" => say::MISSING_EMAIL,
+        "publisher_name" => say::MISSING_PUBLISHER,
+        "publisher_type" => say::MISSING_PUBLISHER_TYPE,
+        _ => say::MISSING,
+    }
+}
+
+/// Says what is wrong with a field, after its name.
+fn fault_text(language: Language, fault: &FieldFault) -> String {
+    let text = |words: Words| words.text(language);
+    match fault.fault {
+        Fault::Missing => text(missing(&fault.field)).to_owned(),
+        Fault::WebAddress => text(say::WEB_ADDRESS).to_owned(),
+        Fault::Email => text(say::EMAIL).to_owned(),
+        Fault::Telephone => text(say::TELEPHONE).to_owned(),
+        Fault::Date => text(say::DATE).to_owned(),
+        Fault::EndsBeforeItBegins => text(say::ENDS_BEFORE).to_owned(),
+        Fault::Unknown => text(say::UNKNOWN).to_owned(),
+        Fault::OrganisationNumber => text(say::NUMBER).to_owned(),
+        Fault::TooLong(most) => format!("{} {most}", text(say::TOO_LONG)),
+        Fault::TooMany(most) => format!("{} {most}", text(say::TOO_MANY)),
+        Fault::Taken => text(say::TAKEN).to_owned(),
+        Fault::TooMuch => text(say::TOO_MUCH).to_owned(),
+    }
+}

@@ -1,0 +1,468 @@
+//! File uploads in the web UI, either to an existing dataset or to start a new one.
+//!
+//! Invariant: nothing about a file is signed until the uploader has previewed what will be public.
+//! Until then the file is only staged on this node, and discarding it leaves no trace.
+
+use axum::extract::{Request, State};
+use axum::http::StatusCode;
+use axum::http::header::CONTENT_LENGTH;
+use axum::response::Response;
+use dela_catalogue::language::Words;
+use dela_core::files::uploads::UploadError;
+use dela_core::publish::{PublishError, Publisher, earlier_with_findings};
+use dela_core::query::DatasetName;
+use dela_http::error::ApiError;
+use dela_http::request::upload;
+use dela_http::session::Secret;
+use dela_protocol::api::{DatasetFiles, DatasetView};
+use dela_protocol::edition::DataFile;
+use dela_protocol::id::{EntityId, FileId};
+use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
+use maud::{Markup, html};
+
+use super::auth::{SignedIn, Submitted, apart, begin_upload, foreign, refused};
+use super::draft::SavedDraft;
+use super::joining::membership::Membership;
+use super::joining::{Following, combined_link};
+use super::layout::{csrf_field, go, refuse};
+use super::waiting::{Acceptance, Placement, WaitingFile};
+use super::{FormPage, held, placement, removal, review};
+use crate::App;
+use crate::admin::Workspaces as _;
+use crate::components::layout::Frame;
+use crate::i18n::language::{Language, Localised as _};
+use crate::i18n::{admin, files as say, joining, replicas, review as correct};
+use crate::public::dataset::files::{self, rows};
+
+pub(super) const PATH: &str = "/share/files";
+
+/// The most bytes that a browser adds to a file in the upload form: boundaries, fields and a name.
+const FORM_OVERHEAD_BYTES: u64 = 2 * 1024;
+
+/// What a file is chosen for.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Chosen<'a> {
+    /// A dataset that is published.
+    Dataset(&'a str),
+    /// One that is being filled in; a new one, where it has no name.
+    Draft(&'a str),
+}
+
+impl<'a> Chosen<'a> {
+    /// Returns the target that a form or a URL names in one of its two fields.
+    pub(super) const fn from_fields(dataset: &'a str, draft: &'a str) -> Self {
+        if dataset.is_empty() { Self::Draft(draft) } else { Self::Dataset(dataset) }
+    }
+
+    /// Returns the name and the value of the field that identifies it.
+    pub(super) const fn pair(self) -> (&'static str, &'a str) {
+        match self {
+            Self::Dataset(id) => ("dataset", id),
+            Self::Draft(id) => ("draft", id),
+        }
+    }
+}
+
+/// Lets somebody choose a file, or drop one on the page.
+pub(super) fn chooser(frame: &Frame, secret: &Secret, chosen: Chosen<'_>, fault: bool) -> Markup {
+    let (field, id) = chosen.pair();
+    html! {
+        form.drop method="post" enctype="multipart/form-data" action=(frame.path("/share/files/send"))
+            data-drop data-bytes-max=(SHARED_FILE_BYTES_MAX) data-too-large=(frame.text(say::TOO_LARGE_TEXT)) {
+            (csrf_field(secret))
+            input type="hidden" name=(field) value=(id);
+            div.field {
+                label for="file" { (frame.text(say::CHOOSE_OR_DROP)) }
+                p.hint #file-hint { (frame.text(say::FILE_HINT)) }
+                @if fault { p.error #file-error { "⚠ " (frame.text(say::CHOOSE)) } }
+                input #file type="file" name="file" aria-invalid=[fault.then_some("true")]
+                    aria-describedby=(if fault { "file-hint file-error" } else { "file-hint" });
+            }
+            p { button.button type="submit" { (frame.text(say::GO_ON)) } }
+            p role="status" hidden {
+                progress aria-label=(frame.text(say::IS_SENT)) {} " " (frame.text(say::IS_SENT))
+            }
+        }
+    }
+}
+
+/// Lets a signed-in publisher review or add files from the page of a dataset.
+pub(crate) fn offer(frame: &Frame, secret: &Secret, view: &DatasetView) -> Markup {
+    let dataset = view.summary.id.to_string();
+    let files = [("dataset", dataset.as_str()), ("lang", frame.language.tag())];
+    html! {
+        @if files::first_table(view).is_some() {
+            p { a href=(dela_http::url::with_query(PATH, files)) { (frame.text(correct::CORRECT)) } }
+        }
+        details.offer {
+            summary { (frame.text(say::SHARE_FILE)) }
+            (chooser(frame, secret, Chosen::Dataset(&dataset), false))
+        }
+    }
+}
+
+/// The files of a dataset.
+pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> Response {
+    let (dataset, done) = (signed.asked("dataset"), signed.asked("done"));
+    let waiting = review::find(&app, &signed, Chosen::Dataset(&dataset));
+    let following = Following::load(&app, &signed, Chosen::Dataset(&dataset), waiting.as_ref());
+    let following = match following.await {
+        Ok(following) => following,
+        Err(response) => return response,
+    };
+    let publisher = app.publisher.clone();
+    signed
+        .show(app, move |index, sheet| {
+            let view = index.dataset(&dataset.parse::<DatasetName>()?)?;
+            let is_kept = publisher.shares().keeper(&view.summary.id).is_some();
+            let membership = Membership::load(index, &view, is_kept)?;
+            let waiting = waiting.as_ref().map(|file| (file, &following));
+            let editions = held::of_dataset(sheet, &publisher, &view)?;
+            Ok(shown(sheet, (&view, &membership, &editions), &done, waiting, &publisher))
+        })
+        .await
+}
+
+fn shown(
+    sheet: &FormPage<'_>,
+    (view, membership, editions): (&DatasetView, &Membership, &held::Sections),
+    done: &str,
+    waiting: Option<(&WaitingFile, &Following)>,
+    publisher: &Publisher,
+) -> Markup {
+    let titles = &view.summary.title;
+    let (title, spoken) =
+        sheet.language().choose_text(titles).unwrap_or((sheet.frame.words.untitled, None));
+    let id = view.summary.id.to_string();
+    let address = sheet.path(&format!("/dataset/{id}"));
+    let told = match done {
+        "shared" | "corrected" => Some(say::IS_SHARED),
+        "same" => Some(say::IS_SAME),
+        "accepted" => Some(correct::IS_ACCEPTED),
+        "taken-back" => Some(say::IS_TAKEN_BACK),
+        "edition-deleted" => Some(say::EDITION_DELETED),
+        "given-up" => Some(say::IS_GIVEN_UP),
+        "current" => Some(held::IS_CURRENT),
+        "guard" => Some(held::GUARD_SAVED),
+        "joined" => Some(joining::IS_JOINED),
+        "left" => Some(joining::HAS_LEFT),
+        _ => None,
+    };
+    let main = html! {
+        p.by { a href=(address) lang=[spoken] { (title) } }
+        h1 { (sheet.text(say::FILES)) }
+        @if let Some(told) = told {
+            p.done role="status" { "✓ " (sheet.text(told)) " " a href=(address) { (sheet.text(admin::VIEW)) } }
+        }
+        @if matches!(done, "shared" | "corrected" | "accepted" | "joined") {
+            @for one in &membership.followed { p { (combined_link(sheet, one)) } }
+        }
+        @if matches!(done, "taken-back" | "edition-deleted") {
+            p { a href={ (sheet.path(super::replicas::PATH)) "#removals" } { (sheet.text(replicas::FOLLOW_REMOVAL)) } }
+        }
+        (removal::notices(sheet, publisher, view, done))
+        @if done == "corrected" { (removal::offer_after_correction(sheet, view)) }
+        @for file in &view.files {
+            @for edition in earlier_with_findings(publisher.files(), file) {
+                div.errors role="alert" {
+                    p { strong { (file.name) } ": " (sheet.text(say::EARLIER_HAS_FINDINGS)) }
+                    (take_back_form(sheet, &id, file, Some(edition)))
+                }
+            }
+        }
+        @if let Some(file) = waiting { (decide(sheet, (&id, &view.files), file, done)) }
+        @else { (editions.pending) }
+        @if view.files.is_empty() { p { (sheet.text(say::NO_FILES)) } } @else {
+            ul.own { @for file in &view.files { li {
+                div {
+                    a href=(files::address(view, file)) { (file.name) }
+                    @if let Some(table) = file.newest().and_then(|edition| edition.tables.first()) {
+                        div.quiet { (rows(sheet.frame, table.rows)) }
+                    }
+                }
+                (review_form(sheet, &id, file))
+                (super::editions::earlier(sheet, view, file))
+                details {
+                    summary { (sheet.text(say::TAKE_BACK)) span.hidden { " " (file.name) } }
+                    p { (sheet.text(say::TAKE_BACK_TEXT)) }
+                    (take_back_form(sheet, &id, file, None))
+                }
+                (removal::editions(sheet, view, file))
+                (removal::personal_data(sheet, &id, &file.name))
+            } } }
+        }
+        section {
+            h2 { (sheet.text(say::SHARE_FILE)) }
+            (chooser(sheet.frame, sheet.csrf_token, Chosen::Dataset(&id), done == "none"))
+        }
+        @if waiting.is_none() { (membership.section(sheet)) (editions.guard) }
+    };
+    sheet.around(sheet.text(say::FILES), "/share/datasets", &main)
+}
+
+/// The button that starts the review of a shared file, if it has a table.
+fn review_form(sheet: &FormPage<'_>, dataset: &str, file: &DataFile) -> Markup {
+    html! {
+        @if file.newest().is_some_and(|edition| !edition.tables.is_empty()) {
+            form method="post" action=(sheet.path(review::PATH)) {
+                (sheet.csrf_field())
+                input type="hidden" name="dataset" value=(dataset);
+                input type="hidden" name="name" value=(file.name);
+                button.button.second type="submit" name="do" value="begin" {
+                    (sheet.text(correct::REVIEW)) span.hidden { " " (file.name) }
+                }
+            }
+        }
+    }
+}
+
+/// The button that deletes a file, or one edition of it.
+fn take_back_form(
+    sheet: &FormPage<'_>,
+    dataset: &str,
+    file: &DataFile,
+    edition: Option<FileId>,
+) -> Markup {
+    let label = if edition.is_some() { say::DELETE_EDITION } else { say::TAKE_BACK_FOR_GOOD };
+    html! {
+        form method="post" action=(sheet.path("/share/files/take-back")) {
+            (sheet.csrf_field())
+            input type="hidden" name="dataset" value=(dataset);
+            input type="hidden" name="name" value=(file.name);
+            @if let Some(edition) = edition { input type="hidden" name="edition" value=(edition); }
+            button.button.second type="submit" { (sheet.text(label)) span.hidden { " " (file.name) } }
+        }
+    }
+}
+
+/// Lists datasets with their uploaded files under a lead sentence; nothing if there are none.
+pub(super) fn by_dataset(sheet: &FormPage<'_>, lead: Words, datasets: &[DatasetFiles]) -> Markup {
+    html! {
+        @if !datasets.is_empty() {
+            p.warning { (sheet.text(lead)) }
+            ul { @for dataset in datasets { li {
+                a href=(sheet.path(&format!("/dataset/{}", dataset.id))) { (dataset.title) }
+                ": " (dataset.files.join(", "))
+            } } }
+        }
+    }
+}
+
+/// Returns the id of one of the agency's datasets that may have files, or the page that refuses it.
+pub(super) async fn own_dataset(
+    app: &App,
+    dataset: &str,
+    language: Language,
+) -> Result<EntityId, Response> {
+    let name = dataset.parse::<DatasetName>().map_err(|error| refused(error, language))?;
+    let id = app.publisher.own_dataset(name).await.map_err(|error| refused(error, language))?;
+    match app.publisher.is_restricted(id).await {
+        Ok(false) => Ok(id),
+        Ok(true) => Err(not_public(language)),
+        Err(error) => Err(refused(error, language)),
+    }
+}
+
+/// The page that says why a restricted dataset takes no file.
+pub(super) fn not_public(language: Language) -> Response {
+    refuse(language, StatusCode::UNPROCESSABLE_ENTITY, say::NOT_PUBLIC, say::NOT_PUBLIC_TEXT)
+}
+
+/// Shows a file as the public will see it, with the buttons that accept, correct or discard it.
+/// `dataset` has the dataset's id and its shared files. Reads the disk.
+fn decide(
+    sheet: &FormPage<'_>,
+    dataset: (&str, &[DataFile]),
+    (file, following): (&WaitingFile, &Following),
+    done: &str,
+) -> Markup {
+    let (target, is_decided) = (Chosen::Dataset(dataset.0), file.placement != Placement::Undecided);
+    let (state, accept, discard) = match file.upload() {
+        None => (correct::IS_SHARED, correct::ACCEPT, admin::CANCEL),
+        Some(_) if file.schemas.is_empty() => (say::NOT_YET, say::SHARE_IT, say::GIVE_UP),
+        Some(_) => (say::NOT_YET, correct::ACCEPT_AND_SHARE, say::GIVE_UP),
+    };
+    let can_accept = is_decided && !file.is_misfit();
+    html! {
+        section.preview #waiting tabindex="-1" {
+            p { strong { (sheet.text(state)) } }
+            @if done == "look-again" { p.errors role="alert" { (sheet.text(correct::LOOK_AGAIN)) } }
+            (placement::question(sheet, dataset, file, done == "unanswered"))
+            p { (sheet.text(say::WILL_BE_SEEN)) }
+            (review::result(sheet.frame, file, file.table().as_ref()))
+            (review::misfit(sheet, target, file))
+            (following.panel(sheet, target, None))
+            form method="post" action=(sheet.path("/share/files/share")) {
+                (review::hidden_fields(sheet, target, file))
+                @if can_accept { (review::consent(sheet, file, done == "unsaid")) }
+                p.buttons {
+                    @if can_accept { button.button type="submit" { (sheet.text(accept)) } }
+                    @if is_decided { (review::correct_link(sheet, target, file)) }
+                    button.button.second type="submit" name="do" value="give-up" { (sheet.text(discard)) }
+                }
+            }
+        }
+    }
+}
+
+/// Takes a file that is sent, reads it, and shows what is in it.
+pub(super) async fn send(State(app): State<App>, request: Request) -> Response {
+    let length = upload::number(request.headers(), CONTENT_LENGTH).unwrap_or_default();
+    let (signed, mut form) = match begin_upload(&app, request).await {
+        Ok(begun) => begun,
+        Err(response) => return response,
+    };
+    let language = signed.language();
+    let (is_draft, id) = match form.next_field().await {
+        Ok(Some(field)) if matches!(field.name(), Some("dataset" | "draft")) => {
+            (field.name() == Some("draft"), field.text().await.unwrap_or_default())
+        }
+        _ => return foreign(language),
+    };
+    let Ok(Some(field)) = form.next_field().await else { return foreign(language) };
+    let name = field.file_name().unwrap_or_default().to_owned();
+    if name.is_empty() {
+        return match (is_draft, id.as_str()) {
+            (true, "") => go(language, "/share", [("done", "none")], "file"),
+            (true, id) => go(language, "/share/dataset", [("draft", id), ("open", "file")], "file"),
+            (false, id) => go(language, PATH, [("dataset", id), ("done", "none")], "file"),
+        };
+    }
+    let media_type = field.content_type().map(str::to_owned);
+    let declared = length.saturating_sub(FORM_OVERHEAD_BYTES);
+    let received = match upload::write(app.publisher.files(), field, declared).await {
+        Ok(received) => received,
+        Err(refusal) if refusal.status() == StatusCode::PAYLOAD_TOO_LARGE => {
+            return refuse(language, refusal.status(), say::TOO_LARGE, say::TOO_LARGE_TEXT);
+        }
+        Err(refusal) => return refused(refusal, language),
+    };
+    let target = if is_draft { Chosen::Draft(&id) } else { Chosen::Dataset(&id) };
+    let (dataset, placement) = match destination(&app, target, &name, language).await {
+        Ok(destination) => destination,
+        Err(refusal) => return refusal,
+    };
+    let kind = (name.as_str(), media_type);
+    let read = WaitingFile::from_upload(&app.publisher, received, kind, dataset, placement);
+    let file = match Box::pin(read).await {
+        Ok(file) => file,
+        Err(error) => return refused(error, language),
+    };
+    if is_draft {
+        return begin_with(&app, &signed, &id, file).await;
+    }
+    put_aside(&app, &signed, &id, &file);
+    go(language, PATH, [("dataset", id.as_str())], "waiting")
+}
+
+/// Returns the published dataset that an upload is for, and what it does to that dataset's files.
+async fn destination(
+    app: &App,
+    target: Chosen<'_>,
+    name: &str,
+    language: Language,
+) -> Result<(Option<EntityId>, Placement), Response> {
+    let Chosen::Dataset(dataset) = target else { return Ok((None, Placement::Adds)) };
+    let (id, index) = (own_dataset(app, dataset, language).await?, app.index.clone());
+    let files = apart(language, move || Ok(index.public_files(&index.own(), &id)?)).await?;
+    Ok((Some(id), Placement::of_upload(name, &files)))
+}
+
+/// Makes a file the one under review for a published dataset, in place of any other.
+pub(super) fn put_aside(app: &App, signed: &SignedIn, dataset: &str, file: &WaitingFile) {
+    let waiting = (dataset.to_owned(), file.clone());
+    let before = app.with_workspace(&signed.key, |workspace| workspace.file.replace(waiting));
+    forget_other(app, before.flatten().map(|(_, file)| file).as_ref(), file);
+}
+
+/// Deletes the upload of a file whose place another has taken.
+fn forget_other(app: &App, before: Option<&WaitingFile>, now: &WaitingFile) {
+    if let Some(other) = before.and_then(WaitingFile::upload).filter(|it| Some(*it) != now.upload())
+    {
+        app.publisher.uploads().forget(other);
+    }
+}
+
+/// Opens the form of a dataset with a file: a new one, with what the file says of itself.
+async fn begin_with(app: &App, signed: &SignedIn, id: &str, file: WaitingFile) -> Response {
+    let language = signed.language();
+    let kept = app.with_workspace(&signed.key, |workspace| workspace.drafts.find(id)).flatten();
+    let sketch = if let Some(sketch) = kept {
+        forget_other(app, sketch.file.as_ref(), &file);
+        SavedDraft { file: Some(file), ..sketch }
+    } else {
+        let (index, site) = (app.index.clone(), app.current_site());
+        let begin = move || SavedDraft::begun_with(&index, &site, file, language);
+        match apart(language, begin).await {
+            Ok(sketch) => sketch,
+            Err(response) => return response,
+        }
+    };
+    let kept = app.with_workspace(&signed.key, |workspace| workspace.drafts.keep(sketch));
+    match kept {
+        Some(Ok(id)) => go(language, "/share/dataset", [("draft", id.as_str())], ""),
+        Some(Err(error)) => {
+            refused(ApiError::internal(&std::io::Error::other(error.to_string())), language)
+        }
+        None => gone(language),
+    }
+}
+
+/// The page for a file that is no longer under review.
+pub(super) fn gone(language: Language) -> Response {
+    refuse(language, StatusCode::NOT_FOUND, say::FILE_GONE, say::FILE_GONE_TEXT)
+}
+
+/// Accepts the file under review, or discards it.
+pub(super) async fn share(State(app): State<App>, submitted: Submitted) -> Response {
+    let Submitted { signed, fields } = submitted;
+    let (language, dataset) = (signed.language(), fields.one("dataset"));
+    let target = Chosen::Dataset(dataset);
+    let Some(file) = review::find(&app, &signed, target) else { return gone(language) };
+    signed.about.file(file.name());
+    let back = |done, place| go(language, PATH, [("dataset", dataset), ("done", done)], place);
+    let finish = |done| {
+        app.with_workspace(&signed.key, |workspace| workspace.file = None);
+        back(done, "")
+    };
+    if fields.one("do") == "give-up" {
+        let Some(upload) = file.upload() else { return finish("") };
+        app.publisher.uploads().forget(upload);
+        return finish("given-up");
+    }
+    if let Err(refusal) = own_dataset(&app, dataset, language).await {
+        return refusal;
+    }
+    if file.placement == Placement::Undecided {
+        return back("unanswered", "waiting");
+    } else if file.is_misfit() {
+        return back("misfit", "misfit");
+    } else if !review::is_current(&file, fields.one("shown")) {
+        return back("look-again", "waiting");
+    }
+    let anyway = fields.one("anyway") == "yes";
+    let plan = match Box::pin(file.accept(&app.publisher, anyway, language)).await {
+        Ok(Acceptance::Ready(plan)) => plan,
+        Ok(Acceptance::Changed(changed)) => {
+            review::store(&app, &signed, target, *changed);
+            return back("look-again", "waiting");
+        }
+        Err(PublishError::Upload(UploadError::NotFound)) => return gone(language),
+        Err(error) => return refused(error, language),
+    };
+    if plan.verdict().is_err() {
+        return back("unsaid", "anyway");
+    }
+    let publisher = app.publisher.clone();
+    let deletes_text = plan.file.difference.as_ref().is_some_and(removal::deletes_text);
+    // Publishing continues even if the client disconnects.
+    let publish = async move { publisher.commit(*plan).await };
+    match tokio::spawn(publish).await {
+        Ok(Ok(report)) if report.is_new && deletes_text => finish("corrected"),
+        Ok(Ok(report)) if report.is_new || report.more.repaired => finish("shared"),
+        Ok(Ok(_)) if file.schemas.is_empty() => finish("same"),
+        Ok(Ok(_)) => finish("accepted"),
+        Ok(Err(error)) => refused(error, language),
+        Err(error) => refused(ApiError::internal(&error), language),
+    }
+}

@@ -1,0 +1,253 @@
+//! Displays the validation findings and quality score of a description.
+//!
+//! Invariant: problems that stop others from using the data are listed first, and every link points
+//! to a field that exists on the page.
+
+use dela_catalogue::check::plain::{Field, Medium, PlainFinding, rank};
+use dela_catalogue::check::{self, CheckOptions};
+use dela_catalogue::language::Words;
+use dela_catalogue::quality::{Marks, Outcome, POINTS_MAX};
+use dela_protocol::api::{Finding, Severity};
+use dela_protocol::dcat::Resource;
+use dela_protocol::description::Description;
+use dela_protocol::edition::DataFile;
+use dela_protocol::record::RecordKind;
+use maud::{Markup, html};
+
+use super::draft::Closed;
+use crate::i18n::admin as say;
+use crate::i18n::admin::form as field;
+use crate::i18n::language::Language;
+
+pub(super) mod technical;
+
+/// How many findings of a kind are shown: more than these are not mended in one
+/// go.
+const FINDINGS_SHOWN: usize = 50;
+
+/// How many of the points that are missed are named.
+const GAINS_SHOWN: usize = 5;
+
+/// Returns how to check a description for people who speak a language.
+pub(super) fn options(language: Language) -> CheckOptions {
+    CheckOptions { language, ..CheckOptions::default() }
+}
+
+/// The form in which something can be mended.
+pub(super) struct Form<'a> {
+    /// Its address; empty where it is around the findings.
+    pub(super) address: &'a str,
+    /// What it has no fields for.
+    pub(super) closed: Closed,
+    /// The files that the dataset will share, which count in its score.
+    pub(super) files: &'a [DataFile],
+}
+
+impl Form<'_> {
+    /// Finds the field in which something can be mended: where it is, and what it is
+    /// called.
+    fn field(&self, language: Language, rule_or_indicator: &str) -> Option<(String, Words)> {
+        let (field, label) = anchor(Field::of(rule_or_indicator)?);
+        let is_in_a_language = field.ends_with('_');
+        let field = format!("{field}{}", if is_in_a_language { language.tag() } else { "" });
+        (!self.closed.has(&field)).then_some((field, label))
+    }
+}
+
+/// Shows what is found in a dataset, and its score.
+pub(super) fn dataset(language: Language, description: &Description, form: &Form<'_>) -> Markup {
+    let findings = check::description(RecordKind::Dataset, description, options(language));
+    html! {
+        h2 { (say::CHECKED.text(language)) }
+        (listed_by_severity(language, &findings, Some(form)))
+        (score(language, description, form))
+    }
+}
+
+/// Warns that a text which is about to be published has a personal identity number.
+pub(super) fn identity_number(language: Language) -> Markup {
+    html! { p.warning role="alert" { (say::IDENTITY_NUMBER.text(language)) } }
+}
+
+/// Lists findings in a file, the errors first.
+pub(super) fn findings(language: Language, findings: &[Finding]) -> Markup {
+    listed_by_severity(language, findings, None)
+}
+
+fn listed_by_severity(language: Language, findings: &[Finding], form: Option<&Form<'_>>) -> Markup {
+    let of = |severity| {
+        let of_severity = findings.iter().filter(|found| found.severity == severity);
+        let mut found: Vec<&Finding> = of_severity.collect();
+        found.sort_by_key(|found| rank(&found.rule));
+        found
+    };
+    let (errors, warnings) = (of(Severity::Error), of(Severity::Warning));
+    html! {
+        @if findings.is_empty() { p.done { "✓ " (say::NO_FINDINGS.text(language)) } }
+        @if !errors.is_empty() {
+            h3.bad { "⚠ " (say::TO_MEND.text(language)) " (" (errors.len()) ")" }
+            (listed(language, &errors, form))
+        }
+        @if !warnings.is_empty() {
+            details open[form.is_none()] {
+                summary { (say::TO_BETTER.text(language)) " (" (warnings.len()) ")" }
+                (listed(language, &warnings, form))
+            }
+        }
+    }
+}
+
+fn listed(language: Language, findings: &[&Finding], form: Option<&Form<'_>>) -> Markup {
+    html! {
+        ul.findings {
+            @for found in findings.iter().take(FINDINGS_SHOWN) {
+                @let link = form.and_then(|form| Some(mend(language, form, &form.field(language, &found.rule)?)));
+                li { (remark(language, found, link)) }
+            }
+            @if findings.len() > FINDINGS_SHOWN {
+                li.quiet {
+                    "+ " (findings.len() - FINDINGS_SHOWN) " " (say::MORE_FINDINGS.text(language))
+                }
+            }
+        }
+    }
+}
+
+/// Shows a finding in plain words, and folds its technical parts. A `link` to a field of the form
+/// takes the place of the remedy.
+pub(super) fn remark(language: Language, found: &Finding, link: Option<Markup>) -> Markup {
+    let sentence = |text: &str| format!("{}.", capitalised(text.trim_end_matches('.')));
+    let plain = PlainFinding::new(found, language, Medium::Page);
+    let (remedy, plain_remedy) =
+        if link.is_some() { ("", "") } else { (found.remedy.as_str(), plain.remedy) };
+    let parts = [found.message.as_str(), remedy, found.why.as_str()];
+    let has_details = parts != [plain.message, plain_remedy, plain.why];
+    html! {
+        strong { (sentence(plain.message)) }
+        @if let Some(link) = link { " " (link) }
+        @if !plain_remedy.is_empty() { " " (sentence(plain_remedy)) }
+        @if let Some(line) = found.line { " " span.quiet { (say::LINE.text(language)) " " (line) } }
+        @if !plain.why.is_empty() { br; span.quiet { (sentence(plain.why)) } }
+        @if has_details {
+            (technical::folded(language, &html! {
+                @for part in parts.into_iter().filter(|part| !part.is_empty()) { p { (sentence(part)) } }
+                p { code.id { (found.subject) " " (found.path.as_deref().unwrap_or_default()) } }
+            }))
+        }
+    }
+}
+
+/// Links to the field in which something can be fixed.
+fn mend(language: Language, form: &Form<'_>, (anchor, label): &(String, Words)) -> Markup {
+    // On another page, `open` unfolds the field's section.
+    let query = if form.address.is_empty() { String::new() } else { format!("&open={anchor}") };
+    html! {
+        (say::FILL_IN.text(language)) " "
+        a href={ (form.address) (query) "#" (anchor) } { (label.text(language)) }
+        // Some fields are called by a question.
+        @if !label.text(language).ends_with('?') { "." }
+    }
+}
+
+/// Returns a field's id on the form, and its label. An id that ends in `_` continues with the
+/// language of the page.
+const fn anchor(of: Field) -> (&'static str, Words) {
+    match of {
+        Field::Licence => ("licence", field::LICENCE),
+        Field::Contact => ("contact_email", field::CONTACT_EMAIL),
+        // A finding names its distribution only by an IRI, so these lead to all of them.
+        Field::AccessUrl => ("where", field::ACCESS_URL),
+        Field::DownloadUrl => ("where", field::DOWNLOAD_URL),
+        Field::Format => ("where", field::FORMAT),
+        Field::DistributionDescription => ("where", field::D_DESCRIPTION),
+        Field::Availability => ("where", field::AVAILABILITY),
+        Field::Title => ("title_", field::TITLE),
+        Field::Description => ("description_", field::DESCRIPTION),
+        Field::PublisherName => ("publisher_name", field::PUBLISHER_NAME),
+        Field::PublisherType => ("publisher_type", field::PUBLISHER_TYPE),
+        Field::PublisherNumber => ("publisher_number", field::PUBLISHER_NUMBER),
+        Field::AccessRights => ("access_rights", field::ACCESS),
+        Field::Themes => ("themes", field::THEMES),
+        Field::Keywords => ("keywords_", field::KEYWORDS),
+        Field::Modified => ("modified", field::MODIFIED),
+        Field::Issued => ("issued", field::ISSUED),
+        Field::Period => ("period_start", field::PERIOD),
+        Field::Places => ("place_other", field::PLACES),
+        Field::ContactTelephone => ("contact_telephone", field::CONTACT_TELEPHONE),
+        Field::HighValue => ("high_value", field::HIGH_VALUE),
+        Field::ConformsTo => ("conforms_to", field::CONFORMS_TO),
+    }
+}
+
+/// Begins a sentence: rules speak in lower case, as errors do.
+fn capitalised(text: &str) -> String {
+    let mut chars = text.chars();
+    let first = chars.next().map(|first| first.to_uppercase().to_string());
+    format!("{}{}", first.unwrap_or_default(), chars.as_str())
+}
+
+/// Shows the score, and what would gain the most of what the form can give.
+fn score(language: Language, description: &Description, form: &Form<'_>) -> Markup {
+    let text = |words: Words| words.text(language);
+    let score = Marks::with_files(description, &Resource::of(description), form.files).score();
+    let missed = score.outcomes().filter(|(_, outcome)| *outcome == Outcome::Missed);
+    let (mut gains, others): (Vec<_>, Vec<_>) = missed
+        .map(|(indicator, _)| (indicator, form.field(language, indicator.name)))
+        .partition(|(_, field)| field.is_some());
+    gains.sort_by_key(|(indicator, _)| core::cmp::Reverse(indicator.points));
+    // A format that is stated cannot be filled in. The data is needed in another one as well.
+    let has_format = score.outcomes().any(|(it, met)| it.name == "format" && met == Outcome::Met);
+    let needs_other_format =
+        |name: &str| has_format && ["machine_readable", "non_proprietary"].contains(&name);
+    let rest: u32 = others.iter().map(|(indicator, _)| indicator.points).sum();
+    html! {
+        h2 { (text(say::SCORE)) }
+        p.score {
+            strong { (score.points) } " " (text(say::OF)) " " (POINTS_MAX) " " (text(say::POINTS))
+            " – " (score.rating().words().text(language))
+        }
+        p { meter min="0" max=(POINTS_MAX) value=(score.points) aria-label=(text(say::SCORE)) {} }
+        details {
+            summary { (text(say::GAINS)) }
+            ul.findings {
+                @for (indicator, field) in gains.iter().take(GAINS_SHOWN) {
+                    li {
+                        strong { "+" (indicator.points) " " (indicator.label.text(language)) } ". "
+                        @if needs_other_format(indicator.name) {
+                            (text(say::OTHER_FORMAT))
+                        } @else if let Some(field) = field {
+                            (mend(language, form, field))
+                        }
+                    }
+                }
+            }
+            @if score.unchecked > 0 { p.quiet { (score.unchecked) " " (text(say::UNCHECKED)) "." } }
+            @if rest > 0 { p.quiet { (rest) " " (text(say::REST)) "." } }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use dela_catalogue::quality::INDICATORS;
+
+    use super::*;
+
+    #[test]
+    fn what_leads_to_a_field_is_a_rule_or_an_indicator() {
+        let led = INDICATORS.iter().filter(|indicator| Field::of(indicator.name).is_some());
+        assert_eq!(led.count(), 15);
+        assert!(Field::of("dcat_ap_compliance").is_none());
+        assert_eq!(capitalised("åtgärda det"), "Åtgärda det");
+        assert_eq!(capitalised(""), "");
+    }
+    #[test]
+    fn what_keeps_others_from_using_the_data_comes_first_and_the_specification_last() {
+        let mut rules =
+            ["dataset-conforms-to", "contact-iri", "distribution-format", "distribution-licence"];
+        rules.sort_by_key(|rule| rank(rule));
+        let expected =
+            ["distribution-licence", "distribution-format", "contact-iri", "dataset-conforms-to"];
+        assert_eq!(rules, expected);
+    }
+}

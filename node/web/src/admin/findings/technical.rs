@@ -1,0 +1,100 @@
+//! Keeps technical text out of a clerk's way: RDF terms, commands, settings, status codes and the
+//! English messages of the API.
+//!
+//! Invariant: such text is folded under "Technical details", never dropped, and a sentence in the
+//! language of the page says what it means.
+
+use dela_catalogue::language::{Language, Words};
+use maud::{Markup, html};
+
+use crate::i18n::admin::failures as say;
+
+/// Returns the start of a message, up to the sentence or clause with its first command.
+pub(in crate::admin) fn before_commands(text: &str) -> &str {
+    let Some((start, _)) = text.split_once('`') else { return text };
+    let end = start.rfind(". ").max(start.rfind(": ")).unwrap_or_default();
+    start.get(..end).unwrap_or_default()
+}
+
+/// Folds markup under "Technical details".
+pub(in crate::admin) fn folded(language: Language, inside: &Markup) -> Markup {
+    html! { details.technical { summary { (say::TECHNICAL.text(language)) } (inside) } }
+}
+
+/// Shows a message in which commands and settings are between backticks.
+pub(in crate::admin) fn with_code(text: &str) -> Markup {
+    html! {
+        p { @for (place, part) in text.split('`').enumerate() {
+            @if place % 2 == 0 { (part) } @else { code { (part) } }
+        } }
+    }
+}
+
+/// Folds English messages of the API, with a paragraph for each line.
+pub(in crate::admin) fn english<'a>(
+    language: Language,
+    messages: impl IntoIterator<Item = &'a str>,
+) -> Markup {
+    let lines = messages.into_iter().flat_map(str::lines);
+    folded(language, &html! { div lang="en" { @for line in lines { (with_code(line)) } } })
+}
+
+/// Explains why a catalogue or a link could not be read. Sources and links store the reason only as
+/// English text, so it is recognised by its wording.
+pub(in crate::admin) fn explanation(reason: &str) -> Option<Words> {
+    lookup(say::READING_FAILURES, reason)
+}
+
+fn lookup(table: &[(&[&str], Words)], message: &str) -> Option<Words> {
+    let found = table.iter().find(|(marks, _)| marks.iter().any(|mark| message.contains(mark)));
+    found.map(|(_, words)| *words)
+}
+
+/// Explains one line of a spreadsheet's errors: `row 3, column Licens: "fri" is not a known…`.
+pub(in crate::admin) fn cell_error(language: Language, line: &str) -> Option<Markup> {
+    let (place, message) = line.strip_prefix("row ")?.split_once(": ")?;
+    let (row, column) = place.split_once(", column ").unwrap_or((place, ""));
+    let quoted = message.strip_prefix('"').and_then(|rest| rest.rsplit_once("\" "));
+    let (value, fault) = quoted.unwrap_or(("", message));
+    Some(html! {
+        strong {
+            (say::ROW.text(language)) " " (row)
+            @if !column.is_empty() { ", " (say::COLUMN.text(language)) " " (column) }
+        }
+        @if !value.is_empty() { " (" q { (value) } ")" }
+        ": " (lookup(say::CELL_ERRORS, fault).unwrap_or(say::CELL_ERROR).text(language))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use dela_catalogue::fetch::FetchError;
+
+    use super::*;
+
+    #[test]
+    fn a_message_is_cut_before_its_first_command() {
+        assert_eq!(
+            before_commands("Två saknas. Det gick inte: `no space`."),
+            "Två saknas. Det gick inte"
+        );
+        assert_eq!(before_commands("Kör `dela doctor`."), "");
+    }
+
+    #[test]
+    fn every_kind_of_fetch_error_has_its_own_explanation() {
+        let (address, reason) = (|| "https://a.example/".to_owned(), || "why".to_owned());
+        let status = |status| FetchError::Status { address: address(), status, retry_after: None };
+        let errors = [
+            FetchError::Refused { address: address(), reason: reason() },
+            FetchError::Unreachable { address: address(), reason: reason() },
+            FetchError::TooLong { address: address(), bytes_max: 1 },
+            status(403),
+            status(404),
+            status(429),
+            status(500),
+        ];
+        let explained = errors.iter().map(|error| explanation(&error.to_string()).unwrap().swedish);
+        assert_eq!(explained.collect::<std::collections::BTreeSet<_>>().len(), errors.len());
+    }
+}

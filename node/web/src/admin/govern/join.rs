@@ -1,0 +1,193 @@
+//! Joining another federation: the field for an invitation, the move, and the application's state.
+//!
+//! Invariant: pasted text is sent in a request body. Only the invitation in it reaches a URL,
+//! because the rest may be a private email.
+
+use core::time::Duration;
+
+use axum::extract::State;
+use axum::http::header::CONNECTION;
+use axum::http::{HeaderValue, StatusCode};
+use axum::response::Response;
+use dela_catalogue::language::Words;
+use dela_core::federation::council::{Council, CouncilError};
+use dela_core::membership::{Invitation, InvitationError, MembershipError, Reach};
+use dela_http::app::App;
+use dela_protocol::api::CouncilReport;
+use maud::{Markup, html};
+
+use crate::admin::FormPage;
+use crate::admin::auth::{SignedIn, Submitted, apart};
+use crate::admin::layout::{go, refuse};
+use crate::i18n::council as say;
+use crate::i18n::language::Language;
+
+pub(in crate::admin) const PATH: &str = "/share/federation/invitation";
+
+/// How long a move waits for the node to stop accepting requests, which takes milliseconds. A
+/// program that embeds the node may not restart it at all.
+const STOPS_WITHIN: Duration = Duration::from_secs(2);
+
+/// Shows the empty field.
+pub(in crate::admin) async fn page(State(app): State<App>, signed: SignedIn) -> Response {
+    signed.show(app, |_, sheet| Ok(whole(sheet, "", None))).await
+}
+
+/// Finds the invitation in a pasted text, and leads to the confirmation.
+pub(in crate::admin) async fn check(State(app): State<App>, submitted: Submitted) -> Response {
+    let Submitted { signed, fields } = submitted;
+    match accept(&app, signed, fields.one("invitation")).await {
+        Ok((signed, invitation)) => {
+            let (path, text) = (format!("{}/join", super::PATH), invitation.to_string());
+            go(signed.language(), &path, [("invitation", text.as_str())], "")
+        }
+        Err(response) => response,
+    }
+}
+
+/// Returns the invitation in a text if the node can accept it, or else the form with the error.
+pub(in crate::admin) async fn accept(
+    app: &App,
+    signed: SignedIn,
+    text: &str,
+) -> Result<(SignedIn, Invitation), Response> {
+    let (of, pasted) = (app.clone(), text.to_owned());
+    let examined = apart(signed.language(), move || Ok(examine(&of.council()?, &pasted)?));
+    match examined.await? {
+        Ok(invitation) => Ok((signed, invitation)),
+        Err(error) => {
+            let text = text.to_owned();
+            let shown =
+                signed.show(app.clone(), move |_, sheet| Ok(whole(sheet, &text, Some(error))));
+            let mut response = shown.await;
+            if response.status().is_success() {
+                *response.status_mut() = StatusCode::UNPROCESSABLE_ENTITY;
+            }
+            Err(response)
+        }
+    }
+}
+
+/// The inner error is a message for the field. The outer one is a failure of the node.
+fn examine(council: &Council, text: &str) -> Result<Result<Invitation, Words>, CouncilError> {
+    let invitation = match Invitation::find(text) {
+        Ok(invitation) => invitation,
+        Err(InvitationError::Missing) => return Ok(Err(say::NO_INVITATION)),
+        Err(InvitationError::Truncated { .. } | InvitationError::Address(_)) => {
+            return Ok(Err(say::DAMAGED_INVITATION));
+        }
+        Err(InvitationError::Several) => return Ok(Err(say::SEVERAL_INVITATIONS)),
+    };
+    Ok(match council.check_join(&invitation) {
+        Ok(()) if !council.is_own_invitation(&invitation) => Ok(invitation),
+        Ok(()) | Err(CouncilError::Belonging(MembershipError::There(_))) => Err(say::ALREADY_THERE),
+        Err(CouncilError::Belonging(MembershipError::Set(_))) => Err(say::FEDERATION_FIXED),
+        Err(CouncilError::Belonging(MembershipError::Carrying(_))) => Err(say::STILL_MOVING),
+        Err(CouncilError::NotWhole(_)) if council.way_back().is_some() => Err(say::STILL_MOVING),
+        Err(CouncilError::NotWhole(_)) => Err(say::NOT_WHOLE),
+        Err(error) => return Err(error),
+    })
+}
+
+fn whole(sheet: &FormPage<'_>, text: &str, error: Option<Words>) -> Markup {
+    let main = html! { h1 { (sheet.text(say::ELSEWHERE)) } (form(sheet, text, error)) };
+    sheet.around(sheet.text(say::ELSEWHERE), super::PATH, &main)
+}
+
+/// Returns the form in which an invitation is pasted.
+pub(super) fn form(sheet: &FormPage<'_>, text: &str, error: Option<Words>) -> Markup {
+    let described_by =
+        if error.is_some() { "invitation-hint invitation-error" } else { "invitation-hint" };
+    html! {
+        form method="post" action=(sheet.path(PATH)) {
+            (sheet.csrf_field())
+            div.field {
+                label for="invitation" { (sheet.text(say::INVITATION)) }
+                p.hint #invitation-hint { (sheet.text(say::INVITATION_HINT)) }
+                @if let Some(error) = error {
+                    p.error #invitation-error role="alert" { span aria-hidden="true" { "⚠ " } (sheet.text(error)) }
+                }
+                // Browsers drop the first line break of a text area.
+                textarea #invitation name="invitation" rows="5" autocomplete="off" spellcheck="false"
+                    aria-required="true" aria-invalid=[error.map(|_| "true")]
+                    aria-describedby=(described_by) { "\n" (text) }
+            }
+            p { button.button #check-invitation type="submit" { (sheet.text(say::CONTINUE)) } }
+        }
+    }
+}
+
+/// Warns if the addresses in a received invitation may be unreachable.
+pub(in crate::admin) fn reach_warning(sheet: &FormPage<'_>, invitation: &Invitation) -> Markup {
+    let warning = match Reach::of(&invitation.home.peers) {
+        Reach::Nowhere => say::THEIR_REACH_NOWHERE,
+        Reach::Machine => say::THEIR_REACH_MACHINE,
+        Reach::Network => say::THEIR_REACH_NETWORK,
+        Reach::Internet => return html! {},
+    };
+    html! { p.warning #unreachable role="note" { "⚠ " (sheet.text(warning)) } }
+}
+
+/// Moves the node, and sends the browser to the federation page of the restarted node.
+pub(in crate::admin) async fn execute(app: App, signed: SignedIn, text: &str) -> Response {
+    let language = signed.language();
+    let invitation = match accept(&app, signed, text).await {
+        Ok((_, invitation)) => invitation.to_string(),
+        Err(response) => return response,
+    };
+    let stop = app.stop.clone();
+    if let Err(response) = apart(language, move || Ok(app.council()?.join(&invitation)?)).await {
+        return response;
+    }
+    if tokio::time::timeout(STOPS_WITHIN, stop.cancelled()).await.is_err() {
+        return refuse(language, StatusCode::ACCEPTED, say::MOVING, say::MOVING_TEXT);
+    }
+    redirect_to_restarted(language)
+}
+
+/// Redirects to the federation page, and closes the connection. The listening socket stays open,
+/// so the browser's next connection waits for the restart.
+pub(super) fn redirect_to_restarted(language: Language) -> Response {
+    let mut response = go(language, super::PATH, [("done", "moved")], "");
+    response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
+    response
+}
+
+/// Returns whether the agency applies to a federation of which it has never been a member.
+pub(super) fn is_applying(report: &CouncilReport) -> bool {
+    let is_listed = report.members.iter().any(|one| one.agency == report.own.agency);
+    !(report.is_open || report.own.is_member || report.own.has_seat || is_listed)
+}
+
+/// Reports on the agency's own application and on an unfinished move. Reads the disk.
+pub(in crate::admin) fn progress(
+    sheet: &FormPage<'_>,
+    council: &Council,
+    report: &CouncilReport,
+) -> Markup {
+    let way_back = council.way_back().map(|invitation| invitation.to_string());
+    if !is_applying(report) && way_back.is_none() {
+        return html! {};
+    }
+    let is_in_touch = council.is_connected() && (report.is_open || report.charter.is_some());
+    html! {
+        div.notice #own-application role="status" {
+            @if let Some(reason) = &report.own.refused {
+                p { strong { (sheet.text(say::OWN_TURNED_DOWN)) } " " (reason) }
+            } @else if !is_in_touch {
+                p { (sheet.text(say::CONNECTING)) }
+            } @else if is_applying(report) {
+                p { strong { (sheet.text(say::APPLIED_TO)) " " (report.federation.name) "." } " " (sheet.text(say::APPLIED_TEXT)) }
+            }
+            @if way_back.is_some() { p { (sheet.text(say::DATASETS_WAIT)) } }
+            p { (sheet.text(say::NOT_LIVE)) }
+            p.buttons {
+                a.button.second #refresh-application href=(sheet.path(super::PATH)) { (sheet.text(say::REFRESH)) }
+                @if let Some(text) = &way_back {
+                    @let path = format!("{}/join", super::PATH);
+                    a #move-back href=(sheet.path_with(&path, [("invitation", text.as_str())])) { (sheet.text(say::MOVE_BACK)) }
+                }
+            }
+        }
+    }
+}

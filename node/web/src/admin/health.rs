@@ -1,0 +1,158 @@
+//! The node health page, which shows signed-in users the problems and each health check.
+
+use axum::extract::State;
+use axum::response::Response;
+use dela_catalogue::language::{Words, words};
+use dela_core::reports::health::FullHealth;
+use dela_protocol::api::{HealthPart, HealthState};
+use maud::{Markup, html};
+
+use super::FormPage;
+use super::auth::SignedIn;
+use super::findings::technical;
+use crate::App;
+use crate::i18n::admin::{self as say, failures};
+use crate::i18n::notes::desk;
+use crate::i18n::{council, links, replicas};
+
+pub(super) mod problems;
+
+pub(super) const PATH: &str = "/share/health";
+pub(super) const NAME: Words = words("Driftstatus", "Node health");
+pub(super) const TEXT: Words = words(
+    "Se alla problem, och om klocka, disk, nycklar eller säkerhetskopior behöver åtgärdas.",
+    "See all problems, and whether the clock, disk, keys or backups need attention.",
+);
+
+const ELSEWHERE: Words = words(
+    "Samma rapport ges av `dela doctor`, och som mätvärden av `/metrics`.",
+    "You can also get this report from `dela doctor`, or as metrics from `/metrics`.",
+);
+const UPLOAD_AGAIN: Words = words(
+    "Om en fil inte återställs av sig själv kan du ladda upp den igen under",
+    "If a file is not recovered automatically, you can upload it again under",
+);
+const CHECKS: Words = words("Kontroller", "Checks");
+const SEE: Words = words("Läs mer och åtgärda under", "For details and actions, see");
+
+pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> Response {
+    let examined = app.clone();
+    let report = move |sheet: &FormPage<'_>| {
+        examined.reporter().health_for(sheet.holder.role, sheet.language())
+    };
+    Box::pin(signed.show(app, move |_, sheet| Ok(show(sheet, &report(sheet)?)))).await
+}
+
+fn show(sheet: &FormPage<'_>, report: &FullHealth) -> Markup {
+    let mut parts: Vec<_> = report.all().collect();
+    // What cannot wait comes first.
+    parts.sort_by_key(|part| core::cmp::Reverse(part.state));
+    let main = html! {
+        h1 { (sheet.text(NAME)) }
+        (problems::all(sheet, &report.more.problems))
+        h2 { (sheet.text(CHECKS)) }
+        dl.health {
+            @for part in parts {
+                dt { (title(sheet, &part.part)) " " span class=(class(part.state)) { (sheet.text(state(part.state))) } }
+                dd { (details(sheet, &part.part, part.state, &part.message, part.hint.as_deref())) }
+            }
+        }
+        (technical::folded(sheet.language(), &technical::with_code(sheet.text(ELSEWHERE))))
+    };
+    sheet.around(sheet.text(NAME), PATH, &main)
+}
+
+/// Shows the result of a check and who can act on it. The hints are written for `dela doctor`, so
+/// they are folded.
+fn details(
+    sheet: &FormPage<'_>,
+    check: &str,
+    state: HealthState,
+    message: &str,
+    hint: Option<&str>,
+) -> Markup {
+    let plain = technical::before_commands(message);
+    let is_cut = plain != message;
+    // A node without any peers can join a federation on the page.
+    let is_alone = check == HealthPart::Peers.name() && state == HealthState::Warning;
+    let page = page_for(check).or(is_alone.then_some(("/share/federation", council::GOVERN)));
+    html! {
+        (plain) @if is_cut && !plain.is_empty() { "." }
+        @if hint.is_some() {
+            @if let Some((path, name)) = page.filter(|(path, _)| sheet.opens(path)) {
+                p.quiet {
+                    (sheet.text(if check == "files" { UPLOAD_AGAIN } else { SEE })) " "
+                    a href=(sheet.path(path)) { (sheet.text(name)) } "."
+                }
+            } @else if state != HealthState::Good && page.is_none() {
+                p.quiet { (sheet.text(failures::ASK_IT)) }
+            }
+        }
+        @if is_cut || hint.is_some() {
+            (technical::folded(sheet.language(), &html! {
+                @for text in is_cut.then_some(message).into_iter().chain(hint) { (technical::with_code(text)) }
+            }))
+        }
+    }
+}
+
+/// Returns the page on which staff can act on a check. Only IT can act on the others.
+fn page_for(check: &str) -> Option<(&'static str, Words)> {
+    let part = HealthPart::ALL.into_iter().find(|part| part.name() == check);
+    Some(match (part, check) {
+        (Some(HealthPart::Sources), _) => ("/share/sources", say::SOURCES),
+        (Some(HealthPart::Questions), _) => (super::notes::PATH, desk::NAME),
+        (Some(HealthPart::Council), _) => ("/share/federation", council::GOVERN),
+        (None, "files") => ("/share/datasets", say::OWN),
+        (None, "trash") => (super::trash::PATH, super::trash::NAME),
+        (None, "links") => (super::links::PATH, links::LINKS),
+        (None, "replicas" | "removals") => (super::replicas::PATH, replicas::NAME),
+        _ => return None,
+    })
+}
+
+fn class(state: HealthState) -> &'static str {
+    match state {
+        HealthState::Good | HealthState::Unknown => "quiet",
+        HealthState::Warning | HealthState::Bad => "warning",
+    }
+}
+
+fn state(state: HealthState) -> Words {
+    match state {
+        HealthState::Good => words("bra", "OK"),
+        HealthState::Unknown => words("okänt", "unknown"),
+        HealthState::Warning => words("bör åtgärdas", "needs attention soon"),
+        HealthState::Bad => words("måste åtgärdas nu", "needs attention now"),
+    }
+}
+
+fn title<'a>(sheet: &FormPage<'_>, check: &'a str) -> &'a str {
+    match HealthPart::ALL.into_iter().find(|part| part.name() == check) {
+        Some(part) => sheet.text(name(part)),
+        None if check == "files" => sheet.text(words("Delade filer", "Shared files")),
+        None if check == "trash" => sheet.text(super::trash::NAME),
+        None if check == "links" => sheet.text(links::LINKS),
+        None if check == "replicas" => sheet.text(replicas::OURS),
+        None if check == "holding" => sheet.text(replicas::THEIRS),
+        None if check == "removals" => sheet.text(replicas::REMOVALS),
+        None => check,
+    }
+}
+
+fn name(part: HealthPart) -> Words {
+    match part {
+        HealthPart::Service => words("Drift", "Service"),
+        HealthPart::Clock => words("Klocka", "Clock"),
+        HealthPart::Disk => words("Disk", "Disk"),
+        HealthPart::Peers => words("Andra noder", "Other nodes"),
+        HealthPart::Reach => words("Nås utifrån", "Reachability"),
+        HealthPart::Copies => words("Katalogen hos andra", "Replication to other nodes"),
+        HealthPart::Sources => words("Källor", "Sources"),
+        HealthPart::Keys => words("Nycklar", "Keys"),
+        HealthPart::Backup => words("Säkerhetskopia", "Backup"),
+        HealthPart::Version => words("Version", "Version"),
+        HealthPart::Council => words("Federationens råd", "Federation council"),
+        HealthPart::Questions => words("Frågor till er", "Questions for you"),
+    }
+}

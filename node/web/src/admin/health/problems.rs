@@ -1,0 +1,95 @@
+//! The list of problems, on the overview and on the node health page.
+
+use dela_catalogue::language::{Words, words};
+use dela_protocol::api::{HealthState, NodeProblem};
+use maud::{Markup, html};
+
+use super::{PATH, SEE, page_for};
+use crate::admin::findings::technical;
+use crate::admin::{FormPage, held};
+use crate::i18n::admin::failures;
+use crate::public::dataset::date;
+
+/// The most problems on the overview, which must leave room for the tasks.
+const ON_OVERVIEW_MAX: usize = 5;
+
+const TITLE: Words = words("Problem att åtgärda", "Problems to resolve");
+const URGENT: Words = words("Brådskande:", "Urgent:");
+const SINCE: Words = words("Sedan", "Since");
+const DATASET: Words = words("Öppna datamängden", "Open the dataset");
+const SHOW_ALL: Words = words("Visa alla problem", "Show all problems");
+const UNKNOWN: Words = words(
+    "Det går inte att kontrollera om något behöver åtgärdas.",
+    "It is not possible to check whether anything needs attention.",
+);
+
+/// Shows the first problems, with a link to the rest. `None` means that the check failed.
+pub(in crate::admin) fn first(sheet: &FormPage<'_>, problems: Option<&[NodeProblem]>) -> Markup {
+    let Some(problems) = problems else {
+        return html! { p.warning { a href=(sheet.path(PATH)) { (sheet.text(UNKNOWN)) } } };
+    };
+    html! {
+        (all(sheet, problems.get(..ON_OVERVIEW_MAX).unwrap_or(problems)))
+        @if problems.len() > ON_OVERVIEW_MAX {
+            p { a href=(sheet.path(PATH)) { (sheet.text(SHOW_ALL)) } }
+        }
+    }
+}
+
+/// Shows all problems, or nothing if there are none.
+pub(super) fn all(sheet: &FormPage<'_>, problems: &[NodeProblem]) -> Markup {
+    html! {
+        @if !problems.is_empty() {
+            section #problems {
+                h2 { (sheet.text(TITLE)) }
+                ul.problems { @for problem in problems { (item(sheet, problem)) } }
+            }
+        }
+    }
+}
+
+fn item(sheet: &FormPage<'_>, problem: &NodeProblem) -> Markup {
+    let is_urgent = problem.state == HealthState::Bad;
+    // The hints of health checks are written for `dela doctor`, and some are in English only.
+    let check = problem.id.strip_prefix("health-");
+    let cause = plain(&problem.cause);
+    let remedy = if check.is_some() { String::new() } else { plain(&problem.remedy) };
+    let held = (problem.kind == "edition").then_some((held::PATH, held::NAME));
+    let page = page_for(match problem.kind.as_str() {
+        "link" => "links",
+        "source" => "sources",
+        "membership" => "council",
+        kind => check.unwrap_or(kind),
+    })
+    .or(held);
+    let folded = [(&cause, &problem.cause), (&remedy, &problem.remedy)];
+    let folded: Vec<_> = folded.into_iter().filter(|(shown, whole)| shown != whole).collect();
+    html! {
+        li.urgent[is_urgent] {
+            p { @if is_urgent { strong.bad { (sheet.text(URGENT)) } " " } (cause) }
+            p.quiet {
+                (sheet.text(SINCE)) " " (date(&problem.since.to_string())) ". " (remedy)
+                @if let Some((path, name)) = page.filter(|(path, _)| sheet.opens(path)) {
+                    " " (sheet.text(SEE)) " " a href=(sheet.path(path)) { (sheet.text(name)) } "."
+                }
+                @if let Some(dataset) = problem.dataset {
+                    " " a href=(sheet.path(&format!("/dataset/{dataset}"))) { (sheet.text(DATASET)) } "."
+                } @else if page.is_none() && !folded.is_empty() {
+                    " " (sheet.text(failures::ASK_IT))
+                }
+            }
+            @if !folded.is_empty() || problem.detail.is_some() {
+                (technical::folded(sheet.language(), &html! {
+                    @for (_, whole) in &folded { (technical::with_code(whole)) }
+                    @if let Some(detail) = &problem.detail { div lang="en" { (technical::with_code(detail)) } }
+                }))
+            }
+        }
+    }
+}
+
+/// Returns the sentences of a text that come before its first command.
+fn plain(text: &str) -> String {
+    let Some((start, _)) = text.split_once('`') else { return text.to_owned() };
+    start.rsplit_once(". ").map(|(sentences, _)| format!("{sentences}.")).unwrap_or_default()
+}

@@ -1,0 +1,291 @@
+//! The page of editions that wait for review, and the guard on a dataset's page of files.
+
+use axum::Router;
+use axum::extract::{Request, State};
+use axum::response::Response;
+use axum::routing::{get, post};
+use dela_catalogue::language::{Words, words};
+use dela_core::publish::{CommitError, PendingEdition, Publisher, in_language};
+use dela_http::error::ApiError;
+use dela_http::request::to_the_end;
+use dela_protocol::api::DatasetView;
+use maud::{Markup, html};
+
+use super::FormPage;
+use super::auth::{SignedIn, Submitted, refused};
+use super::files::{self, own_dataset, put_aside};
+use super::layout::go;
+use super::waiting::{Placement, WaitingFile};
+use crate::App;
+use crate::i18n::files as say;
+use crate::public::sources::moment;
+
+pub(super) const PATH: &str = "/share/held";
+
+/// How many editions the page lists, so that it stays below 100 kB.
+const LISTED: usize = 50;
+
+pub(super) const NAME: Words = words("Utgåvor att granska", "Editions to review");
+const NONE: Words =
+    words("Ingen utgåva väntar på granskning.", "No edition is waiting for review.");
+const MORE: Words = words(
+    "Fler visas när de här är hanterade.",
+    "More will be shown when these have been dealt with.",
+);
+const FETCHED: Words = words("Hämtad från en länk", "Fetched from a link");
+const UPLOADED: Words = words("Uppladdad av ett program", "Uploaded by a program");
+const SINCE: Words = words("väntar sedan", "waiting since");
+const IS_HELD: Words = words(
+    "Den nya utgåvan är inte publicerad. Besökare ser samma sak som förut.",
+    "The new edition is not published. Visitors see the same as before.",
+);
+const IS_PUBLISHED: Words = words(
+    "Den nya utgåvan är publicerad, men ingen har granskat ändringen.",
+    "The new edition is published, but nobody has reviewed the change.",
+);
+const NOT_STORED: Words = words(
+    "Filen fick inte plats. Hantera de andra utgåvorna, och hämta eller ladda upp den igen.",
+    "There was no room for the file. Deal with the other editions, then fetch or upload it again.",
+);
+const REVIEW: Words = words("Jämför och granska", "Compare and review");
+const DISCARD: Words = words("Radera den nya utgåvan", "Delete the new edition");
+const SHOW_CHANGES: Words = words("Visa ändringarna", "Show the changes");
+const KEEP: Words = words("Behåll", "Keep it");
+const UNDO: Words = words("Gå tillbaka till utgåvan före", "Go back to the edition before it");
+const KEPT: Words = words("Utgåvan är godkänd.", "The edition has been accepted.");
+const DISCARDED: Words = words("Den nya utgåvan är raderad.", "The new edition has been deleted.");
+pub(super) const IS_CURRENT: Words =
+    words("Den tidigare utgåvan gäller igen.", "The earlier edition is current again.");
+const SUPERSEDED: Words = words(
+    "Ingenting ändrades. Utgåvan är redan hanterad, eller så har en nyare kommit.",
+    "Nothing was changed. The edition has already been dealt with, or a newer one has arrived.",
+);
+const GUARD: Words = words("Kontroll av nya utgåvor", "Checks on new editions");
+const GUARD_TEXT: Words = words(
+    "En fil från en länk stoppas om bekräftade kolumner eller minst hälften av raderna saknas.",
+    "A file from a link is held if confirmed columns, or half or more of the rows, are missing.",
+);
+const HOLD_UPLOADS: Words = words(
+    "Stoppa också sådana filer när ett program laddar upp dem",
+    "Also hold such files when a program uploads them",
+);
+const MAY_SHRINK: Words = words(
+    "Antalet rader får minska kraftigt, som i en lista över pågående vägarbeten",
+    "The number of rows may drop sharply, as in a list of current road works",
+);
+const SAVE: Words = words("Spara", "Save");
+pub(super) const GUARD_SAVED: Words = words("Inställningen är sparad.", "The setting is saved.");
+
+pub(super) fn routes() -> Router<App> {
+    Router::new()
+        .route(PATH, get(list))
+        .route("/share/held/file", get(download))
+        .route("/share/held/review", post(review))
+        .route("/share/held/accept", post(accept))
+        .route("/share/held/discard", post(discard))
+        .route("/share/files/guard", post(set_guard))
+}
+
+async fn list(State(app): State<App>, signed: SignedIn) -> Response {
+    let (done, publisher) = (signed.asked("done"), app.publisher.clone());
+    let page = move |sheet: &FormPage<'_>| -> Result<Markup, ApiError> {
+        let pending = publisher.pending_editions()?;
+        let result = match done.as_str() {
+            "kept" => Some(KEPT),
+            "discarded" => Some(DISCARDED),
+            "current" => Some(IS_CURRENT),
+            _ => None,
+        };
+        let main = html! {
+            h1 { (sheet.text(NAME)) }
+            @if let Some(text) = result { p.done role="status" { "✓ " (sheet.text(text)) } }
+            @if done == "too-late" { p.warning role="alert" { (sheet.text(SUPERSEDED)) } }
+            @if pending.is_empty() { p { (sheet.text(NONE)) } }
+            @for one in pending.iter().take(LISTED) {
+                (entry(sheet, one, Some(&publisher.dataset_title(one.file().0))))
+            }
+            @if pending.len() > LISTED { p { (sheet.text(MORE)) } }
+        };
+        Ok(sheet.around(sheet.text(NAME), PATH, &main))
+    };
+    signed.show(app, move |_, sheet| page(sheet)).await
+}
+
+fn entry(sheet: &FormPage<'_>, pending: &PendingEdition, title: Option<&str>) -> Markup {
+    let (id, (dataset, name)) = (pending.id(), pending.file());
+    let held = match pending {
+        PendingEdition::Held(held) => Some(held),
+        PendingEdition::Published(_) => None,
+    };
+    let button = |action: &str, class: &str, label: Words| {
+        html! {
+            button class=(class) type="submit" formaction=(sheet.path(&format!("{PATH}/{action}"))) {
+                (sheet.text(label)) span.hidden { " " (name) }
+            } " "
+        }
+    };
+    let link = |href: String, label: Words| {
+        html! { a.button.second href=(href) { (sheet.text(label)) span.hidden { " " (name) } } " " }
+    };
+    html! {
+        section.preview {
+            h2 { (name) }
+            @if let Some(title) = title {
+                p { a href=(sheet.path(&format!("/dataset/{dataset}"))) { (title) } }
+            }
+            p.quiet {
+                (sheet.text(if held.is_some_and(|held| held.is_linked) { FETCHED } else { UPLOADED }))
+                " · " (sheet.text(SINCE)) " " (moment(pending.since()))
+            }
+            p { strong { (sheet.text(if held.is_some() { IS_HELD } else { IS_PUBLISHED })) } }
+            ul { @for concern in pending.concerns() {
+                li { (in_language(&concern.message, sheet.language())) }
+            } }
+            @if held.is_some_and(|held| !held.is_stored) { p.warning { (sheet.text(NOT_STORED)) } }
+            form method="post" action=(sheet.path("/share/held/review")) {
+                (sheet.csrf_field())
+                input type="hidden" name="id" value=(id);
+                p.buttons {
+                    @if let Some(held) = held {
+                        @if held.is_stored {
+                            (button("review", "button", REVIEW))
+                            (link(sheet.path_with("/share/held/file", [("id", id.as_str())]), say::DOWNLOAD))
+                        }
+                        (button("discard", "button second", DISCARD))
+                    } @else {
+                        (link(sheet.path_with(&format!("/dataset/{dataset}/changes"), [("_file", name)]), SHOW_CHANGES))
+                        (button("accept", "button second", KEEP))
+                        (button("discard", "button second", UNDO))
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// The parts of a dataset's page of files that concern doubtful editions.
+pub(super) struct Sections {
+    /// Its editions that wait for review.
+    pub(super) pending: Markup,
+    /// The form for its guard.
+    pub(super) guard: Markup,
+}
+
+/// Reads the disk.
+pub(super) fn of_dataset(
+    sheet: &FormPage<'_>,
+    publisher: &Publisher,
+    view: &DatasetView,
+) -> Result<Sections, ApiError> {
+    let (dataset, all) = (view.summary.id, publisher.pending_editions()?);
+    let settings = publisher.guard_settings(&dataset)?;
+    let choices = [
+        ("hold", HOLD_UPLOADS, settings.holds_uploads),
+        ("shrink", MAY_SHRINK, settings.may_shrink),
+    ];
+    let pending = html! {
+        @for one in all.iter().filter(|one| one.file().0 == dataset) { (entry(sheet, one, None)) }
+    };
+    let guard = html! {
+        @if !view.files.is_empty() { details {
+            summary { (sheet.text(GUARD)) }
+            form method="post" action=(sheet.path("/share/files/guard")) {
+                (sheet.csrf_field())
+                input type="hidden" name="dataset" value=(dataset);
+                p { (sheet.text(GUARD_TEXT)) }
+                @for (name, label, is_on) in choices {
+                    div.choice {
+                        input id={ "guard-" (name) } type="checkbox" name=(name) value="yes" checked[is_on];
+                        label for={ "guard-" (name) } { (sheet.text(label)) }
+                    }
+                }
+                p { button.button.second type="submit" { (sheet.text(SAVE)) } }
+            }
+        } }
+    };
+    Ok(Sections { pending, guard })
+}
+
+async fn set_guard(State(app): State<App>, submitted: Submitted) -> Response {
+    let Submitted { signed, fields } = submitted;
+    let (language, dataset) = (signed.language(), fields.one("dataset"));
+    let id = match own_dataset(&app, dataset, language).await {
+        Ok(id) => id,
+        Err(refusal) => return refusal,
+    };
+    let [hold, shrink] = ["hold", "shrink"].map(|name| Some(fields.one(name) == "yes"));
+    match app.publisher.set_guard(id, hold, shrink).await {
+        Ok(_) => go(language, files::PATH, [("dataset", dataset), ("done", "guard")], ""),
+        Err(error) => refused(error, language),
+    }
+}
+
+async fn download(State(app): State<App>, signed: SignedIn, request: Request) -> Response {
+    let served = app.send_held(&signed.asked("id"), request).await;
+    served.unwrap_or_else(|refusal| refused(refusal, signed.language()))
+}
+
+/// Opens a held edition in the review that uploads get.
+async fn review(State(app): State<App>, submitted: Submitted) -> Response {
+    let Submitted { signed, fields } = submitted;
+    let (language, publisher) = (signed.language(), &app.publisher);
+    let open = async {
+        let (received, held) = publisher.reopen_held(fields.one("id"), language).await?;
+        let placement = held.file.replaces.map_or(Placement::Adds, Placement::Replaces);
+        let kind = (held.name.as_str(), held.media_type);
+        let mut file =
+            WaitingFile::from_upload(publisher, received, kind, held.dataset, placement).await?;
+        if let Some(schemas) = held.file.schemas {
+            file = file.corrected(publisher, schemas).await?;
+        }
+        file.joins = held.conforms_to.into_iter().next();
+        Ok((held.dataset.map(|id| id.to_string()).unwrap_or_default(), file))
+    };
+    match Box::pin(open).await {
+        Ok((dataset, file)) => {
+            put_aside(&app, &signed, &dataset, &file);
+            go(language, files::PATH, [("dataset", dataset.as_str())], "waiting")
+        }
+        Err(error) => failed(&signed, error),
+    }
+}
+
+async fn accept(State(app): State<App>, submitted: Submitted) -> Response {
+    let Submitted { signed, fields } = submitted;
+    let (id, language) = (fields.one("id").to_owned(), signed.language());
+    let work =
+        async move { Ok::<_, ApiError>(app.publisher.accept_edition(&id, false, language).await) };
+    decided(&signed, to_the_end(Box::pin(work)).await, |_| "kept")
+}
+
+async fn discard(State(app): State<App>, submitted: Submitted) -> Response {
+    let Submitted { signed, fields } = submitted;
+    let id = fields.one("id").to_owned();
+    let work = async move { Ok::<_, ApiError>(app.publisher.discard_edition(&id).await) };
+    decided(&signed, to_the_end(Box::pin(work)).await, |pending| match pending {
+        PendingEdition::Held(_) => "discarded",
+        PendingEdition::Published(_) => "current",
+    })
+}
+
+fn decided(
+    signed: &SignedIn,
+    outcome: Result<Result<PendingEdition, CommitError>, ApiError>,
+    done: fn(&PendingEdition) -> &'static str,
+) -> Response {
+    match outcome {
+        Ok(Ok(pending)) => {
+            signed.about.file(pending.file().1);
+            go(signed.language(), PATH, [("done", done(&pending))], "")
+        }
+        Ok(Err(error)) => failed(signed, error),
+        Err(refusal) => refused(refusal, signed.language()),
+    }
+}
+
+fn failed(signed: &SignedIn, error: CommitError) -> Response {
+    match error {
+        CommitError::NotPending(_) => go(signed.language(), PATH, [("done", "too-late")], ""),
+        error => refused(error, signed.language()),
+    }
+}

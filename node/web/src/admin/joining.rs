@@ -1,0 +1,286 @@
+//! Following a specification: suggests one for the file under review, and shows how the file
+//! conforms to those that its dataset follows.
+//!
+//! Invariants:
+//! - A dataset joins a specification only when the publisher chooses it.
+//! - Deviations never prevent publishing, and neither does a check that fails.
+
+use core::cmp::Reverse;
+use std::sync::Arc;
+
+use axum::response::Response;
+use dela_catalogue::language::Words;
+use dela_core::query::specifications::Specification;
+use dela_core::query::{DatasetName, Index};
+use dela_http::error::ApiError;
+use dela_tables::schema::TableSchema;
+use maud::{Markup, html};
+
+use super::FormPage;
+use super::auth::{SignedIn, apart};
+use super::files::Chosen;
+use super::waiting::{Placement, WaitingFile};
+use crate::App;
+use crate::admin::Workspaces as _;
+use crate::i18n::joining as say;
+use crate::i18n::language::Localised as _;
+use crate::public::table::cut;
+
+pub(super) mod check;
+pub(super) mod mapping;
+pub(super) mod membership;
+pub(super) mod page;
+mod report;
+
+use check::Check;
+
+/// How many followed specifications a file is checked against on one page. Each check reads it.
+const CHECKED_MAX: usize = 3;
+
+/// How many specifications are suggested for one file.
+const SUGGESTED_MAX: usize = 3;
+
+/// How many specifications a list offers, the closest matches first. The dataset form takes the
+/// address of any other.
+const OFFERED_MAX: usize = 300;
+
+/// A specification whose columns resemble those of a table.
+struct Suggestion {
+    specification: Arc<Specification>,
+    matched: usize,
+    /// The number of datasets that follow it, if that is known.
+    datasets: Option<u64>,
+}
+
+/// The specifications that a dataset could follow.
+#[derive(Default)]
+struct Candidates {
+    /// Empty if the dataset already follows one.
+    suggested: Vec<Suggestion>,
+    offered: Vec<Arc<Specification>>,
+}
+
+impl Candidates {
+    /// Ranks the specifications that are not followed by their likeness to a table. Reads the disk.
+    fn find(
+        index: &Index,
+        table: &TableSchema,
+        followed: &[Arc<Specification>],
+    ) -> Result<Self, ApiError> {
+        let all = index.specifications()?.into_iter();
+        let mut ranked: Vec<_> = all
+            .filter(|one| followed.iter().all(|known| known.id != one.id))
+            .map(|one| {
+                let mapping = one.definition.mapping(table);
+                (mapping.is_likely(&one.definition), mapping.matched.len(), one)
+            })
+            .collect();
+        ranked.sort_by_key(|(is_likely, matched, _)| Reverse((*is_likely, *matched)));
+        ranked.truncate(OFFERED_MAX);
+        let likely = ranked.iter().filter(|(is_likely, ..)| *is_likely && followed.is_empty());
+        let mut suggested = Vec::new();
+        for (_, matched, one) in likely.take(SUGGESTED_MAX) {
+            let datasets = index.specification_summary(one)?.datasets;
+            suggested.push(Suggestion { specification: one.clone(), matched: *matched, datasets });
+        }
+        Ok(Self { suggested, offered: ranked.into_iter().map(|(.., one)| one).collect() })
+    }
+
+    /// Shows each suggestion with the control that `action` returns for it.
+    fn suggestions(
+        &self,
+        sheet: &FormPage<'_>,
+        action: impl Fn(&Specification) -> Markup,
+    ) -> Markup {
+        html! {
+            @for Suggestion { specification, matched, datasets } in &self.suggested {
+                div.suggestion {
+                    h3 { (sheet.text(say::RESEMBLES)) " " (specification.title) }
+                    p.quiet {
+                        (sheet.text(say::BY)) " " (specification.agency_name) ". "
+                        (matched_columns(sheet, *matched, specification))
+                        @if let Some(count) = datasets.filter(|count| *count > 0) {
+                            " " (sheet.text(say::FOLLOWED_BY)) " " (sheet.language().number(count)) "."
+                        }
+                    }
+                    p { (sheet.text(say::BENEFIT)) }
+                    (action(specification))
+                }
+            }
+        }
+    }
+
+    /// The list from which a specification is chosen by hand. `form` is the id of its form, if
+    /// the list is outside it.
+    fn list(&self, sheet: &FormPage<'_>, id: &str, form: Option<&str>) -> Markup {
+        html! {
+            div.field {
+                label for=(id) { (sheet.text(say::SPECIFICATION)) }
+                select id=(id) name="specification" form=[form] {
+                    @for one in &self.offered { option value=(one.id) { (label(one)) } }
+                }
+            }
+        }
+    }
+}
+
+/// The specifications that concern a file under review.
+#[derive(Default)]
+pub(super) struct Following {
+    followed: Vec<(Arc<Specification>, Check)>,
+    candidates: Candidates,
+}
+
+impl Following {
+    /// Checks a file against the specifications that it will follow, and finds others for it.
+    pub(super) async fn load(
+        app: &App,
+        signed: &SignedIn,
+        target: Chosen<'_>,
+        file: Option<&WaitingFile>,
+    ) -> Result<Self, Response> {
+        let file = file.filter(|file| file.placement != Placement::Undecided && !file.is_misfit());
+        let Some((file, table)) = file.and_then(|file| Some((file, file.schemas.first()?.clone())))
+        else {
+            return Ok(Self::default());
+        };
+        let mut specifications = stated(app, signed, target).await?;
+        let (index, joins) = (app.index.clone(), Vec::from_iter(file.joins.clone()));
+        let shares = app.publisher.shares().clone();
+        let dataset = if let Chosen::Dataset(id) = target { id.parse().ok() } else { None };
+        // A source's datasets can join only at the source.
+        let may_join = dataset.is_none_or(|id| shares.keeper(&id).is_none());
+        let find = move || {
+            for one in index.specifications_claiming(&joins)? {
+                if specifications.iter().all(|known| known.id != one.id) {
+                    specifications.insert(0, one);
+                }
+            }
+            let candidates = may_join.then(|| Candidates::find(&index, &table, &specifications));
+            Ok((candidates.transpose()?.unwrap_or_default(), specifications))
+        };
+        let (candidates, specifications) = apart(signed.language(), find).await?;
+        let mut followed = Vec::new();
+        for one in specifications.into_iter().take(CHECKED_MAX) {
+            let check = check::run(app, file, &one).await;
+            followed.push((one, check));
+        }
+        Ok(Self { followed, candidates })
+    }
+
+    /// Links to the suggestions from above the table and its chart, which can fill several screens.
+    pub(super) fn notice(&self, sheet: &FormPage<'_>) -> Markup {
+        html! {
+            @if let Some(first) = self.candidates.suggested.first() {
+                p.suggestion { a href="#following" { (sheet.text(say::RESEMBLES)) " " (first.specification.title) } }
+            }
+        }
+    }
+
+    /// Shows the checks and the suggestions. If `form` is the id of the dataset form, the controls
+    /// submit that form, so that nothing typed in it is lost.
+    pub(super) fn panel(
+        &self,
+        sheet: &FormPage<'_>,
+        target: Chosen<'_>,
+        form: Option<&str>,
+    ) -> Markup {
+        let Self { followed, candidates } = self;
+        let open = |one: &Specification, text: Words| {
+            let id = one.id.to_string();
+            let text = html! { (sheet.text(text)) span.hidden { " " (one.title) } };
+            html! { p {
+                @if let Some(form) = form {
+                    button.button.second type="submit" form=(form) name="do" value={ "specification:" (id) } { (text) }
+                } @else {
+                    a.button.second href=(sheet.path_with(page::PATH, [target.pair(), ("specification", &id)])) { (text) }
+                }
+            } }
+        };
+        let (field, id) = target.pair();
+        html! {
+            @if !followed.is_empty() || !candidates.offered.is_empty() {
+                div.following #following tabindex="-1" {
+                    @for (one, check) in followed {
+                        h3 { (sheet.text(say::FOLLOWS)) " " (one.title) }
+                        (report::show(sheet, one, check))
+                        (open(one, say::MAP_COLUMNS))
+                    }
+                    (candidates.suggestions(sheet, |one| open(one, say::SEE_FIT)))
+                    @if !candidates.offered.is_empty() {
+                        details {
+                            summary { (sheet.text(say::CHOOSE)) }
+                            @if form.is_some() {
+                                (candidates.list(sheet, "specification", form))
+                                p { button.button.second type="submit" form=[form] name="do" value="specification" {
+                                    (sheet.text(say::SEE_FIT))
+                                } }
+                            } @else {
+                                form action=(page::PATH) {
+                                    input type="hidden" name=(field) value=(id);
+                                    input type="hidden" name="lang" value=(sheet.language().tag());
+                                    (candidates.list(sheet, "specification", None))
+                                    p { button.button.second type="submit" { (sheet.text(say::SEE_FIT)) } }
+                                }
+                            }
+                        }
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// Returns the specifications that a published dataset, or the form of a draft, already names.
+async fn stated(
+    app: &App,
+    signed: &SignedIn,
+    target: Chosen<'_>,
+) -> Result<Vec<Arc<Specification>>, Response> {
+    let index = app.index.clone();
+    match target {
+        Chosen::Dataset(dataset) => {
+            let dataset = dataset.to_owned();
+            apart(signed.language(), move || {
+                let id = index.record(&dataset.parse::<DatasetName>()?)?.entity();
+                Ok(index.specifications_of(&index.own(), &id)?)
+            })
+            .await
+        }
+        Chosen::Draft(id) => {
+            let saved = app.with_workspace(&signed.key, |workspace| workspace.drafts.find(id));
+            let typed = Vec::from_iter(saved.flatten().map(|saved| saved.draft.conforms_to));
+            apart(signed.language(), move || Ok(index.specifications_claiming(&typed)?)).await
+        }
+    }
+}
+
+/// Names a specification in a list, where its author tells it from others with the same title.
+fn label(specification: &Specification) -> String {
+    let version = specification.version.as_ref().map(|it| format!(" {it}")).unwrap_or_default();
+    format!("{}{version} ({})", cut(&specification.title), cut(&specification.agency_name))
+}
+
+/// States how many of a specification's columns a file has.
+fn matched_columns(sheet: &FormPage<'_>, matched: usize, specification: &Specification) -> String {
+    let (all, text) = (specification.definition.columns.len(), |words| sheet.text(words));
+    format!("{} {matched} {} {all}.", text(say::MATCHED_COLUMNS), text(say::OF))
+}
+
+/// Links to the combined table of a specification.
+pub(super) fn combined_link(sheet: &FormPage<'_>, specification: &Specification) -> Markup {
+    html! {
+        a href=(sheet.path(&format!("/specification/{}", specification.id))) {
+            (sheet.text(say::SEE_COMBINED)) " " (specification.title)
+        }
+    }
+}
+
+/// Links to the empty workbook of a specification.
+pub(super) fn template_link(sheet: &FormPage<'_>, specification: &Specification) -> Markup {
+    let path = format!("/api/v1/specifications/{}/template.xlsx", specification.id);
+    let path = format!("{path}?language={}", sheet.language().tag());
+    html! {
+        a href=(path) download { (sheet.text(say::TEMPLATE)) span.hidden { " " (specification.title) } }
+    }
+}

@@ -1,0 +1,240 @@
+//! The drop-down lists that map a file's columns to a specification, and their effect on a schema.
+//!
+//! Invariant: only `maps_to` changes, and only where the automatic matching gives another result.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use dela_tables::schema::TableSchema;
+use dela_tables::specification::{Definition, Mapping, Term};
+use maud::{Markup, html};
+
+use crate::admin::FormPage;
+use crate::admin::auth::Fields;
+use crate::i18n::joining as say;
+use crate::public::dataset::files;
+use crate::public::table::{cut, kind_name};
+
+/// How many choices the lists of one page have together, beside those that are selected. Real
+/// specifications and files have under 50 columns each.
+const OPTIONS_MAX: usize = 20_000;
+
+/// How many allowed values a hint names.
+const ALLOWED_SHOWN: usize = 8;
+
+/// For each column of a specification that the file has, the name of the file's column.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Choices(BTreeMap<String, String>);
+
+impl Choices {
+    /// Reads the form. A list that was not sent keeps its column. Returns `None` if one column is
+    /// chosen twice.
+    pub(super) fn read(
+        fields: &Fields,
+        definition: &Definition,
+        table: &TableSchema,
+    ) -> Option<Self> {
+        let current = definition.mapping(table);
+        let (mut chosen, mut taken, mut kept) = (BTreeMap::new(), BTreeSet::new(), Vec::new());
+        for (place, term) in definition.columns.iter().enumerate() {
+            let before = current.column(&term.name);
+            let column = fields.sent(&field(place)).map_or(before, |index| {
+                Some(table.columns.get(index.parse::<usize>().ok()?)?.name.as_str())
+            });
+            match column {
+                Some(column) if Some(column) == before => kept.push((term, column)),
+                Some(column) if !taken.insert(column) => return None,
+                Some(column) => drop(chosen.insert(term.name.clone(), column.to_owned())),
+                None => {}
+            }
+        }
+        // A new choice takes its column from the list that had it before.
+        let kept = kept.into_iter().filter(|(_, column)| !taken.contains(column));
+        chosen.extend(kept.map(|(term, column)| (term.name.clone(), column.to_owned())));
+        Some(Self(chosen))
+    }
+
+    /// Sets `maps_to`, so that a table's mapping to the definition is this one.
+    pub(super) fn apply(&self, definition: &Definition, table: &mut TableSchema) {
+        let wanted: BTreeMap<&str, &str> =
+            self.0.iter().map(|(term, column)| (column.as_str(), term.as_str())).collect();
+        for column in &mut table.columns {
+            let term = wanted.get(column.name.as_str()).copied();
+            let is_outdated = |old: &mut String| match term {
+                Some(term) => old != term,
+                None => definition.term(old).is_some(),
+            };
+            column.maps_to.take_if(is_outdated);
+        }
+        // Excluding one column may let another match by its alias, so this repeats. Each round
+        // settles at least one column.
+        for _ in 0..=table.columns.len() {
+            let mapping = definition.mapping(table);
+            let mut is_settled = true;
+            for column in &mut table.columns {
+                let term = wanted.get(column.name.as_str()).copied();
+                let matched = mapping.matched.iter().find(|one| one.column == column.name);
+                let choice = term.unwrap_or_default();
+                if matched.map(|one| one.term.as_str()) != term
+                    && column.maps_to.as_deref() != Some(choice)
+                {
+                    (column.maps_to, is_settled) = (Some(choice.to_owned()), false);
+                }
+            }
+            if is_settled {
+                break;
+            }
+        }
+    }
+}
+
+/// Removes the publisher's choices from a table.
+pub(super) fn clear(table: &mut TableSchema) {
+    for column in &mut table.columns {
+        column.maps_to = None;
+    }
+}
+
+fn field(place: usize) -> String {
+    format!("t{place}")
+}
+
+/// The lists: first those of the columns that the file lacks, then the others.
+pub(super) fn lists(sheet: &FormPage<'_>, definition: &Definition, table: &TableSchema) -> Markup {
+    let mapping = definition.mapping(table);
+    let terms = definition.columns.iter().enumerate();
+    let (matched, mut absent): (Vec<_>, Vec<_>) =
+        terms.partition(|(_, term)| mapping.column(&term.name).is_some());
+    absent.sort_by_key(|(_, term)| !term.is_required);
+    let offered = OPTIONS_MAX / definition.columns.len().max(1);
+    let lists = |terms: &[(usize, &Term)]| {
+        html! { @for (place, term) in terms { (list(sheet, (*place, *term), table, &mapping, offered)) } }
+    };
+    html! {
+        @if table.columns.len() > offered { p.warning role="note" { (sheet.text(say::NOT_ALL_OFFERED)) } }
+        @if absent.is_empty() { p.good { "✓ " (sheet.text(say::ALL_MATCHED)) } }
+        @else { p { (sheet.text(say::ABSENT_LEAD)) } (lists(&absent)) }
+        @if !matched.is_empty() {
+            details.matched {
+                summary { (sheet.text(say::ALREADY_MATCHED)) " (" (matched.len()) ")" }
+                (lists(&matched))
+            }
+        }
+    }
+}
+
+fn list(
+    sheet: &FormPage<'_>,
+    (place, term): (usize, &Term),
+    table: &TableSchema,
+    mapping: &Mapping,
+    offered: usize,
+) -> Markup {
+    let (name, chosen) = (field(place), mapping.column(&term.name));
+    let unmatched: BTreeSet<&str> = mapping.unmatched.iter().map(String::as_str).collect();
+    let columns = table.columns.iter().map(|column| column.name.as_str()).enumerate();
+    let (free, taken): (Vec<_>, Vec<_>) = columns
+        .filter(|(_, column)| Some(*column) != chosen)
+        .partition(|(_, column)| unmatched.contains(column));
+    let room = offered.saturating_sub(free.len());
+    let groups = [(say::FREE_COLUMNS, free, offered), (say::TAKEN_COLUMNS, taken, room)];
+    let selected = table.columns.iter().position(|column| Some(column.name.as_str()) == chosen);
+    html! {
+        div.field {
+            label for=(name) {
+                // The report and the template use the name.
+                (term.name)
+                @if let Some(title) = term.title.as_ref().filter(|it| it.to_lowercase() != term.name.to_lowercase()) {
+                    " – " (title)
+                }
+                @if term.is_required { " " span.quiet { "(" (sheet.text(say::REQUIRED)) ")" } }
+            }
+            p.hint id={ (name) "-hint" } { (describe(sheet, term)) }
+            select id=(name) name=(name) aria-describedby={ (name) "-hint" } {
+                option value="" { (sheet.text(say::NO_COLUMN)) }
+                @if let Some((index, column)) = selected.zip(chosen) {
+                    option value=(index) selected { (cut(column)) }
+                }
+                @for (text, columns, most) in groups {
+                    @if !columns.is_empty() && most > 0 {
+                        optgroup label=(sheet.text(text)) {
+                            @for (index, column) in columns.into_iter().take(most) {
+                                option value=(index) { (cut(column)) }
+                            }
+                        }
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// Describes the content of a specification's column.
+pub(in crate::admin) fn describe(sheet: &FormPage<'_>, term: &Term) -> Markup {
+    let allowed: Vec<String> = term.allowed.iter().take(ALLOWED_SHOWN).map(|it| cut(it)).collect();
+    html! {
+        @if let Some(description) = &term.description { (description) br; }
+        (sheet.text(say::KIND)) " " (sheet.text(files::kind(kind_name(term.kind))))
+        @if let Some(unit) = &term.unit { ", " (unit) }
+        "."
+        @if !allowed.is_empty() {
+            " " (sheet.text(say::ALLOWED)) " " (allowed.join(", "))
+            @if term.allowed.len() > ALLOWED_SHOWN { " …" } @else { "." }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use dela_tables::schema::ColumnSchema;
+
+    use super::*;
+
+    const SCHEMA: &str = r#"{"fields": [{"name": "id"}, {"name": "name", "title": "Beach"},
+        {"name": "depth"}]}"#;
+
+    /// Submits a form for a table with these columns, and returns their `maps_to`.
+    fn choose(columns: &[&str], forms: &[&str]) -> Option<Vec<Option<String>>> {
+        let (definition, _) = Definition::import(SCHEMA.as_bytes(), &[]).unwrap();
+        let mut table = TableSchema::default();
+        for name in columns {
+            let mut column = ColumnSchema::default();
+            (*name).clone_into(&mut column.name);
+            table.columns.push(column);
+        }
+        for form in forms {
+            let choices = Choices::read(&Fields::of_address(form), &definition, &table)?;
+            choices.apply(&definition, &mut table);
+            let matched = definition.mapping(&table).matched.into_iter();
+            assert_eq!(Choices(matched.map(|one| (one.term, one.column)).collect()), choices);
+        }
+        Some(table.columns.into_iter().map(|column| column.maps_to).collect())
+    }
+
+    #[track_caller]
+    fn assert_stored(columns: &[&str], forms: &[&str], expected: &[Option<&str>]) {
+        let stored = choose(columns, forms).unwrap();
+        assert_eq!(stored.iter().map(Option::as_deref).collect::<Vec<_>>(), expected);
+    }
+
+    #[test]
+    fn only_choices_that_differ_from_the_automatic_matching_are_stored() {
+        let columns = ["ID", "Beach", "Metres"];
+        assert_stored(&columns, &["t0=0&t1=1&t2="], &[None, None, None]);
+        assert_stored(&columns, &["t0=0&t1=1&t2=2"], &[None, None, Some("depth")]);
+        assert_stored(&columns, &["t2=2", "t2="], &[None, None, None]);
+        assert_stored(&columns, &["t0=1&t1=0"], &[Some("name"), Some("id"), None]);
+    }
+
+    #[test]
+    fn a_rejected_match_is_not_replaced_by_an_alias() {
+        assert_stored(&["name", "Beach"], &["t1="], &[Some(""), Some("")]);
+        assert_stored(&["name", "Beach"], &["t1=", "t1=1"], &[Some(""), None]);
+    }
+
+    #[test]
+    fn a_column_moves_to_its_new_list_but_cannot_be_chosen_twice() {
+        assert_stored(&["id", "x"], &["t0=0&t2=0"], &[Some("depth"), None]);
+        assert_eq!(choose(&["id", "x"], &["t1=1&t2=1"]), None);
+        assert_stored(&["id", "x"], &["t1=99&t2=y"], &[None, None]);
+    }
+}

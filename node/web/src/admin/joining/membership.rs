@@ -1,0 +1,209 @@
+//! Which specifications a published dataset follows, and the forms that join and leave them.
+
+use std::sync::Arc;
+
+use axum::extract::State;
+use axum::response::Response;
+use dela_catalogue::language::Words;
+use dela_core::files::cache::DatasetRef;
+use dela_core::files::tables::edition_schema;
+use dela_core::query::specifications::Specification;
+use dela_core::query::{DatasetName, Index};
+use dela_http::error::ApiError;
+use dela_http::request::to_the_end;
+use dela_protocol::api::DatasetView;
+use dela_protocol::edition::DataFile;
+use dela_protocol::id::EntityId;
+use dela_tables::schema::{ColumnSchema, TableSchema};
+use maud::{Markup, html};
+
+use super::{Candidates, combined_link, matched_columns, page, template_link};
+use crate::App;
+use crate::admin::auth::{Submitted, refused};
+use crate::admin::layout::go;
+use crate::admin::specifications::find;
+use crate::admin::{FormPage, files};
+use crate::i18n::joining as say;
+
+/// The target of the form that joins a dataset without a table.
+pub(in crate::admin) const JOIN_PATH: &str = "/share/files/join";
+
+/// The target of the form that leaves a specification.
+pub(in crate::admin) const LEAVE_PATH: &str = "/share/files/leave";
+
+/// Returns the id of the dataset that a form is about, and its specification.
+async fn subjects(
+    app: &App,
+    Submitted { signed, fields }: &Submitted,
+) -> Result<(EntityId, Arc<Specification>), Response> {
+    let language = signed.language();
+    let name =
+        fields.one("dataset").parse::<DatasetName>().map_err(|error| refused(error, language))?;
+    let id = app.publisher.own_dataset(name).await.map_err(|error| refused(error, language))?;
+    Ok((id, find(app, fields.one("specification"), language).await?))
+}
+
+/// Joins a dataset that has no table to map.
+pub(in crate::admin) async fn join(
+    State(app): State<App>,
+    submitted: Submitted,
+) -> Result<Response, Response> {
+    let (id, specification) = subjects(&app, &submitted).await?;
+    let (language, iris) = (submitted.signed.language(), vec![specification.iri().to_owned()]);
+    let joining = async move { app.publisher.join(id, iris).await };
+    to_the_end(joining).await.map_err(|error| refused(error, language))?;
+    Ok(go(language, files::PATH, [("dataset", &*id.to_string()), ("done", "joined")], ""))
+}
+
+/// Removes a dataset from a specification's combined table.
+pub(in crate::admin) async fn leave(
+    State(app): State<App>,
+    submitted: Submitted,
+) -> Result<Response, Response> {
+    let (id, specification) = subjects(&app, &submitted).await?;
+    let language = submitted.signed.language();
+    let leaving = async move { app.publisher.leave(id, specification).await };
+    to_the_end(leaving).await.map_err(|error| refused(error, language))?;
+    Ok(go(language, files::PATH, [("dataset", &*id.to_string()), ("done", "left")], ""))
+}
+
+/// Returns the names of the columns in a file's main table.
+pub(super) fn column_names(file: &DataFile) -> Vec<&str> {
+    let table = file.newest().and_then(|edition| edition.tables.first());
+    table.iter().flat_map(|table| &table.columns).map(|column| column.name.as_str()).collect()
+}
+
+/// Returns the signed schema of a file's main table, or else one with the names in its outline.
+fn main_table(index: &Index, named: DatasetRef, file: &DataFile) -> Option<TableSchema> {
+    let signed = edition_schema(index, named, &file.name, &file.newest()?.file).ok().flatten();
+    signed.and_then(|signed| signed.tables.into_iter().next()).or_else(|| {
+        let mut table = TableSchema::default();
+        for name in column_names(file) {
+            let mut column = ColumnSchema::default();
+            name.clone_into(&mut column.name);
+            table.columns.push(column);
+        }
+        Some(table).filter(|table| !table.columns.is_empty())
+    })
+}
+
+/// A published dataset with its tables and specifications.
+pub(in crate::admin) struct Membership {
+    dataset: EntityId,
+    /// The name and the main table of each file that has one.
+    tables: Vec<(String, TableSchema)>,
+    pub(in crate::admin) followed: Vec<Arc<Specification>>,
+    candidates: Candidates,
+    /// Whether a source manages its description, which then cannot be changed here.
+    is_kept_by_source: bool,
+    /// Whether it may have come from a catalogue file.
+    may_be_imported: bool,
+}
+
+impl Membership {
+    /// Reads the disk.
+    pub(in crate::admin) fn load(
+        index: &Index,
+        view: &DatasetView,
+        is_kept_by_source: bool,
+    ) -> Result<Self, ApiError> {
+        let named = DatasetRef { agency: view.summary.agency, dataset: view.summary.id };
+        let table = |file: &DataFile| Some((file.name.clone(), main_table(index, named, file)?));
+        let tables: Vec<_> = view.files.iter().filter_map(table).collect();
+        let followed = index.specifications_of(&named.agency, &named.dataset)?;
+        let first = tables.first().map(|(_, table)| table.clone()).unwrap_or_default();
+        let candidates = if is_kept_by_source {
+            Candidates::default()
+        } else {
+            Candidates::find(index, &first, &followed)?
+        };
+        let may_be_imported = !view.summary.iri.starts_with("urn:dela:");
+        Ok(Self {
+            dataset: named.dataset,
+            tables,
+            followed,
+            candidates,
+            is_kept_by_source,
+            may_be_imported,
+        })
+    }
+
+    /// The section of a dataset's page of files.
+    pub(in crate::admin) fn section(&self, sheet: &FormPage<'_>) -> Markup {
+        let first = self.tables.first().map(|(name, _)| name.as_str());
+        let (action, text) =
+            if first.is_some() { (page::PATH, say::SEE_FIT) } else { (JOIN_PATH, say::FOLLOW) };
+        let suggest = |one: &Specification| self.open(sheet, one, first.unwrap_or_default(), text);
+        html! {
+            @if !self.followed.is_empty() || !self.candidates.offered.is_empty() {
+                section #specifications tabindex="-1" {
+                    h2 { (sheet.text(say::SPECIFICATIONS)) }
+                    @if self.is_kept_by_source { p.quiet { (sheet.text(say::SET_AT_SOURCE)) } }
+                    @else if self.may_be_imported { p.quiet { (sheet.text(say::IMPORT_MAY_UNDO)) } }
+                    @if self.followed.is_empty() { p { (sheet.text(say::FOLLOWS_NONE)) } }
+                    @for one in &self.followed { (self.followed_one(sheet, one)) }
+                    (self.candidates.suggestions(sheet, suggest))
+                    @if !self.candidates.offered.is_empty() {
+                        details {
+                            summary { (sheet.text(say::CHOOSE)) }
+                            form method="post" action=(sheet.path(action)) {
+                                (self.hidden_fields(sheet))
+                                input type="hidden" name="name" value=[first];
+                                (self.candidates.list(sheet, "other-specification", None))
+                                p { button.button.second type="submit" name="do" value="begin" { (sheet.text(text)) } }
+                            }
+                        }
+                    }
+                }
+            }
+        }
+    }
+
+    fn followed_one(&self, sheet: &FormPage<'_>, one: &Specification) -> Markup {
+        html! {
+            div.following {
+                h3 { (sheet.text(say::FOLLOWS)) " " (one.title) }
+                p { (combined_link(sheet, one)) " · " (template_link(sheet, one)) }
+                @if self.tables.is_empty() { p { (sheet.text(say::NO_TABLE_YET)) } }
+                @else { ul.own { @for (name, table) in &self.tables { li {
+                    @let mapping = one.definition.mapping(table);
+                    div {
+                        (name)
+                        div.quiet {
+                            (matched_columns(sheet, mapping.matched.len(), one))
+                            @if !mapping.is_usable(&one.definition) { " " (sheet.text(say::LEFT_OUT)) }
+                        }
+                    }
+                    (self.open(sheet, one, name, say::MAP_AND_CHECK))
+                } } } }
+                @if !self.is_kept_by_source { details {
+                    summary { (sheet.text(say::LEAVE)) span.hidden { " " (one.title) } }
+                    p { (sheet.text(say::LEAVE_TEXT)) }
+                    form method="post" action=(sheet.path(LEAVE_PATH)) {
+                        (self.hidden_fields(sheet))
+                        input type="hidden" name="specification" value=(one.id);
+                        p { button.button.second type="submit" { (sheet.text(say::LEAVE)) span.hidden { " " (one.title) } } }
+                    }
+                } }
+            }
+        }
+    }
+
+    /// The button that opens the mapping of a shared file.
+    fn open(&self, sheet: &FormPage<'_>, one: &Specification, file: &str, text: Words) -> Markup {
+        html! {
+            form method="post" action=(sheet.path(page::PATH)) {
+                (self.hidden_fields(sheet))
+                input type="hidden" name="specification" value=(one.id);
+                input type="hidden" name="name" value=(file);
+                button.button.second type="submit" name="do" value="begin" {
+                    (sheet.text(text)) span.hidden { " " (file) ", " (one.title) }
+                }
+            }
+        }
+    }
+
+    fn hidden_fields(&self, sheet: &FormPage<'_>) -> Markup {
+        html! { (sheet.csrf_field()) input type="hidden" name="dataset" value=(self.dataset); }
+    }
+}

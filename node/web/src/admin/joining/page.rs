@@ -1,0 +1,313 @@
+//! The page on which a publisher maps a file's columns to a specification, and decides to follow it.
+//!
+//! Invariant: a mapping is signed from this page only if nothing else about the file has changed,
+//! and its schema then keeps its status. Otherwise it waits until the file is accepted.
+
+use std::sync::Arc;
+
+use axum::extract::State;
+use axum::response::Response;
+use dela_core::files::uploads::UploadError;
+use dela_core::publish::PublishError;
+use dela_core::query::DatasetName;
+use dela_core::query::specifications::Specification;
+use dela_http::request::to_the_end;
+use dela_protocol::id::EntityId;
+use maud::{Markup, html};
+
+use super::check::{self, Check};
+use super::mapping::{self, Choices};
+use super::{membership, report, stated, template_link};
+use crate::App;
+use crate::admin::auth::{SignedIn, Submitted, apart, refused};
+use crate::admin::files::{self, Chosen, gone, own_dataset, put_aside};
+use crate::admin::layout::go;
+use crate::admin::specifications::find;
+use crate::admin::waiting::{Placement, WaitingFile};
+use crate::admin::{FormPage, Workspaces as _, review};
+use crate::i18n::language::Language;
+use crate::i18n::{admin, joining as say, review as correct};
+
+/// The page, and the target of the forms that change only the session.
+pub(in crate::admin) const PATH: &str = "/share/files/specification";
+
+/// The target of the form that signs the mapping of a shared file.
+pub(in crate::admin) const SAVE_PATH: &str = "/share/files/mapping";
+
+/// The content of the page.
+struct MappingView {
+    file: WaitingFile,
+    specification: Arc<Specification>,
+    check: Check,
+    /// Whether the dataset names the specification, whatever is chosen here.
+    is_stated: bool,
+    /// How many other shared files have the same columns.
+    similar: usize,
+}
+
+/// Shows the mapping of the file under review.
+pub(in crate::admin) async fn show(
+    State(app): State<App>,
+    signed: SignedIn,
+) -> Result<Response, Response> {
+    let (dataset, draft, language) =
+        (signed.asked("dataset"), signed.asked("draft"), signed.language());
+    let target = Chosen::from_fields(&dataset, &draft);
+    let file = review::find(&app, &signed, target).ok_or_else(|| gone(language))?;
+    if !is_mappable(&file) {
+        return Ok(back(language, target));
+    }
+    let specification = find(&app, &signed.asked("specification"), language).await?;
+    let stated = stated(&app, &signed, target).await?;
+    let view = MappingView {
+        check: check::run(&app, &file, &specification).await,
+        is_stated: stated.iter().any(|one| one.id == specification.id),
+        similar: similar_files(&app, &dataset, &file, language).await?.len(),
+        file,
+        specification,
+    };
+    let done = signed.asked("done");
+    let make = move |_: &_, sheet: &FormPage<'_>| {
+        Ok(page(sheet, Chosen::from_fields(&dataset, &draft), &view, &done))
+    };
+    Ok(Box::pin(signed.show(app, make)).await)
+}
+
+/// Returns whether it is settled how a file is read, and whether it has a table.
+fn is_mappable(file: &WaitingFile) -> bool {
+    !file.schemas.is_empty() && !file.is_misfit() && file.placement != Placement::Undecided
+}
+
+fn page(sheet: &FormPage<'_>, target: Chosen<'_>, view: &MappingView, done: &str) -> Markup {
+    let MappingView { file, specification, .. } = view;
+    let fault = match done {
+        "look-again" => Some(correct::LOOK_AGAIN),
+        "twice" => Some(say::CHOSEN_TWICE),
+        _ => None,
+    };
+    let title = format!("{} {}", sheet.text(say::MAP_TO), specification.title);
+    let main = html! {
+        p.by { (file.name()) }
+        h1 { (title) }
+        p { (sheet.text(say::BENEFIT)) " " (sheet.text(say::MAPPING_LEAD)) }
+        p.quiet {
+            (sheet.text(say::BY)) " " (specification.agency_name) " · " (template_link(sheet, specification))
+        }
+        @if let Some(fault) = fault { p.errors role="alert" { (sheet.text(fault)) } }
+        @if file.schemas.len() > 1 { p.quiet { (sheet.text(say::MAIN_TABLE_ONLY)) } }
+        form method="post" action=(sheet.path(PATH)) {
+            (review::hidden_fields(sheet, target, file))
+            input type="hidden" name="specification" value=(specification.id);
+            input type="hidden" name="definition" value=(blake3::Hash::from(specification.digest).to_string());
+            section #columns {
+                h2 { (sheet.text(say::COLUMNS)) }
+                @if let Some(table) = file.schemas.first() { (mapping::lists(sheet, &specification.definition, table)) }
+                p { button.button.second type="submit" name="do" value="map" { (sheet.text(correct::SHOW_RESULT)) } }
+            }
+            section.following #result tabindex="-1" {
+                h2 { (sheet.text(say::RESULT)) }
+                (report::show(sheet, specification, &view.check))
+            }
+            (buttons(sheet, view))
+        }
+    };
+    sheet.around(&title, "/share/datasets", &main)
+}
+
+fn buttons(sheet: &FormPage<'_>, view: &MappingView) -> Markup {
+    let is_direct = view.file.is_shared_as_shown();
+    let (hint, accept, decline) = match (is_direct, view.is_stated) {
+        (true, true) => (say::SAVED_AT_ONCE, say::SAVE_MAPPING, Some(admin::CANCEL)),
+        (true, false) => (say::SAVED_AT_ONCE, say::FOLLOW, Some(admin::CANCEL)),
+        (false, true) => (say::SAVED_LATER, say::USE_MAPPING, None),
+        (false, false) => (say::SAVED_LATER, say::FOLLOW, Some(say::DO_NOT_FOLLOW)),
+    };
+    html! {
+        @if view.similar > 0 {
+            div.choice {
+                input #similar type="checkbox" name="similar" value="yes" checked;
+                label for="similar" { (sheet.text(say::ALSO_SIMILAR)) " (" (view.similar) ")" }
+            }
+        }
+        p.hint { (sheet.text(hint)) }
+        p.buttons {
+            button.button type="submit" name="do" value="follow"
+                formaction=[is_direct.then(|| sheet.path(SAVE_PATH))] { (sheet.text(accept)) }
+            @if let Some(decline) = decline {
+                button.button.second type="submit" name="do" value="decline" { (sheet.text(decline)) }
+            }
+        }
+    }
+}
+
+/// Redirects to the page on which the file is reviewed.
+fn back(language: Language, target: Chosen<'_>) -> Response {
+    let path = if matches!(target, Chosen::Dataset(_)) { files::PATH } else { "/share/dataset" };
+    go(language, path, [target.pair()], "following")
+}
+
+fn failed(error: PublishError, language: Language) -> Response {
+    match error {
+        PublishError::Upload(UploadError::NotFound) => gone(language),
+        error => refused(error, language),
+    }
+}
+
+/// Returns the names of the dataset's other files with the same columns, if saving may change them.
+async fn similar_files(
+    app: &App,
+    dataset: &str,
+    file: &WaitingFile,
+    language: Language,
+) -> Result<Vec<String>, Response> {
+    if !file.is_shared_as_shown() {
+        return Ok(Vec::new());
+    }
+    let (index, dataset, listed) = (app.index.clone(), dataset.to_owned(), file.listed());
+    apart(language, move || {
+        let columns = membership::column_names(&listed);
+        let files = index.dataset(&dataset.parse::<DatasetName>()?)?.files.into_iter();
+        let files = files.filter(|it| it.name != listed.name);
+        Ok(files.filter(|it| membership::column_names(it) == columns).map(|it| it.name).collect())
+    })
+    .await
+}
+
+/// A submitted mapping.
+struct Mapped {
+    /// The file, read with the mapping.
+    file: WaitingFile,
+    specification: Arc<Specification>,
+    choices: Choices,
+}
+
+impl Mapped {
+    /// Applies the form to the file under review, or returns the response that explains why not.
+    async fn read(app: &App, submitted: &Submitted, target: Chosen<'_>) -> Result<Self, Response> {
+        let Submitted { signed, fields } = submitted;
+        let (language, name) = (signed.language(), fields.one("specification"));
+        let file = review::find(app, signed, target).ok_or_else(|| gone(language))?;
+        let specification = find(app, name, language).await?;
+        let again =
+            |done| go(language, PATH, [target.pair(), ("specification", name), ("done", done)], "");
+        let digest = blake3::Hash::from(specification.digest).to_string();
+        let is_current = is_mappable(&file)
+            && review::is_current(&file, fields.one("shown"))
+            && fields.sent("definition").is_none_or(|shown| shown == digest);
+        let table = file.schemas.first().filter(|_| is_current);
+        let table = table.ok_or_else(|| again("look-again"))?;
+        let definition = &specification.definition;
+        let choices = Choices::read(fields, definition, table).ok_or_else(|| again("twice"))?;
+        let mapped = file.mapped(&app.publisher, |table| choices.apply(definition, table));
+        let file = Box::pin(mapped).await.map_err(|error| failed(error, language))?;
+        Ok(Self { file, specification, choices })
+    }
+}
+
+/// Opens a shared file for mapping, applies a mapping, or records the decision to follow.
+pub(in crate::admin) async fn change(
+    State(app): State<App>,
+    submitted: Submitted,
+) -> Result<Response, Response> {
+    let Submitted { signed, fields } = &submitted;
+    let (language, dataset) = (signed.language(), fields.one("dataset"));
+    let target = Chosen::from_fields(dataset, fields.one("draft"));
+    let pairs = [target.pair(), ("specification", fields.one("specification"))];
+    match fields.one("do") {
+        "begin" => {
+            let id = own_dataset(&app, dataset, language).await?;
+            let file = WaitingFile::from_shared(&app.publisher, id, fields.one("name"));
+            let file = Box::pin(file).await.map_err(|error| failed(error, language))?;
+            put_aside(&app, signed, dataset, &file);
+            Ok(go(language, PATH, pairs, ""))
+        }
+        "decline" => Box::pin(decline(&app, signed, target)).await,
+        action => {
+            let Mapped { mut file, specification, .. } =
+                Box::pin(Mapped::read(&app, &submitted, target)).await?;
+            if action != "follow" {
+                review::store(&app, signed, target, file);
+                return Ok(go(language, PATH, pairs, "result"));
+            }
+            file.joins = lacking_iri(&app, signed, target, &specification).await?.or(file.joins);
+            review::store(&app, signed, target, file);
+            Ok(back(language, target))
+        }
+    }
+}
+
+/// Returns the IRI of a specification, unless the dataset already follows it.
+async fn lacking_iri(
+    app: &App,
+    signed: &SignedIn,
+    target: Chosen<'_>,
+    specification: &Specification,
+) -> Result<Option<String>, Response> {
+    let is_stated = stated(app, signed, target).await?.iter().any(|one| one.id == specification.id);
+    Ok((!is_stated).then(|| specification.iri().to_owned()))
+}
+
+/// Takes back the decision to follow, and the mapping that was made for it.
+async fn decline(app: &App, signed: &SignedIn, target: Chosen<'_>) -> Result<Response, Response> {
+    let language = signed.language();
+    let mut file = review::find(app, signed, target).ok_or_else(|| gone(language))?;
+    if file.is_shared_as_shown() {
+        app.with_workspace(&signed.key, |workspace| workspace.file = None);
+        return Ok(go(language, files::PATH, [target.pair()], "specifications"));
+    }
+    file.joins = None;
+    if is_mappable(&file) && stated(app, signed, target).await?.is_empty() {
+        let cleared = Box::pin(file.mapped(&app.publisher, mapping::clear)).await;
+        file = cleared.map_err(|error| failed(error, language))?;
+    }
+    review::store(app, signed, target, file);
+    Ok(back(language, target))
+}
+
+/// Signs the mapping of a shared file, and makes its dataset follow the specification.
+pub(in crate::admin) async fn save(
+    State(app): State<App>,
+    submitted: Submitted,
+) -> Result<Response, Response> {
+    let Submitted { signed, fields } = &submitted;
+    let (language, dataset) = (signed.language(), fields.one("dataset"));
+    let target = Chosen::Dataset(dataset);
+    let id = own_dataset(&app, dataset, language).await?;
+    let mapped = Box::pin(Mapped::read(&app, &submitted, target)).await?;
+    if !mapped.file.is_shared_as_shown() {
+        return Ok(back(language, target));
+    }
+    let mut others = similar_files(&app, dataset, &mapped.file, language).await?;
+    others.retain(|_| fields.one("similar") == "yes");
+    let iris = Vec::from_iter(lacking_iri(&app, signed, target, &mapped.specification).await?);
+    let publishing = app.clone();
+    // The mapping comes first, so that the combined table never has the file without it.
+    let work = async move {
+        Box::pin(sign(&publishing, id, mapped, others, language)).await?;
+        publishing.publisher.join(id, iris).await
+    };
+    to_the_end(work).await.map_err(|error| refused(error, language))?;
+    app.with_workspace(&signed.key, |workspace| workspace.file = None);
+    Ok(go(language, files::PATH, [target.pair(), ("done", "joined")], ""))
+}
+
+/// Signs the mapping of a file, and the same mapping of the files named in `others`.
+async fn sign(
+    app: &App,
+    dataset: EntityId,
+    Mapped { file, specification, choices }: Mapped,
+    others: Vec<String>,
+    language: Language,
+) -> Result<(), PublishError> {
+    let (publisher, definition) = (&app.publisher, &specification.definition);
+    Box::pin(file.sign_mapping(publisher, language)).await?;
+    for name in others {
+        let other = Box::pin(WaitingFile::from_shared(publisher, dataset, &name)).await?;
+        // Signing would hide the warning that such a file does not fit its schema.
+        if is_mappable(&other) {
+            let other = other.mapped(publisher, |table| choices.apply(definition, table));
+            Box::pin(Box::pin(other).await?.sign_mapping(publisher, language)).await?;
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,431 @@
+//! The admin pages for moderating submissions from the public, answering requests and writing the
+//! agency's own notes.
+
+use axum::extract::State;
+use axum::response::Response;
+use dela_catalogue::compose::address_meant;
+use dela_catalogue::language::{Language, Words};
+use dela_core::publish::NoteOutcome;
+use dela_core::publish::inbox::{Outcome, Received, Submission};
+use dela_core::query::{Index, NotesRequest};
+use dela_core::reports::health::SEES_SUBMISSIONS;
+use dela_http::error::{ApiError, Kind};
+use dela_http::request::to_the_end;
+use dela_os::clock::now;
+use dela_protocol::agency::profile_iri;
+use dela_protocol::api::{NewNote, NoteList, NoteReport, Problem};
+use dela_protocol::dcat::Text;
+use dela_protocol::id::EntityId;
+use dela_protocol::note::{NoteKind, RequestState};
+use dela_search::note_words;
+use dela_tables::has_identity_number;
+use maud::{Markup, html};
+
+use super::auth::{Fields, SignedIn, Submitted, refused};
+use super::dataset::wait_until_searchable;
+use super::field::{Fields as Form, Line};
+use super::findings::technical;
+use super::layout::go;
+use super::{FormPage, findings};
+use crate::App;
+use crate::components::external_link;
+use crate::i18n::notes as words;
+use crate::i18n::notes::desk as say;
+use crate::public::dataset::date;
+use crate::public::notes::{rows, subject};
+
+pub(super) const PATH: &str = "/share/notes";
+
+/// How many letters, requests and notes one page shows: it stays below 100 kB.
+const LETTERS_SHOWN: usize = 20;
+const NOTES_SHOWN: usize = 10;
+
+/// The kinds that are written here; answers are written to something.
+const KINDS: [NoteKind; 5] =
+    [NoteKind::Lesson, NoteKind::Use, NoteKind::Tool, NoteKind::Question, NoteKind::Request];
+
+/// Lists what waits, and what the agency has written.
+pub(super) async fn list(State(app): State<App>, signed: SignedIn) -> Response {
+    let letters = app.reporter().submissions_for(signed.holder.role);
+    let done = !signed.asked("done").is_empty();
+    signed
+        .show(app, move |index, sheet| {
+            let asked = index.asked_of_own(NOTES_SHOWN)?;
+            let own = NotesRequest::newest(&NoteKind::ALL, NOTES_SHOWN).signed_by(&index.own());
+            let own = index.notes(&own)?;
+            let mut shown = Vec::new();
+            for letter in letters.iter().take(LETTERS_SHOWN) {
+                let about = letter.letter.about.first().map(|iri| index.subject_of(iri));
+                shown.push(row(sheet, letter, about.transpose()?.as_ref()));
+            }
+            let letters = Letters { shown, more: letters.len().saturating_sub(LETTERS_SHOWN) };
+            Ok(page(sheet, &letters, &asked, &own, done))
+        })
+        .await
+}
+
+struct Letters {
+    shown: Vec<Markup>,
+    more: usize,
+}
+
+fn page(
+    sheet: &FormPage<'_>,
+    letters: &Letters,
+    asked: &NoteList,
+    own: &NoteList,
+    done: bool,
+) -> Markup {
+    let text = |words| sheet.text(words);
+    let main = html! {
+        h1 { (text(say::NAME)) }
+        @if done { p.done role="status" { "✓ " (text(say::DONE)) } }
+        p { a.button href=(sheet.path("/share/note")) { (text(say::WRITE)) } }
+        @if sheet.holder.role >= SEES_SUBMISSIONS {
+            section {
+                h2 { (text(say::LETTERS)) }
+                @if letters.shown.is_empty() { p { (text(say::NO_LETTERS)) } } @else {
+                    p { (text(say::LETTERS_TEXT)) }
+                }
+                @for letter in &letters.shown { (letter) }
+                @if letters.more > 0 { p { "+ " (letters.more) " " (text(say::WAITING)) } }
+            }
+        }
+        section {
+            h2 { (text(say::ASKED)) }
+            @if asked.notes.is_empty() { p { (text(say::NOT_ASKED)) } }
+            (rows(sheet.frame, asked))
+        }
+        @if !own.notes.is_empty() {
+            section { h2 { (text(say::OWN)) } (rows(sheet.frame, own)) }
+        }
+    };
+    sheet.around(text(say::NAME), PATH, &main)
+}
+
+/// Shows a letter with what can be done about it, each with one click.
+fn row(
+    sheet: &FormPage<'_>,
+    received: &Received,
+    about: Option<&dela_protocol::api::Subject>,
+) -> Markup {
+    let Received { id, at, letter, .. } = received;
+    // Who asks about somebody's data asks them.
+    let is_to_whom_it_may = letter.about.is_empty() && letter.kind != NoteKind::Use;
+    let deeds: &[(&str, Words)] = if is_to_whom_it_may {
+        &[("own", say::PUBLISH_OWN), ("open", say::PUBLISH_OPEN)]
+    } else {
+        &[("open", say::PUBLISH)]
+    };
+    let (reason, answer) = (format!("reason-{id}"), format!("answer-{id}"));
+    let hidden = html! { (sheet.csrf_field()) input type="hidden" name="id" value=(id); };
+    let texts = [&letter.title, &letter.text, &letter.creator];
+    let is_private = texts.into_iter().any(|text| has_identity_number(text));
+    html! {
+        article.hit {
+            h3 { (letter.title) }
+            p.by {
+                (sheet.text(note_words(letter.kind))) " · " (date(&at.to_string()))
+                @if !letter.creator.is_empty() { " · " (letter.creator) }
+                @if let Some(about) = about { " · " (subject(sheet.frame, about)) }
+            }
+            @if !letter.text.is_empty() { p.description lang=(letter.language) { (letter.text) } }
+            @if !letter.page.is_empty() { p { (external_link::address(&letter.page)) } }
+            @if is_private { (findings::identity_number(sheet.language())) }
+            form.letter method="post" action=(sheet.path(PATH)) {
+                (hidden)
+                @if letter.kind != NoteKind::Use {
+                    div.field {
+                        label for=(answer) { (sheet.text(say::OWN_ANSWER)) }
+                        p.hint id={ (answer) "-hint" } { (sheet.text(say::OWN_ANSWER_HINT)) }
+                        textarea id=(answer) name="answer" rows="3" aria-describedby={ (answer) "-hint" } {}
+                    }
+                }
+                div.actions {
+                    @for (deed, name) in deeds {
+                        button.button type="submit" name="deed" value=(deed) { (sheet.text(*name)) }
+                    }
+                }
+            }
+            // In a form of its own, so that Enter in the reason does not publish the message.
+            form.letter method="post" action=(sheet.path(PATH)) {
+                (hidden)
+                div.field {
+                    label for=(reason) { (sheet.text(say::REASON)) }
+                    input type="text" id=(reason) name="reason" autocomplete="off";
+                }
+                div.actions {
+                    button.button.second type="submit" name="deed" value="pass" { (sheet.text(say::PASS_OVER)) }
+                    button.button.second type="submit" name="deed" value="delete" { (sheet.text(say::DELETE)) }
+                }
+            }
+        }
+    }
+}
+
+/// Publishes, declines or deletes a submission. A published one can be answered at the same time.
+pub(super) async fn settle(State(app): State<App>, submitted: Submitted) -> Response {
+    let Submitted { signed, fields } = submitted;
+    let language = signed.language();
+    let (id, deed) = (fields.one("id").to_owned(), fields.one("deed").to_owned());
+    let reason = fields.one("reason").trim().chars().take(1_000).collect::<String>();
+    let services = app.clone();
+    let done = to_the_end(async move {
+        let gone = || {
+            ApiError::new(
+                Kind::NotFound,
+                "the submission has already been handled",
+                "go back to the list of messages",
+            )
+        };
+        let inbox = services.inbox.clone().ok_or_else(gone)?;
+        let waits = |one: &Received| one.outcome.is_none();
+        let received = inbox.find(&id).filter(waits).ok_or_else(gone)?;
+        let outcome = match deed.as_str() {
+            "delete" => None,
+            "pass" => Some(Outcome::PassedOver(reason)),
+            _ => {
+                let own = (deed == "own").then(|| profile_iri(&services.index.own()));
+                let new = note_of(received.letter, own);
+                Some(Outcome::Published(
+                    services.publisher.note_with_warnings(new, false).await?.id,
+                ))
+            }
+        };
+        let published =
+            if let Some(Outcome::Published(note)) = &outcome { Some(*note) } else { None };
+        let settled = tokio::task::spawn_blocking(move || {
+            if let Some(outcome) = outcome {
+                return inbox.settle(&id, outcome, now());
+            }
+            inbox.delete(&id);
+            Ok(())
+        });
+        let settled = settled.await.map_err(|error| ApiError::internal(&error))?;
+        settled.map(|()| published).map_err(|error| ApiError::internal(&error))
+    });
+    let answer = fields.one("answer").trim();
+    match done.await {
+        Ok(Some(note)) if !answer.is_empty() => {
+            let note = note.to_string();
+            let query = dela_http::url::query([("answers", note.as_str()), ("text", answer)]);
+            Box::pin(publish(app, signed, Fields::of_address(&query))).await
+        }
+        Ok(_) => {
+            wait_until_searchable(&app).await;
+            go(language, PATH, [("done", "yes")], "")
+        }
+        Err(refusal) => refused(refusal, language),
+    }
+}
+
+/// Makes a note of a letter.
+fn note_of(letter: Submission, own: Option<String>) -> NewNote {
+    let Submission { kind, title, text, creator, page, about, language } = letter;
+    let said = |text: String| vec![Text { text, language: Some(language.clone()) }];
+    NewNote {
+        title: said(title),
+        text: said(text),
+        creator: Some(creator),
+        page: vec![page],
+        about: about.into_iter().chain(own).collect(),
+        ..NewNote::new(kind)
+    }
+}
+
+/// The form for a note, or for an answer to one.
+pub(super) async fn form(State(app): State<App>, signed: SignedIn) -> Response {
+    let fields = Fields::of_address(&signed.visit.query);
+    signed.show(app, move |index, sheet| write(index, sheet, &fields, None, None)).await
+}
+
+/// Signs what was written, once somebody has seen what there is already.
+pub(super) async fn submit(State(app): State<App>, submitted: Submitted) -> Response {
+    let Submitted { signed, fields } = submitted;
+    let about = signed.about.clone();
+    let response = Box::pin(publish(app, signed, fields)).await;
+    if !response.status().is_redirection() {
+        about.changed_nothing();
+    }
+    response
+}
+
+/// Publishes a note, or shows its form again with the warnings or the reason that it was refused.
+async fn publish(app: App, signed: SignedIn, fields: Fields) -> Response {
+    let language = signed.language();
+    let new = new_note(&fields, language);
+    let is_meant = fields.one("anyway") == "yes" || new.kind == NoteKind::Answer;
+    let was_warned = fields.one("warned") == "yes";
+    let publisher = app.publisher.clone();
+    let done = to_the_end(async move {
+        let foreseen = publisher.note_with_warnings(new.clone(), true).await?;
+        if (is_known(&foreseen) && !is_meant) || (!foreseen.more.warnings.is_empty() && !was_warned)
+        {
+            return Ok::<_, ApiError>((foreseen, false));
+        }
+        Ok((publisher.note_with_warnings(new, false).await?, true))
+    });
+    match done.await {
+        Ok((report, true)) => {
+            wait_until_searchable(&app).await;
+            // An answer is shown below its question.
+            let shown: EntityId = fields.one("answers").parse().unwrap_or(report.id);
+            go(language, &format!("/note/{shown}"), [], "")
+        }
+        Ok((report, false)) => {
+            let shown = move |index: &Index, sheet: &FormPage<'_>| {
+                write(index, sheet, &fields, Some(&report), None)
+            };
+            signed.show(app, shown).await
+        }
+        Err(refusal) if refusal.status().is_client_error() => {
+            let why = Problem::clone(&refusal.problem);
+            let shown = move |index: &Index, sheet: &FormPage<'_>| {
+                write(index, sheet, &fields, None, Some(&why))
+            };
+            signed.show(app, shown).await
+        }
+        Err(refusal) => refused(refusal, language),
+    }
+}
+
+fn is_known(report: &NoteReport) -> bool {
+    !report.similar.is_empty() || !report.datasets.is_empty()
+}
+
+fn new_note(fields: &Fields, language: Language) -> NewNote {
+    let said = |name| {
+        vec![Text { text: fields.one(name).to_owned(), language: Some(language.tag().to_owned()) }]
+    };
+    let some = |name| Some(fields.one(name).to_owned()).filter(|text| !text.trim().is_empty());
+    let answers = some("answers");
+    let kind = match &answers {
+        Some(_) => NoteKind::Answer,
+        None => kind_of(fields),
+    };
+    let state = RequestState::ALL.into_iter().find(|state| state.name() == fields.one("state"));
+    let address = |name| some(name).map(|address| address_meant(&address));
+    let is_tool = kind == NoteKind::Tool;
+    NewNote {
+        title: said("title"),
+        text: said("text"),
+        about: answers.or_else(|| some("about")).into_iter().collect(),
+        creator: some("creator"),
+        page: address("page").filter(|_| !is_tool).into_iter().collect(),
+        code_repository: address("page").filter(|_| is_tool),
+        cost: some("cost"),
+        state,
+        dataset: some("dataset").into_iter().collect(),
+        ..NewNote::new(kind)
+    }
+}
+
+fn kind_of(fields: &Fields) -> NoteKind {
+    KINDS.into_iter().find(|kind| kind.name() == fields.one("kind")).unwrap_or(NoteKind::Lesson)
+}
+
+/// Shows the form with what was written, what resembles it, and why it cannot be signed.
+fn write(
+    index: &Index,
+    sheet: &FormPage<'_>,
+    fields: &Fields,
+    known: Option<&NoteOutcome>,
+    why: Option<&Problem>,
+) -> Result<Markup, ApiError> {
+    let text = |words| sheet.text(words);
+    let answers = fields.one("answers");
+    let answered = match answers {
+        "" => None,
+        name => Some(index.subject_of(&index.subject_named(name)?)?),
+    };
+    let form = Form { language: sheet.language(), faults: &[], kept: &[] };
+    let main = html! {
+        h1 { (text(if answered.is_some() { say::ANSWER } else { say::WRITE })) }
+        @if let Some(answered) = &answered { p { (subject(sheet.frame, answered)) } }
+        @if let Some(why) = why {
+            div.errors role="alert" {
+                p { strong { (text(say::CANNOT)) } " " (text(explanation(why))) }
+                (technical::english(sheet.language(), [why.detail.as_str()]))
+            }
+        }
+        form method="post" action=(sheet.path("/share/note")) {
+            (sheet.csrf_field())
+            @if let Some(known) = known {
+                input type="hidden" name="anyway" value="yes";
+                @if !known.more.warnings.is_empty() {
+                    input type="hidden" name="warned" value="yes";
+                    (findings::identity_number(sheet.language()))
+                }
+                @if is_known(known) { (resembling(sheet, known)) }
+            }
+            @if answered.is_some() {
+                input type="hidden" name="answers" value=(answers);
+                (answer_fields(sheet, &form, fields))
+            } @else {
+                (note_fields(sheet, &form, fields))
+            }
+            p {
+                button.button type="submit" {
+                    (text(if known.is_some() { say::ANYWAY } else { say::PUBLISH }))
+                }
+            }
+        }
+    };
+    Ok(sheet.around(text(say::NAME), PATH, &main))
+}
+
+/// Explains why a note was refused. The hint of the problem names the field.
+fn explanation(problem: &Problem) -> Words {
+    let field = problem.hint.as_deref().and_then(|hint| hint.strip_prefix("correct the field `"));
+    let field = field.and_then(|rest| rest.split('`').next());
+    match (field, problem.detail.ends_with("is missing")) {
+        (Some("title"), true) => say::TITLE_MISSING,
+        (Some("text"), true) => say::TEXT_MISSING,
+        (Some("title" | "text" | "creator" | "cost"), _) => say::TOO_LONG,
+        (Some("page" | "code_repository"), _) => say::BAD_ADDRESS,
+        _ => say::UNKNOWN_SUBJECT,
+    }
+}
+
+fn note_fields(sheet: &FormPage<'_>, form: &Form<'_>, fields: &Fields) -> Markup {
+    let line = |name, label| Line::new(name, label, fields.one(name));
+    let kinds = KINDS.map(|kind| (kind.name(), sheet.text(note_words(kind))));
+    html! {
+        (form.select(Line::new("kind", say::KIND, kind_of(fields).name()), &kinds))
+        (form.line(line("title", say::TITLE).needed()))
+        (form.area(line("text", say::TEXT).hint(say::TEXT_HINT), 8))
+        (form.line(line("about", say::ABOUT).hint(say::ABOUT_HINT)))
+        (form.line(line("creator", say::CREATOR).hint(say::CREATOR_HINT)))
+        (form.line(line("page", say::PAGE).kind("url")))
+        (form.line(line("cost", say::COST).hint(say::COST_HINT)))
+    }
+}
+
+fn answer_fields(sheet: &FormPage<'_>, form: &Form<'_>, fields: &Fields) -> Markup {
+    let line = |name, label| Line::new(name, label, fields.one(name));
+    let mut states = vec![("", sheet.text(say::NO_STATE))];
+    states.extend(RequestState::ALL.map(|state| (state.name(), sheet.text(words::state(state)))));
+    html! {
+        (form.area(line("text", say::TEXT).needed(), 8))
+        (form.select(line("state", say::STATE), &states))
+        (form.line(line("dataset", say::DATASET).hint(say::DATASET_HINT)))
+    }
+}
+
+/// Names what may say or have the same already.
+fn resembling(sheet: &FormPage<'_>, known: &NoteReport) -> Markup {
+    let notes = NoteList { total: None, notes: known.similar.clone(), next: None };
+    html! {
+        section.warning {
+            h2 { (sheet.text(say::SIMILAR)) }
+            p { (sheet.text(say::SIMILAR_TEXT)) }
+            ul.plain {
+                @for dataset in &known.datasets {
+                    @let title = Text::in_languages(&dataset.title, &["sv", "en"]).unwrap_or(&dataset.iri);
+                    li { a href=(sheet.path(&format!("/dataset/{}", dataset.id))) { (title) } " – " (dataset.agency_name) }
+                }
+            }
+            (rows(sheet.frame, &notes))
+        }
+    }
+}

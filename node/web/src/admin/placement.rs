@@ -1,0 +1,88 @@
+//! Asks whether an upload replaces one of its dataset's files or is added to them.
+//!
+//! Invariant: no answer is preselected, because either mistake publishes wrong figures.
+
+use core::cmp::Reverse;
+
+use dela_protocol::edition::DataFile;
+use maud::{Markup, html};
+
+use super::files::Chosen;
+use super::waiting::{Placement, WaitingFile};
+use super::{FormPage, review};
+use crate::i18n::{files, review as say};
+
+impl Placement {
+    /// Returns what is known without asking about an upload to a dataset with these files.
+    pub(super) fn of_upload(name: &str, files: &[DataFile]) -> Self {
+        if files.iter().any(|file| file.name == name) {
+            Self::Replaces(name.to_owned())
+        } else if files.is_empty() {
+            Self::Adds
+        } else {
+            Self::Undecided
+        }
+    }
+}
+
+/// Asks the question, or states its answer.
+pub(super) fn question(
+    sheet: &FormPage<'_>,
+    (dataset, others): (&str, &[DataFile]),
+    file: &WaitingFile,
+    is_unanswered: bool,
+) -> Markup {
+    let (answer, was_asked) = match &file.placement {
+        _ if file.upload().is_none() || others.is_empty() => return html! {},
+        Placement::Undecided => (choices(sheet, file.name(), others, is_unanswered), false),
+        Placement::Adds => (html! { p { strong { (sheet.text(say::ADDS)) } } }, true),
+        Placement::Replaces(name) => {
+            let text = html! {
+                p { strong { (sheet.text(say::REPLACES)) " " (name) "." } " " (sheet.text(say::REPLACES_HINT)) }
+            };
+            (text, name != file.name())
+        }
+    };
+    html! {
+        form.placement method="post" action=(sheet.path(review::PATH)) {
+            (review::hidden_fields(sheet, Chosen::Dataset(dataset), file))
+            (answer)
+            @if was_asked {
+                button.plain type="submit" name="do" value="ask-again" { (sheet.text(say::CHANGE_ANSWER)) }
+            }
+        }
+    }
+}
+
+fn choices(sheet: &FormPage<'_>, name: &str, others: &[DataFile], is_unanswered: bool) -> Markup {
+    let mut names: Vec<&str> = others.iter().map(|other| other.name.as_str()).collect();
+    names.sort_by_key(|other| Reverse((similarity(name, other), *other)));
+    let replace = |other: &str| {
+        (format!("replaces:{other}"), format!("{} {other}", sheet.text(say::YES_REPLACES)))
+    };
+    let add = ("adds".to_owned(), sheet.text(say::NO_ADDS).to_owned());
+    let described = if is_unanswered { "placement-hint placement-error" } else { "placement-hint" };
+    html! {
+        fieldset.field aria-describedby=(described) {
+            legend { (sheet.text(say::REPLACES_OR_ADDS)) }
+            p.hint #placement-hint { (sheet.text(say::REPLACES_HINT)) }
+            @if is_unanswered { p.error #placement-error { "⚠ " (sheet.text(say::ANSWER_NEEDED)) } }
+            @for (number, (value, label)) in names.into_iter().map(replace).chain([add]).enumerate() {
+                @let id = format!("placement-{number}");
+                div.choice {
+                    input id=(id) type="radio" name="placement" value=(value);
+                    label for=(id) { (label) }
+                }
+            }
+        }
+        p { button.button type="submit" name="do" value="place" { (sheet.text(files::GO_ON)) } }
+    }
+}
+
+/// Returns how many characters two names have in common at their beginnings and their ends.
+fn similarity(one: &str, other: &str) -> usize {
+    let (one, other) = (one.to_lowercase(), other.to_lowercase());
+    let is_equal = |(one, other): &(char, char)| one == other;
+    let prefix = one.chars().zip(other.chars()).take_while(is_equal).count();
+    prefix + one.chars().rev().zip(other.chars().rev()).take_while(is_equal).count()
+}

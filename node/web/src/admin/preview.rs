@@ -1,0 +1,231 @@
+//! The preview of a dataset before it is published.
+
+use dela_catalogue::language::Words;
+use dela_catalogue::vocabulary;
+use dela_core::publish::identity_numbers;
+use dela_protocol::api::DatasetFiles;
+use dela_protocol::dcat::{Distribution, Period, Resource, Text};
+use dela_protocol::description::Description;
+use dela_protocol::edition::DataFile;
+use maud::{Markup, html};
+
+use super::draft::Closed;
+use super::files::{Chosen, by_dataset};
+use super::findings::{Form, technical};
+use super::joining::Following;
+use super::waiting::WaitingFile;
+use super::{FormPage, findings, review};
+use crate::components::external_link;
+use crate::i18n::admin::form as say;
+use crate::i18n::language::Language;
+use crate::i18n::{files, review as correct};
+use crate::public::dataset;
+
+/// Returns the page. `file` comes with the reason that publishing was refused, if it was, and with
+/// its specifications.
+pub(super) fn page(
+    sheet: &FormPage<'_>,
+    draft: &str,
+    description: &Description,
+    closed: Closed,
+    file: Option<(&WaitingFile, &str, &Following)>,
+    files: &[DataFile],
+    trashed: &[DatasetFiles],
+) -> Markup {
+    // A restricted dataset takes no file: it can be published only without it.
+    let drops_file = file.is_some() && vocabulary::is_restricted(description);
+    let following = file.map(|(.., following)| following);
+    let file = file.filter(|_| !drops_file).map(|(file, fault, _)| (file, fault));
+    let resource = Resource::of(description);
+    let address = sheet.path_with("/share/dataset", [("draft", draft)]);
+    let form = Form { address: &address, closed, files };
+    let has_no_licence =
+        resource.license.is_empty() && resource.distribution.iter().all(|it| it.license.is_empty());
+    // Publishing confirms the file's table and findings, so the button comes after them.
+    let is_asked = file.is_some_and(|(file, _)| file.has_findings() || !file.schemas.is_empty());
+    let main = html! {
+        h1 { (sheet.text(say::PREVIEW_TITLE)) }
+        p { (sheet.text(say::PREVIEW_LEAD)) }
+        @if identity_numbers::warning(description, sheet.language()).is_some() {
+            (findings::identity_number(sheet.language()))
+        }
+        @if drops_file {
+            div.errors role="alert" {
+                h2 { (sheet.text(files::NOT_PUBLIC)) }
+                p { (sheet.text(files::NOT_PUBLIC_TEXT)) }
+            }
+        }
+        (by_dataset(sheet, files::FILES_WILL_BE_TRASHED, trashed))
+        @if file.is_some_and(|(_, fault)| fault == "look-again") {
+            p.errors role="alert" { (sheet.text(correct::LOOK_AGAIN)) }
+        }
+        @if has_no_licence && !vocabulary::is_restricted(description) {
+            p.warning #no-licence {
+                (sheet.text(say::LICENCE_MISSING)) " "
+                a href={ (address) "#licence" } { (sheet.text(say::CHOOSE_LICENCE)) }
+            }
+        }
+        @if !is_asked { (buttons(sheet, draft, None, drops_file)) }
+        div.preview { (seen(sheet.language(), &resource, !files.is_empty())) }
+        @if let Some((file, _)) = file {
+            div.preview {
+                (review::result(sheet.frame, file, file.table().as_ref()))
+                p { (review::correct_link(sheet, Chosen::Draft(draft), file)) }
+                @if let Some(following) = following { (following.panel(sheet, Chosen::Draft(draft), None)) }
+            }
+            (review::misfit(sheet, Chosen::Draft(draft), file))
+        }
+        (findings::dataset(sheet.language(), description, &form))
+        (buttons(sheet, draft, file, drops_file))
+    };
+    sheet.around(sheet.text(say::PREVIEW_TITLE), "/share/dataset", &main)
+}
+
+fn buttons(
+    sheet: &FormPage<'_>,
+    draft: &str,
+    file: Option<(&WaitingFile, &str)>,
+    drops_file: bool,
+) -> Markup {
+    html! {
+        form method="post" action=(sheet.path("/share/dataset/publish")) {
+            @if let Some((file, fault)) = file {
+                (review::hidden_fields(sheet, Chosen::Draft(draft), file))
+                (review::consent(sheet, file, fault == "unsaid"))
+            } @else {
+                (sheet.csrf_field())
+                input type="hidden" name="draft" value=(draft);
+            }
+            p.buttons {
+                @if drops_file {
+                    button.button type="submit" name="without_file" value="yes" {
+                        (sheet.text(files::PUBLISH_WITHOUT_FILE))
+                    }
+                } @else if !file.is_some_and(|(file, _)| file.is_misfit()) {
+                    button.button type="submit" { (sheet.text(say::PUBLISH)) }
+                }
+                " "
+                a.button.second href=(sheet.path_with("/share/dataset", [("draft", draft)])) {
+                    (sheet.text(say::CHANGE))
+                }
+            }
+        }
+    }
+}
+
+/// Shows what people will see.
+fn seen(language: Language, resource: &Resource, has_file: bool) -> Markup {
+    let spoken = |text: &&Text| text.language.as_deref() != Some(language.tag());
+    let in_order = |texts: &[Text]| {
+        // What is in the language of the page comes first.
+        let mut texts = texts.to_vec();
+        texts.sort_by_key(|text| spoken(&text));
+        texts
+    };
+    html! {
+        @for text in in_order(&resource.title) { h2 lang=[text.language.as_deref()] { (text.text) } }
+        @for text in in_order(&resource.description) {
+            div.description lang=[text.language.as_deref()] { (text.text) }
+        }
+        @if resource.distribution.is_empty() && !has_file {
+            p.quiet { (say::NO_DISTRIBUTIONS.text(language)) }
+        }
+        ul.distributions {
+            @for one in &resource.distribution { li { (distribution(language, one)) } }
+        }
+        dl {
+            @for (name, values) in facts(language, resource) {
+                @if !values.is_empty() {
+                    dt { (name.text(language)) }
+                    dd { @for value in values { div { (value) } } }
+                }
+            }
+        }
+        (technical::folded(language, &html! { p { (say::IRI.text(language)) ": " code.id { (resource.iri) } } }))
+    }
+}
+
+fn distribution(language: Language, one: &Distribution) -> Markup {
+    let preferred = language.preferred();
+    let title = Text::in_languages(&one.title, &preferred);
+    let addresses = one.download_url.iter().chain(&one.access_url);
+    let mut addresses: Vec<&String> = addresses.collect();
+    addresses.dedup();
+    html! {
+        div.distribution {
+            div {
+                h3 { (title.unwrap_or(say::DISTRIBUTION.text(language))) }
+                @if let Some(text) = Text::in_languages(&one.description, &preferred) { p { (text) } }
+                p.tags {
+                    @for format in &one.format { span.tag { (vocabulary::format(format).label) } }
+                    @for raw in &one.license {
+                        span.tag.licence { (vocabulary::licence(raw).label) }
+                    }
+                }
+                @for address in addresses { p { (external_link::address(address)) } }
+            }
+        }
+    }
+}
+
+fn facts(language: Language, resource: &Resource) -> Vec<(Words, Vec<String>)> {
+    let tag = language.tag();
+    let label = |found: Option<&vocabulary::Concept>, raw: &str| {
+        found.map_or_else(|| raw.to_owned(), |concept| concept.label(tag).to_owned())
+    };
+    let each = |values: &[String], find: fn(&str) -> Option<&'static vocabulary::Concept>| {
+        values.iter().map(|raw| label(find(raw), raw)).collect::<Vec<_>>()
+    };
+    let preferred = language.preferred();
+    let publishers = resource
+        .publisher
+        .iter()
+        .filter_map(|agent| Text::in_languages(&agent.name, &preferred).map(str::to_owned));
+    let contacts = resource.contact_point.iter().map(|contact| {
+        let names = contact.name.iter().filter(|name| !contact.email.contains(name));
+        names
+            .chain(&contact.email)
+            .chain(&contact.telephone)
+            .map(String::as_str)
+            .collect::<Vec<_>>()
+            .join(", ")
+    });
+    let day = |text: &Option<String>| text.clone().into_iter().collect::<Vec<_>>();
+    let period = |one: &Period| {
+        let end = |text: &Option<String>| text.clone().unwrap_or_else(|| "…".to_owned());
+        format!("{} – {}", end(&one.start), end(&one.end))
+    };
+    vec![
+        (say::LICENCE, resource.license.iter().map(|raw| vocabulary::licence(raw).label).collect()),
+        (say::PUBLISHER, publishers.collect()),
+        (say::CONTACT, contacts.collect()),
+        (say::THEMES, each(&resource.theme, vocabulary::theme)),
+        (say::KEYWORDS, resource.keyword.iter().map(|word| word.text.clone()).collect()),
+        (say::ACCESS_SHORT, each(&resource.access_rights, vocabulary::access_right)),
+        (say::FREQUENCY_SHORT, each(&resource.accrual_periodicity, vocabulary::frequency)),
+        (say::ISSUED, day(&resource.issued)),
+        (say::MODIFIED, day(&resource.modified)),
+        (say::PERIOD_SHORT, resource.temporal.iter().map(period).collect()),
+        (say::PLACE, each(&resource.spatial, vocabulary::place)),
+        (say::HIGH_VALUE_SHORT, each(&resource.hvd_category, vocabulary::high_value_category)),
+        (
+            say::LANGUAGES_SHORT,
+            resource.language.iter().map(|raw| language_name(language, raw)).collect(),
+        ),
+        (say::LANDING_PAGE, resource.landing_page.clone()),
+        (say::CONFORMS_TO, resource.conforms_to.clone()),
+    ]
+}
+
+fn language_name(language: Language, raw: &str) -> String {
+    match raw.rsplit('/').next() {
+        Some("SWE") => say::SWE.text(language).to_owned(),
+        Some("ENG") => say::ENG.text(language).to_owned(),
+        _ => raw.to_owned(),
+    }
+}
+
+/// Says in the list of own datasets when something was changed.
+pub(super) fn day(text: &str) -> Markup {
+    dataset::date(text)
+}

@@ -1,0 +1,239 @@
+//! The forms that pin or exclude an agency or a dataset, and the list of rules.
+
+use axum::extract::State;
+use axum::http::{Method, StatusCode};
+use axum::response::Response;
+use dela_catalogue::language::Words;
+use dela_core::query::DatasetName;
+use dela_core::reports::replicas::rules::{RULES, RuleChange, SubjectName};
+use dela_http::paths::required_role;
+use dela_http::request::word;
+use dela_protocol::api::{ReplicaOverview, ReplicaRuleReport, ReplicaScope};
+use maud::{Markup, html};
+
+use super::{PATH, the_rest};
+use crate::App;
+use crate::admin::auth::{SignedIn, Submitted, refused};
+use crate::admin::field::Fields;
+use crate::admin::layout::go;
+use crate::admin::{FormPage, TYPED_CHARS_MAX, Workspaces as _};
+use crate::i18n::replicas as say;
+
+pub(in crate::admin) const RULE_PATH: &str = "/share/replicas/rule";
+
+/// How many rules are listed, to keep the page small.
+const RULES_SHOWN: usize = 100;
+
+/// The result of the last change, which the session keeps until it has been shown.
+#[derive(Debug, Default)]
+pub(in crate::admin) enum Outcome {
+    #[default]
+    None,
+    Done(Box<ReplicaRuleReport>),
+    /// The subject was rejected. The form is shown again as it was filled in.
+    Rejected {
+        error: Words,
+        scope: String,
+        subject: String,
+        rule: String,
+    },
+}
+
+impl Outcome {
+    /// Takes the outcome from the session.
+    pub(super) fn of(app: &App, signed: &SignedIn) -> Self {
+        let taken = app.with_workspace(&signed.key, |it| core::mem::take(&mut it.replica_rule));
+        taken.unwrap_or_default()
+    }
+
+    /// Reports a successful change.
+    pub(super) fn notice(&self, sheet: &FormPage<'_>) -> Markup {
+        let Self::Done(report) = self else { return html! {} };
+        html! {
+            p.done role="status" {
+                "✓ " (name_of(&report.subject)) ": "
+                (sheet.text(if report.rule.is_some() { say::SAVED } else { say::UNDONE }))
+                @if report.deleted_files > 0 {
+                    " " (sheet.text(say::DELETED)) " " (report.deleted_files) "."
+                }
+            }
+            @for warning in &report.warnings { p.warning { (warning) } }
+        }
+    }
+}
+
+fn name_of(subject: &ReplicaScope) -> &str {
+    if subject.name.is_empty() { &subject.id } else { &subject.name }
+}
+
+fn may_change(sheet: &FormPage<'_>) -> bool {
+    sheet.holder.role >= required_role(&Method::POST, RULE_PATH)
+}
+
+/// Returns the fields of a form whose subject, a scope and an id, is already known.
+fn hidden_fields(sheet: &FormPage<'_>, (scope, id): (&str, &str), rule: &str) -> Markup {
+    html! {
+        (sheet.csrf_field())
+        input type="hidden" name="scope" value=(scope);
+        input type="hidden" name="subject" value=(id);
+        input type="hidden" name="rule" value=(rule);
+    }
+}
+
+/// Returns a disclosure that explains an exclusion and has the button for it.
+pub(super) fn exclude_form(
+    sheet: &FormPage<'_>,
+    label: Words,
+    subject: (&str, &str),
+    name: &str,
+) -> Markup {
+    html! {
+        @if may_change(sheet) {
+            details {
+                summary { (sheet.text(label)) span.hidden { " " (name) } }
+                form method="post" action=(sheet.path(RULE_PATH)) {
+                    (hidden_fields(sheet, subject, "exclude"))
+                    p { (sheet.text(say::EXCLUDE_TEXT)) }
+                    button.button.second type="submit" { (sheet.text(say::EXCLUDE_NOW)) span.hidden { " " (name) } }
+                }
+            }
+        }
+    }
+}
+
+/// Lists the rules, with the form for a new one.
+pub(super) fn section(
+    sheet: &FormPage<'_>,
+    overview: &ReplicaOverview,
+    outcome: &Outcome,
+) -> Markup {
+    let pins = overview.pins.iter().map(|subject| (subject, "pin", say::PINNED));
+    let exclusions = overview.exclusions.iter().map(|subject| (subject, "exclude", say::EXCLUDED));
+    let total = u64::try_from(overview.pins.len() + overview.exclusions.len()).unwrap_or(u64::MAX);
+    html! {
+        section #rules {
+            h2 { (sheet.text(say::RULES)) }
+            @if total == 0 { p { (sheet.text(say::NO_RULES)) } } @else {
+                ul.own { @for (subject, rule, state) in pins.chain(exclusions).take(RULES_SHOWN) { li {
+                    div {
+                        (name_of(subject))
+                        div.quiet {
+                            (sheet.text(if subject.scope == "agency" { say::AGENCY } else { say::DATASET }))
+                            " · " (sheet.text(state))
+                        }
+                    }
+                    @if may_change(sheet) {
+                        form method="post" action=(sheet.path(RULE_PATH)) {
+                            (hidden_fields(sheet, (&subject.scope, &subject.id), rule))
+                            button.button.second type="submit" name="do" value="undo" {
+                                (sheet.text(say::UNDO)) span.hidden { " " (name_of(subject)) }
+                            }
+                        }
+                    }
+                } } }
+            }
+            (the_rest(sheet, (RULES_SHOWN, total), "dela replicas"))
+            @if may_change(sheet) { (new_rule_form(sheet, outcome)) }
+        }
+    }
+}
+
+fn new_rule_form(sheet: &FormPage<'_>, outcome: &Outcome) -> Markup {
+    let (error, scope, subject, rule) = match outcome {
+        Outcome::Rejected { error, scope, subject, rule } => {
+            (Some(*error), scope.as_str(), subject.as_str(), rule.as_str())
+        }
+        Outcome::None | Outcome::Done(_) => (None, "agency", "", "pin"),
+    };
+    let fields = Fields { language: sheet.language(), faults: &[], kept: &[] };
+    let scopes = [("agency", say::AGENCY, None), ("dataset", say::DATASET, None)];
+    let rules = [
+        ("pin", say::PIN, Some(say::PIN_TEXT)),
+        ("exclude", say::EXCLUDE, Some(say::EXCLUDE_TEXT)),
+    ];
+    html! {
+        h3 { (sheet.text(say::NEW_RULE)) }
+        form #new-rule method="post" action=(sheet.path(RULE_PATH)) {
+            (sheet.csrf_field())
+            (fields.radios("scope", say::APPLIES_TO, None, scope, &scopes))
+            div.field {
+                label for="subject" { (sheet.text(say::SUBJECT)) }
+                p.hint #subject-hint { (sheet.text(say::SUBJECT_HINT)) }
+                @if let Some(error) = error { p.error #subject-error role="alert" { "⚠ " (sheet.text(error)) } }
+                input #subject type="text" name="subject" value=(subject) autocomplete="off"
+                    aria-required="true" aria-invalid=[error.map(|_| "true")]
+                    aria-describedby=(if error.is_some() { "subject-hint subject-error" } else { "subject-hint" });
+            }
+            (fields.radios("rule", say::RULE, None, rule, &rules))
+            p { button.button type="submit" { (sheet.text(say::SAVE)) } }
+        }
+    }
+}
+
+/// Returns the id in the URL of a dataset's page, or else the text.
+fn without_page_url(text: &str) -> &str {
+    let id = text.split_once("/dataset/").and_then(|(_, rest)| rest.split(['/', '?', '#']).next());
+    id.filter(|id| matches!(id.parse(), Ok(DatasetName::Id(_)))).unwrap_or(text)
+}
+
+/// Sets or removes a rule.
+pub(in crate::admin) async fn change(State(app): State<App>, submitted: Submitted) -> Response {
+    let Submitted { signed, fields } = submitted;
+    let (language, scope, rule) = (signed.language(), fields.one("scope"), fields.one("rule"));
+    let subject: String = fields.one("subject").trim().chars().take(TYPED_CHARS_MAX).collect();
+    let is_undo = fields.one("do") == "undo";
+    let (change, verb) = match word("rule", rule, &RULES) {
+        Ok(known) if is_undo => (RuleChange::Remove(Some(known)), "undo "),
+        Ok(known) => (RuleChange::Set(known), ""),
+        Err(refusal) => return refused(refusal, language),
+    };
+    let names: Vec<SubjectName> =
+        match word("scope", scope, &[("agency", true), ("dataset", false)]) {
+            Ok(true) => vec![SubjectName::Agency(subject.clone())],
+            // A dataset's own IRI may look like the URL of a page, so it is tried first.
+            Ok(false) => [subject.as_str(), without_page_url(&subject)]
+                .into_iter()
+                .filter_map(|name| name.parse().ok().map(SubjectName::Dataset))
+                .collect(),
+            Err(refusal) => return refused(refusal, language),
+        };
+    signed.about.is(format_args!("{verb}{rule} {scope} {subject}"));
+    let rejected = |error| Outcome::Rejected {
+        error,
+        scope: scope.to_owned(),
+        subject: subject.clone(),
+        rule: rule.to_owned(),
+    };
+    let mut outcome = rejected(say::NOT_FOUND);
+    for name in names.into_iter().filter(|_| !subject.is_empty()) {
+        outcome = match app.change_replica_rule(name, change, language).await {
+            Ok(report) => Outcome::Done(Box::new(report)),
+            // Somebody else has removed the rule already.
+            Err(error) if is_undo && error.status() == StatusCode::NOT_FOUND => Outcome::None,
+            Err(error) if error.status() == StatusCode::NOT_FOUND => continue,
+            Err(error) if error.status() == StatusCode::UNPROCESSABLE_ENTITY => {
+                rejected(say::IS_OWN)
+            }
+            Err(error) => return refused(error, language),
+        };
+        break;
+    }
+    let place = if matches!(outcome, Outcome::Rejected { .. }) { "subject" } else { "" };
+    app.with_workspace(&signed.key, |workspace| workspace.replica_rule = outcome);
+    go(language, PATH, [], place)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_pasted_page_url_names_its_dataset() {
+        let id = "3fa4b21c".repeat(4);
+        for end in ["", "?lang=sv", "/table?_file=a.csv", "#files"] {
+            assert_eq!(without_page_url(&format!("https://dela.example/dataset/{id}{end}")), id);
+        }
+        let iri = "https://data.example.org/dataset/1";
+        assert_eq!(without_page_url(iri), iri);
+    }
+}

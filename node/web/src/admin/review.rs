@@ -1,0 +1,310 @@
+//! The review of a file: its table, warnings and chart as the public will see them, and the
+//! requests that change how it is read.
+//!
+//! Invariant: nothing here signs anything. Corrections stay in the session until the file is
+//! accepted.
+
+use axum::extract::State;
+use axum::response::Response;
+use dela_catalogue::shared_files;
+use dela_core::files::uploads::UploadError;
+use dela_core::publish::{PublishError, in_language};
+use dela_tables::TableFile;
+use maud::{Markup, html};
+
+use super::FormPage;
+use super::auth::{SignedIn, Submitted, refused};
+use super::files::{Chosen, gone, own_dataset, put_aside};
+use super::layout::go;
+use super::waiting::{Placement, WaitingFile, is_misfit};
+use crate::App;
+use crate::admin::Workspaces as _;
+use crate::components::layout::Frame;
+use crate::i18n::{files as words, reading as changed, review as say};
+use crate::public::dataset::files::{Glance, kind, rows};
+use crate::public::dataset::{changes, reading, size};
+
+mod chart;
+mod columns;
+mod corrections;
+mod layout;
+mod row_pages;
+mod values;
+
+/// The page with the corrections, and the target of their forms.
+pub(super) const PATH: &str = "/share/files/review";
+
+/// How many columns are named with their types.
+const COLUMNS_SHOWN: usize = 12;
+
+/// How many privacy findings, and how many other tables, are listed.
+const LISTED: usize = 20;
+
+/// How many of the rows that differ from the previous edition are listed.
+const CHANGES_SHOWN: usize = 12;
+
+/// Shows a file as the public will see it, followed by its privacy findings. `table` is its main
+/// table. Reads the disk.
+pub(super) fn result(frame: &Frame, file: &WaitingFile, table: Option<&TableFile>) -> Markup {
+    html! { (contents(frame, file, table)) (privacy_findings(frame, file)) }
+}
+
+/// Shows a file as the public will see it. Reads the disk.
+pub(super) fn contents(frame: &Frame, file: &WaitingFile, table: Option<&TableFile>) -> Markup {
+    // Only the map needs the rows. A table that is too large to load is shown without one.
+    let loaded = table.and_then(|table| table.load().ok());
+    let table = loaded.as_ref().or(table.map(TableFile::outline));
+    let (edition, contents) = (&file.read.edition, &file.read.contents);
+    let glance = Glance {
+        name: file.name(),
+        outline: edition.tables.first(),
+        schema: file.schemas.first(),
+        chart: file.chart.as_ref(),
+        table,
+    };
+    html! {
+        h2 { (file.name()) }
+        p.tags {
+            span.tag { (shared_files::format(file.name(), &edition.media_type).label) }
+            @if let Some(outline) = glance.outline { span.tag { (rows(frame, outline.rows)) } }
+            @if let Some(size) = size(frame.language, &edition.bytes.to_string()) { span.quiet { (size) } }
+        }
+        @if let Some(refusal) = &contents.refusal {
+            (reading::no_table(frame, refusal))
+            p { (frame.text(words::CAN_BE_HAD)) }
+        }
+        (difference(frame, file))
+        @if let Some(outline) = glance.outline {
+            (glance.show(frame, None))
+            p.tags {
+                span.quiet { (frame.text(words::READ_AS)) }
+                @for column in outline.columns.iter().take(COLUMNS_SHOWN) {
+                    span.tag { (column.name) ": " (frame.text(kind(&column.kind))) }
+                }
+            }
+            @if file.chart.is_none() { p.quiet { (frame.text(say::NO_CHART)) } }
+        }
+        (other_tables(frame, file))
+        (values::list(frame, file))
+        @for warning in contents.warnings.iter().take(LISTED) {
+            p.warning { (in_language(warning, frame.language)) }
+        }
+    }
+}
+
+/// Lists the personal identity numbers, the hidden content and the sharp changes of an upload.
+pub(super) fn privacy_findings(frame: &Frame, file: &WaitingFile) -> Markup {
+    html! {
+        @if file.has_findings() {
+            div.errors role="alert" {
+                h2 { (frame.text(words::LOOK_FIRST)) }
+                ul { @for found in file.read.contents.findings.iter().take(LISTED) { li {
+                    (in_language(&found.message, frame.language)) " "
+                    (in_language(&found.remedy, frame.language))
+                } } @for concern in &file.concerns {
+                    li { (in_language(&concern.message, frame.language)) }
+                } }
+            }
+        }
+    }
+}
+
+fn difference(frame: &Frame, file: &WaitingFile) -> Markup {
+    html! {
+        @if file.read.is_too_large_to_compare { p.quiet { (frame.text(say::NOT_COMPARED)) } }
+        @if let Some(difference) = &file.read.difference {
+            div.difference {
+                p {
+                    (frame.text(changed::SINCE_PREVIOUS)) " "
+                    strong { (changes::counts(frame, difference.counts)) } "."
+                }
+                (changes::caveats(frame, difference))
+                @if !difference.rows.is_empty() {
+                    details open {
+                        summary { (frame.text(changed::SHOW_EXAMPLES)) }
+                        (changes::rows(frame, difference, CHANGES_SHOWN))
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// Names the file's other tables, and shows the warnings of those that do not fit their schemas.
+fn other_tables(frame: &Frame, file: &WaitingFile) -> Markup {
+    let others = || file.schemas.iter().enumerate().skip(1);
+    html! {
+        @if file.schemas.len() > 1 {
+            p.tags {
+                span.quiet { (frame.text(say::OTHER_TABLES)) }
+                @for (index, _) in others().take(LISTED) {
+                    span.tag { (layout::table_name(frame, file, index)) }
+                }
+                @if file.schemas.len() > LISTED + 1 { span.quiet { "…" } }
+            }
+        }
+        @for (index, schema) in others().filter(|(_, schema)| is_misfit(schema)).take(LISTED) {
+            h3 { (layout::table_name(frame, file, index)) }
+            (reading::warnings(frame, &schema.warnings))
+        }
+    }
+}
+
+/// Returns the hidden fields of a form about the file under review.
+pub(super) fn hidden_fields(
+    sheet: &FormPage<'_>,
+    target: Chosen<'_>,
+    file: &WaitingFile,
+) -> Markup {
+    let (field, id) = target.pair();
+    html! {
+        (sheet.csrf_field())
+        input type="hidden" name=(field) value=(id);
+        input type="hidden" name="shown" value=(file.fingerprint());
+    }
+}
+
+/// Returns whether a form was made for the way that the file is read now.
+pub(super) fn is_current(file: &WaitingFile, shown: &str) -> bool {
+    shown.is_empty() || shown == file.fingerprint()
+}
+
+/// Links to all rows and to the corrections, if the file has a table.
+pub(super) fn correct_link(sheet: &FormPage<'_>, target: Chosen<'_>, file: &WaitingFile) -> Markup {
+    html! {
+        @if !file.schemas.is_empty() {
+            a.button.second href=(row_pages::path(sheet, target, row_pages::Place::default())) {
+                (sheet.text(say::READ_ALL))
+            }
+            " "
+            a.button.second href=(sheet.path_with(PATH, [target.pair()])) { (sheet.text(say::CORRECT)) }
+        }
+    }
+}
+
+/// Explains why a file that does not fit its schema cannot be accepted, and offers the new reading.
+pub(super) fn misfit(sheet: &FormPage<'_>, target: Chosen<'_>, file: &WaitingFile) -> Markup {
+    html! {
+        @if file.is_misfit() {
+            form.errors #misfit tabindex="-1" method="post" action=(sheet.path(PATH)) {
+                (hidden_fields(sheet, target, file))
+                h3 { (sheet.text(say::MISFIT)) }
+                p { (sheet.text(say::MISFIT_TEXT)) }
+                p { button.button type="submit" name="do" value="reread" { (sheet.text(say::USE_NEW_READING)) } }
+            }
+        }
+    }
+}
+
+/// Asks the publisher to confirm the privacy findings, and states what accepting means.
+pub(super) fn consent(sheet: &FormPage<'_>, file: &WaitingFile, is_unsaid: bool) -> Markup {
+    html! {
+        @if file.has_findings() {
+            @if is_unsaid { p.error #anyway-error { "⚠ " (sheet.text(words::YES_NEEDED)) } }
+            div.choice {
+                input #anyway type="checkbox" name="anyway" value="yes"
+                    aria-invalid=[is_unsaid.then_some("true")]
+                    aria-describedby=[is_unsaid.then_some("anyway-error")];
+                label for="anyway" { (sheet.text(words::SHARE_ANYWAY)) }
+            }
+        }
+        @if !file.schemas.is_empty() { p.hint { (sheet.text(say::CONFIRMS)) } }
+    }
+}
+
+/// Returns the page on which the file is accepted, or its draft is edited.
+fn back(sheet: &FormPage<'_>, target: Chosen<'_>) -> String {
+    match target {
+        Chosen::Dataset(_) => {
+            format!("{}#waiting", sheet.path_with(super::files::PATH, [target.pair()]))
+        }
+        Chosen::Draft(_) => sheet.path_with("/share/dataset", [target.pair()]),
+    }
+}
+
+/// Finds the file that is under review for a dataset or a draft.
+pub(super) fn find(app: &App, signed: &SignedIn, target: Chosen<'_>) -> Option<WaitingFile> {
+    app.with_workspace(&signed.key, |workspace| workspace.waiting(target).cloned()).flatten()
+}
+
+/// Stores a new reading of the file under review, unless another file has taken its place.
+pub(super) fn store(app: &App, signed: &SignedIn, target: Chosen<'_>, file: WaitingFile) {
+    app.with_workspace(&signed.key, |workspace| {
+        let is_same =
+            |old: &&mut WaitingFile| old.upload() == file.upload() && old.name() == file.name();
+        if let Some(old) = workspace.waiting(target).filter(is_same) {
+            *old = file;
+        }
+    });
+}
+
+/// The page with the corrections, or with the rows.
+pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> Response {
+    let (dataset, draft) = (signed.asked("dataset"), signed.asked("draft"));
+    let Some(file) = find(&app, &signed, Chosen::from_fields(&dataset, &draft)) else {
+        return gone(signed.language());
+    };
+    let (done, from) = (signed.asked("done"), signed.asked("from").parse().unwrap_or_default());
+    let place = row_pages::Place::asked(&signed);
+    signed
+        .show(app, move |_, sheet| {
+            let target = Chosen::from_fields(&dataset, &draft);
+            if let Some(place) = place {
+                return Ok(row_pages::page(sheet, target, &file, place));
+            }
+            let table = file.table();
+            let forms = corrections::Forms { sheet, target, file: &file, table: table.as_ref() };
+            Ok(corrections::page(&forms, &done, from))
+        })
+        .await
+}
+
+/// Starts the review of a shared file, or reads the file under review in another way.
+pub(super) async fn change(State(app): State<App>, submitted: Submitted) -> Response {
+    let Submitted { signed, fields } = &submitted;
+    let target = Chosen::from_fields(fields.one("dataset"), fields.one("draft"));
+    let changed = match (fields.one("do"), find(&app, signed, target)) {
+        ("begin", _) => Box::pin(begin(&app, &submitted)).await,
+        (_, None) => return gone(signed.language()),
+        ("place" | "ask-again", Some(file)) => Box::pin(place(&app, &submitted, file)).await,
+        (_, Some(file)) => Box::pin(corrections::submit(&app, &submitted, target, file)).await,
+    };
+    changed.unwrap_or_else(|error| match error {
+        PublishError::Upload(UploadError::NotFound) => gone(signed.language()),
+        error => refused(error, signed.language()),
+    })
+}
+
+async fn begin(app: &App, submitted: &Submitted) -> Result<Response, PublishError> {
+    let Submitted { signed, fields } = submitted;
+    let (language, dataset) = (signed.language(), fields.one("dataset"));
+    let id = match own_dataset(app, dataset, language).await {
+        Ok(id) => id,
+        Err(refusal) => return Ok(refusal),
+    };
+    let file = WaitingFile::from_shared(&app.publisher, id, fields.one("name")).await?;
+    put_aside(app, signed, dataset, &file);
+    Ok(go(language, super::files::PATH, [("dataset", dataset)], "waiting"))
+}
+
+/// Records whether an upload replaces one of its dataset's files.
+async fn place(
+    app: &App,
+    submitted: &Submitted,
+    file: WaitingFile,
+) -> Result<Response, PublishError> {
+    let Submitted { signed, fields } = submitted;
+    let dataset = fields.one("dataset");
+    let back = |done| {
+        go(signed.language(), super::files::PATH, [("dataset", dataset), ("done", done)], "waiting")
+    };
+    let answer = fields.one("placement");
+    let placement = match answer.strip_prefix("replaces:") {
+        _ if fields.one("do") == "ask-again" => Placement::Undecided,
+        Some(name) => Placement::Replaces(name.to_owned()),
+        None if answer == "adds" => Placement::Adds,
+        None => return Ok(back("unanswered")),
+    };
+    store(app, signed, Chosen::Dataset(dataset), file.placed(&app.publisher, placement).await?);
+    Ok(back("placed"))
+}

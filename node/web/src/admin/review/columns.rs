@@ -1,0 +1,386 @@
+//! The corrections of columns: name, type, unit, summing and totals.
+//!
+//! Invariant: a form covers a limited number of columns and refers to values by position, so it
+//! stays within the limits of a request however wide the table is.
+
+use dela_catalogue::language::Words;
+use dela_tables::schema::{ChartChoice, ColumnRole, ColumnSchema, Status, Summing, TableSchema};
+use dela_tables::{Kind, TableFile};
+use maud::{Markup, html};
+
+use super::PATH;
+use super::corrections::Forms;
+use crate::admin::auth::Fields;
+use crate::admin::field::Line;
+use crate::i18n::review as say;
+use crate::public::dataset::{files, reading};
+use crate::public::table::{cut, kind_name};
+
+/// The outcome of a correction that would give two columns one name.
+pub(super) const NAME_TAKEN: &str = "name-taken";
+
+/// The outcome of a correction that names a total which its column lacks.
+pub(super) const UNKNOWN_TOTAL: &str = "unknown-total";
+
+/// How many columns one form has. With all their totals ticked, it has fewer than 1,000 fields.
+const COLUMNS_PER_FORM: usize = 20;
+
+/// How many values of a column can be ticked as totals. Any other can be typed.
+const TOTALS_OFFERED: usize = 30;
+
+/// How many values of a column are shown as examples.
+const EXAMPLES_SHOWN: usize = 3;
+
+/// How many values are examined to decide whether two ways to write them must be offered.
+const VALUES_EXAMINED: usize = 1_000;
+
+/// The most characters of a name or a unit, which is what an edition's outline has room for.
+const TEXT_CHARS_MAX: usize = 120;
+
+const SUMMINGS: [(&str, Summing, Words, Words); 3] = [
+    ("never", Summing::Never, say::NEVER, say::NEVER_HINT),
+    ("within", Summing::WithinPeriods, say::WITHIN_PERIODS, say::WITHIN_PERIODS_HINT),
+    ("always", Summing::Always, say::ALWAYS, say::ALWAYS_HINT),
+];
+
+/// One column, as it is read now.
+struct Shown<'a> {
+    place: usize,
+    schema: &'a ColumnSchema,
+    table: Option<&'a TableFile>,
+    /// Its first distinct values, unless the table cannot be read.
+    values: Option<Vec<String>>,
+    /// Its values that are stated to be totals, or look like totals.
+    totals: Vec<String>,
+    is_ambiguous: bool,
+}
+
+impl<'a> Shown<'a> {
+    /// Returns the columns of the form that begins at `from`. Reads the disk.
+    fn page(read: &'a TableSchema, table: Option<&'a TableFile>, from: usize) -> Vec<Self> {
+        let columns = read.columns.iter().enumerate().skip(from).take(COLUMNS_PER_FORM);
+        let shown = columns.map(|(place, schema)| Self {
+            place,
+            schema,
+            table,
+            values: table.and_then(|table| table.values(&schema.name, VALUES_EXAMINED).ok()),
+            totals: table.and_then(|it| it.possible_totals(&schema.name).ok()).unwrap_or_default(),
+            is_ambiguous: is_ambiguous(read, schema),
+        });
+        shown.collect()
+    }
+
+    fn field(&self, part: &str) -> String {
+        format!("c{}-{part}", self.place)
+    }
+
+    fn different(&self) -> impl Iterator<Item = &str> {
+        self.values.iter().flatten().map(String::as_str).filter(|value| !value.trim().is_empty())
+    }
+
+    fn any_value(&self, is_it: impl Fn(&str) -> bool) -> bool {
+        self.values.is_none() || self.different().any(is_it)
+    }
+
+    /// Returns whether it has more values than can be ticked.
+    fn has_many_values(&self) -> bool {
+        let field = self.table.and_then(|table| table.field(&self.schema.name));
+        let known = self.values.as_ref().map_or(0, Vec::len);
+        self.different().nth(TOTALS_OFFERED).is_some()
+            || field.is_some_and(|field| field.distinct() > known)
+    }
+
+    /// Returns whether the decimal mark matters for its values.
+    fn has_marks(&self) -> bool {
+        if self.schema.kind == Some(Kind::Number) {
+            return self.schema.decimal_comma.is_some();
+        }
+        self.any_value(|value| {
+            value.contains([',', '.']) && value.contains(|mark: char| mark.is_ascii_digit())
+        })
+    }
+
+    /// Returns whether some value could be a date that begins with its day or its month.
+    fn has_short_dates(&self) -> bool {
+        if self.schema.kind == Some(Kind::Date) {
+            return self.schema.month_first.is_some();
+        }
+        self.any_value(|value| {
+            let mut parts = value.trim().split(['/', '.', '-']);
+            let is_short = |part: &str| part.len() <= 2 && part.parse::<u8>().is_ok();
+            parts.by_ref().take(2).all(is_short) && parts.next().is_some()
+        })
+    }
+
+    /// Returns the types to choose from.
+    fn kinds(&self) -> Vec<(&'static str, Words, Option<Words>)> {
+        let mut kinds = vec![("text", say::TEXT, None)];
+        if self.has_marks() {
+            kinds.push(("number-comma", say::DECIMAL_COMMA, Some(say::DECIMAL_COMMA_HINT)));
+            kinds.push(("number-point", say::DECIMAL_POINT, Some(say::DECIMAL_POINT_HINT)));
+        } else {
+            kinds.push(("number", say::NUMBER, None));
+        }
+        if self.has_short_dates() {
+            kinds.push(("date-day", say::DAY_FIRST, Some(say::DAY_FIRST_HINT)));
+            kinds.push(("date-month", say::MONTH_FIRST, Some(say::MONTH_FIRST_HINT)));
+        } else {
+            kinds.push(("date", say::DATE, None));
+        }
+        kinds.extend([("code", say::CODE, Some(say::CODE_HINT)), ("boolean", say::BOOLEAN, None)]);
+        if self.schema.kind == Some(Kind::Geometry)
+            || self.any_value(|value| value.ends_with([')', '}']))
+        {
+            kinds.push(("geometry", say::GEOMETRY, None));
+        }
+        kinds
+    }
+
+    /// Returns the type that is chosen in the form: none if the publisher has to decide.
+    fn kind(&self) -> &'static str {
+        match (self.schema.kind, self.schema.decimal_comma, self.schema.month_first) {
+            (Some(Kind::Number), Some(true), _) => "number-comma",
+            (Some(Kind::Number), Some(false), _) => "number-point",
+            (Some(Kind::Date), _, Some(true)) => "date-month",
+            (Some(Kind::Date), _, Some(false)) => "date-day",
+            (kind, ..) => kind.map_or("", kind_name),
+        }
+    }
+
+    /// Returns the values that can be ticked as totals: the stated ones, the likely ones, and
+    /// for a column of categories the others.
+    fn possible_totals(&self) -> Vec<&str> {
+        let stated = self.schema.meaning.totals.iter().map(String::as_str);
+        let likely = self.totals.iter().map(String::as_str);
+        let is_short = self.is_category() && !self.has_many_values();
+        let mut values = Vec::new();
+        for value in stated.chain(likely).chain(self.different().take_while(|_| is_short)) {
+            if values.len() < TOTALS_OFFERED && !values.contains(&value) {
+                values.push(value);
+            }
+        }
+        values
+    }
+
+    fn is_category(&self) -> bool {
+        matches!(self.schema.kind, Some(Kind::Text | Kind::Code))
+    }
+}
+
+/// Returns whether the values of a column have two readings, and nobody has chosen one.
+fn is_ambiguous(read: &TableSchema, column: &ColumnSchema) -> bool {
+    column.kind.is_none()
+        && read.warnings.iter().any(|one| one.column.as_ref() == Some(&column.name))
+}
+
+/// The form for the columns from position `from`.
+pub(super) fn form(forms: &Forms<'_>, read: &TableSchema, from: usize) -> Markup {
+    let count = read.columns.len();
+    let from = from.min(count.saturating_sub(1)) / COLUMNS_PER_FORM * COLUMNS_PER_FORM;
+    let address = |start: usize| {
+        let start = start.to_string();
+        format!("{}#columns", forms.sheet.path_with(PATH, [forms.target.pair(), ("from", &start)]))
+    };
+    let fields = html! {
+        input type="hidden" name="from" value=(from);
+        @if count > COLUMNS_PER_FORM {
+            nav.options aria-label=(forms.text(say::MORE_COLUMNS)) {
+                @for (number, part) in read.columns.chunks(COLUMNS_PER_FORM).enumerate() {
+                    @let start = number * COLUMNS_PER_FORM;
+                    a href=(address(start)) aria-current=[(start == from).then_some("true")] {
+                        (start + 1) "–" (start + part.len())
+                        @if part.iter().any(|column| is_ambiguous(read, column)) { " ⚠" }
+                    }
+                }
+            }
+        }
+        @for shown in Shown::page(read, forms.table, from) { (column(forms, read, &shown)) }
+    };
+    forms.section("columns", say::COLUMNS, &fields)
+}
+
+fn column(forms: &Forms<'_>, read: &TableSchema, shown: &Shown<'_>) -> Markup {
+    let (fields, schema) = (forms.fields(), shown.schema);
+    let warnings = read.warnings.iter().filter(|one| one.column.as_ref() == Some(&schema.name));
+    let warnings: Vec<_> = warnings.cloned().collect();
+    let examples: Vec<String> = shown.different().take(EXAMPLES_SHOWN).map(cut).collect();
+    let is_number = schema.kind == Some(Kind::Number) || shown.is_ambiguous;
+    let summing = SUMMINGS.iter().find(|(_, summing, ..)| *summing == schema.meaning.summing);
+    let summing = summing.map_or("", |(value, ..)| value);
+    let summings = SUMMINGS.map(|(value, _, label, hint)| (value, label, Some(hint)));
+    let unit = schema.unit.as_deref().unwrap_or_default();
+    html! {
+        details.column open[shown.is_ambiguous] {
+            summary {
+                @if !warnings.is_empty() { "⚠ " }
+                strong { (cut(&schema.name)) } " "
+                span.quiet {
+                    (forms.text(files::kind(schema.kind.map_or("", kind_name))))
+                    @if !unit.is_empty() { ", " (unit) }
+                }
+            }
+            fieldset {
+                legend.hidden { (cut(&schema.name)) }
+                (reading::warnings(forms.sheet.frame, &warnings))
+                @if !examples.is_empty() { p.hint { (forms.text(say::EXAMPLES)) " " (examples.join(" · ")) } }
+                (fields.line(Line::new(&shown.field("name"), say::NAME, &shortened(&schema.name))))
+                (fields.radios(&shown.field("kind"), say::KIND, None, shown.kind(), &shown.kinds()))
+                @if is_number || !unit.is_empty() {
+                    (fields.line(Line::new(&shown.field("unit"), say::UNIT, &shortened(unit)).hint(say::UNIT_HINT)))
+                }
+                @if is_number {
+                    (fields.radios(&shown.field("summing"), say::SUMMING, None, summing, &summings))
+                }
+                (totals(forms, shown))
+                (forms.button("columns"))
+            }
+        }
+    }
+}
+
+fn totals(forms: &Forms<'_>, shown: &Shown<'_>) -> Markup {
+    let values = shown.possible_totals();
+    let is_stated = |value: &str| shown.schema.meaning.totals.iter().any(|total| total == value);
+    let is_likely = |value: &str| !is_stated(value) && shown.totals.iter().any(|it| it == value);
+    let has_more = shown.is_category() && shown.has_many_values();
+    html! {
+        @if !values.is_empty() {
+            @let name = shown.field("totals");
+            fieldset.field aria-describedby=(format!("{name}-hint")) {
+                legend { (forms.text(say::TOTALS)) }
+                (forms.fields().beside(&name, Some(say::TOTALS_HINT)))
+                div.choices { @for (number, value) in values.iter().enumerate() {
+                    @let id = format!("{name}-{number}");
+                    div.choice {
+                        input id=(id) type="checkbox" name=(id) value="yes"
+                            checked[is_stated(value)];
+                        label for=(id) {
+                            (cut(value))
+                            @if is_likely(value) { " " span.quiet { "(" (forms.text(say::LIKELY_TOTAL)) ")" } }
+                        }
+                    }
+                } }
+            }
+        }
+        @if has_more {
+            (forms.fields().line(Line::new(&shown.field("total"), say::OTHER_TOTAL, "").hint(say::OTHER_TOTAL_HINT)))
+        }
+    }
+}
+
+/// Returns a name or a unit on one line, and no longer than a field allows.
+fn shortened(text: &str) -> String {
+    let words = text.split_whitespace().collect::<Vec<_>>().join(" ");
+    let beginning: String = words.chars().take(TEXT_CHARS_MAX).collect();
+    beginning.trim_end().to_owned()
+}
+
+/// Applies the form to `schema`. Returns why one of its answers was not applied, if so.
+pub(super) fn apply(
+    schema: &mut TableSchema,
+    read: &TableSchema,
+    table: Option<&TableFile>,
+    fields: &Fields,
+) -> Option<&'static str> {
+    let mut fault = None;
+    // Summing has an effect only in a confirmed schema, and the result must show it.
+    schema.status = Status::Confirmed;
+    for shown in Shown::page(read, table, fields.one("from").parse().unwrap_or_default()) {
+        let name = fields.sent(&shown.field("name"));
+        let Some((name, column)) = name.zip(schema.columns.get_mut(shown.place)) else { continue };
+        set_kind(column, &shown, fields.one(&shown.field("kind")));
+        set_arithmetic(column, &shown, fields);
+        fault = set_totals(column, &shown, fields).or(fault);
+        let name = shortened(name);
+        if name.is_empty() || name == shortened(&shown.schema.name) {
+            continue;
+        }
+        if schema.columns.iter().any(|other| other.name == name) {
+            fault = Some(NAME_TAKEN);
+        } else {
+            rename(schema, shown.place, &name);
+        }
+    }
+    fault
+}
+
+fn set_kind(column: &mut ColumnSchema, shown: &Shown<'_>, chosen: &str) {
+    let (kind, decimal_comma, month_first) = match chosen {
+        _ if chosen == shown.kind() => return,
+        "text" => (Kind::Text, None, None),
+        "number" => (Kind::Number, None, None),
+        "number-comma" => (Kind::Number, Some(true), None),
+        "number-point" => (Kind::Number, Some(false), None),
+        "date" => (Kind::Date, None, None),
+        "date-day" => (Kind::Date, None, Some(false)),
+        "date-month" => (Kind::Date, None, Some(true)),
+        "code" => (Kind::Code, None, None),
+        "boolean" => (Kind::Boolean, None, None),
+        "geometry" => (Kind::Geometry, None, None),
+        _ => return,
+    };
+    if shown.schema.kind != Some(kind) {
+        column.meaning.role = None;
+    }
+    (column.kind, column.decimal_comma, column.month_first) =
+        (Some(kind), decimal_comma, month_first);
+}
+
+/// Sets the unit, and whether the column may be summed.
+fn set_arithmetic(column: &mut ColumnSchema, shown: &Shown<'_>, fields: &Fields) {
+    let before = shortened(column.unit.as_deref().unwrap_or_default());
+    let unit = fields.sent(&shown.field("unit")).map(shortened);
+    if let Some(unit) = unit.filter(|unit| *unit != before) {
+        // An empty unit overrides the one in the file.
+        column.unit = Some(unit);
+    }
+    let chosen = SUMMINGS.iter().find(|(value, ..)| *value == fields.one(&shown.field("summing")));
+    if column.kind != Some(Kind::Number) {
+        column.meaning.summing = Summing::Never;
+    } else if let Some((_, summing, ..)) = chosen {
+        column.meaning.summing = *summing;
+        if *summing != Summing::Never {
+            column.meaning.role = Some(ColumnRole::Measure);
+        }
+    }
+}
+
+fn set_totals(
+    column: &mut ColumnSchema,
+    shown: &Shown<'_>,
+    fields: &Fields,
+) -> Option<&'static str> {
+    let (totals, offered) = (&mut column.meaning.totals, shown.possible_totals());
+    totals.retain(|total| !offered.contains(&total.as_str()));
+    let is_ticked = |number: usize| fields.one(&shown.field(&format!("totals-{number}"))) == "yes";
+    let ticked = offered.iter().enumerate().filter(|(number, _)| is_ticked(*number));
+    totals.splice(..0, ticked.map(|(_, value)| (*value).to_owned()));
+    let typed = fields.one(&shown.field("total")).trim();
+    if typed.is_empty() {
+        return None;
+    }
+    let found = shown.table.and_then(|table| table.find_value(&shown.schema.name, typed).ok()?);
+    let Some(value) = found else { return Some(UNKNOWN_TOTAL) };
+    if !totals.contains(&value) {
+        totals.push(value);
+    }
+    None
+}
+
+/// Renames a column, also in the primary key and the chart.
+fn rename(schema: &mut TableSchema, place: usize, name: &str) {
+    let Some(column) = schema.columns.get_mut(place) else { return };
+    let old = core::mem::replace(&mut column.name, name.to_owned());
+    let header = column.header.take().unwrap_or_else(|| old.clone());
+    (column.header, column.title) = (Some(header).filter(|header| header != name), None);
+    let mut uses: Vec<&mut String> = schema.primary_key.iter_mut().collect();
+    if let ChartChoice::Chosen(spec) = &mut schema.chart {
+        if let Some(value) = spec.only.remove(&old) {
+            spec.only.insert(name.to_owned(), value);
+        }
+        uses.extend([&mut spec.along].into_iter().chain(&mut spec.measure).chain(&mut spec.by));
+    }
+    for used in uses.into_iter().filter(|used| **used == old) {
+        name.clone_into(used);
+    }
+}

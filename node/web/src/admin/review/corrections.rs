@@ -1,0 +1,154 @@
+//! The page on which a publisher corrects how a file is read, and the handling of its forms.
+//!
+//! Invariant: each form changes one part of the schema, and a form for an earlier reading changes
+//! nothing.
+
+use axum::response::Response;
+use dela_catalogue::language::Words;
+use dela_core::publish::{PublishError, blocking};
+use dela_tables::TableFile;
+use dela_tables::schema::{ChartChoice, TableSchema};
+use maud::{Markup, html};
+
+use super::{PATH, chart, columns, hidden_fields, is_current, layout, misfit, result, store};
+use crate::App;
+use crate::admin::FormPage;
+use crate::admin::auth::Submitted;
+use crate::admin::field::Fields;
+use crate::admin::files::{self, Chosen};
+use crate::admin::layout::go;
+use crate::admin::waiting::{WaitingFile, is_misfit};
+use crate::i18n::review as say;
+
+/// What the forms of the page are about.
+pub(super) struct Forms<'a> {
+    pub(super) sheet: &'a FormPage<'a>,
+    pub(super) target: Chosen<'a>,
+    pub(super) file: &'a WaitingFile,
+    /// The main table, which the forms read from the disk.
+    pub(super) table: Option<&'a TableFile>,
+}
+
+impl Forms<'_> {
+    pub(super) fn text(&self, words: Words) -> &'static str {
+        self.sheet.text(words)
+    }
+
+    pub(super) fn fields(&self) -> Fields<'static> {
+        Fields { language: self.sheet.language(), faults: &[], kept: &[] }
+    }
+
+    /// Wraps fields in a section with a heading and a form of its own.
+    pub(super) fn section(&self, id: &str, heading: Words, fields: &Markup) -> Markup {
+        html! {
+            section.correction id=(id) {
+                h2 { (self.text(heading)) }
+                form method="post" action=(self.sheet.path(PATH)) {
+                    (hidden_fields(self.sheet, self.target, self.file))
+                    (fields)
+                }
+            }
+        }
+    }
+
+    /// Returns the button that submits one kind of correction.
+    pub(super) fn button(&self, action: &str) -> Markup {
+        html! { p { button.button type="submit" name="do" value=(action) { (self.text(say::SHOW_RESULT)) } } }
+    }
+}
+
+/// Returns the page. `from` is the position of the first column in the form.
+pub(super) fn page(forms: &Forms<'_>, done: &str, from: usize) -> Markup {
+    let Forms { sheet, target, file, table } = *forms;
+    let fault = match done {
+        "look-again" => Some(say::LOOK_AGAIN),
+        "no-table" => Some(say::NO_TABLE_LEFT),
+        columns::NAME_TAKEN => Some(say::NAME_TAKEN),
+        columns::UNKNOWN_TOTAL => Some(say::UNKNOWN_TOTAL),
+        _ => None,
+    };
+    let back = super::back(sheet, target);
+    let schema = file.schemas.first();
+    let is_chosen = schema.is_some_and(|schema| matches!(schema.chart, ChartChoice::Chosen(_)));
+    let main = html! {
+        h1 { (sheet.text(say::CORRECT)) }
+        p { (sheet.text(say::LEAD)) }
+        @if let Some(fault) = fault { p.errors role="alert" { (sheet.text(fault)) } }
+        @else if is_chosen && file.chart.is_none() { p.errors role="alert" { (sheet.text(say::NOT_DRAWN)) } }
+        @else if done == "corrected" { p.done role="status" { (sheet.text(say::IS_CORRECTED)) } }
+        div.preview { (result(sheet.frame, file, table)) }
+        (misfit(sheet, target, file))
+        p.buttons { a.button href=(back) { (sheet.text(say::DONE)) } }
+        @if let Some(schema) = schema {
+            (layout::main_table(forms))
+            (layout::letters(forms, &schema.dialect))
+            (layout::rows(forms, &schema.dialect))
+            (columns::form(forms, schema, from))
+            (chart::form(forms, schema))
+            form method="post" action=(sheet.path(PATH)) {
+                (hidden_fields(sheet, target, file))
+                p.buttons {
+                    a.button href=(back) { (sheet.text(say::DONE)) }
+                    button.plain type="submit" name="do" value="start-over" { (sheet.text(say::START_OVER)) }
+                }
+            }
+        }
+    };
+    sheet.around(sheet.text(say::CORRECT), "/share/datasets", &main)
+}
+
+/// Reads the file by one correction, and redirects to the result.
+pub(super) async fn submit(
+    app: &App,
+    submitted: &Submitted,
+    target: Chosen<'_>,
+    file: WaitingFile,
+) -> Result<Response, PublishError> {
+    let Submitted { signed, fields } = submitted;
+    let (language, action) = (signed.language(), fields.one("do"));
+    let from = Some(("from", fields.one("from"))).filter(|(_, from)| !from.is_empty());
+    let show =
+        |done| go(language, PATH, [target.pair(), ("done", done)].into_iter().chain(from), "");
+    let current = file.schemas.first().zip(file.editable_schema());
+    let Some((read, mut schema)) = current.filter(|_| is_current(&file, fields.one("shown")))
+    else {
+        return Ok(show("look-again"));
+    };
+    let mut fault = None;
+    if is_misfit(read) && file.chart.is_none() {
+        // The chart was turned off because of the misfit, not by the publisher.
+        schema.chart = ChartChoice::Automatic;
+    }
+    match action {
+        "table" => schema = layout::choose_table(&file, fields).unwrap_or(schema),
+        "letters" => layout::set_letters(&mut schema, &read.dialect, fields),
+        "rows" | "columns" => {
+            let (file, read, fields) = (file.clone(), read.clone(), fields.clone());
+            (schema, fault) = blocking(move || {
+                let table = file.table();
+                if fields.one("do") == "rows" {
+                    layout::set_rows(&mut schema, &read.dialect, table.as_ref(), &fields);
+                    return Ok((schema, None));
+                }
+                let fault = columns::apply(&mut schema, &read, table.as_ref(), &fields);
+                Ok((schema, fault))
+            })
+            .await?;
+        }
+        "chart" | "suggest-chart" | "no-chart" => chart::apply(&mut schema, &file, fields),
+        _ => {}
+    }
+    let schemas: Vec<TableSchema> =
+        if action == "start-over" { Vec::new() } else { file.with_main(schema) };
+    let corrected = file.corrected(&app.publisher, schemas).await?;
+    if corrected.schemas.is_empty() {
+        return Ok(show("no-table"));
+    }
+    store(app, signed, target, corrected);
+    Ok(match target {
+        Chosen::Dataset(_) if action == "reread" => {
+            go(language, files::PATH, [target.pair()], "waiting")
+        }
+        _ => show(fault.unwrap_or("corrected")),
+    })
+}

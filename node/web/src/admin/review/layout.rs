@@ -1,0 +1,246 @@
+//! The corrections that decide where a table is: its sheet, encoding, delimiter, header and notes.
+//!
+//! Invariant: a changed layout gives other columns, so it discards the columns and the chart.
+
+use dela_catalogue::language::Words;
+use dela_tables::schema::{Dialect, TableSchema};
+use dela_tables::{HeadRow, TableFile};
+use maud::{Markup, html};
+
+use super::corrections::Forms;
+use crate::admin::auth::Fields;
+use crate::admin::field::Line;
+use crate::admin::waiting::{WaitingFile, confirmed_part, layout_only};
+use crate::components::data_table::{Cell, Column, DataTable, Flow};
+use crate::components::layout::Frame;
+use crate::i18n::review as say;
+use crate::i18n::table::COLUMN;
+use crate::public::dataset::files;
+use crate::public::table::cut;
+
+/// The encodings that are offered, by their labels in a dialect.
+const ENCODINGS: [(&str, Words); 8] = [
+    ("utf-8", say::UTF_8),
+    ("windows-1252", say::WESTERN),
+    ("windows-1250", say::CENTRAL),
+    ("windows-1257", say::BALTIC),
+    ("windows-1251", say::CYRILLIC),
+    ("utf-16le", say::UTF_16),
+    ("macintosh", say::MAC),
+    ("ibm850", say::DOS),
+];
+
+/// The delimiters that are offered, by their names in the form.
+const DELIMITERS: [(&str, char, Words); 6] = [
+    ("semicolon", ';', say::SEMICOLON),
+    ("comma", ',', say::COMMA),
+    ("tab", '\t', say::TAB),
+    ("bar", '|', say::BAR),
+    ("space", ' ', say::SPACE),
+    ("none", '\0', say::ONE_COLUMN),
+];
+
+/// How many characters of a row identify it in a list of choices.
+const ROW_LABEL_CHARS_MAX: usize = 40;
+
+/// How many cells of the table's last row are quoted.
+const LAST_ROW_CELLS: usize = 4;
+
+/// Returns a name for one of a file's tables, with its number of rows if that is known.
+pub(super) fn table_name(frame: &Frame, file: &WaitingFile, index: usize) -> String {
+    let source = file.schemas.get(index).map_or("", |schema| schema.source.as_str());
+    let name = if source.is_empty() { (index + 1).to_string() } else { cut(source) };
+    match file.read.edition.tables.get(index) {
+        Some(outline) => format!("{name} ({})", files::rows(frame, outline.rows)),
+        None => name,
+    }
+}
+
+/// The form that chooses the main table of a file with several.
+pub(super) fn main_table(forms: &Forms<'_>) -> Markup {
+    let count = forms.file.schemas.len();
+    if count < 2 {
+        return html! {};
+    }
+    let name = |index: usize| (index.to_string(), table_name(forms.sheet.frame, forms.file, index));
+    let tables: Vec<_> = (0..count).map(name).collect();
+    let fields = html! {
+        (select(forms, Line::new("table", say::MAIN_TABLE, "0"), &tables))
+        (forms.button("table"))
+    };
+    forms.section("sheets", say::WHICH_TABLE, &fields)
+}
+
+/// Returns the schema of the chosen table, or `None` if that is the main table already.
+pub(super) fn choose_table(file: &WaitingFile, fields: &Fields) -> Option<TableSchema> {
+    let index = fields.one("table").parse().ok().filter(|index: &usize| *index > 0)?;
+    file.schemas.get(index).map(confirmed_part)
+}
+
+/// The form for the encoding and the delimiter of a text file.
+pub(super) fn letters(forms: &Forms<'_>, dialect: &Dialect) -> Markup {
+    if dialect.encoding.is_none() && dialect.delimiter.is_none() {
+        return html! {};
+    }
+    let list = |line: Line<'_>, choices: &[(&str, Words)]| {
+        let is_listed = choices.iter().any(|(value, _)| *value == line.value);
+        let other = Some((line.value, say::AS_NOW)).filter(|_| !is_listed);
+        let all = other.iter().chain(choices).map(|(value, label)| (*value, forms.text(*label)));
+        forms.fields().select(line, &all.collect::<Vec<_>>())
+    };
+    let delimiter = DELIMITERS.iter().find(|(_, mark, _)| Some(*mark) == dialect.delimiter);
+    let fields = html! {
+        p.hint { (forms.text(say::LAYOUT_HINT)) }
+        @if let Some(encoding) = &dialect.encoding {
+            (list(Line::new("encoding", say::ENCODING, encoding).hint(say::ENCODING_HINT), &ENCODINGS))
+        }
+        @if dialect.delimiter.is_some() {
+            @let line = Line::new("delimiter", say::DELIMITER, delimiter.map_or("", |(name, ..)| name));
+            (list(line, &DELIMITERS.map(|(name, _, label)| (name, label))))
+        }
+        (forms.button("letters"))
+    };
+    forms.section("letters", say::LETTERS, &fields)
+}
+
+/// States the encoding and the delimiter. `read` is the dialect that the file was last read by.
+pub(super) fn set_letters(schema: &mut TableSchema, read: &Dialect, fields: &Fields) {
+    let encoding = ENCODINGS.iter().find(|(label, _)| *label == fields.one("encoding"));
+    let encoding = encoding.map(|(label, _)| (*label).to_owned()).or_else(|| read.encoding.clone());
+    let delimiter = DELIMITERS.iter().find(|(name, ..)| *name == fields.one("delimiter"));
+    let delimiter = delimiter.map(|(_, mark, _)| *mark).or(read.delimiter);
+    if delimiter != read.delimiter {
+        // The header was sought among other cells.
+        *schema = layout_only(&schema.source, Dialect::default());
+    } else if encoding != read.encoding {
+        *schema = layout_only(&schema.source, schema.dialect.clone());
+    }
+    (schema.dialect.encoding, schema.dialect.delimiter) = (encoding, delimiter);
+}
+
+/// The answers in the form for the header and the notes. `None` is the first choice of each list.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+struct RowChoices {
+    header: Option<usize>,
+    header_end: Option<usize>,
+    units: Option<usize>,
+    first: Option<usize>,
+    footer: Option<usize>,
+}
+
+impl RowChoices {
+    fn from_dialect(dialect: &Dialect, head: &[HeadRow]) -> Self {
+        let header = dialect.header_rows.as_deref().unwrap_or_default();
+        let above = header.last().copied().max(dialect.unit_row).unwrap_or_default();
+        let next = head.iter().map(|row| row.number).find(|number| *number > above);
+        Self {
+            header: header.first().copied(),
+            header_end: header.last().copied().filter(|_| header.len() > 1),
+            units: dialect.unit_row,
+            first: dialect.first_row.filter(|first| next.is_none_or(|next| *first > next)),
+            footer: dialect.footer_rows,
+        }
+    }
+
+    /// Reads the answers. If the header has moved, rows that were chosen for the old header and
+    /// left untouched no longer apply.
+    fn from_fields(fields: &Fields, before: Self) -> Self {
+        let number = |name| fields.one(name).trim().parse().ok();
+        let header = number("header");
+        let below = |name, old: Option<usize>| {
+            number(name).filter(|new| header == before.header || Some(*new) != old)
+        };
+        Self {
+            header,
+            header_end: below("header_end", before.header_end),
+            units: below("units", before.units),
+            first: below("first", before.first),
+            footer: number("footer"),
+        }
+    }
+
+    fn header_rows(self, head: &[HeadRow]) -> Vec<usize> {
+        let Some(first) = self.header else { return Vec::new() };
+        let is_further = |number: &usize| *number > first && Some(*number) <= self.header_end;
+        [first].into_iter().chain(head.iter().map(|row| row.number).filter(is_further)).collect()
+    }
+}
+
+/// The form for the header, the units, the first row of data and the notes below.
+pub(super) fn rows(forms: &Forms<'_>, dialect: &Dialect) -> Markup {
+    let table = forms.table.filter(|table| !table.outline().head().is_empty());
+    let Some(table) = table else { return html! {} };
+    let head = table.outline().head();
+    let chosen = RowChoices::from_dialect(dialect, head);
+    let text = |number: Option<usize>| number.map(|it| it.to_string()).unwrap_or_default();
+    let list = |name, label, value, none: Words, prefix: Words| {
+        let row = |row: &HeadRow| (row.number.to_string(), row_label(forms.text(prefix), row));
+        let none = (String::new(), forms.text(none).to_owned());
+        let choices: Vec<_> = [none].into_iter().chain(head.iter().map(row)).collect();
+        select(forms, Line::new(name, label, &text(value)), &choices)
+    };
+    let last = table.last_row().unwrap_or_default();
+    let last: Vec<String> = last.iter().take(LAST_ROW_CELLS).map(|cell| cut(cell)).collect();
+    let footer = text(chosen.footer);
+    let fields = html! {
+        p.hint { (forms.text(say::LAYOUT_HINT)) }
+        div.head { (beginning(forms, head)) }
+        (list("header", say::HEADER_ROW, chosen.header, say::NO_HEADER, say::ROW))
+        (list("header_end", say::HEADER_END, chosen.header_end, say::NO, say::UP_TO_ROW))
+        (list("units", say::UNIT_ROW, chosen.units, say::NO_UNIT_ROW, say::ROW))
+        (list("first", say::FIRST_ROW, chosen.first, say::NEXT_ROW, say::ROW))
+        (forms.fields().line(Line::new("footer", say::FOOTER_ROWS, &footer).hint(say::FOOTER_HINT).kind("numeric")))
+        p.hint { (forms.text(say::LAST_ROW)) " " (last.join(" · ")) }
+        (forms.button("rows"))
+    };
+    forms.section("layout", say::LAYOUT, &fields)
+}
+
+/// Shows the first rows of the file, before any is read as a header.
+fn beginning(forms: &Forms<'_>, head: &[HeadRow]) -> Markup {
+    let width = head.iter().map(|row| row.cells.len()).max().unwrap_or(0);
+    let names = (1..=width).map(|number| format!("{} {number}", forms.text(COLUMN)));
+    let names = [forms.text(say::ROW).to_owned()].into_iter().chain(names);
+    let columns = names.map(|name| Column::new(name, Flow::Text)).collect();
+    let cells = |row: &HeadRow| {
+        let cells = row.cells.iter().map(|cell| Cell::plain(cut(cell)));
+        [Cell::plain(row.number.to_string()).heading()].into_iter().chain(cells).collect()
+    };
+    let title = forms.text(say::FILE_BEGINS);
+    DataTable::new(title, columns, head.iter().map(cells).collect()).with_caption(title).show()
+}
+
+fn row_label(prefix: &str, row: &HeadRow) -> String {
+    let cells = row.cells.iter().map(|cell| cell.trim()).filter(|cell| !cell.is_empty());
+    let cells = cells.collect::<Vec<_>>().join(", ");
+    let beginning: String = cells.chars().take(ROW_LABEL_CHARS_MAX).collect();
+    let more = if beginning.len() < cells.len() { "…" } else { "" };
+    format!("{prefix} {}: {beginning}{more}", row.number)
+}
+
+/// States the rows of the header, the units, the data and the notes.
+pub(super) fn set_rows(
+    schema: &mut TableSchema,
+    read: &Dialect,
+    table: Option<&TableFile>,
+    fields: &Fields,
+) {
+    let head = table.map(|table| table.outline().head()).unwrap_or_default();
+    let before = RowChoices::from_dialect(read, head);
+    let chosen = RowChoices::from_fields(fields, before);
+    if chosen != before {
+        *schema = layout_only(&schema.source, schema.dialect.clone());
+    }
+    let dialect = &mut schema.dialect;
+    let is_same_header = (chosen.header, chosen.header_end) == (before.header, before.header_end);
+    let same = read.header_rows.clone().filter(|_| is_same_header);
+    dialect.header_rows = Some(same.unwrap_or_else(|| chosen.header_rows(head)));
+    (dialect.unit_row, dialect.first_row) = (chosen.units, chosen.first);
+    dialect.footer_rows = chosen.footer;
+}
+
+/// A list of choices with owned texts.
+pub(super) fn select(forms: &Forms<'_>, line: Line<'_>, choices: &[(String, String)]) -> Markup {
+    let choices = choices.iter().map(|(value, label)| (value.as_str(), label.as_str()));
+    forms.fields().select(line, &choices.collect::<Vec<_>>())
+}

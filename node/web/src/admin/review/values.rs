@@ -1,0 +1,102 @@
+//! Lists the values of new and sparse text columns, where a stray comment is easily overlooked.
+//!
+//! Invariant: a list that lacks values or columns says so.
+
+use dela_tables::{Comparison, Field, Filter, Kind, Query, QueryError, Request, TableFile};
+use maud::{Markup, html};
+
+use super::layout::table_name;
+use crate::admin::waiting::WaitingFile;
+use crate::components::layout::Frame;
+use crate::i18n::files::OF;
+use crate::i18n::review as say;
+use crate::public::table::{cut, number};
+
+/// How many columns, and how many values of each, are listed. More are better read as rows.
+const COLUMNS_SHOWN: usize = 20;
+const VALUES_SHOWN: usize = 50;
+
+/// A text column that is new or mostly empty.
+pub(super) struct Notable<'a> {
+    /// Its position in the table.
+    pub(super) index: usize,
+    pub(super) field: &'a Field,
+    is_new: bool,
+    /// How many rows have a value.
+    filled: usize,
+}
+
+/// Returns the query for the rows that have a value in a column.
+pub(super) fn filled(field: &Field) -> Query {
+    let (column, comparison) = (field.key().to_owned(), Comparison::IsNotNull);
+    Query { filters: vec![Filter { column, comparison, value: String::new() }], ..Query::default() }
+}
+
+/// Finds the notable columns of the file's table with this index, the new ones first.
+pub(super) fn notable<'a>(
+    file: &WaitingFile,
+    index: usize,
+    table: &'a TableFile,
+) -> Result<Vec<Notable<'a>>, QueryError> {
+    let difference = file.read.difference.as_ref().filter(|_| index == 0);
+    let added = difference.map_or(&[][..], |difference| &difference.columns_added);
+    let fields = table.fields().iter().enumerate();
+    let mut found = Vec::new();
+    for (index, field) in fields.filter(|(_, field)| field.column().kind() == Kind::Text) {
+        let is_new = added.iter().any(|name| name == field.key() || name == field.column().name());
+        let filled = table.run(&Request::from(filled(field)))?.total();
+        if filled > 0 && (is_new || filled * 2 < table.rows()) {
+            found.push(Notable { index, field, is_new, filled });
+        }
+    }
+    found.sort_by_key(|column| !column.is_new);
+    Ok(found)
+}
+
+/// Lists the values of the notable columns in all tables of a file. Reads the disk.
+pub(super) fn list(frame: &Frame, file: &WaitingFile) -> Markup {
+    let Ok((shown, more)) = columns(frame, file) else {
+        return html! { p.warning { (frame.text(say::ROWS_UNREADABLE)) } };
+    };
+    html! {
+        @if !shown.is_empty() {
+            h3 { (frame.text(say::NOTABLE)) }
+            p { (frame.text(say::NOTABLE_LEAD)) }
+            @for column in shown { (column) }
+            @if more > 0 { p.warning { (frame.text(say::MORE_SUCH_COLUMNS)) " " (number(frame, more)) } }
+        }
+    }
+}
+
+/// Returns the lists of the first columns, and the number of further columns.
+fn columns(frame: &Frame, file: &WaitingFile) -> Result<(Vec<Markup>, usize), QueryError> {
+    let (mut shown, mut more) = (Vec::new(), 0);
+    for index in 0..file.schemas.len() {
+        let Some(table) = file.read.table_file(index)? else { continue };
+        for column in notable(file, index, &table)? {
+            if shown.len() == COLUMNS_SHOWN {
+                more += 1;
+                continue;
+            }
+            let mut values = table.values(column.field.key(), VALUES_SHOWN)?;
+            let is_partial = values.len() < column.field.distinct();
+            values.retain(|value| !value.trim().is_empty());
+            shown.push(html! {
+                p {
+                    @if index > 0 { (table_name(frame, file, index)) ": " }
+                    strong { (cut(column.field.key())) } " "
+                    @if column.is_new { span.tag { (frame.text(say::NEW_COLUMN)) } " " }
+                    span.quiet {
+                        (frame.text(say::ROWS_WITH_VALUE)) " " (number(frame, column.filled)) " "
+                        (frame.text(OF)) " " (number(frame, table.rows()))
+                    }
+                }
+                ul { @for value in &values { li { (cut(value)) } } }
+                @if is_partial || values.iter().any(|value| cut(value) != *value) {
+                    p.warning { (frame.text(say::MORE_VALUES)) }
+                }
+            });
+        }
+    }
+    Ok((shown, more))
+}

@@ -1,0 +1,203 @@
+//! The page for the agency's details, and dismissing the first steps.
+//!
+//! Invariant: a refused form is shown again with everything that was typed.
+
+use axum::extract::multipart::{Field as Part, MultipartError};
+use axum::extract::{Multipart, Request, State};
+use axum::http::StatusCode;
+use axum::response::Response;
+use dela_core::federation::council::Council;
+use dela_core::federation::own_details::{LogoChange, OwnDetails, SaveError};
+use dela_core::site::LOGO_BYTES_MAX;
+use dela_core::site::details::{Details, Fault, Field};
+use dela_http::app::App;
+use dela_http::error::{ApiError, HINT_PATHS, Kind};
+use dela_os::clock::now;
+use maud::{Markup, html};
+
+use self::form::DetailsForm;
+use super::FormPage;
+use super::auth::{SignedIn, Submitted, apart, begin_upload, refused};
+use super::layout::{go, refuse};
+use crate::i18n::setup as say;
+
+pub(super) mod form;
+
+pub(super) const PATH: &str = "/share/setup";
+pub(super) const DISMISS_PATH: &str = "/share/setup/dismiss";
+
+/// The value of the `done` parameter after saving.
+pub(super) const DONE: &str = "details";
+
+/// How much of a text field is kept: enough to show a value that is too long again.
+const TEXT_BYTES_MAX: usize = 4_096;
+
+/// The most parts that are read. The form has nine.
+const PARTS_MAX: usize = 32;
+
+/// The contents of a submitted form.
+#[derive(Default)]
+struct Submission {
+    typed: Details,
+    logo: LogoChange,
+    is_from_guide: bool,
+}
+
+fn own_details(app: &App) -> Result<OwnDetails, ApiError> {
+    let missing = || ApiError::new(Kind::NotFound, "page not found", HINT_PATHS);
+    app.own_details.clone().ok_or_else(missing)
+}
+
+/// Confirms that the details were saved.
+pub(super) fn saved(sheet: &FormPage<'_>) -> Markup {
+    html! { p.done role="status" { "✓ " (sheet.text(say::SAVED)) } }
+}
+
+/// Shows the form with the details in effect.
+pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> Response {
+    let (is_saved, shown) = (signed.asked("done") == DONE, app.clone());
+    let make = move |_: &_, sheet: &FormPage<'_>| {
+        let details = &own_details(&shown)?;
+        let values = &details.current();
+        let form = DetailsForm { sheet, details, values, faults: &[], is_in_guide: false };
+        let is_outdated = shown.council.as_ref().is_some_and(Council::has_outdated_card);
+        let notices = html! {
+            @if is_saved { (saved(sheet)) }
+            @if details.is_publishing_delayed() { p.notice role="note" { (sheet.text(say::DELAYED)) } }
+            @if is_outdated { p.notice role="note" { (sheet.text(say::OUTDATED_CARD)) } }
+        };
+        Ok(around(&form, &notices))
+    };
+    signed.show(app, make).await
+}
+
+fn around(form: &DetailsForm<'_>, notices: &Markup) -> Markup {
+    let sheet = form.sheet;
+    let main = html! {
+        h1 { (sheet.text(say::TITLE)) }
+        (notices)
+        p { (sheet.text(say::LEAD)) }
+        (form.markup())
+    };
+    sheet.around(sheet.text(say::TITLE), PATH, &main)
+}
+
+/// Saves the details, or shows the form again with its errors.
+pub(super) async fn save(State(app): State<App>, request: Request) -> Response {
+    let (signed, parts) = match begin_upload(&app, request).await {
+        Ok(begun) => begun,
+        Err(response) => return response,
+    };
+    let language = signed.language();
+    let details = match own_details(&app) {
+        Ok(details) => details,
+        Err(refusal) => return refused(refusal, language),
+    };
+    let mut submission = Submission::default();
+    // A file beyond the limit of a request ends the form early, and is reported as too large.
+    if submission.read(parts).await.is_err() && !submission.has_oversized_logo() {
+        return refuse(language, StatusCode::BAD_REQUEST, say::NOT_SAVED, say::INCOMPLETE);
+    }
+    let Submission { typed, logo, is_from_guide } = submission;
+    let had_logo = matches!(logo, LogoChange::Replace(_));
+    let faults = match details.save(typed.clone(), logo, now()).await {
+        Ok(()) => {
+            let path = if is_from_guide { "/share" } else { PATH };
+            return go(language, path, [("done", DONE)], "");
+        }
+        Err(SaveError::Invalid(faults)) => faults,
+        Err(error) => return refused(ApiError::internal_for_operator(&error), language),
+    };
+    let make = move |_: &_, sheet: &FormPage<'_>| {
+        let (details, values) = (&details, &typed.over(&details.current()));
+        let form =
+            DetailsForm { sheet, details, values, faults: &faults, is_in_guide: is_from_guide };
+        let is_logo_lost = had_logo && !faults.iter().any(|(field, _)| *field == Field::Logo);
+        Ok(around(&form, &errors(sheet, &faults, is_logo_lost)))
+    };
+    let mut response = signed.show(app, make).await;
+    if response.status().is_success() {
+        *response.status_mut() = StatusCode::UNPROCESSABLE_ENTITY;
+    }
+    response
+}
+
+fn errors(sheet: &FormPage<'_>, faults: &[(Field, Fault)], is_logo_lost: bool) -> Markup {
+    html! {
+        div.errors role="alert" {
+            h2 { (sheet.text(say::NOT_SAVED)) }
+            ul {
+                @for (field, fault) in faults {
+                    li {
+                        a href=(format!("#{}", form::id(*field))) {
+                            (sheet.text(form::label(*field))) ": " (sheet.text(form::message(*field, *fault)))
+                        }
+                    }
+                }
+            }
+            @if is_logo_lost { p { (sheet.text(say::LOGO_AGAIN)) } }
+        }
+    }
+}
+
+impl Submission {
+    async fn read(&mut self, mut parts: Multipart) -> Result<(), MultipartError> {
+        for _ in 0..PARTS_MAX {
+            let Some(mut part) = parts.next_field().await? else { break };
+            let (name, mut bytes) = (part.name().unwrap_or_default().to_owned(), Vec::new());
+            if name == Field::Logo.key() {
+                let is_chosen = part.file_name().is_some_and(|name| !name.is_empty());
+                let read =
+                    read_part(&mut part, &mut bytes, logo_bytes_max().saturating_add(1)).await;
+                if is_chosen || !bytes.is_empty() {
+                    self.logo = LogoChange::Replace(bytes);
+                }
+                read?;
+                continue;
+            }
+            read_part(&mut part, &mut bytes, TEXT_BYTES_MAX).await?;
+            if let Some(field) = Field::TEXTS.into_iter().find(|field| field.key() == name) {
+                self.typed.set(field, Some(String::from_utf8_lossy(&bytes).into_owned()));
+            } else if name == form::REMOVE_LOGO && matches!(self.logo, LogoChange::Keep) {
+                self.logo = LogoChange::Remove;
+            } else if name == form::FROM_GUIDE {
+                self.is_from_guide = true;
+            }
+        }
+        Ok(())
+    }
+
+    fn has_oversized_logo(&self) -> bool {
+        matches!(&self.logo, LogoChange::Replace(bytes) if bytes.len() > logo_bytes_max())
+    }
+}
+
+fn logo_bytes_max() -> usize {
+    usize::try_from(LOGO_BYTES_MAX).unwrap_or(usize::MAX)
+}
+
+/// Reads a part to its end, and keeps its first `bytes_max` bytes.
+async fn read_part(
+    part: &mut Part<'_>,
+    bytes: &mut Vec<u8>,
+    bytes_max: usize,
+) -> Result<(), MultipartError> {
+    while let Some(chunk) = part.chunk().await? {
+        let room = bytes_max.saturating_sub(bytes.len());
+        bytes.extend(chunk.iter().take(room));
+    }
+    Ok(())
+}
+
+/// Hides the first steps.
+pub(super) async fn dismiss(State(app): State<App>, submitted: Submitted) -> Response {
+    let language = submitted.signed.language();
+    let dismissed = apart(language, move || {
+        let dismissed = own_details(&app)?.dismiss_first_steps();
+        dismissed.map_err(|error| ApiError::internal_for_operator(&error))
+    });
+    match dismissed.await {
+        Ok(()) => go(language, "/share", [], ""),
+        Err(response) => response,
+    }
+}

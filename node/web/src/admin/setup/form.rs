@@ -1,0 +1,168 @@
+//! The form for the agency's details, on its own page and in the first steps.
+//!
+//! Invariant: a value from the settings is shown as text with the name of its setting, and has no
+//! input that would be ignored.
+
+use dela_catalogue::language::Words;
+use dela_catalogue::vocabulary::PUBLISHER_TYPES;
+use dela_core::federation::own_details::OwnDetails;
+use dela_core::site::details::{Details, Fault, Field};
+use maud::{Markup, html};
+
+use super::PATH;
+use crate::admin::FormPage;
+use crate::i18n::setup as say;
+
+pub(super) const REMOVE_LOGO: &str = "remove-logo";
+pub(super) const FROM_GUIDE: &str = "guide";
+
+/// The fields that the first steps fold away.
+const FOLDED: [Field; 3] = [Field::Kind, Field::Contact, Field::Domain];
+
+/// The form, with the values and errors to show.
+pub(in crate::admin) struct DetailsForm<'a> {
+    pub(in crate::admin) sheet: &'a FormPage<'a>,
+    pub(in crate::admin) details: &'a OwnDetails,
+    pub(in crate::admin) values: &'a Details,
+    pub(in crate::admin) faults: &'a [(Field, Fault)],
+    /// Whether the form belongs to the first steps, and returns there.
+    pub(in crate::admin) is_in_guide: bool,
+}
+
+impl DetailsForm<'_> {
+    pub(in crate::admin) fn markup(&self) -> Markup {
+        let sheet = self.sheet;
+        let more = html! { @for field in FOLDED { (self.field(field)) } };
+        html! {
+            form #agency-form method="post" enctype="multipart/form-data" action=(sheet.path(PATH)) {
+                (sheet.csrf_field())
+                @if self.is_in_guide { input type="hidden" name=(FROM_GUIDE) value="yes"; }
+                (self.field(Field::Name))
+                div.pair { (self.field(Field::OrganisationNumber)) (self.field(Field::Email)) }
+                (self.field(Field::Logo))
+                @if self.is_in_guide && self.faults.is_empty() {
+                    details { summary { (sheet.text(say::MORE)) } (more) }
+                } @else {
+                    (more)
+                }
+                p { button.button #save-agency type="submit" { (sheet.text(say::SAVE)) } }
+            }
+        }
+    }
+
+    fn field(&self, field: Field) -> Markup {
+        if let Some(value) = self.details.fixed().get(field) {
+            return self.fixed(field, value);
+        }
+        let (sheet, id) = (self.sheet, id(field));
+        let fault = self.faults.iter().find(|(of, _)| *of == field).map(|(_, fault)| *fault);
+        let (hint_id, error_id) = (format!("{id}-hint"), format!("{id}-error"));
+        let described_by =
+            if fault.is_some() { format!("{hint_id} {error_id}") } else { hint_id.clone() };
+        let (invalid, value) = (fault.map(|_| "true"), self.values.get(field).unwrap_or_default());
+        let (mode, autocomplete) = match field {
+            Field::Name => ("text", "organization"),
+            Field::Email => ("email", "off"),
+            Field::Contact | Field::Domain => ("url", "off"),
+            Field::OrganisationNumber | Field::Kind | Field::Logo => ("text", "off"),
+        };
+        html! {
+            div.field {
+                label for=(id) {
+                    (sheet.text(label(field)))
+                    @if field != Field::Name { " " span.quiet { (sheet.text(say::OPTIONAL)) } }
+                }
+                p.hint id=(hint_id) { (sheet.text(hint(field))) }
+                @if let Some(fault) = fault {
+                    p.error id=(error_id) { span aria-hidden="true" { "⚠ " } (sheet.text(message(field, fault))) }
+                }
+                @if field == Field::Logo {
+                    input id=(id) name=(field.key()) type="file"
+                        accept="image/png,image/jpeg,image/gif,image/svg+xml,image/webp"
+                        aria-invalid=[invalid] aria-describedby=(described_by);
+                    (self.present_logo())
+                } @else if field == Field::Kind {
+                    select id=(id) name=(field.key()) aria-invalid=[invalid] aria-describedby=(described_by) {
+                        option value="" { (sheet.text(say::KIND_AUTOMATIC)) }
+                        @for kind in PUBLISHER_TYPES.iter() {
+                            option value=(kind.code) selected[kind.code == value] { (kind.label(sheet.language().tag())) }
+                        }
+                    }
+                } @else {
+                    input id=(id) name=(field.key()) type="text" value=(value) inputmode=(mode)
+                        autocomplete=(autocomplete) aria-required=[(field == Field::Name).then_some("true")]
+                        aria-invalid=[invalid] aria-describedby=(described_by);
+                }
+            }
+        }
+    }
+
+    fn present_logo(&self) -> Markup {
+        let site = self.details.site();
+        html! {
+            @if site.logo.is_some() {
+                img.present-logo src=(site.logo_path()) alt=(self.sheet.text(say::PRESENT_LOGO));
+                div.choice {
+                    input id=(REMOVE_LOGO) type="checkbox" name=(REMOVE_LOGO) value="yes";
+                    label for=(REMOVE_LOGO) { (self.sheet.text(say::REMOVE_LOGO)) }
+                }
+            }
+        }
+    }
+
+    fn fixed(&self, field: Field, value: &str) -> Markup {
+        html! {
+            div.field.fixed id=(id(field)) tabindex="-1" {
+                strong { (self.sheet.text(label(field))) }
+                p { (value) }
+                p.hint { (self.sheet.text(say::FIXED)) " " code { (field.setting().unwrap_or_default()) } }
+            }
+        }
+    }
+}
+
+/// Returns the id of a field's input.
+pub(super) fn id(field: Field) -> String {
+    format!("agency-{}", field.key())
+}
+
+pub(super) const fn label(field: Field) -> Words {
+    match field {
+        Field::Name => say::NAME,
+        Field::OrganisationNumber => say::NUMBER,
+        Field::Email => say::EMAIL,
+        Field::Kind => say::KIND,
+        Field::Contact => say::CONTACT,
+        Field::Domain => say::DOMAIN,
+        Field::Logo => say::LOGO,
+    }
+}
+
+const fn hint(field: Field) -> Words {
+    match field {
+        Field::Name => say::NAME_HINT,
+        Field::OrganisationNumber => say::NUMBER_HINT,
+        Field::Email => say::EMAIL_HINT,
+        Field::Kind => say::KIND_HINT,
+        Field::Contact => say::CONTACT_HINT,
+        Field::Domain => say::DOMAIN_HINT,
+        Field::Logo => say::LOGO_HINT,
+    }
+}
+
+/// Explains why a value was refused, and what to enter.
+pub(super) const fn message(field: Field, fault: Fault) -> Words {
+    match (fault, field) {
+        (Fault::Fixed, _) => say::IS_FIXED,
+        (Fault::NoSuchNumber, _) => say::NO_SUCH_NUMBER,
+        (Fault::TooLong, Field::Logo) => say::LOGO_TOO_LARGE,
+        (Fault::TooLong, _) => say::TOO_LONG,
+        (_, Field::Name) => say::NAME_NEEDED,
+        (_, Field::OrganisationNumber) => say::NUMBER_INVALID,
+        (_, Field::Email) => say::EMAIL_INVALID,
+        (_, Field::Kind) => say::KIND_INVALID,
+        (_, Field::Contact) => say::CONTACT_INVALID,
+        (_, Field::Domain) => say::DOMAIN_INVALID,
+        (_, Field::Logo) => say::LOGO_INVALID,
+    }
+}

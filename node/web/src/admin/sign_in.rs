@@ -1,0 +1,198 @@
+//! Sign-in (login) and sign-out. A session begins with a token, a one-time link ([`link`]) or single
+//! sign-on ([`sign_on`]).
+
+use core::net::IpAddr;
+
+use axum::Router;
+use axum::extract::{FromRequest as _, FromRequestParts, Request, State};
+use axum::http::header::SET_COOKIE;
+use axum::http::request::Parts;
+use axum::http::{HeaderValue, Method, StatusCode};
+use axum::response::{IntoResponse as _, Redirect, Response};
+use axum::routing::{get, post};
+use dela_core::oidc::CALLBACK_PATH;
+use dela_http::access::{ClientAddress, hash};
+use dela_http::app::App;
+use dela_http::error::ApiError;
+use dela_http::middleware::auth::{is_local, is_same_origin};
+use dela_http::middleware::request_context::behind_proxies;
+use dela_http::middleware::signed_in::{cookie, cookie_name};
+use dela_http::paths::is_behind_sign_in;
+use dela_http::public_url::PublicAddress;
+use dela_http::session::{Attempt, Credential};
+use dela_http::url;
+use dela_os::clock::now;
+
+pub(super) use self::form::page;
+use self::form::{Notice, page_to};
+use super::auth::{Fields, Submitted, foreign, refused};
+use super::layout::go;
+use super::tokens;
+use crate::PageRequest;
+use crate::i18n::language::Language;
+use crate::i18n::sign_in as say;
+
+mod form;
+mod link;
+mod sign_on;
+
+const PATH: &str = "/share/sign-in";
+
+/// Returns the routes for signing in and out.
+pub(super) fn routes() -> Router<App> {
+    Router::new()
+        .route(PATH, post(sign_in))
+        .route("/share/sign-out", post(sign_out))
+        .route(link::PATH, get(link::show).post(link::redeem))
+        .route(tokens::REVOKE_LINKS_PATH, post(tokens::revoke_links))
+        .route(tokens::users::END_PATH, post(tokens::users::end))
+        .route(sign_on::PATH, get(sign_on::begin))
+        .route(CALLBACK_PATH, get(sign_on::finish).post(sign_on::resend))
+}
+
+/// Where a client is.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Place {
+    /// Its address, as reported by trusted reverse proxies.
+    client: Option<IpAddr>,
+    is_local: bool,
+    /// Whether browsers reach the node by HTTPS only.
+    is_secure: bool,
+}
+
+impl FromRequestParts<App> for Place {
+    type Rejection = core::convert::Infallible;
+
+    async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Self::Rejection> {
+        let peer = parts.extensions.get::<ClientAddress>().copied();
+        let client = peer.map(|ClientAddress(address)| {
+            behind_proxies(address.ip(), &parts.headers, app.access.proxies())
+        });
+        let is_secure = PublicAddress::called(parts, app).of("").starts_with("https://");
+        Ok(Self { client, is_local: is_local(peer, &parts.headers), is_secure })
+    }
+}
+
+/// Reads a sign-in form, which has no session yet but must come from this site.
+async fn read_form(app: &App, language: Language, request: Request) -> Result<Fields, Response> {
+    let (mut parts, stream) = request.into_parts();
+    if !is_same_origin(&mut parts, app).await {
+        return Err(foreign(language));
+    }
+    Fields::read(&parts.headers, stream, language).await
+}
+
+/// Signs in with a token.
+async fn sign_in(
+    State(app): State<App>,
+    place: Place,
+    visit: PageRequest,
+    request: Request,
+) -> Result<Response, Response> {
+    let language = visit.language;
+    let fields = read_form(&app, language, request).await?;
+    let to = fields.one("to").to_owned();
+    if app.sessions.may_try(Attempt::Token, place.client, now()).is_err() {
+        return Err(page_to(app, visit, place, Some(Notice::too_many()), to).await);
+    }
+    let token = hash(fields.one("token"));
+    let Some(holder) = app.access.holder(&token) else {
+        app.sessions.was_wrong(Attempt::Token, place.client, now());
+        tracing::warn!("web UI sign-in failed: invalid token");
+        let notice = Notice::new(StatusCode::FORBIDDEN, say::WRONG_TOKEN, say::WRONG_TOKEN_TEXT);
+        return Err(page_to(app, visit, place, Some(notice), to).await);
+    };
+    let session = begin_session(&app, &visit, place, Credential::Token(token))
+        .map_err(|error| refused(error, language))?;
+    app.access.note_sign_in(&holder.name, &Method::POST, PATH, StatusCode::SEE_OTHER);
+    Ok(with_cookie(Redirect::to(&destination(&to, language)).into_response(), &session))
+}
+
+/// Begins a session in place of the browser's previous one, and returns its cookie.
+fn begin_session(
+    app: &App,
+    visit: &PageRequest,
+    place: Place,
+    credential: Credential,
+) -> Result<String, ApiError> {
+    let before = cookie(&visit.headers, &cookie_name(app));
+    if let Some((key, ..)) = before.and_then(|secret| app.sessions.find(&secret, now())) {
+        app.sessions.end(&key);
+    }
+    let secret = app.sessions.begin(credential, now()).map_err(no_randomness)?;
+    Ok(session_cookie(app, secret.reveal(), place))
+}
+
+fn no_randomness(error: getrandom::Error) -> ApiError {
+    ApiError::internal(&std::io::Error::other(error.to_string()))
+}
+
+/// Returns the page to open after signing in: `to` if it is an admin page, or else the overview.
+fn destination(to: &str, language: Language) -> String {
+    let to = own_path(to).filter(|to| !to.starts_with(PATH)).unwrap_or("/share");
+    let to = to.split('#').next().unwrap_or_default();
+    let (path, query) = to.split_once('?').unwrap_or((to, ""));
+    let kept: Vec<_> =
+        form_urlencoded::parse(query.as_bytes()).filter(|(name, _)| name != "lang").collect();
+    let pairs = kept.iter().map(|(name, value)| (name.as_ref(), value.as_ref()));
+    url::with_query(path, pairs.chain([("lang", language.tag())]))
+}
+
+/// Returns a path behind the sign-in, if this is one: nobody is sent elsewhere.
+fn own_path(to: &str) -> Option<&str> {
+    let path = to.split(['?', '#']).next().unwrap_or_default();
+    let plain = to.bytes().all(|byte| byte.is_ascii_graphic() && byte != b'\\');
+    (is_behind_sign_in(path) && plain && !path.contains("//") && !path.contains("..")).then_some(to)
+}
+
+/// Returns the session cookie. An empty value deletes it.
+fn session_cookie(app: &App, value: &str, place: Place) -> String {
+    let name = cookie_name(app);
+    let secure = if place.is_secure { "; Secure" } else { "" };
+    let ends = if value.is_empty() { "; Max-Age=0" } else { "" };
+    format!("{name}={value}; HttpOnly; SameSite=Strict; Path=/{secure}{ends}")
+}
+
+fn with_cookie(mut response: Response, cookie: &str) -> Response {
+    if let Ok(mut cookie) = HeaderValue::from_str(cookie) {
+        cookie.set_sensitive(true);
+        response.headers_mut().append(SET_COOKIE, cookie);
+    }
+    response
+}
+
+/// Signs out.
+async fn sign_out(State(app): State<App>, place: Place, request: Request) -> Response {
+    let submitted = match Submitted::from_request(request, &app).await {
+        Ok(submitted) => submitted,
+        Err(response) => return response,
+    };
+    app.sessions.end(&submitted.signed.key);
+    let response = go(submitted.signed.language(), "/share", [("done", "signed-out")], "");
+    with_cookie(response, &session_cookie(&app, "", place))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn nobody_is_sent_to_another_site() {
+        for own in ["/share", "/share/datasets?q=luft", "/share/withdraw?id=ab#x"] {
+            assert_eq!(own_path(own), Some(own));
+        }
+        for other in [
+            "",
+            "/",
+            "//evil.example/share",
+            "https://evil.example/share",
+            "/share//evil.example",
+            "/share/../agencies",
+            "/share\\evil.example",
+            "/share/\r\nset-cookie: x=y",
+            "/shared",
+        ] {
+            assert_eq!(own_path(other), None, "{other}");
+        }
+    }
+}

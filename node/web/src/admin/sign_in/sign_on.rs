@@ -1,0 +1,180 @@
+//! Single sign-on in the browser: the redirect to the identity provider, and the return from it.
+//!
+//! The return is a navigation from another site, which carries no `SameSite=Strict` cookie, not
+//! even after a redirect. The sign-in is therefore bound to the browser by a short-lived `Lax`
+//! cookie, and ends with a page that continues by itself.
+
+use axum::extract::{Request, State};
+use axum::http::{Method, StatusCode};
+use axum::response::{IntoResponse as _, Redirect, Response};
+use dela_core::oidc::{
+    AuthorizationResponse, CALLBACK_PATH, STATE_LIFETIME, SignInError, return_to,
+};
+use dela_http::app::App;
+use dela_http::middleware::signed_in::cookie;
+use dela_http::session::{Attempt, Credential, Secret};
+use dela_http::url;
+use dela_os::clock::now;
+use maud::html;
+
+use super::form::{Notice, page_to};
+use super::{Place, begin_session, destination, no_randomness, with_cookie};
+use crate::PageRequest;
+use crate::admin::auth::{Fields, asked, refused};
+use crate::admin::layout::go;
+use crate::i18n::language::Language;
+use crate::i18n::sign_in as say;
+
+pub(super) const PATH: &str = "/share/sign-in/oidc";
+
+/// The longest page to return to. It travels in the state, and providers limit their URLs.
+const DESTINATION_BYTES_MAX: usize = 400;
+
+/// The parameters of the provider's response.
+const RESPONSE_FIELDS: [&str; 5] = ["code", "state", "iss", "error", "error_description"];
+
+/// Returns the name of the cookie that binds a sign-in to a browser. The prefix stops another host
+/// in the agency's domain from setting it.
+fn cookie_name(app: &App, place: Place) -> String {
+    let prefix = if place.is_secure { "__Host-" } else { "" };
+    format!("{prefix}dela-sign-on-{}", app.index.own().short())
+}
+
+/// Sends the browser to the identity provider.
+pub(super) async fn begin(State(app): State<App>, place: Place, visit: PageRequest) -> Response {
+    let language = visit.language;
+    let Some(provider) = app.oidc.clone() else { return go(language, "/share", [], "") };
+    let mut to = destination(&asked(&visit, "to"), language);
+    if to.len() > DESTINATION_BYTES_MAX {
+        to = destination("", language);
+    }
+    // An existing secret is kept, so that a sign-in in another tab stays valid.
+    let name = cookie_name(&app, place);
+    let known = cookie(&visit.headers, &name)
+        .filter(|value| value.len() == 64 && value.bytes().all(|byte| byte.is_ascii_hexdigit()));
+    let browser = match known.map_or_else(Secret::new, |value| Ok(Secret::of(value))) {
+        Ok(secret) => secret,
+        Err(error) => return refused(no_randomness(error), language),
+    };
+    match provider.begin(browser.reveal(), &to, now()).await {
+        Ok(url) => {
+            let (value, seconds) = (browser.reveal(), STATE_LIFETIME.as_secs());
+            let secure = if place.is_secure { "; Secure" } else { "" };
+            let cookie = format!(
+                "{name}={value}; HttpOnly; SameSite=Lax; Path=/; Max-Age={seconds}{secure}"
+            );
+            with_cookie(Redirect::to(&url).into_response(), &cookie)
+        }
+        Err(error) => page_to(app, visit, place, Some(notice(&error)), to).await,
+    }
+}
+
+/// Turns a `form_post` response into a GET request, which carries the `Lax` cookie.
+pub(super) async fn resend(visit: PageRequest, request: Request) -> Result<Redirect, Response> {
+    let (parts, stream) = request.into_parts();
+    let fields = Fields::read(&parts.headers, stream, visit.language).await?;
+    let pairs = RESPONSE_FIELDS.into_iter().filter_map(|name| Some((name, fields.sent(name)?)));
+    Ok(Redirect::to(&url::with_query(CALLBACK_PATH, pairs)))
+}
+
+/// Receives the provider's response, and begins a session.
+pub(super) async fn finish(
+    State(app): State<App>,
+    place: Place,
+    mut visit: PageRequest,
+) -> Response {
+    let Some(provider) = app.oidc.clone() else { return go(visit.language, "/share", [], "") };
+    let response = read_response(&Fields::of_address(&visit.query));
+    let page = return_to(&response.state).unwrap_or_default();
+    let tag = page.rsplit_once("lang=").map(|(_, tag)| tag);
+    visit.language = tag.and_then(Language::of_tag).unwrap_or(visit.language);
+    let to = destination(&page, visit.language);
+    if app.sessions.may_try(Attempt::SignOn, place.client, now()).is_err() {
+        return page_to(app, visit, place, Some(Notice::too_many()), to).await;
+    }
+    let browser = cookie(&visit.headers, &cookie_name(&app, place)).unwrap_or_default();
+    let holder = match Box::pin(provider.finish(&browser, response, now())).await {
+        Ok(holder) => holder,
+        Err(error) => {
+            record_failure(&app, place, &error);
+            return page_to(app, visit, place, Some(notice(&error)), to).await;
+        }
+    };
+    app.access.note_sign_in(&holder.name, &Method::GET, CALLBACK_PATH, StatusCode::OK);
+    let credential =
+        Credential::Grant { holder, ends_at: now().after(provider.session_lifetime()) };
+    let session = match begin_session(&app, &visit, place, credential) {
+        Ok(session) => session,
+        Err(error) => return refused(error, visit.language),
+    };
+    visit.here.clone_from(&to);
+    let shown = visit.show(app, move |_, frame| {
+        let head = html! { meta http-equiv="refresh" content={ "0; url=" (to) }; };
+        let main = html! {
+            div.wide.narrow.share {
+                h1 { (frame.text(say::SIGNED_IN)) }
+                p { a.button href=(to) { (frame.text(say::CONTINUE)) } }
+            }
+        };
+        Ok(frame.around(frame.text(say::SIGNED_IN), &head, &main))
+    });
+    with_cookie(shown.await, &session)
+}
+
+fn read_response(fields: &Fields) -> AuthorizationResponse {
+    let error = fields.sent("error").map(|error| match fields.sent("error_description") {
+        Some(description) => format!("{error}: {description}"),
+        None => error.to_owned(),
+    });
+    AuthorizationResponse {
+        state: fields.one("state").to_owned(),
+        code: fields.one("code").to_owned(),
+        issuer: fields.sent("iss").map(str::to_owned),
+        error,
+    }
+}
+
+fn record_failure(app: &App, place: Place, error: &SignInError) {
+    match error {
+        // Anyone can cause these, so they must not fill the log.
+        SignInError::UnknownState | SignInError::ExpiredState | SignInError::UsedState => {
+            tracing::debug!(%error, "single sign-on failed");
+            return;
+        }
+        SignInError::NoRole { who, .. } | SignInError::GroupOverage { who } => {
+            app.access.note_sign_in(who, &Method::GET, CALLBACK_PATH, StatusCode::FORBIDDEN);
+        }
+        SignInError::Unavailable(_) => {}
+        // These cause no request to the provider, so they must not lock out a shared address.
+        SignInError::Denied(_) => {
+            if app.sessions.may_try(Attempt::Denied, place.client, now()).is_err() {
+                return;
+            }
+            app.sessions.was_wrong(Attempt::Denied, place.client, now());
+        }
+        // Invented codes must not become a flood of requests to the provider.
+        _ => app.sessions.was_wrong(Attempt::SignOn, place.client, now()),
+    }
+    tracing::warn!(%error, "single sign-on failed");
+}
+
+fn notice(error: &SignInError) -> Notice {
+    let (title, text) = match error {
+        // The cause may name internal addresses, so it is only logged.
+        SignInError::Unavailable(_) => {
+            let status = StatusCode::SERVICE_UNAVAILABLE;
+            return Notice::new(status, say::PROVIDER_DOWN, say::PROVIDER_DOWN_TEXT);
+        }
+        SignInError::UnknownState | SignInError::ExpiredState | SignInError::UsedState => {
+            (say::STALE, say::STALE_TEXT)
+        }
+        SignInError::Denied(_) => (say::DENIED, say::DENIED_TEXT),
+        SignInError::ClientRejected(_) => (say::PROVIDER_DOWN, say::CLIENT_REJECTED_TEXT),
+        SignInError::NoRole { .. } => (say::NO_ROLE, say::NO_ROLE_TEXT),
+        SignInError::GroupOverage { .. } => (say::OVERAGE, say::OVERAGE_TEXT),
+        _ => (say::UNVERIFIED, say::UNVERIFIED_TEXT),
+    };
+    let mut notice = Notice::new(StatusCode::FORBIDDEN, title, text);
+    notice.detail = Some(error.to_string());
+    notice
+}

@@ -1,0 +1,257 @@
+//! Reads the form for a specification into a draft, which waits in the session for its preview.
+//!
+//! Invariant: a form with a fault loses neither its texts nor the columns that were read.
+
+use std::sync::Arc;
+
+use axum::extract::{Multipart, Request, State};
+use axum::http::StatusCode;
+use axum::response::Response;
+use dela_catalogue::compose::address_meant;
+use dela_catalogue::language::{Language, Words};
+use dela_core::publish::in_language;
+use dela_core::publish::specifications::SpecificationDraft;
+use dela_core::query::DatasetName;
+use dela_core::query::specifications::Specification;
+use dela_http::error::ApiError;
+use dela_http::request::blocking_large;
+use dela_http::request::table::Question;
+use dela_protocol::limits::{
+    SPECIFICATION_DESCRIPTION_CHARS_MAX, SPECIFICATION_IRI_BYTES_MAX, SPECIFICATION_IRIS_MAX,
+    SPECIFICATION_TITLE_CHARS_MAX, SPECIFICATION_VERSION_CHARS_MAX,
+};
+use dela_tables::limits::SCHEMA_BYTES_MAX;
+use dela_tables::specification::Definition;
+use dela_tables::{Refusal, Warning};
+
+use super::{find_own, preview};
+use crate::App;
+use crate::admin::Workspaces as _;
+use crate::admin::auth::{begin_upload, foreign};
+use crate::admin::layout::go;
+use crate::i18n::admin::form;
+use crate::i18n::own_specifications as say;
+
+/// The form, and its target.
+pub(super) const PATH: &str = "/share/specifications/draft";
+
+/// The field of a fault that is an English message of the API, and is shown folded.
+pub(super) const TECHNICAL: &str = "technical";
+
+/// The most parts of the form: its nine fields, and a dozen files of aliases.
+const PARTS_MAX: usize = 22;
+
+/// How much of a typed text is kept: enough to show a description that is too long again.
+const TEXT_CHARS_MAX: usize = 3 * SPECIFICATION_DESCRIPTION_CHARS_MAX;
+
+/// A specification that is being added or revised.
+#[derive(Debug, Clone, Default)]
+pub(in crate::admin) struct StagedSpecification {
+    /// The specification that it is a new version of.
+    pub(super) of: Option<Arc<Specification>>,
+    pub(super) title: String,
+    pub(super) description: String,
+    pub(super) version: String,
+    /// Its addresses, one on each line.
+    pub(super) iris: String,
+    pub(super) definition: Option<Arc<Definition>>,
+    /// The parts of its files that are not used.
+    pub(super) warnings: Vec<Warning>,
+    /// The name of each faulty field, with a message in the language of the page.
+    pub(super) faults: Vec<(&'static str, String)>,
+}
+
+impl StagedSpecification {
+    /// Begins a new version, with the content of the current one.
+    pub(super) fn revising(of: Arc<Specification>) -> Self {
+        let iris = of.iris.iter().filter(|iri| *iri != of.entity_iri());
+        Self {
+            title: of.title.clone(),
+            description: of.description.clone().unwrap_or_default(),
+            version: of.version.clone().unwrap_or_default(),
+            iris: iris.cloned().collect::<Vec<_>>().join("\n"),
+            definition: Some(Arc::clone(&of.definition)),
+            of: Some(of),
+            ..Self::default()
+        }
+    }
+
+    pub(super) fn typed_iris(&self) -> impl Iterator<Item = &str> {
+        self.iris.lines().map(str::trim).filter(|line| !line.is_empty())
+    }
+
+    /// Returns the specification to sign, unless the form has a fault.
+    pub(super) fn draft(&self) -> Option<SpecificationDraft> {
+        let definition = self.definition.as_deref().filter(|_| self.faults.is_empty())?.clone();
+        // The IRI of its record keeps the id, whatever the title and the addresses become.
+        let record = self.of.iter().map(|of| of.entity_iri());
+        Some(SpecificationDraft {
+            title: self.title.clone(),
+            description: Some(self.description.clone()),
+            version: Some(self.version.clone()),
+            iris: record.chain(self.typed_iris()).map(str::to_owned).collect(),
+            definition,
+        })
+    }
+
+    /// Identifies the content, so that a form from an earlier page is noticed.
+    pub(super) fn fingerprint(&self) -> String {
+        let texts = [&self.title, &self.description, &self.version, &self.iris];
+        let state = (self.of.as_ref().map(|of| of.id), texts, self.definition.as_deref());
+        blake3::hash(&serde_json::to_vec(&state).unwrap_or_default()).to_string()
+    }
+
+    fn check_texts(&mut self, language: Language) {
+        let text = |words: Words| words.text(language).to_owned();
+        if self.title.is_empty() {
+            self.faults.push(("title", text(say::TITLE_MISSING)));
+        }
+        for (field, typed, most) in [
+            ("title", &self.title, SPECIFICATION_TITLE_CHARS_MAX),
+            ("description", &self.description, SPECIFICATION_DESCRIPTION_CHARS_MAX),
+            ("version", &self.version, SPECIFICATION_VERSION_CHARS_MAX),
+        ] {
+            if typed.chars().count() > most {
+                self.faults.push((field, format!("{} {most}", text(form::TOO_LONG))));
+            }
+        }
+        let is_address = |typed: &str| {
+            let meant = address_meant(typed);
+            meant.contains(':')
+                && !meant.contains(char::is_whitespace)
+                && meant.len() <= SPECIFICATION_IRI_BYTES_MAX
+        };
+        if !self.typed_iris().all(is_address) {
+            self.faults.push(("iris", text(say::NOT_AN_ADDRESS)));
+        } else if self.typed_iris().count() > SPECIFICATION_IRIS_MAX {
+            let message = format!("{} {SPECIFICATION_IRIS_MAX}", text(form::TOO_MANY));
+            self.faults.push(("iris", message));
+        }
+    }
+}
+
+/// The submitted form.
+#[derive(Default)]
+struct Upload {
+    staged: StagedSpecification,
+    of: String,
+    /// The fingerprint of the draft that the form showed.
+    shown: String,
+    /// A dataset's id and the name of its file, separated by a colon.
+    table: String,
+    schema: Option<Vec<u8>>,
+    aliases: Vec<Vec<u8>>,
+    is_too_large: bool,
+}
+
+impl Upload {
+    /// Returns `None` if the body is not a form. Files beyond the limits are dropped.
+    async fn read(form: &mut Multipart) -> Option<Self> {
+        let (mut upload, mut room) = (Self::default(), 2 * SCHEMA_BYTES_MAX);
+        for count in 0.. {
+            let mut part = match form.next_field().await {
+                Ok(Some(part)) if count < PARTS_MAX => part,
+                Ok(None) => break,
+                Err(error) if error.status() != StatusCode::PAYLOAD_TOO_LARGE => return None,
+                _ => return Some(Self { is_too_large: true, ..upload }),
+            };
+            let mut bytes = Vec::new();
+            while let Some(chunk) = part.chunk().await.ok()? {
+                let Some(left) = room.checked_sub(chunk.len()) else {
+                    return Some(Self { is_too_large: true, ..upload });
+                };
+                room = left;
+                bytes.extend_from_slice(&chunk);
+            }
+            let is_chosen = part.file_name().is_some_and(|name| !name.is_empty());
+            let text = || {
+                let text = String::from_utf8_lossy(&bytes).replace("\r\n", "\n");
+                text.trim().chars().take(TEXT_CHARS_MAX).collect::<String>()
+            };
+            match part.name().unwrap_or_default() {
+                "of" => upload.of = text(),
+                "shown" => upload.shown = text(),
+                "table" => upload.table = text(),
+                "title" => upload.staged.title = text(),
+                "description" => upload.staged.description = text(),
+                "version" => upload.staged.version = text(),
+                "iris" => upload.staged.iris = text(),
+                "schema" if is_chosen => upload.schema = Some(bytes),
+                "aliases" if is_chosen => upload.aliases.push(bytes),
+                _ => {}
+            }
+        }
+        Some(upload)
+    }
+
+    /// Reads the columns from the chosen source. Without one, the draft keeps those that it has.
+    async fn read_columns(&mut self, app: &App, language: Language) -> Result<(), String> {
+        let text = |words: Words| words.text(language).to_owned();
+        let (schema, aliases) = (self.schema.take(), core::mem::take(&mut self.aliases));
+        if self.is_too_large {
+            return Err(format!("{} {} MiB.", text(say::TOO_LARGE), SCHEMA_BYTES_MAX >> 20));
+        }
+        let table = match (self.table.split_once(':'), &schema) {
+            (Some(_), Some(_)) => return Err(text(say::TWO_SOURCES)),
+            (Some((dataset, file)), None) => {
+                let question = Question { file: Some(file.to_owned()), ..Question::default() };
+                let open = async {
+                    let shared = app.edition(dataset.parse::<DatasetName>()?, &question).await?;
+                    Box::pin(app.table(&shared, 0)).await
+                };
+                Some(open.await.map_err(|_| text(say::TABLE_UNREADABLE))?)
+            }
+            (None, _) => None,
+        };
+        let (kept, warnings) = (self.staged.definition.clone(), self.staged.warnings.clone());
+        let read = move || -> Result<Option<(Definition, Vec<Warning>)>, Refusal> {
+            let aliases: Vec<&[u8]> = aliases.iter().map(Vec::as_slice).collect();
+            let (definition, warnings) = match (schema, table, kept) {
+                (Some(schema), ..) => return Definition::import(&schema, &aliases).map(Some),
+                (None, Some(table), _) => (Definition::of_table(&table)?, Vec::new()),
+                (None, None, Some(kept)) => (Definition::clone(&kept), warnings),
+                (None, None, None) => return Ok(None),
+            };
+            if aliases.is_empty() {
+                return Ok(Some((definition, warnings)));
+            }
+            let schema = definition.to_table_schema().to_string();
+            Definition::import(schema.as_bytes(), &aliases).map(Some)
+        };
+        let read = blocking_large(move || Ok::<_, ApiError>(read())).await;
+        let read = read.map_err(|_| text(say::TABLE_UNREADABLE))?;
+        let read = read.map_err(|refusal| {
+            let sentences = [&refusal.message].into_iter().chain(&refusal.hint);
+            sentences.map(|one| in_language(one, language)).collect::<Vec<_>>().join(" ")
+        })?;
+        let (definition, warnings) = read.ok_or_else(|| text(say::NO_SOURCE))?;
+        (self.staged.definition, self.staged.warnings) = (Some(Arc::new(definition)), warnings);
+        Ok(())
+    }
+}
+
+/// Reads the form, and redirects to the preview or back to the faults.
+pub(super) async fn submit(State(app): State<App>, request: Request) -> Result<Response, Response> {
+    let (signed, mut form) = begin_upload(&app, request).await?;
+    let language = signed.language();
+    let mut upload = Upload::read(&mut form).await.ok_or_else(|| foreign(language))?;
+    if !upload.of.is_empty() {
+        let of = find_own(&app, &upload.of, language).await?;
+        (upload.staged.definition, upload.staged.of) = (Some(Arc::clone(&of.definition)), Some(of));
+    }
+    let before = app.with_workspace(&signed.key, |workspace| workspace.specification.clone());
+    if let Some(before) = before.flatten().filter(|it| it.fingerprint() == upload.shown) {
+        (upload.staged.definition, upload.staged.warnings) = (before.definition, before.warnings);
+    }
+    upload.staged.check_texts(language);
+    if let Err(message) = Box::pin(upload.read_columns(&app, language)).await {
+        upload.staged.faults.push(("schema", message));
+    }
+    let is_valid = upload.staged.faults.is_empty();
+    app.with_workspace(&signed.key, |workspace| workspace.specification = Some(upload.staged));
+    Ok(if is_valid {
+        go(language, preview::PATH, [], "")
+    } else {
+        go(language, PATH, [("again", "1")], "errors")
+    })
+}

@@ -1,0 +1,174 @@
+//! The form for a new specification, or for a new version of one.
+
+use axum::extract::State;
+use axum::response::Response;
+use dela_catalogue::language::Words;
+use dela_core::query::{Index, IndexError, SearchRequest};
+use dela_http::error::ApiError;
+use dela_protocol::api::Sort;
+use dela_search::{Filters, Term};
+use maud::{Markup, html};
+
+use super::draft::{PATH, StagedSpecification, TECHNICAL};
+use super::find_own;
+use crate::App;
+use crate::admin::auth::SignedIn;
+use crate::admin::findings::technical;
+use crate::admin::{FormPage, Workspaces as _};
+use crate::i18n::admin::form;
+use crate::i18n::language::Localised as _;
+use crate::i18n::{admin, own_specifications as say};
+use crate::public::table::cut;
+
+/// How many of the agency's datasets with a table are offered, the latest changed first.
+const DATASETS_OFFERED: usize = 100;
+
+/// How many files of one dataset are offered. Further ones mostly have the same columns.
+const FILES_OFFERED: usize = 5;
+
+/// Shows the form: empty, for a new version (`of`), or as it was left (`again`).
+pub(super) async fn show(State(app): State<App>, signed: SignedIn) -> Result<Response, Response> {
+    let (of, is_again) = (signed.asked("of"), !signed.asked("again").is_empty());
+    let staged = app.with_workspace(&signed.key, |workspace| workspace.specification.clone());
+    let staged = match staged.flatten().filter(|_| is_again) {
+        Some(staged) => staged,
+        None if of.is_empty() => StagedSpecification::default(),
+        None => StagedSpecification::revising(find_own(&app, &of, signed.language()).await?),
+    };
+    let make = move |index: &Index, sheet: &FormPage<'_>| {
+        Ok(Form { sheet, staged: &staged }.page(&own_tables(index, sheet)?))
+    };
+    Ok(signed.show(app, make).await)
+}
+
+/// Returns the value and the label of each table that can give the columns. Reads the disk.
+fn own_tables(index: &Index, sheet: &FormPage<'_>) -> Result<Vec<(String, String)>, ApiError> {
+    let own = index.own();
+    let filters = Filters::default().with(Term::Agency, [own.to_string()]);
+    let request = SearchRequest {
+        filters: filters.with_table(true),
+        sort: Sort::Modified,
+        limit: DATASETS_OFFERED,
+        ..SearchRequest::default()
+    };
+    let found = match index.search(&request) {
+        // The agency has never published.
+        Err(IndexError::NoAgency(_)) => return Ok(Vec::new()),
+        found => found?.datasets,
+    };
+    let mut tables = Vec::new();
+    for dataset in found {
+        let title = sheet.language().choose_text(&dataset.title).map_or("", |(title, _)| title);
+        let files = index.public_files(&own, &dataset.id)?;
+        for file in files.iter().filter(|file| file.has_table()).take(FILES_OFFERED) {
+            let label = format!("{} ({})", cut(title), cut(&file.name));
+            tables.push((format!("{}:{}", dataset.id, file.name), label));
+        }
+    }
+    tables.sort_by(|one, other| one.1.cmp(&other.1));
+    Ok(tables)
+}
+
+struct Form<'a> {
+    sheet: &'a FormPage<'a>,
+    staged: &'a StagedSpecification,
+}
+
+impl Form<'_> {
+    fn page(&self, tables: &[(String, String)]) -> Markup {
+        let Self { sheet, staged } = *self;
+        let heading = sheet.text(if staged.of.is_some() { say::NEW_VERSION } else { say::NEW });
+        let main = html! {
+            h1 { (heading) }
+            p { (sheet.text(if staged.of.is_some() { say::VERSION_LEAD } else { say::NEW_LEAD })) }
+            @if !staged.faults.is_empty() {
+                div.errors #errors tabindex="-1" role="alert" {
+                    h2 { (sheet.text(form::FAULTS)) }
+                    ul { @for (field, message) in staged.faults.iter().filter(|(field, _)| *field != TECHNICAL) {
+                        li { a href={ "#" (field) } { (message) } }
+                    } }
+                    @if let Some(message) = self.fault(TECHNICAL) { (technical::english(sheet.language(), [message])) }
+                }
+            }
+            form method="post" enctype="multipart/form-data" action=(sheet.path(PATH)) {
+                (sheet.csrf_field())
+                input type="hidden" name="shown" value=(staged.fingerprint());
+                @if let Some(of) = &staged.of { input type="hidden" name="of" value=(of.id); }
+                (self.text("title", (say::TITLE, say::TITLE_HINT), &staged.title, None))
+                (self.text("description", (say::DESCRIPTION, say::DESCRIPTION_HINT), &staged.description, Some(4)))
+                (self.text("version", (say::VERSION, say::VERSION_HINT), &staged.version, None))
+                (self.text("iris", (say::ADDRESSES, say::ADDRESSES_HINT), &staged.iris, Some(2)))
+                (self.columns(tables))
+                p.buttons {
+                    button.button type="submit" { (sheet.text(form::PREVIEW)) }
+                    " " a href=(sheet.path(super::PATH)) { (sheet.text(admin::CANCEL)) }
+                }
+            }
+        };
+        sheet.around(heading, super::PATH, &main)
+    }
+
+    fn columns(&self, tables: &[(String, String)]) -> Markup {
+        let Self { sheet, staged } = *self;
+        html! {
+            h2 { (sheet.text(say::COLUMNS)) }
+            @if let Some(definition) = &staged.definition {
+                p { (sheet.text(say::HAS_COLUMNS)) " " strong { (definition.columns.len()) } ". " (sheet.text(say::KEEPS_COLUMNS)) }
+            }
+            @if !tables.is_empty() {
+                div.field {
+                    (self.label("table", (say::FROM_TABLE, say::FROM_TABLE_HINT)))
+                    select #table name="table" aria-describedby="table-hint" {
+                        option value="" { (sheet.text(say::NO_TABLE)) }
+                        @for (value, label) in tables { option value=(value) { (label) } }
+                    }
+                }
+            }
+            div.field {
+                (self.label("schema", (say::FROM_SCHEMA, say::FROM_SCHEMA_HINT)))
+                input #schema type="file" name="schema" aria-describedby=(self.described_by("schema"))
+                    aria-invalid=[self.fault("schema").map(|_| "true")];
+            }
+            div.field {
+                (self.label("aliases", (say::ALIASES, say::ALIASES_HINT)))
+                input #aliases type="file" name="aliases" multiple aria-describedby="aliases-hint";
+            }
+        }
+    }
+
+    fn fault(&self, name: &str) -> Option<&str> {
+        let found = self.staged.faults.iter().find(|(field, _)| *field == name);
+        found.map(|(_, message)| message.as_str())
+    }
+
+    fn described_by(&self, name: &str) -> String {
+        let error = self.fault(name).map(|_| format!(" {name}-error")).unwrap_or_default();
+        format!("{name}-hint{error}")
+    }
+
+    fn label(&self, name: &str, (label, hint): (Words, Words)) -> Markup {
+        html! {
+            label for=(name) { (self.sheet.text(label)) }
+            p.hint id={ (name) "-hint" } { (self.sheet.text(hint)) }
+            @if let Some(fault) = self.fault(name) {
+                p.error id={ (name) "-error" } { span aria-hidden="true" { "⚠ " } (fault) }
+            }
+        }
+    }
+
+    /// A field for one line of text, or for several `rows`.
+    fn text(&self, name: &str, texts: (Words, Words), value: &str, rows: Option<u8>) -> Markup {
+        let (invalid, described) = (self.fault(name).map(|_| "true"), self.described_by(name));
+        html! {
+            div.field {
+                (self.label(name, texts))
+                @if let Some(rows) = rows {
+                    textarea id=(name) name=(name) rows=(rows) aria-invalid=[invalid] aria-describedby=(described) { (value) }
+                } @else {
+                    input id=(name) name=(name) type="text" value=(value) autocomplete="off"
+                        aria-invalid=[invalid] aria-describedby=(described);
+                }
+            }
+        }
+    }
+}

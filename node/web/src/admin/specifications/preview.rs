@@ -1,0 +1,184 @@
+//! Shows a specification before it is signed, with its differences from the version it replaces.
+//!
+//! Invariant: only the draft that the preview showed is signed.
+
+use axum::extract::State;
+use axum::response::Response;
+use dela_catalogue::compose::address_meant;
+use dela_catalogue::language::Words;
+use dela_core::query::Index;
+use dela_core::query::specifications::Specification;
+use dela_http::request::{blocking, to_the_end};
+use dela_protocol::api::ChangeKind;
+use dela_tables::specification::{Definition, Term, iri_key};
+use maud::{Markup, html};
+
+use super::affected;
+use super::draft::{self, StagedSpecification};
+use crate::App;
+use crate::admin::auth::{SignedIn, Submitted, refused};
+use crate::admin::joining::mapping::describe;
+use crate::admin::layout::go;
+use crate::admin::{FormPage, Workspaces as _, findings};
+use crate::i18n::admin::form;
+use crate::i18n::{joining, own_specifications as say};
+use crate::public::dataset::reading;
+
+pub(super) const PATH: &str = "/share/specifications/preview";
+
+pub(super) const PUBLISH_PATH: &str = "/share/specifications/publish";
+
+/// How many aliases of a column are named.
+const ALIASES_SHOWN: usize = 6;
+
+fn staged(app: &App, signed: &SignedIn) -> Option<StagedSpecification> {
+    app.with_workspace(&signed.key, |workspace| workspace.specification.clone()).flatten()
+}
+
+pub(super) async fn show(State(app): State<App>, signed: SignedIn) -> Response {
+    let (language, is_changed) = (signed.language(), signed.asked("done") == "look-again");
+    let back = || go(language, draft::PATH, [("again", "1")], "errors");
+    let Some((draft, mut staged)) = staged(&app, &signed).and_then(|it| Some((it.draft()?, it)))
+    else {
+        return back();
+    };
+    let publisher = app.publisher.clone();
+    let planned = match blocking(move || publisher.plan_specification(&draft, language)).await {
+        Ok(planned) => planned,
+        Err(error) if error.status().is_client_error() => {
+            let hint = error.problem.hint.as_deref().unwrap_or_default();
+            staged.faults.push(("", say::CANNOT_PUBLISH.text(language).to_owned()));
+            staged.faults.push((draft::TECHNICAL, format!("{}: {hint}", error.problem.detail)));
+            app.with_workspace(&signed.key, |workspace| workspace.specification = Some(staged));
+            return back();
+        }
+        Err(error) => return refused(error, language),
+    };
+    let make = move |index: &Index, sheet: &FormPage<'_>| {
+        let replaced = index.specifications()?.into_iter().find(|one| one.id == planned.id);
+        let main = html! {
+            h1 { (sheet.text(say::PREVIEW_TITLE)) }
+            p { (sheet.text(say::PREVIEW_LEAD)) }
+            @if is_changed { p.errors role="alert" { (sheet.text(say::LOOK_AGAIN)) } }
+            @for finding in &planned.warnings {
+                div.warning role="note" { (findings::remark(language, finding, None)) }
+            }
+            (reading::warnings(sheet.frame, &staged.warnings))
+            @if let Some(old) = &replaced {
+                section.difference {
+                    h2 { (sheet.text(say::REPLACES)) " " (old.title) " " (old.version.as_deref().unwrap_or_default()) }
+                    @if planned.change == Some(ChangeKind::Changed) {
+                        (differences(sheet, old, &staged))
+                        (affected(sheet, &index.participants(old)?))
+                    } @else {
+                        p { (sheet.text(say::IS_UNCHANGED)) }
+                    }
+                }
+            }
+            (content(sheet, &staged))
+            form method="post" action=(sheet.path(PUBLISH_PATH)) {
+                (sheet.csrf_field())
+                input type="hidden" name="shown" value=(staged.fingerprint());
+                p.buttons {
+                    button.button type="submit" { (sheet.text(form::PUBLISH)) }
+                    a.button.second href=(sheet.path_with(draft::PATH, [("again", "1")])) { (sheet.text(form::CHANGE)) }
+                }
+            }
+        };
+        Ok(sheet.around(sheet.text(say::PREVIEW_TITLE), super::PATH, &main))
+    };
+    Box::pin(signed.show(app, make)).await
+}
+
+fn content(sheet: &FormPage<'_>, staged: &StagedSpecification) -> Markup {
+    html! {
+        div.preview {
+            h2 { (staged.title) @if !staged.version.is_empty() { " " span.tag { (staged.version) } } }
+            @if !staged.description.is_empty() { div.description { (staged.description) } }
+            @for iri in staged.typed_iris() { p.quiet { (address_meant(iri)) } }
+            @if let Some(definition) = &staged.definition {
+                h3 { (sheet.text(say::COLUMNS)) " (" (definition.columns.len()) ")" }
+                @if !definition.key.is_empty() { p { (sheet.text(say::KEY)) " " (definition.key.join(", ")) "." } }
+                @if let Some((north, east)) = definition.coordinates() {
+                    p { (sheet.text(say::POSITION)) " " (north) @if east != north { ", " (east) } "." }
+                }
+                p { (sheet.text(say::ALIAS_COUNT)) " " (alias_count(definition)) "." }
+                ul.own { @for term in &definition.columns { li { (column(sheet, term)) } } }
+            }
+        }
+    }
+}
+
+fn column(sheet: &FormPage<'_>, term: &Term) -> Markup {
+    let aliases: Vec<&str> = term.aliases.iter().take(ALIASES_SHOWN).map(String::as_str).collect();
+    html! {
+        div {
+            strong { (term.name) }
+            @if let Some(title) = term.title.as_ref().filter(|title| **title != term.name) { " – " (title) }
+            @if term.is_required { " " span.tag { (sheet.text(joining::REQUIRED)) } }
+            div { (describe(sheet, term)) }
+            @if !aliases.is_empty() {
+                div.quiet {
+                    (sheet.text(say::ALSO_CALLED)) " " (aliases.join(", "))
+                    @if term.aliases.len() > ALIASES_SHOWN { " …" }
+                }
+            }
+        }
+    }
+}
+
+/// Counts the aliases of columns and of values.
+fn alias_count(definition: &Definition) -> usize {
+    let of_term = |term: &Term| term.aliases.len() + term.value_aliases.count();
+    definition.columns.iter().map(of_term).sum::<usize>() + definition.value_aliases.count()
+}
+
+/// Lists the changes that affect the datasets which follow a specification.
+fn differences(sheet: &FormPage<'_>, old: &Specification, staged: &StagedSpecification) -> Markup {
+    let Some(new) = staged.definition.as_deref() else { return html! {} };
+    let names = |definition: &Definition, is_listed: &dyn Fn(&Term) -> bool| {
+        let terms = definition.columns.iter().filter(|term| is_listed(term));
+        terms.map(|term| term.name.clone()).collect::<Vec<_>>()
+    };
+    let before = |term: &Term| old.definition.term(&term.name);
+    let kept: Vec<String> = staged.typed_iris().map(|iri| iri_key(&address_meant(iri))).collect();
+    let lost = old.iris.iter().filter(|iri| *iri != old.entity_iri());
+    let lists: [(Words, Vec<String>); 4] = [
+        (say::ADDED_COLUMNS, names(new, &|term| before(term).is_none())),
+        (say::REMOVED_COLUMNS, names(&old.definition, &|term| new.term(&term.name).is_none())),
+        (say::CHANGED_COLUMNS, names(new, &|term| before(term).is_some_and(|it| it != term))),
+        (say::LOST_ADDRESSES, lost.filter(|iri| !kept.contains(&iri_key(iri))).cloned().collect()),
+    ];
+    let lost_aliases = alias_count(&old.definition).saturating_sub(alias_count(new));
+    html! {
+        p { (sheet.text(say::REPLACES_TEXT)) }
+        @if *new == *old.definition { p { (sheet.text(say::SAME_COLUMNS)) } }
+        @for (text, names) in lists.iter().filter(|(_, names)| !names.is_empty()) {
+            p { strong { (sheet.text(*text)) } " " (names.join(", ")) }
+        }
+        @if lost_aliases > 0 {
+            p.warning role="note" { (sheet.text(say::LOST_ALIASES)) " " (lost_aliases) ". " (sheet.text(say::LOST_ALIASES_TEXT)) }
+        }
+    }
+}
+
+/// Signs the draft that was previewed.
+pub(super) async fn publish(State(app): State<App>, submitted: Submitted) -> Response {
+    let Submitted { signed, fields } = submitted;
+    let language = signed.language();
+    let Some(staged) = staged(&app, &signed) else { return go(language, super::PATH, [], "") };
+    let Some(draft) = staged.draft().filter(|_| staged.fingerprint() == fields.one("shown")) else {
+        return go(language, PATH, [("done", "look-again")], "");
+    };
+    let publisher = app.publisher.clone();
+    match to_the_end(async move { publisher.add_specification(draft, language).await }).await {
+        Ok(added) => {
+            app.with_workspace(&signed.key, |workspace| workspace.specification = None);
+            let id = added.id.to_string();
+            signed.about.is(&id);
+            let done = if added.change.is_some() { "published" } else { "unchanged" };
+            go(language, super::PATH, [("done", done), ("id", id.as_str())], "")
+        }
+        Err(error) => refused(error, language),
+    }
+}

@@ -1,0 +1,361 @@
+//! The admin page for sessions, access tokens and the audit log. It requires the govern role.
+
+use axum::extract::State;
+use axum::response::Response;
+use dela_catalogue::language::{Words, words};
+use dela_core::identity::actor::Actor;
+use dela_core::identity::tokens::{NAME_CHARS_MAX, TokenFault, Tokens};
+use dela_http::access::{audit_sentence, hash};
+use dela_http::error::ApiError;
+use dela_http::middleware::audit::read_log;
+use dela_http::middleware::signed_in;
+use dela_http::session::{Credential, Secret};
+use dela_os::clock::now;
+use dela_protocol::api::{MadeToken, NamedToken, NewToken, Role, UserAccess};
+use dela_protocol::time::Timestamp;
+use maud::{Markup, html};
+
+use super::FormPage;
+use super::auth::{SignedIn, Submitted, apart};
+use super::layout::go;
+use crate::App;
+use crate::admin::Workspaces as _;
+use crate::i18n::sign_in as say;
+use crate::public::dataset::date;
+
+mod audit_log;
+pub(super) mod users;
+
+pub(super) const PATH: &str = "/share/access";
+pub(super) const REVOKE_LINKS_PATH: &str = "/share/access/revoke-links";
+pub(super) const NAME: Words = words("Vem som får göra vad", "Access and audit log");
+pub(super) const TEXT: Words = words(
+    "Ge medarbetare och program egna nycklar, och se vem som har gjort vad.",
+    "Give colleagues and programs their own tokens, and view the audit log.",
+);
+
+/// The number of audit log entries on a page, which keeps it below 100 kB.
+const ENTRIES_SHOWN: usize = 50;
+
+/// A token to be shown once.
+#[derive(Debug)]
+pub(crate) struct NewTokenView {
+    name: String,
+    token: Secret,
+    until: Option<String>,
+    /// Whether its creator will sign in with it from now on.
+    is_own: bool,
+}
+
+/// The page's content, apart from the audit log.
+struct AccessView<'a> {
+    tokens: &'a Tokens,
+    users: Vec<UserAccess>,
+    /// Whether a user's access was just ended.
+    has_ended: bool,
+    unused_links: usize,
+    made: Option<NewTokenView>,
+    fault: String,
+    user: Actor<'a>,
+    has_sign_on: bool,
+}
+
+/// Shows the tokens and the audit log.
+pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> Response {
+    let (fault, after) = (signed.asked("fault"), signed.asked("after").parse().ok());
+    let has_ended = signed.asked("done") == "ended";
+    let made = app.with_workspace(&signed.key, |workspace| workspace.made.take()).flatten();
+    let (reader, who) = (Box::new(app.clone()), signed.who.clone());
+    let make = move |_: &_, sheet: &FormPage<'_>| {
+        let (entries, next) = read_log(&reader, after, ENTRIES_SHOWN)?;
+        let tokens = reader.access.tokens();
+        let unused_links = tokens.sign_in_links().map_or(Ok(0), |links| links.count(now()));
+        let view = AccessView {
+            tokens,
+            users: signed_in::users(&reader).list(),
+            has_ended,
+            unused_links: unused_links.map_err(|error| ApiError::internal(&error))?,
+            made,
+            fault,
+            user: Actor::parse(&who),
+            has_sign_on: reader.oidc.is_some(),
+        };
+        Ok(show(sheet, &view, &audit_log::section(sheet, &entries, after.is_some(), next)))
+    };
+    signed.show(app, make).await
+}
+
+/// Creates a token, which the page then shows once.
+pub(super) async fn add(State(app): State<App>, submitted: Submitted) -> Response {
+    let Submitted { signed, fields } = submitted;
+    let until = Some(fields.one("until").to_owned()).filter(|day| !day.is_empty());
+    let role = fields.one("role").parse().unwrap_or(Role::Read);
+    let new = NewToken { name: fields.one("name").to_owned(), role, until };
+    signed.about.is(format_args!("{}: {role}", new.name));
+    let is_own = fields.one("own") == "yes" && matches!(Actor::parse(&signed.who), Actor::Link(_));
+    let (tokens, who) = (app.access.tokens().clone(), signed.who.clone());
+    let create = move || Ok(tokens.add_by(new, Actor::parse(&who), now()));
+    let fault = match apart(signed.language(), create).await {
+        Err(response) => return response,
+        Ok(Ok(MadeToken { token, named })) => {
+            if is_own {
+                // From now on the audit log names the person, and not the link.
+                app.sessions.set_credential(&signed.key, Credential::Token(hash(&token)));
+            }
+            let made = NewTokenView {
+                name: named.name,
+                token: Secret::of(token),
+                until: named.until,
+                is_own,
+            };
+            app.with_workspace(&signed.key, |workspace| workspace.made = Some(made));
+            return go(signed.language(), PATH, [], "made");
+        }
+        Ok(Err(TokenFault::File(error))) => {
+            return super::auth::refused(ApiError::internal(&error), signed.language());
+        }
+        Ok(Err(TokenFault::BadEnd(_))) => "end",
+        Ok(Err(TokenFault::Known(_))) => "known",
+        Ok(Err(TokenFault::TooMany)) => "many",
+        Ok(Err(TokenFault::BadName | TokenFault::NotFound(_))) => "name",
+    };
+    go(signed.language(), PATH, [("fault", fault)], "fault")
+}
+
+/// Revokes all unused one-time links.
+pub(super) async fn revoke_links(State(app): State<App>, submitted: Submitted) -> Response {
+    let (language, links) = (submitted.signed.language(), app.access.tokens().sign_in_links());
+    let revoke = move || {
+        links.map_or(Ok(()), |links| links.revoke_all()).map_err(|error| ApiError::internal(&error))
+    };
+    match apart(language, revoke).await {
+        Ok(()) => go(language, PATH, [], ""),
+        Err(response) => response,
+    }
+}
+
+/// Revokes a token.
+pub(super) async fn revoke(State(app): State<App>, submitted: Submitted) -> Response {
+    let Submitted { signed, fields } = submitted;
+    let name = fields.one("name").to_owned();
+    signed.about.is(&name);
+    let tokens = app.access.tokens().clone();
+    match apart(signed.language(), move || Ok(tokens.revoke(&name, now())?)).await {
+        Ok(_) => go(signed.language(), PATH, [], ""),
+        Err(response) => response,
+    }
+}
+
+/// Reminds the user of a one-time link to create a token. It is empty for other users.
+pub(super) fn reminder(sheet: &FormPage<'_>) -> Markup {
+    // No token and no person has parentheses in their name.
+    let came_by_link = sheet.holder.name == sheet.text(say::LINK_USER);
+    html! {
+        @if came_by_link {
+            p.done role="note" {
+                (sheet.text(say::REMINDER)) " "
+                a href=(sheet.path(PATH)) { (sheet.text(say::REMINDER_LINK)) }
+            }
+        }
+    }
+}
+
+fn show(sheet: &FormPage<'_>, view: &AccessView<'_>, audit_log: &Markup) -> Markup {
+    let text = |words| sheet.text(words);
+    let tokens = view.tokens.list(now()).tokens;
+    let main = html! {
+        h1 { (text(NAME)) }
+        @if let Some(fault) = fault_text(&view.fault) {
+            div.errors #fault role="alert" { p { (text(fault)) } }
+        }
+        @if let Some(NewTokenView { name, token, until, is_own }) = &view.made {
+            div.done #made role="status" {
+                p { "✓ " (text(words("Nyckeln är gjord för", "Token created for"))) " " strong { (name) } "." }
+                p { code { (token.reveal()) } }
+                @if let Some(until) = until { p { (text(say::VALID_UNTIL)) " " (until) "." } }
+                @if *is_own {
+                    p { (text(say::SAVE_OWN_TOKEN)) " " (sheet.frame.absolute("/share").unwrap_or_default()) }
+                } @else {
+                    p {
+                        (text(words(
+                            "Kopiera den nu och lämna den så att ingen annan ser den. Den visas aldrig igen.",
+                            "Copy the token now and pass it on securely. It will not be shown again.",
+                        )))
+                    }
+                }
+            }
+        }
+        @if matches!(view.user, Actor::Link(_)) { (own_token_form(sheet, view.has_sign_on)) }
+        section {
+            h2 { (text(say::TOKENS)) }
+            @if tokens.is_empty() {
+                p { (text(words("Det finns inga nycklar utöver operatörens.", "There are no tokens apart from the operator's."))) }
+            } @else { (table_of_tokens(sheet, &tokens, view.tokens)) }
+            @if view.unused_links > 0 {
+                form method="post" action=(sheet.path(REVOKE_LINKS_PATH)) {
+                    (sheet.csrf_field())
+                    p {
+                        (text(say::UNUSED_LINKS)) " " (view.unused_links) ". "
+                        button.plain type="submit" { (text(say::REVOKE_LINKS)) }
+                    }
+                }
+            }
+        }
+        (form(sheet, view.tokens.latest_expiry(view.user, now()).as_deref()))
+        (users::section(sheet, &view.users, view.user, view.has_ended))
+        (audit_log)
+    };
+    sheet.around(text(NAME), PATH, &main)
+}
+
+/// Returns the form with which the user of a one-time link creates a personal token.
+fn own_token_form(sheet: &FormPage<'_>, has_sign_on: bool) -> Markup {
+    let text = |words| sheet.text(words);
+    html! {
+        section #own {
+            h2 { (text(say::OWN_TOKEN)) }
+            p {
+                (text(say::OWN_TOKEN_TEXT))
+                @if has_sign_on { " " (text(say::OWN_TOKEN_OR_SIGN_ON)) }
+            }
+            form method="post" action=(sheet.path(PATH)) {
+                (sheet.csrf_field())
+                input type="hidden" name="own" value="yes";
+                input type="hidden" name="role" value=(Role::Govern);
+                div.field {
+                    label for="own-name" { (text(say::YOUR_NAME)) }
+                    input #own-name name="name" required maxlength=(NAME_CHARS_MAX) autocomplete="name";
+                }
+                p { button.button type="submit" { (text(say::CREATE_OWN_TOKEN)) } }
+            }
+        }
+    }
+}
+
+const fn means(role: Role) -> Words {
+    match role {
+        Role::Read => words(
+            "read: se källor, länkar och hur noden mår",
+            "read: view sources, links and node health",
+        ),
+        Role::Publish => words(
+            "publish: också lägga in, ändra och ta bort det vi publicerar",
+            "publish: also add, change and withdraw what we publish",
+        ),
+        Role::Govern => words(
+            "govern: också rösta, byta nycklar, flytta, blockera och dela ut nycklar",
+            "govern: also vote, replace keys, move, block and issue tokens",
+        ),
+    }
+}
+
+fn fault_text(fault: &str) -> Option<Words> {
+    Some(match fault {
+        "name" => words(
+            "Namnet behövs: bokstäver, siffror, mellanslag och - _ . @, och inte operator.",
+            "Enter a name using letters, digits, spaces and - _ . @. You cannot use the name \
+             operator.",
+        ),
+        "end" => words("Sista dagen har redan varit.", "The expiry date must not be in the past."),
+        "known" => words("Namnet är upptaget.", "A token with that name already exists."),
+        "many" => words(
+            "Det finns för många nycklar. Ta bort någon.",
+            "There are too many tokens. Revoke one first.",
+        ),
+        "user" => say::UNKNOWN_USER,
+        _ => return None,
+    })
+}
+
+/// Shows a time to the minute.
+fn moment(at: Timestamp) -> Markup {
+    let at = at.to_string();
+    html! { time datetime=(at) { (at.get(..16).unwrap_or_default().replace('T', " ")) " UTC" } }
+}
+
+/// Returns the form that creates a token, which must expire by `latest_expiry` if there is one.
+fn form(sheet: &FormPage<'_>, latest_expiry: Option<&str>) -> Markup {
+    let text = |words| sheet.text(words);
+    html! {
+        section #add {
+            h2 { (text(words("Gör en nyckel", "Create a token"))) }
+            form method="post" action=(sheet.path(PATH)) {
+                (sheet.csrf_field())
+                div.field {
+                    label for="name" { (text(words("För vem eller vad", "Who or what is it for?"))) }
+                    p.hint #name-hint {
+                        (text(words("Ett namn för varje person och varje program.", "Use a separate name for each person or program.")))
+                    }
+                    input #name name="name" required maxlength=(NAME_CHARS_MAX) autocomplete="off"
+                        aria-describedby="name-hint";
+                }
+                fieldset.field {
+                    legend { (text(words("Får", "Role"))) }
+                    @for role in Role::ALL {
+                        div.choice {
+                            input id=(role) type="radio" name="role" value=(role) checked[role == Role::Publish];
+                            label for=(role) { (text(means(role))) }
+                        }
+                    }
+                }
+                div.field {
+                    @if let Some(latest) = latest_expiry {
+                        label for="until" { (text(say::VALID_UNTIL)) }
+                        p.hint #until-hint { (text(say::OUTLIVES_ACCOUNT)) " " (latest) "." }
+                        input #until type="date" name="until" required value=(latest) max=(latest)
+                            aria-describedby="until-hint";
+                    } @else {
+                        label for="until" { (text(words("Till och med (kan vara tomt)", "Valid until (optional)"))) }
+                        input #until type="date" name="until";
+                    }
+                }
+                p { button.button type="submit" { (text(words("Gör en nyckel", "Create a token"))) } }
+            }
+        }
+    }
+}
+
+fn table_of_tokens(sheet: &FormPage<'_>, tokens: &[NamedToken], stored: &Tokens) -> Markup {
+    let text = |words| sheet.text(words);
+    let revoke = text(words("Ta bort", "Revoke"));
+    html! {
+        div.scroll {
+            table {
+                thead {
+                    tr {
+                        th scope="col" { (text(words("För", "For"))) }
+                        th scope="col" { (text(words("Roll", "Role"))) }
+                        th scope="col" { (text(words("Gjord", "Created"))) }
+                        th scope="col" { (text(say::VALID_UNTIL)) }
+                        th scope="col" { (revoke) }
+                    }
+                }
+                tbody {
+                    @for one in tokens {
+                        tr {
+                            th scope="row" { (one.name) }
+                            td { (one.role) }
+                            td {
+                                (date(&one.made_at.to_string()))
+                                @if let Some(who) = stored.made_by(&one.name) {
+                                    div.quiet { (text(say::MADE_BY)) " " (audit_sentence::actor(&who, sheet.language())) }
+                                }
+                            }
+                            td {
+                                (one.until.as_deref().unwrap_or(text(say::NO_EXPIRY)))
+                                @if one.has_ended { " " (text(words("(har gått ut)", "(expired)"))) }
+                            }
+                            td {
+                                form method="post" action=(sheet.path("/share/access/revoke")) {
+                                    (sheet.csrf_field())
+                                    input type="hidden" name="name" value=(one.name);
+                                    button.plain type="submit" { (revoke) span.hidden { " " (one.name) } }
+                                }
+                            }
+                        }
+                    }
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,201 @@
+//! The trash page, where users download, restore or delete files that are no longer shared.
+
+use axum::extract::{Request, State};
+use axum::response::Response;
+use dela_catalogue::language::{Words, words};
+use dela_core::publish::{PublishError, RecoverRequest, TrashError};
+use dela_http::error::ApiError;
+use dela_http::request::to_the_end;
+use dela_protocol::api::TrashedFile;
+use maud::{Markup, html};
+
+use super::FormPage;
+use super::auth::{SignedIn, Submitted, refused};
+use super::layout::go;
+use crate::App;
+use crate::i18n::files as say;
+use crate::public::dataset::size;
+use crate::public::sources::moment;
+
+pub(super) const PATH: &str = "/share/trash";
+
+pub(super) const NAME: Words = words("Papperskorg", "Trash");
+pub(super) const TEXT: Words = words(
+    "Uppladdade filer som inte längre delas. De ligger kvar tills någon raderar dem.",
+    "Uploaded files that are no longer shared. They are kept until someone deletes them.",
+);
+const EMPTY: Words = words("Papperskorgen är tom.", "The trash is empty.");
+const UNNAMED: Words = words("Fil utan känt namn", "Unnamed file");
+const RESTORE: Words = words("Återställ och dela", "Restore and share");
+const DELETE: Words = words("Radera", "Delete");
+const DELETE_FOR_GOOD: Words = words("Ja, radera för gott", "Yes, delete permanently");
+const DELETE_TEXT: Words = words(
+    "Alla utgåvor raderas, och det går inte att ångra.",
+    "All its editions will be deleted. This cannot be undone.",
+);
+const RESTORED: Words = words("Filen delas igen.", "The file is shared again.");
+const DELETED: Words = words("Filen är raderad.", "The file has been deleted.");
+const HAS_FINDINGS: Words = words(
+    "Filen kan innehålla personnummer eller dolt innehåll. Ladda ner den och kontrollera den först.",
+    "The file may contain personal identity numbers or hidden content. Download and check it first.",
+);
+const STILL_RESTRICTED: Words = words(
+    "Datamängden är inte offentlig. Ändra åtkomsten först, om filen ska delas med alla.",
+    "The dataset is not public. To share the file with everyone, change who can access the dataset \
+     first.",
+);
+const NAME_TAKEN: Words = words(
+    "Datamängden har redan en annan fil med det namnet. Ladda ner den här och dela den under ett \
+     nytt namn.",
+    "The dataset already has a file with that name. Download this one and share it under a new \
+     name.",
+);
+
+/// Lists the trash.
+pub(super) async fn list(State(app): State<App>, signed: SignedIn) -> Response {
+    let (done, id) = (signed.asked("done"), signed.asked("id"));
+    let publisher = app.publisher.clone();
+    signed.show(app, move |_, sheet| Ok(page(sheet, &publisher.trash()?.files, &done, &id))).await
+}
+
+fn page(sheet: &FormPage<'_>, files: &[TrashedFile], done: &str, id: &str) -> Markup {
+    let success = match done {
+        "restored" => Some(RESTORED),
+        "deleted" => Some(DELETED),
+        _ => None,
+    };
+    let main = html! {
+        h1 { (sheet.text(NAME)) }
+        @if let Some(text) = success { p.done role="status" { "✓ " (sheet.text(text)) } }
+        p { (sheet.text(if files.is_empty() { EMPTY } else { TEXT })) }
+        @for file in files { (entry(sheet, file, if file.id == id { done } else { "" })) }
+    };
+    sheet.around(sheet.text(NAME), PATH, &main)
+}
+
+fn reason(file: &TrashedFile) -> Words {
+    match file.reason.as_str() {
+        "withdrawn" => words(
+            "Datamängden återkallades. Den publiceras igen om filen återställs.",
+            "Its dataset was withdrawn. Restoring the file publishes the dataset again.",
+        ),
+        "restricted" => words(
+            "Datamängden blev begränsad eller icke-offentlig.",
+            "Its dataset became restricted or non-public.",
+        ),
+        "unlinked" => words(
+            "Den hämtades från en länk som har tagits bort eller inte längre läses.",
+            "It was fetched from a link that has been removed or is no longer checked.",
+        ),
+        "removed" => words(
+            "Filen togs bort eller ersattes efter att säkerhetskopian gjordes. Återställ den bara om \
+             den verkligen ska delas igen.",
+            "The file was removed or replaced after the backup was made. Restore it only if it \
+             really should be shared again.",
+        ),
+        _ if file.dataset.is_none() => words(
+            "Noden vet inte vilken datamängd den hörde till. Ladda ner den och dela den på nytt.",
+            "The node has no record of which dataset this file belonged to. Download it and share \
+             it again.",
+        ),
+        _ => {
+            words("Filen finns inte längre i katalogen.", "The catalogue no longer lists the file.")
+        }
+    }
+}
+
+fn entry(sheet: &FormPage<'_>, file: &TrashedFile, failure: &str) -> Markup {
+    let name = file.name.as_deref().unwrap_or(sheet.text(UNNAMED));
+    let failure_text = match failure {
+        "findings" => Some(HAS_FINDINGS),
+        "restricted" => Some(STILL_RESTRICTED),
+        "taken" => Some(NAME_TAKEN),
+        _ => None,
+    };
+    let fields = html! { (sheet.csrf_field()) input type="hidden" name="id" value=(file.id); };
+    html! {
+        section.preview id={ "file-" (file.id) } tabindex="-1" {
+            h2 { (name) }
+            @if let Some(title) = &file.title { p { (title) } }
+            p.quiet {
+                (moment(file.trashed_at))
+                @if let Some(size) = size(sheet.language(), &file.bytes.to_string()) { " · " (size) }
+                @if !file.columns.is_empty() { " · " (file.columns.join(", ")) }
+            }
+            p { (sheet.text(reason(file))) }
+            @if let Some(text) = failure_text { p.error role="alert" { "⚠ " (sheet.text(text)) } }
+            form method="post" action=(sheet.path("/share/trash/restore")) {
+                (fields)
+                @if failure == "findings" {
+                    div.choice {
+                        input #anyway type="checkbox" name="anyway" value="yes";
+                        label for="anyway" { (sheet.text(say::SHARE_ANYWAY)) }
+                    }
+                }
+                p.buttons {
+                    @if file.dataset.is_some() {
+                        button.button type="submit" { (sheet.text(RESTORE)) span.hidden { " " (name) } } " "
+                    }
+                    a.button.second href=(sheet.path_with("/share/trash/file", [("id", file.id.as_str())])) {
+                        (sheet.text(say::DOWNLOAD)) span.hidden { " " (name) }
+                    }
+                }
+            }
+            details {
+                summary { (sheet.text(DELETE)) span.hidden { " " (name) } }
+                form method="post" action=(sheet.path("/share/trash/delete")) {
+                    (fields)
+                    p { (sheet.text(DELETE_TEXT)) }
+                    p { button.button.second type="submit" { (sheet.text(DELETE_FOR_GOOD)) } }
+                }
+            }
+            @if let Some((dataset, name)) = file.dataset.zip(file.name.as_ref()) {
+                (super::removal::personal_data(sheet, &dataset.to_string(), name))
+            }
+        }
+    }
+}
+
+/// Downloads a file from the trash.
+pub(super) async fn download(
+    State(app): State<App>,
+    signed: SignedIn,
+    request: Request,
+) -> Response {
+    let served = app.send_trashed(&signed.asked("id"), request).await;
+    served.unwrap_or_else(|refusal| refused(refusal, signed.language()))
+}
+
+/// Shares a file again.
+pub(super) async fn restore(State(app): State<App>, submitted: Submitted) -> Response {
+    let Submitted { signed, fields } = submitted;
+    let (language, id) = (signed.language(), fields.one("id").to_owned());
+    let anyway = fields.one("anyway") == "yes";
+    let request = RecoverRequest { dataset: None, name: None, anyway, language };
+    let entry = id.clone();
+    let outcome = to_the_end(async move {
+        match app.publisher.recover_trashed(&entry, request).await {
+            Ok(_) => Ok("restored"),
+            Err(TrashError::Publish(PublishError::Sensitive { .. }) | TrashError::PersonalData) => {
+                Ok("findings")
+            }
+            Err(TrashError::Publish(PublishError::Dataset { .. })) => Ok("restricted"),
+            Err(TrashError::NameTaken(_)) => Ok("taken"),
+            Err(error) => Err(ApiError::from(error)),
+        }
+    });
+    match outcome.await {
+        Ok("restored") => go(language, PATH, [("done", "restored")], ""),
+        Ok(done) => go(language, PATH, [("done", done), ("id", &id)], &format!("file-{id}")),
+        Err(refusal) => refused(refusal, language),
+    }
+}
+
+/// Deletes a file for good.
+pub(super) async fn delete(State(app): State<App>, submitted: Submitted) -> Response {
+    let Submitted { signed, fields } = submitted;
+    match app.publisher.delete_trashed(Some(fields.one("id"))).await {
+        Ok(_) => go(signed.language(), PATH, [("done", "deleted")], ""),
+        Err(error) => refused(error, signed.language()),
+    }
+}

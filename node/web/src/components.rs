@@ -1,0 +1,10 @@
+//! Parts that several pages share: the layout, data tables, charts, maps and icons.
+
+pub(crate) mod aggregate;
+pub(crate) mod chart;
+pub(crate) mod data_table;
+pub(crate) mod external_link;
+pub(crate) mod layout;
+pub(crate) mod map;
+pub(crate) mod theme_icon;
+pub(crate) mod visualisation;

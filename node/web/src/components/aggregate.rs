@@ -1,0 +1,86 @@
+//! The names and numbers of the columns in a grouped result, for its table and its chart.
+
+use dela_catalogue::language::Words;
+use dela_tables::{
+    Aggregate, Field, Filter, Function, GroupBy, Period, Request, TableFile, Value, ValueType,
+};
+
+use crate::i18n::groups as say;
+use crate::i18n::language::Language;
+use crate::i18n::picture::NUMBER_OF_ROWS;
+use crate::public::table::cut;
+
+pub(crate) const fn function_name(function: Function) -> Words {
+    match function {
+        Function::Sum => say::SUM,
+        Function::Avg => say::AVERAGE,
+        Function::Min => say::MINIMUM,
+        Function::Max => say::MAXIMUM,
+        _ => say::COUNT,
+    }
+}
+
+pub(crate) const fn period_name(period: Period) -> Words {
+    match period {
+        Period::Year => say::YEAR,
+        Period::Quarter => say::QUARTER,
+        Period::Month => say::MONTH,
+        _ => say::DAY,
+    }
+}
+
+/// Returns the name of an aggregate for people, such as "Sum of Amount".
+pub(crate) fn name(language: Language, table: &TableFile, aggregate: &Aggregate) -> String {
+    if aggregate.column.is_empty() {
+        return NUMBER_OF_ROWS.text(language).to_owned();
+    }
+    let title = table.field(&aggregate.column).and_then(|field| field.column().title());
+    let link = match aggregate.function {
+        Function::Count => say::IN,
+        _ => say::OF,
+    };
+    let (function, link) = (function_name(aggregate.function).text(language), link.text(language));
+    format!("{function} {link} {}", cut(title.unwrap_or(&aggregate.column)))
+}
+
+/// Gives a filter on an aggregate that aggregate's name, for display.
+pub(crate) fn with_name(
+    language: Language,
+    table: &TableFile,
+    request: &Request,
+    filter: Filter,
+) -> Filter {
+    match request.aggregates.iter().find(|one| one.key() == filter.column) {
+        Some(aggregate) => Filter { column: name(language, table, aggregate), ..filter },
+        None => filter,
+    }
+}
+
+/// Returns the group whose values a column of the result has.
+pub(crate) fn group_of<'r>(
+    table: &TableFile,
+    request: &'r Request,
+    field: &Field,
+) -> Option<&'r GroupBy> {
+    let is_its = |group: &&GroupBy| {
+        table.field(&group.column).is_some_and(|source| source.key() == field.key())
+    };
+    request.groups.iter().find(is_its).filter(|_| field.aggregate().is_none())
+}
+
+/// Returns the number in a cell with all its digits, a decimal point and no unit.
+pub(crate) fn plain_number(field: &Field, cell: &str) -> Option<String> {
+    match (field.value(cell), field.value_type()) {
+        (Value::Integer(number), _) => Some(number.to_string()),
+        (Value::Float(number), _) => Some(number.to_string()),
+        (Value::Decimal(unscaled), ValueType::Decimal { scale, .. }) => {
+            let scale = usize::from(scale);
+            let mut text = format!("{:0width$}", unscaled.unsigned_abs(), width = scale + 1);
+            if scale > 0 {
+                text.insert(text.len() - scale, '.');
+            }
+            Some(if unscaled < 0 { format!("-{text}") } else { text })
+        }
+        _ => None,
+    }
+}

@@ -1,0 +1,637 @@
+//! Charts, rendered as SVG on the server.
+//!
+//! The drawing stretches to fill the available space. Its labels are HTML text around it, so they
+//! are as large on a phone as on a desktop. Colours and dash patterns come from the style sheet, in
+//! series order.
+//!
+//! Invariants:
+//! - A chart has a text description, and appears next to a table with the same figures.
+//! - Series are distinguished by more than colour.
+
+use core::fmt::{Display, Write as _};
+
+use maud::{Markup, html};
+
+use crate::i18n::language::{Language, Localised as _};
+
+/// The size of a drawing in its own units, which have no shape.
+const WIDTH: f64 = 2_000.0;
+const HEIGHT: f64 = 1_000.0;
+
+/// The most labels below a chart.
+const LABELS_MAX: usize = 10;
+
+/// The least width, in ems, at which each set of labels is shown. The style sheet has the same.
+const LABEL_WIDTHS: [f64; 4] = [9.0, 19.0, 32.0, 52.0];
+
+/// The width of a digit or an average letter in a wide font, in ems.
+pub(super) const CHAR_EMS: f64 = 0.64;
+
+/// The most points of an irregular line that each get a dot; more would hide the line.
+const DOTS_MAX: usize = 60;
+
+/// How many lines go across a chart, beside its ground.
+const TICKS_MAX: f64 = 4.0;
+
+/// How far apart the names of lines are: they are written smaller than 15 pixels, and a
+/// drawing is 240 high.
+const NAME_HEIGHT: f64 = 70.0;
+
+/// How long names beside lines are, at most; and from when they need more room.
+const NAME_CHARS_MAX: usize = 28;
+const NAME_CHARS: usize = 13;
+
+/// What is drawn of one kind.
+#[derive(Debug)]
+pub(crate) struct Series<'a> {
+    /// What it is.
+    pub(crate) label: &'a str,
+    /// Its values, one for each place; `None` where nobody counted.
+    pub(crate) values: Vec<Option<f64>>,
+}
+
+/// What stands below a place: its number and its name.
+pub(crate) type Mark = (usize, String);
+
+/// What every chart has.
+#[derive(Debug)]
+pub(crate) struct Chart<'a> {
+    /// A name for it that is its own on the page.
+    pub(crate) id: &'a str,
+    /// What it shows, as its caption.
+    pub(crate) title: &'a str,
+    /// What one would see in it.
+    pub(crate) said: String,
+    /// Which of the places from left to right have a name.
+    pub(crate) marks: Vec<Mark>,
+    /// The language of its numbers.
+    pub(crate) language: Language,
+    /// What is drawn.
+    pub(crate) series: Vec<Series<'a>>,
+}
+
+/// How the places of a line chart are spread from left to right.
+pub(super) enum Spacing<'a> {
+    /// This many places, evenly. A line breaks at each place without a value.
+    Even(usize),
+    /// Places at ascending `positions`. Each line breaks only at its `gaps`.
+    Irregular { positions: &'a [u32], gaps: Vec<&'a [usize]> },
+}
+
+impl Spacing<'_> {
+    /// Returns how far from the left a place is, from 0 to 1.
+    pub(super) fn at(&self, place: usize) -> f64 {
+        match self {
+            Self::Even(places) => part(place, places.saturating_sub(1)),
+            Self::Irregular { positions, .. } => {
+                let position = |found: Option<&u32>| found.map_or(0, |one| *one as usize);
+                part(position(positions.get(place)), position(positions.last()))
+            }
+        }
+    }
+
+    fn breaks(&self, series: usize, place: usize) -> bool {
+        match self {
+            Self::Even(_) => true,
+            Self::Irregular { gaps, .. } => {
+                gaps.get(series).is_some_and(|gaps| gaps.binary_search(&place).is_ok())
+            }
+        }
+    }
+}
+
+/// The SVG paths of one series.
+pub(super) struct Paths {
+    pub(super) line: String,
+    /// Strokes of no length, which round ends turn into dots.
+    pub(super) dots: String,
+}
+
+impl Chart<'_> {
+    /// Draws the values as lines, above zero.
+    pub(crate) fn lines(&self) -> Markup {
+        self.draw_lines(&self.ticks_above(0.0), &Spacing::Even(self.places()), &html! {})
+    }
+
+    /// Draws the values as lines, with `details` in the caption. The axis starts above zero if the
+    /// lines would otherwise be flat.
+    pub(super) fn near_lines(&self, spacing: &Spacing<'_>, details: &Markup) -> Markup {
+        self.draw_lines(&self.near_ticks(), spacing, details)
+    }
+
+    pub(super) fn near_ticks(&self) -> Ticks {
+        self.ticks_above(if self.is_flat() { self.extent().0 } else { 0.0 })
+    }
+
+    /// Returns whether hardly anything would be seen of its lines above zero.
+    pub(crate) fn is_flat(&self) -> bool {
+        let (least, greatest) = self.extent();
+        least > 0.0 && greatest - least < greatest / 4.0
+    }
+
+    fn extent(&self) -> (f64, f64) {
+        let values = || self.series.iter().flat_map(|one| one.values.iter().copied().flatten());
+        (values().fold(f64::INFINITY, f64::min), values().fold(f64::NEG_INFINITY, f64::max))
+    }
+
+    fn ticks_above(&self, ground: f64) -> Ticks {
+        let (least, greatest) = self.extent();
+        Ticks::around(least.min(ground), greatest.max(ground), self.is_whole())
+    }
+
+    fn draw_lines(&self, ticks: &Ticks, spacing: &Spacing<'_>, details: &Markup) -> Markup {
+        let drawn = self.paths(spacing, |at, value| (WIDTH * at, ticks.height(value)));
+        let ends = if self.series.len() > 1 { self.ends(ticks) } else { Vec::new() };
+        self.figure("lines", ticks, &drawn, &ends, details, |place| spacing.at(place))
+    }
+
+    /// Returns the paths of each line. `point` converts a distance from the left and a value to
+    /// coordinates. A value between two gaps gets a dot, as does each value of an irregular line.
+    pub(super) fn paths(
+        &self,
+        spacing: &Spacing<'_>,
+        point: impl Fn(f64, f64) -> (f64, f64),
+    ) -> Vec<Paths> {
+        let paths = self.series.iter().enumerate().map(|(index, series)| {
+            let points = series.values.iter().enumerate();
+            let points = points.filter(|(at, value)| value.is_some() || spacing.breaks(index, *at));
+            let points: Vec<_> =
+                points.map(|(at, value)| value.map(|value| point(spacing.at(at), value))).collect();
+            let has_dots = matches!(spacing, Spacing::Irregular { .. }) && points.len() <= DOTS_MAX;
+            let mut paths = Paths { line: String::new(), dots: String::new() };
+            for run in points.split(Option::is_none) {
+                for (step, (x, y)) in run.iter().flatten().enumerate() {
+                    if run.len() > 1 {
+                        let command = if step == 0 { 'M' } else { 'L' };
+                        write!(paths.line, "{command}{x:.0} {y:.0}").ok();
+                    }
+                    if run.len() == 1 || has_dots {
+                        write!(paths.dots, "M{x:.0} {y:.0}h0").ok();
+                    }
+                }
+            }
+            paths
+        });
+        paths.collect()
+    }
+
+    /// Returns the marks that fit an axis of `width` ems without touching, each with its distance
+    /// from the left. The last mark is always among them.
+    pub(super) fn fitting_marks(
+        &self,
+        width: f64,
+        across: impl Fn(usize) -> f64,
+    ) -> Vec<(f64, &str)> {
+        let longest = self.marks.iter().map(|(_, label)| label.chars().count()).max();
+        let label = part(longest.unwrap_or_default(), 1) * CHAR_EMS / width;
+        let mut kept: Vec<(f64, &str)> = Vec::new();
+        for (place, text) in self.marks.iter().rev() {
+            let at = across(*place);
+            // A label at an end lies wholly inside the axis. Leaving room for one everywhere keeps
+            // the labels evenly apart.
+            let fits = kept.last().is_none_or(|(next, _)| {
+                let are_ends = anchor(at) == "start" && anchor(*next) == "end";
+                next - at >= label * if are_ends { 2.0 } else { 1.5 } + 0.5 / width
+            });
+            if fits {
+                kept.push((at, text));
+            }
+        }
+        kept
+    }
+
+    /// Returns how far down the name of each line stands: where the line ends, or beside it
+    /// where several end together.
+    fn ends(&self, ticks: &Ticks) -> Vec<(usize, f64)> {
+        let last = |series: &Series<'_>| series.values.iter().rev().copied().flatten().next();
+        let ends = self.series.iter().enumerate();
+        let mut ends: Vec<(usize, f64)> =
+            ends.filter_map(|(index, one)| Some((index, ticks.height(last(one)?)))).collect();
+        ends.sort_by(|(_, one), (_, other)| one.total_cmp(other));
+        let mut free = f64::NEG_INFINITY;
+        for (_, height) in &mut ends {
+            *height = height.max(free);
+            free = *height + NAME_HEIGHT;
+        }
+        let mut free = HEIGHT;
+        for (_, height) in ends.iter_mut().rev() {
+            *height = height.min(free);
+            free = *height - NAME_HEIGHT;
+        }
+        ends
+    }
+
+    /// Draws the values as columns on each other; those of a third series hang below the
+    /// ground.
+    pub(crate) fn columns(&self) -> Markup {
+        let places = self.places().max(1);
+        let value = |series: usize, place: usize| {
+            let series = self.series.get(series)?;
+            series.values.get(place).copied().flatten().filter(|value| *value > 0.0)
+        };
+        let top = |place| value(0, place).unwrap_or(0.0) + value(1, place).unwrap_or(0.0);
+        let highest = (0..places).map(top).fold(0.0, f64::max);
+        let lowest = (0..places).filter_map(|place| value(2, place)).fold(0.0, f64::max);
+        let ticks = Ticks::around(-lowest, highest, true);
+        let drawn = (0..self.series.len()).map(|series| {
+            let mut path = String::new();
+            for place in 0..places {
+                let Some(value) = value(series, place) else { continue };
+                let from = if series == 1 { top(place) - value } else { 0.0 };
+                let to = if series == 2 { -value } else { from + value };
+                let (x, y) =
+                    (WIDTH * (part(place, places) + 0.12 * part(1, places)), ticks.height(from));
+                let (wide, high) = (WIDTH * 0.76 * part(1, places), ticks.height(to) - y);
+                write!(path, "M{x:.0} {y:.0}v{high:.0}h{wide:.0}v{:.0}z", -high).ok();
+            }
+            Paths { line: path, dots: String::new() }
+        });
+        let drawn: Vec<Paths> = drawn.collect();
+        self.figure("columns", &ticks, &drawn, &[], &html! {}, |place| {
+            part(place, places) + part(1, places) / 2.0
+        })
+    }
+
+    fn places(&self) -> usize {
+        self.series.iter().map(|series| series.values.len()).max().unwrap_or_default()
+    }
+
+    fn is_whole(&self) -> bool {
+        let mut values = self.series.iter().flat_map(|series| series.values.iter().flatten());
+        values.all(|value| value.fract() == 0.0)
+    }
+
+    /// Puts what was drawn between its labels. `across` says how far from the left a place is.
+    fn figure(
+        &self,
+        class: &str,
+        ticks: &Ticks,
+        drawn: &[Paths],
+        ends: &[(usize, f64)],
+        details: &Markup,
+        across: impl Fn(usize) -> f64,
+    ) -> Markup {
+        let name = |part: &str| format!("{}-{part}", self.id);
+        // What hangs below the ground is counted, too.
+        let named = |value: f64| if class == "columns" { value.abs() } else { value };
+        let class = format!("drawing {class}");
+        let mut rules = String::new();
+        for value in ticks.places() {
+            write!(rules, "M0 {:.0}h{WIDTH}", ticks.height(value)).ok();
+        }
+        let of_series = |index: usize| format!("s{}", index + 1);
+        html! {
+            figure.chart {
+                figcaption { (self.title) (details) }
+                @if self.series.len() > 1 {
+                    // Where there is room, names stand at the lines.
+                    ul.legend.narrow[!ends.is_empty()] {
+                        @for (index, series) in self.series.iter().enumerate() {
+                            li {
+                                svg class={ "sample " (class) } viewBox="0 0 32 12" aria-hidden="true" {
+                                    path class=(of_series(index)) d=(if class.ends_with("lines") { "M1 6h30" } else { "M2 1h28v10h-28z" }) {}
+                                }
+                                (series.label)
+                            }
+                        }
+                    }
+                }
+                div.plot {
+                    div.up aria-hidden="true" {
+                        @for value in ticks.places().rev() { span { (ticks.label(self.language, named(value))) } }
+                    }
+                    svg class=(class) role="img" aria-labelledby=(name("title")) aria-describedby=(name("said"))
+                        viewBox=(format!("0 0 {WIDTH} {HEIGHT}")) preserveAspectRatio="none" {
+                        title id=(name("title")) { (self.title) }
+                        desc id=(name("said")) { (self.said) }
+                        path.rule d=(rules) {}
+                        @if ticks.lowest <= 0.0 { path.ground d=(format!("M0 {:.0}h{WIDTH}", ticks.height(0.0))) {} }
+                        @for (index, paths) in drawn.iter().enumerate() {
+                            path class=(of_series(index)) d=(paths.line) {}
+                            @if !paths.dots.is_empty() { path class={ (of_series(index)) " dots" } d=(paths.dots) {} }
+                        }
+                    }
+                    @if !ends.is_empty() {
+                        @let longest = self.series.iter().map(|series| brief(series.label).chars().count()).max();
+                        svg.ends.long[longest > Some(NAME_CHARS)] aria-hidden="true" {
+                            @for (index, height) in ends {
+                                @if let Some(series) = self.series.get(*index) {
+                                    text class=(of_series(*index)) y=(format!("{:.1}%", height * 100.0 / HEIGHT)) dy="0.35em" {
+                                        (brief(series.label))
+                                    }
+                                }
+                            }
+                        }
+                    }
+                    (self.axis_labels(&across))
+                }
+            }
+        }
+    }
+
+    /// Returns one set of labels for each width. The style sheet shows the set that fits.
+    fn axis_labels(&self, across: &impl Fn(usize) -> f64) -> Markup {
+        html! {
+            div.across aria-hidden="true" {
+                @for width in LABEL_WIDTHS {
+                    svg class=(format!("from-{width}")) {
+                        @for (at, label) in self.fitting_marks(width, across) {
+                            text x=(format!("{:.1}%", at * 100.0)) y="1.1em" text-anchor=(anchor(at)) { (label) }
+                        }
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// Returns the `text-anchor` of a label at a distance from the left, from 0 to 1.
+pub(super) fn anchor(at: f64) -> &'static str {
+    match at {
+        ..0.06 => "start",
+        0.94.. => "end",
+        _ => "middle",
+    }
+}
+
+/// Returns a name, or as much of it as fits beside a line.
+fn brief(name: &str) -> String {
+    shortened(name, NAME_CHARS_MAX)
+}
+
+/// Returns a text, or its first characters and an ellipsis.
+pub(super) fn shortened(text: &str, chars_max: usize) -> String {
+    match text.char_indices().nth(chars_max) {
+        Some((end, _)) => format!("{}…", text.get(..end).unwrap_or_default().trim_end()),
+        None => text.to_owned(),
+    }
+}
+
+/// Returns a part of a whole; both are counts of places.
+#[expect(clippy::cast_precision_loss, reason = "a chart has some hundred places")]
+fn part(part: usize, whole: usize) -> f64 {
+    part as f64 / whole.max(1) as f64
+}
+
+/// Names places by their labels, as far as these fit.
+pub(crate) fn marks(labels: &[String]) -> Vec<Mark> {
+    thinned(labels.iter().cloned().enumerate().collect())
+}
+
+/// Keeps the last mark, and as many before it as fit, evenly apart.
+pub(crate) fn thinned(marks: Vec<Mark>) -> Vec<Mark> {
+    let (count, apart) = (marks.len(), marks.len().div_ceil(LABELS_MAX).max(1));
+    let marks = marks.into_iter().enumerate();
+    let kept = marks.filter(|(index, _)| (count - 1 - index).is_multiple_of(apart));
+    kept.map(|(_, mark)| mark).collect()
+}
+
+/// The lines that go across.
+#[derive(Debug, PartialEq)]
+pub(super) struct Ticks {
+    lowest: f64,
+    highest: f64,
+    step: f64,
+}
+
+impl Ticks {
+    /// Chooses round numbers around all values; between whole ones no step is below one.
+    fn around(least: f64, greatest: f64, is_whole: bool) -> Self {
+        let range = Some(greatest - least).filter(|range| range.is_finite() && *range > 0.0);
+        let step = round_step(range.unwrap_or(1.0) / TICKS_MAX);
+        let step = if is_whole { step.max(1.0) } else { step };
+        // 7.1 is 70.999… tenths.
+        let steps =
+            |value: f64, near: f64| if value.is_finite() { value / step + near } else { 0.0 };
+        let lowest = steps(least, 1e-6).floor() * step;
+        let highest = steps(greatest, -1e-6).ceil() * step;
+        Self { lowest, highest: highest.max(lowest + step), step }
+    }
+
+    pub(super) fn places(&self) -> impl DoubleEndedIterator<Item = f64> {
+        #[expect(
+            clippy::cast_possible_truncation,
+            clippy::cast_sign_loss,
+            reason = "there are some few"
+        )]
+        let count = ((self.highest - self.lowest) / self.step).round().min(TICKS_MAX * 4.0) as u32;
+        (0..=count).map(|place| self.lowest + f64::from(place) * self.step)
+    }
+
+    /// Returns how far down in the drawing a value is.
+    fn height(&self, value: f64) -> f64 {
+        HEIGHT * self.depth(value)
+    }
+
+    /// Returns how far from the top a value is, from 0 to 1.
+    pub(super) fn depth(&self, value: f64) -> f64 {
+        (self.highest - value) / (self.highest - self.lowest)
+    }
+
+    pub(super) fn label(&self, language: Language, value: f64) -> String {
+        #[expect(
+            clippy::cast_possible_truncation,
+            clippy::cast_sign_loss,
+            reason = "a step has few decimals"
+        )]
+        let decimals = (-self.step.log10().floor()).clamp(0.0, 9.0) as usize;
+        amount(language, value, decimals)
+    }
+}
+
+/// Returns the smallest of 1, 2, 5, 10, 20, … and 0.5, 0.2, 0.1, … that is no less.
+fn round_step(least: f64) -> f64 {
+    let power = 10.0_f64.powf(least.log10().floor());
+    let steps = [1.0, 2.0, 5.0].map(|step| step * power);
+    steps.into_iter().find(|step| *step >= least * 0.999_999).unwrap_or(10.0 * power)
+}
+
+/// Writes an amount with its thousands apart, and so many decimals.
+pub(crate) fn amount(language: Language, value: f64, decimals: usize) -> String {
+    let text = format!("{:.decimals$}", value.abs());
+    let sign =
+        if value < 0.0 && text.contains(|digit| ('1'..='9').contains(&digit)) { "−" } else { "" };
+    let (whole, rest) = text.split_once('.').unwrap_or((&text, ""));
+    let whole = whole.parse().map_or_else(|_| whole.to_owned(), |whole| language.number(whole));
+    let mark = match language {
+        _ if rest.is_empty() => "",
+        Language::Swedish => ",",
+        Language::English => ".",
+    };
+    format!("{sign}{whole}{mark}{rest}")
+}
+
+/// The length of a whole bar, in its units.
+const BAR_WIDTH: f64 = 200.0;
+
+/// Draws a part of a whole as a bar, for a cell beside the number it shows.
+pub(crate) fn bar(part: u64, whole: u64) -> Markup {
+    #[expect(clippy::cast_precision_loss, reason = "counts are far below 2^52")]
+    let part = if whole == 0 { 0.0 } else { part as f64 / whole as f64 };
+    stretch(0.0, part)
+}
+
+/// Draws a bar from one part of its whole length to another.
+pub(crate) fn stretch(from: f64, to: f64) -> Markup {
+    let [from, to] = [from.min(to), from.max(to)].map(|end| end.clamp(0.0, 1.0) * BAR_WIDTH);
+    let long = if to > from { (to - from).max(1.0) } else { 0.0 };
+    html! {
+        svg.bar viewBox=(format!("0 0 {BAR_WIDTH} 10")) preserveAspectRatio="none" aria-hidden="true" {
+            rect.whole width=(BAR_WIDTH) height="10" {}
+            rect.part x=[(from > 0.0).then(|| format!("{from:.0}"))] width=(format!("{long:.0}")) height="10" {}
+        }
+    }
+}
+
+/// Says what one would see in a line: where it begins and where it ends.
+pub(crate) fn from_to(
+    (first, from): (&str, impl Display),
+    (last, to): (&str, impl Display),
+) -> String {
+    format!("{first}: {from}. {last}: {to}.")
+}
+
+/// Returns a count as a chart draws it.
+#[expect(clippy::cast_precision_loss, reason = "counts of datasets are far below 2^52")]
+pub(crate) const fn drawn(count: u64) -> f64 {
+    count as f64
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn chart(places: usize, series: Vec<Series<'static>>) -> Chart<'static> {
+        let labels: Vec<String> = (1..=places).map(|day| format!("{day} nov")).collect();
+        Chart {
+            id: "test",
+            title: "Datamängder",
+            said: "Först 1, sist <3>.".to_owned(),
+            marks: marks(&labels),
+            language: Language::Swedish,
+            series,
+        }
+    }
+
+    fn series(values: &[f64]) -> Series<'static> {
+        Series { label: "alla", values: values.iter().copied().map(Some).collect() }
+    }
+
+    #[test]
+    fn a_chart_says_what_it_shows_and_has_no_style_of_its_own() {
+        let drawn = chart(3, vec![series(&[1.0, 12_000.0, 3.0])]).lines().into_string();
+        assert!(drawn.contains("role=\"img\""));
+        assert!(drawn.contains("<title id=\"test-title\">Datamängder</title>"));
+        assert!(drawn.contains("Först 1, sist &lt;3&gt;."));
+        assert!(drawn.contains("3 nov") && drawn.contains("10\u{a0}000"));
+        assert!(!drawn.contains("style=") && !drawn.contains("<style"));
+    }
+
+    #[test]
+    fn columns_stand_on_each_other_and_hang_below_the_ground() {
+        let all = vec![series(&[2.0, 0.0]), series(&[3.0, 1.0]), series(&[5.0, 0.0])];
+        let drawn = chart(2, all).columns().into_string();
+        // Ten units high, the ground in the middle.
+        for path in ["M120 500v-200h760v200z", "M120 300v-300h760v300z", "M120 500v500h760v-500z"] {
+            assert!(drawn.contains(path), "{path}: {drawn}");
+        }
+        assert!(drawn.contains("class=\"legend\""));
+    }
+
+    #[test]
+    fn names_of_lines_stand_where_these_end_and_apart() {
+        let all = vec![series(&[9.0, 0.0]), series(&[3.0, 10.0]), series(&[5.0, 9.9])];
+        let ends = chart(2, all).ends(&Ticks { lowest: 0.0, highest: 10.0, step: 5.0 });
+        assert_eq!(ends, [(1, 0.0), (2, 70.0), (0, 1_000.0)]);
+        let ends = chart(2, vec![series(&[1.0]), series(&[1.0]), series(&[1.0])]).ends(&Ticks {
+            lowest: 1.0,
+            highest: 2.0,
+            step: 1.0,
+        });
+        assert_eq!(ends, [(0, 860.0), (1, 930.0), (2, 1_000.0)]);
+    }
+
+    #[test]
+    fn a_drawing_stays_small() {
+        let drawn = chart(400, vec![series(&[3_333.3; 400])]).lines().into_string();
+        assert!(drawn.len() < 6_000, "{}", drawn.len());
+    }
+
+    #[test]
+    fn lines_across_are_at_round_numbers() {
+        for (least, greatest, is_whole, lowest, highest) in [
+            (0.0, 0.0, true, 0.0, 1.0),
+            (0.0, 3.0, true, 0.0, 3.0),
+            (0.0, 405.0, true, 0.0, 600.0),
+            (0.0, 25_000.0, true, 0.0, 30_000.0),
+            (-7.0, 12.0, false, -10.0, 15.0),
+            (7.1, 7.4, false, 7.1, 7.4),
+            (f64::INFINITY, f64::NEG_INFINITY, true, 0.0, 1.0),
+        ] {
+            let ticks = Ticks::around(least, greatest, is_whole);
+            let near = |one: f64, other: f64| (one - other).abs() < 1e-9;
+            assert!(near(ticks.lowest, lowest) && near(ticks.highest, highest), "{ticks:?}");
+            assert!(ticks.places().count() <= 6);
+        }
+        let ticks = Ticks::around(0.0, 0.7, false);
+        assert_eq!(ticks.label(Language::Swedish, 0.2), "0,2");
+        assert_eq!(amount(Language::English, -12_345.67, 1), "−12,345.7");
+        assert_eq!(amount(Language::English, -0.04, 1), "0.0");
+    }
+
+    #[test]
+    fn labels_are_few_and_the_last_has_one() {
+        let labels = |places: usize| marks(&vec![String::new(); places]);
+        assert!(labels(0).is_empty());
+        for places in 1..200 {
+            let marks = labels(places);
+            assert!(marks.len() <= LABELS_MAX && marks.last().unwrap().0 == places - 1);
+        }
+    }
+
+    #[test]
+    fn where_nobody_counted_there_is_no_line() {
+        let values = vec![None, Some(1.0), Some(2.0), None, None, Some(3.0)];
+        let drawn = chart(6, vec![Series { label: "alla", values }]).lines().into_string();
+        assert!(drawn.contains(r#"class="s1" d="M400 667L800 333""#), "{drawn}");
+        assert!(drawn.contains(r#"class="s1 dots" d="M2000 0h0""#), "{drawn}");
+    }
+
+    #[test]
+    fn an_irregular_line_breaks_only_at_its_gaps() {
+        let values = vec![Some(1.0), None, Some(2.0), None, Some(3.0)];
+        let spacing = Spacing::Irregular { positions: &[0, 2, 5, 7, 10], gaps: vec![&[3]] };
+        let chart = chart(5, vec![Series { label: "alla", values }]);
+        let paths = chart.paths(&spacing, |at, value| (at * 10.0, value)).remove(0);
+        assert_eq!((&*paths.line, &*paths.dots), ("M0 1L5 2", "M0 1h0M5 2h0M10 3h0"));
+    }
+
+    #[test]
+    fn labels_do_not_overlap_at_any_width() {
+        for (places, width) in (2..60).flat_map(|places| LABEL_WIDTHS.map(|width| (places, width)))
+        {
+            let chart = chart(places, Vec::new());
+            let marks = chart.fitting_marks(width, |place| Spacing::Even(places).at(place));
+            assert_eq!(marks[0].1, format!("{places} nov"));
+            let extent = |(at, label): (f64, &str)| {
+                let length = part(label.len(), 1) * CHAR_EMS;
+                let before = [("start", 0.0), ("middle", 0.5), ("end", 1.0)];
+                let (_, before) = before.into_iter().find(|(name, _)| *name == anchor(at)).unwrap();
+                (at * width - length * before, at * width + length * (1.0 - before))
+            };
+            assert!(
+                marks.windows(2).all(|pair| extent(pair[1]).1 < extent(pair[0]).0),
+                "{marks:?}"
+            );
+        }
+    }
+
+    #[test]
+    fn a_bar_shows_a_part_and_never_more_than_the_whole() {
+        let drawn = |part, whole| bar(part, whole).into_string();
+        assert!(drawn(1, 2).contains("class=\"part\" width=\"100\""));
+        assert!(drawn(1, 100_000).contains("class=\"part\" width=\"1\""));
+        assert!(drawn(0, 0).contains("class=\"part\" width=\"0\""));
+        assert!(drawn(9, 3).contains("class=\"part\" width=\"200\""));
+    }
+}

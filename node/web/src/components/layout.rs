@@ -1,0 +1,366 @@
+//! The page layout (head, header, menu and footer).
+//!
+//! Invariant: every page, including error pages, names the site, has one search field and links to
+//! the accessibility statement.
+
+use std::sync::Arc;
+
+use dela_core::query::{Index, IndexError, Overview};
+use dela_core::site::Site;
+use dela_core::site::profile::placeholder_name;
+use dela_http::public_url::PublicAddress;
+use dela_http::url;
+use dela_protocol::api::SourcesStatus;
+use maud::{DOCTYPE, Markup, html};
+
+use crate::PageRequest;
+use crate::i18n::language::{Language, Localised as _, Words};
+use crate::i18n::{about, admin, federation, insight, notes, specification, start};
+use crate::public::sources;
+
+/// The id of what people come for on a page of hits. Where a page has it, they can
+/// skip to it.
+const RESULTS: &str = "id=\"results\"";
+
+/// The attribute of a search form. The header has none if the page has its own.
+const SEARCH_FORM: &str = "role=\"search\"";
+
+/// How much is shown of a description where a link is passed on: what most sites
+/// and search engines show.
+const TEASER_CHARS_MAX: usize = 200;
+
+/// Whose site it is, and in which language it speaks: all that a page needs which is
+/// made without a look at the index.
+#[derive(Debug, Clone)]
+pub(crate) struct Masthead {
+    pub(crate) language: Language,
+    site: Arc<Site>,
+    /// Path and query of the page; none where it cannot be asked for again.
+    here: Option<String>,
+    address: Option<PublicAddress>,
+}
+
+impl From<Language> for Masthead {
+    fn from(language: Language) -> Self {
+        Self { language, site: Arc::default(), here: None, address: None }
+    }
+}
+
+impl From<&PageRequest> for Masthead {
+    fn from(visit: &PageRequest) -> Self {
+        Self {
+            language: visit.language,
+            site: Arc::clone(&visit.site),
+            here: Some(visit.here.clone()),
+            address: Some(visit.address.clone()),
+        }
+    }
+}
+
+/// What is shown of a page where a link to it is passed on.
+#[derive(Debug, Clone, Default)]
+struct Teaser {
+    description: Option<String>,
+    /// The one path of the page, without a language.
+    path: Option<String>,
+}
+
+/// What is around a page.
+#[derive(Debug, Clone)]
+pub(crate) struct Frame {
+    pub(crate) language: Language,
+    pub(crate) words: &'static Words,
+    masthead: Masthead,
+    overview: Overview,
+    sources: SourcesStatus,
+    teaser: Teaser,
+}
+
+impl Frame {
+    /// Looks up what a page says of the node.
+    pub(crate) fn new(index: &Index, masthead: Masthead) -> Result<Self, IndexError> {
+        let (language, mut overview) = (masthead.language, index.overview()?);
+        // The placeholder is for other nodes. This site is "Open data" until its agency has a name.
+        let placeholder = placeholder_name(&index.own());
+        overview.agency.retain(|name| name.text != placeholder);
+        Ok(Self {
+            language,
+            words: language.words(),
+            masthead,
+            overview,
+            sources: SourcesStatus::default(),
+            teaser: Teaser::default(),
+        })
+    }
+
+    /// Tells below the page how the sources are.
+    pub(crate) fn with_sources(self, sources: SourcesStatus) -> Self {
+        Self { sources, ..self }
+    }
+
+    /// Says what is shown where a link to the page is passed on, and at which path it
+    /// is, by whichever way somebody came.
+    pub(crate) fn telling(&self, description: &str, path: &str) -> Self {
+        let flat = dela_catalogue::prose::plain(description);
+        let description = match flat.char_indices().nth(TEASER_CHARS_MAX) {
+            Some((end, _)) => format!("{}…", flat.get(..end).unwrap_or_default().trim_end()),
+            None => flat,
+        };
+        let description = Some(description).filter(|text| !text.is_empty());
+        let teaser = Teaser { description, path: Some(path.to_owned()) };
+        Self { teaser, ..self.clone() }
+    }
+
+    /// Returns a path of this site in the language of the page. The language
+    /// travels in the address, because nothing is kept of who only reads.
+    pub(crate) fn path(&self, path: &str) -> String {
+        self.masthead.path(path)
+    }
+
+    /// Returns the whole address of a path of this site, where it is known.
+    pub(crate) fn absolute(&self, path: &str) -> Option<String> {
+        self.masthead.address.as_ref().map(|address| address.of(path))
+    }
+
+    /// Returns a text in the language of the page.
+    pub(crate) const fn text(&self, words: dela_catalogue::language::Words) -> &'static str {
+        words.text(self.language)
+    }
+
+    /// Returns the face of the site.
+    pub(crate) fn site(&self) -> &Site {
+        &self.masthead.site
+    }
+
+    /// Returns the name of the agency whose site it is, where it has said one.
+    pub(crate) fn agency(&self) -> Option<&str> {
+        let said = self.language.choose_text(&self.overview.agency).map(|(name, _)| name.trim());
+        said.filter(|name| !name.is_empty()).or(self.site().agency.as_deref())
+    }
+
+    /// Returns what the site is called.
+    pub(crate) fn site_name(&self) -> String {
+        self.site().name(self.language, self.agency())
+    }
+
+    /// Puts the frame around a page.
+    pub(crate) fn around(&self, title: &str, head: &Markup, main: &Markup) -> Markup {
+        let (words, language) = (self.words, self.language);
+        let state = html! {
+            @if self.overview.recovering { p.warning { (words.recovering) } }
+            @if self.overview.behind > 0 {
+                p.warning { (language.number(self.overview.behind)) " " (words.catching_up) }
+            }
+            (sources::footer(language, self.sources))
+        };
+        self.masthead.whole(&Whole {
+            name: &self.site_name(),
+            title,
+            head,
+            main,
+            state: &state,
+            teaser: &self.teaser,
+        })
+    }
+}
+
+/// The parts of a page.
+struct Whole<'a> {
+    /// What the site is called.
+    name: &'a str,
+    title: &'a str,
+    head: &'a Markup,
+    main: &'a Markup,
+    /// What somebody should know of the node's state.
+    state: &'a Markup,
+    teaser: &'a Teaser,
+}
+
+impl Masthead {
+    /// Leaves out the link to the other language, for the response to a submitted form.
+    pub(crate) fn without_language_link(self) -> Self {
+        Self { here: None, ..self }
+    }
+
+    fn path(&self, path: &str) -> String {
+        let (path, part) = path.split_at(path.find('#').unwrap_or(path.len()));
+        format!("{}{part}", url::with_query(path, [("lang", self.language.tag())]))
+    }
+
+    fn whole(&self, page: &Whole<'_>) -> Markup {
+        let words = self.language.words();
+        html! {
+            (DOCTYPE)
+            html lang=(self.language.tag()) {
+                (self.head(page))
+                body {
+                    a.skip href="#main" { (words.skip) }
+                    @if page.main.0.contains(RESULTS) {
+                        a.skip href="#results" { (start::SKIP_TO_RESULTS.text(self.language)) }
+                    }
+                    (self.header(page.name, !page.main.0.contains(SEARCH_FORM)))
+                    main #main tabindex="-1" { (page.main) }
+                    (self.footer(page))
+                }
+            }
+        }
+    }
+
+    fn head(&self, page: &Whole<'_>) -> Markup {
+        let title = if page.title == page.name {
+            page.title.to_owned()
+        } else {
+            format!("{} – {}", page.title, page.name)
+        };
+        let tagline = self.language.words().tagline;
+        let description = page.teaser.description.as_deref().unwrap_or(tagline);
+        let absolute = |path: &str| self.address.as_ref().map(|address| address.of(path));
+        // Who shows links draws no SVG.
+        let is_drawn = |media_type: &str| media_type == "image/svg+xml";
+        let logo = self.site.logo.as_ref().filter(|logo| !is_drawn(logo.media_type));
+        html! {
+            head {
+                meta charset="utf-8";
+                meta name="viewport" content="width=device-width, initial-scale=1";
+                meta name="color-scheme" content="light dark";
+                title { (title) }
+                meta name="description" content=(description);
+                meta property="og:type" content="website";
+                meta property="og:site_name" content=(page.name);
+                meta property="og:title" content=(page.title);
+                meta property="og:description" content=(description);
+                @if let Some(image) = logo.and_then(|_| absolute(&self.site.logo_path())) {
+                    meta property="og:image" content=(image);
+                }
+                @if let Some(path) = &page.teaser.path {
+                    @if let Some(address) = absolute(&self.path(path)) {
+                        link rel="canonical" href=(address);
+                        meta property="og:url" content=(address);
+                    }
+                    @for tag in [self.language, self.language.other()].map(Language::tag) {
+                        @if let Some(address) = absolute(&url::in_language(path, tag)) {
+                            link rel="alternate" hreflang=(tag) href=(address);
+                        }
+                    }
+                }
+                link rel="stylesheet" href="/style.css";
+                script src="/script.js" defer {}
+                link rel="icon" href="/icon.svg" type="image/svg+xml";
+                link rel="alternate" type="application/trig" href="/feed";
+                (page.head)
+            }
+        }
+    }
+
+    fn header(&self, name: &str, has_search: bool) -> Markup {
+        let (words, language) = (self.language.words(), self.language);
+        // Some items have a shorter name, so that the menu is one row on a phone.
+        let menu = [
+            ("/search", words.datasets, Some(words.datasets_short)),
+            ("/agencies", words.agencies, None),
+            ("/insight", insight::TITLE.text(language), None),
+            ("/notes", notes::TITLE.text(language), Some(words.notes_short)),
+            ("/share", admin::NAME.text(language), None),
+        ];
+        let here = self.here.as_deref().unwrap_or_default();
+        let here = here.split('?').next().unwrap_or_default();
+        html! {
+            header.site {
+                div.wide {
+                    a.brand href=(self.path("/")) {
+                        @match self.site.logo {
+                            Some(_) => img.logo src=(self.site.logo_path()) alt="";,
+                            None => span.mark aria-hidden="true" {},
+                        }
+                        span { (name) }
+                    }
+                    @if let Some(here) = &self.here {
+                        @let other = language.other().tag();
+                        a.language href=(url::in_language(here, other)) lang=(other) hreflang=(other) {
+                            (words.other_language)
+                        }
+                    }
+                    div.menu {
+                        nav aria-label=(words.main_navigation) {
+                            @for (path, name, short) in menu {
+                                a href=(self.path(path)) aria-current=[(path == here).then_some("page")] {
+                                    @if let Some(short) = short {
+                                        span.full-name { (name) } span.short-name { (short) }
+                                    } @else {
+                                        (name)
+                                    }
+                                }
+                            }
+                        }
+                        @if has_search { (search_form(language, "")) }
+                    }
+                }
+            }
+        }
+    }
+
+    fn footer(&self, page: &Whole<'_>) -> Markup {
+        let links = [
+            ("/about", about::TITLE),
+            ("/accessibility", about::ACCESSIBILITY),
+            ("/privacy", about::PRIVACY),
+            ("/about#contact", about::CONTACT),
+            ("/about#api", about::API),
+            ("/specifications", specification::TITLE),
+            ("/federation", federation::MENU),
+        ];
+        html! {
+            footer.site {
+                div.wide {
+                    (page.state)
+                    strong { (page.name) }
+                    nav aria-label=(about::TITLE.text(self.language)) {
+                        @for (path, name) in links {
+                            a href=(self.path(path)) { (name.text(self.language)) }
+                        }
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// Returns a compact form that searches all datasets, with `query` filled in.
+pub(crate) fn search_form(language: Language, query: &str) -> Markup {
+    let words = language.words();
+    html! {
+        form.site-search role="search" action="/search" method="get" {
+            input type="hidden" name="lang" value=(language.tag());
+            input type="search" name="q" value=[Some(query).filter(|query| !query.is_empty())]
+                aria-label=(words.search_label) placeholder=(words.search_label) autocomplete="off";
+            button { (words.search_button) }
+        }
+    }
+}
+
+/// Puts around a page what needs no look at the index.
+pub(crate) fn bare(masthead: impl Into<Masthead>, title: &str, main: &Markup) -> Markup {
+    let masthead = masthead.into();
+    let none = html! {};
+    masthead.whole(&Whole {
+        name: &masthead.site.name(masthead.language, None),
+        title,
+        head: &none,
+        main,
+        state: &none,
+        teaser: &Teaser::default(),
+    })
+}
+
+/// Returns a detail of the API, which begins in lower case and has no full
+/// stop, as a sentence.
+pub(crate) fn sentence(text: &str) -> String {
+    let mut chars = text.chars();
+    match chars.next() {
+        Some(first) => {
+            let stop = if text.ends_with(['.', '?', '!']) { "" } else { "." };
+            format!("{}{}{stop}", first.to_uppercase(), chars.as_str())
+        }
+        None => String::new(),
+    }
+}

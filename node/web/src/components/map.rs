@@ -1,0 +1,137 @@
+//! Maps, drawn on the server as SVG: the rows of a table, and the area that a dataset covers.
+//!
+//! Invariants:
+//! - Everything works without JavaScript. Nothing loads from third parties, unless the operator has
+//!   configured a tile server.
+//! - Every matching row is drawn, or counted in a note that gives the reason.
+//! - The size of the markup does not depend on the size of the table.
+
+mod basemap;
+mod clusters;
+mod content;
+mod figure;
+mod labels;
+mod links;
+mod notes;
+mod path;
+mod view;
+
+use dela_catalogue::geometry::Bounds;
+use dela_http::error::{ApiError, Kind};
+use dela_http::request::table::Question;
+use dela_http::url;
+use dela_tables::{Locator, Query, QueryError, Request, Table, TableFile};
+use maud::{Markup, html};
+
+pub(crate) use self::content::MapData;
+use self::labels::Labels;
+use self::links::{Links, PARAMETER};
+use self::view::{Area, View, project};
+use super::layout::Frame;
+use crate::i18n::language::Localised as _;
+use crate::i18n::map as say;
+
+/// The most geometries of a dataset that are read. It has a few, and the map shows one box.
+const GEOMETRIES_MAX: usize = 50;
+
+/// The size of the map of a dataset's area, in pixels.
+const AREA_MAP_SIZE: (f64, f64) = (280.0, 280.0);
+
+/// The closest zoom level of that map, at which a few municipalities fit.
+const AREA_ZOOM_MAX: f64 = 7.0;
+
+/// The part of the world that a visitor has chosen to see.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct MapState {
+    /// `None` fits the view to the rows.
+    view: Option<View>,
+    /// The length of the other parameters, which every link repeats.
+    query_bytes: usize,
+}
+
+impl MapState {
+    /// Removes the map's parameter from a query.
+    pub(crate) fn take(question: &mut Question) -> Result<Self, ApiError> {
+        let text = question.take(PARAMETER).filter(|text| !text.trim().is_empty());
+        let invalid = || {
+            let hint = "use a zoom level from 0 to 21, a latitude and a longitude, such as \
+                _map=10,63.83,20.26, or omit the parameter";
+            ApiError::new(Kind::BadRequest, "_map is not a view of the map", hint)
+        };
+        let view = text.map(|text| View::parse(&text).ok_or_else(invalid)).transpose()?;
+        let file = question.file.as_deref().map(|file| ("_file", file));
+        Ok(Self { view, query_bytes: url::query(question.asked().chain(file)).len() })
+    }
+}
+
+impl MapData {
+    /// Reads the places of the rows that match a request. Returns `None` if the table has no
+    /// coordinates, or if the result is groups. It reads the disk.
+    pub(crate) fn read(
+        table: &TableFile,
+        request: &Request,
+        state: &MapState,
+    ) -> Result<Option<Self>, QueryError> {
+        if request.is_grouped() {
+            return Ok(None);
+        }
+        let locator = Locator::of_file(table)?;
+        locator.map(|locator| Self::new(&locator, &request.query, state)).transpose()
+    }
+}
+
+/// Draws the rows of a table. The controls and the points link to `page`, the path of the table's
+/// page, with the parameters of `question`.
+pub(crate) fn interactive(
+    frame: &Frame,
+    data: &MapData,
+    page: &str,
+    question: &Question,
+) -> Markup {
+    figure::figure(frame, data, Some(&Links::new(frame.language.tag(), page, question)))
+}
+
+/// Draws all rows of a table, if it has coordinates. With `page`, the URL of the table's page, the
+/// map has links to it.
+pub(crate) fn glance(frame: &Frame, table: &Table, page: Option<&str>) -> Option<Markup> {
+    let state = MapState { view: None, query_bytes: page.map_or(0, str::len) };
+    let data = MapData::new(&Locator::of_table(table)?, &Query::default(), &state).ok()?;
+    Some(figure::figure(frame, &data, page.map(Links::to_page).as_ref()))
+}
+
+/// Draws the box around a dataset's geometries, as they are written. Returns `None` if none can be
+/// read.
+pub(crate) fn around(frame: &Frame, geometries: &[String]) -> Option<Markup> {
+    let boxes = geometries.iter().take(GEOMETRIES_MAX).filter_map(|text| Bounds::of(text));
+    let bounds = boxes.reduce(Bounds::and)?;
+    let degree = |value: f64| frame.language.decimal(value, 2);
+    let text = format!(
+        "{}: {}–{} °N, {}–{} °{}",
+        frame.text(say::AREA),
+        degree(bounds.south),
+        degree(bounds.north),
+        degree(bounds.west),
+        degree(bounds.east),
+        frame.text(say::EAST),
+    );
+    let area =
+        Area::around([(bounds.west, bounds.south), (bounds.east, bounds.north)].map(project))?;
+    let view = View::fitting(area, AREA_MAP_SIZE, 40.0, AREA_ZOOM_MAX);
+    let (tiles, mut labels) = (frame.site().tiles(), Labels::new(view.size));
+    if tiles.is_none() {
+        basemap::add_names(&view, &mut labels, 8);
+    }
+    Some(html! {
+        div.map-area {
+            svg.map role="img" aria-label=(text) width=(view.size.0) height=(view.size.1) {
+                (basemap::background(&view, tiles))
+                (figure::outline_box(&view, area))
+                (labels.markup())
+            }
+            (notes::credit(frame))
+        }
+    })
+}
+
+#[cfg(test)]
+mod tests;

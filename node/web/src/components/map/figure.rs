@@ -1,0 +1,219 @@
+//! The markup of a map of rows: its controls, its markers and its scale.
+//!
+//! Invariant: every link has a name and a target of at least 24 pixels, and crawlers are asked not
+//! to follow it.
+
+use core::fmt::Write as _;
+
+use dela_catalogue::language::Words;
+use maud::{Markup, html};
+
+use super::content::{FEW, MapData, Marker, Target};
+use super::labels::{Labels, Style};
+use super::links::Links;
+use super::path::UNITS;
+use super::view::{Area, View, ZOOM_MAX, percentages, whole};
+use super::{basemap, notes};
+use crate::components::layout::Frame;
+use crate::i18n::map as say;
+use crate::i18n::picture::MAP;
+
+/// The radius of a marker's target, which a cluster fills, and of a place's dot.
+const TARGET_RADIUS: f64 = 13.0;
+const DOT_RADIUS: f64 = 6.0;
+
+/// The part of its size by which the map is moved.
+const PAN: f64 = 0.4;
+
+/// The zoom level from which a small map shows where the view is, and the size of that map.
+const OVERVIEW_ZOOM_MIN: f64 = 6.0;
+const OVERVIEW_SIZE: (f64, f64) = (70.0, 120.0);
+
+/// The least side of a box on a map, in pixels.
+const BOX_PIXELS_MIN: f64 = 7.0;
+
+/// Draws a map with its notes. Without `links`, it is a picture.
+pub(super) fn figure(frame: &Frame, data: &MapData, links: Option<&Links>) -> Markup {
+    let Some(view) = &data.view else {
+        return html! { div #map { (notes::rows(frame, data.counts)) } };
+    };
+    let title = notes::counted(frame, data.places, say::PLACES);
+    html! {
+        figure.chart.places #map {
+            figcaption { (title) }
+            div.map-view {
+                @if let Some(links) = links {
+                    (controls(frame, data, view, links))
+                    a.map-skip href="#map-notes" { (frame.text(say::SKIP)) }
+                }
+                div.map-box {
+                    svg.map role=(if links.is_some() { "group" } else { "img" })
+                        aria-label=(format!("{}: {title}", frame.text(MAP))) {
+                        (drawing(frame, data, view, links))
+                    }
+                }
+            }
+            div.map-notes #map-notes {
+                div {
+                    (notes::rows(frame, data.counts))
+                    (notes::outside(frame, data, links))
+                    (notes::view(frame, data, view))
+                    (notes::credit(frame))
+                }
+                @if view.zoom >= OVERVIEW_ZOOM_MIN { (overview(frame, view)) }
+            }
+        }
+    }
+}
+
+fn controls(frame: &Frame, data: &MapData, view: &View, links: &Links) -> Markup {
+    let controls: [(Words, &str, Option<View>); 6] = [
+        (say::ZOOM_IN, "M4 10h12M10 4v12", (view.zoom < ZOOM_MAX).then(|| view.zoomed(1.0))),
+        (say::ZOOM_OUT, "M4 10h12", (view.zoom > 0.0).then(|| view.zoomed(-1.0))),
+        (say::PAN_WEST, "M13 4l-6 6 6 6", Some(view.panned((-PAN, 0.0)))),
+        (say::PAN_NORTH, "M4 13l6-6 6 6", Some(view.panned((0.0, -PAN)))),
+        (say::PAN_SOUTH, "M4 7l6 6 6-6", Some(view.panned((0.0, PAN)))),
+        (say::PAN_EAST, "M7 4l6 6-6 6", Some(view.panned((PAN, 0.0)))),
+    ];
+    let control = |name: Words, icon: &str, href: Option<String>| {
+        let (name, icon) =
+            (frame.text(name), html! { svg aria-hidden="true" { path d=(icon) {} } });
+        html! {
+            @if let Some(href) = href {
+                a href=(href) rel="nofollow" aria-label=(name) title=(name) { (icon) }
+            } @else {
+                span { (icon) }
+            }
+        }
+    };
+    html! {
+        div.map-controls role="group" aria-label=(frame.text(say::CONTROLS)) {
+            @for (name, icon, next) in controls {
+                (control(name, icon, next.map(|next| links.view(Some(next)))))
+            }
+            (control(say::RESET, "M4 10a6 6 0 1 0 2-4.5M5 2v4h4", data.is_chosen.then(|| links.view(None))))
+        }
+    }
+}
+
+fn drawing(frame: &Frame, data: &MapData, view: &View, links: Option<&Links>) -> Markup {
+    let (tiles, mut labels) = (frame.site().tiles(), Labels::new(view.size));
+    for marker in &data.markers {
+        let radius = if marker.places > 1 { TARGET_RADIUS } else { DOT_RADIUS + 1.0 };
+        labels.add_marker(Area::at(marker.pixel).widened(radius));
+    }
+    let scale = scale(view, &mut labels);
+    // Tiles have their own names. Otherwise a few towns come first, to find one's way by.
+    if tiles.is_none() {
+        basemap::add_towns(view, &mut labels, 3);
+    }
+    for marker in data.markers.iter().filter(|it| it.places == 1 && data.markers.len() <= FEW) {
+        if let Target::Rows { name, .. } = &marker.target
+            && !name.is_empty()
+        {
+            labels.add(name, marker.pixel, Style::Row);
+        }
+    }
+    if tiles.is_none() {
+        basemap::add_names(view, &mut labels, 12);
+    }
+    let mut specks = String::new();
+    for (x, y) in &data.specks {
+        write!(specks, "M{} {}h0", whole(x * UNITS), whole(y * UNITS)).ok();
+    }
+    let shapes = html! {
+        @for (class, path) in [("polygons", &data.polygons.data), ("strokes", &data.lines.data), ("specks", &specks)] {
+            @if !path.is_empty() { path class=(class) d=(path) {} }
+        }
+    };
+    html! {
+        (basemap::background(view, tiles))
+        (basemap::scaled(view, &shapes))
+        (labels.markup())
+        (scale)
+        g.markers { @for one in &data.markers { (marker(frame, view, one, links)) } }
+    }
+}
+
+fn marker(frame: &Frame, view: &View, marker: &Marker, links: Option<&Links>) -> Markup {
+    let ((x, y), name) = (percentages(marker.pixel, view.size), notes::name(frame, marker));
+    let shape = html! {
+        title { (name) }
+        @if marker.places > 1 {
+            circle.cluster cx=(x) cy=(y) r=(TARGET_RADIUS) {}
+            text x=(x) y=(y) dy="4" { (short(marker.places)) }
+        } @else {
+            circle cx=(x) cy=(y) r=(TARGET_RADIUS) {}
+            circle.dot cx=(x) cy=(y) r=(DOT_RADIUS) {}
+        }
+    };
+    html! {
+        @if let Some(links) = links {
+            a href=(links.target(&marker.target)) rel="nofollow" aria-label=(name) { (shape) }
+        } @else {
+            g { (shape) }
+        }
+    }
+}
+
+/// Returns a count in at most four characters.
+fn short(count: usize) -> String {
+    if count < 1_000 { count.to_string() } else { format!("{}k", ((count + 500) / 1_000).min(999)) }
+}
+
+/// Draws a bar of a round length in a free corner. A map of a continent has no one scale.
+fn scale(view: &View, labels: &mut Labels) -> Markup {
+    if view.zoom < 2.5 {
+        return html! {};
+    }
+    let longest = view.pixel_kilometres() * view.size.0 / 4.0;
+    let power = 10.0_f64.powf(longest.log10().floor());
+    let steps = [5.0, 2.0].map(|step| step * power);
+    let length = steps.into_iter().find(|length| *length <= longest).unwrap_or(power);
+    let text = if length < 1.0 {
+        format!("{} m", (length * 10_000.0).round() / 10.0)
+    } else {
+        format!("{length:.0} km")
+    };
+    let ((width, height), bar) = (view.size, length / view.pixel_kilometres());
+    let side = bar.max(56.0);
+    let room = |(x, y): (f64, f64)| Area { least: (x, y - 20.0), greatest: (x + side, y + 2.0) };
+    let (right, bottom) = (width - side - 8.0, height - 8.0);
+    let corners = [(8.0, bottom), (right, bottom), (8.0, 24.0), (right, 24.0)];
+    let start = corners.into_iter().find(|corner| !labels.meets_marker(room(*corner)));
+    let start = start.unwrap_or((8.0, bottom));
+    labels.taken.push(room(start));
+    let (x1, y) = percentages(start, view.size);
+    let (x2, _) = percentages((start.0 + bar, start.1), view.size);
+    html! {
+        g.labels aria-hidden="true" {
+            line x1=(x1) x2=(x2) y1=(y) y2=(y) {}
+            text.after x=(x1) y=(y) dy="-6" { (text) }
+        }
+    }
+}
+
+/// Draws a small map that shows where the view is.
+fn overview(frame: &Frame, view: &View) -> Markup {
+    let around = if basemap::SWEDEN.contains(view.centre) {
+        View::fitting(*basemap::SWEDEN, OVERVIEW_SIZE, 4.0, ZOOM_MAX)
+    } else {
+        View::new(view.centre, 2.5, OVERVIEW_SIZE)
+    };
+    html! {
+        svg.map role="img" aria-label=(frame.text(say::OVERVIEW)) width=(around.size.0) height=(around.size.1) {
+            (basemap::background(&around, None))
+            (outline_box(&around, view.area()))
+        }
+    }
+}
+
+/// Draws the box around an area, at least so large that it can be seen.
+pub(super) fn outline_box(view: &View, area: Area) -> Markup {
+    let ((x, y), (width, height)) = (view.pixel(area.centre()), area.size());
+    let [width, height] = [width, height].map(|side| (side * view.scale).max(BOX_PIXELS_MIN));
+    html! {
+        rect.area x=(whole(x - width / 2.0)) y=(whole(y - height / 2.0))
+            width=(whole(width)) height=(whole(height)) rx="1.5" {}
+    }
+}

@@ -1,0 +1,66 @@
+//! Builds the links of a map: to another view of it, and to the rows of a marker.
+//!
+//! Invariant: a link keeps the visitor's language, table and filters.
+
+use dela_http::request::table::Question;
+use dela_http::url;
+
+use super::content::Target;
+use super::view::View;
+
+/// The parameter with the view.
+pub(super) const PARAMETER: &str = "_map";
+
+/// The page of a table, with its current parameters.
+#[derive(Debug)]
+pub(super) struct Links {
+    /// The URL of the unfiltered table. It has a query.
+    table: String,
+    kept: Vec<(String, String)>,
+}
+
+impl Links {
+    pub(super) fn new(language: &str, page: &str, question: &Question) -> Self {
+        let number = question.table.to_string();
+        let mut pairs = vec![("lang", language)];
+        pairs.extend(question.file.as_deref().map(|file| ("_file", file)));
+        pairs.extend((question.table > 0).then_some(("_table", number.as_str())));
+        pairs.extend(question.asked().filter(|(name, _)| *name == "_edition"));
+        let kept =
+            question.asked().filter(|(name, _)| !["lang", "_edition", PARAMETER].contains(name));
+        let kept = kept.map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
+        Self { table: url::with_query(page, pairs), kept }
+    }
+
+    /// Links to a page whose URL already names the language and the table.
+    pub(super) fn to_page(page: &str) -> Self {
+        Self { table: page.to_owned(), kept: Vec::new() }
+    }
+
+    fn with<'a>(&self, pairs: impl Iterator<Item = &'a (String, String)>, anchor: &str) -> String {
+        let query = url::query(pairs.map(|(name, value)| (name.as_str(), value.as_str())));
+        format!("{}{}{query}#{anchor}", self.table, if query.is_empty() { "" } else { "&" })
+    }
+
+    /// Returns the URL of a view, or of the fitted one.
+    pub(super) fn view(&self, view: Option<View>) -> String {
+        let added = view.map(|view| (PARAMETER.to_owned(), view.parameter()));
+        self.with(self.kept.iter().chain(&added), "map")
+    }
+
+    pub(super) fn target(&self, target: &Target) -> String {
+        match target {
+            Target::Closer(view) => self.view(Some(*view)),
+            // Nothing identifies the row, so the unfiltered table opens at it.
+            Target::Rows { first, filters, .. } if filters.is_empty() => {
+                self.with([("_after".to_owned(), first.to_string())].iter(), "rows")
+            }
+            Target::Rows { filters, .. } => {
+                let is_replaced = |name: &str| filters.iter().any(|(own, _)| own == name);
+                let kept =
+                    self.kept.iter().filter(|(name, _)| name != "_after" && !is_replaced(name));
+                self.with(kept.chain(filters), "rows")
+            }
+        }
+    }
+}

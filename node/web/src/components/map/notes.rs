@@ -1,0 +1,118 @@
+//! The texts beside a map: the rows that it leaves out, where it is, how exact it is, and its
+//! sources.
+
+use dela_catalogue::language::Words;
+use dela_tables::PlotCounts;
+use maud::{Markup, html};
+
+use super::basemap::{self, Accuracy};
+use super::content::{MapData, Marker, Target};
+use super::links::Links;
+use super::view::View;
+use crate::components::layout::Frame;
+use crate::i18n::language::Localised as _;
+use crate::i18n::map as say;
+
+/// The zoom level from which the nearest town is named, and its greatest distance in kilometres.
+const NEAR_ZOOM_MIN: f64 = 10.0;
+const NEAR_KILOMETRES_MAX: f64 = 100.0;
+
+/// Returns a number with the singular or the plural of a text.
+pub(super) fn counted(frame: &Frame, count: usize, [one, many]: [Words; 2]) -> String {
+    let number = frame.language.number(u64::try_from(count).unwrap_or(u64::MAX));
+    format!("{number} {}", frame.text(if count == 1 { one } else { many }))
+}
+
+/// Returns the name of a marker's link.
+pub(super) fn name(frame: &Frame, marker: &Marker) -> String {
+    match &marker.target {
+        Target::Closer(_) => counted(frame, marker.places, [say::CLUSTER; 2]),
+        Target::Rows { name, first, rows: 1, .. } if name.is_empty() => {
+            format!("{} {}", frame.text(say::ROW), frame.language.number(u64::from(*first) + 1))
+        }
+        Target::Rows { name, rows: 1, .. } => name.clone(),
+        Target::Rows { name, rows, .. } if name.is_empty() => counted(frame, *rows, [say::ROWS; 2]),
+        Target::Rows { name, rows, .. } => {
+            format!("{name} ({})", counted(frame, *rows, [say::ROWS; 2]))
+        }
+    }
+}
+
+/// States how many rows are not drawn and why, and how many were turned.
+pub(super) fn rows(frame: &Frame, counts: PlotCounts) -> Markup {
+    let notes = [
+        (counts.unread, say::UNREAD),
+        (counts.missing, say::MISSING),
+        (counts.unsupported, say::UNSUPPORTED),
+        (counts.implausible, say::IMPLAUSIBLE),
+        (counts.turned, say::TURNED),
+    ];
+    html! {
+        @for (count, text) in notes {
+            @if count > 0 { p.rests { (counted(frame, count, text)) } }
+        }
+    }
+}
+
+/// States how many places are outside the view, and lists the strays.
+pub(super) fn outside(frame: &Frame, data: &MapData, links: Option<&Links>) -> Markup {
+    html! {
+        @if data.outside > 0 {
+            p.rests {
+                (counted(frame, data.outside, if data.is_chosen { say::OUTSIDE } else { say::STRAYS }))
+                @if let Some(links) = links {
+                    " " a href=(links.view(data.whole)) rel="nofollow" { (frame.text(say::SHOW_ALL)) }
+                }
+            }
+        }
+        @if !data.strays.is_empty() {
+            ul.strays {
+                @for stray in &data.strays {
+                    li {
+                        @if let Some(links) = links {
+                            a href=(links.target(&stray.target)) rel="nofollow" { (name(frame, stray)) }
+                        } @else {
+                            (name(frame, stray))
+                        }
+                    }
+                }
+                @if data.outside > data.strays.len() {
+                    li { (counted(frame, data.outside - data.strays.len(), [say::MORE; 2])) }
+                }
+            }
+        }
+    }
+}
+
+/// States where a close view is, and what is too coarse or too small to be shown in it.
+pub(super) fn view(frame: &Frame, data: &MapData, view: &View) -> Markup {
+    let accuracy = frame.site().tiles().is_none().then(|| basemap::accuracy(view));
+    let near = basemap::nearest_town(view)
+        .filter(|(_, distance)| view.zoom >= NEAR_ZOOM_MIN && *distance <= NEAR_KILOMETRES_MAX);
+    html! {
+        @if data.polygons.is_thinned || data.lines.is_thinned { p.rests { (frame.text(say::THINNED)) } }
+        @if let Some((town, distance)) = near {
+            p.quiet.rests {
+                (frame.text(say::CENTRE_IS)) " " (frame.language.decimal(distance.max(1.0), 0)) " "
+                (frame.text(say::KILOMETRES_FROM)) " " (town) "."
+            }
+        }
+        @if accuracy == Some(Accuracy::Blurred) {
+            p.quiet.rests {
+                (frame.text(say::APPROXIMATE)) " " (basemap::error_kilometres(view)) " "
+                (frame.text(say::KILOMETRES_OR_MORE))
+            }
+        }
+        @if accuracy == Some(Accuracy::Hidden) { p.quiet.rests { (frame.text(say::TOO_COARSE)) } }
+    }
+}
+
+/// Credits the sources of the background.
+pub(super) fn credit(frame: &Frame) -> Markup {
+    html! {
+        p.quiet.credit {
+            @if let Some(tiles) = frame.site().tiles() { (tiles.attribution()) " · " }
+            (frame.text(say::CREDIT))
+        }
+    }
+}

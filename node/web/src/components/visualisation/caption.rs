@@ -1,0 +1,299 @@
+//! The texts of a table's chart: title, caption, labels and numbers.
+//!
+//! Invariant: a caption names the operation, the unit, the fixed values, the filters and everything
+//! that is left out, so that the chart can be quoted without its page.
+
+use dela_catalogue::calendar::Day;
+use dela_catalogue::language::Words;
+use dela_tables::schema::Operation;
+use dela_tables::{BETWEEN, Chart, ChartSeries, Comparison, Filter, Query, Step};
+
+use crate::components::chart::{Mark, amount, shortened, thinned};
+use crate::i18n::language::{Language, Localised as _};
+use crate::i18n::{groups, picture as say};
+
+/// The most characters of a name or value in a caption.
+const NAME_CHARS_MAX: usize = 160;
+
+/// The most decimals of a number. A sum of floats has noise beyond them.
+const DECIMALS_MAX: usize = 9;
+
+/// The lengths of the year, the month and the day at the start of a label, and the rest of a label
+/// with which such a period begins.
+const PERIODS: [(usize, &[&str]); 3] =
+    [(4, &["-01", "-K1", "-01-01"]), (7, &["", "-01"]), (10, &["", " 00:00"])];
+
+/// A sound chart, with the language and the filters that it is shown with.
+pub(crate) struct Caption<'a> {
+    pub(super) language: Language,
+    pub(super) chart: &'a Chart,
+    query: Option<&'a Query>,
+    decimals: usize,
+    /// The number of rows that were grouped, if each mark is a group.
+    grouped_rows: Option<usize>,
+}
+
+impl<'a> Caption<'a> {
+    /// Returns `None` for a chart that is not sound. `query` selected the chart's rows.
+    pub(crate) fn new(
+        language: Language,
+        chart: &'a Chart,
+        query: Option<&'a Query>,
+    ) -> Option<Self> {
+        chart.is_sound().then(|| {
+            let decimals = decimals(chart, chart.operation);
+            Self { language, chart, query, decimals, grouped_rows: None }
+        })
+    }
+
+    /// Makes it the caption of groups of this many rows, whose values come from `operation`.
+    pub(super) fn of_groups(self, rows: usize, operation: Operation) -> Self {
+        Self { decimals: decimals(self.chart, operation), grouped_rows: Some(rows), ..self }
+    }
+
+    const fn text(&self, words: Words) -> &'static str {
+        words.text(self.language)
+    }
+
+    fn count(&self, count: usize) -> String {
+        self.language.number(u64::try_from(count).unwrap_or(u64::MAX))
+    }
+
+    /// Returns the title, such as "Sum of Amount by month".
+    pub(super) fn title(&self) -> String {
+        let chart = self.chart;
+        let has_label = |part: &str| chart.labels.iter().any(|label| label.contains(part));
+        let period = match chart.step {
+            Some(Step::Hour) if chart.joined_dates.is_some() => Some(say::BY_HOUR),
+            Some(Step::Day) if chart.joined_dates.is_some() => Some(say::BY_DAY),
+            Some(Step::Month | Step::Year) if has_label("-K") => Some(say::BY_QUARTER),
+            Some(Step::Month) => Some(say::BY_MONTH),
+            Some(Step::Year) => Some(say::BY_YEAR),
+            _ => None,
+        };
+        let along = period.map_or_else(
+            || format!("{} {}", self.text(say::BY), name(&chart.along)),
+            |period| self.text(period).to_owned(),
+        );
+        let by = chart.by.as_ref().map(|by| format!(" {} {}", self.text(say::AND), name(by)));
+        format!("{} {along}{}", self.measured(), by.unwrap_or_default())
+    }
+
+    /// Names the operation, the measure and its unit.
+    pub(super) fn measured(&self) -> String {
+        let Some(measure) = &self.chart.measure else {
+            return self.text(say::NUMBER_OF_ROWS).to_owned();
+        };
+        let unit = self.chart.unit.as_ref().map(|unit| format!("({})", name(unit)));
+        let unit = unit.filter(|unit| !measure.contains(unit));
+        let operation = match self.chart.operation {
+            Operation::Sum => Some(self.text(say::SUM_OF)),
+            Operation::Mean => Some(self.text(say::MEAN_OF)),
+            Operation::Median => Some(self.text(say::MEDIAN_OF)),
+            _ => None,
+        };
+        let measure = name(measure);
+        let parts = [operation, Some(&measure), unit.as_deref()];
+        parts.into_iter().flatten().collect::<Vec<_>>().join(" ")
+    }
+
+    /// Returns the sentences below the title.
+    pub(super) fn details(&self) -> String {
+        let chart = self.chart;
+        let mut sentences = Vec::new();
+        if chart.operation == Operation::Each && self.grouped_rows.is_none() {
+            sentences.push(self.text(say::AS_IN_FILE).to_owned());
+        }
+        let conditions = self.conditions();
+        if !conditions.is_empty() {
+            sentences.push(format!("{} {}.", self.text(say::SELECTION), conditions.join("; ")));
+        }
+        if !chart.units.is_empty() {
+            let units =
+                chart.units.iter().map(|(of, unit)| format!("{} ({})", name(of), name(unit)));
+            let units = units.collect::<Vec<_>>().join("; ");
+            sentences.push(format!("{} {units}.", self.text(say::UNITS_DIFFER)));
+        }
+        if let Some((first, last)) = &chart.joined_dates {
+            let (label, column) = (self.text(say::DATES_IN), name(&chart.along));
+            sentences.push(format!("{label} {column}: {} – {}.", name(first), name(last)));
+        }
+        if let Some((column, first, last)) = &chart.mixed_periods {
+            let (label, column) = (self.text(say::DATES_IN), name(column));
+            sentences.push(format!("{label} {column}: {} – {}.", name(first), name(last)));
+        }
+        let count = self.grouped_rows.unwrap_or(chart.rows);
+        let rows = self.text(if count == 1 { say::ROW } else { say::ROWS });
+        sentences.push(format!("{} {} {rows}.", self.text(say::RESTS_ON), self.count(count)));
+        sentences.extend(self.omissions());
+        sentences.join(" ")
+    }
+
+    /// Lists the fixed values, and the reader's filters that do not merely repeat one.
+    fn conditions(&self) -> Vec<String> {
+        let only = self.chart.only.iter();
+        let mut conditions: Vec<String> =
+            only.map(|(column, value)| format!("{} = {}", name(column), name(value))).collect();
+        let Some(query) = self.query else { return conditions };
+        for filter in query.filters.iter().map(|filter| condition(self.language, filter)) {
+            if !conditions.contains(&filter) {
+                conditions.push(filter);
+            }
+        }
+        if !query.search.trim().is_empty() {
+            conditions.push(format!("{} {}", self.text(say::ROW_CONTAINS), name(&query.search)));
+        }
+        conditions
+    }
+
+    /// Returns a sentence for each kind of thing that the chart leaves out.
+    fn omissions(&self) -> Vec<String> {
+        let chart = self.chart;
+        let mut sentences = Vec::new();
+        let (label, shown) = match chart.step {
+            // A line without a name has all the other values.
+            Some(_) if chart.series.iter().any(|line| line.name.is_none()) => {
+                (say::LINES_SHOWN, chart.found)
+            }
+            Some(_) => (say::LINES_SHOWN, chart.series.len()),
+            None => (say::LARGEST, chart.labels.len()),
+        };
+        if shown < chart.found {
+            let (shown, found) = (self.count(shown), self.count(chart.found));
+            sentences.push(format!("{} {shown} {} {found}.", self.text(label), self.text(say::OF)));
+        }
+        if chart.totals_left_out > 0 {
+            let mut names: Vec<String> =
+                chart.total_names.iter().map(|total| name(total)).collect();
+            let more = chart.totals_left_out.saturating_sub(names.len());
+            names.extend((more > 0).then(|| format!("+{}", self.count(more))));
+            sentences.push(format!("{} {}.", self.text(say::TOTALS_LEFT_OUT), names.join("; ")));
+        }
+        let (without_number, without_label) = match self.grouped_rows {
+            Some(_) => (groups::WITHOUT_NUMBER, groups::WITHOUT_LABEL),
+            None => (say::WITHOUT_NUMBER, say::WITHOUT_LABEL),
+        };
+        let counts = [
+            (say::EARLIER_STEPS, chart.earlier_steps),
+            (without_number, chart.rows_without_number),
+            (say::INCOMPLETE_SUMS, chart.incomplete_sums),
+            (without_label, chart.rows_without_label),
+        ];
+        for (label, count) in counts.into_iter().filter(|(_, count)| *count > 0) {
+            sentences.push(format!("{} {}.", self.text(label), self.count(count)));
+        }
+        sentences
+    }
+
+    /// Formats a value, or a dash for a gap.
+    pub(super) fn value(&self, value: Option<f64>) -> String {
+        value.map_or_else(|| "–".to_owned(), |value| amount(self.language, value, self.decimals))
+    }
+
+    pub(super) fn series_name(&self, series: &ChartSeries) -> String {
+        match &series.name {
+            Some(own) => name(own),
+            None if self.chart.by.is_some() => self.text(say::OTHERS).to_owned(),
+            None => self.measured(),
+        }
+    }
+
+    /// Formats the label of a bar or a position.
+    pub(super) fn label(&self, label: &str) -> String {
+        let language = self.language;
+        let formatted = match (self.chart.step, label.split_once("-K")) {
+            (None | Some(Step::Number), _) | (Some(Step::Year), None) => None,
+            (Some(Step::Month | Step::Year), Some((year, quarter))) => {
+                Some(format!("{}{quarter} {year}", self.text(say::QUARTER)))
+            }
+            (Some(Step::Month), None) => {
+                Day::parse(&format!("{label}-01")).map(|day| day.month(language))
+            }
+            (Some(Step::Day | Step::Hour), _) => Day::parse(label).map(|day| {
+                let time = label.get(10..).unwrap_or_default();
+                format!("{} {}{time}", day.short(language), day.year())
+            }),
+        };
+        formatted.unwrap_or_else(|| name(label))
+    }
+
+    /// Chooses the labels below a line chart: the beginnings of years, months or days, if the chart
+    /// spans several.
+    pub(super) fn marks(&self) -> Vec<Mark> {
+        let (language, labels) = (self.language, &self.chart.labels);
+        // With irregular dates, the first date of a year may be far from its beginning.
+        let has_periods = matches!(self.chart.step, Some(Step::Month | Step::Day | Step::Hour))
+            && self.chart.positions.is_empty();
+        for (end, rests) in PERIODS.into_iter().filter(|_| has_periods) {
+            let period = |place: usize| labels.get(place).and_then(|label| label.get(..end));
+            let begins = |(place, label): &(usize, &String)| match place.checked_sub(1) {
+                Some(before) => period(before) != period(*place),
+                None => label.get(end..).is_some_and(|rest| rests.contains(&rest)),
+            };
+            let name = |label: &String| match end {
+                4 => label.get(..4).map(str::to_owned),
+                7 => Day::parse(&format!("{}-01", label.get(..7)?)).map(|day| day.month(language)),
+                _ => Day::parse(label).map(|day| format!("{} {}", day.short(language), day.year())),
+            };
+            let marks = labels.iter().enumerate().filter(begins);
+            let marks: Vec<Mark> =
+                marks.filter_map(|(place, label)| Some((place, name(label)?))).collect();
+            if marks.len() > 2 {
+                return thinned(marks);
+            }
+        }
+        let marks = labels.iter().enumerate().map(|(place, label)| (place, self.label(label)));
+        thinned(marks.collect())
+    }
+}
+
+/// Describes a filter, such as "Amount ≥ 100".
+pub(crate) fn condition(language: Language, filter: &Filter) -> String {
+    let column = name(&filter.column);
+    let relation = match filter.comparison {
+        Comparison::Exact => "=",
+        Comparison::Differs => "≠",
+        Comparison::Greater => "≥",
+        Comparison::Less => "≤",
+        Comparison::StrictlyGreater => ">",
+        Comparison::StrictlyLess => "<",
+        Comparison::Contains => say::CONTAINS.text(language),
+        Comparison::NotContains => say::LACKS.text(language),
+        Comparison::StartsWith => say::STARTS_WITH.text(language),
+        Comparison::EndsWith => say::ENDS_WITH.text(language),
+        Comparison::In => say::IS_ONE_OF.text(language),
+        Comparison::NotIn => say::IS_NONE_OF.text(language),
+        Comparison::Matches => say::MATCHES.text(language),
+        Comparison::IsNull => return format!("{column} {}", say::IS_EMPTY.text(language)),
+        Comparison::IsNotNull => return format!("{column} {}", say::HAS_VALUE.text(language)),
+    };
+    format!("{column} {relation} {}", name(&filter.value.replace(BETWEEN, ", ")))
+}
+
+fn name(text: &str) -> String {
+    shortened(text, NAME_CHARS_MAX)
+}
+
+/// Returns the number of decimals to show: all of a cell or a sum, and about three significant
+/// digits of an average.
+fn decimals(chart: &Chart, operation: Operation) -> usize {
+    let values = || chart.series.iter().flat_map(|one| one.values.iter().copied().flatten());
+    let is_exact = |decimals: &usize| {
+        values().all(|value| {
+            let rounded: f64 = format!("{value:.decimals$}").parse().unwrap_or_default();
+            (rounded - value).abs() <= value.abs() * 1e-13
+        })
+    };
+    let exact = (0..DECIMALS_MAX).find(is_exact);
+    let rounded = match values().map(f64::abs).fold(0.0, f64::max) {
+        1_000.0.. => 0,
+        10.0.. => 1,
+        1.0.. => 2,
+        _ => 4,
+    };
+    match operation {
+        Operation::Mean | Operation::Median => exact.unwrap_or(rounded).min(rounded),
+        Operation::Sum => exact.unwrap_or_else(|| rounded.max(2)),
+        _ => exact.unwrap_or(DECIMALS_MAX),
+    }
+}

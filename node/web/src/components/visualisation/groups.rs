@@ -1,0 +1,134 @@
+//! The chart of a grouped result: lines if it is grouped by time, and bars otherwise.
+//!
+//! Invariant: each mark is one cell of the result, and the chart is chosen from all of its groups.
+
+use dela_tables::limits::CHART_BARS_MAX;
+use dela_tables::schema::Operation;
+use dela_tables::{
+    Chart, ChartSeries, Field, Function, How, Kind, Query, Request, Role, Table, TableFile, Wish,
+};
+
+use super::caption::Caption;
+use crate::components::aggregate::{self, plain_number};
+use crate::i18n::language::Language;
+use crate::i18n::picture::AND;
+use crate::i18n::reading::EMPTY;
+use crate::public::table::cut;
+use crate::public::table::sheet::Sheet;
+
+/// A chart of groups, with the facts that its caption states.
+pub(crate) struct GroupChart {
+    chart: Chart,
+    /// The filters and the search, with names for people.
+    query: Query,
+    /// The operation that decides how values are rounded.
+    operation: Operation,
+    /// The number of rows that were grouped.
+    rows: usize,
+}
+
+impl GroupChart {
+    /// Charts the aggregate that a result is sorted by, or else its first. `groups` has all rows of
+    /// the result and `fields` its columns. `rows` is the number of rows that were grouped.
+    pub(crate) fn new(
+        sheet: &Sheet,
+        request: &Request,
+        (groups, fields): (&Table, &[Field]),
+        rows: usize,
+    ) -> Option<Self> {
+        let (language, table) = (sheet.language, &sheet.table);
+        let is_amount =
+            |field: &&Field| field.aggregate().is_some() && field.column().kind() == Kind::Number;
+        let sorted_by = request.query.sort.as_ref().map(|(column, _)| column.as_str());
+        let amounts = fields.iter().filter(is_amount);
+        let measure = amounts.min_by_key(|field| Some(field.key()) != sorted_by)?;
+        let keys: Vec<&Field> = fields.iter().filter(|field| field.aggregate().is_none()).collect();
+        // Without all group columns, the marks could not be told apart.
+        if keys.len() < request.groups.len() || !table.outline().is_whole() {
+            return None;
+        }
+        let mut chart =
+            lines(table, groups, &keys, measure).or_else(|| bars(sheet, groups, &keys, measure))?;
+        if chart.step.is_some() {
+            chart.along = sheet.label(&chart.along);
+            chart.by = chart.by.take().map(|key| sheet.label(&key));
+        }
+        let drawn = measure.aggregate()?;
+        chart.measure = Some(aggregate::name(language, table, drawn));
+        let mut query = request.query.clone();
+        for filter in &mut query.filters {
+            *filter = sheet.labelled(request, filter);
+        }
+        let operation = match drawn.function {
+            Function::Avg => Operation::Mean,
+            _ => Operation::Sum,
+        };
+        Some(Self { chart, query, operation, rows })
+    }
+
+    /// Returns its caption, or `None` if there is nothing to compare.
+    pub(crate) fn caption(&self, language: Language) -> Option<Caption<'_>> {
+        let caption = Caption::new(language, &self.chart, Some(&self.query))?;
+        Some(caption.of_groups(self.rows, self.operation))
+    }
+}
+
+/// Draws the groups along their time column, with one line for each value of another column.
+fn lines(table: &TableFile, groups: &Table, keys: &[&Field], measure: &Field) -> Option<Chart> {
+    let is_axis = |field: &Field| {
+        table.field(field.key()).is_some_and(|it| matches!(it.role(), Role::Time | Role::Scale))
+    };
+    let (along, by) = match *keys {
+        // No column has an empty key, so this asks for a single line.
+        [along] if is_axis(along) => (along, ""),
+        [along, by] if is_axis(along) => (along, by.key()),
+        [by, along] if is_axis(along) => (along, by.key()),
+        _ => return None,
+    };
+    let wish = Wish {
+        along: Some(along.key()),
+        measure: Some(measure.key()),
+        how: Some(How::Each),
+        by: Some(by),
+    };
+    let rows: Vec<u32> = (0..u32::try_from(groups.rows()).ok()?).collect();
+    // A column that is not taken for a measure would be replaced by a count of the groups.
+    let is_right = |chart: &Chart| chart.step.is_some() && chart.operation == Operation::Each;
+    groups.chart(&rows, &wish).filter(is_right)
+}
+
+/// Draws one bar for each group in the order of the result, or for the largest if there are many.
+fn bars(sheet: &Sheet, groups: &Table, keys: &[&Field], measure: &Field) -> Option<Chart> {
+    let language = sheet.language;
+    let numbers = groups.column(measure.key())?;
+    let number = |row| plain_number(measure, numbers.value(row))?.parse::<f64>().ok();
+    let mut bars: Vec<(usize, f64)> =
+        (0..groups.rows()).filter_map(|row| Some((row, number(row)?))).collect();
+    let found = bars.len();
+    if found > CHART_BARS_MAX {
+        bars.sort_by(|(_, one), (_, other)| other.total_cmp(one));
+        bars.truncate(CHART_BARS_MAX);
+    }
+    let columns = keys.iter().filter_map(|field| Some((*field, groups.column(field.key())?)));
+    let columns: Vec<_> = columns.collect();
+    let label = |row: usize| {
+        let parts = columns.iter().map(|(field, column)| match column.value(row).trim() {
+            "" => EMPTY.text(language).to_owned(),
+            value => cut(sheet.wording(field, value)),
+        });
+        cut(&parts.collect::<Vec<_>>().join(" – "))
+    };
+    let names = keys.iter().map(|field| sheet.title(field));
+    let mut series = ChartSeries::default();
+    series.values = bars.iter().map(|(_, value)| Some(*value)).collect();
+    let mut chart = Chart::default();
+    chart.along = cut(&names.collect::<Vec<_>>().join(&format!(" {} ", AND.text(language))));
+    chart.unit = measure.column().unit().map(cut);
+    chart.operation = Operation::Each;
+    chart.labels = bars.iter().map(|(row, _)| label(*row)).collect();
+    chart.series = vec![series];
+    chart.rows = bars.len();
+    chart.found = found;
+    chart.rows_without_number = groups.rows() - found;
+    Some(chart)
+}

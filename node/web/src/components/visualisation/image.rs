@@ -1,0 +1,219 @@
+//! Draws a table's chart as a self-contained SVG image, with its caption and source.
+//!
+//! Invariant: the image has no scripts, style sheets or external references, and all text is
+//! escaped.
+
+use maud::{Markup, html};
+
+use super::caption::Caption;
+use super::{bar_ends, line_chart, spacing};
+use crate::components::chart::{CHAR_EMS, anchor, shortened};
+use crate::i18n::picture as say;
+
+/// The width of the image and of its margins, in pixels.
+const WIDTH: f64 = 960.0;
+const MARGIN: f64 = 32.0;
+
+/// The size of labels and small print.
+const SMALL: f64 = 13.0;
+
+const LINES_HEIGHT: f64 = 340.0;
+
+/// The width of the names of bars.
+const NAMES_WIDTH: f64 = 320.0;
+
+const INK: &str = "#1b1b1b";
+const QUIET: &str = "#555555";
+
+/// The colour and dash pattern of each line, as on the page.
+const STROKES: [(&str, &str); 6] = [
+    ("#0b5563", "none"),
+    ("#a2510a", "8 5"),
+    ("#6b3fa0", "1 5"),
+    ("#b0245e", "12 5 1 5"),
+    ("#3d7a1c", "20 4"),
+    (QUIET, "4 4"),
+];
+
+/// An image that is drawn from top to bottom.
+struct Canvas {
+    parts: Vec<Markup>,
+    bottom: f64,
+}
+
+/// Draws a chart below the title of its table, and above `notes` and the lines of `source`.
+pub(crate) fn draw(
+    caption: &Caption<'_>,
+    table_title: Option<&str>,
+    notes: &[&str],
+    source: &[String],
+) -> Markup {
+    let (title, details) = (caption.title(), caption.details());
+    let mut canvas = Canvas { parts: Vec::new(), bottom: MARGIN / 2.0 };
+    canvas.paragraph(table_title.unwrap_or_default(), 15.0, QUIET);
+    canvas.paragraph(&title, 22.0, INK);
+    canvas.paragraph(&details, 14.0, INK);
+    canvas.bottom += 16.0;
+    if caption.chart.step.is_some() {
+        canvas.lines(caption);
+    } else {
+        canvas.bars(caption);
+    }
+    canvas.bottom += 8.0;
+    for note in notes {
+        canvas.paragraph(note, 14.0, INK);
+    }
+    canvas.bottom += 8.0;
+    for line in source {
+        canvas.paragraph(line, SMALL, QUIET);
+    }
+    let height = (canvas.bottom + MARGIN).ceil();
+    html! {
+        svg xmlns="http://www.w3.org/2000/svg" width=(WIDTH) height=(height)
+            viewBox=(format!("0 0 {WIDTH} {height}")) role="img" lang=(caption.language.tag())
+            font-family="sans-serif" font-size=(SMALL) fill=(INK) {
+            title { (title) }
+            desc { (details) }
+            rect width=(WIDTH) height=(height) fill="#ffffff" {}
+            @for part in &canvas.parts { (part) }
+        }
+    }
+}
+
+impl Canvas {
+    fn paragraph(&mut self, text: &str, size: f64, colour: &str) {
+        for line in wrap(text, (WIDTH - 2.0 * MARGIN) / size) {
+            self.bottom += size * 1.45;
+            let y = pixels(self.bottom);
+            self.parts
+                .push(html! { text x=(MARGIN) y=(y) font-size=(size) fill=(colour) { (line) } });
+        }
+    }
+
+    fn legend(&mut self, names: &[String]) {
+        for (name, (colour, dashes)) in names.iter().zip(STROKES) {
+            self.parts.push(html! {
+                path d=(format!("M{MARGIN} {}h36", pixels(self.bottom))) stroke=(colour)
+                    stroke-width="2.5" stroke-linecap="round" stroke-dasharray=(dashes) {}
+                text x=(MARGIN + 46.0) y=(pixels(self.bottom + 4.0)) { (shortened(name, 100)) }
+            });
+            self.bottom += 19.0;
+        }
+        self.bottom += 8.0;
+    }
+
+    fn lines(&mut self, caption: &Caption<'_>) {
+        let names: Vec<String> =
+            caption.chart.series.iter().map(|series| caption.series_name(series)).collect();
+        if caption.chart.by.is_some() {
+            self.legend(&names);
+        }
+        let (chart, spacing) = (line_chart(caption, "", "", &names), spacing(caption.chart));
+        let ticks = chart.near_ticks();
+        let rules: Vec<(f64, String)> =
+            ticks.places().map(|value| (value, ticks.label(caption.language, value))).collect();
+        let widest = rules.iter().map(|(_, label)| ems(label)).fold(0.0, f64::max);
+        let (left, top) = (MARGIN + widest * SMALL + 8.0, self.bottom);
+        let width = WIDTH - MARGIN - left;
+        let down = |value: f64| top + LINES_HEIGHT * ticks.depth(value);
+        let paths = chart.paths(&spacing, |at, value| (left + width * at, down(value)));
+        let marks = chart.fitting_marks(width / SMALL, |place| spacing.at(place));
+        self.parts.push(html! {
+            @for (value, label) in &rules {
+                path d=(format!("M{} {}h{}", pixels(left), pixels(down(*value)), pixels(width))) stroke="#d4d4d4" {}
+                text x=(pixels(left - 8.0)) y=(pixels(down(*value) + 4.0)) text-anchor="end" { (label) }
+            }
+            @for (paths, (colour, dashes)) in paths.iter().zip(STROKES) {
+                g fill="none" stroke=(colour) stroke-linecap="round" stroke-linejoin="round" {
+                    path d=(paths.line) stroke-width="2.5" stroke-dasharray=(dashes) {}
+                    @if !paths.dots.is_empty() { path d=(paths.dots) stroke-width="7" {} }
+                }
+            }
+            @for (at, label) in marks {
+                @let x = pixels(left + width * at);
+                path d=(format!("M{x} {}v5", pixels(top + LINES_HEIGHT))) stroke=(QUIET) {}
+                text x=(x) y=(pixels(top + LINES_HEIGHT + 20.0)) text-anchor=(anchor(at)) { (label) }
+            }
+        });
+        self.bottom += LINES_HEIGHT + 24.0;
+        if chart.is_flat() {
+            self.paragraph(say::NOT_FROM_ZERO.text(caption.language), 14.0, INK);
+        }
+    }
+
+    fn bars(&mut self, caption: &Caption<'_>) {
+        let chart = caption.chart;
+        let values = chart.series.iter().flat_map(|series| series.values.iter().copied());
+        let numbers: Vec<String> = values.map(|value| caption.value(value)).collect();
+        let widest = numbers.iter().map(|number| ems(number)).fold(0.0, f64::max);
+        let left = MARGIN + NAMES_WIDTH + 12.0;
+        let width = WIDTH - MARGIN - left - widest * SMALL - 8.0;
+        for ((label, number), (from, to)) in chart.labels.iter().zip(numbers).zip(bar_ends(chart)) {
+            let (start, end) = (left + width * from.min(to), left + width * from.max(to));
+            self.parts.push(html! {
+                rect x=(pixels(start)) y=(pixels(self.bottom)) width=(pixels(end - start)) height="16" fill=(STROKES[0].0) {}
+                text x=(pixels(end + 8.0)) y=(pixels(self.bottom + SMALL)) { (number) }
+            });
+            for line in wrap(&caption.label(label), NAMES_WIDTH / SMALL) {
+                self.parts.push(html! {
+                    text x=(MARGIN + NAMES_WIDTH) y=(pixels(self.bottom + SMALL)) text-anchor="end" { (line) }
+                });
+                self.bottom += 16.0;
+            }
+            self.bottom += 8.0;
+        }
+    }
+}
+
+fn pixels(length: f64) -> String {
+    format!("{length:.1}")
+}
+
+/// Estimates the width of a text in a wide font.
+fn ems(text: &str) -> f64 {
+    let width = |character: char| match character {
+        '\u{2e80}'.. => 1.0,
+        _ if character.is_uppercase() => 0.75,
+        _ => CHAR_EMS,
+    };
+    text.chars().map(width).sum()
+}
+
+/// Breaks a text into lines, between words where possible. SVG does not wrap text.
+fn wrap(text: &str, line_ems: f64) -> Vec<String> {
+    let mut lines: Vec<String> = Vec::new();
+    let mut room = 0.0;
+    for word in text.split_ascii_whitespace() {
+        room -= CHAR_EMS;
+        match lines.last_mut() {
+            Some(line) if ems(word) <= room => line.push(' '),
+            _ => room = 0.0,
+        }
+        for character in word.chars() {
+            let width = ems(character.encode_utf8(&mut [0; 4]));
+            // The tolerance keeps rounding from splitting a word that fits.
+            if width > room + 1e-6 {
+                lines.push(String::new());
+                room = line_ems;
+            }
+            room -= width;
+            if let Some(line) = lines.last_mut() {
+                line.push(character);
+            }
+        }
+    }
+    lines
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn text_is_wrapped_between_words_and_long_words_are_split() {
+        let ten = 10.0 * CHAR_EMS + 0.01;
+        assert_eq!(wrap("one two three\nfour", ten), ["one two", "three four"]);
+        assert_eq!(wrap("a 0123456789ab c", ten), ["a", "0123456789", "ab c"]);
+        assert!(wrap(" ", ten).is_empty());
+    }
+}

@@ -1,0 +1,309 @@
+//! The content of an error page: the explanation, the next step and the technical details.
+//!
+//! Invariant: the API's English message and the status code appear only in the folded details.
+
+use axum::http::Uri;
+use dela_catalogue::calendar::Day;
+use dela_catalogue::language::{Language, Words};
+use dela_core::publish::{HINT_CLOCK, HINT_DISK, in_language};
+use dela_http::error::{ApiError, Cause, Kind, ParameterFault, Situation};
+use dela_http::paths::is_behind_sign_in;
+use dela_http::request::shown;
+use dela_http::url;
+use dela_protocol::id::AgencyId;
+use dela_protocol::time::Timestamp;
+use maud::{Markup, html};
+
+use crate::components::layout::{search_form, sentence};
+use crate::i18n::errors::{self as say, ErrorText};
+use crate::i18n::language::Localised as _;
+
+/// An error, with the request that caused it.
+#[derive(Debug, Clone)]
+pub(super) struct Failure {
+    pub(super) error: ApiError,
+    pub(super) language: Language,
+    pub(super) uri: Uri,
+    /// Whether a link can repeat the request, which is not so for a submitted form.
+    pub(super) can_repeat: bool,
+    pub(super) request_id: Option<String>,
+}
+
+/// The facts that are still known about a withdrawn entry.
+#[derive(Debug)]
+pub(super) struct WithdrawnEntry {
+    pub(super) agency: AgencyId,
+    pub(super) agency_name: String,
+    pub(super) title: Option<String>,
+}
+
+impl Failure {
+    /// Returns the title and the main part of the page.
+    pub(super) fn content(&self, withdrawn: Option<&WithdrawnEntry>) -> (&'static str, Markup) {
+        let cause = self.cause();
+        let cause = cause.as_ref();
+        let text = self.texts(cause);
+        let is_removed = matches!(cause, Some(Cause::Withdrawn { .. } | Cause::Hidden { .. }));
+        let offers_search = matches!(self.error.kind, Kind::NotFound | Kind::Gone);
+        let searched = withdrawn.and_then(|entry| entry.title.as_deref()).unwrap_or_default();
+        let main = html! {
+            div.wide.narrow.failure {
+                h1 { (self.text(text.title)) }
+                @if !is_removed { p { (self.text(text.explanation)) } }
+                @if let Some(cause) = cause { (self.specifics(cause, withdrawn)) }
+                @if let Some(line) = self.error.problem.line {
+                    p { (self.text(say::ON_LINE)) " " (line) "." }
+                }
+                h2 { (self.text(say::WHAT_TO_DO)) }
+                p { (self.text(text.next_step)) }
+                @if offers_search { (search_form(self.language, searched)) }
+                p.actions {
+                    @for (place, (href, label)) in self.links(cause, withdrawn).iter().enumerate() {
+                        a.button.second[offers_search || place > 0] href=(href) { (self.text(*label)) }
+                    }
+                }
+                @if !is_removed { (self.technical_details()) }
+            }
+        };
+        (self.text(text.title), main)
+    }
+
+    const fn text(&self, words: Words) -> &'static str {
+        words.text(self.language)
+    }
+
+    fn parameters(&self) -> form_urlencoded::Parse<'_> {
+        form_urlencoded::parse(self.uri.query().unwrap_or_default().as_bytes())
+    }
+
+    /// Returns the error's cause, or else one that its hint or its message identifies.
+    fn cause(&self) -> Option<Cause> {
+        if let Some(cause) = &self.error.cause {
+            return Some(Cause::clone(cause));
+        }
+        let problem = &self.error.problem;
+        match problem.hint.as_deref() {
+            Some(HINT_DISK) => Some(Situation::DiskFull.into()),
+            Some(HINT_CLOCK) => Some(Situation::WrongClock.into()),
+            // A message about a parameter begins with the parameter's name.
+            _ if self.error.kind == Kind::BadRequest => {
+                let first = problem.detail.split([' ', '=', ',']).next()?.trim_matches('`');
+                let (name, _) = self.parameters().find(|(name, _)| name == first)?;
+                Some(Cause::Parameter { name: name.into_owned(), fault: ParameterFault::Invalid })
+            }
+            _ => None,
+        }
+    }
+
+    fn texts(&self, cause: Option<&Cause>) -> ErrorText {
+        let general = say::of_kind(self.error.kind);
+        match cause {
+            Some(Cause::Known(situation)) => say::of_situation(*situation),
+            Some(Cause::Parameter { .. }) if self.can_repeat => say::PARAMETER,
+            Some(Cause::Table(_)) if self.error.kind == Kind::NotFound => {
+                say::of_situation(Situation::NoTable)
+            }
+            Some(Cause::Withdrawn { .. }) if self.dataset().is_some() => {
+                ErrorText { title: say::DATASET_WITHDRAWN, ..general }
+            }
+            Some(Cause::Withdrawn { .. }) => ErrorText { title: say::WITHDRAWN, ..general },
+            _ => general,
+        }
+    }
+
+    /// Returns the path segment of the requested dataset, and whether the request was for its table,
+    /// its file or another page below it.
+    fn dataset(&self) -> Option<(&str, bool)> {
+        let rest = self.uri.path().strip_prefix("/dataset/")?;
+        Some(rest.split_once('/').map_or((rest, false), |(id, _)| (id, true)))
+    }
+
+    /// States the parameter, the limit or the removal that caused the error.
+    fn specifics(&self, cause: &Cause, withdrawn: Option<&WithdrawnEntry>) -> Markup {
+        let this = if self.dataset().is_some() { say::THE_DATASET } else { say::THIS };
+        let agency =
+            withdrawn.map_or(self.text(say::THE_AGENCY), |entry| entry.agency_name.as_str());
+        html! {
+            @match cause {
+                Cause::Withdrawn { at, reason, .. } => {
+                    p {
+                        (agency) " " (self.text(say::WITHDREW)) " "
+                        @if let Some(title) = withdrawn.and_then(|entry| entry.title.as_deref()) {
+                            strong { (title) }
+                        } @else {
+                            (self.text(this))
+                        }
+                        " " (self.text(say::ON)) " " (self.day(*at)) "."
+                    }
+                    (self.reason(reason))
+                },
+                Cause::Hidden { at, reason } => {
+                    p { (self.text(say::HIDDEN_ON)) " " (self.day(*at)) "." }
+                    (self.reason(reason))
+                },
+                Cause::Parameter { name, fault } => {
+                    p { (self.text(say::OPTION)) " " code { (shown(name)) } " " (self.fault(fault)) }
+                },
+                Cause::BodyLimit(bytes) => { p { (self.text(say::LIMIT_IS)) " " (size(*bytes)) "." } },
+                Cause::Table(refusal) => {
+                    @for message in [Some(&refusal.message), refusal.hint.as_ref()].into_iter().flatten() {
+                        p { (sentence(&in_language(message, self.language))) }
+                    }
+                },
+                Cause::Known(_) => {},
+            }
+        }
+    }
+
+    fn fault(&self, fault: &ParameterFault) -> String {
+        match fault {
+            ParameterFault::Invalid => self.text(say::IS_INVALID).to_owned(),
+            ParameterFault::Repeated => self.text(say::IS_REPEATED).to_owned(),
+            ParameterFault::Unknown => self.text(say::IS_UNKNOWN).to_owned(),
+            ParameterFault::NotOneOf(values) => {
+                format!("{} {}.", self.text(say::MUST_BE_ONE_OF), values.join(", "))
+            }
+            ParameterFault::OutOfRange(most) => {
+                format!("{} {most}.", self.text(say::MUST_BE_UP_TO))
+            }
+        }
+    }
+
+    fn day(&self, at: Timestamp) -> Markup {
+        let day = Day::of(at);
+        html! { time datetime=(day) { (day.long(self.language)) } }
+    }
+
+    fn reason(&self, reason: &str) -> Markup {
+        html! { @if !reason.is_empty() { p { (self.text(say::REASON)) " " (reason) } } }
+    }
+
+    /// Returns the links to the next step, the most useful first.
+    fn links(
+        &self,
+        cause: Option<&Cause>,
+        withdrawn: Option<&WithdrawnEntry>,
+    ) -> Vec<(String, Words)> {
+        let (kind, mut links) = (self.error.kind, Vec::new());
+        if kind == Kind::WrongHost {
+            return links;
+        }
+        let to = |path: &str| url::in_language(path, self.language.tag());
+        // A path that begins with two slashes would be a link to another site.
+        let here = format!("/{}", self.uri.path().trim_start_matches(['/', '\\']));
+        let here_without = |left_out: Option<&str>| {
+            let kept: Vec<_> =
+                self.parameters().filter(|(name, _)| Some(name.as_ref()) != left_out).collect();
+            to(&url::with_query(&here, kept.iter().map(|(name, value)| (&**name, &**value))))
+        };
+        let is_temporary = self.error.status().is_server_error() || kind == Kind::Timeout;
+        match cause {
+            _ if !self.can_repeat => {}
+            Some(Cause::Parameter { name, .. }) => {
+                links.push((here_without(Some(name)), say::WITHOUT_OPTION));
+            }
+            _ if is_temporary => links.push((here_without(None), say::TRY_AGAIN)),
+            _ => {}
+        }
+        let lacks_dataset = matches!(
+            cause,
+            Some(
+                Cause::Withdrawn { .. }
+                    | Cause::Hidden { .. }
+                    | Cause::Known(Situation::NoDataset | Situation::BadId)
+            )
+        );
+        if let Some((id, true)) = self.dataset().filter(|_| !lacks_dataset) {
+            links.push((to(&format!("/dataset/{id}")), say::TO_DATASET));
+        }
+        if let Some(entry) = withdrawn {
+            links.push((to(&format!("/agency/{}", entry.agency)), say::TO_AGENCY));
+        }
+        if is_behind_sign_in(self.uri.path()) || kind == Kind::Unauthorized {
+            links.push((to("/share"), say::TO_OVERVIEW));
+        } else if is_temporary {
+            links.push((format!("{}#contact", to("/about")), say::CONTACT_US));
+        } else {
+            links.push((to("/"), say::TO_START));
+        }
+        links
+    }
+
+    fn technical_details(&self) -> Markup {
+        let problem = &self.error.problem;
+        // A hint about the API does not help someone who is looking for a page.
+        let is_useful = |hint: &&str| {
+            !hint.is_empty() && (self.error.kind != Kind::NotFound || !hint.contains("/api/"))
+        };
+        html! {
+            details.checkers {
+                summary { (self.language.words().technical) }
+                p lang="en" { (sentence(&problem.detail)) }
+                @if let Some(hint) = problem.hint.as_deref().filter(is_useful) {
+                    p lang="en" { (sentence(hint)) }
+                }
+                @for finding in &problem.findings { p { (finding.message) " " (finding.remedy) } }
+                p.quiet lang="en" {
+                    "HTTP " (problem.status) ", " code { (problem.problem_type) }
+                    @if let Some(id) = &self.request_id { ", request " (id) }
+                }
+            }
+        }
+    }
+}
+
+/// Formats a size limit, rounded down so that anything within the stated size is accepted.
+fn size(bytes: u64) -> String {
+    match (bytes >> 30, bytes >> 20) {
+        (0, 0) => format!("{} kB", bytes >> 10),
+        (0, megabytes) => format!("{megabytes} MB"),
+        (gigabytes, _) => format!("{gigabytes} GB"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use axum::http::StatusCode;
+    use dela_core::query::IndexError;
+    use dela_http::limits::busy;
+
+    use super::*;
+
+    /// Returns the Swedish page as its part before the technical details, and the rest.
+    fn page(error: ApiError, uri: &'static str, can_repeat: bool) -> (String, String) {
+        let (language, uri) = (Language::Swedish, Uri::from_static(uri));
+        let failure = Failure { error, language, uri, can_repeat, request_id: None };
+        let page = failure.content(None).1.into_string();
+        let (open, folded) = page.split_once("<details").unwrap_or((&page, ""));
+        (open.to_owned(), folded.to_owned())
+    }
+
+    #[test]
+    fn a_temporary_error_offers_a_retry_unless_a_form_was_submitted() {
+        for error in [busy("the node is busy"), Kind::of_status(StatusCode::REQUEST_TIMEOUT)] {
+            let (open, folded) = page(error.clone(), "/search?q=bad", true);
+            assert!(open.contains("href=\"/search?q=bad&amp;lang=sv\">Försök igen"), "{open}");
+            assert!(!open.contains("node") && folded.contains("lang=\"en\""), "{open}");
+            assert!(!page(error, "/ask", false).0.contains("href=\"/ask"));
+        }
+        let (open, _) = page(busy("busy"), "http://localhost//other.example", true);
+        assert!(open.contains("href=\"/other.example?lang=sv\""), "{open}");
+    }
+
+    #[test]
+    fn a_full_disk_and_a_wrong_clock_are_named() {
+        let full = ApiError::new(Kind::Unavailable, "no space", HINT_DISK);
+        assert!(page(full, "/share", false).0.contains("Utrymmet kan vara slut"));
+        let clock = ApiError::from(IndexError::OutOfStep("off".to_owned()));
+        assert!(page(clock, "/", true).0.contains("klocka går fel"));
+    }
+
+    #[test]
+    fn a_hidden_entry_has_its_date_and_reason_but_no_identifier() {
+        let at = Timestamp::from_millis(1_714_557_600_000);
+        let hidden = IndexError::Hidden { iri: "urn:x:a".to_owned(), at, reason: "Fel".to_owned() };
+        let (open, folded) = page(hidden.into(), "/dataset/0badc0de/table", true);
+        assert!(open.contains("1 maj 2024") && open.contains("Orsak: Fel"), "{open}");
+        assert!(!open.contains("urn:") && !open.contains("/dataset/") && folded.is_empty());
+    }
+}

@@ -1,0 +1,240 @@
+//! The About page with contact details, the accessibility statement required by Swedish law
+//! (2018:1937), and the privacy notice.
+//!
+//! Invariant: these pages only make claims that are true of this node with its settings. Update
+//! their text whenever you change logging, cookies or how the web UI is tested.
+
+use dela_catalogue::calendar::Day;
+use dela_catalogue::language::Words;
+use dela_core::site::OwnPage;
+use dela_http::paths::MCP;
+use dela_http::url;
+use dela_os::clock::now;
+use dela_protocol::api::AgencySummary;
+use maud::{Markup, html};
+
+use super::dataset::contact;
+use crate::components::external_link;
+use crate::components::layout::Frame;
+use crate::i18n::map::{TILES_FROM, TILES_PRIVACY, TILES_PRIVACY_LEDE};
+use crate::i18n::{about as say, specification};
+
+/// The date on which the built-in statement was last compared with the software and the results
+/// of its automated accessibility tests. Change it whenever that is done again.
+const ASSESSED_ON: &str = "2026-12-27";
+
+/// How many contacts of the agency's catalogue are named.
+const CONTACTS_SHOWN: usize = 3;
+
+/// The optional features that the privacy notice depends on.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Features {
+    pub(crate) counts_usage: bool,
+    pub(crate) has_sso: bool,
+}
+
+/// Returns a page about the site. `agency` is the site's agency, if the index has it.
+pub(crate) fn page(
+    frame: &Frame,
+    page: OwnPage,
+    agency: Option<&AgencySummary>,
+    features: Features,
+) -> Markup {
+    let (title, lede, text) = match page {
+        OwnPage::About => (say::TITLE, say::WHAT, about(frame, agency)),
+        OwnPage::Accessibility => {
+            (say::STATEMENT, say::STATEMENT_WHO, accessibility(frame, agency))
+        }
+        OwnPage::Privacy if frame.site().tiles().is_some() => {
+            (say::PRIVACY, TILES_PRIVACY_LEDE, privacy(frame, agency, features))
+        }
+        OwnPage::Privacy => (say::PRIVACY, say::PRIVACY_LEDE, privacy(frame, agency, features)),
+    };
+    let main = html! {
+        div.wide.narrow.prose {
+            h1 { (frame.text(title)) }
+            p.lede {
+                @if page == OwnPage::Accessibility { (agency_name(frame)) " " }
+                (frame.text(lede))
+            }
+            (own_text(frame, page))
+            (text)
+        }
+    };
+    let path = format!("/{}", page.name());
+    frame.telling(frame.text(lede), &path).around(frame.text(title), &html! {}, &main)
+}
+
+fn agency_name(frame: &Frame) -> &str {
+    frame.agency().unwrap_or(frame.text(say::AGENCY_UNNAMED))
+}
+
+/// Shows a heading with a paragraph below it.
+fn part(frame: &Frame, heading: Words, text: Words) -> Markup {
+    html! { h2 { (frame.text(heading)) } p { (frame.text(text)) } }
+}
+
+/// Shows what the agency adds: paragraphs, headings after `#`, and addresses as links.
+fn own_text(frame: &Frame, page: OwnPage) -> Markup {
+    let Some((text, language)) = frame.site().text(page, frame.language) else {
+        return html! {};
+    };
+    let text = text.replace("\r\n", "\n");
+    let spoken = (language != frame.language).then(|| language.tag());
+    html! {
+        div lang=[spoken] {
+            @for paragraph in text.split("\n\n").map(str::trim).filter(|part| !part.is_empty()) {
+                @match paragraph.strip_prefix('#') {
+                    Some(heading) => h2 { (heading.trim_start_matches('#').trim()) },
+                    None => p { @for word in paragraph.split_whitespace() { (linked(word)) " " } },
+                }
+            }
+        }
+    }
+}
+
+/// Shows a word, as a link if it is an address. What ends a sentence is no part of it.
+fn linked(word: &str) -> Markup {
+    let bare = word.trim_end_matches(['.', ',', ';', ':', ')']);
+    html! {
+        @match url::followable(bare) {
+            Some(_) => { (external_link::address(bare)) (word.get(bare.len()..).unwrap_or_default()) },
+            None => (word),
+        }
+    }
+}
+
+fn about(frame: &Frame, agency: Option<&AgencySummary>) -> Markup {
+    let interfaces = [
+        ("/api/v1/datasets?q=vatten", say::API_SEARCH),
+        ("/api/v1/datasets?has_table=true", say::API_TABLES),
+        ("/api/v1/specifications", say::API_COMBINED),
+        ("/api/v1/openapi.json", say::API_OPENAPI),
+        ("/catalog.ttl", say::API_DCAT),
+        ("/api/3/action/package_search?q=vatten", say::API_CKAN),
+        ("/feeds/dataset.atom", say::API_ATOM),
+        ("/feed", say::API_LDES),
+    ];
+    html! {
+        h2 { (frame.text(say::WHO)) }
+        p { (agency_name(frame)) " " (frame.text(say::WHO_SITE)) }
+        h2 #contact { (frame.text(say::CONTACT)) }
+        (contacts(frame, agency))
+        (part(frame, say::HOW, say::HOW_LONG))
+        p { a href=(frame.path("/federation")) { (frame.text(say::STATE)) } }
+        (part(frame, say::COPIES, say::COPIES_LONG))
+        (part(frame, specification::TITLE, say::COMBINED_LONG))
+        p { a href=(frame.path("/specifications")) { (frame.text(specification::SHOW_ALL)) } }
+        h2 #api { (frame.text(say::API)) }
+        p { (frame.text(say::API_LONG)) }
+        dl.interfaces {
+            @for (path, name) in interfaces {
+                dt { (frame.text(name)) }
+                dd { a href=(path) { code { (path) } } }
+            }
+            dt { (frame.text(say::API_ROWS)) }
+            dd { code { "/api/v1/datasets/{id}/rows" } }
+            dt { (frame.text(say::API_MCP)) }
+            dd { code { (MCP) } }
+        }
+        h2 { (frame.text(say::SOFTWARE)) }
+        p { (frame.text(say::SOFTWARE_LONG)) " " (dela_os::VERSION) "." }
+    }
+}
+
+/// Says whom to ask: who the settings name, else who the agency's catalogue does.
+fn contacts(frame: &Frame, agency: Option<&AgencySummary>) -> Markup {
+    let site = frame.site();
+    if site.email.is_some() || site.contact.is_some() {
+        return html! {
+            @if let Some(email) = &site.email { p { a href=(format!("mailto:{email}")) { (email) } } }
+            @if let Some(page) = &site.contact { p { (external_link::address(page)) } }
+        };
+    }
+    let profile = agency.and_then(|agency| agency.profile.as_ref());
+    let named = profile.map(|profile| &*profile.contact_point).unwrap_or_default();
+    let homepage = agency.and_then(|agency| agency.homepage.as_deref());
+    html! {
+        @for one in named.iter().take(CONTACTS_SHOWN) { div.contact { (contact(one)) } }
+        @if let Some(homepage) = homepage { p { (external_link::address(homepage)) } }
+        @if named.is_empty() && homepage.is_none() { p { (frame.text(say::NO_CONTACT)) } }
+    }
+}
+
+/// Returns the statement, with the sections of Digg's template in its order.
+fn accessibility(frame: &Frame, agency: Option<&AgencySummary>) -> Markup {
+    let authority = frame.site().authority();
+    let shortcomings = [say::SHORTCOMING_LANGUAGE, say::SHORTCOMING_FILES, say::SHORTCOMING_ERRORS];
+    html! {
+        (part(frame, say::COMPLIANCE, say::COMPLIANCE_SHORT))
+        (part(frame, say::ALTERNATIVE, say::ALTERNATIVE_LONG))
+        (contacts(frame, agency))
+        (part(frame, say::REPORT, say::REPORT_LONG))
+        p { a href=(url::in_language("/ask?kind=question", frame.language.tag())) { (frame.text(say::REPORT_FORM)) } }
+        h2 { (frame.text(say::SUPERVISION)) }
+        p { (authority.name(frame.language)) " " (frame.text(say::SUPERVISION_LONG)) }
+        p { (external_link::address(authority.complaints())) }
+        h2 { (frame.text(say::TECHNICAL)) }
+        p {
+            (frame.text(say::THE_SITE)) " " strong { (frame.site_name()) } " "
+            (frame.text(say::COMPLIANCE_LONG))
+        }
+        h2 { (frame.text(say::SHORTCOMINGS)) }
+        h3 { (frame.text(say::NON_COMPLIANCE)) }
+        ul { @for text in shortcomings { li { (frame.text(text)) } } }
+        h3 { (frame.text(say::EXEMPT)) }
+        ul { @for text in [say::EXEMPT_LINKED, say::EXEMPT_MAPS] { li { (frame.text(text)) } } }
+        (assessment(frame, Day::of(now())))
+    }
+}
+
+/// States how and when the site was assessed, and when the statement last changed. A date in the
+/// settings counts only once it has come.
+fn assessment(frame: &Frame, today: Day) -> Markup {
+    let review = frame.site().review.as_ref().filter(|review| review.day <= today);
+    let built_in = Day::parse(ASSESSED_ON);
+    let edited = frame.site().authority().updated().filter(|day| *day <= today);
+    let updated = built_in.max(edited).max(review.map(|review| review.day));
+    html! {
+        (part(frame, say::TESTED, say::TESTED_SOFTWARE))
+        @if let Some(review) = review {
+            p {
+                (frame.text(say::REVIEWED)) " " (written(frame, review.day)) " "
+                (frame.text(say::REVIEWED_BY)) " "
+                (review.by.as_deref().unwrap_or_else(|| agency_name(frame))) "."
+            }
+        } @else {
+            p { (frame.text(say::NOT_REVIEWED)) }
+            @if let Some(day) = built_in { p { (frame.text(say::ESTIMATED)) " " (written(frame, day)) "." } }
+        }
+        @if let Some(day) = updated { p { (frame.text(say::UPDATED)) " " (written(frame, day)) "." } }
+    }
+}
+
+fn written(frame: &Frame, day: Day) -> Markup {
+    html! { time datetime=(day) { (day.long(frame.language)) } }
+}
+
+fn privacy(frame: &Frame, agency: Option<&AgencySummary>, features: Features) -> Markup {
+    let counted = if features.counts_usage { say::COUNTED_LONG } else { say::NOT_COUNTED };
+    html! {
+        (part(frame, say::COOKIES, say::COOKIES_LONG))
+        @if features.has_sso { p { (frame.text(say::COOKIES_SSO)) } }
+        p { (frame.text(say::TABLE_CHOICE)) }
+        (part(frame, say::LETTERS, say::LETTERS_LONG))
+        @if let Some(tiles) = frame.site().tiles() {
+            h2 { (frame.text(say::OTHERS)) }
+            p { (frame.text(TILES_FROM)) " " (tiles.origin()) ". " (frame.text(TILES_PRIVACY)) }
+        } @else {
+            (part(frame, say::OTHERS, say::OTHERS_LONG))
+        }
+        (part(frame, say::COUNTED, counted))
+        (part(frame, say::LOGS, say::LOGS_LONG))
+        p { (frame.text(say::LOGS_OTHER)) }
+        (part(frame, say::STAFF, say::STAFF_LONG))
+        @if features.has_sso { p { (frame.text(say::STAFF_SSO)) } }
+        (part(frame, say::NAMES, say::NAMES_LONG))
+        h2 { (frame.text(say::CONTACT)) }
+        (contacts(frame, agency))
+    }
+}

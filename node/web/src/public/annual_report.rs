@@ -1,0 +1,350 @@
+//! The "Our year" report: a printable one-page summary of the data an agency shares, who uses it
+//! and what to do next.
+//!
+//! Invariants:
+//! - Every number is accurate, and is marked "at least" if the real figure may be higher.
+//! - A section without data is omitted, along with its heading.
+//! - The report always fits on one A4 page, because lists are limited in length and titles to one
+//!   line.
+
+use core::fmt::Write as _;
+
+use dela_catalogue::language::Words;
+use dela_catalogue::quality::Rating;
+use dela_core::reports::annual::{AnnualReport, DATASETS_SHOWN, Recommendation, is_unanswered};
+use dela_http::url;
+use dela_protocol::api::{InsightReport, NoteSummary};
+use dela_protocol::dcat::Text;
+use maud::{Markup, html};
+
+use super::dataset::date;
+use super::statistics::{figure, month, percent};
+use crate::components::chart;
+use crate::components::layout::Frame;
+use crate::i18n::language::{Language, Localised as _};
+use crate::i18n::notes::state;
+use crate::i18n::{insight, year as say};
+
+/// How many years are drawn.
+const YEARS_SHOWN: usize = 10;
+
+/// The size of the picture, of a line of text in it, and of what lies between columns.
+const WIDTH: u64 = 720;
+const HEIGHT: u64 = 150;
+const LINE: u64 = 20;
+const GAP: u64 = 10;
+
+/// Returns what is drawn: uses by month, or else when datasets were last updated. Nothing
+/// where there are few, or it would be one column.
+fn columns(year: &AnnualReport, language: Language) -> Option<(Words, Vec<Column>)> {
+    let (title, columns): (Words, Vec<Column>) = if year.is_used() {
+        let months = year.uses.months.iter().map(|one| {
+            let name = month(language, &one.month);
+            let name = name.split(' ').next().unwrap_or_default().to_owned();
+            (name, (one.counted_by > 0).then(|| one.uses.total()))
+        });
+        (say::CHART_USES, months.collect())
+    } else {
+        let years = &year.insight.changed_in;
+        let last = years.get(years.len().saturating_sub(YEARS_SHOWN)..).unwrap_or_default();
+        let years = last.iter().map(|one| (one.year.to_string(), Some(one.datasets)));
+        (say::CHART_YEARS, years.collect())
+    };
+    let is_drawn = columns.iter().filter(|(_, value)| value.is_some_and(|value| value > 0));
+    let says_something = is_drawn.count() > 1 && !year.has_few();
+    (says_something || year.is_used()).then_some((title, columns))
+}
+
+/// What a column is called, and how high it is; nothing where nobody has counted.
+type Column = (String, Option<u64>);
+
+/// Returns the picture of the page, which stands alone; `None` where there is nothing to draw.
+pub(crate) fn picture(year: &AnnualReport, language: Language) -> Option<Markup> {
+    let (title, columns) = columns(year, language)?;
+    let highest = columns.iter().filter_map(|(_, value)| *value).max().unwrap_or(0).max(1);
+    let count = u64::try_from(columns.len()).unwrap_or(1).max(1);
+    let wide = WIDTH / count;
+    let (room, ground) = (HEIGHT - 2 * LINE, HEIGHT - LINE);
+    let (mut drawn, mut said) = (String::new(), String::new());
+    let mut texts = Vec::new();
+    for (place, (name, value)) in (0..).zip(&columns) {
+        let middle = place * wide + wide / 2;
+        texts.push((middle, HEIGHT - 4, "#566064", name.clone()));
+        let Some(value) = value else { continue };
+        let high = if *value == 0 { 0 } else { (value.saturating_mul(room) / highest).max(2) };
+        let number = language.number(*value);
+        write!(drawn, "M{} {ground}v-{high}h{}v{high}z", place * wide + GAP / 2, wide - GAP).ok();
+        write!(said, "{name}: {number}. ").ok();
+        texts.push((middle, ground - high - 5, "#1d2426", number));
+    }
+    Some(html! {
+        svg.columns-of-year xmlns="http://www.w3.org/2000/svg" viewBox=(format!("0 0 {WIDTH} {HEIGHT}"))
+            role="img" aria-label=(format!("{}. {said}", title.text(language)))
+            font-family="system-ui, sans-serif" font-size="13" text-anchor="middle" {
+            path fill="#0b5563" d=(drawn) {}
+            path stroke="#566064" d=(format!("M0 {ground}h{WIDTH}")) {}
+            @for (x, y, colour, text) in &texts { text x=(x) y=(y) fill=(colour) { (text) } }
+        }
+    })
+}
+
+/// How many notes a list may have where titles have two lines each, and all is on one sheet.
+const ROOMY_NOTES_MAX: usize = 2;
+
+/// Returns the page.
+pub(crate) fn page(frame: &Frame, year: &AnnualReport) -> Markup {
+    let id = year.agency.id.to_string();
+    let notes = year.known.len().max(year.asked.len());
+    let picture = picture(year, frame.language);
+    let main = html! {
+        (tools(frame, year, &id, picture.is_some()))
+        // With less to tell there is more room for each.
+        article.year.roomy[notes <= ROOMY_NOTES_MAX].few[notes == 0 && year.has_few()] {
+            (head(frame, year))
+            @if year.insight.datasets > 0 {
+                (figures(frame, year))
+                @if let Some((picture, (title, _))) = picture.zip(columns(year, frame.language)) {
+                    section { h2 { (frame.text(title)) } (picture) }
+                }
+                div.pair-of-year { (themes(frame, &year.insight)) (datasets(frame, year)) }
+            }
+            @if notes > 0 { div.pair-of-year { (known(frame, year)) (asked(frame, year)) } }
+            (next(frame, year))
+            footer.quiet {
+                (frame.text(say::AS_OF)) " " (year.today.long(frame.language)) ". "
+                @if year.is_used() { (frame.text(say::COUNTED)) }
+            }
+        }
+    };
+    let title = format!("{} – {}", frame.text(say::TITLE), name(frame, year).0);
+    frame.around(&title, &html! {}, &main)
+}
+
+fn name<'a>(frame: &Frame, year: &'a AnnualReport) -> (&'a str, Option<&'a str>) {
+    let names = year.agency.profile.as_ref().map(|profile| &*profile.names).unwrap_or_default();
+    frame.language.choose_text(names).unwrap_or((&year.agency.name, None))
+}
+
+/// What stands above the sheet, and is not printed.
+fn tools(frame: &Frame, year: &AnnualReport, id: &str, has_picture: bool) -> Markup {
+    let pairs = [("lang", frame.language.tag()), ("agency", id)];
+    let numbers = if year.is_used() { "uses-by-month.csv" } else { "years.csv" };
+    html! {
+        div.wide.tools-of-year {
+            p { a href=(frame.path(&format!("/agency/{id}"))) { (name(frame, year).0) } }
+            p { (frame.text(say::HINT)) }
+            p {
+                button.button type="button" hidden data-print { (frame.text(say::PRINT)) } " "
+                @for (file, what) in [(numbers, say::NUMBERS), ("themes.csv", say::THEMES)] {
+                    a.download href=(url::with_query(&format!("/insight/{file}"), pairs)) {
+                        (frame.text(what))
+                    } " "
+                }
+                @if has_picture {
+                    a.download href=(frame.path(&format!("/agency/{id}/year.svg"))) { (frame.text(say::PICTURE)) }
+                }
+            }
+        }
+    }
+}
+
+fn head(frame: &Frame, year: &AnnualReport) -> Markup {
+    let language = frame.language;
+    let (name, spoken) = name(frame, year);
+    let (datasets, uses) = (year.insight.datasets, year.uses.uses.total());
+    let month = |place: Option<&dela_protocol::api::MonthUses>| {
+        place.map(|one| month(language, &one.month)).unwrap_or_default()
+    };
+    let (first, last) = (month(year.uses.months.first()), month(year.uses.months.last()));
+    let (shared, used) = match datasets {
+        1 => (say::DATASET, say::USED_ONE),
+        _ => (say::DATASETS, say::USED),
+    };
+    html! {
+        header {
+            p.quiet { (frame.text(say::OPEN_DATA)) ", " (first) " – " (last) }
+            h1 { (frame.text(say::TITLE)) }
+            p.lead {
+                span lang=[spoken] { (name) } " "
+                @if datasets == 0 { (frame.text(say::NO_DATASETS)) } @else {
+                    (frame.text(say::SHARES)) " " strong { (language.number(datasets)) } " "
+                    (frame.text(shared))
+                }
+                @if datasets > 0 && uses > 0 {
+                    " " (frame.text(used)) " " strong { (language.number(uses)) } " "
+                    (frame.text(if uses == 1 { say::ONCE } else { say::TIMES }))
+                }
+            }
+        }
+    }
+}
+
+fn figures(frame: &Frame, year: &AnnualReport) -> Markup {
+    let (language, report) = (frame.language, &year.insight);
+    let share = |name: Words, part| {
+        figure(frame.text(name), &percent(language, part, report.datasets), &html! {})
+    };
+    let rating = Rating::ALL.iter().find(|rating| rating.name() == year.quality.rating);
+    html! {
+        dl.figures {
+            (figure(frame.text(insight::DATASETS), &language.number(report.datasets), &html! {}))
+            (share(say::FREE, report.open_licence))
+            (share(say::READABLE, report.machine_readable))
+            @if report.high_value.datasets > 0 {
+                (figure(frame.text(say::HIGH_VALUE), &language.number(report.high_value.datasets), &html! {}))
+            } @else if let Some(rating) = rating {
+                (figure(frame.text(say::DESCRIPTIONS), rating.words().text(language), &html! {}))
+            }
+        }
+    }
+}
+
+fn themes(frame: &Frame, report: &InsightReport) -> Markup {
+    let most = report.themes.values.first().map_or(0, |one| one.datasets);
+    html! {
+        @if most > 0 {
+            section {
+                h2 { (frame.text(say::ABOUT)) }
+                ul {
+                    @for one in report.themes.values.iter().take(DATASETS_SHOWN) {
+                        li.theme {
+                            span { (one.label) } (chart::bar(one.datasets, most))
+                            span.number { (frame.language.number(one.datasets)) }
+                        }
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// Names the datasets that are used most, or else those that were updated last.
+fn datasets(frame: &Frame, year: &AnnualReport) -> Markup {
+    let row = |id: String, title: &[Text], beside: Markup, about: &[Text]| {
+        let (title, spoken) =
+            frame.language.choose_text(title).unwrap_or((frame.words.untitled, None));
+        html! {
+            li {
+                a href=(frame.path(&format!("/dataset/{id}"))) lang=[spoken] { (title) }
+                span.number { (beside) }
+                @if let Some((about, spoken)) = frame.language.choose_text(about) {
+                    p lang=[spoken] { (about) }
+                }
+            }
+        }
+    };
+    html! {
+        @if year.is_used() {
+            section {
+                h2 { (frame.text(say::MOST_USED)) }
+                ul {
+                    @for one in &year.uses.datasets {
+                        (row(one.dataset.to_string(), &one.title, html! { (frame.language.number(one.uses.total())) }, &[]))
+                    }
+                }
+            }
+        } @else {
+            section {
+                h2 { (frame.text(say::NEWEST)) }
+                ul {
+                    @for one in &year.newest.datasets {
+                        @let about = if year.has_few() { &*one.description } else { &[] };
+                        (row(one.id.to_string(), &one.title, html! { (date(&one.modified)) }, about))
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// Shows a note on one line, with something beside it.
+fn note(frame: &Frame, one: &NoteSummary, beside: &str) -> Markup {
+    let (title, spoken) = frame
+        .language
+        .choose_text(&one.note.title)
+        .or_else(|| frame.language.choose_text(&one.note.text))
+        .unwrap_or((frame.words.untitled, None));
+    html! {
+        li {
+            a href=(frame.path(&format!("/note/{}", one.id))) lang=[spoken] { (title) }
+            span.quiet { (beside) }
+        }
+    }
+}
+
+fn known(frame: &Frame, year: &AnnualReport) -> Markup {
+    let beside = |one: &NoteSummary| match &one.note.benefit {
+        Some(benefit) => format!("{} {}", benefit.value, benefit.unit),
+        None => one.note.creator.clone().unwrap_or_else(|| one.agency_name.clone()),
+    };
+    html! {
+        @if !year.known.is_empty() {
+            section {
+                h2 { (frame.text(say::KNOWN)) }
+                ul { @for one in &year.known { (note(frame, one, &beside(one))) } }
+            }
+        }
+    }
+}
+
+fn asked(frame: &Frame, year: &AnnualReport) -> Markup {
+    let beside = |one: &NoteSummary| match one.state {
+        Some(said) => frame.text(state(said)).to_lowercase(),
+        None => {
+            frame.text(if is_unanswered(one) { say::UNANSWERED } else { say::ANSWERED }).to_owned()
+        }
+    };
+    html! {
+        @if !year.asked.is_empty() {
+            section {
+                h2 { (frame.text(say::ASKED)) }
+                ul { @for one in &year.asked { (note(frame, one, &beside(one))) } }
+            }
+        }
+    }
+}
+
+/// The texts of a recommendation: the action, its reason, and a labelled count if there is one.
+type Step = (Words, Words, Option<(Words, u64)>);
+
+const fn step(recommendation: Recommendation) -> Step {
+    match recommendation {
+        Recommendation::AnswerRequests(count) => {
+            (say::ANSWER, say::ANSWER_WHY, Some((say::WAITING, count)))
+        }
+        Recommendation::FixLinks(count) => (say::MEND, say::MEND_WHY, Some((say::BROKEN, count))),
+        Recommendation::AddLicence(count) => {
+            (say::LICENCE, say::LICENCE_WHY, Some((say::MISSING, count)))
+        }
+        Recommendation::AddFormat(count) => {
+            (say::FORMAT, say::FORMAT_WHY, Some((say::MISSING, count)))
+        }
+        Recommendation::AddContact(count) => {
+            (say::CONTACT, say::CONTACT_WHY, Some((say::MISSING, count)))
+        }
+        Recommendation::AddKeywords(count) => {
+            (say::FIND, say::FIND_WHY, Some((say::MISSING, count)))
+        }
+        Recommendation::AskAboutUses => (say::TELL, say::TELL_WHY, None),
+        Recommendation::ReviewFailedSearches => (say::SOUGHT, say::SOUGHT_WHY, None),
+        Recommendation::ShareMore => (say::MORE, say::MORE_WHY, None),
+    }
+}
+
+fn next(frame: &Frame, year: &AnnualReport) -> Markup {
+    html! {
+        section.next {
+            h2 { (frame.text(say::NEXT)) }
+            ol {
+                @for (what, why, of) in year.recommendations().into_iter().map(step) {
+                    li {
+                        strong { (frame.text(what)) } ". " (frame.text(why))
+                        @if let Some((of, count)) = of {
+                            " " span.quiet { (frame.text(of)) " " (frame.language.number(count)) "." }
+                        }
+                    }
+                }
+            }
+        }
+    }
+}

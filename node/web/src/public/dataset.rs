@@ -1,0 +1,493 @@
+//! The dataset page, including the provenance of the description.
+
+use dela_catalogue::language::Words;
+use dela_catalogue::shared_files::with_files;
+use dela_catalogue::vocabulary::{self, OTHER, Permission};
+use dela_core::ops::problems::overdue::UpdateDeadline;
+use dela_core::query::UsageTotals;
+use dela_http::url;
+use dela_os::clock::now;
+use dela_protocol::api::{DatasetKind, DatasetQuality, DatasetView};
+use dela_protocol::dcat::{Contact, Period, Resource, Text};
+use dela_search::Term;
+use maud::{Markup, PreEscaped, html};
+
+use super::statistics::quietly;
+use super::{quality, schema_org};
+use crate::components::layout::Frame;
+use crate::components::{external_link, map};
+use crate::i18n::language::{Language, Localised as _};
+use crate::i18n::{dataset as say, uses};
+
+pub(crate) mod changes;
+pub(crate) mod code_samples;
+pub(crate) mod decimals;
+mod distributions;
+pub(crate) mod files;
+pub(crate) mod holders;
+mod origin;
+pub(crate) mod reading;
+mod relations;
+mod text;
+
+pub(crate) use distributions::size;
+pub(crate) use origin::above_table;
+pub(crate) use text::{beginning, prose};
+
+/// How many of each fact are shown: who has more has them in the RDF.
+const EACH_MAX: usize = 10;
+
+/// Returns the page of an entry. `for_own` is shown only to its agency's staff, `same_data` links to
+/// other publishers' data, and `known` has the notes about it.
+pub(crate) fn page(
+    frame: &Frame,
+    view: &DatasetView,
+    quality: Option<&DatasetQuality>,
+    tables: &files::Tables,
+    (for_own, same_data, known): (Option<&Markup>, &Markup, &Markup),
+    used: UsageTotals,
+) -> Markup {
+    let words = frame.words;
+    let summary = &view.summary;
+    let (title, spoken) =
+        frame.language.choose_text(&summary.title).unwrap_or((words.untitled, None));
+    let description = frame.language.choose_text(&view.resource.description);
+    let main = html! {
+        div.wide.dataset {
+            article {
+                p.by {
+                    (frame.language.kind(summary.kind)) " · "
+                    (sender(frame, view))
+                }
+                h1 lang=[spoken] { (title) }
+                p.tags {
+                    span.tag.verified { "✓ " (words.verified) }
+                    @for licence in licences(frame.language, &view.resource) { (chip(frame, &licence)) }
+                    span.quiet { (dated(frame, &with_files(&view.resource, &view.files))) }
+                    (overdue(frame, view))
+                }
+                @if summary.provenance.stale {
+                    p.warning role="note" { strong { "⚠ " (words.stale) } ". " (words.stale_long) }
+                }
+                div.description lang=[description.and_then(|(_, spoken)| spoken)] {
+                    @match description {
+                        Some((text, _)) => (prose(text)),
+                        None => p.quiet { (words.no_description) },
+                    }
+                }
+                (same_data)
+                (files::files(frame, view, tables))
+                @if let Some(for_own) = for_own { (for_own) }
+                // A catalogue or a series has its data in its datasets.
+                @if distributions::has_data(view) { (distributions::distributions(frame, view)) }
+                (relations::related(frame, view))
+                (known)
+            }
+            aside aria-label=(words.about) {
+                (facts(frame, view, used))
+                (trust(frame, view))
+                @if let Some(quality) = quality { (quality::of_dataset(frame, quality)) }
+                (as_data(frame, view))
+            }
+        }
+    };
+    let id = summary.id.to_string();
+    let head = html! {
+        link rel="alternate" type="text/turtle" href=(format!("/dataset/{id}.ttl"));
+        link rel="alternate" type="application/rdf+xml" href=(format!("/dataset/{id}.rdf"));
+        link rel="alternate" type="application/ld+json" href=(format!("/dataset/{id}.jsonld"));
+        // Data for search engines; nothing here is run.
+        script type="application/ld+json" { (PreEscaped(schema_org::dataset(view, frame.language))) }
+    };
+    frame.around(title, &head, &main)
+}
+
+/// Names who answers for the data, and the agency that passes them on where it is
+/// another.
+fn sender(frame: &Frame, view: &DatasetView) -> Markup {
+    let summary = &view.summary;
+    let names = vocabulary::publisher_beside(&view.resource, &summary.agency_name);
+    let publisher = names.and_then(|names| frame.language.choose_text(names));
+    html! {
+        @if let Some((name, spoken)) = publisher {
+            span lang=[spoken] { (name) } ", " (frame.text(say::THROUGH)) " "
+        }
+        a href=(frame.path(&format!("/agency/{}", summary.agency))) { (summary.agency_name) }
+    }
+}
+
+/// Says when data were changed, or else published, as far as their agency says so.
+fn dated(frame: &Frame, resource: &Resource) -> Markup {
+    let issued = vocabulary::issued(resource);
+    match (vocabulary::changed(resource), issued) {
+        (None, Some(issued)) => html! { (frame.text(say::ISSUED)) " " (date(issued)) },
+        (changed, _) => updated(frame, changed.unwrap_or_default()),
+    }
+}
+
+/// Marks a dataset that has not been updated as often as its description states.
+fn overdue(frame: &Frame, view: &DatasetView) -> Markup {
+    let deadline = UpdateDeadline::of(&view.resource, &view.files);
+    let missed =
+        deadline.filter(|it| view.summary.kind == DatasetKind::Dataset && it.is_missed(now()));
+    html! {
+        @if let Some(deadline) = missed {
+            span.tag.stale #overdue { (frame.text(say::OVERDUE)) " " (date(&deadline.expected_at.to_string())) }
+        }
+    }
+}
+
+/// Says when something was changed; an empty text says that nobody knows.
+pub(crate) fn updated(frame: &Frame, changed: &str) -> Markup {
+    html! {
+        @if vocabulary::moment(changed).is_some() {
+            (frame.text(say::UPDATED)) " " (date(changed))
+        } @else {
+            (frame.text(say::NO_DATE))
+        }
+    }
+}
+
+/// A licence as an agency states it.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) struct Stated {
+    label: String,
+    /// Where its text is.
+    pub(crate) address: Option<String>,
+    permission: Option<Permission>,
+}
+
+/// Returns the licences of a resource and its distributions, each once.
+pub(crate) fn licences(language: Language, resource: &Resource) -> Vec<Stated> {
+    let said = resource.distribution.iter().flat_map(|distribution| &distribution.license);
+    let mut found: Vec<Stated> = Vec::new();
+    for raw in resource.license.iter().chain(said) {
+        found.extend(stated(language, raw).filter(|one| !found.contains(one)));
+    }
+    found
+}
+
+/// Returns a licence with its name; `None` where none is stated.
+fn stated(language: Language, raw: &str) -> Option<Stated> {
+    let licence = vocabulary::licence(raw);
+    let is_own = licence.key == OTHER;
+    let address = if is_own { None } else { vocabulary::licence_iri(raw) };
+    let address = address.or_else(|| Some(url::followable(raw)?.into_owned()));
+    let label = if is_own && address.is_none() {
+        licence.label
+    } else {
+        vocabulary::licence_label(&licence.key, language)
+    };
+    let permission = Permission::of(&licence.key);
+    let is_none = licence.key.is_empty() || licence.key == "none";
+    (!is_none).then_some(Stated { label, address, permission })
+}
+
+fn chip(frame: &Frame, licence: &Stated) -> Markup {
+    let text = html! {
+        (licence.label)
+        @if let Some(permission) = licence.permission { " – " (frame.text(permission.short())) }
+    };
+    html! {
+        @match &licence.address {
+            Some(address) => a.tag.licence href=(address) rel="external noopener license" { (text) },
+            None => span.tag.licence { (text) },
+        }
+    }
+}
+
+/// Says of each licence what it permits, with a link to its text.
+fn terms(frame: &Frame, licences: &[Stated]) -> Markup {
+    html! {
+        @if licences.is_empty() { (frame.words.no_licence) }
+        @for licence in licences.iter().take(EACH_MAX) {
+            div {
+                @match &licence.address {
+                    Some(address) => a href=(address) rel="external noopener license" { (licence.label) },
+                    None => (licence.label),
+                }
+                @if let Some(permission) = licence.permission {
+                    div.quiet { (frame.text(permission.words())) }
+                }
+            }
+        }
+    }
+}
+
+fn facts(frame: &Frame, view: &DatasetView, used: UsageTotals) -> Markup {
+    let words = frame.words;
+    let resource = &view.resource;
+    let licences = licences(frame.language, resource);
+    let preferred = frame.language.preferred();
+    let keywords = keywords(resource, preferred);
+    html! {
+        section {
+            h2 { (words.about) }
+            dl {
+                dt { (words.publisher) }
+                dd { (sender(frame, view)) }
+                dt { (words.licence) }
+                dd { (terms(frame, &licences)) }
+                dt { (words.contact) }
+                dd {
+                    @if resource.contact_point.is_empty() { (words.no_contact) }
+                    @for one in resource.contact_point.iter().take(EACH_MAX) { (contact(one)) }
+                }
+                @if !resource.landing_page.is_empty() {
+                    dt { (words.more) }
+                    dd { @for page in resource.landing_page.iter().take(EACH_MAX) { div { (external_link::address(page)) } } }
+                }
+                @if !view.summary.themes.is_empty() {
+                    dt { (words.theme) }
+                    dd {
+                        @for theme in view.summary.themes.iter().take(EACH_MAX) {
+                            div {
+                                a href=(url::with_query("/search", [("lang", frame.language.tag()), ("theme", theme)])) {
+                                    (theme_label(frame.language, theme))
+                                }
+                            }
+                        }
+                    }
+                }
+                @if !keywords.is_empty() {
+                    dt { (words.keywords) }
+                    dd.tags {
+                        @for word in keywords {
+                            a.tag href=(url::with_query("/search", [("lang", frame.language.tag()), ("q", word)])) { (word) }
+                        }
+                    }
+                }
+                @if !resource.temporal.is_empty() {
+                    dt { (words.period) }
+                    dd { @for one in resource.temporal.iter().take(EACH_MAX) { div { (period(one)) } } }
+                }
+                @let map = map::around(frame, &resource.geometry);
+                @if !resource.spatial.is_empty() || map.is_some() {
+                    dt { (words.place) }
+                    dd {
+                        @for place in resource.spatial.iter().take(EACH_MAX) { div { (external_link::address(place)) } }
+                        @if let Some(map) = map { (map) }
+                    }
+                }
+                (codes(frame, resource))
+                (addresses(frame, say::CONFORMS_TO, &resource.conforms_to))
+                (addresses(frame, say::DOCUMENTATION, &resource.page))
+                @if used.uses.total() > 0 {
+                    dt { (frame.text(uses::TITLE)) }
+                    dd { (quietly(frame, used, ("dataset", &view.summary.id.to_string()))) }
+                }
+            }
+        }
+    }
+}
+
+/// Shows the addresses that can be followed under a name.
+fn addresses(frame: &Frame, name: Words, all: &[String]) -> Markup {
+    let leading: Vec<_> = all.iter().filter_map(|one| url::followable(one)).collect();
+    html! {
+        @if !leading.is_empty() {
+            dt { (frame.text(name)) }
+            dd { @for one in leading.iter().take(EACH_MAX) { div { (external_link::address(one)) } } }
+        }
+    }
+}
+
+/// Shows what is said in codes of the EU.
+fn codes(frame: &Frame, resource: &Resource) -> Markup {
+    let all = [
+        (Term::Frequency, vocabulary::frequencies_of(resource)),
+        (Term::AccessRights, vocabulary::access_rights_of(resource)),
+        (Term::HighValue, vocabulary::high_value_categories_of(resource)),
+        (Term::Language, vocabulary::languages_of(resource)),
+    ];
+    html! {
+        @for (term, codes) in &all {
+            @if !codes.is_empty() {
+                dt { (frame.language.facet(*term)) }
+                dd {
+                    @for code in codes.iter().take(EACH_MAX) { div { (term.label(code, frame.language)) } }
+                }
+            }
+        }
+    }
+}
+
+/// Returns the keywords in the language preferred, or all if there are none.
+fn keywords<'a>(resource: &'a Resource, preferred: [&str; 2]) -> Vec<&'a str> {
+    let speaks = |text: &&Text| {
+        text.language.as_deref().is_none_or(|tag| tag.split('-').next() == Some(preferred[0]))
+    };
+    let mut found: Vec<&str> =
+        resource.keyword.iter().filter(speaks).map(|word| word.text.as_str()).collect();
+    if found.is_empty() {
+        found = resource.keyword.iter().map(|word| word.text.as_str()).collect();
+    }
+    found.truncate(24);
+    found
+}
+
+pub(crate) fn contact(one: &Contact) -> Markup {
+    html! {
+        div {
+            // The form names a contact by its email address if it has no other name.
+            @for name in one.name.iter().filter(|name| !one.email.contains(name)) { div { (name) } }
+            @for email in &one.email {
+                @if is_email(email) {
+                    div { a href=(format!("mailto:{email}")) { (email) } }
+                } @else {
+                    div { (email) }
+                }
+            }
+            @for number in &one.telephone { div { (number) } }
+            @for url in &one.url { div { (external_link::address(url)) } }
+        }
+    }
+}
+
+/// Returns whether this can be nothing but one address.
+fn is_email(text: &str) -> bool {
+    let is_plain = |c: char| c.is_alphanumeric() || ".-_+".contains(c);
+    text.split_once('@').is_some_and(|(user, host)| {
+        !user.is_empty()
+            && host.contains('.')
+            && user.chars().all(is_plain)
+            && host.chars().all(is_plain)
+    })
+}
+
+fn period(one: &Period) -> Markup {
+    let part = |text: &Option<String>| text.as_deref().map_or_else(|| html! { "…" }, date);
+    html! { (part(&one.start)) " – " (part(&one.end)) }
+}
+
+/// Folds the signature, its key and its hashes behind one line.
+fn trust(frame: &Frame, view: &DatasetView) -> Markup {
+    let words = frame.words;
+    let provenance = &view.summary.provenance;
+    let id = view.summary.id;
+    html! {
+        details.trust {
+            summary { strong { (words.verified) } ": " (view.summary.agency_name) }
+            p { (words.verified_long) }
+            dl {
+                dt { (words.signed_at) }
+                dd { (date(&provenance.issued_at.to_string())) }
+                @if let Some(at) = provenance.confirmed_at {
+                    dt { (words.confirmed) }
+                    dd { (date(&at.to_string())) }
+                }
+                dt { (words.identifier) }
+                dd { (external_link::address(&view.resource.iri)) }
+                dt { (words.key) }
+                dd { code.id { (provenance.key) } }
+                dt { (words.position) }
+                dd { (provenance.position.seq) " (" (words.epoch) " " (provenance.position.epoch) ")" }
+                dt { (words.record) }
+                dd { code.id { (provenance.record) } }
+                (relations::earlier(frame, view))
+            }
+            p {
+                button.small type="button" hidden data-copy=(provenance.record) data-copied=(words.copied) {
+                    (words.copy_record)
+                }
+            }
+            p {
+                a href=(format!("/api/v1/datasets/{id}/proof")) { (words.proof) } " · "
+                a href=(format!("/api/v1/datasets/{id}/record")) download=(format!("{id}.cose")) {
+                    (words.signed_bytes)
+                }
+            }
+        }
+    }
+}
+
+fn as_data(frame: &Frame, view: &DatasetView) -> Markup {
+    let id = view.summary.id;
+    html! {
+        section {
+            h2 { (frame.words.as_data) }
+            p {
+                @for (label, extension) in
+                    [("Turtle", "ttl"), ("RDF/XML", "rdf"), ("JSON-LD", "jsonld"), ("N-Triples", "nt")]
+                {
+                    a href=(format!("/dataset/{id}.{extension}")) { (label) } " · "
+                }
+                a href=(format!("/api/v1/datasets/{id}")) { "JSON" }
+            }
+        }
+    }
+}
+
+/// Shows a moment as its day, with the whole of it for machines.
+pub(crate) fn date(text: &str) -> Markup {
+    let day = text.get(..10).filter(|day| {
+        day.bytes().enumerate().all(|(at, byte)| match at {
+            4 | 7 => byte == b'-',
+            _ => byte.is_ascii_digit(),
+        })
+    });
+    html! {
+        @match day {
+            Some(day) => time datetime=(text) { (day) },
+            None => (text),
+        }
+    }
+}
+
+/// Returns what a theme is called in a language.
+pub(crate) fn theme_label(language: Language, code: &str) -> String {
+    let known = vocabulary::theme(code).map(|theme| theme.label(language.tag()));
+    known.unwrap_or(code).to_owned()
+}
+
+/// Returns what a kind of entry is in the words of schema.org.
+pub(crate) const fn schema_type(kind: DatasetKind) -> &'static str {
+    match kind {
+        DatasetKind::Dataset | DatasetKind::DatasetSeries => "Dataset",
+        DatasetKind::DataService => "WebAPI",
+        DatasetKind::Catalogue => "DataCatalog",
+        DatasetKind::Note => "CreativeWork",
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn days_are_written_for_people() {
+        assert_eq!(
+            date("2024-05-01T10:00:00Z").into_string(),
+            "<time datetime=\"2024-05-01T10:00:00Z\">2024-05-01</time>"
+        );
+        assert_eq!(date("våren 2024").into_string(), "våren 2024");
+    }
+
+    #[test]
+    fn licences_have_names_and_lead_to_their_text() {
+        let own = "https://norrvik.example/villkor";
+        let resource = Resource {
+            license: ["CC0", "", own, "cc-zero", "Fråga först", "notspecified"]
+                .map(str::to_owned)
+                .into(),
+            ..Resource::default()
+        };
+        let found = licences(Language::English, &resource);
+        let found: Vec<_> =
+            found.iter().map(|one| (one.label.as_str(), one.address.as_deref())).collect();
+        assert_eq!(
+            found,
+            [
+                ("CC0 1.0", Some("http://creativecommons.org/publicdomain/zero/1.0/")),
+                ("Own terms", Some(own)),
+                ("Fråga först", None),
+            ]
+        );
+    }
+
+    #[test]
+    fn an_address_with_parameters_is_no_email() {
+        assert!(is_email("oppna.data@kommun.example"));
+        assert!(!is_email("a@b.example?bcc=all@b.example"));
+    }
+}

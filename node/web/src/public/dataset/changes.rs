@@ -1,0 +1,187 @@
+//! Shows the difference between two editions of a table, in a preview and on a page of its own.
+//!
+//! Invariant: if rows or columns of the difference are not listed, the page states how many are.
+
+use dela_http::tables::Compared;
+use dela_http::url;
+use dela_protocol::api::DatasetView;
+use dela_protocol::edition::Edition;
+use dela_protocol::id::FileId;
+use dela_tables::diff::{Counts, Difference, RowChange};
+use maud::{Markup, html};
+
+use super::date;
+use crate::components::data_table::{Cell, Column, DataTable, Flow};
+use crate::components::layout::Frame;
+use crate::i18n::files::OF;
+use crate::i18n::language::Localised as _;
+use crate::i18n::reading as say;
+use crate::public::table::cut;
+
+/// How many columns are listed. Those that identify a row or have changed are chosen first.
+const COLUMNS_SHOWN: usize = 12;
+
+/// How many rows the page lists, so that it stays below 100 kB for ordinary tables.
+const ROWS_SHOWN: usize = 100;
+
+/// How many column names are listed in a sentence.
+const NAMES_SHOWN: usize = 20;
+
+/// Returns the address of the page that compares an edition with the one before it.
+pub(super) fn address(frame: &Frame, view: &DatasetView, name: &str, edition: FileId) -> String {
+    let hash = edition.to_string();
+    let pairs = [("lang", frame.language.tag()), ("_file", name), ("_edition", &hash)];
+    url::with_query(&format!("/dataset/{}/changes", view.summary.id), pairs)
+}
+
+/// Returns the page.
+pub(crate) fn page(frame: &Frame, view: &DatasetView, compared: &Compared) -> Markup {
+    let Compared { name, old, new, difference } = compared;
+    let titles = &view.summary.title;
+    let (title, spoken) =
+        frame.language.choose_text(titles).unwrap_or((frame.words.untitled, None));
+    let heading = format!("{} {name}", frame.text(say::CHANGES));
+    let dataset = format!("/dataset/{}", view.summary.id);
+    let download = |edition: &Edition| {
+        format!("{dataset}/file/{}?edition={}", url::segment(name), edition.file)
+    };
+    let main = html! {
+        div.wide.sheet {
+            p.by { a href=(frame.path(&dataset)) lang=[spoken] { (title) } }
+            h1 { (heading) }
+            p {
+                (frame.text(say::NEW_EDITION)) " " (date(&new.issued_at.to_string())) " "
+                (frame.text(say::OLD_EDITION)) " " (date(&old.issued_at.to_string())) ": "
+                strong { (counts(frame, difference.counts)) } "."
+            }
+            (caveats(frame, difference))
+            (rows(frame, difference, ROWS_SHOWN))
+            p.buttons {
+                a.button.second href=(download(new)) { (frame.text(say::DOWNLOAD_NEW)) }
+                a.button.second href=(download(old)) { (frame.text(say::DOWNLOAD_OLD)) }
+            }
+        }
+    };
+    frame.around(&format!("{heading} – {title}"), &html! {}, &main)
+}
+
+/// Returns the numbers of rows that differ, such as "1 row changed, 2 rows added".
+pub(crate) fn counts(frame: &Frame, counts: Counts) -> String {
+    let kinds = [
+        (counts.changed, say::ONE_CHANGED, say::CHANGED),
+        (counts.added, say::ONE_ADDED, say::ADDED),
+        (counts.removed, say::ONE_REMOVED, say::REMOVED),
+    ];
+    let parts = kinds.into_iter().filter(|(count, ..)| *count > 0).map(|(count, one, many)| {
+        format!("{} {}", number(frame, count), frame.text(if count == 1 { one } else { many }))
+    });
+    let parts: Vec<String> = parts.collect();
+    if parts.is_empty() { frame.text(say::NO_CHANGES).to_owned() } else { parts.join(", ") }
+}
+
+fn number(frame: &Frame, count: usize) -> String {
+    frame.language.number(u64::try_from(count).unwrap_or(u64::MAX))
+}
+
+/// States what the counts do not cover: other columns, and rows that were not read.
+pub(crate) fn caveats(frame: &Frame, difference: &Difference) -> Markup {
+    let columns = [
+        (say::COLUMNS_ADDED, &difference.columns_added),
+        (say::COLUMNS_REMOVED, &difference.columns_removed),
+    ];
+    html! {
+        @if difference.is_partial { p.warning role="note" { (frame.text(say::PARTIAL)) } }
+        @for (label, columns) in columns {
+            @if !columns.is_empty() { p { (frame.text(label)) " " (names(columns)) } }
+        }
+    }
+}
+
+fn names(columns: &[String]) -> String {
+    let mut names: Vec<String> = columns.iter().take(NAMES_SHOWN).map(|name| cut(name)).collect();
+    if columns.len() > NAMES_SHOWN {
+        names.push(format!("… ({})", columns.len()));
+    }
+    names.join(", ")
+}
+
+/// Lists at most `limit` of the rows that differ.
+pub(crate) fn rows(frame: &Frame, difference: &Difference, limit: usize) -> Markup {
+    let listed = examples(&difference.rows, limit);
+    let columns = columns_shown(difference, &listed);
+    let names_shown = columns.iter().map(|(_, name)| cut(name));
+    let headings = [frame.text(say::CHANGE).to_owned()].into_iter().chain(names_shown);
+    let table = DataTable::new(
+        frame.text(say::CHANGED_ROWS),
+        headings.map(|name| Column::new(name, Flow::Text)).collect(),
+        listed.iter().map(|change| row(frame, change, &columns)).collect(),
+    );
+    let counts = difference.counts;
+    let part = |label, shown: usize, all: usize| {
+        let (label, of) = (frame.text(label), frame.text(OF));
+        html! { @if shown < all { " " (label) " " (shown) " " (of) " " (number(frame, all)) "." } }
+    };
+    html! {
+        @if !listed.is_empty() && !columns.is_empty() {
+            (table.show())
+            p.quiet.rests {
+                @if !difference.key.is_empty() {
+                    (frame.text(say::MATCHED_BY)) " " (names(&difference.key)) "."
+                } @else if counts.added > 0 && counts.removed > 0 {
+                    (frame.text(say::MATCHED_WHOLE))
+                }
+                (part(say::ROWS_LISTED, listed.len(), counts.changed + counts.added + counts.removed))
+                (part(say::COLUMNS_LISTED, columns.len(), difference.columns.len()))
+            }
+        }
+    }
+}
+
+/// Chooses rows to list. If not all fit, changed, added and removed rows get equal room.
+fn examples(changes: &[RowChange], limit: usize) -> Vec<&RowChange> {
+    let kind = |change: &RowChange| (change.old_row.is_some(), change.new_row.is_some());
+    let groups: Vec<&[RowChange]> = changes.chunk_by(|one, next| kind(one) == kind(next)).collect();
+    let each = if changes.len() <= limit { limit } else { limit / groups.len().max(1) };
+    groups.into_iter().flat_map(|group| group.iter().take(each)).collect()
+}
+
+/// Returns the positions and names of the columns to list.
+fn columns_shown<'a>(difference: &'a Difference, listed: &[&RowChange]) -> Vec<(usize, &'a str)> {
+    let mut columns: Vec<_> = difference.columns.iter().map(String::as_str).enumerate().collect();
+    columns.sort_by_cached_key(|(place, name)| {
+        let is_key = difference.key.iter().any(|key| key == name);
+        (!is_key, !listed.iter().any(|change| changed_cell(change, *place).is_some()))
+    });
+    columns.truncate(COLUMNS_SHOWN);
+    columns.sort_unstable();
+    columns
+}
+
+/// Returns the old and the new value of a cell, if it has both and they differ.
+fn changed_cell(change: &RowChange, place: usize) -> Option<(&String, &String)> {
+    change.old.get(place).zip(change.new.get(place)).filter(|(old, new)| old != new)
+}
+
+fn row(frame: &Frame, change: &RowChange, columns: &[(usize, &str)]) -> Vec<Cell> {
+    let (label, values) = match (change.old_row, change.new_row) {
+        (Some(_), Some(_)) => (say::IS_CHANGED, &change.new),
+        (None, _) => (say::IS_ADDED, &change.new),
+        (Some(_), None) => (say::IS_REMOVED, &change.old),
+    };
+    let shown =
+        |value: &str| if value.is_empty() { frame.text(say::EMPTY).to_owned() } else { cut(value) };
+    let cell = |place: usize| {
+        let Some((old, new)) = changed_cell(change, place) else {
+            return Cell::plain(values.get(place).map(|value| cut(value)).unwrap_or_default());
+        };
+        let (old, new) = (shown(old), shown(new));
+        let content = html! {
+            span.hidden { (frame.text(say::BEFORE)) " " } del { (old) }
+            span aria-hidden="true" { " → " }
+            span.hidden { ", " (frame.text(say::NOW)) " " } ins { (new) }
+        };
+        Cell::new(format!("{old} → {new}"), content).marked(true)
+    };
+    let heading = Cell::plain(frame.text(label).to_owned()).heading();
+    [heading].into_iter().chain(columns.iter().map(|(place, _)| cell(*place))).collect()
+}

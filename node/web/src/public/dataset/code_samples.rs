@@ -1,0 +1,427 @@
+//! Code snippets (curl, Python, R) that load the data at a URL.
+//!
+//! Invariant (code injection): URLs are untrusted, and are percent-encoded so that they cannot
+//! close a quoted string or start a command. Column names are written as escaped string literals.
+
+use dela_catalogue::language::{Words, words};
+use dela_catalogue::vocabulary::{self, Service};
+use dela_protocol::edition::DataFile;
+use dela_tables::Kind;
+use dela_tables::pxweb::Extent;
+use dela_tables::schema::ColumnRole;
+use maud::{Markup, html};
+
+use crate::components::layout::Frame;
+use crate::public::quality::with_code;
+
+/// What reads an address, and what there is to know. `URL` stands for the address.
+struct Recipe {
+    tools: &'static [(&'static str, &'static str)],
+    note: Option<Words>,
+}
+
+const fn recipe(tools: &'static [(&'static str, &'static str)]) -> Recipe {
+    Recipe { tools, note: None }
+}
+
+impl Recipe {
+    const fn with(self, note: Words) -> Self {
+        Self { note: Some(note), ..self }
+    }
+}
+
+/// The most bytes of column names in a sample. With more, it reads all columns as text.
+const NAMES_BYTES_MAX: usize = 600;
+
+const ALL_AS_TEXT: Words = words(
+    "Alla kolumner läses som text, så att koder som 0114 behåller sina nollor. Gör om de kolumner \
+     som du vill räkna med till tal.",
+    "All columns are read as text, so that codes such as 0114 keep their zeros. Convert the columns \
+     that you want to calculate with to numbers.",
+);
+
+const CSV: Recipe = recipe(&[
+    ("curl", "curl -L -o data.csv 'URL'"),
+    (
+        "Python",
+        "import pandas as pd\n\ndata = pd.read_csv(\"URL\", sep=None, engine=\"python\", dtype=str)",
+    ),
+    ("R", "data <- read.csv(\"URL\", colClasses = \"character\")"),
+])
+.with(words(
+    "Alla kolumner läses som text, så att koder som 0114 behåller sina nollor. Python hittar själv \
+     skiljetecknet. I R läser `read.csv2` filer med semikolon.",
+    "All columns are read as text, so that codes such as 0114 keep their zeros. Python detects the \
+     separator automatically. In R, `read.csv2` reads files with semicolons.",
+));
+
+const TSV: Recipe = recipe(&[
+    ("curl", "curl -L -o data.tsv 'URL'"),
+    ("Python", "import pandas as pd\n\ndata = pd.read_csv(\"URL\", sep=\"\\t\", dtype=str)"),
+    ("R", "data <- read.delim(\"URL\", colClasses = \"character\")"),
+])
+.with(ALL_AS_TEXT);
+
+const JSON: Recipe = recipe(&[
+    ("curl", "curl -L 'URL'"),
+    ("Python", "import requests\n\ndata = requests.get(\"URL\", timeout=60).json()"),
+    ("R", "data <- jsonlite::fromJSON(\"URL\")"),
+]);
+
+const EXCEL: Recipe = recipe(&[
+    ("Python", "import pandas as pd\n\ndata = pd.read_excel(\"URL\", dtype=object)"),
+    (
+        "R",
+        "download.file(\"URL\", \"data.xlsx\", mode = \"wb\")\ndata <- readxl::read_excel(\"data.xlsx\")",
+    ),
+]);
+
+const PARQUET: Recipe = recipe(&[
+    ("Python", "import pandas as pd\n\ndata = pd.read_parquet(\"URL\")"),
+    ("R", "data <- arrow::read_parquet(\"URL\")"),
+]);
+
+const FEATURES: Recipe = recipe(&[
+    ("Python", "import geopandas as gpd\n\ndata = gpd.read_file(\"URL\")"),
+    ("R", "data <- sf::st_read(\"URL\")"),
+])
+.with(words(
+    "I QGIS: Lager → Lägg till lager → Lägg till vektorlager, och klistra in adressen.",
+    "In QGIS: Layer → Add Layer → Add Vector Layer, and paste the URL.",
+));
+
+const WMS: Recipe = recipe(&[
+    ("QGIS", "URL"),
+    ("curl", "curl -L 'URL?service=WMS&request=GetCapabilities'"),
+])
+.with(words(
+    "I QGIS: Lager → Lägg till lager → Lägg till WMS/WMTS-lager → Ny, och klistra in adressen.",
+    "In QGIS: Layer → Add Layer → Add WMS/WMTS Layer → New, and paste the URL.",
+));
+
+const WFS: Recipe =
+    recipe(&[("QGIS", "URL"), ("curl", "curl -L 'URL?service=WFS&request=GetCapabilities'")]).with(
+        words(
+            "I QGIS: Lager → Lägg till lager → Lägg till WFS-lager → Ny, och klistra in adressen.",
+            "In QGIS: Layer → Add Layer → Add WFS Layer → New, and paste the URL.",
+        ),
+    );
+
+const ARCGIS_LAYER: Recipe = recipe(&[
+    ("curl", "curl -L -o data.geojson 'URL/query?where=1%3D1&outFields=*&f=geojson'"),
+    (
+        "Python",
+        "import geopandas as gpd\n\ndata = gpd.read_file(\"URL/query?where=1%3D1&outFields=*&f=geojson\")",
+    ),
+    ("R", "data <- sf::st_read(\"URL/query?where=1%3D1&outFields=*&f=geojson\")"),
+])
+.with(words(
+    "Servern lämnar ut ett visst antal rader åt gången. Fler får du med `resultOffset`.",
+    "The server returns a limited number of rows at a time. Use `resultOffset` to get more.",
+));
+
+const ARCGIS: Recipe = recipe(&[("curl", "curl -L 'URL?f=json'")])
+    .with(words("Svaret räknar upp lagren.", "The response lists the layers."));
+
+const SPARQL: Recipe = recipe(&[(
+    "curl",
+    "curl -L -G 'URL' -H 'Accept: text/csv' \\\n  --data-urlencode 'query=SELECT * WHERE { ?s ?p ?o } LIMIT 10'",
+)]);
+
+const PXWEB: Recipe = recipe(&[
+    (
+        "curl",
+        "curl 'URL' -H 'Content-Type: application/json' \\\n  -d '{\"query\": [], \"response\": {\"format\": \"csv\"}}'",
+    ),
+    (
+        "Python",
+        "import io\nimport pandas as pd\nimport requests\n\n\
+         query = {\"query\": [], \"response\": {\"format\": \"csv\"}}\n\
+         answer = requests.post(\"URL\", json=query, timeout=60)\n\
+         data = pd.read_csv(io.StringIO(answer.text))",
+    ),
+    (
+        "R",
+        "answer <- httr::POST(\"URL\", httr::content_type_json(),\n  \
+         body = '{\"query\": [], \"response\": {\"format\": \"csv\"}}')\n\
+         data <- read.csv(text = httr::content(answer, \"text\"))",
+    ),
+])
+.with(words(
+    "Adressen svarar med vad tabellen har: variabler och värden. Välj bland dem i `query`, till \
+     exempel `{\"code\": \"Tid\", \"selection\": {\"filter\": \"top\", \"values\": [\"1\"]}}`.",
+    "Open the URL in a browser to see the table's variables and values. Select the ones you need \
+     in `query`, for example `{\"code\": \"Tid\", \"selection\": {\"filter\": \"top\", \"values\": \
+     [\"1\"]}}`.",
+));
+
+const PXWEB_2: Recipe = recipe(&[
+    ("curl", "curl -L -o data.csv 'URL/data?outputFormat=csv'"),
+    (
+        "Python",
+        "import io\nimport pandas as pd\nimport requests\n\n\
+         answer = requests.get(\"URL/data?outputFormat=csv\", timeout=60)\n\
+         data = pd.read_csv(io.StringIO(answer.text))",
+    ),
+    (
+        "R",
+        "answer <- httr::GET(\"URL/data?outputFormat=csv\")\n\
+         data <- read.csv(text = httr::content(answer, \"text\"))",
+    ),
+])
+.with(words(
+    "Så får du det urval som servern själv gör. Välj annat med variablernas namn, till exempel \
+     `&valueCodes[Tid]=top(1)`. Vad som finns att välja på berättar samma adress med `/metadata` \
+     i stället för `/data`.",
+    "This returns the server's default selection. To select other values, use the variable names, \
+     for example `&valueCodes[Tid]=top(1)`. To see the available values, replace `/data` with \
+     `/metadata` in the URL.",
+));
+
+const ANY: Recipe = recipe(&[("curl", "curl -L -O 'URL'")]);
+const API: Recipe = recipe(&[("curl", "curl -L 'URL'")]);
+
+/// Returns what reads an address, by the kind of service there or else by its format.
+fn recipe_for(address: &str, format: &str) -> Option<&'static Recipe> {
+    let service = vocabulary::service(address);
+    let is_layer = address.rsplit('/').next().is_some_and(|last| last.parse::<u16>().is_ok());
+    match (service, format) {
+        (Some(Service::PxWeb), _) if vocabulary::table_of_version_2(address).is_some() => {
+            Some(&PXWEB_2)
+        }
+        (Some(Service::PxWeb), _) => Some(&PXWEB),
+        (Some(Service::Wms | Service::Wmts), _) | (_, "WMS" | "WMTS") => Some(&WMS),
+        (Some(Service::Wfs), _) | (_, "WFS") => Some(&WFS),
+        (Some(Service::ArcGis), _) if is_layer => Some(&ARCGIS_LAYER),
+        (Some(Service::ArcGis), _) => Some(&ARCGIS),
+        (Some(Service::Sparql), _) | (_, "SPARQL") => Some(&SPARQL),
+        (None, _) if ends_in_page(address) => None,
+        (_, "CSV") => Some(&CSV),
+        (_, "TSV") => Some(&TSV),
+        (_, "JSON" | "JSON-stat" | "JSON-LD") => Some(&JSON),
+        (_, "XLSX" | "XLS") => Some(&EXCEL),
+        (_, "Parquet") => Some(&PARQUET),
+        (_, "GeoJSON" | "GeoPackage" | "Shapefile" | "KML" | "GML") => Some(&FEATURES),
+        (Some(Service::Api), _) => Some(&API),
+        (_, "HTML" | "PDF" | "") => None,
+        _ if ends_in_file(address) => Some(&ANY),
+        _ => None,
+    }
+}
+
+/// Returns the extension of the last segment in an address, in lower case.
+fn extension(address: &str) -> Option<String> {
+    let path = address.split(['?', '#']).next().unwrap_or_default();
+    let place = path.split_once("://").map_or(path, |(_, place)| place);
+    let (_, path) = place.split_once('/')?;
+    let (name, extension) = path.rsplit('/').next()?.rsplit_once('.')?;
+    let is_one = !name.is_empty()
+        && (1..=8).contains(&extension.len())
+        && extension.chars().all(char::is_alphanumeric);
+    is_one.then(|| extension.to_ascii_lowercase())
+}
+
+/// Returns whether an address ends in the name of a web page.
+fn ends_in_page(address: &str) -> bool {
+    matches!(extension(address).as_deref(), Some("html" | "htm"))
+}
+
+/// Returns whether an address ends in the name of a file.
+pub(super) fn ends_in_file(address: &str) -> bool {
+    let pages = ["html", "htm", "php", "aspx", "asp", "jsp"];
+    extension(address).is_some_and(|extension| !pages.contains(&extension.as_str()))
+}
+
+/// Returns whether an access URL leads to a web page, whatever format the data behind it has.
+pub(super) fn leads_to_page(address: &str, format: &str) -> bool {
+    let is_service = matches!(format, "WMS" | "WMTS" | "WFS" | "SPARQL");
+    !is_service && vocabulary::service(address).is_none() && !ends_in_file(address)
+}
+
+/// Returns whether programs must read a column as text, even if its values look like numbers.
+pub(crate) const fn is_text(kind: Kind, role: Option<ColumnRole>) -> bool {
+    matches!(kind, Kind::Text | Kind::Code) || matches!(role, Some(ColumnRole::Code))
+}
+
+/// Shows code that reads rows from this node as CSV, with the columns in `texts` as text.
+pub(crate) fn row_examples(frame: &Frame, address: &str, texts: &[&str]) -> Markup {
+    let Some(address) = vocabulary::web_address(address) else { return html! {} };
+    let (python, r, note) = text_arguments(texts);
+    let quoted = filled("\"URL\"", &address);
+    let tools = [
+        ("curl", filled("curl -fL -o data.csv 'URL'", &address)),
+        ("Python", format!("import pandas as pd\n\ndata = pd.read_csv({quoted}{python})")),
+        ("R", format!("data <- read.csv({quoted}, check.names = FALSE{r})")),
+    ];
+    samples(frame, &tools, note)
+}
+
+/// Returns the arguments by which Python and R keep some columns as text, and a note if they keep
+/// all of them.
+fn text_arguments(texts: &[&str]) -> (String, String, Option<Words>) {
+    if texts.is_empty() {
+        return (String::new(), String::new(), None);
+    }
+    if texts.iter().map(|name| name.len() + 4).sum::<usize>() > NAMES_BYTES_MAX {
+        let r = ", colClasses = \"character\"";
+        return (", dtype=str".to_owned(), r.to_owned(), Some(ALL_AS_TEXT));
+    }
+    // A JSON string is a string literal in both languages.
+    let literal = |name: &&str| serde_json::Value::from(*name).to_string();
+    let names: Vec<String> = texts.iter().map(literal).collect();
+    let each =
+        |end: &str| names.iter().map(|it| format!("{it}{end}")).collect::<Vec<_>>().join(", ");
+    let python = format!(",\n    dtype={{{}}}", each(": str"));
+    (python, format!(",\n  colClasses = c({})", each(" = \"character\"")), None)
+}
+
+/// Shows code that reads the data at an address, folded; nothing where none is known.
+pub(crate) fn examples(frame: &Frame, address: &str, format: &str) -> Markup {
+    examples_of(frame, address, format, None)
+}
+
+/// The same, where it is known what was read there: a table is asked for by its own variables.
+pub(super) fn examples_of(
+    frame: &Frame,
+    address: &str,
+    format: &str,
+    read: Option<&DataFile>,
+) -> Markup {
+    let address = vocabulary::web_address(address).unwrap_or_default();
+    let recipe = recipe_for(&address, format).filter(|_| !address.is_empty());
+    let Some(recipe) = recipe else { return html! {} };
+    let address = vocabulary::table_of_version_2(&address).unwrap_or(&address);
+    let question = question_of(&read.and_then(question).unwrap_or_default());
+    let fill = |code: &str| filled(code, address).replace(ANY_QUESTION, &question);
+    let tools: Vec<_> = recipe.tools.iter().map(|(name, code)| (*name, fill(code))).collect();
+    samples(frame, &tools, recipe.note)
+}
+
+/// Shows the code for each tool, folded.
+fn samples(frame: &Frame, tools: &[(&str, String)], note: Option<Words>) -> Markup {
+    let names: Vec<&str> = tools.iter().map(|(name, _)| *name).collect();
+    html! {
+        details.code {
+            summary { (frame.text(words("Så läser du in data", "Code to read the data"))) ": " (names.join(", ")) }
+            @for (name, code) in tools {
+                h4 { (name) }
+                pre.line { code { (code) } }
+                button.small type="button" hidden data-copy=(code) data-copied=(frame.words.copied) {
+                    (frame.text(words("Kopiera", "Copy"))) span.hidden { " " (name) }
+                }
+            }
+            @if let Some(note) = note { p.quiet { (with_code(frame.text(note))) } }
+        }
+    }
+}
+
+/// What stands in the recipes for tables where the question goes.
+const ANY_QUESTION: &str = "\"query\": []";
+
+fn question_of(parts: &str) -> String {
+    format!("\"query\": [{parts}]")
+}
+
+/// Returns the question for the newest numbers of a table that was read, by its own variables.
+fn question(read: &DataFile) -> Option<String> {
+    let columns = &read.newest()?.tables.first()?.columns;
+    let extents = columns.iter().filter_map(|column| Extent::read(&column.description));
+    let parts: Vec<String> = extents.map(|extent| extent.question()).collect::<Option<_>>()?;
+    Some(parts.join(", "))
+}
+
+/// Writes an address into code.
+fn filled(code: &str, address: &str) -> String {
+    let mut quoted = String::with_capacity(address.len());
+    for c in address.chars() {
+        if c.is_whitespace() || c.is_control() || "'\"`\\<>".contains(c) {
+            let set = percent_encoding::NON_ALPHANUMERIC;
+            quoted.extend(percent_encoding::utf8_percent_encode(&c.to_string(), set));
+        } else {
+            quoted.push(c);
+        }
+    }
+    if code != "URL" && !code.contains("URL?") && !code.contains("URL/") {
+        return code.replace("URL", &quoted);
+    }
+    let place = service_at(&quoted);
+    let joined = format!("{place}{}", if place.contains('?') { '&' } else { '?' });
+    // In one pass, since the address may itself contain "URL".
+    code.split("URL?").map(|part| part.replace("URL", &place)).collect::<Vec<_>>().join(&joined)
+}
+
+/// Returns the address of a service without what is asked of it there.
+fn service_at(address: &str) -> String {
+    let (place, query) = address.split_once('?').unwrap_or((address, ""));
+    let asks = ["service", "request", "version", "f"];
+    let is_kept = |pair: &&str| {
+        let name = pair.split('=').next().unwrap_or_default().to_lowercase();
+        !name.is_empty() && !asks.contains(&name.as_str())
+    };
+    let kept: Vec<&str> = query.split('&').filter(is_kept).collect();
+    if kept.is_empty() { place.to_owned() } else { format!("{place}?{}", kept.join("&")) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_address_can_end_its_quotes() {
+        let code = filled("curl 'URL' \"URL\"", "https://a.example/'; rm -rf ~; \"\\\n$(x)`y`");
+        assert_eq!(code.matches('\'').count(), 2, "{code}");
+        assert_eq!(code.matches('"').count(), 2, "{code}");
+        assert!(!code.contains(['\\', '\n', '`']), "{code}");
+    }
+
+    #[test]
+    fn only_unsafe_characters_are_percent_encoded() {
+        assert_eq!(
+            filled("'URL'", "https://a.example/å ä\u{a0}<%20>\u{7f}?a=1&b=2"),
+            "'https://a.example/å%20ä%C2%A0%3C%20%3E%7F?a=1&b=2'"
+        );
+    }
+
+    #[test]
+    fn a_service_is_asked_at_its_own_address() {
+        let code = |recipe: &Recipe, address| {
+            filled(recipe.tools.last().map_or("", |(_, code)| code), address)
+        };
+        assert_eq!(
+            code(&WMS, "https://a.example/wms?service=WMS&request=GetMap"),
+            "curl -L 'https://a.example/wms?service=WMS&request=GetCapabilities'"
+        );
+        assert_eq!(
+            code(&WFS, "https://a.example/cgi?map=x.map"),
+            "curl -L 'https://a.example/cgi?map=x.map&service=WFS&request=GetCapabilities'"
+        );
+        assert_eq!(
+            code(&WMS, "https://a.example/URL/wms?map=URL"),
+            "curl -L 'https://a.example/URL/wms?map=URL&service=WMS&request=GetCapabilities'"
+        );
+    }
+
+    #[test]
+    fn a_web_page_gets_no_reader_for_the_format_behind_it() {
+        assert!(leads_to_page("https://a.example/explore/dataset/budget/", "CSV"));
+        assert!(!leads_to_page("https://a.example/budget.csv", "CSV"));
+        assert!(!leads_to_page("https://a.example/karta", "WMS"));
+        assert!(recipe_for("https://a.example/budget.html", "CSV").is_none());
+    }
+
+    #[test]
+    fn column_names_cannot_end_their_quotes() {
+        let (python, r, _) = text_arguments(&["Kod", "a\"\\"]);
+        assert!(python.ends_with(r#"dtype={"Kod": str, "a\"\\": str}"#), "{python}");
+        assert!(r.ends_with(r#"c("Kod" = "character", "a\"\\" = "character")"#), "{r}");
+        assert_eq!(text_arguments(&["Kommunkod"; 60]).0, ", dtype=str");
+    }
+
+    #[test]
+    fn files_are_told_from_pages() {
+        assert!(ends_in_file("https://a.example/data/bad.csv?v=1"));
+        for page in ["https://a.example", "https://a.example/x/", "https://a.example/x.html"] {
+            assert!(!ends_in_file(page), "{page}");
+        }
+    }
+}

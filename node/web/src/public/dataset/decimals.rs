@@ -1,0 +1,258 @@
+//! Shows a table's numbers in the notation of the page's language, and reads them back from forms.
+//!
+//! Invariant: only the marks of numbers change, and only on the page. Digits are never added,
+//! dropped or rounded, and codes, years and odd cells stay as written.
+
+mod notation;
+
+use std::borrow::Cow;
+use std::collections::{BTreeMap, BTreeSet};
+
+use dela_protocol::edition::TableOutline;
+use dela_tables::limits::SEARCH_WORDS_MAX;
+use dela_tables::schema::{ColumnRole, ColumnSchema, TableSchema};
+use dela_tables::{Comparison, Field, Filter, Kind, Query, QueryError, Request, Table, TableFile};
+
+pub(crate) use self::notation::localised;
+use self::notation::{Number, evident_mark, is_digits};
+use crate::i18n::language::Language;
+
+/// The most columns in which a number from a search is looked up. Each costs up to two queries.
+const COLUMNS_SEARCHED: usize = 100;
+
+/// How the numbers of a column are written in the file, and shown.
+#[derive(Debug, Clone, Copy)]
+struct Style {
+    /// The decimal mark in the file, if it is known.
+    mark: Option<char>,
+    /// Whether thousands are separated even where the file does not separate them.
+    is_quantity: bool,
+}
+
+/// The columns of numbers that a page shows in its own notation.
+#[derive(Debug)]
+pub(crate) struct Decimals {
+    language: Language,
+    styles: BTreeMap<String, Style>,
+}
+
+fn is_label(column: &ColumnSchema) -> bool {
+    matches!(
+        column.meaning.role,
+        Some(ColumnRole::Code | ColumnRole::Identifier | ColumnRole::Time)
+    )
+}
+
+fn stated_mark(column: &ColumnSchema) -> Option<char> {
+    column.decimal_comma.map(|is_comma| if is_comma { ',' } else { '.' })
+}
+
+impl Decimals {
+    /// Finds these columns in a stored table. It reads the disk.
+    pub(crate) fn of_table(language: Language, table: &TableFile) -> Result<Self, QueryError> {
+        let quantities: BTreeSet<&str> = table.quantities()?.into_iter().collect();
+        let is_number = |it: &&ColumnSchema| it.kind == Some(Kind::Number) && !is_label(it);
+        let styles = table.schema().columns.iter().filter(is_number).map(|column| {
+            let is_quantity = quantities.contains(column.name.as_str());
+            (column.name.clone(), Style { mark: stated_mark(column), is_quantity })
+        });
+        Ok(Self { language, styles: styles.collect() })
+    }
+
+    /// Finds them in the first rows of a table. Release 0.1.0 signed no schema, so the decimal mark
+    /// of its files is known only if one of these rows shows it.
+    pub(crate) fn of_outline(
+        language: Language,
+        outline: &TableOutline,
+        schema: Option<&TableSchema>,
+        table: Option<&Table>,
+    ) -> Self {
+        let read = table.map(Table::schema);
+        let stated = read.as_ref().or(schema).into_iter().flat_map(|schema| &schema.columns);
+        let stated: BTreeMap<&str, &ColumnSchema> = stated.map(|it| (&*it.name, it)).collect();
+        let quantities = table.filter(|table| table.rows() > 0).map(Table::quantities);
+        let mut styles = BTreeMap::new();
+        for (place, column) in outline.columns.iter().enumerate() {
+            let stated = stated.get(column.name.as_str()).copied();
+            if column.kind != "number" || stated.is_some_and(is_label) {
+                continue;
+            }
+            let values = outline.first_rows.iter().filter_map(|row| row.get(place));
+            let mark = stated.and_then(stated_mark).or_else(|| evident_mark(values));
+            let is_measure = stated.is_some_and(|it| it.meaning.role == Some(ColumnRole::Measure));
+            let is_quantity =
+                quantities.as_ref().map_or(is_measure || !column.unit.is_empty(), |all| {
+                    all.contains(&column.name.as_str())
+                });
+            styles.insert(column.name.clone(), Style { mark, is_quantity });
+        }
+        Self { language, styles }
+    }
+
+    /// Returns a cell of the named column as the page shows it.
+    pub(crate) fn show<'a>(&self, column: &str, value: &'a str, is_odd: bool) -> Cow<'a, str> {
+        let converted = self.styles.get(column).filter(|_| !is_odd).and_then(|style| {
+            // A number without a comma or a point has one reading.
+            let mark = style.mark.or_else(|| (!value.contains(['.', ','])).then_some('.'))?;
+            Some(Number::parse(value, mark)?.show(self.language, style.is_quantity))
+        });
+        converted.map_or(Cow::Borrowed(value), Cow::Owned)
+    }
+
+    /// Translates a parameter with numbers in the page's notation to the notation of the file.
+    /// Otherwise a search for `22,3` would find nothing, and the limit `1,250` could mean 1250.
+    /// Returns `None` if the parameter needs no change. It reads the disk.
+    pub(crate) fn translate(
+        &self,
+        table: &TableFile,
+        (name, value): (&str, &str),
+    ) -> Result<Option<String>, QueryError> {
+        let translated = if name == "_search" {
+            Some(self.search_words(table, value)?)
+        } else {
+            let limit = self.limit((name, value));
+            limit.map(|(style, number)| number.write(style.mark.unwrap_or('.')))
+        };
+        Ok(translated.filter(|translated| translated != value))
+    }
+
+    /// Parses the limit of a range filter on a column of numbers.
+    fn limit<'a>(&self, (name, value): (&str, &'a str)) -> Option<(Style, Number<'a>)> {
+        let column = name.strip_suffix("__greater").or_else(|| name.strip_suffix("__less"))?;
+        Some((*self.styles.get(column)?, Number::typed(value, self.language)?))
+    }
+
+    /// Returns the limit of a range filter in a form that pages in both languages read alike.
+    pub(crate) fn neutral_limit(&self, parameter: (&str, &str)) -> Option<String> {
+        self.limit(parameter).map(|(_, number)| number.write('.'))
+    }
+
+    /// Replaces each number in a search by the way that the table writes it.
+    fn search_words(&self, table: &TableFile, search: &str) -> Result<String, QueryError> {
+        let words: Vec<&str> = search.split_whitespace().collect();
+        // A search with more words is rejected, so the table is not scanned for them.
+        if words.len() > SEARCH_WORDS_MAX {
+            return Ok(search.to_owned());
+        }
+        let (mut rest, mut found) = (words.as_slice(), Vec::new());
+        while let [first, others @ ..] = rest {
+            let (run, after) = rest.split_at(grouped_words(rest));
+            if run.len() > 1
+                && let Some(written) = self.look_up(table, &run.join(" "))?
+            {
+                found.push(written);
+                rest = after;
+            } else {
+                found.push(self.look_up(table, first)?.unwrap_or_else(|| (*first).to_owned()));
+                rest = others;
+            }
+        }
+        Ok(found.join(" "))
+    }
+
+    /// Returns how the table writes a number that was typed as the page shows it. Returns `None` if
+    /// the table lacks it, or if a column that is shown as written has the typed text.
+    fn look_up(&self, table: &TableFile, typed: &str) -> Result<Option<String>, QueryError> {
+        let number = Number::typed(typed, self.language);
+        let Some(number) = number.filter(|_| !is_digits(typed)) else { return Ok(None) };
+        let Some(written) = self.written(table, &number)?.filter(|it| it != typed) else {
+            return Ok(None);
+        };
+        let fields = table.fields().iter().take(COLUMNS_SEARCHED);
+        for field in fields.filter(|field| !self.styles.contains_key(field.key())) {
+            if first_match(table, field, Comparison::Contains, typed)?.is_some() {
+                return Ok(None);
+            }
+        }
+        Ok(Some(written))
+    }
+
+    /// Returns the first cell with a number's digits, or else the part of a cell that has them.
+    fn written(
+        &self,
+        table: &TableFile,
+        number: &Number<'_>,
+    ) -> Result<Option<String>, QueryError> {
+        let mut part = None;
+        for field in table.fields().iter().take(COLUMNS_SEARCHED) {
+            let Some(style) = self.styles.get(field.key()) else { continue };
+            let mark = style.mark.unwrap_or('.');
+            let plain = number.write(mark);
+            // 7 is equal to 7.0, but a search for it would find every other 7.
+            let has_digits = |cell: &String| {
+                Number::parse(cell, mark).is_some_and(|it| it.write(mark).contains(&plain))
+            };
+            let equal = first_match(table, field, Comparison::Exact, &plain)?.filter(has_digits);
+            if equal.is_some() {
+                return Ok(equal);
+            }
+            if part.is_none() && first_match(table, field, Comparison::Contains, &plain)?.is_some()
+            {
+                part = Some(plain);
+            }
+        }
+        Ok(part)
+    }
+}
+
+/// Counts the words at the beginning that may be one number with spaces, such as `12 000,5`.
+fn grouped_words(words: &[&str]) -> usize {
+    let is_group =
+        |word: &str| word.find(|it: char| !it.is_ascii_digit()).unwrap_or(word.len()) == 3;
+    let continues = |pair: &&[&str]| matches!(pair, [before, next] if is_digits(before.trim_start_matches(['-', '−'])) && is_group(next));
+    (words.windows(2).take_while(continues).count() + 1).min(words.len())
+}
+
+/// Returns the first cell of a column that passes a filter.
+fn first_match(
+    table: &TableFile,
+    field: &Field,
+    comparison: Comparison,
+    value: &str,
+) -> Result<Option<String>, QueryError> {
+    let (column, value) = (field.key().to_owned(), value.to_owned());
+    let columns = vec![column.clone()];
+    let filters = vec![Filter { column, comparison, value }];
+    let query = Query { filters, columns, limit: 1, ..Query::default() };
+    let batch = match table.run(&Request::from(query)) {
+        Ok(mut cursor) => cursor.next_batch()?,
+        Err(QueryError::Refused(_)) => None,
+        Err(other) => return Err(other),
+    };
+    let batch = batch.filter(|batch| batch.table().rows() > 0);
+    Ok(batch.and_then(|batch| batch.table().row(0).next().map(str::to_owned)))
+}
+
+#[cfg(test)]
+mod tests {
+    use dela_protocol::edition::ColumnOutline;
+
+    use super::*;
+
+    #[test]
+    fn without_a_schema_the_first_rows_must_show_the_decimal_mark() {
+        let column = |name: &str| ColumnOutline {
+            name: name.to_owned(),
+            kind: "number".to_owned(),
+            ..ColumnOutline::default()
+        };
+        let rows = [["1.250", "1.250", "2024"], ["22.3", "2.500", "2025"]];
+        let outline = TableOutline {
+            title: String::new(),
+            rows: 2,
+            columns: vec![column("known"), column("open"), column("year")],
+            first_rows: rows.iter().map(|row| row.map(str::to_owned).to_vec()).collect(),
+        };
+        let decimals = Decimals::of_outline(Language::Swedish, &outline, None, None);
+        assert_eq!(decimals.show("known", "1.250", false), "1,250");
+        assert_eq!(decimals.show("open", "1.250", false), "1.250");
+        assert_eq!(decimals.show("year", "2024", false), "2024");
+    }
+
+    #[test]
+    fn groups_of_three_digits_continue_a_number() {
+        assert_eq!(grouped_words(&["−2", "000", "000,25", "100"]), 3);
+        assert_eq!(grouped_words(&["12", "2024"]), 1);
+        assert_eq!(grouped_words(&["rum", "101"]), 1);
+    }
+}

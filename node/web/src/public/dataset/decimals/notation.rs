@@ -1,0 +1,174 @@
+//! Takes a written number apart, and writes it again with other marks.
+//!
+//! Invariant: the digits, and any unit around them, stay as they are.
+
+use crate::i18n::language::Language;
+
+/// The characters that separate thousands, beside a point or a comma.
+const GROUP_MARKS: [char; 8] =
+    [' ', '\u{a0}', '\u{202f}', '\u{2009}', '\u{2008}', '\u{2007}', '\'', '’'];
+
+const MINUS_SIGNS: [char; 3] = ['-', '−', '–'];
+
+/// A number such as `-1,234.5 %`.
+#[derive(Debug)]
+pub(super) struct Number<'a> {
+    /// The sign and the currency.
+    prefix: &'a str,
+    /// The digits before the decimal mark.
+    whole: String,
+    is_grouped: bool,
+    decimals: Option<&'a str>,
+    /// The exponent and the unit.
+    suffix: &'a str,
+}
+
+const fn decimal_mark(language: Language) -> char {
+    match language {
+        Language::Swedish => ',',
+        Language::English => '.',
+    }
+}
+
+pub(super) fn is_digits(text: &str) -> bool {
+    !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
+}
+
+/// Returns the decimal mark of a column, if some values can be read with only one of the marks, and
+/// none with only the other.
+pub(super) fn evident_mark<'a>(values: impl Iterator<Item = &'a String>) -> Option<char> {
+    let mut marks =
+        values.filter_map(|value| match (Number::parse(value, '.'), Number::parse(value, ',')) {
+            (Some(_), None) => Some('.'),
+            (None, Some(_)) => Some(','),
+            _ => None,
+        });
+    let first = marks.next()?;
+    marks.all(|mark| mark == first).then_some(first)
+}
+
+/// Writes a plain number such as `-1234.50` with the marks of a language, and all its digits.
+pub(crate) fn localised(language: Language, number: &str, groups_thousands: bool) -> String {
+    let parsed = Number::parse(number, '.');
+    parsed.map_or_else(|| number.to_owned(), |it| it.show(language, groups_thousands))
+}
+
+impl<'a> Number<'a> {
+    /// Returns `None` if the text is not one number with this decimal mark.
+    pub(super) fn parse(text: &'a str, mark: char) -> Option<Self> {
+        let is_numeric = |it: char| it.is_ascii_digit() || it == '.' || it == ',';
+        let text = text.trim();
+        let (prefix, rest) = text.split_at_checked(text.find(is_numeric)?)?;
+        let run = rest.split(|it| !is_numeric(it) && !GROUP_MARKS.contains(&it)).next()?;
+        let end = run.rfind(|it: char| it.is_ascii_digit())? + 1;
+        let (number, suffix) = rest.split_at_checked(end)?;
+        let (whole, decimals) =
+            number.split_once(mark).map_or((number, None), |(a, b)| (a, Some(b)));
+        let groups: Vec<&str> = whole.split(|it: char| !it.is_ascii_digit()).collect();
+        let (first, others) = groups.split_first()?;
+        let is_grouped = !others.is_empty();
+        let has_thousands = (1..=3).contains(&first.len())
+            && !first.starts_with('0')
+            && others.iter().all(|group| group.len() == 3);
+        // A limit is no value, and a date or a range has several numbers.
+        let is_one = !prefix.contains(['<', '>', '≤', '≥'])
+            && !suffix.starts_with([':', '/'])
+            && !suffix.strip_prefix(MINUS_SIGNS).is_some_and(|it| it.starts_with(is_numeric));
+        let is_valid = is_one && (!is_grouped || has_thousands) && decimals.is_none_or(is_digits);
+        is_valid.then(|| Self { prefix, whole: groups.concat(), is_grouped, decimals, suffix })
+    }
+
+    /// Parses a number that is typed as the pages of a language show it, without a unit.
+    pub(super) fn typed(text: &'a str, language: Language) -> Option<Self> {
+        // Swedish pages never separate thousands with points, so a point is the file's own.
+        let has_foreign_mark = language == Language::Swedish && text.contains('.');
+        Self::parse(text, decimal_mark(language)).filter(|number| {
+            !has_foreign_mark
+                && number.prefix.trim_start_matches(MINUS_SIGNS).is_empty()
+                && matches!(number.suffix.trim(), "" | "%")
+        })
+    }
+
+    /// Writes it for people. Thousands stay separated if they were.
+    pub(super) fn show(&self, language: Language, groups_thousands: bool) -> String {
+        let separator = match language {
+            Language::Swedish => '\u{a0}',
+            Language::English => ',',
+        };
+        let is_grouped = (groups_thousands || self.is_grouped) && !self.whole.starts_with('0');
+        self.with_marks("−", is_grouped.then_some(separator), decimal_mark(language))
+    }
+
+    /// Writes it for a query on a column with this decimal mark.
+    pub(super) fn write(&self, mark: char) -> String {
+        self.with_marks("-", None, mark)
+    }
+
+    fn with_marks(&self, minus: &str, separator: Option<char>, mark: char) -> String {
+        let mut text = self.prefix.replace(MINUS_SIGNS, minus);
+        for (index, digit) in self.whole.chars().enumerate() {
+            if index > 0 && (self.whole.len() - index).is_multiple_of(3) {
+                text.extend(separator);
+            }
+            text.push(digit);
+        }
+        if let Some(decimals) = self.decimals {
+            text.push(mark);
+            text.push_str(decimals);
+        }
+        text.push_str(self.suffix);
+        text
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn shown(text: &str, mark: char, language: Language) -> Option<String> {
+        Number::parse(text, mark).map(|it| it.show(language, true).replace('\u{a0}', "_"))
+    }
+
+    #[test]
+    fn only_the_marks_of_a_number_change() {
+        for (written, mark, swedish, english) in [
+            ("22.30", '.', "22,30", "22.30"),
+            ("-0,7", ',', "−0,7", "−0.7"),
+            ("1036", '.', "1_036", "1,036"),
+            ("87.5%", '.', "87,5%", "87.5%"),
+            ("1.5e-05", '.', "1,5e-05", "1.5e-05"),
+            ("1 234.5 kr.", '.', "1_234,5 kr.", "1,234.5 kr."),
+            ("12,5 m2", ',', "12,5 m2", "12.5 m2"),
+            ("$1,234,567.5", '.', "$1_234_567,5", "$1,234,567.5"),
+            ("1,250", '.', "1_250", "1,250"),
+            ("1,250", ',', "1,250", "1.250"),
+            ("1.234,50-", ',', "1_234,50-", "1,234.50-"),
+            (",5", ',', ",5", ".5"),
+            ("00123", '.', "00123", "00123"),
+        ] {
+            assert_eq!(shown(written, mark, Language::Swedish).as_deref(), Some(swedish));
+            assert_eq!(shown(written, mark, Language::English).as_deref(), Some(english));
+        }
+        for other in ["", "..", "<0.5", "1,5", "1.2.2024", "1.234,5", "ca. 1.5", "2024-05", "0,123"]
+        {
+            assert_eq!(shown(other, '.', Language::Swedish), None, "{other}");
+        }
+    }
+
+    #[test]
+    fn a_sum_keeps_all_its_digits() {
+        let sum = "-12345678901234567890123.450";
+        let english = "−12,345,678,901,234,567,890,123.450";
+        assert_eq!(localised(Language::English, sum, true), english);
+        assert_eq!(localised(Language::Swedish, "2024", false), "2024");
+    }
+
+    #[test]
+    fn a_typed_number_is_written_for_the_column() {
+        assert_eq!(Number::typed("−1 234,5", Language::Swedish).unwrap().write('.'), "-1234.5");
+        assert_eq!(Number::typed("1,234.5", Language::English).unwrap().write(','), "1234,5");
+        for other in ["1.250", "A-061", "5kr"] {
+            assert!(Number::typed(other, Language::Swedish).is_none(), "{other}");
+        }
+    }
+}

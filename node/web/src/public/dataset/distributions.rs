@@ -1,0 +1,335 @@
+//! The list of distributions (files and services) on a dataset page.
+
+use core::cmp::Reverse;
+
+use dela_catalogue::vocabulary::{self, Format, Service};
+use dela_protocol::api::{DatasetKind, DatasetView};
+use dela_protocol::dcat::{Distribution, Text};
+use dela_protocol::edition::DataFile;
+use maud::{Markup, html};
+
+use super::code_samples::{ends_in_file, examples, examples_of, leads_to_page};
+use super::origin::{Origins, read_here};
+use super::{chip, prose, say, stated, url};
+use crate::components::external_link;
+use crate::components::layout::Frame;
+use crate::i18n::language::{Language, Localised as _};
+
+/// How many are shown before the rest are folded.
+const SHOWN: usize = 12;
+
+/// How many are on the page at all: it stays below 100 kB.
+const LISTED_MAX: usize = 60;
+
+/// Returns whether there are data to get, or should be.
+pub(super) fn has_data(view: &DatasetView) -> bool {
+    let resource = &view.resource;
+    let has_forms = !resource.distribution.is_empty();
+    match view.summary.kind {
+        DatasetKind::Dataset | DatasetKind::DataService => {
+            // Shared files are shown above, and then nothing is missing.
+            let has_places = !resource.endpoint_url.is_empty() || !resource.landing_page.is_empty();
+            view.files.is_empty() || has_forms || has_places
+        }
+        DatasetKind::DatasetSeries | DatasetKind::Catalogue | DatasetKind::Note => has_forms,
+    }
+}
+
+pub(super) fn distributions(frame: &Frame, view: &DatasetView) -> Markup {
+    let words = frame.words;
+    let resource = &view.resource;
+    let mut all: Vec<&Distribution> = resource.distribution.iter().collect();
+    all.sort_by_key(|one| (is_metadata(one), Reverse(speaks(one, frame.language))));
+    let landing_page = landing_page(frame, view);
+    let (listed, unlisted) = split(&all, LISTED_MAX);
+    let (shown, more) = split(listed, SHOWN);
+    let origins = Origins::of(view);
+    let one = |one: &Distribution, with_code| {
+        let read = origins.of_distribution(one);
+        html! {
+            (distribution(frame, one, read.filter(|_| with_code), with_code))
+            @if let Some(file) = read { (read_here(frame, view, file)) }
+        }
+    };
+    html! {
+        section aria-labelledby="data" {
+            h2 #data { (words.distributions) }
+            @if let Some(button) = &landing_page { p { (button) } }
+            (endpoints(frame, view))
+            @if all.is_empty() && resource.endpoint_url.is_empty() && landing_page.is_none() {
+                p { (words.no_distributions) }
+            }
+            ul.distributions { @for form in shown { li { (one(form, true)) } } }
+            @if !more.is_empty() {
+                details {
+                    summary { "+ " (more.len()) }
+                    ul.distributions { @for form in more { li { (one(form, false)) } } }
+                }
+            }
+            @if !unlisted.is_empty() {
+                p.quiet {
+                    (frame.language.number(u64::try_from(unlisted.len()).unwrap_or(u64::MAX))) " "
+                    a href=(format!("/dataset/{}.ttl", view.summary.id)) { (words.unlisted) }
+                }
+            }
+        }
+    }
+}
+
+/// Parts the first of some from the others.
+fn split<T>(all: &[T], first: usize) -> (&[T], &[T]) {
+    all.split_at(all.len().min(first))
+}
+
+/// Returns whether this tells about the data and is not the data, by its own title.
+fn is_metadata(one: &Distribution) -> bool {
+    let first = |text: &Text| -> Option<bool> {
+        let mut words = text.text.split(|c: char| !c.is_alphanumeric());
+        Some(words.find(|word| !word.is_empty())?.eq_ignore_ascii_case("metadata"))
+    };
+    one.title.iter().filter_map(first).any(|is_metadata| is_metadata)
+}
+
+/// Returns whether a title is in the language of the page.
+fn speaks(one: &Distribution, language: Language) -> bool {
+    one.title.iter().any(|text| text.language.as_deref() == Some(language.tag()))
+}
+
+/// Shows what a service has of its own: where it is, and how it is asked.
+fn endpoints(frame: &Frame, view: &DatasetView) -> Markup {
+    let resource = &view.resource;
+    let described: Vec<_> =
+        resource.endpoint_description.iter().filter_map(|one| url::followable(one)).collect();
+    let format = resource.conforms_to.iter().map(|one| vocabulary::format(one).key);
+    let format = format.into_iter().find(|key| !key.is_empty() && key != vocabulary::OTHER);
+    html! {
+        @if !described.is_empty() {
+            p {
+                @for address in &described {
+                    a.button href=(address) rel="external noopener" { (frame.text(say::DOCUMENTATION)) } " "
+                }
+            }
+        }
+        @if !resource.endpoint_url.is_empty() {
+            p { (frame.words.service_address) }
+            ul.plain {
+                @for url in &resource.endpoint_url {
+                    li {
+                        (external_link::address(url))
+                        (examples(frame, url, format.as_deref().unwrap_or("API")))
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// Returns the button that leads to the agency's own page of the data, where that is
+/// the only place a person can take them from.
+fn landing_page(frame: &Frame, view: &DatasetView) -> Option<Markup> {
+    let resource = &view.resource;
+    let is_taken = |one: &Distribution| {
+        let mut addresses = one.download_url.iter().chain(&one.access_url);
+        !is_metadata(one) && addresses.any(|to| url::followable(to).is_some())
+    };
+    if resource.distribution.iter().any(is_taken) || !resource.endpoint_url.is_empty() {
+        return None;
+    }
+    let address = resource.landing_page.iter().find_map(|page| url::followable(page))?;
+    let mut places = resource.distribution.iter().flat_map(|one| &one.access_url);
+    let is_table = places.any(|to| vocabulary::service(to) == Some(Service::PxWeb));
+    let name = if is_table { say::OPEN_TABLE } else { say::OPEN_PAGE };
+    Some(html! {
+        a.button href=(address) rel="external noopener" {
+            (frame.text(name)) " " (site(frame.language, view, &address))
+        }
+    })
+}
+
+/// Returns whose site an address is at: the publisher's, where its own addresses are at
+/// the same domain, else that of its host.
+fn site(language: Language, view: &DatasetView, address: &str) -> String {
+    let resource = &view.resource;
+    let host = host(address);
+    let is_here = |own: &str| domain(own) == domain(host);
+    let publisher = resource.publisher.iter().find(|publisher| !publisher.name.is_empty());
+    let homepages = publisher.iter().flat_map(|one| &one.homepage);
+    // The contact is that of who describes the data, which may be another.
+    let is_passed_on = vocabulary::publisher_beside(resource, &view.summary.agency_name).is_some();
+    let contacts = resource.contact_point.iter().filter(|_| !is_passed_on);
+    let emails = contacts.flat_map(|one| &one.email).filter_map(|email| email.split_once('@'));
+    let is_own = homepages.map(|page| self::host(page)).any(is_here)
+        || emails.map(|(_, host)| host).any(is_here);
+    if !is_own {
+        return host.to_owned();
+    }
+    let name = publisher.and_then(|publisher| language.choose_text(&publisher.name));
+    name.map_or(view.summary.agency_name.as_str(), |(name, _)| name).to_owned()
+}
+
+/// Returns the part of a host that one organisation has, from its end.
+fn domain(host: &str) -> Vec<String> {
+    const SHARED: [&str; 8] = ["co", "com", "gov", "org", "ac", "net", "edu", "kommune"];
+    let labels: Vec<String> = host.to_lowercase().rsplit('.').map(str::to_owned).collect();
+    let is_shared = labels.get(1).is_some_and(|label| SHARED.contains(&label.as_str()));
+    labels.into_iter().take(if is_shared { 3 } else { 2 }).collect()
+}
+
+/// Returns the host of a web address, as people say it.
+fn host(address: &str) -> &str {
+    let place = address.split_once("://").map_or(address, |(_, place)| place);
+    let host = place.split(['/', '?', '#']).next().unwrap_or_default();
+    let host = host.rsplit('@').next().unwrap_or_default();
+    let host = host.split(':').next().unwrap_or_default();
+    host.strip_prefix("www.").unwrap_or(host)
+}
+
+fn distribution(
+    frame: &Frame,
+    one: &Distribution,
+    read: Option<&DataFile>,
+    with_code: bool,
+) -> Markup {
+    let preferred = frame.language.preferred();
+    let formats = formats(one);
+    let title = Text::in_languages(&one.title, &preferred);
+    let address = one.download_url.iter().chain(&one.access_url).next().map(String::as_str);
+    // What is called metadata is how the table is asked for.
+    let is_table = address.is_some_and(|to| vocabulary::service(to) == Some(Service::PxWeb));
+    let table = (is_table && is_metadata(one)).then(|| frame.text(say::TABLE_API).to_owned());
+    let name = table
+        .clone()
+        .or_else(|| title.map(str::to_owned))
+        .or_else(|| formats.first().map(|format| format.label.clone()))
+        .or_else(|| address.map(|address| last_segment(address).to_owned()))
+        .unwrap_or_else(|| frame.words.untitled.to_owned());
+    let format = formats.first().map_or("", |format| &format.key);
+    let readable = address.filter(|to| !one.download_url.is_empty() || !leads_to_page(to, format));
+    html! {
+        div.distribution {
+            div {
+                h3 { (name) }
+                @if let Some(title) = title.filter(|_| table.is_some()) { p { (title) } }
+                @if let Some(text) = Text::in_languages(&one.description, &preferred) { (prose(text)) }
+                p.tags {
+                    @for format in &formats { span.tag { (format.label) } }
+                    @for licence in one.license.iter().filter_map(|raw| stated(frame.language, raw)) {
+                        (chip(frame, &licence))
+                    }
+                    @if let Some(size) = one.byte_size.as_deref().and_then(|raw| size(frame.language, raw)) {
+                        span.quiet { (size) }
+                    }
+                    @for page in one.page.iter().filter_map(|page| url::followable(page)).take(1) {
+                        a href=(page) rel="external noopener" { (frame.text(say::DOCUMENTATION)) }
+                    }
+                }
+                @if with_code {
+                    @if let Some(address) = readable { (examples_of(frame, address, format, read)) }
+                }
+            }
+            div.actions { (actions(frame, one, &name)) }
+        }
+    }
+}
+
+fn actions(frame: &Frame, one: &Distribution, name: &str) -> Markup {
+    let downloads: Vec<_> =
+        one.download_url.iter().filter_map(|url| url::followable(url)).collect();
+    let others = one.access_url.iter().filter(|url| !one.download_url.contains(url));
+    let dead = one.download_url.iter().chain(&one.access_url);
+    let dead =
+        dead.filter(|url| url::followable(url).is_none()).map(|url| vocabulary::written(url));
+    html! {
+        @for url in &downloads {
+            a.button.second[is_metadata(one)] href=(url) rel="external noopener" {
+                (frame.words.download) span.hidden { ": " (name) }
+            }
+        }
+        @for url in others.filter_map(|url| url::followable(url)) {
+            @let (text, is_second) = opening(frame, one, &url);
+            a.button.second[is_second || !downloads.is_empty()] href=(url) rel="external noopener" {
+                (text) span.hidden { ": " (name) }
+            }
+        }
+        // What is no web address is shown, and not made a link.
+        @for text in dead.filter(|text| !text.is_empty()) { code { (text) } }
+    }
+}
+
+/// Says what is behind an address, and whether that is less than the data.
+fn opening(frame: &Frame, one: &Distribution, url: &str) -> (String, bool) {
+    if is_metadata(one) {
+        (frame.text(say::OPEN_METADATA).to_owned(), true)
+    } else if vocabulary::service(url).is_some() {
+        (frame.text(say::OPEN_API).to_owned(), true)
+    } else if ends_in_file(url) {
+        (frame.words.download.to_owned(), false)
+    } else {
+        (format!("{} {}", frame.text(say::OPEN_PAGE), host(url)), false)
+    }
+}
+
+/// Returns the formats of a distribution, each name once.
+fn formats(one: &Distribution) -> Vec<Format> {
+    let mut found: Vec<Format> = Vec::new();
+    for format in one.format.iter().chain(&one.media_type).map(|raw| vocabulary::format(raw)) {
+        if !format.key.is_empty() && !found.contains(&format) {
+            found.push(format);
+        }
+    }
+    found
+}
+
+fn last_segment(address: &str) -> &str {
+    address.trim_end_matches('/').rsplit('/').next().unwrap_or(address)
+}
+
+/// Writes a number of bytes for people.
+pub(crate) fn size(language: Language, bytes: &str) -> Option<String> {
+    let bytes: f64 = bytes.trim().parse().ok().filter(|bytes| *bytes >= 1.0)?;
+    let units = ["B", "kB", "MB", "GB", "TB"];
+    let mut value = bytes;
+    let mut unit = 0;
+    while value >= 1000.0 && unit + 1 < units.len() {
+        value /= 1000.0;
+        unit += 1;
+    }
+    let unit = units.get(unit)?;
+    let decimals = usize::from(value < 10.0 && *unit != "B");
+    Some(format!("{} {unit}", language.decimal(value, decimals)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn sizes_are_written_for_people() {
+        assert_eq!(size(Language::English, "1234567").as_deref(), Some("1.2 MB"));
+        assert_eq!(size(Language::Swedish, "1234567").as_deref(), Some("1,2 MB"));
+        assert_eq!(size(Language::Swedish, "12").as_deref(), Some("12 B"));
+        assert_eq!(size(Language::Swedish, "stor"), None);
+    }
+
+    #[test]
+    fn metadata_are_known_by_their_title() {
+        let titled = |title: &str| Distribution {
+            title: vec![Text { text: title.to_owned(), language: None }],
+            ..Distribution::default()
+        };
+        assert!(is_metadata(&titled("Metadata (sv)")));
+        assert!(!is_metadata(&titled("Data och metadata")));
+    }
+
+    #[test]
+    fn an_organisation_is_known_by_its_domain() {
+        assert_eq!(domain("statistik.norrvik.example"), domain("Norrvik.example"));
+        assert_ne!(domain("sjovik.kommune.no"), domain("norrvik.kommune.no"));
+    }
+
+    #[test]
+    fn hosts_are_as_people_say_them() {
+        assert_eq!(host("https://www.norrvik.example:8443/a?b"), "norrvik.example");
+        assert_eq!(host("https://user@norrvik.example"), "norrvik.example");
+    }
+}

@@ -1,0 +1,434 @@
+//! The shared files on a dataset page, with the first rows of their tables.
+//!
+//! The rows, warnings and chart come from records that the agency signed, so they are shown even if
+//! the file cannot be fetched. Only maps, remarks and the marks of odd cells need the file.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use dela_catalogue::language::{Language, Words};
+use dela_catalogue::links::Link;
+use dela_core::files::cache::DatasetRef;
+use dela_core::files::tables::edition_schema;
+use dela_core::reports::replicas::Coverage;
+use dela_files::EditionSchema;
+use dela_http::app::App;
+use dela_http::error::ApiError;
+use dela_http::tables::citation;
+use dela_protocol::api::{DatasetView, FileReplicas};
+use dela_protocol::edition::{ColumnOutline, DataFile, Edition, TableOutline};
+use dela_protocol::id::FileId;
+use dela_protocol::limits::FILES_PER_DATASET_MAX;
+use dela_tables::schema::{Status, TableSchema};
+use dela_tables::{Chart, Table};
+use maud::{Markup, html};
+
+use super::code_samples::{examples, row_examples};
+use super::decimals::Decimals;
+use super::distributions::size;
+use super::origin::{Origins, lacking, own_name};
+use super::{changes, date, holders, reading, url};
+use crate::components::data_table::{Cell, Column, DataTable, Flow};
+use crate::components::layout::Frame;
+use crate::components::{external_link, map, visualisation};
+use crate::i18n::files as say;
+use crate::i18n::language::Localised as _;
+use crate::i18n::links::{FROM, READ};
+use crate::i18n::reading::{SHOW_CHANGES, SINCE_PREVIOUS};
+use crate::i18n::table::COPY_CITATION;
+use crate::public::table::{self, cut};
+
+/// How many tables are shown with their rows: the page stays below 100 kB.
+const TABLES_SHOWN: usize = 3;
+
+/// How many columns of a table are shown; its own page has more.
+const COLUMNS_SHOWN: usize = 12;
+
+/// How many rows are shown: what an honest node signs. Others may have signed more.
+const ROWS_SHOWN: usize = 10;
+
+/// How many tables and columns of one file are listed.
+const LISTED: usize = 40;
+
+/// Returns the address of a file, which stays when its bytes change.
+pub(crate) fn address(view: &DatasetView, file: &DataFile) -> String {
+    format!("/dataset/{}/file/{}", view.summary.id, url::segment(&file.name))
+}
+
+/// Returns the address of the page of a table.
+pub(crate) fn table_page(frame: &Frame, view: &DatasetView, name: &str, table: usize) -> String {
+    let number = table.to_string();
+    let mut pairs = vec![("lang", frame.language.tag()), ("_file", name)];
+    if table > 0 {
+        pairs.push(("_table", &number));
+    }
+    url::with_query(&format!("/dataset/{}/table", view.summary.id), pairs)
+}
+
+/// Returns the file with the first table.
+pub(crate) fn first_table(view: &DatasetView) -> Option<FileId> {
+    let mut editions = view.files.iter().filter_map(DataFile::newest);
+    editions.find(|edition| !edition.tables.is_empty()).map(|edition| edition.file)
+}
+
+/// The signed schemas and the holders of the files on a dataset's page, and its main table if that
+/// is loaded.
+#[derive(Debug)]
+pub(crate) struct Tables {
+    /// The schemas by file name: of the files whose rows are shown, and of those without a table.
+    schemas: BTreeMap<String, EditionSchema>,
+    main: Option<Arc<Table>>,
+    /// The holders of each file's newest edition. Empty if the node has no replica service.
+    holders: Vec<FileReplicas>,
+}
+
+impl Tables {
+    /// Reads the schemas from the disk.
+    pub(crate) fn load(
+        app: &App,
+        view: &DatasetView,
+        main: Option<Arc<Table>>,
+        language: Language,
+    ) -> Result<Self, ApiError> {
+        let (agency, dataset, mut schemas) =
+            (view.summary.agency, view.summary.id, BTreeMap::new());
+        for (file, edition, has_rows) in listed(view) {
+            if has_rows || edition.tables.is_empty() {
+                let schema = edition_schema(
+                    &app.index,
+                    DatasetRef { agency, dataset },
+                    &file.name,
+                    &edition.file,
+                )?;
+                schemas.extend(schema.map(|schema| (file.name.clone(), schema)));
+            }
+        }
+        let holders = match app.replica_reporter(language) {
+            Ok(mut reporter) => reporter.dataset(view, Coverage::Newest)?.files,
+            Err(_) => Vec::new(),
+        };
+        Ok(Self { schemas, main, holders })
+    }
+
+    /// Returns the signed schema of the main table.
+    pub(crate) fn main_schema(&self, view: &DatasetView) -> Option<&TableSchema> {
+        let (file, ..) = listed(view).find(|(.., has_rows)| *has_rows)?;
+        self.schemas.get(&file.name)?.tables.first()
+    }
+}
+
+/// Returns each file with its newest edition, and whether the page shows its rows.
+fn listed(view: &DatasetView) -> impl Iterator<Item = (&DataFile, &Edition, bool)> {
+    let mut tables = 0;
+    view.files.iter().take(FILES_PER_DATASET_MAX).filter_map(move |file| {
+        let edition = file.newest()?;
+        tables += usize::from(!edition.tables.is_empty());
+        Some((file, edition, !edition.tables.is_empty() && tables <= TABLES_SHOWN))
+    })
+}
+
+/// The main table of a file in brief, as a dataset's page and the publisher's review show it.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Glance<'a> {
+    /// The name of the file.
+    pub(crate) name: &'a str,
+    pub(crate) outline: Option<&'a TableOutline>,
+    pub(crate) schema: Option<&'a TableSchema>,
+    pub(crate) chart: Option<&'a Chart>,
+    pub(crate) table: Option<&'a Table>,
+}
+
+impl Glance<'_> {
+    /// Shows the warnings, the map, the chart and the first rows. `links` has the URLs of the chart
+    /// as an image and of the table's page.
+    pub(crate) fn show(&self, frame: &Frame, links: Option<(&str, &str)>) -> Markup {
+        let signed = self.schema.map(|schema| schema.warnings.as_slice());
+        let warnings = self.table.map(Table::warnings).or(signed).unwrap_or_default();
+        let (download, page) = links.unzip();
+        let map = self.table.and_then(|table| map::glance(frame, table, page));
+        html! {
+            (reading::warnings(frame, warnings))
+            @if let Some(map) = map { (map) }
+            @if let Some(chart) = self.chart { (visualisation::figure(frame, chart, download)) }
+            @if let Some(outline) = self.outline { (self.first_rows(frame, outline)) }
+            @if let Some(table) = self.table { (reading::remarks(frame, table)) }
+        }
+    }
+
+    /// Shows the first rows, without geometries: those are for the map.
+    fn first_rows(&self, frame: &Frame, outline: &TableOutline) -> Markup {
+        let is_alone = outline.columns.len() == 1;
+        let columns = outline.columns.iter().enumerate();
+        let columns = columns.filter(|(_, column)| column.kind != "geometry" || is_alone);
+        let columns: Vec<(usize, &ColumnOutline)> = columns.take(COLUMNS_SHOWN).collect();
+        let rows = || outline.first_rows.iter().take(ROWS_SHOWN);
+        let is_odd = |column: &ColumnOutline, value: &str| {
+            let column = self.table.and_then(|table| table.column(&column.name));
+            column.is_some_and(|column| column.is_odd(value))
+        };
+        let has_odd = columns.iter().any(|(place, column)| {
+            rows().filter_map(|row| row.get(*place)).any(|value| is_odd(column, value))
+        });
+        let decimals = Decimals::of_outline(frame.language, outline, self.schema, self.table);
+        let heading = |(_, column): &(usize, &ColumnOutline)| {
+            let unit = cut(&column.unit);
+            Column::new(self.title(column), Flow::of_kind(&column.kind)).with_note(Some(&unit))
+        };
+        let cells = |row: &Vec<String>| -> Vec<Cell> {
+            let cell = |(place, column): &(usize, &ColumnOutline)| {
+                let value = row.get(*place).map_or("", String::as_str);
+                let is_odd = is_odd(column, value);
+                let text = decimals.show(&column.name, value, is_odd).into_owned();
+                let content = reading::cell(frame, &text, is_odd);
+                Cell::new(text, content).marked(is_odd)
+            };
+            columns.iter().map(cell).collect()
+        };
+        let name = format!("{} {}", frame.text(say::FIRST_ROWS), self.name);
+        let headings = columns.iter().map(heading).collect();
+        let shown = DataTable::new(&name, headings, rows().map(cells).collect());
+        html! {
+            div.first-rows { (shown.with_caption(&outline.title).show()) }
+            @if columns.len() < outline.columns.len() {
+                p.quiet.rests { (table::columns::count(frame, columns.len(), outline.columns.len())) }
+            }
+            @if has_odd { (reading::odd_legend(frame)) }
+        }
+    }
+
+    /// Returns a column's title, or else its name.
+    fn title(&self, column: &ColumnOutline) -> String {
+        let mut stated = self.schema.into_iter().flat_map(|schema| &schema.columns);
+        let title = stated.find(|one| one.name == column.name).and_then(|one| one.title.as_deref());
+        cut(title.unwrap_or(&column.name))
+    }
+}
+
+/// Shows the files of a dataset, and the chart and map of its main table.
+pub(super) fn files(frame: &Frame, view: &DatasetView, tables: &Tables) -> Markup {
+    let origins = Origins::of(view);
+    let main = listed(view).find(|(.., has_rows)| *has_rows).map(|(file, ..)| file.name.as_str());
+    let computed = tables.main.as_deref().and_then(Table::default_chart);
+    let article = |(file, edition, has_rows): (&DataFile, &Edition, bool)| {
+        let (schema, is_main) = (tables.schemas.get(&file.name), main == Some(file.name.as_str()));
+        let signed = schema.and_then(|schema| schema.chart.as_ref());
+        let chart = if tables.main.is_some() { computed.as_ref() } else { signed };
+        let glance = Glance {
+            name: &file.name,
+            outline: edition.tables.first().filter(|_| has_rows),
+            schema: schema.and_then(|schema| schema.tables.first()),
+            chart: chart.filter(|_| is_main),
+            table: tables.main.as_deref().filter(|_| is_main),
+        };
+        let held = tables.holders.iter().find(|held| held.edition == edition.file);
+        shared(frame, view, (file, edition, held), (origins.of_file(&file.name), schema), &glance)
+    };
+    html! {
+        @if !view.files.is_empty() {
+            section.files aria-labelledby="files" {
+                h2 #files { (frame.text(say::IN_SHORT)) }
+                @for file in listed(view) { (article(file)) }
+            }
+        }
+    }
+}
+
+/// States how the newest edition differs from the one before, and links to the details.
+fn news(
+    frame: &Frame,
+    view: &DatasetView,
+    file: &DataFile,
+    schema: Option<&EditionSchema>,
+) -> Markup {
+    let [newest, previous, ..] = file.editions.as_slice() else { return html! {} };
+    // The edition that the counts refer to may have been deleted.
+    let signed = schema.and_then(|schema| schema.changes).filter(|it| it.since == previous.file);
+    html! {
+        @if !newest.tables.is_empty() {
+            p {
+                @if let Some(signed) = signed {
+                    (frame.text(SINCE_PREVIOUS)) " " (changes::counts(frame, signed.counts)) ". "
+                }
+                a href=(changes::address(frame, view, &file.name, newest.file)) {
+                    (frame.text(SHOW_CHANGES)) span.hidden { ": " (file.name) }
+                }
+            }
+        }
+    }
+}
+
+fn shared(
+    frame: &Frame,
+    view: &DatasetView,
+    (file, edition, held): (&DataFile, &Edition, Option<&FileReplicas>),
+    (origin, schema): (Option<&Link<'_>>, Option<&EditionSchema>),
+    glance: &Glance<'_>,
+) -> Markup {
+    let (address, shown) = (address(view, file), glance.outline);
+    let image = [("lang", frame.language.tag()), ("_file", file.name.as_str())];
+    let image = url::with_query(&format!("/dataset/{}/chart.svg", view.summary.id), image);
+    let status = glance.schema.map(|schema| schema.status).or(glance.table.map(Table::status));
+    html! {
+        article.file {
+            h3 { (origin.map_or(&*file.name, |_| own_name(file))) }
+            p.tags {
+                @if let Some(table) = edition.tables.first() {
+                    span.tag { (rows(frame, table.rows)) }
+                }
+                @if let Some(size) = size(frame.language, &edition.bytes.to_string()) { span.quiet { (size) } }
+                span.quiet {
+                    (frame.text(if origin.is_some() { READ } else { say::SHARED })) " "
+                    (date(&edition.issued_at.to_string()))
+                    @if let Some(origin) = origin { " " (frame.text(FROM)) " " (external_link::address(&origin.address)) }
+                }
+            }
+            div.buttons {
+                @if !edition.tables.is_empty() {
+                    a.button href=(table_page(frame, view, &file.name, 0)) {
+                        (frame.text(say::SHOW_ALL)) span.hidden { ": " (file.name) }
+                    }
+                }
+                a.button.second[!edition.tables.is_empty()] href=(address) download=(file.name) {
+                    (frame.text(say::DOWNLOAD)) span.hidden { ": " (file.name) }
+                }
+            }
+            (news(frame, view, file, schema))
+            @if let Some(refusal) = schema.and_then(|schema| schema.no_table.as_ref()) {
+                (reading::no_table(frame, refusal))
+            }
+            @if let Some(table) = shown {
+                @if let Some(origin) = origin { (lacking(frame, origin, table)) }
+                (glance.show(frame, Some((image.as_str(), table_page(frame, view, &file.name, 0).as_str()))))
+                (reading::status(frame, status.unwrap_or(Status::Inferred)))
+            }
+            @if let Some(held) = held {
+                p.quiet.holders { (holders::summary(frame.language, held)) }
+                (holders::names(frame.language, held))
+            }
+            (sheets(frame, view, &file.name, edition))
+            @if let Some(table) = shown { (meanings(frame, &table.columns)) }
+            (for_programs(frame, view, file, edition))
+            (citations(frame, view, file))
+            (checksums(frame, edition))
+        }
+    }
+}
+
+/// Lists the tables of a file that has several.
+fn sheets(frame: &Frame, view: &DatasetView, name: &str, edition: &Edition) -> Markup {
+    html! {
+        @if edition.tables.len() > 1 {
+            details {
+                summary { (frame.text(say::SHEETS)) " (" (edition.tables.len()) ")" }
+                ul {
+                    @for (number, table) in edition.tables.iter().take(LISTED).enumerate() {
+                        li {
+                            a href=(table_page(frame, view, name, number)) {
+                                @if table.title.is_empty() { (number + 1) } @else { (table.title) }
+                            }
+                            " – " (rows(frame, table.rows))
+                        }
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// Says how many rows there are.
+pub(crate) fn rows(frame: &Frame, count: u64) -> String {
+    let word = if count == 1 { say::ROW } else { say::ROWS };
+    format!("{} {}", frame.language.number(count), frame.text(word))
+}
+
+/// Returns what the values of a column are, for people.
+pub(crate) fn kind(name: &str) -> Words {
+    match name {
+        "number" => say::NUMBER,
+        "date" => say::DATE,
+        "boolean" => say::BOOLEAN,
+        "code" => say::CODE,
+        "geometry" => say::GEOMETRY,
+        _ => say::TEXT,
+    }
+}
+
+/// Explains the columns that the file explains.
+fn meanings(frame: &Frame, columns: &[ColumnOutline]) -> Markup {
+    let explained: Vec<_> =
+        columns.iter().filter(|one| !one.description.is_empty()).take(LISTED).collect();
+    html! {
+        @if !explained.is_empty() {
+            details {
+                summary { (frame.text(say::COLUMNS)) }
+                dl {
+                    @for column in explained {
+                        dt { (column.name) ", " (frame.text(kind(&column.kind))) }
+                        dd { (column.description) }
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// Shows how a program reads the file, from this node or any other.
+fn for_programs(frame: &Frame, view: &DatasetView, file: &DataFile, edition: &Edition) -> Markup {
+    let rows = format!("/api/v1/datasets/{}/rows", view.summary.id);
+    let rows = url::with_query(&rows, [("_file", file.name.as_str()), ("_format", "csv")]);
+    let Some(table) = edition.tables.first() else {
+        let format = dela_catalogue::shared_files::format(&file.name, &edition.media_type).key;
+        let address = frame.absolute(&address(view, file));
+        return address.map(|address| examples(frame, &address, &format)).unwrap_or_default();
+    };
+    let texts = table.columns.iter().filter(|it| matches!(it.kind.as_str(), "text" | "code"));
+    let texts: Vec<&str> = texts.map(|column| column.name.as_str()).collect();
+    frame.absolute(&rows).map(|address| row_examples(frame, &address, &texts)).unwrap_or_default()
+}
+
+/// Lists the editions of a file, each with its citation and links.
+fn citations(frame: &Frame, view: &DatasetView, file: &DataFile) -> Markup {
+    let (here, address) = (frame.absolute("/").unwrap_or_default(), address(view, file));
+    let has_table = file.newest().is_some_and(|edition| !edition.tables.is_empty());
+    let heading = if file.editions.len() > 1 { say::EDITIONS } else { say::CITE };
+    html! {
+        details {
+            summary { (frame.text(heading)) }
+            dl { @for (number, edition) in file.editions.iter().enumerate() {
+                @let day = date(&edition.issued_at.to_string());
+                dt { (frame.text(if number == 0 { say::NEWEST } else { say::EARLIER })) ", " (day) }
+                @let cited = citation(&here, view, file, edition, frame.language);
+                dd { (cited) }
+                dd {
+                    a href=(format!("{address}?edition={}", edition.file)) {
+                        (frame.text(say::DOWNLOAD)) span.hidden { " " (day) }
+                    }
+                    @if has_table && number + 1 < file.editions.len() {
+                        " · " a href=(changes::address(frame, view, &file.name, edition.file)) {
+                            (frame.text(SHOW_CHANGES)) span.hidden { " " (day) }
+                        }
+                    }
+                    @if number == 0 {
+                        " " button.small type="button" hidden data-copy=(cited) data-copied=(frame.words.copied) {
+                            (frame.text(COPY_CITATION))
+                        }
+                    }
+                }
+            } }
+        }
+    }
+}
+
+fn checksums(frame: &Frame, edition: &Edition) -> Markup {
+    html! {
+        details {
+            summary { (frame.text(say::CHECKSUMS)) }
+            dl {
+                dt { "BLAKE3" }
+                dd { code.id { (edition.file) } }
+                dt { "SHA-256" }
+                dd { code.id { (edition.sha256) } }
+            }
+        }
+    }
+}

@@ -1,0 +1,143 @@
+//! States how many other agencies keep a file, and when that was last checked.
+//!
+//! Invariant: the text claims no more than this node has verified. It says "at least" unless every
+//! possible holder was asked, and never that there is no copy while some agency might have one.
+
+use dela_catalogue::calendar::Day;
+use dela_os::clock::now;
+use dela_protocol::api::FileReplicas;
+use dela_protocol::file_replicas::Shortfall;
+use dela_protocol::limits::REPLICAS_TARGET;
+use dela_protocol::time::Timestamp;
+use maud::{Markup, html};
+
+use super::date;
+use crate::i18n::language::Language;
+use crate::i18n::replicas as say;
+
+/// How many holders are named for one file, to keep a page with many files small. The API has
+/// them all.
+const NAMED_MAX: usize = 10;
+
+/// Returns the number of holders with the time of the check, and the reason for any shortfall.
+pub(crate) fn summary(language: Language, file: &FileReplicas) -> Markup {
+    summary_on(Day::of(now()), language, file)
+}
+
+fn summary_on(today: Day, language: Language, file: &FileReplicas) -> Markup {
+    let Some(checked_at) = file.checked_at else {
+        return html! { (say::NOT_CHECKED.text(language)) };
+    };
+    let has_no_offers = file.shortfall.as_deref() == Some(Shortfall::TooFewOffers.word());
+    if file.replicas == 0 && has_no_offers {
+        return html! { (say::NOBODY.text(language)) };
+    }
+    let agencies = if file.replicas == 1 { say::OTHER_AGENCY } else { say::OTHER_AGENCIES };
+    html! {
+        @if file.replicas == 0 {
+            (say::NONE_CONFIRMED.text(language)) " (" (checked(today, language, checked_at)) ")."
+        } @else {
+            (say::KEPT_BY.text(language)) " "
+            @if !file.is_exhaustive { (say::AT_LEAST.text(language)) " " }
+            (file.replicas) " " (agencies.text(language)) ", " (checked(today, language, checked_at)) "."
+        }
+        @if let Some(reason) = &file.reason {
+            @if file.replicas > 0 { " " (say::AIM.text(language)) " " (REPLICAS_TARGET) "." }
+            " " (reason)
+        }
+    }
+}
+
+fn checked(today: Day, language: Language, at: Timestamp) -> Markup {
+    let day = Day::of(at);
+    let recent = [(today, say::TODAY), (today.before(1), say::YESTERDAY)];
+    html! {
+        (say::CHECKED.text(language)) " "
+        @match recent.iter().find(|(known, _)| *known == day) {
+            Some((_, name)) => time datetime=(at) { (name.text(language)) },
+            None => (date(&at.to_string())),
+        }
+    }
+}
+
+/// Names the holders in a closed disclosure, if there are any.
+pub(super) fn names(language: Language, file: &FileReplicas) -> Markup {
+    let today = Day::of(now());
+    html! {
+        @if !file.holders.is_empty() {
+            details.holders {
+                summary { (say::WHO.text(language)) }
+                p { (say::WHO_TEXT.text(language)) }
+                ul {
+                    @for holder in file.holders.iter().take(NAMED_MAX) {
+                        li { (holder.name) ", " (checked(today, language, holder.checked_at)) }
+                    }
+                    @if file.holders.len() > NAMED_MAX {
+                        li { (file.holders.len() - NAMED_MAX) " " (say::MORE.text(language)) }
+                    }
+                }
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use dela_core::ops::health::replicas::reason;
+    use dela_protocol::id::{EntityId, FileId};
+
+    use super::*;
+
+    fn at(day: u8) -> Timestamp {
+        Timestamp::parse_rfc3339(&format!("2026-03-{day:02}T08:00:00Z")).unwrap()
+    }
+
+    fn file(replicas: u64, checked_on: u8, shortfall: Option<Shortfall>) -> FileReplicas {
+        let dataset = EntityId::from_bytes([1; EntityId::BYTES]);
+        let mut file = FileReplicas::new(dataset, FileId::from_bytes([2; 32]), 9);
+        (file.replicas, file.checked_at, file.is_exhaustive) =
+            (replicas, Some(at(checked_on)), true);
+        file.shortfall = shortfall.map(|it| it.word().to_owned());
+        file.reason = shortfall.map(|it| reason(it).english.to_owned());
+        file
+    }
+
+    /// Returns the summary on 10 March, without tags.
+    fn text(language: Language, file: &FileReplicas) -> String {
+        let markup = summary_on(Day::of(at(10)), language, file).into_string();
+        markup.split(['<', '>']).step_by(2).collect()
+    }
+
+    #[test]
+    fn the_count_is_stated_with_the_day_of_its_check() {
+        let english = |file: &FileReplicas| text(Language::English, file);
+        assert_eq!(english(&file(3, 10, None)), "Kept by 3 other agencies, checked today.");
+        assert_eq!(english(&file(4, 8, None)), "Kept by 4 other agencies, checked 2026-03-08.");
+        let mut partial = file(3, 9, None);
+        partial.is_exhaustive = false;
+        assert_eq!(english(&partial), "Kept by at least 3 other agencies, checked yesterday.");
+        assert_eq!(
+            text(Language::Swedish, &partial),
+            "Finns hos minst 3 andra organisationer, kontrollerat i går."
+        );
+    }
+
+    #[test]
+    fn a_shortfall_has_its_reason_and_claims_nothing_unverified() {
+        let english = |file: &FileReplicas| text(Language::English, file);
+        assert_eq!(
+            english(&file(1, 10, Some(Shortfall::NoRoom))),
+            "Kept by 1 other agency, checked today. The aim is 3. Other agencies do not have \
+             enough free space."
+        );
+        assert_eq!(
+            english(&file(0, 10, Some(Shortfall::Unreachable))),
+            "No copy at another agency is confirmed (checked today). Some agencies could not be \
+             reached."
+        );
+        let mut lone = file(0, 10, Some(Shortfall::TooFewOffers));
+        assert_eq!(english(&lone), "No other agency keeps a copy of this file yet.");
+        lone.checked_at = None;
+        assert_eq!(english(&lone), "Copies at other agencies have not been checked yet.");
+    }
+}

@@ -1,0 +1,102 @@
+//! Shows the origin of a shared file that the agency's node fetched from one of the dataset's
+//! distributions.
+//!
+//! Invariant: the origin is derived from the signed description and file name, without any network
+//! request.
+
+use dela_catalogue::links::{Link, links};
+use dela_protocol::api::DatasetView;
+use dela_protocol::dcat::Distribution;
+use dela_protocol::edition::{DataFile, TableOutline};
+use dela_tables::pxweb::Extent;
+use maud::{Markup, html};
+
+use super::date;
+use super::files::table_page;
+use crate::components::external_link;
+use crate::components::layout::Frame;
+use crate::i18n::language::Language;
+use crate::i18n::links as say;
+
+/// The files of a dataset that were read from its distributions.
+pub(super) struct Origins<'a>(Vec<(Link<'a>, &'a DataFile)>);
+
+impl<'a> Origins<'a> {
+    /// Finds out which files were read where.
+    pub(super) fn of(view: &'a DatasetView) -> Self {
+        if view.files.is_empty() {
+            return Self(Vec::new());
+        }
+        let file = |link: Link<'a>| {
+            let file = view.files.iter().find(|file| file.name == link.file_name)?;
+            Some((link, file))
+        };
+        Self(links(&view.resource).into_iter().filter_map(file).collect())
+    }
+
+    /// Returns where a file was read, if it was.
+    pub(super) fn of_file(&self, name: &str) -> Option<&Link<'a>> {
+        self.0.iter().find(|(_, file)| file.name == name).map(|(link, _)| link)
+    }
+
+    /// Returns what was read from a distribution, if anything was.
+    pub(super) fn of_distribution(&self, one: &Distribution) -> Option<&'a DataFile> {
+        let read = self.0.iter().find(|(link, _)| core::ptr::eq(link.distribution, one));
+        read.map(|(_, file)| *file)
+    }
+}
+
+/// Returns what a file is called at the address where it was read.
+pub(super) fn own_name(file: &DataFile) -> &str {
+    file.name.split_once('_').map_or(&file.name, |(_, name)| name)
+}
+
+/// Says at a distribution that its agency has read it, and leads to what it found.
+pub(super) fn read_here(frame: &Frame, view: &DatasetView, file: &DataFile) -> Markup {
+    let Some(edition) = file.newest() else { return html! {} };
+    html! {
+        p.quiet {
+            "✓ " (frame.text(say::READ_HERE)) " " (date(&edition.issued_at.to_string())) ". "
+            @if !edition.tables.is_empty() {
+                a href=(table_page(frame, view, &file.name, 0)) {
+                    (frame.text(say::SHOW_TABLE)) span.hidden { ": " (own_name(file)) }
+                }
+            }
+        }
+    }
+}
+
+/// Says above a table where it was read, and what it lacks.
+pub(crate) fn above_table(frame: &Frame, view: &DatasetView, name: &str, table: usize) -> Markup {
+    let origins = Origins::of(view);
+    let Some(origin) = origins.of_file(name) else { return html! {} };
+    let file = view.files.iter().find(|file| file.name == name);
+    let newest = file.and_then(DataFile::newest);
+    html! {
+        @if let Some(edition) = newest {
+            p.quiet {
+                (frame.text(say::READ)) " " (date(&edition.issued_at.to_string())) " "
+                (frame.text(say::FROM)) " " (external_link::address(&origin.address))
+            }
+            @if let Some(table) = edition.tables.get(table) { (lacking(frame, origin, table)) }
+        }
+    }
+}
+
+/// Says what a table lacks of the one it was taken from.
+pub(super) fn lacking(frame: &Frame, origin: &Link<'_>, table: &TableOutline) -> Markup {
+    let is_swedish = frame.language == Language::Swedish;
+    let parts = table.columns.iter().filter_map(|column| {
+        let extent = Extent::read(&column.description).filter(Extent::is_part)?;
+        Some(format!("{} ({})", column.name, extent.words(is_swedish)))
+    });
+    let parts: Vec<String> = parts.collect();
+    html! {
+        @if !parts.is_empty() {
+            p.warning role="note" {
+                strong { (frame.text(say::PART)) } ": " (parts.join(", ")) ". "
+                (frame.text(say::WHOLE)) " " (external_link::address(&origin.address))
+            }
+        }
+    }
+}

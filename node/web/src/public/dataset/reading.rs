@@ -1,0 +1,81 @@
+//! Shows how a table was read: its warnings and remarks, who answers for it, and its odd cells.
+//!
+//! Invariant: warnings are never folded away, and stand above the table that they concern.
+
+use dela_core::publish::in_language;
+use dela_tables::schema::Status;
+use dela_tables::{Refusal, Sentence, Table, Warning};
+use maud::{Markup, html};
+
+use crate::components::layout::Frame;
+use crate::i18n::reading as say;
+
+/// The most characters of a message. Another agency may have signed a longer one.
+const MESSAGE_CHARS_MAX: usize = 600;
+
+/// Returns a message of the reader in the language of the page.
+pub(crate) fn message(frame: &Frame, sentence: &Sentence) -> String {
+    let text = in_language(sentence, frame.language);
+    match text.char_indices().nth(MESSAGE_CHARS_MAX) {
+        Some((end, _)) => format!("{}…", text.get(..end).unwrap_or_default()),
+        None => text,
+    }
+}
+
+/// Lists the reasons to doubt a table.
+pub(crate) fn warnings(frame: &Frame, warnings: &[Warning]) -> Markup {
+    html! {
+        @if !warnings.is_empty() {
+            div.warning.doubts role="note" {
+                strong { span aria-hidden="true" { "⚠ " } (frame.text(say::WARNINGS)) }
+                ul { @for warning in warnings { li { (message(frame, &warning.message)) } } }
+            }
+        }
+    }
+}
+
+/// Lists a table's footnotes and other remarks, folded.
+pub(crate) fn remarks(frame: &Frame, table: &Table) -> Markup {
+    let remarks: Vec<&Sentence> = table.remarks().collect();
+    html! {
+        @if !remarks.is_empty() {
+            details.remarks {
+                summary { (frame.text(say::REMARKS)) " (" (remarks.len()) ")" }
+                ul { @for remark in remarks { li { (message(frame, remark)) } } }
+            }
+        }
+    }
+}
+
+/// States who answers for the way that a table is read.
+pub(crate) fn status(frame: &Frame, status: Status) -> Markup {
+    html! {
+        @match status {
+            Status::Confirmed => p.good.rests { "✓ " (frame.text(say::CONFIRMED)) },
+            Status::Declared => p.quiet.rests { (frame.text(say::DECLARED)) },
+            _ => p.quiet.rests { (frame.text(say::INFERRED)) },
+        }
+    }
+}
+
+/// Explains why a file has no table. The hint is left out, because it is for the publisher.
+pub(crate) fn no_table(frame: &Frame, refusal: &Refusal) -> Markup {
+    html! { p.quiet { (frame.text(say::NO_TABLE)) " " (message(frame, &refusal.message)) } }
+}
+
+/// Shows a cell's value, with a mark if it is not of its column's type.
+pub(crate) fn cell(frame: &Frame, value: &str, is_odd: bool) -> Markup {
+    html! {
+        @if is_odd {
+            mark.odd { (value) span aria-hidden="true" { " †" } }
+            span.hidden { " (" (frame.text(say::ODD)) ")" }
+        } @else {
+            (value)
+        }
+    }
+}
+
+/// Explains the mark of odd cells.
+pub(crate) fn odd_legend(frame: &Frame) -> Markup {
+    html! { p.quiet.rests { "† " (frame.text(say::ODD_TEXT)) } }
+}

@@ -1,0 +1,66 @@
+//! The related items on a dataset page: series, data services and earlier versions.
+
+use dela_catalogue::language::words;
+use dela_protocol::api::{DatasetView, Related, Relation};
+use maud::{Markup, html};
+
+use super::date;
+use crate::components::layout::Frame;
+use crate::i18n::dataset::EARLIER_VERSIONS;
+use crate::i18n::language::Localised as _;
+
+/// The relations, as they are headed.
+const RELATIONS: [Relation; 4] =
+    [Relation::Series, Relation::Member, Relation::Service, Relation::Served];
+
+/// Shows what else in the index belongs to an entry.
+pub(super) fn related(frame: &Frame, view: &DatasetView) -> Markup {
+    let of = |relation: Relation| -> Vec<&Related> {
+        view.related.iter().filter(|one| one.relation == relation).collect()
+    };
+    html! {
+        @for relation in RELATIONS {
+            @let related = of(relation);
+            @if !related.is_empty() {
+                section {
+                    h2 { (heading(frame, relation)) }
+                    ul { @for one in related { li { (named(frame, one)) } } }
+                }
+            }
+        }
+    }
+}
+
+const fn heading(frame: &Frame, relation: Relation) -> &'static str {
+    let both = match relation {
+        Relation::Series => words("Ingår i serien", "Part of the series"),
+        Relation::Member => words("I serien", "In this series"),
+        Relation::Service => words("Kan hämtas genom", "Available through"),
+        Relation::Served => words("Ger tillgång till", "Gives access to"),
+    };
+    both.text(frame.language)
+}
+
+fn named(frame: &Frame, one: &Related) -> Markup {
+    let (title, spoken) =
+        frame.language.choose_text(&one.title).unwrap_or((frame.words.untitled, None));
+    html! {
+        a href=(frame.path(&format!("/dataset/{}", one.id))) { span lang=[spoken] { (title) } }
+        " " span.quiet { (frame.language.kind(one.kind)) }
+    }
+}
+
+/// Lists the earlier records that this node has seen, as an item of a description list.
+pub(super) fn earlier(frame: &Frame, view: &DatasetView) -> Markup {
+    html! {
+        @if !view.earlier.is_empty() {
+            dt { (frame.text(EARLIER_VERSIONS)) }
+            @for version in &view.earlier {
+                dd {
+                    (date(&version.issued_at.to_string())) " "
+                    code title=(version.record) { (version.record.short()) }
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,538 @@
+//! The pages for notes (questions, requests, answers and experience reports): the list, a single
+//! note, and the excerpts on dataset and agency pages.
+//!
+//! Invariant: a note is always shown with the agency that signed it, and its author is shown
+//! separately from the signer.
+
+use dela_catalogue::language::Words;
+use dela_core::query::NotesRequest;
+use dela_http::url;
+use dela_protocol::api::{NoteList, NoteSummary, NoteView, Subject, SubjectKind};
+use dela_protocol::dcat::Text;
+use dela_protocol::note::{Benefit, NoteKind, RequestState};
+use dela_search::{Term, note_words};
+use maud::{Markup, html};
+
+use super::dataset::{date, prose};
+use crate::components::external_link;
+use crate::components::layout::Frame;
+use crate::i18n::language::Localised as _;
+use crate::i18n::notes as say;
+use crate::i18n::notes::{ask, desk};
+
+/// How much of a text is shown in a list.
+const EXCERPT_CHARS_MAX: usize = 220;
+
+/// How much of a text stands for a title, where there is none.
+const TITLE_CHARS_MAX: usize = 80;
+
+/// How many of what a note is about a list shows.
+const SUBJECTS_SHOWN: usize = 3;
+
+/// The kinds that can be chosen, in the order they are shown.
+const CHOICES: [NoteKind; 5] =
+    [NoteKind::Request, NoteKind::Question, NoteKind::Lesson, NoteKind::Use, NoteKind::Tool];
+
+/// What the page of all notes begins with.
+pub(crate) struct Front {
+    /// Requests and questions that wait for a first word.
+    pub(crate) waiting: NoteList,
+    /// What worked: the newest of each kind that there is some of.
+    pub(crate) known: Vec<(NoteKind, NoteList)>,
+}
+
+/// How many notes each part of the first page has.
+pub(crate) const FRONT_SHOWN: usize = 5;
+
+/// The parts of the first page after what waits.
+pub(crate) const KNOWN: [NoteKind; 3] = [NoteKind::Lesson, NoteKind::Use, NoteKind::Tool];
+
+/// Returns the page that begins with what is asked and unanswered.
+pub(crate) fn front(frame: &Frame, front: &Front) -> Markup {
+    let is_empty = front.waiting.notes.is_empty() && front.known.is_empty();
+    let main = html! {
+        (head(frame, &NotesRequest::default()))
+        div.wide {
+            p { (frame.text(say::LEDE)) }
+            p { a.button href=(frame.path("/ask")) { (frame.text(ask::TITLE)) } }
+            @if is_empty { p { (frame.text(say::NONE)) } } @else {
+                section {
+                    h2 { (frame.text(say::WAITING)) }
+                    @if front.waiting.notes.is_empty() { p { (frame.text(say::NOBODY_WAITS)) } }
+                    (rows(frame, &front.waiting))
+                    @if front.waiting.next.is_some() {
+                        p { a href=(address(frame, &[("unanswered", "true")])) { (frame.text(say::SHOW_ALL)) } }
+                    }
+                }
+            }
+            @for (kind, list) in &front.known {
+                section {
+                    h2 { (frame.text(say::several(*kind))) }
+                    (rows(frame, list))
+                    @if list.next.is_some() {
+                        p { a href=(address(frame, &[("kind", kind.name())])) { (frame.text(say::SHOW_ALL)) } }
+                    }
+                }
+            }
+            (feed(frame, &[]))
+        }
+    };
+    frame.telling(frame.text(say::LEDE), "/notes").around(frame.text(say::TITLE), &html! {}, &main)
+}
+
+/// Returns a page of the notes that were asked for.
+pub(crate) fn list(
+    frame: &Frame,
+    asked: &NotesRequest,
+    about: &[String],
+    list: &NoteList,
+) -> Markup {
+    let mut pairs = pairs(asked, about);
+    let feed_of: Vec<_> = pairs.iter().map(|(name, value)| (*name, value.as_str())).collect();
+    let feed = feed(frame, &feed_of);
+    let next = list.next.as_ref().map(|next| {
+        pairs.push(("after", next.clone()));
+        let pairs: Vec<_> = pairs.iter().map(|(name, value)| (*name, value.as_str())).collect();
+        address(frame, &pairs)
+    });
+    let main = html! {
+        (head(frame, asked))
+        div.wide {
+            @if let Some(total) = list.total.filter(|total| *total > 0) {
+                h2.count {
+                    (frame.language.number(total)) " "
+                    @if total == 1 { (frame.words.hit) } @else { (frame.words.hits) }
+                }
+            } @else {
+                h2.hidden { (frame.words.hits) }
+            }
+            @if list.notes.is_empty() {
+                @match next {
+                    Some(_) => p { (frame.text(say::MORE_MAY_FOLLOW)) },
+                    None => p { (frame.text(say::NOT_FOUND)) },
+                }
+            }
+            (rows(frame, list))
+            @if let Some(next) = next {
+                nav.paging aria-label=(frame.words.paging) { a.next href=(next) rel="next nofollow" { (frame.words.next) " →" } }
+            }
+            (feed)
+        }
+    };
+    frame.around(frame.text(say::TITLE), &html! {}, &main)
+}
+
+/// Returns the parameters of a list of notes, beside its page.
+fn pairs(asked: &NotesRequest, about: &[String]) -> Vec<(&'static str, String)> {
+    let filters = &asked.search.filters;
+    let words = Some(&asked.search.words).filter(|words| !words.is_empty());
+    let mut pairs: Vec<_> = words.map(|words| ("q", words.clone())).into_iter().collect();
+    pairs.extend(filters.of(Term::Note).iter().map(|kind| ("kind", kind.clone())));
+    pairs.extend(filters.of(Term::Agency).iter().map(|agency| ("agency", agency.clone())));
+    pairs.extend(about.iter().map(|about| ("about", about.clone())));
+    pairs.extend(asked.state.map(|state| ("state", state.name().to_owned())));
+    pairs.extend(asked.is_unanswered.then(|| ("unanswered", "true".to_owned())));
+    pairs
+}
+
+/// Returns the address of a list of notes.
+pub(crate) fn address(frame: &Frame, pairs: &[(&str, &str)]) -> String {
+    let language = ("lang", frame.language.tag());
+    url::with_query("/notes", core::iter::once(language).chain(pairs.iter().copied()))
+}
+
+/// Links to the feed of what is shown, as far as a feed can be narrowed.
+fn feed(frame: &Frame, pairs: &[(&str, &str)]) -> Markup {
+    let kept = pairs.iter().filter_map(|(name, value)| match *name {
+        "kind" => Some(("note", *value)),
+        "q" | "agency" => Some((*name, *value)),
+        "about" if value.contains(':') => Some((*name, *value)),
+        _ => None,
+    });
+    let all = [("lang", frame.language.tag()), ("kind", "note")].into_iter().chain(kept);
+    html! {
+        p.quiet {
+            a href=(url::with_query("/feeds/search.atom", all)) rel="nofollow" {
+                (frame.words.follow_search)
+            }
+        }
+    }
+}
+
+/// The title, a field to search with, and the kinds to choose among.
+fn head(frame: &Frame, asked: &NotesRequest) -> Markup {
+    let kinds = asked.search.filters.of(Term::Note);
+    let tab = |name: Words, pairs: &[(&str, &str)], is_chosen: bool| {
+        html! {
+            a.tag href=(address(frame, pairs)) aria-current=[is_chosen.then_some("page")] { (frame.text(name)) }
+        }
+    };
+    html! {
+        div.wide {
+            h1 { (frame.text(say::TITLE)) }
+            form.search role="search" action="/notes" method="get" {
+                input type="hidden" name="lang" value=(frame.language.tag());
+                @for kind in kinds { input type="hidden" name="kind" value=(kind); }
+                label.hidden for="q" { (frame.text(say::SEARCH)) }
+                input #q type="search" name="q" value=(asked.search.words) autocomplete="off"
+                    placeholder=(frame.text(say::SEARCH));
+                button type="submit" { (frame.words.search_button) }
+            }
+            nav.tags.kinds aria-label=(frame.language.facet(Term::Note)) {
+                (tab(say::ALL, &[], kinds.is_empty() && !asked.is_unanswered))
+                (tab(say::WAITING, &[("unanswered", "true")], asked.is_unanswered))
+                @for kind in CHOICES {
+                    (tab(say::several(kind), &[("kind", kind.name())], kinds == [kind.name()]))
+                }
+            }
+        }
+    }
+}
+
+/// Shows what is known about a dataset, and where one asks or tells.
+pub(crate) fn on_dataset(frame: &Frame, iri: &str, id: &str, list: &NoteList) -> Markup {
+    let ask = [("lang", frame.language.tag()), ("about", id)];
+    html! {
+        (section(frame, say::ON_DATASET, &[("about", iri)], list))
+        p { a href=(url::with_query("/ask", ask)) rel="nofollow" { (frame.text(ask::OF_DATASET)) } }
+    }
+}
+
+/// Shows notes where the data or the agency are; nothing where there are none.
+pub(crate) fn section(
+    frame: &Frame,
+    title: Words,
+    all: &[(&str, &str)],
+    list: &NoteList,
+) -> Markup {
+    html! {
+        @if !list.notes.is_empty() {
+            section {
+                h2 { (frame.text(title)) }
+                (rows(frame, list))
+                @if list.next.is_some() {
+                    p { a href=(address(frame, all)) { (frame.text(say::SHOW_ALL)) } }
+                }
+            }
+        }
+    }
+}
+
+pub(crate) fn rows(frame: &Frame, list: &NoteList) -> Markup {
+    html! { ul.hits { @for note in &list.notes { li { (row(frame, note)) } } } }
+}
+
+/// Shows a note in a list. An answer stands for what it answers.
+fn row(frame: &Frame, summary: &NoteSummary) -> Markup {
+    let answered = summary.subjects.iter().find(|subject| subject.kind == SubjectKind::Note);
+    let answered = answered.filter(|_| summary.note.kind == NoteKind::Answer);
+    let (title, spoken) = title(frame, summary);
+    let text = frame.language.choose_text(&summary.note.text);
+    html! {
+        article.hit {
+            h3 {
+                @match answered.and_then(|one| Some((one.id.as_ref()?, one))) {
+                    Some((id, request)) => {
+                        (frame.text(say::ANSWERS_REQUEST)) ": "
+                        a href=(frame.path(&format!("/note/{id}"))) { (name(frame, request)) }
+                    },
+                    None => a href=(frame.path(&format!("/note/{}", summary.id))) lang=[spoken] { (title) },
+                }
+            }
+            (by(frame, summary))
+            @if let Some((text, spoken)) = text.filter(|_| !summary.note.title.is_empty() || answered.is_some()) {
+                p lang=[spoken] { (cut(text, EXCERPT_CHARS_MAX)) }
+            }
+            p.tags {
+                (standing(frame, summary))
+                @for subject in summary.subjects.iter().take(SUBJECTS_SHOWN).filter(|_| answered.is_none()) {
+                    (tag(frame, subject))
+                }
+            }
+        }
+    }
+}
+
+/// Says what a note is, who it comes from, and who signed it.
+fn by(frame: &Frame, summary: &NoteSummary) -> Markup {
+    html! {
+        p.by {
+            (frame.text(note_words(summary.note.kind))) " · "
+            (sender(frame, summary))
+            " · " (date(&summary.signed_at.to_string()))
+        }
+    }
+}
+
+fn sender(frame: &Frame, summary: &NoteSummary) -> Markup {
+    html! {
+        @if let Some(creator) = &summary.note.creator { (creator) ", " (frame.text(say::THROUGH)) " " }
+        a href=(frame.path(&format!("/agency/{}", summary.agency))) { (summary.agency_name) }
+    }
+}
+
+/// Says how far a request or a question is.
+pub(crate) fn standing(frame: &Frame, summary: &NoteSummary) -> Markup {
+    let (kind, answers) = (summary.note.kind, summary.answer_count);
+    let asks = matches!(kind, NoteKind::Request | NoteKind::Question);
+    html! {
+        @if let Some(state) = summary.state.or(summary.note.state) { (state_tag(frame, state)) }
+        @else if asks && answers == 0 { span.tag { (frame.text(say::UNANSWERED)) } }
+        @if answers > 0 {
+            span.quiet {
+                (frame.language.number(answers)) " "
+                (frame.text(if answers == 1 { say::ANSWER } else { say::ANSWERS }))
+            }
+        }
+        @if summary.joined_count > 0 {
+            span.quiet { (frame.language.number(summary.joined_count)) " " (frame.text(say::ALSO_WAITS)) }
+        }
+    }
+}
+
+fn state_tag(frame: &Frame, state: RequestState) -> Markup {
+    let text = frame.text(say::state(state));
+    html! {
+        @match state {
+            RequestState::Published => span.tag.verified { "✓ " (text) },
+            RequestState::Declined => span.tag.stale { (text) },
+            RequestState::Seen | RequestState::Planned => span.tag.licence { (text) },
+        }
+    }
+}
+
+/// Returns a title, or the beginning of the text where there is none.
+fn title(frame: &Frame, summary: &NoteSummary) -> (String, Option<String>) {
+    let of = |texts: &[Text], chars_max| {
+        let (text, spoken) = frame.language.choose_text(texts)?;
+        Some((cut(text, chars_max), spoken.map(str::to_owned))).filter(|(text, _)| !text.is_empty())
+    };
+    let note = &summary.note;
+    let found = of(&note.title, usize::MAX).or_else(|| of(&note.text, TITLE_CHARS_MAX));
+    found.unwrap_or_else(|| (frame.words.untitled.to_owned(), None))
+}
+
+/// Returns the beginning of a text, on one line.
+fn cut(text: &str, chars_max: usize) -> String {
+    let flat = text.split_whitespace().collect::<Vec<_>>().join(" ");
+    match flat.char_indices().nth(chars_max) {
+        Some((end, _)) => format!("{}…", flat.get(..end).unwrap_or_default().trim_end()),
+        None => flat,
+    }
+}
+
+/// Returns the path of what a note names, where there is a page about it.
+fn path(frame: &Frame, subject: &Subject) -> Option<String> {
+    let id = subject.id.as_deref()?;
+    match subject.kind {
+        SubjectKind::Dataset => Some(frame.path(&format!("/dataset/{id}"))),
+        SubjectKind::Agency => Some(frame.path(&format!("/agency/{id}"))),
+        SubjectKind::Note => Some(frame.path(&format!("/note/{id}"))),
+        SubjectKind::Theme => {
+            Some(url::with_query("/search", [("lang", frame.language.tag()), ("theme", id)]))
+        }
+        SubjectKind::Unknown => None,
+    }
+}
+
+fn name(frame: &Frame, subject: &Subject) -> Markup {
+    html! {
+        @match frame.language.choose_text(&subject.title) {
+            Some((text, spoken)) => span lang=[spoken] { (text) },
+            None => (frame.words.untitled),
+        }
+    }
+}
+
+fn tag(frame: &Frame, subject: &Subject) -> Markup {
+    html! {
+        @if let Some(path) = path(frame, subject) { a.tag href=(path) { (name(frame, subject)) } }
+    }
+}
+
+/// Returns the page of one note, with a way to answer it for who `may_answer`.
+pub(crate) fn page(frame: &Frame, view: &NoteView, may_answer: bool) -> Markup {
+    let summary = &view.summary;
+    let note = &summary.note;
+    let (heading, spoken) = title(frame, summary);
+    let text = frame.language.choose_text(&note.text);
+    let main = html! {
+        div.wide.dataset {
+            article {
+                p.by {
+                    a href=(frame.path("/notes")) { (frame.text(say::TITLE)) } " · "
+                    (frame.text(note_words(note.kind)))
+                }
+                h1 lang=[spoken] { (heading) }
+                p.tags {
+                    span.tag.verified { "✓ " (frame.words.verified) }
+                    (standing(frame, summary))
+                }
+                @if let Some((text, spoken)) = text { div.description lang=[spoken] { (prose(text)) } }
+                @if note.kind == NoteKind::Request { (way(frame, summary)) }
+                @if matches!(note.kind, NoteKind::Request | NoteKind::Question) {
+                    section #answers {
+                        h2 { (frame.text(say::HEADING_ANSWERS)) }
+                        @if view.answers.is_empty() { p { (frame.text(say::NO_ANSWERS)) } }
+                        @for answer in &view.answers { (reply(frame, answer)) }
+                        (voices(frame, summary, may_answer))
+                        (follow(frame, summary))
+                    }
+                }
+                @if !view.joined.is_empty() {
+                    section {
+                        h2 { (frame.text(say::HEADING_JOINED)) }
+                        @for one in &view.joined { (reply(frame, one)) }
+                    }
+                }
+            }
+            aside aria-label=(frame.words.about) { (facts(frame, summary)) (trust(frame, summary)) }
+        }
+    };
+    let head = html! {
+        link rel="alternate" type="text/turtle" href=(format!("/dataset/{}.ttl", summary.id));
+    };
+    let said = text.map_or("", |(text, _)| text);
+    let path = format!("/note/{}", summary.id);
+    frame.telling(said, &path).around(&heading, &head, &main)
+}
+
+/// Leads to where one answers, or says that one waits too.
+fn voices(frame: &Frame, summary: &NoteSummary, may_answer: bool) -> Markup {
+    let (id, lang) = (summary.id.to_string(), ("lang", frame.language.tag()));
+    let ask = [lang, ("kind", "request"), ("about", &id)];
+    let is_settled =
+        matches!(summary.state, Some(RequestState::Published | RequestState::Declined));
+    html! {
+        p.actions {
+            @if may_answer {
+                a.button href=(url::with_query("/share/note", [lang, ("answers", &id)])) { (frame.text(desk::ANSWER)) }
+            }
+            @if summary.note.kind == NoteKind::Request && !is_settled {
+                a.button.second href=(url::with_query("/ask", ask)) rel="nofollow" { (frame.text(ask::JOIN)) }
+            }
+        }
+    }
+}
+
+/// Shows the steps of a request, and which it has come to.
+fn way(frame: &Frame, summary: &NoteSummary) -> Markup {
+    let end = match summary.state {
+        Some(RequestState::Declined) => RequestState::Declined,
+        _ => RequestState::Published,
+    };
+    let steps = [None, Some(RequestState::Seen), Some(RequestState::Planned), Some(end)];
+    html! {
+        section {
+            h2 { (frame.text(say::WAY)) }
+            ol.way {
+                @for step in steps {
+                    li aria-current=[(step == summary.state).then_some("step")] {
+                        (frame.text(step.map_or(say::ASKED, say::state)))
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// Links to the feed of the answers to a note.
+pub(crate) fn follow(frame: &Frame, summary: &NoteSummary) -> Markup {
+    let pairs = [("lang", frame.language.tag()), ("kind", "note"), ("about", &summary.note.iri)];
+    html! {
+        p.quiet {
+            a href=(url::with_query("/feeds/search.atom", pairs)) rel="nofollow" { (frame.text(say::FOLLOW)) }
+        }
+    }
+}
+
+/// Shows an answer to a note, or a request that joined it.
+pub(crate) fn reply(frame: &Frame, summary: &NoteSummary) -> Markup {
+    html! {
+        article.hit id=(summary.id) {
+            p.by {
+                (sender(frame, summary)) " · " (date(&summary.signed_at.to_string()))
+                @if let Some(state) = summary.note.state { " " (state_tag(frame, state)) }
+            }
+            @if let Some((text, spoken)) = frame.language.choose_text(&summary.note.text) {
+                div.description lang=[spoken] { (prose(text)) }
+            }
+            @for dataset in &summary.answered_with {
+                p { (frame.text(say::ANSWERED_WITH)) ": " (subject(frame, dataset)) }
+            }
+        }
+    }
+}
+
+pub(crate) fn subject(frame: &Frame, subject: &Subject) -> Markup {
+    html! {
+        @match path(frame, subject) {
+            Some(path) => a href=(path) { (name(frame, subject)) },
+            None => { (external_link::address(&subject.iri)) " " span.quiet { "(" (frame.text(say::UNKNOWN)) ")" } },
+        }
+    }
+}
+
+fn facts(frame: &Frame, summary: &NoteSummary) -> Markup {
+    let note = &summary.note;
+    let code = note.code_repository.as_ref();
+    html! {
+        section {
+            h2 { (frame.words.about) }
+            dl {
+                dt { (frame.text(say::FROM)) }
+                dd { (sender(frame, summary)) }
+                @if !summary.subjects.is_empty() {
+                    dt { (frame.text(say::ABOUT)) }
+                    dd { @for one in &summary.subjects { div { (subject(frame, one)) } } }
+                }
+                @if let Some(benefit) = &note.benefit {
+                    dt { (frame.text(say::BENEFIT)) }
+                    dd { (gained(benefit)) }
+                }
+                @if let Some(cost) = &note.cost { dt { (frame.text(say::COST)) } dd { (cost) } }
+                @if !note.page.is_empty() {
+                    dt { (frame.text(say::PAGE)) }
+                    dd { @for page in note.page.iter().take(SUBJECTS_SHOWN) { div { (external_link::address(page)) } } }
+                }
+                @if let Some(code) = code { dt { (frame.text(say::CODE)) } dd { (external_link::address(code)) } }
+                @if let Some(licence) = &note.license {
+                    dt { (frame.words.licence) }
+                    dd { (external_link::address(licence)) }
+                }
+            }
+        }
+    }
+}
+
+/// Says what a use has brought: `1200 timmar, 2026 (färre samtal)`.
+fn gained(benefit: &Benefit) -> Markup {
+    html! {
+        (benefit.value) " " (benefit.unit)
+        @if let Some(period) = &benefit.period { ", " (period) }
+        @if let Some(measured) = &benefit.measured { div.quiet { (measured) } }
+    }
+}
+
+fn trust(frame: &Frame, summary: &NoteSummary) -> Markup {
+    let id = summary.id;
+    html! {
+        section.trust {
+            h2 { (frame.words.trust) }
+            dl {
+                dt { (frame.words.signed_by) }
+                dd { (summary.agency_name) }
+                dt { (frame.words.signed_at) }
+                dd { (date(&summary.signed_at.to_string())) }
+            }
+            details.technical {
+                summary { (frame.words.technical) }
+                p {
+                    a href=(format!("/api/v1/datasets/{id}/proof")) { (frame.words.proof) } " · "
+                    a href=(format!("/dataset/{id}.ttl")) { "Turtle" } " · "
+                    a href=(format!("/api/v1/notes/{id}")) { "JSON" }
+                }
+            }
+        }
+    }
+}

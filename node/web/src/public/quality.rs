@@ -1,0 +1,354 @@
+//! The metadata quality page: scores for the descriptions and suggestions for improving them.
+
+use dela_catalogue::calendar::Day;
+use dela_catalogue::language::words;
+use dela_catalogue::quality::{Dimension, Rating};
+use dela_core::reports::trend::Trend;
+use dela_http::url;
+use dela_protocol::api::{
+    DatasetQuality, HighValueReport, HistoryPoint, IndicatorOutcome, IndicatorShare, QualityReport,
+};
+use maud::{Markup, html};
+
+use super::statistics::{View, heading, tabs};
+use crate::components::chart;
+use crate::components::chart::{Chart, Series};
+use crate::components::layout::Frame;
+use crate::i18n::insight::{
+    CHART_POINTS, DOWNLOAD_CSV, HIGH_VALUE_DATA, NO_HIGH_VALUE, NOT_TESTED, QUALITY, TITLE,
+};
+use crate::i18n::language::{Language, Localised as _};
+
+/// How many indicators are named as the best to mend first.
+const BEST_SHOWN: usize = 5;
+
+/// Returns the page of an agency's quality, or of the federation's.
+pub(crate) fn page(frame: &Frame, report: &QualityReport, today: Day) -> Markup {
+    let say = |swedish, english| words(swedish, english).text(frame.language);
+    let id = report.agency.map(|id| id.to_string());
+    let main = html! {
+        div.wide {
+            (heading(frame, TITLE, id.as_deref().zip(report.agency_name.as_deref())))
+            (tabs(frame, View::Quality, id.as_deref()))
+            div.measure {
+                (summary(frame, report))
+                (gains(frame, &report.indicators))
+                (dimensions(frame, report))
+                (high_value(frame, &report.high_value))
+                (trend(frame, &report.trend, today))
+                (indicators(frame, &report.indicators))
+                p.quiet {
+                    (say(
+                        "Poängen räknas som EU:s portal data.europa.eu räknar (MQA, 405 poäng). Om \
+                         länkarna fungerar prövas bara på organisationens egen webbplats, och bara \
+                         om den läser sina länkar. Poäng som inte är prövade står för sig.",
+                        "Scores use the same method as the EU portal data.europa.eu (MQA, 405 \
+                         points). Links are only tested on an agency's own site, and only if it \
+                         has link checking turned on. Untested points are shown separately.",
+                    ))
+                    " "
+                    a href=(json_of(report)) { "JSON" } ", "
+                    a.download href=(csv_of(frame, report)) { (frame.text(DOWNLOAD_CSV)) }
+                }
+            }
+        }
+    };
+    frame.around(frame.text(QUALITY), &html! {}, &main)
+}
+
+fn csv_of(frame: &Frame, report: &QualityReport) -> String {
+    let agency = report.agency.map(|id| id.to_string());
+    let agency = agency.as_deref().map(|id| ("agency", id));
+    let pairs = [("lang", frame.language.tag())].into_iter();
+    url::with_query("/insight/quality.csv", pairs.chain(agency))
+}
+
+fn json_of(report: &QualityReport) -> String {
+    let agency = report.agency.map(|id| id.to_string());
+    match &agency {
+        Some(id) => url::with_query("/api/v1/quality", [("agency", id.as_str())]),
+        None => "/api/v1/quality".to_owned(),
+    }
+}
+
+fn summary(frame: &Frame, report: &QualityReport) -> Markup {
+    let language = frame.language;
+    let say = |swedish, english| words(swedish, english).text(language);
+    let ratings = [
+        (Rating::Excellent, report.ratings.excellent),
+        (Rating::Good, report.ratings.good),
+        (Rating::Sufficient, report.ratings.sufficient),
+        (Rating::Bad, report.ratings.bad),
+    ];
+    html! {
+        p.score {
+            strong { (decimal(language, report.points)) }
+            " " (say("av", "of")) " " (report.points_max) " "
+            (say("poäng", "points")) " – " (rating(language, &report.rating))
+        }
+        p {
+            (counted(language, report.datasets, "dataset")) ", "
+            (counted(language, report.distributions, "distribution")) ". "
+            @if report.points_unchecked > 0.0 {
+                (decimal(language, report.points_unchecked)) " "
+                (say("poäng är inte prövade.", "points have not been tested."))
+            }
+        }
+        @if report.datasets > 0 {
+            p {
+                @for (known, count) in ratings {
+                    (known.words().text(language)) ": " (language.number(count))
+                    @if known != Rating::Bad { " · " }
+                }
+            }
+        }
+    }
+}
+
+/// What would gain the most points.
+fn gains(frame: &Frame, indicators: &[IndicatorShare]) -> Markup {
+    let language = frame.language;
+    let say = |swedish, english| words(swedish, english).text(language);
+    let mut best: Vec<&IndicatorShare> =
+        indicators.iter().filter(|one| one.checked && one.total > 0 && one.gain() >= 0.1).collect();
+    best.sort_by(|a, b| b.gain().total_cmp(&a.gain()));
+    html! {
+        @if !best.is_empty() {
+            h2 { (say("Det här ger mest", "What would improve the score most")) }
+            ol {
+                @for one in best.iter().take(BEST_SHOWN) {
+                    li {
+                        strong { "+" (decimal(language, one.gain())) } " " (one.label) ": " (with_code(&one.remedy))
+                        " " span.quiet {
+                            "(" (language.number(one.missed())) " " (say("av", "of")) " "
+                            (counted(language, one.total, &one.of)) ")"
+                        }
+                    }
+                }
+            }
+        }
+    }
+}
+
+fn dimensions(frame: &Frame, report: &QualityReport) -> Markup {
+    let language = frame.language;
+    let label = |name: &str| {
+        let found = Dimension::ALL.iter().find(|dimension| dimension.name() == name);
+        found.map_or("", |dimension| dimension.words().text(language))
+    };
+    // What nobody has tested is neither had nor lacked.
+    let untested = |name: &str| -> f64 {
+        let own = report.indicators.iter().filter(|one| one.dimension == name);
+        let points = |one: &IndicatorShare| {
+            if one.checked { one.points_untested() } else { f64::from(one.points_max) }
+        };
+        own.map(points).sum()
+    };
+    html! {
+        h2 { (words("Poäng", "Points").text(language)) }
+        table {
+            tbody {
+                @for one in &report.dimensions {
+                    @let untested = untested(&one.name);
+                    @let tested = f64::from(one.points_max) - untested;
+                    tr {
+                        th scope="row" { (label(&one.name)) }
+                        td {
+                            meter min="0" max=(tested) value=(one.points)
+                                aria-label=(label(&one.name)) {}
+                        }
+                        td.number { (decimal(language, one.points)) " / " (decimal(language, tested)) }
+                        td.quiet { @if untested >= 0.1 { (decimal(language, untested)) " " (frame.text(NOT_TESTED)) } }
+                    }
+                }
+            }
+        }
+    }
+}
+
+fn high_value(frame: &Frame, report: &HighValueReport) -> Markup {
+    let language = frame.language;
+    let say = |swedish, english| words(swedish, english).text(language);
+    let parts = [
+        (say("har en kategori", "with a category"), report.with_category),
+        (
+            say(
+                "har en fil eller tjänst som omfattas",
+                "with a file or service covered by the law",
+            ),
+            report.with_distribution,
+        ),
+        (say("har en öppen licens", "with an open licence"), report.with_open_licence),
+        (say("kan laddas ner", "can be downloaded"), report.with_download),
+    ];
+    html! {
+        h2 { (frame.text(HIGH_VALUE_DATA)) }
+        @if report.datasets == 0 {
+            p { (frame.text(NO_HIGH_VALUE)) }
+        } @else {
+            p {
+                (counted(language, report.datasets, "dataset")) " "
+                (say("anges vara det, varav:", "listed as high-value, including:"))
+            }
+            ul { @for (text, count) in parts { li { (language.number(count)) " " (text) } } }
+            @if !report.categories.is_empty() {
+                ul.plain {
+                    @for one in &report.categories {
+                        li { (one.label) ": " (language.number(one.datasets)) }
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// Draws the points over time; two rows make a line. The numbers are in the
+/// table of the overview.
+fn trend(frame: &Frame, days: &[HistoryPoint], today: Day) -> Markup {
+    let language = frame.language;
+    let trend = Trend::from_history(days, today);
+    let (Some(first), Some(last)) = (trend.rows.first(), trend.rows.last()) else {
+        return html! {};
+    };
+    if trend.rows.len() < 2 {
+        return html! {};
+    }
+    let said = chart::from_to(
+        (&first.begin.long(language), decimal(language, first.state.points)),
+        (&last.begin.long(language), decimal(language, last.state.points)),
+    );
+    let values = trend.values(|row| Some(row.state.points));
+    let chart = Chart {
+        id: "points",
+        title: frame.text(CHART_POINTS),
+        said: said.clone(),
+        marks: chart::marks(&trend.labels(language)),
+        language,
+        series: vec![Series { label: frame.text(QUALITY), values }],
+    };
+    html! {
+        h2 { (words("Över tid", "Over time").text(language)) }
+        (chart.lines())
+        p.quiet { (said) }
+    }
+}
+
+fn indicators(frame: &Frame, indicators: &[IndicatorShare]) -> Markup {
+    let language = frame.language;
+    let say = |swedish, english| words(swedish, english).text(language);
+    html! {
+        details {
+            summary { (say("Alla indikatorer", "All indicators")) }
+            div.scroll {
+                table {
+                    thead {
+                        tr {
+                            th scope="col" { (say("Indikator", "Indicator")) }
+                            th.number scope="col" { (say("Uppfyller", "Met by")) }
+                            th.number scope="col" { (say("Poäng", "Points")) }
+                        }
+                    }
+                    tbody {
+                        @for one in indicators {
+                            tr {
+                                th scope="row" { (one.label) }
+                                td.number {
+                                    @if one.checked {
+                                        (language.number(one.met)) " / " (language.number(one.total))
+                                        @if one.untested > 0 {
+                                            " (" (language.number(one.untested)) " " (frame.text(NOT_TESTED)) ")"
+                                        }
+                                    } @else {
+                                        (frame.text(NOT_TESTED))
+                                    }
+                                }
+                                td.number {
+                                    @if one.checked { (decimal(language, one.points)) } @else { "–" }
+                                    " / " (one.points_max)
+                                }
+                            }
+                        }
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// Returns what a dataset scores, for its page.
+pub(crate) fn of_dataset(frame: &Frame, quality: &DatasetQuality) -> Markup {
+    let language = frame.language;
+    let say = |swedish, english| words(swedish, english).text(language);
+    let missed = quality.indicators.iter().filter(|one| one.outcome == IndicatorOutcome::Missed);
+    let mut missed: Vec<_> = missed.collect();
+    missed.sort_by_key(|one| core::cmp::Reverse(one.points));
+    html! {
+        section aria-labelledby="quality" {
+            h2 #quality { (say("Beskrivningens kvalitet", "Quality of the description")) }
+            p {
+                strong { (quality.points) } " " (say("av", "of")) " " (quality.points_max) " "
+                (say("poäng", "points")) " – " (rating(language, &quality.rating))
+            }
+            p { meter min="0" max=(quality.points_max) value=(quality.points)
+                aria-label=(say("Poäng", "Points")) {} }
+            @if quality.points_unchecked > 0 {
+                p.quiet {
+                    (quality.points_unchecked) " "
+                    (say("poäng är inte prövade", "points have not been tested"))
+                }
+            }
+            @if !missed.is_empty() {
+                details {
+                    summary { (say("Det här saknas", "What is missing")) " (" (missed.len()) ")" }
+                    ul {
+                        @for one in missed {
+                            li { "+" (one.points) " " (one.label) ": " (with_code(&one.remedy)) }
+                        }
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// Shows a text of ours in which commands stand between backticks, as it is
+/// written for terminals.
+pub(crate) fn with_code(text: &str) -> Markup {
+    html! {
+        @for (place, part) in text.split('`').enumerate() {
+            @if place % 2 == 1 { code { (part) } } @else { (part) }
+        }
+    }
+}
+
+fn rating(language: Language, name: &str) -> &'static str {
+    let found = Rating::ALL.iter().find(|rating| rating.name() == name);
+    found.map_or("", |rating| rating.words().text(language))
+}
+
+/// Formats a number of datasets or distributions, with the noun in the singular or plural.
+fn counted(language: Language, count: u64, name: &str) -> String {
+    let noun = match (name, count) {
+        ("dataset", 1) => words("datamängd", "dataset"),
+        ("dataset", _) => words("datamängder", "datasets"),
+        (_, 1) => words("fil eller tjänst", "file or service"),
+        _ => words("filer och tjänster", "files and services"),
+    };
+    format!("{} {}", language.number(count), noun.text(language))
+}
+
+/// Writes a number with one decimal, if it has one.
+pub(crate) fn decimal(language: Language, number: f64) -> String {
+    #[expect(
+        clippy::cast_possible_truncation,
+        clippy::cast_sign_loss,
+        reason = "points and counts, neither negative nor above 2^52"
+    )]
+    let tenths = (number.max(0.0) * 10.0).round() as u64;
+    let (whole, tenth) = (language.number(tenths / 10), tenths % 10);
+    match (tenth, language) {
+        (0, _) => whole,
+        (_, Language::Swedish) => format!("{whole},{tenth}"),
+        (_, Language::English) => format!("{whole}.{tenth}"),
+    }
+}

@@ -1,0 +1,555 @@
+//! The search results page.
+
+mod leads;
+
+use core::ops::Range;
+
+use dela_catalogue::vocabulary;
+use dela_core::query::SearchRequest;
+use dela_http::request::lists::SORTS;
+use dela_http::url;
+use dela_protocol::api::{DatasetKind, DatasetSummary, Facet, FacetValue, SearchPage, Sort};
+use dela_search::{Filter, Highlighter, Term, Unmatched, kind_name};
+use maud::{Markup, html};
+
+pub(crate) use self::leads::Leads;
+use super::dataset::date;
+use super::{notes, start};
+use crate::components::layout::Frame;
+use crate::i18n::language::Localised as _;
+use crate::i18n::{files, notes as say, search};
+
+/// How much of a description a hit shows.
+const EXCERPT_CHARS_MAX: usize = 220;
+
+/// How much of a description stands before its first mark, where that does not
+/// stand at the beginning.
+const LEAD_CHARS_MAX: usize = 60;
+
+/// How many values of a facet are shown at first.
+const FACET_VALUES_SHOWN: usize = 6;
+
+/// How many facets are shown at first: those that most people choose by.
+const FACETS_SHOWN: usize = 5;
+
+/// The forms of RDF that pages name.
+const FORMS: [(&str, &str); 3] =
+    [("application/rdf+xml", "rdf"), ("text/turtle", "ttl"), ("application/ld+json", "jsonld")];
+
+/// How many of the keywords, and of the columns, that were found a hit shows.
+const KEYWORDS_SHOWN: usize = 3;
+
+/// How many formats a hit shows.
+const FORMATS_SHOWN: usize = 6;
+
+/// Returns whether there is nothing for the words of a search, among everything.
+pub(crate) fn is_in_vain(asked: &SearchRequest, found: &SearchPage) -> bool {
+    let is_of_all = asked.filters.is_empty() && asked.after.is_none();
+    !asked.words.is_empty() && is_of_all && (found.total == 0 || found.corrected.is_some())
+}
+
+/// Returns the page of a search.
+pub(crate) fn page(
+    frame: &Frame,
+    asked: &SearchRequest,
+    found: &SearchPage,
+    unmatched: &[Unmatched],
+    leads: &Leads,
+) -> Markup {
+    let words = frame.words;
+    let is_narrowed = !asked.filters.is_empty();
+    let begins = asked.words.is_empty() && !is_narrowed && asked.after.is_none();
+    let title = if asked.words.is_empty() {
+        words.search_label.to_owned()
+    } else {
+        format!("{} – {}", asked.words, words.search_label)
+    };
+    let main = html! {
+        div.hero.compact[!begins] {
+            div.wide {
+                h1 { @if begins { (words.tagline) } @else { (words.search_label) } }
+                (form(frame, asked))
+            }
+        }
+        // The script says here how many hits there are, to who cannot see it.
+        p.hidden #told role="status" {}
+        // The script replaces all of this while one types.
+        div.wide.columns #found data-in-vain[is_in_vain(asked, found)] {
+            @if !found.facets.is_empty() && (found.total > 0 || is_narrowed) {
+                aside.facets #filters aria-label=(words.filters) { (facets(frame, asked, &found.facets)) }
+            }
+            section.results aria-label=(words.hits) {
+                (chosen(frame, asked, found))
+                (count(frame, asked, found, begins))
+                @for value in unmatched { (suggestions(frame, asked, value)) }
+                (known(frame, asked, found))
+                @if found.total > 0 && !found.facets.is_empty() {
+                    p.jump { a href="#filters" { (words.filters) " ↓" } }
+                }
+                @if found.total == 0 && !leads.has_specifications() { (nothing(frame, asked, begins)) }
+                (hits(frame, asked, found, leads))
+                (paging(frame, asked, found))
+                p.quiet { a href=(feed(frame, asked)) rel="nofollow" { (words.follow_search) } }
+            }
+        }
+    };
+    let head = html! {
+        @for (media_type, extension) in FORMS {
+            link rel="alternate" type=(media_type) href=(as_rdf(asked, extension));
+        }
+        link rel="alternate" type="application/atom+xml" title=(title) href=(feed(frame, asked));
+    };
+    frame.around(&title, &head, &main)
+}
+
+/// Shows the hits and the specifications, which must not push a value's hit off a phone's screen.
+fn hits(frame: &Frame, asked: &SearchRequest, found: &SearchPage, leads: &Leads) -> Markup {
+    let mut marking = Highlighter::new(found.corrected.as_deref().unwrap_or(&asked.words));
+    let (first, rest) = found.datasets.split_at(leads.hits_before_specifications(&found.datasets));
+    html! {
+        @if !first.is_empty() {
+            ol.hits { @for hit in first { li { (show(frame, hit, leads, &mut marking)) } } }
+        }
+        (leads.specifications(frame))
+        @if leads.has_specifications() && !rest.is_empty() {
+            h2.count { (frame.text(search::DATASETS)) }
+        }
+        ol.hits start=[(!first.is_empty()).then_some(first.len() + 1)] {
+            @for hit in rest { li { (show(frame, hit, leads, &mut marking)) } }
+        }
+    }
+}
+
+/// Links to the same search with similar values in place of one that matches nothing.
+fn suggestions(frame: &Frame, asked: &SearchRequest, unmatched: &Unmatched) -> Markup {
+    let Unmatched { term, value, suggestions, .. } = unmatched;
+    let with = |meant: &str| {
+        let mut pairs = filters(asked);
+        pairs.retain(|pair| *pair != (term.name(), value.as_str()));
+        pairs.push((term.name(), meant));
+        address(frame, asked, &pairs, None)
+    };
+    html! {
+        @if !suggestions.is_empty() {
+            p.meant {
+                (frame.words.nothing_for) " " q { (value) } ". " (frame.words.did_you_mean) " "
+                @for (place, meant) in suggestions.iter().enumerate() {
+                    @if place > 0 { ", " }
+                    a href=(with(meant)) rel="nofollow" { (term.label(meant, frame.language)) }
+                }
+                "?"
+            }
+        }
+    }
+}
+
+/// Says what to do where nothing was found.
+fn nothing(frame: &Frame, asked: &SearchRequest, begins: bool) -> Markup {
+    let words = frame.words;
+    let asked_all = &SearchRequest::default();
+    html! {
+        @if begins { (start::for_staff(frame)) } @else { p { (words.no_hits_hint) } }
+        @if !asked.filters.is_empty() && !asked.words.is_empty() {
+            p { a.button.second href=(address(frame, asked, &[], None)) { (words.without_filters) } }
+        }
+        @if !begins {
+            @let wish = [("lang", frame.language.tag()), ("kind", "request"), ("title", &asked.words)];
+            p { a.button.second href=(url::with_query("/ask", wish)) rel="nofollow" { (frame.text(say::ask::WISH)) } }
+            // Never a dead end: whoever has no other word looks by subject.
+            p { (words.by_theme) }
+            ul.themes {
+                @for theme in vocabulary::THEMES.iter().filter(|theme| theme.code != "OP_DATPRO") {
+                    li {
+                        a href=(address(frame, asked_all, &[("theme", theme.code)], None)) {
+                            (theme.label(frame.language.tag()))
+                        }
+                    }
+                }
+            }
+            p { a href=(frame.path("/search")) { (words.show_all) } }
+        }
+    }
+}
+
+/// Returns where what is searched for is served as RDF.
+fn as_rdf(asked: &SearchRequest, extension: &str) -> String {
+    let words = Some(("q", asked.words.as_str())).filter(|(_, words)| !words.is_empty());
+    url::with_query(&format!("/catalog.{extension}"), words.into_iter().chain(filters(asked)))
+}
+
+/// Returns the address of the feed of a search.
+fn feed(frame: &Frame, asked: &SearchRequest) -> String {
+    let words = Some(("q", asked.words.as_str())).filter(|(_, words)| !words.is_empty());
+    let pairs = words.into_iter().chain(filters(asked));
+    url::with_query("/feeds/search.atom", pairs.chain([("lang", frame.language.tag())]))
+}
+
+fn form(frame: &Frame, asked: &SearchRequest) -> Markup {
+    let words = frame.words;
+    html! {
+        form.search role="search" action="/search" method="get" {
+            input type="hidden" name="lang" value=(frame.language.tag());
+            @for (name, value) in filters(asked) {
+                input type="hidden" name=(name) value=(value);
+            }
+            label.hidden for="q" { (words.search_label) }
+            input #q type="search" name="q" value=(asked.words) autocomplete="off"
+                placeholder=(words.search_label);
+            label.hidden for="sort" { (words.sort_label) }
+            select #sort name="sort" {
+                @for (key, sort) in SORTS {
+                    option value=(key) selected[sort == asked.sort] { (frame.language.sort(sort)) }
+                }
+            }
+            button type="submit" { (words.search_button) }
+        }
+    }
+}
+
+fn count(frame: &Frame, asked: &SearchRequest, found: &SearchPage, begins: bool) -> Markup {
+    let words = frame.words;
+    html! {
+        @if let Some(meant) = &found.corrected {
+            p.meant {
+                (words.nothing_for) " " q { (asked.words) } ". " (words.shown_instead) " "
+                strong { (meant) } "."
+            }
+        }
+        @if let Some(all) = found.with_all_words {
+            p.meant {
+                @if all == 0 { (words.none_has_all) } @else {
+                    (frame.language.number(all)) " "
+                    @if asked.sort == Sort::Relevance { (words.so_many_have_all) } @else {
+                        (frame.text(search::HAVE_ALL))
+                    }
+                }
+            }
+        }
+        h2.count {
+            @if found.total == 0 {
+                @if begins { (words.empty) } @else { (words.no_hits) }
+            } @else {
+                (frame.language.number(found.total)) " "
+                @if found.total == 1 { (words.hit) } @else { (words.hits) }
+            }
+            @if let Some(searched) = found.corrected.as_ref().or(Some(&asked.words)) {
+                @if !searched.is_empty() { " " (words.hits_for) " " q { (searched) } }
+            }
+        }
+    }
+}
+
+/// Leads to what people know about what is searched for, where there is something.
+fn known(frame: &Frame, asked: &SearchRequest, found: &SearchPage) -> Markup {
+    let kinds = found.facets.iter().find(|facet| facet.name == Term::Kind.name());
+    let note = kind_name(DatasetKind::Note);
+    let notes = kinds.and_then(|kinds| kinds.values.iter().find(|kind| kind.value == note));
+    let is_narrowed = |term| !asked.filters.of(term).is_empty();
+    let notes = notes.filter(|_| !asked.words.is_empty() || is_narrowed(Term::Theme));
+    let about = asked.filters.of(Term::Theme).iter().map(|theme| ("about", theme.as_str()));
+    let agencies = asked.filters.of(Term::Agency).iter().map(|id| ("agency", id.as_str()));
+    let words = Some(("q", asked.words.as_str())).filter(|(_, words)| !words.is_empty());
+    let pairs: Vec<_> = words.into_iter().chain(about).chain(agencies).collect();
+    html! {
+        @if let Some(notes) = notes {
+            p.meant {
+                a href=(notes::address(frame, &pairs)) {
+                    (frame.language.number(notes.count)) " "
+                    (frame.text(if notes.count == 1 { say::ONE_FOUND } else { say::FOUND }))
+                }
+            }
+        }
+    }
+}
+
+/// Returns the filters of a search as query parameters.
+fn filters(asked: &SearchRequest) -> Vec<(&'static str, &str)> {
+    asked.filters.selected().map(|(filter, value)| (filter.name(), value)).collect()
+}
+
+/// Returns the address of a search with other filters or another page.
+fn address(
+    frame: &Frame,
+    asked: &SearchRequest,
+    filters: &[(&'static str, &str)],
+    after: Option<&str>,
+) -> String {
+    let mut pairs: Vec<(&str, &str)> = vec![("lang", frame.language.tag())];
+    if !asked.words.is_empty() {
+        pairs.push(("q", &asked.words));
+    }
+    if let Some((key, _)) =
+        SORTS.iter().find(|(_, sort)| *sort == asked.sort && *sort != Sort::default())
+    {
+        pairs.push(("sort", key));
+    }
+    pairs.extend_from_slice(filters);
+    pairs.extend(after.map(|after| ("after", after)));
+    url::with_query("/search", pairs)
+}
+
+fn facets(frame: &Frame, asked: &SearchRequest, facets: &[Facet]) -> Markup {
+    let active = filters(asked);
+    let count = |term: Term| {
+        let facet = facets.iter().find(|facet| facet.name == term.name());
+        facet.map_or(0, |facet| facet.values.len())
+    };
+    // Where every agency publishes for itself, who publishes is the same question again.
+    let says_more = count(Term::Publisher) > count(Term::Agency);
+    let mut open: Vec<(Filter, Vec<&FacetValue>)> = facets
+        .iter()
+        .filter(|facet| says_more || facet.name != Term::Publisher.name())
+        .filter_map(|facet| {
+            let filter = Filter::of_facet(&facet.name)?;
+            // Notes have a page of their own.
+            let is_note = |value: &FacetValue| {
+                filter == Filter::Term(Term::Kind) && value.value == kind_name(DatasetKind::Note)
+            };
+            let is_open = |value: &&FacetValue| {
+                !active.contains(&(filter.name(), &value.value)) && !is_note(value)
+            };
+            let values: Vec<_> = facet.values.iter().filter(is_open).collect();
+            Some((filter, values)).filter(|(_, values)| !values.is_empty())
+        })
+        .collect();
+    // The table filter is a single line, and comes first in addition to the others.
+    open.sort_by_key(|(filter, _)| *filter != Filter::HasTable);
+    let has_table = open.iter().any(|(filter, _)| *filter == Filter::HasTable);
+    let (first, others) = open.split_at(open.len().min(FACETS_SHOWN + usize::from(has_table)));
+    html! {
+        h2 { (frame.words.filters) }
+        @for (filter, values) in first { (choices(frame, asked, *filter, values)) }
+        @if !others.is_empty() {
+            details.others {
+                summary { (frame.words.more_filters) }
+                @for (filter, values) in others { (choices(frame, asked, *filter, values)) }
+            }
+        }
+    }
+}
+
+fn heading(frame: &Frame, filter: Filter) -> &'static str {
+    match filter {
+        Filter::Term(term) => frame.language.facet(term),
+        Filter::HasTable => frame.words.has_table,
+    }
+}
+
+fn choices(frame: &Frame, asked: &SearchRequest, filter: Filter, values: &[&FacetValue]) -> Markup {
+    let (shown, more) = values.split_at(values.len().min(FACET_VALUES_SHOWN));
+    html! {
+        h3 { (heading(frame, filter)) }
+        ul { @for value in shown { (choice(frame, asked, filter, value)) } }
+        @if !more.is_empty() {
+            details {
+                summary {
+                    "+ " (more.len()) span.hidden { " " (heading(frame, filter)) }
+                }
+                ul { @for value in more { (choice(frame, asked, filter, value)) } }
+            }
+        }
+    }
+}
+
+fn choice(frame: &Frame, asked: &SearchRequest, filter: Filter, value: &FacetValue) -> Markup {
+    let mut with = filters(asked);
+    with.push((filter.name(), &value.value));
+    html! {
+        li {
+            a href=(address(frame, asked, &with, None)) rel="nofollow" {
+                span { (label(frame, filter, value)) }
+                " " span.number { (frame.language.number(value.count)) }
+            }
+        }
+    }
+}
+
+fn label(frame: &Frame, filter: Filter, value: &FacetValue) -> String {
+    match filter {
+        Filter::Term(Term::Agency) => value.label.clone(),
+        other => other.label(&value.value, frame.language),
+    }
+}
+
+/// Shows the filters in force, each with a link that removes it.
+fn chosen(frame: &Frame, asked: &SearchRequest, found: &SearchPage) -> Markup {
+    let active: Vec<(Filter, &str)> = asked.filters.selected().collect();
+    let name_of = |filter: Filter, value: &str| match filter {
+        Filter::Term(Term::Agency) => agency_name(value, found).unwrap_or(value).to_owned(),
+        other => other.label(value, frame.language),
+    };
+    let without = |index: usize| -> Vec<(&'static str, &str)> {
+        let others = active.iter().enumerate().filter(|(place, _)| *place != index);
+        others.map(|(_, (filter, value))| (filter.name(), *value)).collect()
+    };
+    html! {
+        @if !active.is_empty() {
+            ul.chosen {
+                @for (index, (filter, value)) in active.iter().enumerate() {
+                    li {
+                        a href=(address(frame, asked, &without(index), None)) {
+                            span.hidden { (frame.words.remove_filter) " " }
+                            (heading(frame, *filter)) ": " strong { (name_of(*filter, value)) }
+                            span aria-hidden="true" { " ×" }
+                        }
+                    }
+                }
+                @if active.len() > 1 {
+                    li { a.plain href=(address(frame, asked, &[], None)) { (frame.words.remove_all) } }
+                }
+            }
+        }
+    }
+}
+
+/// Returns what the agency with this id is called. Only the first page has
+/// facets; hits know their agency's name.
+fn agency_name<'a>(id: &str, found: &'a SearchPage) -> Option<&'a str> {
+    let facet = found.facets.iter().find(|facet| facet.name == Term::Agency.name());
+    let counted = facet.and_then(|facet| facet.values.iter().find(|known| known.value == id));
+    let hit = || found.datasets.iter().find(|hit| hit.agency.to_string() == id);
+    counted.map(|known| known.label.as_str()).or_else(|| Some(hit()?.agency_name.as_str()))
+}
+
+fn show(frame: &Frame, hit: &DatasetSummary, leads: &Leads, marking: &mut Highlighter) -> Markup {
+    let words = frame.words;
+    let title = frame.language.choose_text(&hit.title).unwrap_or((words.untitled, None));
+    // Many titles are the description with a year after it.
+    let description =
+        frame.language.choose_text(&hit.description).filter(|(text, _)| !title.0.starts_with(text));
+    html! {
+        article.hit {
+            h3 {
+                a href=(frame.path(&url::entry_page(hit.kind, &hit.id))) {
+                    span lang=[title.1] { (marked(title.0, marking)) }
+                }
+            }
+            (leads.values(frame, hit))
+            p.by {
+                @if let Some(publisher) = hit.publisher.first() { (publisher) ", " (words.passed_on_by) " " }
+                a href=(frame.path(&format!("/agency/{}", hit.agency))) { (hit.agency_name) }
+                @if hit.kind != DatasetKind::Dataset { " · " (frame.language.kind(hit.kind)) }
+                @if !hit.modified.is_empty() { " · " (words.updated) " " (date(&hit.modified)) }
+            }
+            @if let Some((text, language)) = description {
+                p lang=[language] { (excerpt(text, marking)) }
+            }
+            p.tags {
+                @for keyword in matching(hit.keyword.iter().map(|one| one.text.as_str()), marking) {
+                    span.tag.keyword { mark { (keyword) } }
+                }
+                @for column in matching(hit.columns.iter().map(String::as_str), marking) {
+                    span.tag.keyword { (frame.text(files::COLUMN)) " " mark { (column) } }
+                }
+                @if !hit.columns.is_empty() { span.tag { strong { (words.has_table) } } }
+                @for format in hit.formats.iter().take(FORMATS_SHOWN) { span.tag { (format) } }
+                @for licence in hit.licences.iter().take(2) { span.tag.licence { (vocabulary::licence(licence).label) } }
+                @if hit.provenance.stale { span.tag.stale { "⚠ " (words.stale) } }
+            }
+        }
+    }
+}
+
+/// Returns the first few texts that have words of the search, each once.
+fn matching<'a>(texts: impl Iterator<Item = &'a str>, marking: &mut Highlighter) -> Vec<&'a str> {
+    let mut found: Vec<&str> = Vec::new();
+    for text in texts {
+        if found.len() < KEYWORDS_SHOWN && !found.contains(&text) && !marking.marks(text).is_empty()
+        {
+            found.push(text);
+        }
+    }
+    found
+}
+
+/// Shows a text with the words of the search marked.
+fn marked(text: &str, marking: &mut Highlighter) -> Markup {
+    let mut parts = Vec::new();
+    let mut done = 0;
+    for Range { start, end } in marking.marks(text) {
+        if let (Some(before), Some(word)) = (text.get(done..start), text.get(start..end)) {
+            parts.push((before, word));
+            done = end;
+        }
+    }
+    html! {
+        @for (before, word) in parts { (before) mark { (word) } }
+        (text.get(done..).unwrap_or_default())
+    }
+}
+
+/// Shows the part of a description where the words of the search stand, or else
+/// its beginning.
+fn excerpt(text: &str, marking: &mut Highlighter) -> Markup {
+    let flat = text.split_whitespace().collect::<Vec<_>>().join(" ");
+    let first = marking.marks(&flat).first().map_or(0, |mark| mark.start);
+    let before = flat.get(..first).unwrap_or_default();
+    let lead = before.char_indices().rev().nth(LEAD_CHARS_MAX).map_or(0, |(at, _)| at);
+    // Where the mark stands in the first lines anyway, they are read from the
+    // beginning.
+    let begin = if before.chars().count() < EXCERPT_CHARS_MAX - LEAD_CHARS_MAX {
+        0
+    } else {
+        before.get(lead..).and_then(|rest| rest.find(' ')).map_or(lead, |space| lead + space + 1)
+    };
+    let rest = flat.get(begin..).unwrap_or_default();
+    let (shown, is_cut) = match rest.char_indices().nth(EXCERPT_CHARS_MAX) {
+        None => (rest, false),
+        Some((end, _)) => {
+            let cut = rest.get(..end).unwrap_or_default();
+            (cut.rsplit_once(' ').map_or(cut, |(words, _)| words), true)
+        }
+    };
+    html! {
+        @if begin > 0 { "… " }
+        (marked(shown, marking))
+        @if is_cut { " …" }
+    }
+}
+
+fn paging(frame: &Frame, asked: &SearchRequest, found: &SearchPage) -> Markup {
+    let active = filters(asked);
+    html! {
+        @if asked.after.is_some() || found.next.is_some() {
+            nav.paging aria-label=(frame.words.paging) {
+                @if asked.after.is_some() {
+                    a rel="first" href=(address(frame, asked, &active, None)) { "← " (frame.words.first) }
+                }
+                @if let Some(next) = &found.next {
+                    a.next rel="next" href=(address(frame, asked, &active, Some(next))) {
+                        (frame.words.next) " →"
+                    }
+                }
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn what_is_marked_is_text_all_the_same() {
+        let mut marking = Highlighter::new("luft script");
+        let shown = marked("Luft & <script>luft</script>", &mut marking).into_string();
+        assert_eq!(
+            shown,
+            "<mark>Luft</mark> &amp; &lt;<mark>script</mark>&gt;<mark>luft</mark>&lt;/\
+             <mark>script</mark>&gt;"
+        );
+    }
+
+    #[test]
+    fn an_excerpt_shows_where_the_words_stand() {
+        let text =
+            format!("{} slutligen mäts luften här. {}", "Å ord ".repeat(60), "b ".repeat(90));
+        let shown = excerpt(&text, &mut Highlighter::new("luft")).into_string();
+        assert!(shown.starts_with("… "), "{shown}");
+        assert!(shown.contains("mäts <mark>luften</mark> här."), "{shown}");
+        assert!(shown.ends_with(" …"), "{shown}");
+        let first = excerpt(&text, &mut Highlighter::new("")).into_string();
+        assert!(first.starts_with("Å ord Å"), "{first}");
+        assert_eq!(excerpt("Kort.", &mut Highlighter::new("x")).into_string(), "Kort.");
+    }
+}

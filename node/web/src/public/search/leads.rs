@@ -1,0 +1,99 @@
+//! The links from search results to rows: matching cell values, and specifications.
+
+use std::sync::Arc;
+
+use dela_core::query::specifications::Specification;
+use dela_core::query::{Index, IndexError, SearchRequest};
+use dela_core::values::ValueHit;
+use dela_http::search::values::{combined_query, rows_query};
+use dela_protocol::api::{DatasetSummary, SearchPage};
+use maud::{Markup, html};
+
+use crate::components::layout::Frame;
+use crate::i18n::language::Localised as _;
+use crate::i18n::search as say;
+use crate::public::specification;
+
+/// How many of the best hits contribute the specifications that they follow.
+const HITS_CONSULTED: usize = 3;
+
+/// The values and specifications that belong to a page of results.
+#[derive(Debug)]
+pub(crate) struct Leads {
+    values: Vec<ValueHit>,
+    specifications: Vec<Arc<Specification>>,
+}
+
+impl Leads {
+    /// Finds the specifications that the best hits follow, and then those that match the words.
+    pub(crate) fn find(
+        index: &Index,
+        asked: &SearchRequest,
+        found: &SearchPage,
+        values: Vec<ValueHit>,
+    ) -> Result<Self, IndexError> {
+        let mut specifications: Vec<Arc<Specification>> = Vec::new();
+        let words = found.corrected.as_deref().unwrap_or(&asked.words).trim();
+        if !words.is_empty() && asked.after.is_none() {
+            let mut all = Vec::new();
+            for hit in found.datasets.iter().take(HITS_CONSULTED) {
+                all.extend(index.specifications_of(&hit.agency, &hit.id)?);
+            }
+            all.extend(index.find_specifications(words)?);
+            for one in all {
+                if specifications.iter().all(|listed| listed.id != one.id) {
+                    specifications.push(one);
+                }
+            }
+        }
+        Ok(Self { values, specifications })
+    }
+
+    /// Returns how many hits precede the specifications: the first few that lead to a value.
+    pub(super) fn hits_before_specifications(&self, hits: &[DatasetSummary]) -> usize {
+        let has_value = |hit: &&DatasetSummary| self.of(hit).next().is_some();
+        let leading = hits.iter().take(HITS_CONSULTED).take_while(has_value).count();
+        if self.specifications.is_empty() { 0 } else { leading }
+    }
+
+    pub(super) fn has_specifications(&self) -> bool {
+        !self.specifications.is_empty()
+    }
+
+    pub(super) fn specifications(&self, frame: &Frame) -> Markup {
+        specification::hits(frame, &self.specifications)
+    }
+
+    fn of(&self, hit: &DatasetSummary) -> impl Iterator<Item = &ValueHit> {
+        self.values.iter().filter(move |value| value.found.dataset == hit.id)
+    }
+
+    /// Shows the matching values of a hit, each as a link to its rows.
+    pub(super) fn values(&self, frame: &Frame, hit: &DatasetSummary) -> Markup {
+        let (values, lang) = (self.of(hit).collect::<Vec<_>>(), frame.language.tag());
+        let first_file = values.first().map(|value| &value.found.file);
+        let has_many_files = values.iter().any(|value| Some(&value.found.file) != first_file);
+        html! {
+            @if !values.is_empty() {
+                ul.cells {
+                    @for ValueHit { found, combined, .. } in values {
+                        li {
+                            a.value href={ "/dataset/" (hit.id) "/table?" (rows_query(found)) "&lang=" (lang) } rel="nofollow" {
+                                mark { (found.value) } " " (frame.text(say::IN_COLUMN)) " "
+                                (found.column) ": " (frame.language.number(found.rows.into())) " "
+                                (frame.text(if found.rows == 1 { say::ONE_ROW } else { say::ROWS }))
+                                @if has_many_files { " (" (found.file) ")" }
+                            }
+                            @for filter in combined {
+                                a href={ "/specification/" (filter.specification.id) "?" (combined_query(filter)) "&lang=" (lang) } rel="nofollow" {
+                                    span.hidden { (filter.value) ": " }
+                                    (frame.text(say::FROM_ALL)) " " q { (filter.specification.title) }
+                                }
+                            }
+                        }
+                    }
+                }
+            }
+        }
+    }
+}

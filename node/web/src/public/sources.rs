@@ -1,0 +1,214 @@
+//! The public status page for harvest sources. Source URLs and error messages are only available to
+//! users with a token.
+//!
+//! Invariant: this page never shows a source's URL or any part of its response, because both can
+//! reveal details of the agency's internal network.
+
+use dela_catalogue::language::words;
+use dela_protocol::api::{Outcome, Source, SourceState, SourcesStatus, Suspicion, Waiting};
+use dela_protocol::time::Timestamp;
+use maud::{Markup, html};
+
+use crate::components::layout::Frame;
+use crate::i18n::admin;
+use crate::i18n::language::{Language, Localised as _};
+
+/// Returns one of two texts, by the language of the page.
+fn say(language: Language, swedish: &'static str, english: &'static str) -> &'static str {
+    words(swedish, english).text(language)
+}
+
+/// Returns what a link to the page is called.
+pub(crate) fn name(language: Language) -> &'static str {
+    say(language, "Källor", "Sources")
+}
+
+/// Says below every page that somebody should look at a source.
+pub(crate) fn footer(language: Language, status: SourcesStatus) -> Markup {
+    let failing = match status.failing {
+        1 => say(language, "källa kan inte läsas", "source cannot be read"),
+        _ => say(language, "källor kan inte läsas", "sources cannot be read"),
+    };
+    let refused = match status.refused {
+        1 => say(language, "källa avvisades för sina fel", "source was rejected because of errors"),
+        _ => say(
+            language,
+            "källor avvisades för sina fel",
+            "sources were rejected because of errors",
+        ),
+    };
+    let suspicious = match status.suspicious {
+        1 => say(
+            language,
+            "källa saknar mycket av vad den hade",
+            "source is missing many of its records",
+        ),
+        _ => say(
+            language,
+            "källor saknar mycket av vad de hade",
+            "sources are missing many of their records",
+        ),
+    };
+    html! {
+        @for (count, text) in [
+            (status.failing, failing),
+            (status.refused, refused),
+            (status.suspicious, suspicious),
+        ] {
+            @if count > 0 { p.warning { (language.number(count)) " " (text) } }
+        }
+    }
+}
+
+/// Returns the page.
+pub(crate) fn page(frame: &Frame, sources: &[Source]) -> Markup {
+    let language = frame.language;
+    let say = |swedish, english| say(language, swedish, english);
+    let main = html! {
+        div.wide {
+            h1 { (name(language)) }
+            @if sources.is_empty() {
+                p { (say("Webbplatsen har inga källor.", "This site has no sources.")) }
+            } @else {
+                div.scroll {
+                    table {
+                        thead {
+                            tr {
+                                th scope="col" { (say("Källa", "Source")) }
+                                th scope="col" { (say("Status", "Status")) }
+                                th.number scope="col" { (say("Poster", "Records")) }
+                                th scope="col" { (say("Senast läst", "Last read")) }
+                                th.later scope="col" { (say("Nästa gång", "Next read")) }
+                                th scope="col" { (say("Senaste ändring", "Last change")) }
+                            }
+                        }
+                        tbody { @for source in sources { (row(language, source)) } }
+                    }
+                }
+                @for source in sources.iter() { (advice(language, source)) }
+            }
+            p.quiet {
+                (say(
+                    "Webbplatsen läser sina källor regelbundet och publicerar det som har ändrats. \
+                     Personal som loggar in ser källornas adresser och kan åtgärda fel.",
+                    "This site reads its sources on a schedule and publishes any changes. Staff \
+                     can sign in to see their addresses and resolve problems.",
+                ))
+            }
+            p { a href=(frame.path("/share/sources")) { (frame.text(admin::MANAGE)) } }
+        }
+    };
+    frame.around(name(language), &html! {}, &main)
+}
+
+fn row(language: Language, source: &Source) -> Markup {
+    let never = say(language, "aldrig", "never");
+    let changed = source.runs.iter().find(|run| run.created + run.changed + run.withdrawn > 0);
+    html! {
+        tr {
+            th scope="row" { code { (source.id) } }
+            td { (state(language, source)) }
+            td.number { (language.number(source.records)) }
+            td { @match source.succeeded_at { Some(at) => (moment(at)), None => (never) } }
+            td.later {
+                @match source.next_run_at {
+                    Some(at) => (moment(at)),
+                    None => (say(language, "för hand", "manual")),
+                }
+            }
+            td {
+                @match changed {
+                    Some(run) => {
+                        (moment(run.started_at)) ": "
+                        "+" (language.number(run.created)) " "
+                        "~" (language.number(run.changed)) " "
+                        "−" (language.number(run.withdrawn))
+                    },
+                    None => "–",
+                }
+            }
+        }
+    }
+}
+
+pub(crate) fn state(language: Language, source: &Source) -> Markup {
+    let (mark, class, text) = match source.state {
+        SourceState::InStep => ("✓", "good", say(language, "Aktuell", "Up to date")),
+        SourceState::New => ("…", "quiet", say(language, "Ny", "New")),
+        SourceState::Paused => ("…", "quiet", say(language, "Pausad", "Paused")),
+        SourceState::Waiting => ("…", "quiet", say(language, "Avvaktar", "Waiting")),
+        SourceState::Suspicious => ("⚠", "bad", say(language, "Misstänkt", "Suspicious")),
+        SourceState::Refused => ("⚠", "bad", say(language, "Avvisad", "Rejected")),
+        SourceState::Failing => ("⚠", "bad", say(language, "Kan inte läsas", "Cannot be read")),
+    };
+    html! {
+        span class=(class) { (mark) " " (text) }
+        @if source.running_since.is_some() {
+            " (" (say(language, "läses nu", "being read")) ")"
+        }
+    }
+}
+
+/// Says what waits, and what somebody should do.
+fn advice(language: Language, source: &Source) -> Markup {
+    let failed = source.runs.first().is_some_and(|run| run.outcome == Outcome::Failed);
+    html! {
+        @if failed && source.error.is_some() {
+            p.warning {
+                code { (source.id) } ": "
+                @if source.state == SourceState::Refused {
+                    (say(language, "det senaste svaret innehöll fel och publicerades inte.",
+                        "the last response had errors and was not published."))
+                } @else {
+                    (say(language, "det senaste försöket misslyckades.", "the last attempt failed."))
+                }
+            }
+        }
+        @if let Some(waiting) = &source.waiting {
+            p.warning[waiting.suspicion.is_some()] {
+                code { (source.id) } ": " (self::waiting(language, waiting))
+                @if waiting.suspicion.is_some() {
+                    " " (say(language, "Om det är meningen kan personalen godkänna ändringen.",
+                        "If this is intended, staff can accept the change."))
+                }
+            }
+        }
+    }
+}
+
+pub(crate) fn waiting(language: Language, waiting: &Waiting) -> Markup {
+    let what = match waiting.suspicion {
+        None => say(language, "försvann", "disappeared"),
+        Some(Suspicion::Emptied) => {
+            say(language, "försvann, allt som fanns", "disappeared, leaving the source empty")
+        }
+        Some(Suspicion::Shrunk) => say(language, "försvann på en gång", "disappeared at once"),
+        Some(Suspicion::Replaced) => say(
+            language,
+            "försvann, och lika många nya kom i stället",
+            "disappeared, and the same number of new ones appeared",
+        ),
+    };
+    let records = match waiting.records {
+        1 => say(language, "post", "record"),
+        _ => say(language, "poster", "records"),
+    };
+    html! {
+        (language.number(waiting.records)) " " (records) " " (what)
+        " (" (moment(waiting.since)) "). "
+        @match waiting.withdrawn_after {
+            Some(at) => {
+                (say(language, "De återkallas efter ", "They will be withdrawn after ")) (moment(at))
+                (say(language, " om de inte kommer tillbaka.", " unless they come back."))
+            },
+            None => (say(language, "De ligger kvar.", "They stay published.")),
+        }
+    }
+}
+
+/// Writes a moment to the minute.
+pub(crate) fn moment(at: Timestamp) -> Markup {
+    let text = at.to_string();
+    let minute = text.get(..16).map_or(text.clone(), |minute| minute.replace('T', " "));
+    html! { time datetime=(text) { (minute) " UTC" } }
+}

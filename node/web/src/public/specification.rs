@@ -1,0 +1,238 @@
+//! The pages of a specification: its combined table, a comparison, its coverage and its columns.
+//!
+//! Invariant: every page that shows rows or figures of a partial table states that it is partial,
+//! above them.
+
+pub(crate) mod about;
+pub(crate) mod comparison;
+pub(crate) mod coverage;
+pub(crate) mod list;
+pub(crate) mod participant;
+mod periods;
+pub(crate) mod related;
+
+use std::collections::BTreeSet;
+
+use dela_catalogue::language::Words;
+use dela_core::combined::{Absence, CombinedTable};
+use dela_core::query::specifications::Specification;
+use dela_http::url;
+use dela_tables::specification::columns;
+pub(crate) use list::hits;
+use maud::{Markup, html};
+
+use super::dataset::files::rows;
+use super::dataset::{beginning, reading};
+use super::table::combined::is_municipal;
+use super::table::sheet::Sheet;
+use super::table::{self, Contents, cut, number};
+use crate::components::layout::Frame;
+use crate::i18n::language::Localised as _;
+use crate::i18n::specification as say;
+
+/// The most publishers that a sentence names.
+const NAMED_MAX: usize = 5;
+
+/// The most bytes of the description above the table. The page of columns has all of it.
+const DESCRIPTION_BYTES_MAX: usize = 300;
+
+/// One of the pages of a specification.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Tab {
+    Rows,
+    Comparison,
+    Coverage,
+    Columns,
+}
+
+impl Tab {
+    const ALL: [Self; 4] = [Self::Rows, Self::Comparison, Self::Coverage, Self::Columns];
+
+    /// Returns its path for a specification.
+    pub(crate) fn path(self, specification: &Specification) -> String {
+        let end = match self {
+            Self::Rows => "",
+            Self::Comparison => "/compare",
+            Self::Coverage => "/coverage",
+            Self::Columns => "/columns",
+        };
+        format!("/specification/{}{end}", specification.id)
+    }
+
+    const fn name(self) -> Words {
+        match self {
+            Self::Rows => say::ROWS,
+            Self::Comparison => say::COMPARE,
+            Self::Coverage => say::COVERAGE,
+            Self::Columns => say::COLUMNS,
+        }
+    }
+}
+
+/// The parts that every page of a specification has around its own content.
+struct Layout<'a> {
+    specification: &'a Specification,
+    tab: Tab,
+    /// The text between the title and the tabs.
+    lead: Markup,
+    /// The query whose filters the rows and the comparison share.
+    sheet: Option<&'a Sheet>,
+}
+
+impl Layout<'_> {
+    fn link(&self, frame: &Frame, tab: Tab) -> String {
+        let path = tab.path(self.specification);
+        match self.sheet.filter(|_| matches!(tab, Tab::Rows | Tab::Comparison)) {
+            Some(sheet) => sheet.link_to(&path, frame, |name, _| sheet.selects_rows(name), None),
+            None => frame.path(&path),
+        }
+    }
+
+    fn around(&self, frame: &Frame, content: &Markup) -> Markup {
+        let specification = self.specification;
+        let (title, description) = (&specification.title, specification.description.as_deref());
+        let main = html! {
+            div.wide.sheet.specification {
+                p.by {
+                    a href=(frame.path("/specifications")) { (frame.text(say::TITLE)) } " · "
+                    (list::author(frame, specification))
+                }
+                h1 { (title) }
+                (self.lead)
+                nav.tabs aria-label=(frame.text(say::PAGES)) {
+                    @for tab in Tab::ALL {
+                        a href=(self.link(frame, tab)) aria-current=[(tab == self.tab).then_some("page")] {
+                            (frame.text(tab.name()))
+                        }
+                    }
+                }
+                (content)
+            }
+        };
+        let frame = frame.telling(description.unwrap_or_default(), &self.tab.path(specification));
+        frame.around(&format!("{title} – {}", frame.text(self.tab.name())), &html! {}, &main)
+    }
+}
+
+/// Returns the page with the rows and the map.
+pub(crate) fn page(
+    frame: &Frame,
+    source: &CombinedTable,
+    sheet: &Sheet,
+    contents: &Contents,
+) -> Markup {
+    let specification = &*source.specification;
+    let licences = frame.path(&format!("{}#licences", Tab::Coverage.path(specification)));
+    let terms = html! { a.rests href=(licences) { (frame.text(say::LICENCES)) } };
+    let lead = html! {
+        (lead(frame, source))
+        @if let Some(downloads) = contents.downloads(sheet) { (downloads.line(frame, &terms)) }
+    };
+    let content = html! {
+        @if source.table.rows() == 0 {
+            (invitation(frame, specification))
+        } @else {
+            (reading::warnings(frame, source.table.outline().warnings()))
+            (table::body(frame, sheet, contents))
+        }
+    };
+    Layout { specification, tab: Tab::Rows, lead, sheet: Some(sheet) }.around(frame, &content)
+}
+
+/// Leads from a table without rows to the instructions for joining.
+fn invitation(frame: &Frame, specification: &Specification) -> Markup {
+    let link = frame.path(&format!("{}#join", Tab::Columns.path(specification)));
+    html! { p { a.button href=(link) { (frame.text(say::JOIN)) } } }
+}
+
+/// States what a table is, who takes part, and whose rows are missing.
+fn lead(frame: &Frame, source: &CombinedTable) -> Markup {
+    let included = publishers(source);
+    let missing = || source.missing.iter().map(|it| (it.participant.publisher.as_str(), it.reason));
+    let lost = missing().filter(|(_, reason)| reason.makes_partial()).map(|(name, _)| name);
+    let lost: BTreeSet<&str> = lost.collect();
+    let absent = missing().map(|(name, _)| name);
+    let absent: BTreeSet<&str> =
+        absent.filter(|name| !included.contains(name) && !lost.contains(name)).collect();
+    let why = frame.path(&format!("{}#missing", Tab::Coverage.path(&source.specification)));
+    html! {
+        @if let Some(text) = &source.specification.description {
+            div.measure { (beginning(text, DESCRIPTION_BYTES_MAX)) }
+        }
+        p.lede {
+            @if included.is_empty() {
+                (frame.text(say::NO_ROWS))
+            } @else {
+                (rows(frame, source.table.rows() as u64)) " " (frame.text(say::FROM)) " "
+                @if included.len() > 1 {
+                    (number(frame, included.len())) " "
+                    (frame.text(if is_municipal(source) { say::MUNICIPALITIES } else { say::PUBLISHERS })) ": "
+                }
+                (names(frame, &included)) "."
+            }
+            @if !absent.is_empty() {
+                " " a href=(why) { (frame.text(say::NO_ROWS_FROM)) " " (names(frame, &absent)) } "."
+            }
+        }
+        @if source.is_partial() {
+            p.warning.doubts #partial role="note" {
+                strong { span aria-hidden="true" { "⚠ " } (frame.text(say::PARTIAL)) } " "
+                (frame.text(say::PARTIAL_FROM)) " " (names(frame, &lost)) ". "
+                (frame.text(say::PARTIAL_EFFECT)) " "
+                @if source.lacks(Absence::Pending) { (frame.text(say::RELOAD)) " " }
+                a href=(why) { (frame.text(say::SEE_WHY)) }
+            }
+        }
+    }
+}
+
+/// Returns the names of the publishers that have a table in the combined one.
+fn publishers(source: &CombinedTable) -> BTreeSet<&str> {
+    source.sources.iter().map(|file| file.participant.publisher.as_str()).collect()
+}
+
+/// Names a few publishers, and counts the others.
+fn names(frame: &Frame, all: &BTreeSet<&str>) -> String {
+    let named = if all.len() > NAMED_MAX { 3 } else { NAMED_MAX };
+    let mut parts: Vec<String> = all.iter().take(named).copied().map(cut).collect();
+    if all.len() > named {
+        parts.push(format!("{} {}", number(frame, all.len() - named), frame.text(say::MORE)));
+    }
+    let last = parts.pop().unwrap_or_default();
+    if parts.is_empty() {
+        last
+    } else {
+        format!("{} {} {last}", parts.join(", "), frame.text(say::AND))
+    }
+}
+
+/// Joins the first `max` texts with commas, and counts the others.
+fn listed<'a>(frame: &Frame, texts: impl ExactSizeIterator<Item = &'a str>, max: usize) -> String {
+    let more = texts.len().saturating_sub(max);
+    let shown = texts.take(max).map(cut).collect::<Vec<_>>().join(", ");
+    format!("{shown}{}", and_more(frame, more))
+}
+
+/// Returns the end of a list that leaves out `count` items.
+fn and_more(frame: &Frame, count: usize) -> String {
+    if count == 0 {
+        return String::new();
+    }
+    format!(" {} {} {}", frame.text(say::AND), number(frame, count), frame.text(say::MORE))
+}
+
+/// Writes a count with its noun, which is given in the singular and the plural.
+fn counted(frame: &Frame, count: u64, [one, many]: [Words; 2]) -> String {
+    format!("{} {}", frame.language.number(count), frame.text(if count == 1 { one } else { many }))
+}
+
+/// Returns the URL of the rows that pass some filters.
+fn rows_link(frame: &Frame, specification: &Specification, filters: &[(&str, &str)]) -> String {
+    let pairs = [("lang", frame.language.tag())].into_iter().chain(filters.iter().copied());
+    format!("{}#result", url::with_query(&Tab::Rows.path(specification), pairs))
+}
+
+/// Returns the name of the filter that selects the rows with deviations.
+fn deviating_filter() -> String {
+    format!("{}__isnotnull", columns::DEVIATIONS)
+}

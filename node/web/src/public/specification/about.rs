@@ -1,0 +1,128 @@
+//! The page about a specification itself: its columns, how to join it, and its API.
+//!
+//! It needs no combined table, so the template is there while files are still being fetched.
+
+use dela_core::query::specifications::Specification;
+use dela_tables::specification::{Term, columns};
+use maud::{Markup, html};
+
+use super::{Layout, Tab, and_more, listed};
+use crate::components::layout::Frame;
+use crate::i18n::specification as say;
+use crate::public::dataset::code_samples::{is_text, row_examples};
+use crate::public::dataset::files::kind;
+use crate::public::dataset::prose;
+use crate::public::table::{cut, kind_name};
+
+/// The most columns that are described. The schema has all of them.
+const COLUMNS_MAX: usize = 200;
+
+/// The most allowed values, and the most aliases, that are named for one column.
+const VALUES_MAX: usize = 20;
+const ALIASES_MAX: usize = 6;
+
+/// Returns the page of a specification's columns.
+pub(crate) fn page(frame: &Frame, specification: &Specification) -> Markup {
+    let definition = &specification.definition;
+    let api = format!("/api/v1/specifications/{}", specification.id);
+    let lead = html! {
+        @if let Some(text) = &specification.description { div.measure { (prose(text)) } }
+    };
+    let content = html! {
+        div.aside {
+            section {
+                h2 { (frame.text(say::COLUMNS)) }
+                dl.terms {
+                    @for term in definition.columns.iter().take(COLUMNS_MAX) {
+                        (column(frame, term, definition.key.contains(&term.name)))
+                    }
+                }
+                @if definition.columns.len() > COLUMNS_MAX {
+                    p { "…" (and_more(frame, definition.columns.len() - COLUMNS_MAX)) }
+                }
+            }
+            div { (joining(frame, specification, &api)) (for_programs(frame, specification, &api)) }
+        }
+    };
+    Layout { specification, tab: Tab::Columns, lead, sheet: None }.around(frame, &content)
+}
+
+fn column(frame: &Frame, term: &Term, is_key: bool) -> Markup {
+    let list = |label, texts: &[String], max| {
+        html! {
+            @if !texts.is_empty() {
+                p.quiet.rests { (frame.text(label)) " " (listed(frame, texts.iter().map(String::as_str), max)) }
+            }
+        }
+    };
+    html! {
+        dt {
+            strong { (cut(term.title.as_deref().unwrap_or(&term.name))) } " "
+            @if term.title.is_some() { code { (term.name) } " " }
+            span.tag {
+                (frame.text(kind(kind_name(term.kind))))
+                @if let Some(unit) = &term.unit { ", " (cut(unit)) }
+            }
+            @if term.is_required { " " span.tag { (frame.text(say::REQUIRED)) } }
+            @if is_key { " " span.tag { (frame.text(say::KEY)) } }
+        }
+        dd {
+            @if let Some(text) = &term.description { p { (text) } }
+            (list(say::ALLOWED, &term.allowed, VALUES_MAX))
+            (list(say::ALIASES, &term.aliases, ALIASES_MAX))
+        }
+    }
+}
+
+fn joining(frame: &Frame, specification: &Specification, api: &str) -> Markup {
+    html! {
+        section #join {
+            h2 { (frame.text(say::JOIN)) }
+            ol.findings {
+                @for step in [say::JOIN_FILE, say::JOIN_SHARE, say::JOIN_RESULT] { li { (frame.text(step)) } }
+            }
+            p.buttons {
+                a.button href=(format!("{api}/template.xlsx?language={}", frame.language.tag())) { (frame.text(say::TEMPLATE)) }
+                a.button.second href=(format!("{api}/schema.json")) download { (frame.text(say::SCHEMA)) }
+            }
+            details {
+                summary { (frame.text(say::OWN_CATALOGUE)) }
+                p { (frame.text(say::JOIN_CATALOGUE)) }
+                p { code { (specification.iri()) } }
+                @if specification.iris.len() > 1 {
+                    p { (frame.text(say::OTHER_ADDRESSES)) }
+                    ul { @for iri in specification.iris.iter().skip(1) { li { code { (iri) } } } }
+                }
+            }
+        }
+    }
+}
+
+fn for_programs(frame: &Frame, specification: &Specification, api: &str) -> Markup {
+    let api = frame.absolute(api).unwrap_or_else(|| api.to_owned());
+    // The IRI is a stranger's text in a shell command.
+    let iri = specification.iri().replace('\'', "'\\''");
+    let commands = [
+        (say::API_ROWS, format!("curl '{api}/rows?_limit=10'")),
+        (say::API_COUNT, format!("curl '{api}/rows?{}__groupby&__count'", columns::PUBLISHER)),
+        (say::API_PARQUET, format!("curl -fO '{api}/rows.parquet'")),
+        (say::API_COVERAGE, format!("curl '{api}/coverage'")),
+        (say::API_JOIN, format!("dela put data.csv --dataset ID --conforms-to '{iri}'")),
+    ];
+    let texts = specification.definition.columns.iter().filter(|term| is_text(term.kind, None));
+    let texts: Vec<&str> = texts.map(|term| term.name.as_str()).collect();
+    html! {
+        section #api {
+            h2 { (frame.text(say::FOR_PROGRAMS)) }
+            p { (frame.text(say::API_TEXT)) }
+            details.code {
+                summary { (frame.text(say::API_EXAMPLES)) }
+                @for (name, command) in &commands {
+                    h3 { (frame.text(*name)) }
+                    pre.line { code { (command) } }
+                }
+            }
+            (row_examples(frame, &format!("{api}/rows?_format=csv"), &texts))
+        }
+    }
+}

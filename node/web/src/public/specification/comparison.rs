@@ -1,0 +1,431 @@
+//! The comparison of publishers: one bar for each, by the number of rows or by a measure.
+//!
+//! Invariants: the title names the operation, all pages of bars have one scale from zero, and a
+//! publisher without matching rows is named rather than drawn as zero.
+
+use std::collections::BTreeSet;
+
+use dela_core::combined::CombinedTable;
+use dela_core::tables::Rows;
+use dela_tables::schema::{ColumnRole, Summing};
+use dela_tables::specification::columns::{DUPLICATE, PUBLISHER};
+use dela_tables::{
+    Aggregate, Batch, Field, Function, GroupBy, Kind, QueryError, Refusal, Role, Warning,
+};
+use maud::{Markup, html};
+
+use super::periods::{self, Periods};
+use super::{Layout, Tab, invitation, lead, listed, publishers};
+use crate::components::aggregate::{self, plain_number};
+use crate::components::chart::stretch;
+use crate::components::layout::Frame;
+use crate::i18n::{files, groups, picture, specification as say};
+use crate::public::dataset::files::rows;
+use crate::public::dataset::reading;
+use crate::public::table::cells::aggregate_text;
+use crate::public::table::combined::{MAY_COUNT_TWICE, page_warnings};
+use crate::public::table::downloads::Downloads;
+use crate::public::table::sheet::{Sheet, is_sort};
+use crate::public::table::{self, cut, filters, grouping, keep_refusal, number};
+
+/// The parameter with the key of the aggregate, such as `amount__sum`.
+const MEASURE: &str = "_measure";
+
+/// The number of bars on a page, which keeps it below 100 kB.
+const BARS: usize = 100;
+
+/// The most columns that the form offers to calculate with.
+const MEASURES_MAX: usize = 20;
+
+/// The most publishers without matching rows that are named: every municipality.
+const UNMATCHED_MAX: usize = 300;
+
+/// The figure of one publisher.
+struct Bar {
+    publisher: String,
+    value: Option<f64>,
+    /// The value as the page writes it.
+    text: String,
+    rows: u64,
+}
+
+/// The result of a comparison.
+struct Figures {
+    bars: Vec<Bar>,
+    matching_rows: usize,
+    left_out: usize,
+    warnings: Vec<Warning>,
+    /// The key of the column that dates the rows.
+    time: Option<String>,
+    periods: Periods,
+}
+
+/// The results of the queries that the page needs.
+pub(crate) struct Comparison {
+    choices: Vec<Option<Vec<String>>>,
+    /// `None` if the URL names a measure that the table does not have.
+    measure: Option<Aggregate>,
+    figures: Option<Result<Figures, Refusal>>,
+}
+
+/// Returns the columns of amounts, the likeliest first.
+fn amounts(sheet: &Sheet) -> impl Iterator<Item = &Field> {
+    let position = sheet.combined().and_then(|it| it.specification.definition.coordinates());
+    grouping::operands(sheet).into_iter().filter(move |field| {
+        let (column, key) = (field.column(), field.key());
+        column.kind() == Kind::Number
+            && matches!(column.meaning().role, None | Some(ColumnRole::Measure))
+            && !matches!(field.role(), Role::Time | Role::Scale)
+            && position.is_none_or(|(north, east)| key != north && key != east)
+    })
+}
+
+/// Returns the measures that the form offers.
+fn measures<'a>(fields: impl Iterator<Item = &'a Field>) -> Vec<Aggregate> {
+    let functions = [Function::Sum, Function::Avg, Function::Min, Function::Max];
+    let all =
+        fields.flat_map(|field| functions.map(|function| Aggregate::new(field.key(), function)));
+    [row_count()].into_iter().chain(all).collect()
+}
+
+fn row_count() -> Aggregate {
+    Aggregate::new("", Function::Count)
+}
+
+/// Returns the measure in the URL. The default is the sum of the payments or the like in a table
+/// of dated events, and otherwise the number of rows.
+fn chosen_measure(sheet: &Sheet, source: &CombinedTable) -> Option<Aggregate> {
+    if let Some(key) = sheet.chart.wish().measure {
+        return measures(amounts(sheet)).into_iter().find(|measure| measure.key() == key);
+    }
+    let has_events = source.sources.iter().any(|file| file.report.period.is_some());
+    let summed =
+        amounts(sheet).find(|it| has_events && it.column().meaning().summing == Summing::Always);
+    Some(summed.map_or_else(row_count, |field| Aggregate::new(field.key(), Function::Sum)))
+}
+
+fn is_by_name(sheet: &Sheet) -> bool {
+    sheet.given("_sort") == PUBLISHER
+}
+
+impl Comparison {
+    /// Runs the comparison, which reads the disk. It removes the sheet's parameters that do not
+    /// apply to it.
+    pub(crate) fn new(sheet: &mut Sheet, source: &CombinedTable) -> Result<Self, QueryError> {
+        let mut parameters = core::mem::take(&mut sheet.question.rest);
+        parameters.retain(|(name, value)| {
+            sheet.selects_rows(name) || name == "_after" || (name == "_sort" && value == PUBLISHER)
+        });
+        sheet.question.rest = parameters;
+        let measure = chosen_measure(sheet, source);
+        let figures = measure.as_ref().map(|it| keep_refusal(Figures::new(sheet, source, it)));
+        Ok(Self { choices: filters::choices(sheet)?, figures: figures.transpose()?, measure })
+    }
+}
+
+impl Figures {
+    fn new(sheet: &Sheet, source: &CombinedTable, measure: &Aggregate) -> Result<Self, QueryError> {
+        let mut request = sheet.request()?;
+        request.groups = vec![GroupBy::new(PUBLISHER, None)];
+        request.aggregates = vec![measure.clone(), row_count()];
+        (request.query.after, request.query.limit) = (0, usize::MAX);
+        request.query.sort.get_or_insert_with(|| (measure.key(), true));
+        let Rows { mut cursor, source_warnings, .. } = sheet.table.query(&request)?;
+        let mut warnings = cursor.warnings().to_vec();
+        warnings.extend(page_warnings(source_warnings));
+        let field = cursor.fields().iter().find(|it| it.aggregate() == Some(measure)).cloned();
+        let mut bars = Vec::new();
+        while let Some((field, batch)) = field.as_ref().zip(cursor.next_batch()?) {
+            bars.extend((0..batch.table().rows()).map(|row| Bar::read(sheet, field, &batch, row)));
+        }
+        let time = time_column(source)?;
+        let on_time = request.query.filters.iter().filter(|filter| {
+            time.is_some() && sheet.table.field(&filter.column).map(Field::key) == time.as_deref()
+        });
+        let files = source.sources.iter().filter_map(|file| {
+            let (first, last) = file.report.period.as_ref()?;
+            Some((file.participant.publisher.as_str(), first.as_str(), last.as_str()))
+        });
+        let periods = Periods::new(files, periods::selected(on_time));
+        let (matching_rows, left_out) = (cursor.matching_rows(), cursor.left_out());
+        Ok(Self { bars, matching_rows, left_out, warnings, time, periods })
+    }
+}
+
+/// Returns the column that dates the rows: the one that begins when the files' periods do.
+fn time_column(source: &CombinedTable) -> Result<Option<String>, QueryError> {
+    let starts = source.sources.iter().filter_map(|file| file.report.period.as_ref());
+    let Some(start) = starts.map(|(first, _)| first.as_str()).min() else { return Ok(None) };
+    let terms = source.specification.definition.columns.iter();
+    let mut dates: Vec<_> = terms.filter(|term| term.kind == Kind::Date).collect();
+    dates.sort_by_key(|term| (term.meaning.role.is_none(), !term.is_required));
+    for field in dates.into_iter().filter_map(|term| source.table.field(&term.name)) {
+        let is_start =
+            |it: &String| !it.is_empty() && (it.starts_with(start) || start.starts_with(it));
+        if source.table.values(field.key(), 1)?.iter().any(is_start) {
+            return Ok(Some(field.key().to_owned()));
+        }
+    }
+    Ok(None)
+}
+
+impl Bar {
+    fn read(sheet: &Sheet, field: &Field, batch: &Batch, row: usize) -> Self {
+        let cell = |name: &str| batch.table().column(name).map_or("", |column| column.value(row));
+        let value = cell(field.key());
+        Self {
+            publisher: cell(PUBLISHER).to_owned(),
+            value: plain_number(field, value).and_then(|number| number.parse().ok()),
+            text: aggregate_text(sheet, field, value).unwrap_or_else(|| "–".to_owned()),
+            rows: cell(&row_count().key()).parse().unwrap_or_default(),
+        }
+    }
+}
+
+/// Returns the page of a comparison.
+pub(crate) fn page(
+    frame: &Frame,
+    source: &CombinedTable,
+    sheet: &Sheet,
+    comparison: &Comparison,
+) -> Markup {
+    let specification = &*source.specification;
+    let content = html! {
+        @if source.table.rows() == 0 {
+            (invitation(frame, specification))
+        } @else {
+            (filters::search(frame, sheet))
+            (filters::form(frame, sheet, &comparison.choices))
+            (form(frame, sheet, comparison.measure.as_ref()))
+            div #result {
+                (filters::active(frame, sheet))
+                @match comparison.measure.as_ref().zip(comparison.figures.as_ref()) {
+                    Some((measure, Ok(figures))) => (View { frame, source, sheet, measure, figures }.show()),
+                    Some((_, Err(refusal))) => (table::refused(frame, sheet, refusal)),
+                    None => div.errors role="alert" { p { (frame.text(say::UNKNOWN_MEASURE)) } },
+                }
+            }
+        }
+    };
+    let lead = lead(frame, source);
+    Layout { specification, tab: Tab::Comparison, lead, sheet: Some(sheet) }.around(frame, &content)
+}
+
+/// Shows the form that chooses the measure, if there is a choice.
+fn form(frame: &Frame, sheet: &Sheet, chosen: Option<&Aggregate>) -> Markup {
+    let option = |it: &Aggregate| (it.key(), aggregate::name(frame.language, &sheet.table, it));
+    let options: Vec<_> = measures(amounts(sheet).take(MEASURES_MAX)).iter().map(option).collect();
+    html! {
+        @if options.len() > 1 || chosen.is_none() {
+            div.change.measures {
+                form method="get" action=(format!("{}#result", sheet.path())) {
+                    (sheet.hidden_fields(frame, sheet.asked()))
+                    (grouping::select(frame, (MEASURE, say::MEASURE), &options, chosen.map(option).as_ref()))
+                    button.button.second type="submit" { (frame.text(say::SHOW)) }
+                }
+            }
+        }
+    }
+}
+
+/// A comparison that has a result.
+struct View<'a> {
+    frame: &'a Frame,
+    source: &'a CombinedTable,
+    sheet: &'a Sheet,
+    measure: &'a Aggregate,
+    figures: &'a Figures,
+}
+
+impl View<'_> {
+    /// Names the operation, the column and its unit.
+    fn measured(&self) -> String {
+        let name = aggregate::name(self.frame.language, &self.sheet.table, self.measure);
+        let field = self.sheet.table.field(&self.measure.column).filter(|_| self.has_column());
+        match field.and_then(|field| field.column().unit()).map(cut) {
+            Some(unit) if !name.contains(&format!("({unit})")) => format!("{name} ({unit})"),
+            _ => name,
+        }
+    }
+
+    const fn has_column(&self) -> bool {
+        !self.measure.column.is_empty()
+    }
+
+    fn show(&self) -> Markup {
+        let Self { frame, sheet, figures, .. } = *self;
+        if figures.bars.is_empty() {
+            let is_search = !sheet.given("_search").is_empty();
+            return html! {
+                h2.count { (frame.text(if is_search { files::NO_ROWS_FOUND } else { files::NO_ROWS })) }
+                (table::left_out(frame, figures.left_out))
+            };
+        }
+        let per = sheet.label(PUBLISHER).to_lowercase();
+        let title = format!("{} {} {per}", self.measured(), frame.text(say::PER));
+        let total = figures.bars.len();
+        let after = sheet.given("_after").parse::<usize>().unwrap_or(0).min(total);
+        let end = total.min(after + BARS);
+        let is_total = matches!(self.measure.function, Function::Sum | Function::Count);
+        html! {
+            h2 { (title) }
+            p.quiet.rests {
+                (frame.text(picture::RESTS_ON)) " " (rows(frame, figures.matching_rows as u64)) ". "
+                @if let Some(period) = figures.periods.shared_text() { (frame.text(say::PERIOD)) " " (period) ". " }
+                @if is_total { (frame.text(say::NOT_ADJUSTED)) " " }
+                (frame.text(say::CHOOSE_BAR))
+            }
+            (self.period_warning())
+            (reading::warnings(frame, &figures.warnings))
+            (self.without_duplicates())
+            (filters::exclude_totals(frame, sheet, &figures.warnings))
+            (table::left_out(frame, figures.left_out))
+            (self.bars(&title, after..end))
+            @if total > BARS { (table::paging(frame, sheet, after..end, total, BARS)) }
+            @if self.measure.function == Function::Avg { p.quiet.rests { (frame.text(groups::ROUNDED)) } }
+            @if total > 2 { (self.order_link()) }
+            (self.unmatched())
+            (self.downloads())
+        }
+    }
+
+    /// Warns that the publishers cover different periods, and links to the one that they share.
+    fn period_warning(&self) -> Markup {
+        let Self { frame, sheet, figures, .. } = *self;
+        let link = |(column, (first, last)): (&str, periods::Span)| {
+            let (from, to) = (format!("{column}__greater"), format!("{column}__less"));
+            let months = [first, last].map(periods::month_text);
+            let added =
+                [from.as_str(), to.as_str()].into_iter().zip(months.iter().map(String::as_str));
+            let link = sheet.link(frame, |name, _| name != from && name != to, added);
+            html! {
+                a href=(format!("{link}#result")) rel="nofollow" {
+                    (frame.text(say::COMMON_PERIOD)) " (" (periods::span_text((first, last))) ")"
+                }
+            }
+        };
+        html! {
+            @if figures.periods.differ() {
+                p.warning.doubts #periods role="note" {
+                    span aria-hidden="true" { "⚠ " } (frame.text(say::PERIODS_DIFFER)) " "
+                    (figures.time.as_deref().zip(figures.periods.common()).map(link).unwrap_or_default())
+                }
+            }
+        }
+    }
+
+    /// Links to the same comparison without the duplicates, if it may count any.
+    fn without_duplicates(&self) -> Markup {
+        let Self { frame, source, sheet, figures, .. } = *self;
+        let is_useful = figures.warnings.iter().any(|warning| warning.code == MAY_COUNT_TWICE)
+            && source.sources.iter().any(|file| file.duplicates > 0)
+            && sheet.given(DUPLICATE).is_empty();
+        html! {
+            @if is_useful {
+                @let link = sheet.link(frame, |_, _| true, [(DUPLICATE, "false")]);
+                p.rests { a href=(format!("{link}#result")) rel="nofollow" { (frame.text(say::EXCLUDE_DUPLICATES)) } }
+            }
+        }
+    }
+
+    /// Draws the bars as a table.
+    fn bars(&self, title: &str, shown: core::ops::Range<usize>) -> Markup {
+        let Self { frame, sheet, figures, .. } = *self;
+        let values = || figures.bars.iter().filter_map(|bar| bar.value);
+        let (least, greatest) = (values().fold(0.0, f64::min), values().fold(0.0, f64::max));
+        let part = |value: f64| (value - least) / (greatest - least).max(f64::MIN_POSITIVE);
+        let (path, has_periods) =
+            (Tab::Rows.path(&self.source.specification), figures.periods.differ());
+        let link = |bar: &Bar| {
+            let is_kept = |name: &str, _: &str| sheet.selects_rows(name) && name != PUBLISHER;
+            let link = sheet.link_to(&path, frame, is_kept, [(PUBLISHER, bar.publisher.as_str())]);
+            format!("{link}#result")
+        };
+        html! {
+            table.comparison #rows aria-label=(title) {
+                thead.hidden { tr {
+                    th scope="col" { (sheet.label(PUBLISHER)) }
+                    th scope="col" { (self.measured()) }
+                } }
+                tbody { @for bar in figures.bars.get(shown).unwrap_or_default() { tr {
+                    th scope="row" {
+                        a href=(link(bar)) rel="nofollow" { (cut(&bar.publisher)) }
+                        @let notes = self.notes(bar, has_periods);
+                        @if !notes.is_empty() { " " small { (notes.join(" · ")) } }
+                    }
+                    td { (stretch(part(0.0), part(bar.value.unwrap_or_default()))) span { (bar.text) } }
+                } } }
+            }
+        }
+    }
+
+    /// Returns the facts beside a publisher's name that its figure must be read with.
+    fn notes(&self, bar: &Bar, has_periods: bool) -> Vec<String> {
+        let Self { frame, source, figures, .. } = *self;
+        let mut notes = Vec::from_iter(self.has_column().then(|| rows(frame, bar.rows)));
+        if has_periods {
+            let period = figures.periods.text(&bar.publisher);
+            notes.push(period.unwrap_or_else(|| frame.text(say::NO_PERIOD).to_owned()));
+        }
+        let lost = source.missing.iter().filter(|it| it.reason.makes_partial());
+        if lost.map(|it| &it.participant).any(|it| it.publisher == bar.publisher) {
+            notes.push(format!("⚠ {}", frame.text(say::INCOMPLETE)));
+        }
+        // Any agency can name any publisher.
+        let own = source.sources.iter().map(|file| &file.participant);
+        let own = own.filter(|it| it.publisher == bar.publisher);
+        let agencies: BTreeSet<_> =
+            own.map(|it| (it.named.agency, it.agency_name.as_str())).collect();
+        if agencies.len() > 1 {
+            let names = listed(frame, agencies.iter().map(|(_, name)| *name), 3);
+            notes.push(format!("{} {names}", frame.text(say::SEVERAL_AGENCIES)));
+        }
+        notes
+    }
+
+    fn order_link(&self) -> Markup {
+        let Self { frame, sheet, .. } = *self;
+        let is_by_name = is_by_name(sheet);
+        let added = (!is_by_name).then_some(("_sort", PUBLISHER));
+        let link = sheet.link(frame, |name, _| !is_sort(name), added);
+        html! {
+            p.rests {
+                a href=(format!("{link}#result")) rel="nofollow" {
+                    (frame.text(if is_by_name { say::BY_SIZE } else { say::BY_NAME }))
+                }
+            }
+        }
+    }
+
+    /// Names the publishers that take part, but have no matching rows.
+    fn unmatched(&self) -> Markup {
+        let (frame, mut others) = (self.frame, publishers(self.source));
+        for bar in &self.figures.bars {
+            others.remove(bar.publisher.as_str());
+        }
+        html! {
+            @if !others.is_empty() {
+                details.remarks #unmatched open[others.len() <= super::NAMED_MAX] {
+                    summary { (frame.text(say::NO_MATCHES_FROM)) " (" (number(frame, others.len())) ")" }
+                    p { (listed(frame, others.iter().copied(), UNMATCHED_MAX)) }
+                }
+            }
+        }
+    }
+
+    fn downloads(&self) -> Markup {
+        let (group, key, count) =
+            (format!("{PUBLISHER}__groupby"), self.measure.key(), row_count().key());
+        let mut options = vec![(group.as_str(), ""), (key.as_str(), "")];
+        options.extend(self.has_column().then_some((count.as_str(), "")));
+        options.extend((!is_by_name(self.sheet)).then_some(("_sort_desc", key.as_str())));
+        let downloads = Downloads {
+            sheet: self.sheet,
+            options: &options,
+            rows: self.figures.bars.len(),
+            is_grouped: true,
+            has_places: false,
+        };
+        downloads.section(self.frame)
+    }
+}

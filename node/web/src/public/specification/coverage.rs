@@ -1,0 +1,326 @@
+//! The coverage of a combined table: who takes part, who is missing, the licences and a citation.
+//!
+//! Invariant: a list that is cut states how much it leaves out.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use dela_catalogue::calendar::Day;
+use dela_catalogue::municipalities::{self, Municipality};
+use dela_catalogue::vocabulary::{self, Permission};
+use dela_core::combined::{CombinedTable, IncludedFile, MissingData, SkippedFile};
+use dela_core::query::specifications::Participant;
+use dela_http::url;
+use dela_tables::specification::columns;
+use maud::{Markup, html};
+
+use super::{Layout, Tab, and_more, counted, deviating_filter, lead, publishers, rows_link};
+use crate::components::layout::Frame;
+use crate::i18n::dataset::THROUGH;
+use crate::i18n::language::Localised as _;
+use crate::i18n::specification as say;
+use crate::public::dataset::files::rows;
+use crate::public::dataset::{date, reading};
+use crate::public::table::combined::page_warnings;
+use crate::public::table::{cut, number, pages};
+
+/// The number of datasets on a page, which keeps it below 100 kB.
+const DATASETS: usize = 100;
+
+/// The most datasets that are named for each reason to be missing, and the most skipped files.
+const NAMED_MAX: usize = 60;
+
+/// The digits of a table's version that a citation has.
+const VERSION_DIGITS: usize = 16;
+
+/// Returns the page of a table's coverage, without its first `after` datasets.
+pub(crate) fn page(frame: &Frame, source: &CombinedTable, after: usize, today: Day) -> Markup {
+    let specification = &*source.specification;
+    let content = html! {
+        (figures(frame, source))
+        (reading::warnings(frame, &page_warnings(source.warnings.clone())))
+        (missing(frame, source))
+        (included(frame, source, after))
+        @if !source.skipped.is_empty() {
+            details.remarks #skipped {
+                summary { (frame.text(say::SKIPPED)) " (" (number(frame, source.skipped.len())) ")" }
+                (skipped(frame, &source.skipped.iter().collect::<Vec<_>>()))
+            }
+        }
+        @if let Some(absent) = source.absent_municipalities() { (by_county(frame, &absent)) }
+        @if !source.sources.is_empty() {
+            div.halves { (licences(frame, source)) (citation(frame, source, today)) }
+        }
+    };
+    let lead = lead(frame, source);
+    Layout { specification, tab: Tab::Coverage, lead, sheet: None }.around(frame, &content)
+}
+
+fn figures(frame: &Frame, source: &CombinedTable) -> Markup {
+    let deviating: u64 = source.sources.iter().map(|file| file.report.deviating_rows).sum();
+    let duplicates: u64 = source.sources.iter().map(|file| file.duplicates).sum();
+    let linked = |count: u64, filter: (&str, &str)| {
+        let link = rows_link(frame, &source.specification, &[filter]);
+        html! {
+            strong { (frame.language.number(count)) }
+            @if count > 0 { span { a href=(link) rel="nofollow" { (frame.text(say::SHOW_ROWS)) } } }
+        }
+    };
+    html! {
+        dl.figures {
+            div { dt { (frame.text(say::PUBLISHERS_INCLUDED)) } dd { strong { (number(frame, publishers(source).len())) } } }
+            div { dt { (frame.text(say::ROWS)) } dd { strong { (number(frame, source.table.rows())) } } }
+            div { dt { (frame.text(say::DEVIATING_ROWS)) } dd { (linked(deviating, (&deviating_filter(), ""))) } }
+            @if !source.specification.definition.key.is_empty() {
+                div { dt { (frame.text(say::DUPLICATES)) } dd { (linked(duplicates, (columns::DUPLICATE, "true"))) } }
+            }
+        }
+    }
+}
+
+/// Links to the page about one dataset's part in the table.
+fn participant_link(frame: &Frame, source: &CombinedTable, participant: &Participant) -> Markup {
+    let path =
+        format!("{}/{}", Tab::Coverage.path(&source.specification), participant.named.dataset);
+    html! { a href=(frame.path(&path)) { (cut(&participant.publisher)) } }
+}
+
+/// Lists the datasets whose rows are missing, under each reason.
+fn missing(frame: &Frame, source: &CombinedTable) -> Markup {
+    let mut by_reason: BTreeMap<_, Vec<&MissingData>> = BTreeMap::new();
+    for one in &source.missing {
+        by_reason.entry((!one.reason.makes_partial(), one.reason.code())).or_default().push(one);
+    }
+    let entry = |files: &[&MissingData]| {
+        let Some(first) = files.first() else { return html! {} };
+        html! {
+            (participant_link(frame, source, &first.participant))
+            @if files.len() > 1 {
+                " (" (number(frame, files.len())) " " (frame.text(say::FILES)) ")"
+            } @else if let Some(file) = &first.file {
+                " (" (cut(file)) ")"
+            }
+        }
+    };
+    let reason = |all: &[&MissingData]| {
+        let datasets: Vec<_> =
+            all.chunk_by(|a, b| a.participant.named == b.participant.named).collect();
+        html! {
+            dt { @if let Some(first) = all.first() { (reading::message(frame, &first.reason.message())) } }
+            dd {
+                @for (place, files) in datasets.iter().take(NAMED_MAX).enumerate() {
+                    @if place > 0 { ", " }
+                    (entry(files))
+                }
+                (and_more(frame, datasets.len().saturating_sub(NAMED_MAX)))
+            }
+        }
+    };
+    html! {
+        @if !by_reason.is_empty() {
+            section #missing {
+                h2 { (frame.text(say::MISSING)) }
+                dl { @for all in by_reason.values() { (reason(all)) } }
+            }
+        }
+    }
+}
+
+/// Lists a page of the datasets that have rows in the table.
+fn included(frame: &Frame, source: &CombinedTable, after: usize) -> Markup {
+    let datasets = source.sources.chunk_by(|a, b| a.participant.named == b.participant.named);
+    let datasets: Vec<&[IncludedFile]> = datasets.collect();
+    let after = after.min(datasets.len());
+    let shown = after..datasets.len().min(after + DATASETS);
+    let link = |after: usize| {
+        let pairs = [("lang", frame.language.tag()), ("after", &after.to_string())];
+        format!("{}#included", url::with_query(&Tab::Coverage.path(&source.specification), pairs))
+    };
+    html! {
+        @if !datasets.is_empty() {
+            section #included {
+                h2 { (frame.text(say::INCLUDED)) }
+                ul.participants {
+                    @for files in datasets.iter().skip(after).take(DATASETS) { li { (dataset(frame, source, files)) } }
+                }
+                @if datasets.len() > DATASETS { (pages(frame, shown, datasets.len(), DATASETS, link)) }
+            }
+        }
+    }
+}
+
+/// Shows the files of one dataset in a line.
+fn dataset(frame: &Frame, source: &CombinedTable, files: &[IncludedFile]) -> Markup {
+    let Some(IncludedFile { participant, .. }) = files.first() else { return html! {} };
+    let title = frame.language.choose_text(&participant.title);
+    let findings = findings(frame, files);
+    html! {
+        div {
+            (participant_link(frame, source, participant))
+            small {
+                @if let Some((title, spoken)) = title { span lang=[spoken] { (cut(title)) } }
+                @if participant.agency_name != participant.publisher {
+                    ", " (frame.text(THROUGH)) " " (cut(&participant.agency_name))
+                }
+            }
+        }
+        div { (extent(frame, files)) }
+        @if findings.is_empty() {
+            div.good { "✓ " (frame.text(say::FOLLOWS)) }
+        } @else {
+            div.bad { (findings.join(", ")) }
+        }
+    }
+}
+
+/// States the rows, the newest edition and the period of some files.
+pub(super) fn extent(frame: &Frame, files: &[IncludedFile]) -> Markup {
+    let periods = || files.iter().filter_map(|file| file.report.period.as_ref());
+    let period = periods().map(|(first, _)| first).min().zip(periods().map(|(_, last)| last).max());
+    html! {
+        (rows(frame, files.iter().map(|file| file.report.rows).sum()))
+        @if files.len() > 1 { ", " (number(frame, files.len())) " " (frame.text(say::FILES)) }
+        @if let Some(newest) = files.iter().map(|file| file.issued_at).max() {
+            ", " (frame.text(if files.len() > 1 { say::NEWEST_OF } else { say::EDITION_OF })) " "
+            (date(&newest.to_string()))
+        }
+        @if let Some((first, last)) = period {
+            " " small { (frame.text(say::PERIOD)) " " (date(first)) " – " (date(last)) }
+        }
+    }
+}
+
+/// Counts each kind of finding in some files.
+fn findings(frame: &Frame, files: &[IncludedFile]) -> Vec<String> {
+    let reports = || files.iter().map(|file| &file.report);
+    let located = || reports().filter_map(|report| report.coordinates.as_ref());
+    let absent = reports().map(|report| report.missing_required.len() as u64).max();
+    let counts = [
+        (reports().map(|it| it.deviating_rows).sum(), [say::ONE_DEVIATES, say::DEVIATE]),
+        (absent.unwrap_or(0), [say::ONE_REQUIRED_ABSENT, say::REQUIRED_ABSENT]),
+        (files.iter().map(|it| it.duplicates).sum(), [say::ONE_DUPLICATE, say::SOME_DUPLICATES]),
+        (located().map(|it| it.swapped).sum(), [say::ONE_TURNED, say::TURNED]),
+        (
+            located().map(|it| it.unsupported + it.implausible + it.missing).sum(),
+            [say::ONE_UNPLACED, say::UNPLACED],
+        ),
+        (reports().map(|it| it.warnings.len() as u64).sum(), [say::ONE_WARNING, say::WARNINGS]),
+    ];
+    let found = counts.into_iter().filter(|(count, _)| *count > 0);
+    found.map(|(count, noun)| counted(frame, count, noun)).collect()
+}
+
+/// Lists files that are left out without loss.
+pub(super) fn skipped(frame: &Frame, files: &[&SkippedFile]) -> Markup {
+    html! {
+        ul {
+            @for file in files.iter().take(NAMED_MAX) {
+                li {
+                    (cut(&file.participant.publisher)) ": " (cut(&file.file))
+                    @if let Some(table) = file.table { " (" (frame.text(say::TABLE)) " " (table + 1) ")" } " "
+                    @match &file.same_as {
+                        Some(other) => { (frame.text(say::SAME_ROWS_AS)) " " (cut(other)) },
+                        None => { (frame.text(say::OTHER_KIND)) },
+                    }
+                    "."
+                }
+            }
+            @if files.len() > NAMED_MAX { li { "…" (and_more(frame, files.len() - NAMED_MAX)) } }
+        }
+    }
+}
+
+/// Lists the municipalities that have no rows in the table, folded.
+fn by_county(frame: &Frame, absent: &[&Municipality]) -> Markup {
+    let names = |county: &str| -> Vec<&str> {
+        absent.iter().filter(|one| one.county == county).map(|one| one.name).collect()
+    };
+    html! {
+        @if absent.is_empty() {
+            p.good { "✓ " (frame.text(say::ALL_MUNICIPALITIES)) }
+        } @else {
+            details.remarks #municipalities {
+                summary {
+                    (frame.text(say::ABSENT_MUNICIPALITIES)) " (" (absent.len()) " "
+                    (frame.text(say::OF)) " " (municipalities::all().len()) ")"
+                }
+                dl lang="sv" {
+                    @for county in municipalities::counties() {
+                        @let names = names(county.code);
+                        @if !names.is_empty() { dt { (county.name) } dd { (names.join(", ")) } }
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// Shows the licence with this key, and what it permits.
+pub(super) fn licence(frame: &Frame, key: &str) -> Markup {
+    let label = cut(&vocabulary::licence_label(key, frame.language));
+    html! {
+        @match vocabulary::licence_iri(key) {
+            Some(address) => a href=(address) rel="external noopener license" { (label) },
+            None => (label),
+        }
+        @if let Some(permission) = Permission::of(key) { " – " (frame.text(permission.short())) }
+    }
+}
+
+fn licences(frame: &Frame, source: &CombinedTable) -> Markup {
+    let mut holders: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
+    for IncludedFile { participant, .. } in &source.sources {
+        let unstated = participant.licences.is_empty().then_some("none");
+        for key in participant.licences.iter().map(String::as_str).chain(unstated) {
+            holders.entry(key).or_default().insert(&participant.publisher);
+        }
+    }
+    html! {
+        section #licences {
+            h2 { (frame.text(say::LICENCES)) }
+            p { (frame.text(say::LICENCES_TEXT)) }
+            dl {
+                @for (key, publishers) in holders.iter().take(NAMED_MAX) {
+                    dt { (licence(frame, key)) }
+                    dd { (super::names(frame, publishers)) }
+                }
+            }
+        }
+    }
+}
+
+fn citation(frame: &Frame, source: &CombinedTable, today: Day) -> Markup {
+    let specification = &*source.specification;
+    let path = Tab::Rows.path(specification);
+    let text = format!(
+        "{} ({}). {} [{}{}], {} {}. {} {today}. {}",
+        super::names(frame, &publishers(source)),
+        today.year(),
+        specification.title,
+        frame.text(say::COMBINED_TABLE),
+        if source.is_partial() {
+            format!(", {}", frame.text(say::INCOMPLETE))
+        } else {
+            String::new()
+        },
+        frame.text(say::VERSION),
+        source.version.get(..VERSION_DIGITS).unwrap_or(&source.version),
+        frame.text(say::RETRIEVED),
+        frame.absolute(&path).unwrap_or(path),
+    );
+    html! {
+        section #cite {
+            h2 { (frame.text(say::CITE)) }
+            p { (frame.text(say::CITE_TEXT)) }
+            p {
+                a.download href=(format!("/api/v1/specifications/{}/coverage", specification.id)) download="coverage.json" {
+                    (frame.text(say::EDITION_LIST))
+                }
+            }
+            details {
+                summary { (frame.text(say::CITATION)) }
+                p { (text) }
+                button.small type="button" hidden data-copy=(text) data-copied=(frame.words.copied) { (frame.text(say::COPY)) }
+            }
+        }
+    }
+}

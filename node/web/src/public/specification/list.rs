@@ -1,0 +1,145 @@
+//! Lists of specifications: on their own page, on the start page and among search results.
+//!
+//! Invariant: a specification is always shown with its author, because any member can publish one.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use dela_catalogue::prose;
+use dela_core::query::specifications::Specification;
+use dela_core::query::{Index, IndexError};
+use dela_http::url;
+use dela_tables::specification::iri_key;
+use maud::{Markup, html};
+
+use super::{Tab, counted};
+use crate::components::layout::Frame;
+use crate::i18n::specification as say;
+use crate::public::table::{cut, pages};
+
+/// The number of specifications on a page of the list.
+const LISTED: usize = 60;
+
+/// The number of specifications on the start page, and among search results.
+const FEATURED: usize = 6;
+const HITS: usize = 3;
+
+/// The most specifications that the start page chooses among. Each costs one search.
+const RANKED_MAX: usize = 200;
+
+/// Names the author and the version of a specification.
+pub(super) fn author(frame: &Frame, specification: &Specification) -> Markup {
+    html! {
+        (frame.text(say::SPECIFIED_BY)) " "
+        a href=(frame.path(&format!("/agency/{}", specification.agency))) { (cut(&specification.agency_name)) }
+        @if let Some(version) = &specification.version { ", " (frame.text(say::VERSION)) " " (cut(version)) }
+    }
+}
+
+/// Shows a specification below its heading. `datasets` is the number that have joined it.
+fn summary(frame: &Frame, specification: &Specification, datasets: Option<u64>) -> Markup {
+    let link = |tab: Tab| {
+        html! {
+            a href=(frame.path(&tab.path(specification))) {
+                (frame.text(tab.name())) span.hidden { ": " (cut(&specification.title)) }
+            }
+        }
+    };
+    html! {
+        @if let Some(text) = &specification.description { p { (cut(&prose::plain(text))) } }
+        p.by {
+            @if let Some(count) = datasets {
+                strong { (counted(frame, count, [say::ONE_TAKES_PART, say::TAKE_PART])) } " · "
+            }
+            (author(frame, specification))
+        }
+        @if datasets != Some(0) {
+            p.shortcuts { (link(Tab::Rows)) (link(Tab::Comparison)) (link(Tab::Coverage)) }
+        }
+    }
+}
+
+fn title(frame: &Frame, specification: &Specification) -> Markup {
+    html! { a href=(frame.path(&Tab::Rows.path(specification))) { (cut(&specification.title)) } }
+}
+
+/// Returns the page that lists the specifications, without the first `after`.
+pub(crate) fn page(frame: &Frame, index: &Index, after: usize) -> Result<Markup, IndexError> {
+    let all = index.specifications()?;
+    let mut claims: BTreeMap<String, usize> = BTreeMap::new();
+    for iri in all.iter().flat_map(|one| &one.iris) {
+        *claims.entry(iri_key(iri)).or_default() += 1;
+    }
+    let is_contested = |one: &Specification| {
+        let own = |key: &str| one.iris.iter().filter(|iri| iri_key(iri) == key).count();
+        let mut keys = one.iris.iter().map(|iri| iri_key(iri));
+        keys.any(|key| claims.get(&key).is_some_and(|count| *count > own(&key)))
+    };
+    let after = after.min(all.len());
+    let mut shown = Vec::new();
+    for one in all.iter().skip(after).take(LISTED) {
+        shown.push((one, index.specification_summary(one)?.datasets));
+    }
+    let link = |after: usize| {
+        let pairs = [("lang", frame.language.tag()), ("after", &after.to_string())];
+        url::with_query("/specifications", pairs)
+    };
+    let main = html! {
+        div.wide {
+            h1 { (frame.text(say::TITLE)) }
+            p.lede { (frame.text(say::INTRODUCTION)) }
+            @if all.is_empty() { p { (frame.text(say::NONE_YET)) } }
+            ul.specifications {
+                @for (one, datasets) in &shown {
+                    li {
+                        h2 { (title(frame, one)) }
+                        (summary(frame, one, *datasets))
+                        @if is_contested(one) { p.quiet.rests { (frame.text(say::SAME_ADDRESS)) } }
+                    }
+                }
+            }
+            @if all.len() > LISTED { (pages(frame, after..after + shown.len(), all.len(), LISTED, link)) }
+        }
+    };
+    let frame = frame.telling(frame.text(say::INTRODUCTION), "/specifications");
+    Ok(frame.around(frame.text(say::TITLE), &html! {}, &main))
+}
+
+/// Shows the specifications that most datasets have joined, for the start page.
+pub(crate) fn featured(frame: &Frame, index: &Index) -> Result<Markup, IndexError> {
+    let mut joined = Vec::new();
+    for one in index.specifications()?.into_iter().take(RANKED_MAX) {
+        joined.push((index.specification_summary(&one)?.datasets, one));
+    }
+    joined.sort_by_key(|(datasets, _)| Reverse(*datasets));
+    Ok(html! {
+        @if !joined.is_empty() {
+            section #specifications {
+                h2 { (frame.text(say::TITLE)) }
+                ul.specifications {
+                    @for (datasets, one) in joined.iter().take(FEATURED) {
+                        li { h3 { (title(frame, one)) } (summary(frame, one, *datasets)) }
+                    }
+                }
+                p { a href=(frame.path("/specifications")) { (frame.text(say::SHOW_ALL)) } }
+            }
+        }
+    })
+}
+
+/// Shows the first specifications that match a search, or nothing if there are none.
+pub(crate) fn hits(frame: &Frame, specifications: &[Arc<Specification>]) -> Markup {
+    html! {
+        @if !specifications.is_empty() {
+            section #specifications {
+                h2.count { (frame.text(say::TITLE)) }
+                ul.specifications {
+                    @for one in specifications.iter().take(HITS) {
+                        li { h3 { (title(frame, one)) } (summary(frame, one, None)) }
+                    }
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,214 @@
+//! The page about one dataset's part in a combined table: its files, and how each deviates.
+
+use dela_catalogue::language::Words;
+use dela_core::combined::{CombinedTable, IncludedFile};
+use dela_core::query::specifications::Participant;
+use dela_http::url;
+use dela_protocol::id::EntityId;
+use dela_tables::locate::Summary;
+use dela_tables::specification::{Definition, Deviation, MatchedBy, columns};
+use maud::{Markup, html};
+
+use super::coverage::{extent, licence, skipped};
+use super::{Layout, Tab, and_more, deviating_filter, lead, listed, rows_link};
+use crate::components::layout::Frame;
+use crate::i18n::dataset::THROUGH;
+use crate::i18n::files::CHECKSUMS;
+use crate::i18n::language::Localised as _;
+use crate::i18n::reading::EMPTY;
+use crate::i18n::specification as say;
+use crate::public::dataset::files::rows;
+use crate::public::dataset::reading;
+use crate::public::table::combined::source_link;
+use crate::public::table::{cut, pages};
+
+/// The number of files on a page: a year of monthly ones.
+const FILES: usize = 12;
+
+/// The most columns, deviations or missing files in one list.
+const LISTED_MAX: usize = 40;
+
+/// The most examples of one deviation.
+const EXAMPLES_MAX: usize = 3;
+
+/// Returns the page of a dataset without its first `after` files, if it has joined the table.
+pub(crate) fn page(
+    frame: &Frame,
+    source: &CombinedTable,
+    dataset: EntityId,
+    after: usize,
+) -> Option<Markup> {
+    let is_own = |participant: &Participant| participant.named.dataset == dataset;
+    let files: Vec<_> = source.sources.iter().filter(|it| is_own(&it.participant)).collect();
+    let missing: Vec<_> = source.missing.iter().filter(|it| is_own(&it.participant)).collect();
+    let unneeded: Vec<_> = source.skipped.iter().filter(|it| is_own(&it.participant)).collect();
+    let participant = files.first().map(|it| &it.participant);
+    let participant = participant.or_else(|| missing.first().map(|it| &it.participant));
+    let participant = participant.or_else(|| unneeded.first().map(|it| &it.participant))?;
+    let specification = &*source.specification;
+    let (coverage, after) = (Tab::Coverage.path(specification), after.min(files.len()));
+    let link = |after: usize| {
+        let pairs = [("lang", frame.language.tag()), ("after", &after.to_string())];
+        url::with_query(&format!("{coverage}/{dataset}"), pairs)
+    };
+    let content = html! {
+        p.back { a href=(frame.path(&coverage)) { (frame.text(say::ALL_PARTICIPANTS)) } }
+        (heading(frame, participant))
+        @if !missing.is_empty() {
+            div.warning.doubts role="note" { ul {
+                @for one in missing.iter().take(LISTED_MAX) {
+                    li {
+                        @if let Some(file) = &one.file { (cut(file)) ": " }
+                        (reading::message(frame, &one.reason.message()))
+                    }
+                }
+                @if missing.len() > LISTED_MAX { li { "…" (and_more(frame, missing.len() - LISTED_MAX)) } }
+            } }
+        }
+        @for file in files.iter().skip(after).take(FILES) { (report(frame, source, file)) }
+        @if files.len() > FILES { (pages(frame, after..files.len().min(after + FILES), files.len(), FILES, link)) }
+        @if !unneeded.is_empty() {
+            h3 { (frame.text(say::SKIPPED)) }
+            (skipped(frame, &unneeded))
+        }
+    };
+    let lead = lead(frame, source);
+    Some(Layout { specification, tab: Tab::Coverage, lead, sheet: None }.around(frame, &content))
+}
+
+fn heading(frame: &Frame, participant: &Participant) -> Markup {
+    let (title, spoken) =
+        frame.language.choose_text(&participant.title).unwrap_or((frame.words.untitled, None));
+    html! {
+        h2 { (cut(&participant.publisher)) }
+        p {
+            a href=(frame.path(&format!("/dataset/{}", participant.named.dataset))) { span lang=[spoken] { (cut(title)) } }
+            @if participant.agency_name != participant.publisher {
+                ", " (frame.text(THROUGH)) " " (cut(&participant.agency_name))
+            }
+            @for key in participant.licences.iter().take(EXAMPLES_MAX) { " · " (licence(frame, key)) }
+        }
+    }
+}
+
+/// Returns the title of a specification's column, or else its name.
+fn column_title<'a>(definition: &'a Definition, name: &'a str) -> &'a str {
+    definition.term(name).and_then(|term| term.title.as_deref()).unwrap_or(name)
+}
+
+/// Shows how one file follows the specification.
+fn report(frame: &Frame, source: &CombinedTable, file: &IncludedFile) -> Markup {
+    let (specification, report) = (&*source.specification, &*file.report);
+    let dataset = file.participant.named.dataset.to_string();
+    let link = |text: Words, filter: Option<(&str, &str)>| {
+        let mut filters =
+            vec![(columns::DATASET, dataset.as_str()), (columns::FILE, file.file.as_str())];
+        filters.extend(filter);
+        html! {
+            a href=(rows_link(frame, specification, &filters)) rel="nofollow" {
+                (frame.text(text)) span.hidden { ": " (cut(&file.file)) }
+            }
+        }
+    };
+    html! {
+        article.file.measure {
+            h3 {
+                (cut(&file.file))
+                @if file.table > 0 { " (" (frame.text(say::TABLE)) " " (file.table + 1) ")" }
+            }
+            p.quiet { (extent(frame, core::slice::from_ref(file))) }
+            p.shortcuts {
+                (link(say::SHOW_ROWS, None))
+                @if report.deviating_rows > 0 { (link(say::SHOW_DEVIATING, Some((&deviating_filter(), "")))) }
+                @if file.duplicates > 0 {
+                    span { (link(say::DUPLICATES, Some((columns::DUPLICATE, "true")))) " (" (frame.language.number(file.duplicates)) ")" }
+                }
+            }
+            (reading::warnings(frame, &report.warnings))
+            @if !report.deviations.is_empty() {
+                ul.findings {
+                    @for one in report.deviations.iter().take(LISTED_MAX) {
+                        li { (deviation(frame, &specification.definition, file, one)) }
+                    }
+                    @if report.deviations.len() > LISTED_MAX {
+                        li { "…" (and_more(frame, report.deviations.len() - LISTED_MAX)) }
+                    }
+                }
+            }
+            dl {
+                (mapping(frame, &specification.definition, file))
+                @if let Some(summary) = &report.coordinates {
+                    dt { (frame.text(say::MAP)) }
+                    dd { (located(frame, summary)) }
+                }
+            }
+            details.rests {
+                summary { (frame.text(CHECKSUMS)) }
+                p { "BLAKE3 " code.id { (file.edition) } }
+            }
+        }
+    }
+}
+
+fn deviation(
+    frame: &Frame,
+    definition: &Definition,
+    file: &IncludedFile,
+    deviation: &Deviation,
+) -> Markup {
+    html! {
+        strong { (cut(column_title(definition, &deviation.column))) } ", " (rows(frame, deviation.cells)) ": "
+        (reading::message(frame, &deviation.message))
+        @if !deviation.examples.is_empty() {
+            div.quiet.rests {
+                (frame.text(say::EXAMPLES))
+                @for (number, example) in deviation.examples.iter().take(EXAMPLES_MAX).enumerate() {
+                    @if number > 0 { ", " } @else { " " }
+                    @if example.text.is_empty() { (frame.text(EMPTY)) } @else { q { (cut(&example.text)) } }
+                    " (" a href=(source_link(frame, file, example.row)) rel="nofollow" { (frame.text(say::ROW)) " " (example.row) } ")"
+                }
+            }
+        }
+    }
+}
+
+/// Lists the columns that are missing, renamed or left out.
+fn mapping(frame: &Frame, definition: &Definition, file: &IncludedFile) -> Markup {
+    let (mapping, required) = (&file.report.mapping, &file.report.missing_required);
+    let title = |name: &String| column_title(definition, name).to_owned();
+    let renamed = mapping.matched.iter().filter(|it| it.by != MatchedBy::Name);
+    let renamed = renamed.filter(|it| it.column != title(&it.term));
+    let lists: [(Words, Vec<String>); 4] = [
+        (say::REQUIRED_MISSING, required.iter().map(title).collect()),
+        (
+            say::OPTIONAL_MISSING,
+            mapping.absent.iter().filter(|it| !required.contains(it)).map(title).collect(),
+        ),
+        (say::UNMATCHED, mapping.unmatched.clone()),
+        (say::RENAMED, renamed.map(|it| format!("{} → {}", it.column, title(&it.term))).collect()),
+    ];
+    html! {
+        @for (name, list) in lists.iter().filter(|(_, list)| !list.is_empty()) {
+            dt { (frame.text(*name)) }
+            dd { (listed(frame, list.iter().map(String::as_str), LISTED_MAX)) }
+        }
+    }
+}
+
+/// States how many rows are on the map, and why the others are not.
+fn located(frame: &Frame, summary: &Summary) -> String {
+    let mut text = format!("{} {}", rows(frame, summary.placed), frame.text(say::PLACED));
+    if !summary.system.is_empty() {
+        text = format!("{text} ({})", summary.system);
+    }
+    let counts = [
+        (summary.swapped, say::WERE_TURNED),
+        (summary.unsupported, say::OTHER_GRID),
+        (summary.implausible, say::IMPLAUSIBLE),
+        (summary.missing, say::WITHOUT_POSITION),
+    ];
+    let others = counts.into_iter().filter(|(count, _)| *count > 0);
+    let others = others
+        .map(|(count, what)| format!("{} {}", frame.language.number(count), frame.text(what)));
+    [text].into_iter().chain(others).collect::<Vec<_>>().join("; ")
+}

@@ -1,0 +1,104 @@
+//! The links from a dataset to the same data from other publishers.
+//!
+//! Invariant: no combined table is built for them, and matching columns only ever give a link.
+
+use std::collections::BTreeSet;
+
+use dela_core::query::specifications::Specification;
+use dela_core::query::{Index, IndexError};
+use dela_protocol::api::DatasetView;
+use dela_tables::schema::TableSchema;
+use maud::{Markup, html};
+
+use super::{Tab, counted};
+use crate::components::layout::Frame;
+use crate::i18n::specification as say;
+use crate::public::table::cut;
+
+/// The most specifications that are linked to, of those joined and of those that are similar.
+const LINKED_MAX: usize = 3;
+
+/// The most specifications whose columns are compared with a table's on each visit.
+const COMPARED_MAX: usize = 200;
+
+/// Links to the combined tables that a dataset has joined. If there are none, it links to those
+/// whose columns match `table`.
+pub(crate) fn same_data(
+    frame: &Frame,
+    index: &Index,
+    view: &DatasetView,
+    table: Option<&TableSchema>,
+) -> Markup {
+    // A dataset's page works while the search index, which knows the participants, is rebuilt.
+    links(frame, index, view, table).unwrap_or_default()
+}
+
+fn links(
+    frame: &Frame,
+    index: &Index,
+    view: &DatasetView,
+    table: Option<&TableSchema>,
+) -> Result<Markup, IndexError> {
+    let (agency, dataset) = (view.summary.agency, view.summary.id);
+    let joined = index.specifications_of(&agency, &dataset)?;
+    if let Some(table) = table.filter(|_| joined.is_empty()) {
+        return similar(frame, index, table);
+    }
+    let mut links = Vec::new();
+    for specification in joined.iter().take(LINKED_MAX) {
+        let participants = index.participants(specification)?;
+        let mut others: BTreeSet<&str> =
+            participants.iter().map(|it| it.publisher.as_str()).collect();
+        for own in participants
+            .iter()
+            .filter(|it| (it.named.agency, it.named.dataset) == (agency, dataset))
+        {
+            others.remove(own.publisher.as_str());
+        }
+        links.push(joined_link(frame, specification, others.len() as u64, joined.len() > 1));
+    }
+    Ok(html! { @for link in &links { (link) } })
+}
+
+fn joined_link(
+    frame: &Frame,
+    specification: &Specification,
+    others: u64,
+    names_author: bool,
+) -> Markup {
+    html! {
+        p.same-data {
+            a href=(frame.path(&Tab::Rows.path(specification))) {
+                @if others > 0 {
+                    (frame.text(say::SAME_DATA_FROM)) " " (counted(frame, others, [say::ONE_OTHER, say::OTHERS]))
+                } @else {
+                    (frame.text(say::PART_OF))
+                }
+                ": " (cut(&specification.title))
+            }
+            @if names_author { " (" (cut(&specification.agency_name)) ")" }
+            @if others > 0 {
+                " · " a href=(frame.path(&Tab::Comparison.path(specification))) { (frame.text(say::COMPARE)) }
+            }
+        }
+    }
+}
+
+fn similar(frame: &Frame, index: &Index, table: &TableSchema) -> Result<Markup, IndexError> {
+    let all = index.specifications()?.into_iter().take(COMPARED_MAX);
+    let likely = all.filter(|one| one.definition.mapping(table).is_likely(&one.definition));
+    let likely: Vec<_> = likely.take(LINKED_MAX).collect();
+    Ok(html! {
+        @if !likely.is_empty() {
+            p.quiet {
+                (frame.text(say::SIMILAR)) " "
+                @for (number, one) in likely.iter().enumerate() {
+                    @if number > 0 { ", " }
+                    a href=(frame.path(&Tab::Rows.path(one))) { (cut(&one.title)) }
+                    " (" (cut(&one.agency_name)) ")"
+                }
+                ". " (frame.text(say::NOT_JOINED))
+            }
+        }
+    })
+}

@@ -1,0 +1,266 @@
+//! The home page: a search field, key figures, recent tables, combined tables, themes and updates.
+//!
+//! Invariant: a visitor can verify every number on the page, and every date comes from an agency.
+
+mod previews;
+
+use dela_catalogue::calendar::Day;
+use dela_catalogue::vocabulary;
+use dela_core::query::{AgencyNews, Index, IndexError, News, StartPage};
+use dela_http::url;
+use dela_protocol::api::FacetValue;
+use maud::{Markup, html};
+
+use self::previews::Previews;
+use super::agency::in_words;
+use super::specification;
+use crate::components::layout::Frame;
+use crate::components::theme_icon;
+use crate::i18n::language::Localised as _;
+use crate::i18n::{about, admin, start as say};
+
+/// How many agencies have a row among the news: what fits on a screen.
+const NEWS_SHOWN: usize = 6;
+
+/// Returns the start page.
+pub(crate) fn page(frame: &Frame, index: &Index, today: Day) -> Result<Markup, IndexError> {
+    let front = &index.front(today)?;
+    let shown = front.news.agencies.iter().take(NEWS_SHOWN);
+    let rows = shown.map(|one| {
+        let is_edition = index.is_new_edition(one)?;
+        Ok(row(frame, one, (is_edition, front.news.is_cut), today))
+    });
+    let rows: Vec<Markup> = rows.collect::<Result<_, IndexError>>()?;
+    let specifications = specification::list::featured(frame, index)?;
+    let previews = Previews::find(frame, index, today)?;
+    let combined = index.specifications()?.len() as u64;
+    let main = html! {
+        div.front {
+            div.wide {
+                h1 { (heading(frame, front)) }
+                @if front.datasets == 0 {
+                    p.lede { (frame.words.empty) ". " (frame.text(say::COME_BACK)) }
+                    (for_staff(frame))
+                } @else {
+                    p.lede { (frame.text(say::LEDE)) }
+                    (form(frame))
+                    (shortcuts(frame, front))
+                    (key_figures(frame, front, previews.total, combined))
+                }
+            }
+        }
+        div.wide {
+            (recent_tables(frame, &previews))
+            (specifications)
+            (themes(frame, &front.themes))
+            (news(frame, &front.news, &rows))
+            (more(frame))
+        }
+    };
+    let said = Some(how_much(frame, front)).filter(|_| front.datasets > 0);
+    Ok(frame.telling(&said.unwrap_or_default(), "/").around(&frame.site_name(), &html! {}, &main))
+}
+
+/// Returns the heading. The default name of a site credits one agency, so it is adjusted if the
+/// data is from others. A name that the agency chose is kept.
+fn heading(frame: &Frame, front: &StartPage) -> String {
+    let (name, from) = (frame.site_name(), frame.text(say::OPEN_DATA_FROM));
+    let others = front.agencies.saturating_sub(u64::from(front.own > 0));
+    let is_default = frame.agency().is_some_and(|agency| name == format!("{from} {agency}"));
+    if others == 0 || !is_default {
+        return name;
+    }
+    let count = frame.language.number(others);
+    match (front.own > 0, others) {
+        (true, 1) => format!("{name} {}", frame.text(say::AND_ONE_OTHER)),
+        (true, _) => {
+            format!(
+                "{name} {} {count} {}",
+                frame.text(say::AND_OTHERS),
+                frame.text(say::OTHER_AGENCIES)
+            )
+        }
+        (false, 1) => frame.text(say::OPEN_DATA).to_owned(),
+        (false, _) => format!("{from} {count} {}", frame.text(say::AGENCIES)),
+    }
+}
+
+/// Invites the agency's staff to publish, on a site without data.
+pub(super) fn for_staff(frame: &Frame) -> Markup {
+    html! {
+        div.for-staff {
+            p { (frame.text(say::FOR_STAFF)) }
+            p { a.button href=(frame.path("/share")) { (frame.text(say::GET_STARTED)) } }
+        }
+    }
+}
+
+/// Shows the totals that are not zero, each as a link to the list that it counts.
+fn key_figures(frame: &Frame, front: &StartPage, tables: u64, combined: u64) -> Markup {
+    let figures = [
+        (front.datasets, say::DATASET, say::DATASETS, "/search?kind=dataset"),
+        (front.agencies, say::AGENCY_SHARES, say::AGENCIES_SHARE, "/agencies"),
+        (tables, say::WITH_TABLE, say::WITH_TABLES, "/search?has_table=true"),
+        (combined, say::COMBINED_TABLE, say::COMBINED_TABLES, "/specifications"),
+    ];
+    html! {
+        ul.totals {
+            @for (count, one, many, path) in figures.into_iter().filter(|(count, ..)| *count > 0) {
+                li {
+                    a href=(url::in_language(path, frame.language.tag())) {
+                        strong { (frame.language.number(count)) } " "
+                        span { (frame.text(if count == 1 { one } else { many })) }
+                    }
+                }
+            }
+        }
+    }
+}
+
+fn recent_tables(frame: &Frame, previews: &Previews) -> Markup {
+    let all = url::in_language("/search?has_table=true&sort=modified", frame.language.tag());
+    html! {
+        @if !previews.cards.is_empty() {
+            section #tables {
+                h2 { (frame.text(say::RECENT_TABLES)) }
+                ul.previews { @for card in &previews.cards { li { (card) } } }
+                p { a href=(all) { (frame.text(say::ALL_TABLES)) } }
+            }
+        }
+    }
+}
+
+/// Returns the page's description for search engines and link previews.
+fn how_much(frame: &Frame, front: &StartPage) -> String {
+    let text = |words| frame.text(words);
+    let name = text(if front.datasets == 1 { say::DATASET } else { say::DATASETS });
+    let datasets = frame.language.number(front.datasets);
+    let from = match front.agencies {
+        0 | 1 => String::new(),
+        many => {
+            let (from, agencies) = (text(say::FROM), text(say::AGENCIES));
+            format!(" {from} {} {agencies}", frame.language.number(many))
+        }
+    };
+    let lead = text(if front.datasets == 1 { say::THERE_IS } else { say::SEARCH_AMONG });
+    format!("{lead} {datasets} {name}{from}, {}.", text(say::AT_SOURCE))
+}
+
+fn form(frame: &Frame) -> Markup {
+    let words = frame.words;
+    html! {
+        form.search role="search" action="/search" method="get" {
+            input type="hidden" name="lang" value=(frame.language.tag());
+            label.hidden for="q" { (words.search_label) }
+            input #q type="search" name="q" autocomplete="off" placeholder=(frame.text(say::PLACEHOLDER));
+            button type="submit" { (words.search_button) }
+        }
+    }
+}
+
+/// Leads past the search: to what the agency itself has, and to everything.
+fn shortcuts(frame: &Frame, front: &StartPage) -> Markup {
+    let own = frame.agency().filter(|_| front.own > 0 && front.agencies > 1);
+    html! {
+        p.shortcuts {
+            a href=(frame.path("/search")) { (frame.text(say::EVERYTHING)) }
+            @if let Some(name) = own {
+                a href=(of_agency(frame, &front.agency.to_string())) {
+                    (frame.text(say::ONLY_OWN)) " " (name)
+                }
+            }
+        }
+    }
+}
+
+fn of_agency(frame: &Frame, id: &str) -> String {
+    let pairs = [("lang", frame.language.tag()), ("sort", "modified"), ("agency", id)];
+    url::with_query("/search", pairs)
+}
+
+fn themes(frame: &Frame, themes: &[FacetValue]) -> Markup {
+    let label = |theme: &FacetValue| {
+        let known = vocabulary::theme(&theme.value);
+        known.map_or("", |known| known.label(frame.language.tag()))
+    };
+    // In the order of the alphabet: the same every day.
+    let mut themes: Vec<(&str, &FacetValue)> =
+        themes.iter().map(|theme| (label(theme), theme)).collect();
+    themes.sort_by_key(|(label, _)| *label);
+    html! {
+        @if !themes.is_empty() {
+            section {
+                h2 { (frame.text(say::THEMES)) }
+                ul.themes {
+                    @for (label, theme) in themes {
+                        @let pairs = [("lang", frame.language.tag()), ("theme", &*theme.value)];
+                        li {
+                            a href=(url::with_query("/search", pairs)) {
+                                (theme_icon::picture(&theme.value))
+                                span { (label) }
+                                span.number { (frame.language.number(theme.count)) }
+                            }
+                        }
+                    }
+                }
+            }
+        }
+    }
+}
+
+fn news(frame: &Frame, news: &News, rows: &[Markup]) -> Markup {
+    html! {
+        @if !news.agencies.is_empty() {
+            section.news {
+                h2 { (frame.text(if news.is_fresh { say::NEWS } else { say::LATEST })) }
+                ul.plain { @for row in rows { li { (row) } } }
+                p.quiet {
+                    (frame.text(say::NEWS_NOTE)) " "
+                    a href=(url::with_query("/search", [("lang", frame.language.tag()), ("sort", "modified")])) {
+                        (frame.text(say::ALL_NEWS))
+                    }
+                }
+            }
+        }
+    }
+}
+
+fn row(frame: &Frame, news: &AgencyNews, (is_edition, is_cut): (bool, bool), today: Day) -> Markup {
+    let (title, spoken) =
+        frame.language.choose_text(&news.title).unwrap_or((frame.words.untitled, None));
+    let others = news.datasets - 1;
+    html! {
+        time datetime=(news.on) { (in_words(frame.language, news.on, today)) }
+        div {
+            strong { (news.name) } " "
+            (frame.text(if is_edition { say::NEW_EDITION } else { say::CHANGED })) " "
+            a href=(frame.path(&format!("/dataset/{}", news.latest))) { span lang=[spoken] { (title) } }
+            @if others > 0 {
+                " " (frame.text(if is_edition { say::AND_CHANGED } else { say::AND_OTHERS })) " "
+                a href=(of_agency(frame, &news.agency.to_string())) {
+                    @if is_cut { (frame.text(say::AT_LEAST)) " " }
+                    (frame.language.number(others)) " " (frame.text(say::OTHER))
+                }
+            }
+        }
+    }
+}
+
+/// The quiet row at the end.
+fn more(frame: &Frame) -> Markup {
+    let links = [
+        ("/share", admin::NAME, say::SHARE_LONG),
+        ("/about#api", about::API, say::API_LONG),
+        ("/about", about::TITLE, say::ABOUT_LONG),
+        ("/accessibility", about::ACCESSIBILITY, say::ACCESSIBILITY_LONG),
+    ];
+    html! {
+        section aria-label=(frame.text(say::MORE)) {
+            ul.more {
+                @for (path, name, text) in links {
+                    li { a href=(frame.path(path)) { (frame.text(name)) } p { (frame.text(text)) } }
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,249 @@
+//! Previews of the most recently shared tables, for the home page.
+//!
+//! Invariants:
+//! - A preview is made from signed records alone, so it never reads a file or waits for a peer.
+//! - A chart is shown only if its schema is confirmed or declared. A table with warnings, and an
+//!   extract of a larger table, is only named, because a preview has no room for the caveats.
+
+use core::cmp::Reverse;
+
+use dela_catalogue::calendar::Day;
+use dela_core::files::availability::is_served;
+use dela_core::files::cache::DatasetRef;
+use dela_core::files::tables::edition_schema;
+use dela_core::query::{Index, IndexError, SearchRequest};
+use dela_files::EditionSchema;
+use dela_http::url;
+use dela_protocol::api::{DatasetSummary, Sort};
+use dela_protocol::edition::{ColumnOutline, DataFile, Edition, TableOutline};
+use dela_search::Filters;
+use dela_tables::pxweb::Extent;
+use dela_tables::schema::{Status, TableSchema};
+use maud::{Markup, html};
+
+use crate::components::layout::Frame;
+use crate::components::visualisation;
+use crate::i18n::language::Localised as _;
+use crate::i18n::start as say;
+use crate::public::agency::in_words;
+use crate::public::dataset::decimals::Decimals;
+use crate::public::dataset::files::rows;
+use crate::public::table::cut;
+
+/// The number of previews: two rows of two on a desktop.
+const PREVIEWS_MAX: usize = 4;
+
+/// The number of datasets that they are chosen among. Each costs a few reads of the store.
+const CANDIDATES_MAX: usize = 16;
+
+/// The largest chart, in points and in bytes of HTML, so that four leave the page below 100 kB.
+const CHART_POINTS_MAX: usize = 200;
+const CHART_BYTES_MAX: usize = 14 * 1024;
+
+/// The most rows, columns and characters of a cell. They fit a phone without scrolling.
+const ROWS_MAX: usize = 5;
+const COLUMNS_MAX: usize = 3;
+const CELL_CHARS_MAX: usize = 40;
+
+/// The longest number, date or code in a preview. Unlike text, it is never wrapped.
+const UNWRAPPED_CHARS_MAX: usize = 12;
+
+/// The tables that the home page shows.
+pub(super) struct Previews {
+    /// The number of datasets that have a table.
+    pub(super) total: u64,
+    pub(super) cards: Vec<Markup>,
+}
+
+impl Previews {
+    /// Renders the newest tables, from as many agencies as possible.
+    pub(super) fn find(frame: &Frame, index: &Index, today: Day) -> Result<Self, IndexError> {
+        let found = index.search(&SearchRequest {
+            filters: Filters::default().with_table(true),
+            sort: Sort::Modified,
+            limit: CANDIDATES_MAX,
+            ..SearchRequest::default()
+        })?;
+        let mut candidates = Vec::new();
+        for dataset in found.datasets.iter().filter(|dataset| is_served(index, &dataset.agency)) {
+            let files = index.public_files(&dataset.agency, &dataset.id)?;
+            let newest = files.into_iter().filter(DataFile::has_table).filter_map(|file| {
+                let edition = file.editions.into_iter().next()?;
+                Some(Candidate { dataset, name: file.name, edition })
+            });
+            candidates.extend(newest.max_by_key(|candidate| candidate.edition.issued_at));
+        }
+        candidates.sort_by_key(|candidate| Reverse(candidate.edition.issued_at));
+        let (mut cards, mut agencies, mut named_only) = (Vec::new(), Vec::new(), Vec::new());
+        while cards.len() < PREVIEWS_MAX && !candidates.is_empty() {
+            let other = candidates.iter().position(|one| !agencies.contains(&one.dataset.agency));
+            let candidate = candidates.remove(other.unwrap_or_default());
+            if let Some(preview) = candidate.preview(frame, index)? {
+                agencies.push(candidate.dataset.agency);
+                cards.push(candidate.card(frame, Some(&preview), today));
+            } else {
+                named_only.push(candidate);
+            }
+        }
+        let rest = named_only.iter().take(PREVIEWS_MAX - cards.len());
+        cards.extend(rest.map(|candidate| candidate.card(frame, None, today)));
+        Ok(Self { total: found.total, cards })
+    }
+}
+
+/// The newest edition of a dataset's most recently shared file with a table.
+struct Candidate<'a> {
+    dataset: &'a DatasetSummary,
+    name: String,
+    edition: Edition,
+}
+
+impl Candidate<'_> {
+    /// Returns the table's chart or first rows, if they can be shown without caveats.
+    fn preview(&self, frame: &Frame, index: &Index) -> Result<Option<Markup>, IndexError> {
+        let Self { dataset, name, edition } = self;
+        let Some(outline) = edition.tables.first() else { return Ok(None) };
+        let named = DatasetRef { agency: dataset.agency, dataset: dataset.id };
+        let signed = edition_schema(index, named, name, &edition.file)?;
+        let schema = signed.as_ref().and_then(|signed| signed.tables.first());
+        let is_extract = outline
+            .columns
+            .iter()
+            .any(|column| Extent::read(&column.description).is_some_and(|extent| extent.is_part()));
+        if is_extract || schema.is_some_and(|schema| !schema.warnings.is_empty()) {
+            return Ok(None);
+        }
+        let chart = signed.as_ref().and_then(|signed| chart(frame, signed));
+        Ok(chart.or_else(|| first_rows(frame, outline, schema)))
+    }
+
+    fn card(&self, frame: &Frame, preview: Option<&Markup>, today: Day) -> Markup {
+        let Self { dataset, name, edition } = self;
+        let (title, spoken) =
+            frame.language.choose_text(&dataset.title).unwrap_or((frame.words.untitled, None));
+        let (page, day) = (format!("/dataset/{}", dataset.id), Day::of(edition.issued_at));
+        let table = url::with_query(&format!("{page}/table"), [("_file", name.as_str())]);
+        html! {
+            h3 { a href=(frame.path(&page)) lang=[spoken] { (cut(title)) } }
+            p.by {
+                @if let Some(publisher) = dataset.publisher.first() {
+                    (cut(publisher)) ", " (frame.words.passed_on_by) " "
+                }
+                (cut(&dataset.agency_name)) " · "
+                time datetime=(day) { (in_words(frame.language, day, today)) }
+            }
+            @if let Some(preview) = preview { (preview) }
+            p.onward {
+                a href=(url::in_language(&table, frame.language.tag())) {
+                    (frame.text(say::WHOLE_TABLE)) span.hidden { ": " (cut(title)) }
+                    @if let Some(outline) = edition.tables.first() { " (" (rows(frame, outline.rows)) ")" }
+                }
+            }
+        }
+    }
+}
+
+/// Draws the signed chart, if the publisher or the file vouches for the schema and it is small.
+fn chart(frame: &Frame, signed: &EditionSchema) -> Option<Markup> {
+    let is_vouched = matches!(signed.tables.first()?.status, Status::Confirmed | Status::Declared);
+    let chart = signed.chart.as_ref().filter(|chart| {
+        is_vouched && chart.labels.len().saturating_mul(chart.series.len()) <= CHART_POINTS_MAX
+    })?;
+    let figure = visualisation::figure(frame, chart, None);
+    (1..=CHART_BYTES_MAX).contains(&figure.0.len()).then_some(figure)
+}
+
+fn is_unwrapped(column: &ColumnOutline) -> bool {
+    matches!(column.kind.as_str(), "number" | "date" | "code")
+}
+
+/// Chooses columns whose first values fit whole. The first text, date and number are preferred.
+fn columns(outline: &TableOutline) -> Vec<(usize, &ColumnOutline)> {
+    let fits = |(place, column): &(usize, &ColumnOutline)| {
+        let values = outline.first_rows.iter().take(ROWS_MAX).filter_map(|row| row.get(*place));
+        let longest = values.map(|value| value.chars().count()).max().unwrap_or_default();
+        let limit = if is_unwrapped(column) { UNWRAPPED_CHARS_MAX } else { CELL_CHARS_MAX };
+        column.kind != "geometry" && (1..=limit).contains(&longest)
+    };
+    let mut columns: Vec<_> = outline.columns.iter().enumerate().filter(fits).collect();
+    let preferred = ["text", "date", "number"]
+        .map(|kind| columns.iter().find(|(_, column)| column.kind == kind).map(|(at, _)| *at));
+    columns.sort_by_key(|(place, _)| !preferred.contains(&Some(*place)));
+    columns.truncate(COLUMNS_MAX);
+    columns.sort_by_key(|(place, _)| *place);
+    columns
+}
+
+/// Shows a few of the first rows and columns, and says that they are an excerpt.
+fn first_rows(
+    frame: &Frame,
+    outline: &TableOutline,
+    schema: Option<&TableSchema>,
+) -> Option<Markup> {
+    let columns = Some(columns(outline)).filter(|columns| !columns.is_empty())?;
+    let decimals = Decimals::of_outline(frame.language, outline, schema, None);
+    let title = |column: &ColumnOutline| {
+        let mut stated = schema.into_iter().flat_map(|schema| &schema.columns);
+        let title = stated.find(|one| one.name == column.name).and_then(|one| one.title.as_deref());
+        cut(title.unwrap_or(&column.name))
+    };
+    Some(html! {
+        table {
+            caption {
+                (frame.text(say::FIRST_ROWS))
+                @if columns.len() < outline.columns.len() {
+                    ", " (columns.len()) " " (frame.text(say::OF)) " " (outline.columns.len()) " "
+                    (frame.text(say::COLUMNS))
+                }
+            }
+            thead { tr { @for (_, column) in &columns {
+                th.number[column.kind == "number"] scope="col" {
+                    (title(column))
+                    @if !column.unit.is_empty() { " (" (cut(&column.unit)) ")" }
+                }
+            } } }
+            tbody { @for row in outline.first_rows.iter().take(ROWS_MAX) { tr {
+                @for (place, column) in &columns {
+                    td.number[column.kind == "number"].unwrapped[is_unwrapped(column)] {
+                        (decimals.show(&column.name, row.get(*place).map_or("", String::as_str), false))
+                    }
+                }
+            } } }
+        }
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_preview_prefers_a_name_a_date_and_a_number_and_never_cuts_a_value() {
+        let long = "å".repeat(CELL_CHARS_MAX + 1);
+        let cells = [
+            ("code", "0114"),
+            ("text", long.as_str()),
+            ("text", ""),
+            ("geometry", "POINT(1 2)"),
+            ("number", "59.123456789012"),
+            ("text", "Klippan"),
+            ("text", "Tjänligt"),
+            ("number", "137"),
+            ("date", "2026-06-01"),
+        ];
+        let column = |(kind, _): (&str, &str)| ColumnOutline {
+            name: String::new(),
+            kind: kind.to_owned(),
+            unit: String::new(),
+            description: String::new(),
+        };
+        let outline = TableOutline {
+            title: String::new(),
+            rows: 1,
+            columns: cells.map(column).into(),
+            first_rows: vec![cells.map(|(_, value)| value.to_owned()).into()],
+        };
+        let places: Vec<usize> = columns(&outline).iter().map(|(place, _)| *place).collect();
+        assert_eq!(places, [5, 7, 8]);
+    }
+}

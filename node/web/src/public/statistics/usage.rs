@@ -1,0 +1,235 @@
+//! The pages for usage counts and for searches without results.
+
+use dela_catalogue::calendar::Day;
+use dela_core::query::UsageTotals;
+use dela_http::url;
+use dela_protocol::api::{CountReport, DatasetUses, MonthUses, Sought};
+use dela_protocol::counts::Uses;
+use maud::{Markup, html};
+
+use super::{Files, View, heading, tabs};
+use crate::components::chart;
+use crate::components::chart::{Chart, Series, drawn};
+use crate::components::layout::Frame;
+use crate::i18n::language::{Language, Localised as _};
+use crate::i18n::{insight, uses as say};
+
+/// Says how often something was used at least: "Minst 12 gånger på tolv månader".
+pub(crate) fn at_least(frame: &Frame, uses: Uses) -> String {
+    let total = uses.total();
+    let times = frame.text(if total == 1 { say::ONCE } else { say::TIMES });
+    format!("{} {} {times}", frame.text(say::AT_LEAST), frame.language.number(total))
+}
+
+/// Says how many agencies have counted something.
+fn counted_by(frame: &Frame, count: u64) -> String {
+    if count == 1 {
+        return frame.text(say::COUNTED_BY_ONE).to_owned();
+    }
+    let (by, agencies) = (frame.text(say::COUNTED_BY), frame.text(say::AGENCIES));
+    format!("{by} {} {agencies}", frame.language.number(count))
+}
+
+/// Says quietly how much something is used, with a link to more; nothing where nobody has
+/// counted a use.
+pub(crate) fn quietly(frame: &Frame, used: UsageTotals, of: (&str, &str)) -> Markup {
+    let address = url::with_query("/insight/uses", [("lang", frame.language.tag()), of]);
+    html! {
+        @if used.uses.total() > 0 {
+            a href=(address) rel="nofollow" { (at_least(frame, used.uses)) }
+            span.quiet { ", " (counted_by(frame, used.counted_by)) }
+        }
+    }
+}
+
+/// Returns what a month is called: dec 2026.
+pub(crate) fn month(language: Language, month: &str) -> String {
+    let day = Day::parse(&format!("{month}-01"));
+    day.map_or_else(|| month.to_owned(), |day| day.month(language))
+}
+
+/// Returns how much was used: of all agencies, of one with its name, or of one dataset.
+pub(crate) fn uses(frame: &Frame, report: &CountReport, agency_name: Option<&str>) -> Markup {
+    let id = report.agency.map(|id| id.to_string());
+    let files = Files { frame, agency: id.as_deref() };
+    let is_of_one = report.dataset.is_some();
+    let main = html! {
+        div.wide {
+            (heading(frame, insight::TITLE, id.as_deref().zip(agency_name)))
+            p.lede { (frame.text(say::LEDE)) }
+            (tabs(frame, View::Uses, id.as_deref()))
+            @if let Some(one) = report.datasets.first().filter(|_| is_of_one) { h2 { (named(frame, one)) } }
+            @if report.uses.total() == 0 {
+                p { (frame.text(say::NOTHING)) }
+            } @else {
+                p.score { strong { (at_least(frame, report.uses)) } }
+                p { (counted_by(frame, report.counted_by)) }
+                div.halves {
+                    (by_month(frame, &report.months).columns())
+                    (months(frame, &report.months))
+                }
+                @if is_of_one { (who(frame, report)) } @else {
+                    section {
+                        h2 { (frame.text(say::MOST_USED)) }
+                        (most_used(frame, &report.datasets))
+                        p { (files.csv("uses.csv")) }
+                    }
+                }
+            }
+            p.quiet { (frame.text(say::NOTE)) }
+        }
+    };
+    frame.around(frame.text(say::TITLE), &html! {}, &main)
+}
+
+fn named(frame: &Frame, one: &DatasetUses) -> Markup {
+    let (title, spoken) =
+        frame.language.choose_text(&one.title).unwrap_or((frame.words.untitled, None));
+    html! {
+        a href=(frame.path(&format!("/dataset/{}", one.dataset))) { span lang=[spoken] { (title) } }
+    }
+}
+
+/// Returns the uses of each month as columns; where nobody has counted there is none.
+fn by_month<'a>(frame: &Frame, months: &[MonthUses]) -> Chart<'a> {
+    let language = frame.language;
+    let labels: Vec<String> = months.iter().map(|one| month(language, &one.month)).collect();
+    let known = months.iter().zip(&labels).filter(|(one, _)| one.counted_by > 0);
+    let said = known.map(|(one, label)| format!("{label}: {}.", language.number(one.uses.total())));
+    let values = months.iter().map(|one| (one.counted_by > 0).then(|| drawn(one.uses.total())));
+    Chart {
+        id: "uses",
+        title: say::CHART.text(language),
+        said: said.collect::<Vec<_>>().join(" "),
+        marks: chart::marks(&labels),
+        language,
+        series: vec![Series { label: say::TITLE.text(language), values: values.collect() }],
+    }
+}
+
+/// Returns the headings of the three ways in which data are used.
+fn ways(frame: &Frame) -> Markup {
+    html! {
+        @for name in [say::OPENED, say::FILES, say::TABLES] { th.number scope="col" { (frame.text(name)) } }
+    }
+}
+
+fn cells(frame: &Frame, uses: Uses) -> Markup {
+    html! {
+        @for count in [uses.opened, uses.files, uses.tables] { td.number { (frame.language.number(count)) } }
+    }
+}
+
+fn months(frame: &Frame, months: &[MonthUses]) -> Markup {
+    html! {
+        div.scroll tabindex="0" role="region" aria-label=(frame.text(say::CHART)) {
+            table.dense {
+                thead { tr { th scope="col" { (frame.text(say::MONTH)) } (ways(frame)) } }
+                tbody {
+                    @for one in months.iter().rev().filter(|one| one.counted_by > 0) {
+                        tr {
+                            th scope="row" { (month(frame.language, &one.month)) }
+                            (cells(frame, one.uses))
+                        }
+                    }
+                }
+            }
+        }
+    }
+}
+
+fn most_used(frame: &Frame, datasets: &[DatasetUses]) -> Markup {
+    html! {
+        div.scroll tabindex="0" role="region" aria-label=(frame.text(say::MOST_USED)) {
+            table {
+                thead { tr { th scope="col" { (frame.text(say::DATASET)) } (ways(frame)) } }
+                tbody {
+                    @for one in datasets {
+                        tr {
+                            th scope="row" { (named(frame, one)) div.quiet { (one.agency_name) } }
+                            (cells(frame, one.uses))
+                        }
+                    }
+                }
+            }
+        }
+    }
+}
+
+fn who(frame: &Frame, report: &CountReport) -> Markup {
+    html! {
+        section {
+            h2 { (frame.text(say::BY_WHOM)) }
+            div.scroll tabindex="0" role="region" aria-label=(frame.text(say::BY_WHOM)) {
+                table {
+                    thead {
+                        tr {
+                            th scope="col" { (frame.text(say::WHO)) }
+                            th scope="col" { (frame.text(say::MONTH)) }
+                            (ways(frame))
+                        }
+                    }
+                    tbody {
+                        @for one in report.counted.iter().take(WHO_SHOWN) {
+                            tr {
+                                th scope="row" {
+                                    a href=(frame.path(&format!("/agency/{}", one.agency))) { (one.agency_name) }
+                                }
+                                td { (month(frame.language, &one.month)) }
+                                (cells(frame, one.uses))
+                            }
+                        }
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// How many counts of agencies are shown, the last first; the API has all.
+const WHO_SHOWN: usize = 100;
+
+/// Returns where data are asked for.
+fn asking(frame: &Frame, words: &str) -> String {
+    let pairs = [("lang", frame.language.tag()), ("kind", "request"), ("title", words)];
+    url::with_query("/ask", pairs)
+}
+
+/// Returns what people look for and nobody shares.
+pub(crate) fn sought(frame: &Frame, sought: &[Sought]) -> Markup {
+    let files = Files { frame, agency: None };
+    let main = html! {
+        div.wide {
+            (heading(frame, say::SOUGHT_TITLE, None))
+            p.lede { (frame.text(say::SOUGHT_LEDE)) }
+            (tabs(frame, View::Sought, None))
+            @if sought.is_empty() { p { (frame.text(say::SOUGHT_NOTHING)) } } @else {
+                div.scroll tabindex="0" role="region" aria-label=(frame.text(say::SOUGHT_TITLE)) {
+                    table {
+                        thead {
+                            tr {
+                                th scope="col" { (frame.text(say::WORDS)) }
+                                th.number scope="col" { (frame.text(say::DAYS)) }
+                                th scope="col" { (frame.text(say::LAST)) }
+                                td {}
+                            }
+                        }
+                        tbody {
+                            @for one in sought {
+                                tr {
+                                    th scope="row" { (one.words) }
+                                    td.number { (frame.language.number(one.days)) }
+                                    td { (month(frame.language, &one.month)) }
+                                    td { a href=(asking(frame, &one.words)) rel="nofollow" { (frame.text(say::ASK)) } }
+                                }
+                            }
+                        }
+                    }
+                }
+                p.quiet { (frame.text(say::SOUGHT_NOTE)) }
+                p { (files.csv("sought.csv")) }
+            }
+        }
+    };
+    frame.around(frame.text(say::SOUGHT_TITLE), &html! {}, &main)
+}

@@ -1,0 +1,89 @@
+//! Statistics on the age of datasets, by year of last update.
+
+use dela_protocol::api::{InsightReport, YearCount};
+use maud::{Markup, html};
+
+use super::Files;
+use crate::components::chart;
+use crate::components::chart::{Chart, Series, drawn};
+use crate::components::layout::Frame;
+use crate::i18n::insight as say;
+use crate::i18n::language::Localised as _;
+
+/// How many years are shown; what is older is in the file.
+const YEARS_SHOWN: usize = 20;
+
+/// Shows in which years datasets were last changed.
+pub(super) fn years(frame: &Frame, report: &InsightReport, files: &Files<'_>) -> Markup {
+    let language = frame.language;
+    let shown = report.changed_in.get(report.changed_in.len().saturating_sub(YEARS_SHOWN)..);
+    let shown = shown.unwrap_or_default();
+    let unknown = undated(report);
+    let labels = shown.iter().map(|year| year.year.to_string());
+    let labels: Vec<String> = labels.chain([frame.text(say::YEAR_UNKNOWN).to_owned()]).collect();
+    let values = shown.iter().map(|year| Some(drawn(year.datasets)));
+    let values = values.chain([Some(drawn(unknown))]).collect();
+    let said = shown
+        .iter()
+        .rev()
+        .take(3)
+        .map(|year| format!("{}: {}.", year.year, language.number(year.datasets)))
+        .chain([format!("{}: {}.", frame.text(say::YEAR_UNKNOWN), language.number(unknown))]);
+    let chart = Chart {
+        id: "years",
+        title: frame.text(say::CHART_YEARS),
+        said: said.collect::<Vec<_>>().join(" "),
+        marks: chart::marks(&labels),
+        language,
+        series: vec![Series { label: frame.text(say::DATASETS), values }],
+    };
+    html! {
+        @if report.datasets > 0 {
+            section {
+                h2 { (frame.text(say::YEARS)) }
+                div.halves {
+                    (chart.columns())
+                    div {
+                        p.quiet { (frame.text(say::YEARS_NOTE)) }
+                        (year_table(frame, shown, unknown))
+                        p { (files.csv("years.csv")) }
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// Returns how many datasets do not say when they were changed.
+fn undated(report: &InsightReport) -> u64 {
+    let dated: u64 = report.changed_in.iter().map(|year| year.datasets).sum();
+    report.datasets.saturating_sub(dated)
+}
+
+fn year_table(frame: &Frame, years: &[YearCount], unknown: u64) -> Markup {
+    html! {
+        details {
+            summary { (frame.text(say::AS_TABLE)) }
+            table.dense {
+                thead {
+                    tr {
+                        th scope="col" { (frame.text(say::YEAR)) }
+                        th.number scope="col" { (frame.text(say::DATASETS)) }
+                    }
+                }
+                tbody {
+                    @for year in years.iter().rev() {
+                        tr {
+                            th scope="row" { (year.year) }
+                            td.number { (frame.language.number(year.datasets)) }
+                        }
+                    }
+                    tr {
+                        th scope="row" { (frame.text(say::YEAR_UNKNOWN)) }
+                        td.number { (frame.language.number(unknown)) }
+                    }
+                }
+            }
+        }
+    }
+}

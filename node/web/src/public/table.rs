@@ -1,0 +1,272 @@
+//! The table page, which filters, sorts and groups rows by URL parameters, without JavaScript. Its
+//! parts also show the combined table of a specification.
+//!
+//! Invariant: the downloads and the code examples give the result that the page shows, whole.
+
+pub(crate) mod cells;
+pub(crate) mod columns;
+pub(crate) mod combined;
+pub(crate) mod downloads;
+pub(crate) mod filters;
+pub(crate) mod grouping;
+pub(crate) mod listing;
+pub(crate) mod sheet;
+
+use core::ops::Range;
+
+use dela_protocol::api::DatasetView;
+use dela_tables::{Field, Kind, QueryError, Refusal, Role};
+use maud::{Markup, html};
+
+use self::downloads::Downloads;
+use self::listing::Listing;
+use self::sheet::{Sheet, is_sort};
+use super::dataset::files::rows;
+use super::dataset::{above_table, reading};
+use crate::components::layout::{Frame, sentence};
+use crate::components::visualisation::{self, Picture};
+use crate::i18n::language::{Language, Localised as _};
+use crate::i18n::reading::{LEFT_OUT, ONE_LEFT_OUT};
+use crate::i18n::{files as say, groups};
+
+/// The most columns that are shown. Downloads have all of them.
+pub(crate) const COLUMNS_SHOWN: usize = 60;
+
+/// The most characters of a value that are shown. Downloads have all of them.
+const CELL_CHARS_MAX: usize = 160;
+
+/// The results of the queries that a table page needs.
+pub(crate) struct Contents {
+    /// The values that each column's filter offers, for the columns that have few.
+    pub(crate) choices: Vec<Option<Vec<String>>>,
+    pub(crate) listing: Result<Listing, Refusal>,
+    /// The chart and the map of rows that are not grouped.
+    pub(crate) picture: Option<Picture>,
+}
+
+impl Contents {
+    /// Runs the page's query, which reads the disk. The picture is left to the caller.
+    pub(crate) fn new(sheet: &Sheet) -> Result<Self, QueryError> {
+        let listing = keep_refusal(Listing::new(sheet))?;
+        Ok(Self { choices: filters::choices(sheet)?, listing, picture: None })
+    }
+
+    /// Returns the downloads of the result, if it has any rows.
+    pub(crate) fn downloads<'a>(&self, sheet: &'a Sheet) -> Option<Downloads<'a>> {
+        let listing =
+            self.listing.as_ref().ok().filter(|it| it.total > 0 && it.matching_rows > 0)?;
+        Some(Downloads {
+            sheet,
+            options: &[],
+            rows: listing.total,
+            is_grouped: listing.request.is_grouped(),
+            has_places: self.picture.as_ref().is_some_and(|picture| picture.map.is_some()),
+        })
+    }
+}
+
+/// Separates a refused query, which a page explains beside its form, from a failure.
+pub(crate) fn keep_refusal<T>(
+    result: Result<T, QueryError>,
+) -> Result<Result<T, Refusal>, QueryError> {
+    match result {
+        Ok(value) => Ok(Ok(value)),
+        Err(QueryError::Refused(refusal)) => Ok(Err(refusal)),
+        Err(other) => Err(other),
+    }
+}
+
+/// Returns the page of a table in a dataset's file. `related` links to the same data from others.
+pub(crate) fn page(
+    frame: &Frame,
+    view: &DatasetView,
+    (sheet, contents): (&Sheet, &Contents),
+    related: &Markup,
+) -> Markup {
+    let (outline, file) = (sheet.table.outline(), sheet.name());
+    let titles = &view.summary.title;
+    let (title, spoken) =
+        frame.language.choose_text(titles).unwrap_or((frame.words.untitled, None));
+    let main = html! {
+        div.wide.sheet {
+            p.by { a href=(frame.path(&format!("/dataset/{}", view.summary.id))) { (frame.text(say::ABOUT_DATASET)) } }
+            h1 lang=[spoken] { (title) }
+            p.quiet {
+                (file)
+                @if let Some(table) = outline.title().filter(|table| *table != title) { " – " (table) }
+            }
+            @if let Some(downloads) = contents.downloads(sheet) { (downloads.line(frame, &html! {})) }
+            (related)
+            (above_table(frame, view, file, sheet.question.table))
+            (reading::status(frame, outline.status()))
+            (reading::warnings(frame, outline.warnings()))
+            (reading::remarks(frame, outline))
+            (body(frame, sheet, contents))
+        }
+    };
+    frame.around(&format!("{file} – {title}"), &html! {}, &main)
+}
+
+/// Shows the forms and the result of a table.
+pub(crate) fn body(frame: &Frame, sheet: &Sheet, contents: &Contents) -> Markup {
+    html! {
+        (filters::search(frame, sheet))
+        (filters::form(frame, sheet, &contents.choices))
+        @if let Ok(listing) = &contents.listing { (columns::form(frame, sheet, listing)) }
+        (grouping::form(frame, sheet))
+        div #result {
+            (filters::active(frame, sheet))
+            @match &contents.listing {
+                Ok(listing) => (result(frame, sheet, listing, contents.picture.as_ref())),
+                Err(refusal) => (refused(frame, sheet, refusal)),
+            }
+            @if let Some(downloads) = contents.downloads(sheet) { (downloads.section(frame)) }
+        }
+    }
+}
+
+/// Explains why a query has no result.
+pub(crate) fn refused(frame: &Frame, sheet: &Sheet, refusal: &Refusal) -> Markup {
+    let text = |said: &dela_tables::Sentence| match frame.language {
+        Language::Swedish => said.swedish.clone(),
+        Language::English => sentence(&said.english),
+    };
+    html! {
+        div.errors role="alert" {
+            p { (text(&refusal.message)) }
+            @if let Some(hint) = &refusal.hint { p { (text(hint)) } }
+        }
+        (grouping::back_to_rows(frame, sheet))
+    }
+}
+
+/// Formats a count.
+pub(crate) fn number(frame: &Frame, count: usize) -> String {
+    frame.language.number(u64::try_from(count).unwrap_or(u64::MAX))
+}
+
+/// Returns the heading of a result: the number of its rows or groups.
+fn count(frame: &Frame, sheet: &Sheet, listing: &Listing) -> String {
+    let source = rows(frame, u64::try_from(listing.matching_rows).unwrap_or(u64::MAX));
+    if listing.matching_rows == 0 {
+        let is_search = !sheet.given("_search").is_empty();
+        frame.text(if is_search { say::NO_ROWS_FOUND } else { say::NO_ROWS }).to_owned()
+    } else if !listing.request.is_grouped() {
+        source
+    } else if listing.request.groups.is_empty() {
+        format!("{} {source}", frame.text(groups::SUMMARY_OF))
+    } else {
+        let word = frame.text(if listing.total == 1 { groups::ONE_GROUP } else { groups::GROUPS });
+        format!("{} {word} {} {source}", number(frame, listing.total), frame.text(groups::FROM))
+    }
+}
+
+fn result(frame: &Frame, sheet: &Sheet, listing: &Listing, picture: Option<&Picture>) -> Markup {
+    let action = format!("{}#picture", sheet.path());
+    html! {
+        h2.count aria-live="polite" { (count(frame, sheet, listing)) }
+        (grouping::back_to_rows(frame, sheet))
+        @if listing.total > 1 && !listing.request.is_grouped() { (newest_first(frame, sheet, listing)) }
+        (reading::warnings(frame, &listing.warnings))
+        (filters::exclude_totals(frame, sheet, &listing.warnings))
+        (left_out(frame, listing.left_out))
+        @if listing.total > 0 && listing.matching_rows > 0 {
+            @if let Some(chart) = &listing.chart {
+                (visualisation::of_groups(frame, chart, &sheet.chart, &action))
+            }
+            @if let Some(picture) = picture {
+                @let kept = sheet.hidden_fields(frame, sheet.asked());
+                (visualisation::of_rows(frame, &sheet.table, picture, &sheet.chart, &action, &kept))
+            }
+            (columns::shown(frame, sheet, listing))
+            (cells::table(frame, sheet, listing))
+            (paging(frame, sheet, listing.after..listing.after + listing.rows.len(), listing.total, listing.step))
+        }
+    }
+}
+
+/// States how many rows a comparison skipped because of their odd cells.
+pub(crate) fn left_out(frame: &Frame, count: usize) -> Markup {
+    html! {
+        @if count > 0 {
+            p.warning role="note" {
+                (number(frame, count)) " " (frame.text(if count == 1 { ONE_LEFT_OUT } else { LEFT_OUT }))
+            }
+        }
+    }
+}
+
+/// Links to the pages around the `shown` rows. A page has `step` rows.
+pub(crate) fn paging(
+    frame: &Frame,
+    sheet: &Sheet,
+    shown: Range<usize>,
+    total: usize,
+    step: usize,
+) -> Markup {
+    pages(frame, shown, total, step, |after| {
+        let value = after.to_string();
+        let added = (after > 0).then_some(("_after", value.as_str()));
+        format!("{}#rows", sheet.link(frame, |_, _| true, added))
+    })
+}
+
+/// The same for any list. `link` returns the URL of the page after a number of items.
+pub(crate) fn pages(
+    frame: &Frame,
+    Range { start: after, end }: Range<usize>,
+    total: usize,
+    step: usize,
+    link: impl Fn(usize) -> String,
+) -> Markup {
+    html! {
+        @if total > 1 || after > 0 {
+            nav.pages aria-label=(frame.text(say::ROWS)) {
+                @if after > 0 {
+                    a.button.second rel="prev" href=(link(after.saturating_sub(step))) { (frame.text(say::PREVIOUS)) }
+                }
+                @if end > after {
+                    span { (number(frame, after + 1)) "–" (number(frame, end)) " " (frame.text(say::OF)) " " (number(frame, total)) }
+                }
+                @if end < total {
+                    a.button.second rel="next" href=(link(end)) { (frame.text(say::NEXT)) }
+                }
+            }
+        }
+    }
+}
+
+/// Links to the rows in descending order of time, if the table has such a column.
+fn newest_first(frame: &Frame, sheet: &Sheet, listing: &Listing) -> Markup {
+    // Periods that are text, such as names of months, do not sort by time.
+    let is_time = |field: &&Field| {
+        matches!(field.column().kind(), Kind::Date | Kind::Number) && field.role() == Role::Time
+    };
+    let time = sheet.fields().take(COLUMNS_SHOWN).find(is_time);
+    html! {
+        @if let Some(field) = time.filter(|field| listing.descends(field) != Some(true)) {
+            @let link = sheet.link(frame, |name, _| !is_sort(name), [("_sort_desc", field.key())]);
+            p { a href=(format!("{link}#rows")) { (frame.text(say::NEWEST_FIRST)) " (" (sheet.title(field)) ")" } }
+        }
+    }
+}
+
+/// Returns a value, or as much of it as fits a cell.
+pub(crate) fn cut(value: &str) -> String {
+    match value.char_indices().nth(CELL_CHARS_MAX) {
+        Some((end, _)) => format!("{}…", value.get(..end).unwrap_or_default()),
+        None => value.to_owned(),
+    }
+}
+
+/// Returns the name of a type in an edition's outline.
+pub(crate) const fn kind_name(kind: Kind) -> &'static str {
+    match kind {
+        Kind::Text => "text",
+        Kind::Number => "number",
+        Kind::Date => "date",
+        Kind::Boolean => "boolean",
+        Kind::Code => "code",
+        Kind::Geometry => "geometry",
+    }
+}

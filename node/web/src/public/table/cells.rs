@@ -1,0 +1,191 @@
+//! The rows or groups of a table page, below headings that sort them.
+//!
+//! Invariant: counts, sums, minimums and maximums have all their digits. Only averages are rounded,
+//! and the page states that.
+
+use dela_catalogue::language::Words;
+use dela_tables::{Field, Function, Role};
+use maud::{Markup, html};
+
+use super::listing::{self, Listing};
+use super::sheet::{ORDER, Sheet, is_sort};
+use super::{combined, cut, grouping, kind_name};
+use crate::components::aggregate::{self, plain_number};
+use crate::components::chart::amount;
+use crate::components::data_table::{Cell, Column, DataTable, Flow};
+use crate::components::layout::Frame;
+use crate::i18n::language::Language;
+use crate::i18n::reading::EMPTY;
+use crate::i18n::{files as say, groups, table as words};
+use crate::public::dataset::decimals::localised;
+use crate::public::dataset::reading;
+
+/// The most decimals of an average. Smaller ones are shown in full.
+const DECIMALS_MAX: usize = 12;
+
+/// Shows a page of rows or groups, with odd cells marked.
+pub(super) fn table(frame: &Frame, sheet: &Sheet, listing: &Listing) -> Markup {
+    let links: Vec<_> =
+        listing.rows.iter().map(|row| grouping::link_to_rows(frame, sheet, listing, row)).collect();
+    let rows = links.iter().enumerate();
+    let rows = rows.map(|(number, link)| row(frame, sheet, listing, number, link.as_deref()));
+    let columns = listing.fields.iter().map(|field| heading(frame, sheet, listing, field));
+    let columns: Vec<Column> = columns.collect();
+    let tools = card_tools(frame, sheet, listing, &columns);
+    let shown = DataTable::new(sheet.name(), columns, rows.collect()).with_tools("rows", tools);
+    let mut aggregates = listing.fields.iter().filter_map(Field::aggregate);
+    let has_average = aggregates.any(|one| one.function == Function::Avg);
+    html! {
+        @if links.iter().any(Option::is_some) { p.quiet.rests { (frame.text(groups::CHOOSE_GROUP)) } }
+        div.groups[listing.request.is_grouped()].combined[!listing.origins.is_empty()] { (shown.show()) }
+        (combined::legend(frame, sheet, &listing.origins))
+        @if listing.origins.is_empty() && listing.rows.iter().flatten().any(|cell| cell.is_odd) {
+            (reading::odd_legend(frame))
+        }
+        @if has_average { p.quiet.rests { (frame.text(groups::ROUNDED)) } }
+    }
+}
+
+/// Returns the cells of a row on the page. `link` leads to the rows of a group.
+fn row(
+    frame: &Frame,
+    sheet: &Sheet,
+    listing: &Listing,
+    number: usize,
+    link: Option<&str>,
+) -> Vec<Cell> {
+    let linked = listing.fields.iter().position(|field| field.aggregate().is_none());
+    let show = |(index, (field, cell)): (usize, (&Field, &listing::Cell))| {
+        let text = match aggregate_text(sheet, field, &cell.text) {
+            Some(text) => text,
+            None if listing.request.is_grouped() && cell.text.trim().is_empty() => {
+                if field.aggregate().is_some() { "–" } else { frame.text(EMPTY) }.to_owned()
+            }
+            None => cut(&sheet.decimals.show(
+                field.key(),
+                sheet.wording(field, &cell.text),
+                cell.is_odd,
+            )),
+        };
+        let value = reading::cell(frame, &text, cell.is_odd);
+        if let Some(link) = link.filter(|_| linked == Some(index)) {
+            let content = html! {
+                a href=(link) rel="nofollow" { span.hidden { (frame.text(groups::SHOW_ROWS)) " " } (value) }
+            };
+            Cell::new(text, content).heading().marked(cell.is_odd)
+        } else if let Some(origin) = listing.origins.get(number) {
+            let content = html! {
+                (origin.cell(frame, field, &text, cell.is_odd))
+                @if index == 0 { (origin.source(frame, &listing.fields)) }
+            };
+            Cell::new(text, content).marked(cell.is_odd || index == 0 || origin.deviates_in(field))
+        } else {
+            Cell::new(text, value).marked(cell.is_odd)
+        }
+    };
+    let cells = listing.rows.get(number).into_iter().flatten();
+    listing.fields.iter().zip(cells).enumerate().map(show).collect()
+}
+
+/// Shows the controls above cards: a form that sorts them, and a button for the script that shows
+/// them as a table that scrolls.
+fn card_tools(frame: &Frame, sheet: &Sheet, listing: &Listing, columns: &[Column]) -> Markup {
+    let option = |value: &str, text: Words| (value.to_owned(), frame.text(text).to_owned());
+    let keys = listing.fields.iter().zip(columns);
+    let keys = keys.map(|(field, column)| (field.key().to_owned(), column.label()));
+    let keys: Vec<_> = [option("", words::UNSORTED)].into_iter().chain(keys).collect();
+    let sort = listing.request.query.sort.as_ref();
+    let chosen = sort.and_then(|(key, _)| keys.iter().find(|(one, _)| one == key));
+    let orders = [option("", words::ASCENDING), option("desc", words::DESCENDING)];
+    let order = orders.get(usize::from(sort.is_some_and(|(_, descends)| *descends)));
+    let kept = sheet.asked().chain(sheet.chart.pairs()).filter(|(name, _)| !is_sort(name));
+    html! {
+        details.change.sorting {
+            summary {
+                (frame.text(words::SORT))
+                @if let Some(((_, name), (_, order))) = chosen.zip(order) {
+                    ": " (name) ", " (order.to_lowercase())
+                }
+            }
+            form method="get" action=(format!("{}#rows", sheet.path())) {
+                (sheet.hidden_fields(frame, kept))
+                (grouping::select(frame, ("_sort", say::SORT_BY), &keys, chosen))
+                (grouping::select(frame, (ORDER, words::ORDER), &orders, order))
+                button.button type="submit" { (frame.text(words::SORT)) }
+            }
+        }
+        p.quiet.scroll-hint { (frame.text(words::SCROLLS)) }
+        button.small type="button" hidden data-layout=(frame.text(words::AS_CARDS)) { (frame.text(words::AS_TABLE)) }
+    }
+}
+
+/// Formats the number in an aggregate's cell. Returns `None` for any other cell.
+pub(crate) fn aggregate_text(sheet: &Sheet, field: &Field, cell: &str) -> Option<String> {
+    let language = sheet.language;
+    let (aggregate, number) = (field.aggregate()?, plain_number(field, cell)?);
+    let is_measure =
+        || sheet.table.field(&aggregate.column).is_some_and(|it| it.role() == Role::Measure);
+    Some(match aggregate.function {
+        Function::Avg => rounded(language, &number),
+        // The first and the last year are not amounts.
+        Function::Min | Function::Max if !is_measure() => localised(language, &number, false),
+        _ => localised(language, &number, true),
+    })
+}
+
+/// Rounds an average to two decimals, or to three significant digits if it is below one.
+fn rounded(language: Language, number: &str) -> String {
+    let Ok(value) = number.parse::<f64>() else { return number.to_owned() };
+    let mut scaled = value.abs() * 100.0;
+    for decimals in 2..=DECIMALS_MAX {
+        if scaled >= 100.0 || scaled <= 0.0 {
+            return amount(language, value, decimals);
+        }
+        scaled *= 10.0;
+    }
+    localised(language, number, true)
+}
+
+/// Returns the heading of a column. It sorts by the column, and in reverse the second time.
+/// Aggregates begin with the largest.
+fn heading(frame: &Frame, sheet: &Sheet, listing: &Listing, field: &Field) -> Column {
+    let descends = listing.descends(field);
+    let will_descend = descends.map_or(field.aggregate().is_some(), |descends| !descends);
+    let sort = (if will_descend { "_sort_desc" } else { "_sort" }, field.key());
+    let link = sheet.link(frame, |name, _| !is_sort(name), [sort]);
+    let period =
+        aggregate::group_of(&sheet.table, &listing.request, field).and_then(|it| it.period);
+    let name = match field.aggregate() {
+        Some(one) => aggregate::name(frame.language, &sheet.table, one),
+        None => sheet.title(field),
+    };
+    let note = period.map(|it| frame.text(aggregate::period_name(it))).or(field.column().unit());
+    let link = html! {
+        a href=(format!("{link}#rows")) {
+            span.hidden { (frame.text(say::SORT_BY)) " " } (name)
+            @if let Some(descends) = descends {
+                span aria-hidden="true" { (if descends { " ▼" } else { " ▲" }) }
+            }
+        }
+    };
+    let flow = Flow::of_kind(kind_name(field.column().kind()));
+    Column::new(name, flow).with_note(note).sorted_by(link, descends)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_small_average_is_not_rounded_to_zero() {
+        for (average, shown) in [
+            ("1234.5678", "1,234.57"),
+            ("0", "0.00"),
+            ("0.5", "0.500"),
+            ("-0.00012345", "−0.000123"),
+            ("0.000000000000001", "0.000000000000001"),
+        ] {
+            assert_eq!(rounded(Language::English, average), shown);
+        }
+    }
+}

@@ -1,0 +1,79 @@
+//! The form that chooses the columns of a table page.
+//!
+//! Invariant: if the page leaves out columns, it states how many it shows.
+
+use dela_tables::{BETWEEN, Field};
+use maud::{Markup, html};
+
+use super::listing::Listing;
+use super::sheet::{Sheet, is_column_choice};
+use super::{COLUMNS_SHOWN, number};
+use crate::components::layout::Frame;
+use crate::i18n::{files, table as say};
+
+/// A table with at most this many columns needs no choice.
+const FEW: usize = 4;
+
+/// The most columns that the form offers. The URL can name all of them.
+const OFFERED_MAX: usize = 2 * COLUMNS_SHOWN;
+
+fn has_choice(sheet: &Sheet) -> bool {
+    sheet.asked().any(|(name, _)| is_column_choice(name))
+}
+
+/// Shows the form, unless the rows are grouped. No ticked box means all columns.
+pub(super) fn form(frame: &Frame, sheet: &Sheet, listing: &Listing) -> Markup {
+    if listing.request.is_grouped() || sheet.fields().nth(FEW).is_none() {
+        return html! {};
+    }
+    let chosen: &[Field] = if has_choice(sheet) { &listing.fields } else { &[] };
+    let kept = sheet.asked().chain(sheet.chart.pairs());
+    let kept = kept.filter(|(name, _)| !is_column_choice(name));
+    html! {
+        details.column-choice {
+            summary { (frame.text(say::CHOOSE_COLUMNS)) }
+            form method="get" action=(format!("{}#rows", sheet.path())) {
+                (sheet.hidden_fields(frame, kept))
+                fieldset {
+                    legend { (frame.text(say::CHOOSE_COLUMNS_HINT)) }
+                    @for field in sheet.fields().take(OFFERED_MAX) {
+                        @let is_chosen = chosen.iter().any(|one| one.key() == field.key());
+                        label {
+                            input type="checkbox" name="_col" value=(value(field)) checked[is_chosen];
+                            (sheet.title(field))
+                        }
+                    }
+                }
+                p.buttons { button.button type="submit" { (frame.text(files::SHOW)) } }
+            }
+        }
+    }
+}
+
+/// Returns the value that names a column. The separator keeps a key with commas whole.
+fn value(field: &Field) -> String {
+    let key = field.key();
+    if key.contains(',') { format!("{key}{BETWEEN}") } else { key.to_owned() }
+}
+
+/// States how many of the columns are shown, if some are not, and links to all of them.
+pub(super) fn shown(frame: &Frame, sheet: &Sheet, listing: &Listing) -> Markup {
+    let (shown, all) = (listing.fields.len(), sheet.fields().count());
+    html! {
+        @if !listing.request.is_grouped() && shown < all {
+            p.quiet.rests {
+                (count(frame, shown, all))
+                @if has_choice(sheet) {
+                    @let link = sheet.link(frame, |name, _| !is_column_choice(name), None);
+                    " " a href=(format!("{link}#rows")) { (frame.text(say::ALL_COLUMNS)) }
+                }
+            }
+        }
+    }
+}
+
+/// Returns the sentence that counts the columns.
+pub(crate) fn count(frame: &Frame, shown: usize, all: usize) -> String {
+    let (shown, all) = (number(frame, shown), number(frame, all));
+    format!("{} {shown} {} {all}.", frame.text(say::COLUMNS_SHOWN), frame.text(files::OF))
+}

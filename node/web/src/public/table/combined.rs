@@ -1,0 +1,231 @@
+//! The parts of a table page that only a combined table has: sources, deviations and duplicates.
+//!
+//! Invariant: every row links to its source, and every deviation is named in words, also if its
+//! column is not shown.
+
+use std::collections::BTreeSet;
+
+use dela_catalogue::language::Words;
+use dela_catalogue::municipalities;
+use dela_core::combined::{CombinedTable, IncludedFile};
+use dela_http::url;
+use dela_tables::specification::{Deviation, columns};
+use dela_tables::{Batch, Comparison, Field, Filter, QueryError, Sentence, TableFile, Warning};
+use maud::{Markup, html};
+
+use super::sheet::Sheet;
+use super::{COLUMNS_SHOWN, cut};
+use crate::components::layout::Frame;
+use crate::i18n::language::Localised as _;
+use crate::i18n::specification as say;
+use crate::public::dataset::reading;
+
+/// The most kinds of deviation that are explained below a page of rows.
+const LEGEND_MAX: usize = 40;
+
+/// Returns the columns that a page leaves out: the technical ones, which become a link and marks,
+/// and those in which no row has a value.
+pub(super) fn hidden_columns(table: &TableFile) -> Result<BTreeSet<String>, QueryError> {
+    let mut hidden = BTreeSet::new();
+    for field in table.fields().iter().filter(|field| field.key() != columns::PUBLISHER) {
+        let is_blank = |values: Vec<String>| {
+            values.len() == field.distinct() && values.iter().all(|it| it.trim().is_empty())
+        };
+        if columns::ALL.contains(&field.key())
+            || (field.distinct() <= 1 && is_blank(table.values(field.key(), 1)?))
+        {
+            hidden.insert(field.key().to_owned());
+        }
+    }
+    Ok(hidden)
+}
+
+/// Returns whether all publishers in a table are municipalities.
+pub(crate) fn is_municipal(source: &CombinedTable) -> bool {
+    let is_one =
+        |name: &str| name.ends_with(" kommun") || municipalities::of_publisher(name).is_some();
+    !source.sources.is_empty() && source.sources.iter().all(|it| is_one(&it.participant.publisher))
+}
+
+/// Returns the title of a column that the combined table adds.
+pub(super) fn column_title(source: &CombinedTable, key: &str) -> Option<Words> {
+    Some(match key {
+        columns::PUBLISHER if is_municipal(source) => say::MUNICIPALITY,
+        columns::PUBLISHER => say::PUBLISHER,
+        columns::AGENCY => say::AGENCY,
+        columns::DATASET => say::DATASET,
+        columns::FILE => say::FILE,
+        columns::ROW => say::ROW_IN_FILE,
+        columns::LATITUDE => say::LATITUDE,
+        columns::LONGITUDE => say::LONGITUDE,
+        columns::DEVIATIONS => say::DEVIATIONS,
+        columns::DUPLICATE => say::DUPLICATE,
+        _ => return None,
+    })
+}
+
+/// Describes the filters on technical columns that the pages link to.
+pub(super) fn condition(frame: &Frame, source: &CombinedTable, filter: &Filter) -> Option<String> {
+    match (filter.column.as_str(), filter.comparison) {
+        (columns::DEVIATIONS, Comparison::IsNotNull) => {
+            Some(frame.text(say::DEVIATING_ROWS).to_owned())
+        }
+        (columns::DUPLICATE, Comparison::Exact) if filter.value == "true" => {
+            Some(frame.text(say::DUPLICATES).to_owned())
+        }
+        (columns::DUPLICATE, Comparison::Exact) if filter.value == "false" => {
+            Some(frame.text(say::WITHOUT_DUPLICATES).to_owned())
+        }
+        (columns::DATASET, Comparison::Exact) => {
+            let mut participants = source.sources.iter().map(|file| &file.participant);
+            let found = participants.find(|it| it.named.dataset.to_string() == filter.value)?;
+            let (title, _) = frame.language.choose_text(&found.title)?;
+            Some(format!("{} = {}", frame.text(say::DATASET), cut(title)))
+        }
+        _ => None,
+    }
+}
+
+/// The code of the warning that an aggregate includes rows that may be there twice.
+pub(crate) const MAY_COUNT_TWICE: &str = "may-count-twice";
+
+/// Adapts a table's warnings to its pages, which show missing rows, duplicates and licences in
+/// places of their own.
+pub(crate) fn page_warnings(mut warnings: Vec<Warning>) -> Vec<Warning> {
+    const SHOWN_ELSEWHERE: [&str; 5] =
+        ["partial", "not-shared", "duplicates", "several-licences", "no-licence"];
+    warnings.retain(|warning| !SHOWN_ELSEWHERE.contains(&warning.code.as_str()));
+    // The API's message names technical columns.
+    for warning in warnings.iter_mut().filter(|warning| warning.code == MAY_COUNT_TWICE) {
+        let Words { swedish, english } = say::MAY_COUNT_TWICE;
+        warning.message = Sentence { swedish: swedish.to_owned(), english: english.to_owned() };
+    }
+    warnings
+}
+
+/// Adds the columns that [`Origin::read`] needs to those of a query, and returns their number.
+pub(super) fn add_origin(table: &TableFile, selected: &mut Vec<String>) -> usize {
+    let before = selected.len();
+    for name in [columns::ROW, columns::DEVIATIONS, columns::DUPLICATE] {
+        if table.field(name).is_some() && selected.iter().all(|one| one != name) {
+            selected.push(name.to_owned());
+        }
+    }
+    selected.len() - before
+}
+
+/// Returns the URL of an included table on its dataset's page, from a row that is counted from 1.
+pub(crate) fn source_link(frame: &Frame, file: &IncludedFile, row: u64) -> String {
+    let (table, edition) = (file.table.to_string(), file.edition.to_string());
+    let after = row.saturating_sub(1).to_string();
+    let mut pairs = vec![("lang", frame.language.tag()), ("_file", file.file.as_str())];
+    pairs.extend((file.table > 0).then_some(("_table", table.as_str())));
+    pairs.push(("_edition", &edition));
+    pairs.extend((row > 1).then_some(("_after", after.as_str())));
+    let path = format!("/dataset/{}/table", file.participant.named.dataset);
+    format!("{}#rows", url::with_query(&path, pairs))
+}
+
+/// The source of a row, and its marks.
+pub(super) struct Origin {
+    file: Option<IncludedFile>,
+    /// The row's position in that file's table, from 1.
+    row: u64,
+    deviations: Vec<Deviation>,
+    is_duplicate: bool,
+}
+
+impl Origin {
+    /// Reads the origin of a row in a batch.
+    pub(super) fn read(source: &CombinedTable, batch: &Batch, row: usize) -> Self {
+        let cell = |name: &str| batch.table().column(name).map_or("", |column| column.value(row));
+        // A file may have several tables, so its name does not tell which one a row is from.
+        let (place, mut end) = (batch.places().get(row).map_or(u64::MAX, |it| u64::from(*it)), 0);
+        let file = source.sources.iter().find(|file| {
+            end += file.report.rows;
+            place < end
+        });
+        let marks = format!("; {};", cell(columns::DEVIATIONS));
+        let is_marked = |it: &&Deviation| marks.contains(&format!("; {}: {};", it.column, it.code));
+        let reported = file.into_iter().flat_map(|file| &file.report.deviations);
+        Self {
+            file: file.cloned(),
+            row: cell(columns::ROW).parse().unwrap_or(1),
+            deviations: reported.filter(is_marked).cloned().collect(),
+            is_duplicate: cell(columns::DUPLICATE) == "true",
+        }
+    }
+
+    /// Returns whether the row's cell in a column deviates from the specification.
+    pub(super) fn deviates_in(&self, field: &Field) -> bool {
+        self.deviations.iter().any(|it| is_about(it, field))
+    }
+
+    /// Shows a cell of the row, with the reason if it deviates.
+    pub(super) fn cell(&self, frame: &Frame, field: &Field, text: &str, is_odd: bool) -> Markup {
+        let own = self.deviations.iter().filter(|it| is_about(it, field));
+        let reasons: Vec<&str> = own.map(|it| frame.text(say::deviation(&it.code))).collect();
+        html! {
+            @if reasons.is_empty() {
+                (reading::cell(frame, text, is_odd))
+            } @else {
+                @if !text.trim().is_empty() { mark.odd { (text) } " " }
+                small.reason { span aria-hidden="true" { "†\u{a0}" } (reasons.join(", ")) }
+            }
+        }
+    }
+
+    /// Links to the row in its file, and shows the marks that no cell among `shown` has.
+    pub(super) fn source(&self, frame: &Frame, shown: &[Field]) -> Markup {
+        let unseen =
+            self.deviations.iter().filter(|it| !shown.iter().any(|field| is_about(it, field)));
+        html! {
+            @if let Some(file) = &self.file {
+                " "
+                a.origin href=(source_link(frame, file, self.row)) rel="nofollow" {
+                    (frame.text(say::SOURCE))
+                    span.hidden { ": " (cut(&file.file)) ", " (frame.text(say::ROW)) " " (self.row) }
+                }
+            }
+            @if self.is_duplicate {
+                " " small.reason { span aria-hidden="true" { "‡\u{a0}" } (frame.text(say::DUPLICATE)) }
+            }
+            @for deviation in unseen {
+                " "
+                small.reason {
+                    span aria-hidden="true" { "†\u{a0}" }
+                    (cut(&deviation.column)) ": " (frame.text(say::deviation(&deviation.code)))
+                }
+            }
+        }
+    }
+}
+
+fn is_about(deviation: &Deviation, field: &Field) -> bool {
+    deviation.column == field.column().name()
+}
+
+/// Explains the marks on a page of rows, and names the columns that are left out.
+pub(super) fn legend(frame: &Frame, sheet: &Sheet, origins: &[Origin]) -> Markup {
+    let explain = |it: &Deviation| (sheet.label(&it.column), reading::message(frame, &it.message));
+    let kinds: BTreeSet<(String, String)> =
+        origins.iter().flat_map(|origin| &origin.deviations).map(explain).collect();
+    let empty = sheet.empty_fields().take(COLUMNS_SHOWN).map(|field| sheet.title(field));
+    let empty: Vec<String> = empty.collect();
+    html! {
+        @if !kinds.is_empty() {
+            details.remarks.rests {
+                summary { "† " (frame.text(say::MARKS)) }
+                ul { @for (column, message) in kinds.iter().take(LEGEND_MAX) {
+                    li { strong { (column) } ": " (message) }
+                } }
+            }
+        }
+        @if origins.iter().any(|origin| origin.is_duplicate) {
+            p.quiet.rests { "‡ " (frame.text(say::DUPLICATE_TEXT)) }
+        }
+        @if !origins.is_empty() && !empty.is_empty() {
+            p.quiet.rests { (frame.text(say::EMPTY_COLUMNS)) " " (empty.join(", ")) "." }
+        }
+    }
+}

@@ -1,0 +1,88 @@
+//! The links that download the result of a table page.
+
+use dela_http::request::table::ESCAPE_FORMULAS;
+use dela_tables::Field;
+use maud::{Markup, html};
+
+use super::sheet::Sheet;
+use crate::components::layout::Frame;
+use crate::i18n::specification::{DOWNLOAD_RESULT, FOR_PROGRAMS};
+use crate::i18n::{files as say, groups};
+use crate::public::dataset::code_samples::{is_text, row_examples};
+use crate::public::dataset::files::rows;
+
+/// The most rows below the header of an Excel sheet.
+const SHEET_ROWS_MAX: usize = 1_048_575;
+
+/// A result that can be downloaded.
+pub(crate) struct Downloads<'a> {
+    pub(crate) sheet: &'a Sheet,
+    /// The parameters that the result has beside the sheet's.
+    pub(crate) options: &'a [(&'a str, &'a str)],
+    /// The number of rows or groups.
+    pub(crate) rows: usize,
+    pub(crate) is_grouped: bool,
+    pub(crate) has_places: bool,
+}
+
+impl Downloads<'_> {
+    fn link(&self, format: &str, name: &str) -> Markup {
+        let mut options = self.options.to_vec();
+        options.extend((format == "csv").then_some((ESCAPE_FORMULAS, "true")));
+        html! { a.button.second href=(self.sheet.api(format, &options)) { (name) } }
+    }
+
+    /// Links to the formats that people open.
+    fn files(&self, frame: &Frame) -> Markup {
+        html! {
+            @if self.rows <= SHEET_ROWS_MAX { (self.link("xlsx", "Excel (xlsx)")) }
+            (self.link("csv-semicolon", frame.text(say::FOR_EXCEL)))
+            (self.link("csv", frame.text(say::CSV)))
+            (self.link("parquet", "Parquet"))
+            @if self.has_places { (self.link("geojson", "GeoJSON")) }
+        }
+    }
+
+    /// Shows them in one line, between a label and a link to their `terms`.
+    pub(crate) fn line(&self, frame: &Frame, terms: &Markup) -> Markup {
+        let label = if self.is_grouped {
+            frame.text(DOWNLOAD_RESULT).to_owned()
+        } else {
+            format!("{} {}:", frame.text(say::DOWNLOAD), rows(frame, self.rows as u64))
+        };
+        html! { p.buttons.takeaway { span { (label) } (self.files(frame)) (terms) } }
+    }
+
+    /// Returns the columns of the result that programs must not read as numbers.
+    fn text_columns(&self) -> Vec<&str> {
+        let request = self.sheet.request().unwrap_or_default();
+        let table = &self.sheet.table;
+        let fields: Vec<&Field> = if self.is_grouped {
+            request.groups.iter().filter_map(|group| table.field(&group.column)).collect()
+        } else if request.query.columns.is_empty() {
+            table.fields().iter().collect()
+        } else {
+            request.query.columns.iter().filter_map(|name| table.field(name)).collect()
+        };
+        let texts = |it: &&Field| is_text(it.column().kind(), it.column().meaning().role);
+        fields.into_iter().filter(texts).map(Field::key).collect()
+    }
+
+    /// Shows all formats, and code that reads the result.
+    pub(crate) fn section(&self, frame: &Frame) -> Markup {
+        let csv = self.sheet.api("csv", self.options);
+        html! {
+            section.downloads {
+                h2 { (frame.text(if self.is_grouped { groups::TAKE } else { say::TAKE })) }
+                p.buttons {
+                    (self.files(frame))
+                    (self.link("jsonl", "JSON Lines"))
+                    (self.link("json", frame.text(say::JSON_PAGES)))
+                }
+                @if self.rows > SHEET_ROWS_MAX { p.quiet.rests { (frame.text(say::TOO_LONG_FOR_EXCEL)) } }
+                h3.hidden { (frame.text(FOR_PROGRAMS)) }
+                (row_examples(frame, &frame.absolute(&csv).unwrap_or_else(|| csv.clone()), &self.text_columns()))
+            }
+        }
+    }
+}

@@ -1,0 +1,192 @@
+//! The search field and the filters of a table page.
+//!
+//! Invariant: a form passes on every parameter that it has no field for, and every filter is listed
+//! above the result.
+
+use dela_catalogue::language::Words;
+use dela_tables::{Field, Kind, Query, QueryError, Warning};
+use maud::{Markup, html};
+
+use super::sheet::Sheet;
+use super::{CELL_CHARS_MAX, combined, cut, kind_name};
+use crate::components::layout::Frame;
+use crate::components::visualisation::caption::condition;
+use crate::i18n::{files as say, groups};
+use crate::public::dataset::files::kind;
+
+/// The most columns that the form can filter. The URL can filter all of them.
+const FILTERED_MAX: usize = 24;
+
+/// The most values that a filter offers in a list.
+const CHOICES_MAX: usize = 40;
+
+/// The code of the warning that a column's total is aggregated together with its parts.
+const INCLUDES_TOTALS: &str = "includes-totals";
+
+fn is_range(field: &Field) -> bool {
+    matches!(field.column().kind(), Kind::Number | Kind::Date)
+}
+
+/// Reads the values of each column in the form, if they are few and short.
+pub(crate) fn choices(sheet: &Sheet) -> Result<Vec<Option<Vec<String>>>, QueryError> {
+    let read = |field: &Field| -> Result<Option<Vec<String>>, QueryError> {
+        let is_shape = field.column().kind() == Kind::Geometry;
+        if is_range(field) || is_shape || field.distinct() > CHOICES_MAX {
+            return Ok(None);
+        }
+        let mut values = sheet.table.values(field.key(), CHOICES_MAX)?;
+        values.retain(|value| !value.trim().is_empty());
+        Ok(values.iter().all(|value| value.len() <= CELL_CHARS_MAX).then_some(values))
+    };
+    sheet.fields().take(FILTERED_MAX).map(read).collect()
+}
+
+/// Shows the field that searches all columns. A search keeps the rest of the query.
+pub(crate) fn search(frame: &Frame, sheet: &Sheet) -> Markup {
+    let kept = sheet.asked().filter(|(name, _)| *name != "_search");
+    let is_grouped = sheet.asked().any(|(name, _)| sheet.is_grouping(name));
+    let shows_rows = !is_grouped && sheet.combined().is_none();
+    let action = format!("{}#{}", sheet.path(), if shows_rows { "rows" } else { "result" });
+    html! {
+        form.search role="search" method="get" action=(action) {
+            (sheet.hidden_fields(frame, kept.chain(sheet.chart.pairs())))
+            label.hidden for="row-search" { (frame.text(say::SEARCH_ROWS)) }
+            input #row-search type="search" name="_search" value=(sheet.given("_search"))
+                placeholder=(frame.text(say::SEARCH_ROWS)) autocomplete="off";
+            button type="submit" { (frame.words.search_button) }
+        }
+    }
+}
+
+/// Lists the filters and the search, each with a link that removes it.
+pub(crate) fn active(frame: &Frame, sheet: &Sheet) -> Markup {
+    let request = sheet.request().unwrap_or_default();
+    let conditions = sheet.asked().filter_map(|(name, value)| {
+        if name == "_search" {
+            return Some((name, value, format!("{}: {}", frame.words.search_button, cut(value))));
+        }
+        let is_filter = name != "_edition" && !sheet.is_grouping(name);
+        let filter = Query::parse([(name, value)]).ok()?.filters.pop().filter(|_| is_filter)?;
+        let text = sheet.combined().and_then(|source| combined::condition(frame, source, &filter));
+        let text =
+            text.unwrap_or_else(|| condition(frame.language, &sheet.labelled(&request, &filter)));
+        Some((name, value, text))
+    });
+    let conditions: Vec<(&str, &str, String)> = conditions.collect();
+    let is_no_condition = |name: &str, _: &str| conditions.iter().all(|(one, ..)| *one != name);
+    html! {
+        @if !conditions.is_empty() {
+            ul.chosen {
+                @for (name, value, text) in &conditions {
+                    @let link = sheet.link(frame, |one, its| (one, its) != (*name, *value), None);
+                    li { a href=(format!("{link}#result")) {
+                        span.hidden { (frame.words.remove_filter) " " } (text) span aria-hidden="true" { "\u{a0}×" }
+                    } }
+                }
+                @if conditions.len() > 1 {
+                    li { a.plain href=(sheet.link(frame, is_no_condition, None)) { (frame.text(say::CLEAR)) } }
+                }
+            }
+        }
+    }
+}
+
+/// Shows a form that excludes a value from each column whose totals the `warnings` are about.
+pub(crate) fn exclude_totals(frame: &Frame, sheet: &Sheet, warnings: &[Warning]) -> Markup {
+    let warned = warnings.iter().filter(|warning| warning.code == INCLUDES_TOTALS);
+    let fields = warned.filter_map(|warning| sheet.table.field(warning.column.as_deref()?));
+    let fields: Vec<&Field> = fields.collect();
+    html! {
+        @if !fields.is_empty() {
+            div.change.exclude {
+                form method="get" action=(format!("{}#result", sheet.path())) {
+                    (sheet.hidden_fields(frame, sheet.asked()))
+                    @for (number, field) in fields.iter().enumerate() {
+                        @let id = format!("exclude{number}");
+                        div {
+                            label for=(id) { (frame.text(groups::EXCLUDE_WHERE)) " " (sheet.title(field)) " " (frame.text(groups::IS)) }
+                            input id=(id) type="text" name=(format!("{}__differs", field.key())) autocomplete="off";
+                        }
+                    }
+                    button.button.second type="submit" { (frame.text(groups::EXCLUDE)) }
+                }
+            }
+        }
+    }
+}
+
+/// Shows the form that filters the columns. `choices` has the values that each one offers.
+pub(crate) fn form(frame: &Frame, sheet: &Sheet, choices: &[Option<Vec<String>>]) -> Markup {
+    // The parameters whose values the form's own fields show.
+    let mut shown = Vec::new();
+    let mut fieldsets = Vec::new();
+    for (number, (field, choices)) in sheet.fields().zip(choices).enumerate() {
+        fieldsets.push(fieldset(frame, sheet, (number, field), choices.as_deref(), &mut shown));
+    }
+    let kept = sheet.asked().filter(|(name, value)| {
+        !(shown.iter().any(|one| one == name) && sheet.given(name) == *value)
+    });
+    html! {
+        details.filters {
+            summary { (frame.text(say::FILTER)) }
+            form method="get" action=(format!("{}#result", sheet.path())) {
+                (sheet.hidden_fields(frame, kept.chain(sheet.chart.pairs())))
+                div.columns { @for fieldset in &fieldsets { (fieldset) } }
+                p.buttons { button.button type="submit" { (frame.text(say::SHOW)) } }
+            }
+        }
+    }
+}
+
+/// Returns the fields that filter a column: a list if it has few values, a range if they can be
+/// compared, and else a word. It adds the names of the parameters that they show to `shown`.
+fn fieldset(
+    frame: &Frame,
+    sheet: &Sheet,
+    (number, field): (usize, &Field),
+    choices: Option<&[String]>,
+    shown: &mut Vec<String>,
+) -> Markup {
+    let mut input = |comparison: &str, label: Words| {
+        let name = format!("{}__{comparison}", field.key());
+        let id = format!("f{number}-{comparison}");
+        let markup = html! {
+            label for=(id) { (frame.text(label)) }
+            input id=(id) type="text" name=(name) value=(sheet.given(&name)) autocomplete="off";
+        };
+        shown.push(name);
+        markup
+    };
+    let controls = if is_range(field) {
+        html! { (input("greater", say::FROM)) (input("less", say::TO)) }
+    } else if let Some(choices) = choices {
+        let name = equal_to(field);
+        let chosen = choices.iter().find(|choice| *choice == sheet.given(&name));
+        shown.extend(chosen.map(|_| name.clone()));
+        html! {
+            label.hidden for=(format!("f{number}")) { (sheet.title(field)) }
+            select id=(format!("f{number}")) name=(name) {
+                option value="" { (frame.text(say::ANY)) }
+                @for choice in choices {
+                    option value=(choice) selected[Some(choice) == chosen] { (sheet.wording(field, choice)) }
+                }
+            }
+        }
+    } else {
+        input("contains", say::CONTAINS)
+    };
+    html! {
+        fieldset.range[is_range(field)] {
+            legend { (sheet.title(field)) " " span.quiet { (frame.text(kind(kind_name(field.column().kind())))) } }
+            (controls)
+        }
+    }
+}
+
+/// Returns the parameter that selects one value of a column. It is the column's key, unless that
+/// could be taken for another parameter.
+pub(crate) fn equal_to(field: &Field) -> String {
+    let key = field.key();
+    let is_plain = key != "lang" && !key.starts_with('_') && !key.contains("__");
+    if is_plain { key.to_owned() } else { format!("{key}__exact") }
+}

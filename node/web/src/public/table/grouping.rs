@@ -1,0 +1,217 @@
+//! The form that groups the rows of a table page, and the links from groups back to rows.
+//!
+//! A form cannot choose the names of its parameters, as `leverantor__groupby` requires. It has its
+//! own, and the page redirects them to those of the API, so that a result has one URL.
+
+use dela_catalogue::language::Words;
+use dela_http::request::table::Question;
+use dela_tables::schema::Summing;
+use dela_tables::{Aggregate, Field, Function, Kind, Period, Role, ValueType};
+use maud::{Markup, html};
+
+use super::COLUMNS_SHOWN;
+use super::filters::equal_to;
+use super::listing::{Cell, Listing};
+use super::sheet::Sheet;
+use crate::components::aggregate::{function_name, group_of, period_name};
+use crate::components::layout::Frame;
+use crate::i18n::groups as say;
+
+/// The form's parameters. A group is written `PERIOD:COLUMN`, with an empty period for plain values.
+const GROUPS: [&str; 2] = ["_group", "_then_group"];
+const FUNCTION: &str = "_calculate";
+const COLUMN: &str = "_of";
+
+/// The value of [`FUNCTION`] that only counts rows.
+const ROWS_ONLY: &str = "rows";
+
+/// A measure is offered as a group if it has at most this many values, as grades have.
+const MEASURE_GROUPS_MAX: usize = 40;
+
+/// A submitted form.
+pub(crate) struct Choice {
+    groups: Vec<String>,
+    function: Option<Function>,
+    column: Option<String>,
+}
+
+impl Choice {
+    /// Removes the form's parameters from a question. Returns `None` if it was not submitted.
+    pub(crate) fn take(question: &mut Question) -> Option<Self> {
+        let word = question.take(FUNCTION)?;
+        Some(Self {
+            groups: GROUPS.iter().filter_map(|name| question.take(name)).collect(),
+            function: Function::ALL.into_iter().find(|function| function.word() == word),
+            column: question.take(COLUMN).filter(|column| !column.is_empty()),
+        })
+    }
+
+    /// Returns the URL of the result. It always counts the rows. Groups by time are in order of
+    /// time, and others have the largest first.
+    pub(crate) fn location(&self, frame: &Frame, sheet: &Sheet) -> String {
+        let mut groups: Vec<_> = self.groups.iter().filter_map(|it| it.split_once(':')).collect();
+        // A result has one column for each name, so the second choice of a column replaces the first.
+        groups.reverse();
+        groups.dedup_by_key(|(_, column)| *column);
+        groups.reverse();
+        let is_time = |(_, column): &(&str, &str)| {
+            let is_time = |it: &Field| it.column().kind() == Kind::Date || it.role() == Role::Time;
+            sheet.table.field(column).is_some_and(is_time)
+        };
+        let mut added: Vec<(String, &str)> =
+            groups.iter().map(|(period, column)| (format!("{column}__groupby"), *period)).collect();
+        let rows = Aggregate::new("", Function::Count).key();
+        let chosen = self.column.as_deref().zip(self.function);
+        let chosen = chosen.map(|(column, function)| Aggregate::new(column, function).key());
+        added.extend(chosen.iter().chain([&rows]).map(|key| (key.clone(), "")));
+        if !groups.is_empty() && !groups.iter().any(is_time) {
+            added.push(("_sort_desc".to_owned(), chosen.as_ref().unwrap_or(&rows).as_str()));
+        }
+        let added = added.iter().map(|(name, value)| (name.as_str(), *value));
+        format!("{}#result", sheet.link(frame, |name, _| sheet.selects_rows(name), added))
+    }
+}
+
+/// Returns the value of an option that groups by a column.
+fn group_value(field: &Field, period: Option<Period>) -> String {
+    format!("{}:{}", period.map_or("", Period::word), field.key())
+}
+
+/// Returns the value and the text of each way to group by a column.
+fn ways_to_group(sheet: &Sheet, field: &Field) -> Vec<(String, String)> {
+    let is_amount = field.role() == Role::Measure && field.distinct() > MEASURE_GROUPS_MAX;
+    let periods = match (field.column().kind(), field.value_type()) {
+        (Kind::Geometry, _) => Vec::new(),
+        (_, ValueType::Day | ValueType::Moment { .. }) => Period::ALL.map(Some).to_vec(),
+        // Weeks, months and quarters have no finer periods.
+        (Kind::Date, _) => vec![Some(Period::Year), None],
+        _ if is_amount => Vec::new(),
+        _ => vec![None],
+    };
+    periods.into_iter().map(|period| group_option(sheet, field, period)).collect()
+}
+
+fn group_option(sheet: &Sheet, field: &Field, period: Option<Period>) -> (String, String) {
+    let text = match period {
+        Some(period) => {
+            format!("{} ({})", sheet.title(field), period_name(period).text(sheet.language))
+        }
+        None => sheet.title(field),
+    };
+    (group_value(field, period), text)
+}
+
+/// Returns the columns that can be calculated with, the likeliest first.
+pub(crate) fn operands(sheet: &Sheet) -> Vec<&Field> {
+    let is_operand = |field: &&Field| matches!(field.column().kind(), Kind::Number | Kind::Date);
+    let mut fields: Vec<&Field> = sheet.fields().filter(is_operand).collect();
+    fields.sort_by_key(|field| {
+        let column = field.column();
+        let is_summed = column.meaning().summing != Summing::Never;
+        (field.role() != Role::Measure, !is_summed, field.value_type() == ValueType::Integer)
+    });
+    fields.truncate(COLUMNS_SHOWN);
+    fields
+}
+
+/// Shows a list. The chosen option is added if it is missing, because a URL can ask for more than
+/// the form offers.
+pub(crate) fn select(
+    frame: &Frame,
+    (name, label): (&str, Words),
+    options: &[(String, String)],
+    chosen: Option<&(String, String)>,
+) -> Markup {
+    let missing = chosen.filter(|(value, _)| options.iter().all(|(one, _)| one != value));
+    let id = format!("group{name}");
+    html! {
+        div {
+            label for=(id) { (frame.text(label)) }
+            select id=(id) name=(name) {
+                @for (value, text) in options.iter().chain(missing) {
+                    option value=(value) selected[chosen.is_some_and(|(one, _)| one == value)] { (text) }
+                }
+            }
+        }
+    }
+}
+
+/// Shows the form, filled in with the grouping of the page.
+pub(super) fn form(frame: &Frame, sheet: &Sheet) -> Markup {
+    let (table, request) = (&sheet.table, sheet.request().unwrap_or_default());
+    let option = |value: &str, text: Words| (value.to_owned(), frame.text(text).to_owned());
+    let group = |index: usize, field: (&str, Words), nothing: Words| {
+        let ways = sheet.fields().take(COLUMNS_SHOWN).flat_map(|it| ways_to_group(sheet, it));
+        let options: Vec<_> = [option("", nothing)].into_iter().chain(ways).collect();
+        let chosen = request.groups.get(index);
+        let chosen =
+            chosen.and_then(|it| Some(group_option(sheet, table.field(&it.column)?, it.period)));
+        select(frame, field, &options, chosen.as_ref())
+    };
+    let function = |function: Function| option(function.word(), function_name(function));
+    let functions = [Function::Sum, Function::Avg, Function::Min, Function::Max, Function::Count];
+    let functions = [option(ROWS_ONLY, say::ROWS_ONLY)].into_iter().chain(functions.map(function));
+    let column = |field: &Field| (field.key().to_owned(), sheet.title(field));
+    let columns: Vec<_> = operands(sheet).into_iter().map(column).collect();
+    let mut aggregates = request.aggregates.iter().filter(|one| !one.column.is_empty());
+    let chosen = aggregates
+        .find_map(|one| Some((function(one.function), column(table.field(&one.column)?))));
+    let (chosen_function, chosen_column) = chosen.unzip();
+    let is_grouped = sheet.asked().any(|(name, _)| sheet.is_grouping(name));
+    // A combined table has its comparison instead.
+    let needs_groups = !table.fits_in_memory() && sheet.combined().is_none();
+    let [first, second] = GROUPS;
+    html! {
+        details.change.grouping open[is_grouped || needs_groups] {
+            summary { (frame.text(say::GROUP)) }
+            form method="get" action=(sheet.path()) {
+                (sheet.hidden_fields(frame, sheet.asked().filter(|(name, _)| sheet.selects_rows(name))))
+                (group(0, (first, say::GROUP_BY), say::ALL_ROWS))
+                (group(1, (second, say::THEN_BY), say::NOTHING_MORE))
+                @if columns.is_empty() && chosen_column.is_none() {
+                    input type="hidden" name=(FUNCTION) value=(ROWS_ONLY);
+                } @else {
+                    (select(frame, (FUNCTION, say::CALCULATE), &functions.collect::<Vec<_>>(), chosen_function.as_ref()))
+                    (select(frame, (COLUMN, say::OF_COLUMN), &columns, chosen_column.as_ref()))
+                }
+                button.button type="submit" { (frame.text(say::SUBMIT)) }
+            }
+        }
+    }
+}
+
+/// Links to the same rows without grouping, if they are grouped.
+pub(super) fn back_to_rows(frame: &Frame, sheet: &Sheet) -> Markup {
+    html! {
+        @if sheet.asked().any(|(name, _)| sheet.is_grouping(name)) {
+            @let link = sheet.link(frame, |name, _| sheet.selects_rows(name), None);
+            p.back { a href=(format!("{link}#result")) { (frame.text(say::BACK)) } }
+        }
+    }
+}
+
+/// Returns the URL of the rows of one group. Returns `None` if the result is not grouped, or if
+/// the page lacks one of the group's values.
+pub(super) fn link_to_rows(
+    frame: &Frame,
+    sheet: &Sheet,
+    listing: &Listing,
+    row: &[Cell],
+) -> Option<String> {
+    let request = &listing.request;
+    let mut added: Vec<(String, &str)> = Vec::new();
+    for group in &request.groups {
+        let is_its = |field: &Field| group_of(&sheet.table, request, field) == Some(group);
+        let (field, cell) = listing.fields.iter().zip(row).find(|(field, _)| is_its(field))?;
+        added.push(match cell.text.trim() {
+            _ if !cell.is_whole => return None,
+            "" => (format!("{}__isnull", field.key()), ""),
+            _ => (equal_to(field), cell.text.as_str()),
+        });
+    }
+    let is_kept = |name: &str, value: &str| {
+        sheet.selects_rows(name) && !added.iter().any(|(one, its)| one == name && *its == value)
+    };
+    let pairs = added.iter().map(|(name, value)| (name.as_str(), *value));
+    (!added.is_empty()).then(|| format!("{}#result", sheet.link(frame, is_kept, pairs)))
+}

@@ -1,0 +1,135 @@
+//! Runs the query of a table page, and keeps the rows or groups that the page lists.
+//!
+//! Invariant: its size does not depend on the table. Long cells are shortened as they are read.
+
+use dela_tables::{Field, QueryError, Request, Table, Warning};
+
+use super::COLUMNS_SHOWN;
+use super::combined::{self, Origin};
+use super::sheet::Sheet;
+use crate::components::visualisation::groups::GroupChart;
+
+/// Returns the number of rows on a page. Wide rows are fewer, so that the page stays below 100 kB,
+/// and short enough to read as cards.
+const fn rows_per_page(columns: usize) -> usize {
+    match columns {
+        0..=8 => 50,
+        9..=16 => 25,
+        17..=24 => 15,
+        _ => 10,
+    }
+}
+
+/// The most characters of a cell that are kept. A link to a group's rows needs its whole value,
+/// and fifty longer links would make the page too large.
+const KEPT_CHARS_MAX: usize = 300;
+
+/// The most bytes of groups that a chart is drawn from: 250,000 names with their sums.
+const GROUPS_BYTES_MAX: usize = 16 * 1024 * 1024;
+
+/// A cell of a listed row.
+pub(super) struct Cell {
+    pub(super) text: String,
+    pub(super) is_odd: bool,
+    /// Whether `text` is the whole value.
+    pub(super) is_whole: bool,
+}
+
+/// One page of a result.
+pub(crate) struct Listing {
+    pub(crate) request: Request,
+    /// The columns that are shown.
+    pub(super) fields: Vec<Field>,
+    pub(super) rows: Vec<Vec<Cell>>,
+    /// The origin of each row, if they are rows of a combined table.
+    pub(super) origins: Vec<Origin>,
+    /// The number of rows or groups before this page.
+    pub(super) after: usize,
+    /// The most rows or groups on a page.
+    pub(super) step: usize,
+    /// The number of rows or groups in the result.
+    pub(crate) total: usize,
+    /// The number of the table's rows that pass the filters.
+    pub(super) matching_rows: usize,
+    pub(super) left_out: usize,
+    /// The warnings about the aggregates, and about a combined table.
+    pub(crate) warnings: Vec<Warning>,
+    /// The chart of all groups.
+    pub(crate) chart: Option<GroupChart>,
+}
+
+impl Listing {
+    /// Runs a sheet's query.
+    pub(crate) fn new(sheet: &Sheet) -> Result<Self, QueryError> {
+        let table = &sheet.table;
+        let mut request = sheet.request()?;
+        if request.query.columns.is_empty() && !request.is_grouped() {
+            let shown = sheet.fields().take(COLUMNS_SHOWN);
+            request.query.columns = shown.map(|field| field.key().to_owned()).collect();
+        }
+        request.query.columns.truncate(COLUMNS_SHOWN);
+        let step = rows_per_page(match request.query.columns.len() {
+            0 => request.groups.len() + request.aggregates.len(),
+            chosen => chosen,
+        });
+        request.query.limit = step;
+        // The chart needs all groups, and the page is then a part of them.
+        let needs_all = !request.groups.is_empty();
+        let mut first = request.clone();
+        if needs_all {
+            (first.query.after, first.query.limit) = (0, usize::MAX);
+        }
+        let combined = sheet.combined().filter(|_| !request.is_grouped());
+        let added = combined.map_or(0, |_| combined::add_origin(table, &mut first.query.columns));
+        let mut cursor = table.run(&first)?;
+        let shown = cursor.fields().len().saturating_sub(added).min(COLUMNS_SHOWN);
+        let mut listing = Self {
+            fields: cursor.fields().iter().take(shown).cloned().collect(),
+            rows: Vec::new(),
+            origins: Vec::new(),
+            after: request.query.after.min(cursor.total()),
+            step,
+            total: cursor.total(),
+            matching_rows: cursor.matching_rows(),
+            left_out: cursor.left_out(),
+            warnings: cursor.result_warnings().to_vec(),
+            chart: None,
+            request,
+        };
+        listing.warnings.extend(combined::page_warnings(table.source_warnings(&listing.request)));
+        if needs_all {
+            if let Some(batch) = cursor.into_batch(GROUPS_BYTES_MAX)? {
+                let (groups, rows) = ((batch.table(), &*listing.fields), listing.matching_rows);
+                listing.chart = GroupChart::new(sheet, &listing.request, groups, rows);
+                listing.add_rows(batch.table(), listing.after);
+                return Ok(listing);
+            }
+            cursor = table.run(&listing.request)?;
+        }
+        while let Some(batch) = cursor.next_batch()? {
+            listing.add_rows(batch.table(), 0);
+            if let Some(source) = combined {
+                let rows = 0..batch.table().rows().min(step);
+                listing.origins.extend(rows.map(|row| Origin::read(source, &batch, row)));
+            }
+        }
+        Ok(listing)
+    }
+
+    fn add_rows(&mut self, batch: &Table, skipped: usize) {
+        for row in (skipped..batch.rows()).take(self.step) {
+            let cells = self.fields.iter().zip(batch.row(row)).map(|(field, value)| {
+                let text: String = value.chars().take(KEPT_CHARS_MAX).collect();
+                let is_whole = text.len() == value.len();
+                Cell { text, is_odd: field.column().is_odd(value), is_whole }
+            });
+            self.rows.push(cells.collect());
+        }
+    }
+
+    /// Returns whether the order is descending, if the result is sorted by this column.
+    pub(super) fn descends(&self, field: &Field) -> Option<bool> {
+        let (column, descends) = self.request.query.sort.as_ref()?;
+        (column == field.key()).then_some(*descends)
+    }
+}

@@ -1,0 +1,294 @@
+//! A table with the parameters of its page, and the URLs and form fields that are built from them.
+//!
+//! Invariant: a link or form starts at the first row, unless it sets `_after` itself.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use dela_core::combined::CombinedTable;
+use dela_core::publish::edition_files::SharedEdition;
+use dela_core::tables::{OpenTable, Origin};
+use dela_http::request::table::Question;
+use dela_http::url;
+use dela_tables::specification::columns;
+use dela_tables::{Field, Filter, Kind, QueryError, Request, Unanswerable, is_grouping_parameter};
+use maud::{Markup, html};
+
+use super::{combined, cut};
+use crate::components::aggregate;
+use crate::components::layout::Frame;
+use crate::components::visualisation::ChartOptions;
+use crate::i18n::language::Language;
+use crate::i18n::specification as say;
+use crate::public::dataset::decimals::Decimals;
+
+/// The parameters that select a part of a result.
+const PAGING: [&str; 3] = ["_after", "_limit", "_size"];
+
+/// The parameter by which the sort form reverses `_sort`. A form cannot rename it to `_sort_desc`.
+pub(super) const ORDER: &str = "_order";
+
+/// A table, and the query that a visitor has made on it.
+pub(crate) struct Sheet {
+    /// The path of the page.
+    path: String,
+    /// The keys of the columns that the page neither shows nor offers, unless the URL names them.
+    hidden: BTreeSet<String>,
+    pub(crate) language: Language,
+    pub(crate) table: OpenTable,
+    /// The parameters, without those of the chart.
+    pub(crate) question: Question,
+    pub(crate) chart: ChartOptions,
+    pub(super) decimals: Decimals,
+    /// The values for queries, by the names and values of parameters with numbers that were typed
+    /// in the page's notation. Links and forms keep them as typed.
+    translated: BTreeMap<(String, String), String>,
+}
+
+/// Returns whether a parameter selects columns.
+pub(super) fn is_column_choice(name: &str) -> bool {
+    matches!(name, "_columns" | "_col")
+}
+
+/// Returns whether a parameter sets the sort order.
+pub(crate) fn is_sort(name: &str) -> bool {
+    matches!(name, "_sort" | "_sort_desc") || name.ends_with("__sort")
+}
+
+impl Sheet {
+    fn new(
+        path: String,
+        table: OpenTable,
+        mut question: Question,
+        language: Language,
+    ) -> Result<Self, QueryError> {
+        if question.take(ORDER).is_some_and(|order| order == "desc") {
+            for (name, _) in question.rest.iter_mut().filter(|(name, _)| name == "_sort") {
+                name.push_str("_desc");
+            }
+        }
+        let chart = ChartOptions::take(&mut question);
+        let hidden = match table.origin() {
+            Origin::Edition(..) => BTreeSet::new(),
+            Origin::Combined(_) => combined::hidden_columns(&table)?,
+        };
+        let decimals = Decimals::of_table(language, &table)?;
+        // Only the last search counts, and each one costs queries.
+        let search = question.asked().filter(|(name, _)| *name == "_search").last();
+        let mut translated = BTreeMap::new();
+        for (name, value) in question.asked().filter(|(name, _)| *name != "_search").chain(search) {
+            let key = || (name.to_owned(), value.to_owned());
+            translated.extend(decimals.translate(&table, (name, value))?.map(|it| (key(), it)));
+        }
+        Ok(Self { path, hidden, language, table, question, chart, decimals, translated })
+    }
+
+    /// Makes the sheet of a table in a dataset's file. It reads the disk.
+    pub(crate) fn of_file(
+        shared: &SharedEdition,
+        table: OpenTable,
+        question: Question,
+        language: Language,
+    ) -> Result<Self, QueryError> {
+        Self::new(format!("/dataset/{}/table", shared.dataset()), table, question, language)
+    }
+
+    /// Makes the sheet of a combined table, for the page at `path`. It reads the disk.
+    pub(crate) fn of_combined(
+        source: Arc<CombinedTable>,
+        path: String,
+        mut question: Question,
+        language: Language,
+    ) -> Result<Self, QueryError> {
+        // It has no files or editions of its own.
+        (question.file, question.table) = (None, 0);
+        question.rest.retain(|(name, _)| name != "_edition");
+        Self::new(path, source.into(), question, language)
+    }
+
+    /// Returns the combined table, if it is one.
+    pub(crate) fn combined(&self) -> Option<&CombinedTable> {
+        match self.table.origin() {
+            Origin::Edition(..) => None,
+            Origin::Combined(source) => Some(source),
+        }
+    }
+
+    /// Returns the name of the file or the title of the specification.
+    pub(super) fn name(&self) -> &str {
+        match self.table.origin() {
+            Origin::Edition(shared, _) => &shared.name,
+            Origin::Combined(source) => &source.specification.title,
+        }
+    }
+
+    /// Returns the columns that the page shows and offers.
+    pub(crate) fn fields(&self) -> impl Iterator<Item = &Field> {
+        self.table.fields().iter().filter(|field| !self.hidden.contains(field.key()))
+    }
+
+    /// Returns the specification's columns that are hidden because no row has a value in them.
+    pub(super) fn empty_fields(&self) -> impl Iterator<Item = &Field> {
+        self.table.fields().iter().filter(|field| {
+            self.hidden.contains(field.key()) && !columns::ALL.contains(&field.key())
+        })
+    }
+
+    /// Returns a column's title, or else its key.
+    pub(crate) fn title(&self, field: &Field) -> String {
+        let added = self.combined().and_then(|it| combined::column_title(it, field.key()));
+        match added {
+            Some(title) => title.text(self.language).to_owned(),
+            None => cut(field.column().title().unwrap_or(field.key())),
+        }
+    }
+
+    /// Returns the name of a column in filters and captions. A file's columns keep their keys, and
+    /// those of a combined table have their titles.
+    pub(crate) fn label(&self, key: &str) -> String {
+        let field = self.combined().and_then(|_| self.table.field(key));
+        field.map_or_else(|| key.to_owned(), |field| self.title(field))
+    }
+
+    /// Returns a value as people read it. A combined table stores yes and no as `true` and `false`.
+    pub(crate) fn wording<'a>(&self, field: &Field, value: &'a str) -> &'a str {
+        match (self.combined(), field.column().kind(), value) {
+            (Some(_), Kind::Boolean, "true") => say::YES.text(self.language),
+            (Some(_), Kind::Boolean, "false") => say::NO.text(self.language),
+            _ => value,
+        }
+    }
+
+    /// Gives a filter's column or aggregate its name for people.
+    pub(crate) fn labelled(&self, request: &Request, filter: &Filter) -> Filter {
+        let field = self.table.field(&filter.column);
+        let value = field.map_or(&*filter.value, |it| self.wording(it, &filter.value)).to_owned();
+        let filter = Filter { column: self.label(&filter.column), value, ..*filter };
+        aggregate::with_name(self.language, &self.table, request, filter)
+    }
+
+    /// Returns the parameters, without the empty fields that forms submit.
+    pub(crate) fn asked(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.question.asked()
+    }
+
+    /// Returns the parameters, with their numbers in the notation of the file.
+    fn queried(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.asked().map(|(name, value)| {
+            let translated = self.translated.get(&(name.to_owned(), value.to_owned()));
+            (name, translated.map_or(value, String::as_str))
+        })
+    }
+
+    /// Rewrites the URL of this page for the link to the other language, in which a typed `1,250`
+    /// would be another number.
+    pub(crate) fn for_other_language(&self, here: &str) -> String {
+        let (path, query) = here.split_once('?').unwrap_or((here, ""));
+        let rewrite = |(name, value): (String, String)| {
+            let neutral = self.decimals.neutral_limit((&name, &value));
+            let neutral =
+                neutral.or_else(|| self.translated.get(&(name.clone(), value.clone())).cloned());
+            (name, neutral.unwrap_or(value))
+        };
+        let pairs: Vec<_> =
+            form_urlencoded::parse(query.as_bytes()).into_owned().map(rewrite).collect();
+        url::with_query(path, pairs.iter().map(|(name, value)| (name.as_str(), value.as_str())))
+    }
+
+    /// Parses the parameters.
+    pub(crate) fn request(&self) -> Result<Request, Unanswerable> {
+        self.table.request(self.queried().filter(|(name, _)| *name != "_edition"))
+    }
+
+    /// Returns the value of a parameter, or an empty text.
+    pub(crate) fn given(&self, name: &str) -> &str {
+        self.asked().find(|(one, _)| *one == name).map_or("", |(_, value)| value)
+    }
+
+    /// Returns whether a parameter names a group or an aggregate.
+    pub(super) fn is_grouping(&self, name: &str) -> bool {
+        is_grouping_parameter(name) && self.table.fields().iter().all(|field| field.key() != name)
+    }
+
+    /// Returns whether a parameter means the same however the rows are grouped: it is the edition,
+    /// the search, or a filter on one of the table's own columns.
+    pub(crate) fn selects_rows(&self, name: &str) -> bool {
+        let is_on_result = name.rsplit_once("__").is_some_and(|(of, _)| self.is_grouping(of));
+        let is_layout = is_sort(name) || PAGING.contains(&name) || is_column_choice(name);
+        !(is_on_result || is_layout || self.is_grouping(name))
+    }
+
+    /// Returns the path of the page, for the action of a form.
+    pub(crate) fn path(&self) -> &str {
+        &self.path
+    }
+
+    /// Returns the parameters that choose the table among those of its dataset.
+    fn identity(&self) -> Vec<(&'static str, String)> {
+        let Origin::Edition(shared, _) = self.table.origin() else { return Vec::new() };
+        let name = &shared.name;
+        let mut pairs = vec![("_file", name.clone())];
+        if self.question.table > 0 {
+            pairs.push(("_table", self.question.table.to_string()));
+        }
+        pairs
+    }
+
+    /// Returns the URL of this page with the parameters that `is_kept` accepts, and `added`.
+    pub(crate) fn link<'a>(
+        &'a self,
+        frame: &Frame,
+        is_kept: impl Fn(&str, &str) -> bool,
+        added: impl IntoIterator<Item = (&'a str, &'a str)>,
+    ) -> String {
+        self.link_to(&self.path, frame, is_kept, added)
+    }
+
+    /// The same for another page of the table.
+    pub(crate) fn link_to<'a>(
+        &'a self,
+        path: &str,
+        frame: &Frame,
+        is_kept: impl Fn(&str, &str) -> bool,
+        added: impl IntoIterator<Item = (&'a str, &'a str)>,
+    ) -> String {
+        let kept = self.asked().chain(self.chart.pairs());
+        let kept = kept.filter(|(name, value)| *name != "_after" && is_kept(name, value));
+        let identity = self.identity();
+        let mut pairs = vec![("lang", frame.language.tag())];
+        pairs.extend(identity.iter().map(|(name, value)| (*name, value.as_str())));
+        let (page, rest) = (url::with_query(path, pairs), url::query(kept.chain(added)));
+        if rest.is_empty() { page } else { format!("{page}&{rest}") }
+    }
+
+    /// Returns the hidden fields by which a form comes back to this table, and passes on `more`.
+    pub(crate) fn hidden_fields<'a>(
+        &'a self,
+        frame: &Frame,
+        more: impl IntoIterator<Item = (&'a str, &'a str)>,
+    ) -> Markup {
+        let more = more.into_iter().filter(|(name, _)| *name != "_after");
+        html! {
+            input type="hidden" name="lang" value=(frame.language.tag());
+            @for (name, value) in self.identity() { input type="hidden" name=(name) value=(value); }
+            @for (name, value) in more { input type="hidden" name=(name) value=(value); }
+        }
+    }
+
+    /// Returns the URL at which the API returns the whole result in a format, with further
+    /// `options`.
+    pub(super) fn api(&self, format: &str, options: &[(&str, &str)]) -> String {
+        let identity = self.identity();
+        let mut pairs: Vec<(&str, &str)> =
+            identity.iter().map(|(name, value)| (*name, value.as_str())).collect();
+        pairs.extend(self.queried().filter(|(name, _)| !PAGING.contains(name)));
+        pairs.extend(options.iter().copied().chain([("_format", format)]));
+        let path = match self.table.origin() {
+            Origin::Edition(shared, _) => format!("/api/v1/datasets/{}/rows", shared.dataset()),
+            Origin::Combined(source) => {
+                format!("/api/v1/specifications/{}/rows", source.specification.id)
+            }
+        };
+        url::with_query(&path, pairs)
+    }
+}

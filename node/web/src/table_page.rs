@@ -1,0 +1,144 @@
+//! The handler of the table page, and the choice of chart and map for a table of any size.
+//!
+//! Invariants:
+//! - A table is loaded into memory only for its chart, and only if it fits.
+//! - A chart or map is drawn from all matching rows, or not at all.
+
+use std::sync::Arc;
+
+use axum::extract::State;
+use axum::response::{IntoResponse as _, Redirect, Response};
+use dela_core::publish::edition_files::SharedEdition;
+use dela_core::query::DatasetName;
+use dela_http::app::App;
+use dela_http::error::ApiError;
+use dela_http::request::table::Question;
+use dela_http::request::{Segment, blocking, blocking_large, blocking_query};
+use dela_tables::{Query, QueryError, Request};
+use maud::Markup;
+
+use super::components::layout::{Frame, Masthead};
+use super::components::map::{self, MapData, MapState};
+use super::components::visualisation::Picture;
+use super::public::specification::related;
+use super::public::table::grouping::Choice;
+use super::public::table::sheet::Sheet;
+use super::public::table::{self, Contents};
+use super::{PageRequest, respond};
+
+/// The largest table that is loaded like any query, in some milliseconds. Larger ones take turns.
+const SMALL_BYTES_MAX: u64 = 2 * 1024 * 1024;
+
+/// Serves the page of a table in a dataset's file.
+pub(crate) async fn table(
+    State(app): State<App>,
+    segment: Result<Segment, ApiError>,
+    mut visit: PageRequest,
+) -> Response {
+    let shown = Box::pin(show(&app, segment, &mut visit)).await;
+    shown.unwrap_or_else(|refusal| respond(Err(refusal), &visit))
+}
+
+async fn show(
+    app: &App,
+    segment: Result<Segment, ApiError>,
+    visit: &mut PageRequest,
+) -> Result<Response, ApiError> {
+    let name = segment?.0.parse::<DatasetName>()?;
+    let mut question = Question::read(&visit.query)?;
+    question.take("lang");
+    let choice = Choice::take(&mut question);
+    let state = MapState::take(&mut question)?;
+    let (shared, file) = app.find_table(name.clone(), &question).await?;
+    let (language, source) = (visit.language, shared.clone());
+    let open = move || Sheet::of_file(&source, file, question, language).map(Arc::new);
+    let sheet = blocking_query(open).await?;
+    visit.here = sheet.for_other_language(&visit.here);
+    let (frame, index) = (frame_of(app, visit).await?, app.index.clone());
+    if let Some(choice) = choice {
+        return Ok(Redirect::to(&choice.location(&frame, &sheet)).into_response());
+    }
+    let queried = Arc::clone(&sheet);
+    let mut contents = blocking_query(move || Contents::new(&queried)).await?;
+    if let Some(query) = pictured_rows(&contents) {
+        let map = draw_map(&frame, &sheet, query.clone(), state).await?;
+        contents.picture = Some(Picture { map, ..picture(app, &shared, &sheet, query).await? });
+    }
+    let render = move || {
+        let view = index.dataset(&name)?;
+        let related = related::same_data(&frame, &index, &view, Some(sheet.table.schema()));
+        Ok::<_, ApiError>(table::page(&frame, &view, (&sheet, &contents), &related))
+    };
+    Ok(respond(blocking(render).await, &*visit))
+}
+
+/// Looks up the frame of a page.
+pub(super) async fn frame_of(app: &App, visit: &PageRequest) -> Result<Frame, ApiError> {
+    let (app, masthead) = (app.clone(), Masthead::from(visit));
+    let look_up = move || {
+        let frame = Frame::new(&app.index, masthead)?;
+        Ok::<_, ApiError>(frame.with_sources(app.reporter().sources_status()))
+    };
+    blocking(look_up).await
+}
+
+/// Returns the query of the rows that a chart and a map show, if the page lists any rows.
+pub(super) fn pictured_rows(contents: &Contents) -> Option<Query> {
+    let listing = contents.listing.as_ref().ok()?;
+    (!listing.request.is_grouped() && listing.total > 0).then(|| listing.request.query.clone())
+}
+
+/// Returns the chart of the rows that match a query, without a map.
+pub(super) async fn picture(
+    app: &App,
+    shared: &SharedEdition,
+    sheet: &Arc<Sheet>,
+    query: Query,
+) -> Result<Picture, ApiError> {
+    let file = &sheet.table;
+    let is_default = sheet.question.table == 0
+        && query.filters.is_empty()
+        && query.search.trim().is_empty()
+        && sheet.chart.pairs().next().is_none();
+    let (reader, shared) = (app.clone(), shared.clone());
+    let read_schema = move || reader.tables.schema(&shared);
+    if !file.fits_in_memory() {
+        let schema = if is_default { blocking(read_schema).await? } else { None };
+        let chart = schema.and_then(|it| it.chart);
+        return Ok(Picture { chart, map: None, is_adjustable: false });
+    }
+    let is_small = file.loaded_bytes() <= SMALL_BYTES_MAX;
+    // Paging and sorting do not change the chart. Only the newest edition has a signed one.
+    if !is_small
+        && is_default
+        && sheet.question.edition()?.is_none()
+        && let Some(schema) = blocking(read_schema).await?
+    {
+        return Ok(Picture { chart: schema.chart, map: None, is_adjustable: true });
+    }
+    let sheet = Arc::clone(sheet);
+    let draw = move || {
+        let table = sheet.table.load()?;
+        let rows = table.matching(&query)?;
+        let chart = table.chart(&rows, &sheet.chart.wish());
+        Ok::<_, QueryError>(Picture { chart, map: None, is_adjustable: rows.len() > 1 })
+    };
+    if is_small { blocking_query(draw).await } else { blocking_large(draw).await }
+}
+
+/// Draws the map of the rows that match a query, if the table has coordinates.
+pub(super) async fn draw_map(
+    frame: &Frame,
+    sheet: &Arc<Sheet>,
+    Query { filters, search, .. }: Query,
+    state: MapState,
+) -> Result<Option<Markup>, ApiError> {
+    let (frame, sheet) = (frame.clone(), Arc::clone(sheet));
+    let request = Request::from(Query { filters, search, limit: usize::MAX, ..Query::default() });
+    let draw = move || {
+        let data = MapData::read(&sheet.table, &request, &state)?;
+        let draw = |data: MapData| map::interactive(&frame, &data, sheet.path(), &sheet.question);
+        Ok::<_, QueryError>(data.map(draw))
+    };
+    blocking_query(draw).await
+}
