@@ -85,7 +85,7 @@ fn strictest(holds: impl IntoIterator<Item = Option<Hold>>) -> Option<Hold> {
 
 /// How the values of a property are read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-enum Reading {
+enum ValueKind {
     Access,
     Lifecycle,
     Prose,
@@ -103,7 +103,7 @@ fn local_name(property: &str) -> String {
     name.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect()
 }
 
-impl Reading {
+impl ValueKind {
     fn of(property: &str) -> Option<Self> {
         if property == term::ADMS_STATUS {
             return Some(Self::Lifecycle);
@@ -155,12 +155,12 @@ impl Reading {
 
 /// Finds the marks in one description. Many distributions may share a long statement, so each value
 /// is read once.
-struct Finder<'a> {
+struct MarkFinder<'a> {
     description: &'a Description,
-    read: HashMap<(Reading, &'a Object), Option<Hold>>,
+    read: HashMap<(ValueKind, &'a Object), Option<Hold>>,
 }
 
-impl<'a> Finder<'a> {
+impl<'a> MarkFinder<'a> {
     fn new(description: &'a Description) -> Self {
         Self { description, read: HashMap::new() }
     }
@@ -194,7 +194,7 @@ impl<'a> Finder<'a> {
     /// Returns the strictest mark of one resource, if it prevents fetching.
     fn hold(&mut self, subject: Option<&'a Subject>, level: &'static str) -> Option<Hold> {
         let holds = subject?.properties.iter().map(|property| {
-            let reading = Reading::of(&property.predicate)?;
+            let reading = ValueKind::of(&property.predicate)?;
             strictest(property.objects.iter().map(|value| self.value(reading, value)))
         });
         strictest(holds).map(|hold| hold.at(level))
@@ -206,12 +206,12 @@ impl<'a> Finder<'a> {
         strictest(subjects.map(|subject| self.hold(Some(subject), "")))
     }
 
-    fn value(&mut self, reading: Reading, value: &'a Object) -> Option<Hold> {
+    fn value(&mut self, reading: ValueKind, value: &'a Object) -> Option<Hold> {
         if let Some(known) = self.read.get(&(reading, value)) {
             return known.clone();
         }
         let hold = match reading {
-            Reading::Pair => self.pair(value),
+            ValueKind::Pair => self.pair(value),
             _ => self.statement(reading, value),
         };
         self.read.insert((reading, value), hold.clone());
@@ -221,14 +221,14 @@ impl<'a> Finder<'a> {
     fn pair(&mut self, pair: &Object) -> Option<Hold> {
         let pair = self.subject(pair)?;
         let name = pair.objects(SCHEMA_NAME).first()?.text()?;
-        let reading = Reading::of(name).filter(|reading| *reading != Reading::Pair)?;
+        let reading = ValueKind::of(name).filter(|reading| *reading != ValueKind::Pair)?;
         let values = pair.objects(term::SCHEMA_VALUE).iter();
         let hold = strictest(values.map(|value| self.value(reading, value)))?;
         Some(Hold { text: quoted(&format!("{name}: {}", hold.text)), ..hold })
     }
 
     /// Reads a value by its own text or IRI, and by its labels.
-    fn statement(&self, reading: Reading, value: &Object) -> Option<Hold> {
+    fn statement(&self, reading: ValueKind, value: &Object) -> Option<Hold> {
         let properties = self.subject(value).into_iter().flat_map(|it| &it.properties);
         let labels = properties.filter(|it| LABELS.contains(&&*local_name(&it.predicate)));
         let labels = labels.flat_map(|it| &it.objects).filter_map(Object::text);
@@ -241,10 +241,10 @@ impl<'a> Finder<'a> {
             (Some(own @ (Mark::Closed | Mark::Suspect | Mark::Open, _)), _) | (Some(own), None) => {
                 own
             }
-            (Some(own @ (Mark::Silent, _)), Some(_)) if reading == Reading::Lifecycle => own,
+            (Some(own @ (Mark::Silent, _)), Some(_)) if reading == ValueKind::Lifecycle => own,
             (_, Some(label)) => label,
-            (None, None) if reading == Reading::Prose => return None,
-            (None, None) if reading == Reading::Lifecycle => (Mark::Unknown, "status: ?"),
+            (None, None) if reading == ValueKind::Prose => return None,
+            (None, None) if reading == ValueKind::Lifecycle => (Mark::Unknown, "status: ?"),
             (None, None) => (Mark::Unknown, "accessRights: ?"),
         };
         mark.holds().then(|| Hold { level: "", mark, text: quoted(text) })
@@ -258,12 +258,12 @@ fn quoted(text: &str) -> String {
 
 /// Returns whether an entry or one of its distributions has a mark that holds links.
 pub fn is_marked(description: &Description) -> bool {
-    Finder::new(description).any_hold().is_some()
+    MarkFinder::new(description).any_hold().is_some()
 }
 
 /// Returns the warning about an entry with a mark that needs a review.
 pub(crate) fn notice(description: &Description) -> Option<Notice> {
-    let mut finder = Finder::new(description);
+    let mut finder = MarkFinder::new(description);
     let own = finder.hold(finder.entity(), "");
     if own.as_ref().is_some_and(Hold::is_explicit) {
         return None;
@@ -292,7 +292,7 @@ impl Marks {
         let (mut marks, mut marked) = (Self::default(), Vec::new());
         let mut members: HashMap<String, BTreeSet<String>> = HashMap::new();
         for description in descriptions {
-            let (mut finder, iri) = (Finder::new(&description), description.iri().to_owned());
+            let (mut finder, iri) = (MarkFinder::new(&description), description.iri().to_owned());
             let hold = finder.hold(finder.entity(), "its catalogue or series");
             marked.extend(hold.map(|hold| (iri.clone(), hold)));
             for parent in finder.parents() {
@@ -321,7 +321,7 @@ impl Marks {
     /// form of [`Link::address`](crate::links::Link::address).
     pub fn held_links(&self, dataset: &Description) -> BTreeMap<String, Hold> {
         const SERVICE: &str = "its data service";
-        let mut finder = Finder::new(dataset);
+        let mut finder = MarkFinder::new(dataset);
         let above = finder.parents().chain([dataset.iri()]).map(|it| self.holds.get(it).cloned());
         let of_dataset = strictest(above.chain([finder.hold(finder.entity(), "the dataset")]));
         let services = self.services.get(dataset.iri()).into_iter().flatten();

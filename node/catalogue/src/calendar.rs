@@ -145,7 +145,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_day_is_read_and_written_as_people_do() {
+    fn days_are_parsed_and_formatted() {
         let day = Day::parse("2026-11-26T08:00:00Z").unwrap();
         assert_eq!(day.to_string(), "2026-11-26");
         assert_eq!(day.long(Language::Swedish), "26 november 2026");
@@ -168,7 +168,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_day_is_not_read() {
+    fn invalid_days_are_rejected() {
         for text in ["", "2026-02-30", "2026-13-01", "förra året", "2026-1-1 xx", "00000001"] {
             assert_eq!(Day::parse(text), None, "{text}");
         }

@@ -32,7 +32,7 @@ pub(crate) use forms::HIGH_VALUE_REGULATION;
 use nodes::Nodes;
 use rules::{Class, Rule, Test};
 use shapes::Violation;
-use words::Sentences;
+use words::FindingText;
 
 /// Validation options.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -99,21 +99,22 @@ pub fn description(
     options: CheckOptions,
 ) -> Vec<Finding> {
     let nodes = Nodes::of(kind, description);
-    let judge = Judge { description, nodes: &nodes, language: options.language };
+    let judge = Validator { description, nodes: &nodes, language: options.language };
     let mut findings = BTreeSet::new();
     if options.profile == Profile::DcatApSe {
         findings.extend(rules::all().flat_map(|rule| judge.rule(rule)));
         findings.extend(judge.portal());
         findings.extend(judge.high_value(kind));
     }
-    let said: BTreeSet<_> = findings
+    let finding_text: BTreeSet<_> = findings
         .iter()
         .map(|found: &Finding| (found.subject.clone(), found.path.clone()))
         .collect();
     let european = shapes::violations(description)
         .filter(|violation| options.profile == Profile::DcatAp || !violation.is_swedish_usage())
         .map(|violation| judge.shape(violation, options.profile));
-    let is_new = |found: &Finding| !said.contains(&(found.subject.clone(), found.path.clone()));
+    let is_new =
+        |found: &Finding| !finding_text.contains(&(found.subject.clone(), found.path.clone()));
     findings.extend(european.filter(is_new));
     findings.into_iter().collect()
 }
@@ -124,13 +125,13 @@ pub fn conforms_to_dcat_ap(description: &Description) -> bool {
 }
 
 /// Applies rules to one description.
-struct Judge<'a> {
+struct Validator<'a> {
     description: &'a Description,
     nodes: &'a Nodes,
     language: Language,
 }
 
-impl Judge<'_> {
+impl Validator<'_> {
     /// Returns a finding for each node that violates a DCAT-AP-SE rule.
     fn rule(&self, rule: Rule) -> Vec<Finding> {
         let nodes = self.nodes.of_class(rule.class).iter();
@@ -138,10 +139,16 @@ impl Judge<'_> {
         broken
             .map(|node| {
                 let objects = self.description.objects(node, rule.property);
-                let mut said =
+                let mut finding_text =
                     words::sentences(rule.class, rule.property, rule.test, self.language);
-                said.message = quoted(said.message, rule.test, objects);
-                self.finding(rule.severity, rule.id.to_owned(), node, Some(rule.property), said)
+                finding_text.message = quoted(finding_text.message, rule.test, objects);
+                self.finding(
+                    rule.severity,
+                    rule.id.to_owned(),
+                    node,
+                    Some(rule.property),
+                    finding_text,
+                )
             })
             .collect()
     }
@@ -170,9 +177,10 @@ impl Judge<'_> {
             Profile::DcatApSe => Severity::Warning,
             Profile::DcatAp => Severity::Error,
         };
-        let mut said = words::sentences(class, property, test, self.language);
-        said.message = quoted(said.message, test, self.description.objects(node, property));
-        self.finding(severity, violation.rule(), node, Some(property), said)
+        let mut finding_text = words::sentences(class, property, test, self.language);
+        finding_text.message =
+            quoted(finding_text.message, test, self.description.objects(node, property));
+        self.finding(severity, violation.rule(), node, Some(property), finding_text)
     }
 
     /// Finds constructs that the national portal's harvester rejects.
@@ -182,17 +190,17 @@ impl Judge<'_> {
         for subject in self.description.subjects() {
             let node = &subject.name;
             if self.description.objects(node, term::RDF_TYPE).contains(&record) {
-                let said = words::CATALOGUE_RECORD.sentences(self.language);
+                let finding_text = words::CATALOGUE_RECORD.sentences(self.language);
                 let rule = "catalogue-record".to_owned();
-                findings.push(self.finding(Severity::Warning, rule, node, None, said));
+                findings.push(self.finding(Severity::Warning, rule, node, None, finding_text));
             }
         }
         let publishers = self.nodes.of_class(Class::Agent);
         for contact in self.nodes.of_class(Class::Contact) {
             if publishers.contains(contact) {
-                let said = words::SHARED_CONTACT.sentences(self.language);
+                let finding_text = words::SHARED_CONTACT.sentences(self.language);
                 let rule = "contact-publisher".to_owned();
-                findings.push(self.finding(Severity::Error, rule, contact, None, said));
+                findings.push(self.finding(Severity::Error, rule, contact, None, finding_text));
             }
         }
         findings
@@ -210,14 +218,14 @@ impl Judge<'_> {
         let law = Some(term::DCATAP_APPLICABLE_LEGISLATION);
         let mut findings = Vec::new();
         if applies && none_covered {
-            let said = words::NO_HIGH_VALUE_FORM.sentences(self.language);
+            let finding_text = words::NO_HIGH_VALUE_DISTRIBUTION.sentences(self.language);
             let rule = "dataset-hvd-distribution".to_owned();
-            findings.push(self.finding(Severity::Warning, rule, &entity, law, said));
+            findings.push(self.finding(Severity::Warning, rule, &entity, law, finding_text));
         }
         if has_category && !applies {
-            let said = words::CATEGORY_WITHOUT_LAW.sentences(self.language);
+            let finding_text = words::CATEGORY_WITHOUT_LAW.sentences(self.language);
             let rule = "hvd-legislation".to_owned();
-            findings.push(self.finding(Severity::Warning, rule, &entity, law, said));
+            findings.push(self.finding(Severity::Warning, rule, &entity, law, finding_text));
         }
         findings
     }
@@ -228,7 +236,7 @@ impl Judge<'_> {
         rule: String,
         node: &Node,
         property: Option<&str>,
-        said: Sentences,
+        finding_text: FindingText,
     ) -> Finding {
         let path = self.nodes.path(node, property);
         Finding {
@@ -237,9 +245,9 @@ impl Judge<'_> {
             subject: shown(node.iri().unwrap_or(self.description.iri())).into_owned(),
             path: Some(shown(&path).into_owned()).filter(|path| !path.is_empty()),
             line: None,
-            message: shown(&said.message).into_owned(),
-            why: said.why,
-            remedy: said.remedy,
+            message: shown(&finding_text.message).into_owned(),
+            why: finding_text.why,
+            remedy: finding_text.remedy,
         }
     }
 }
@@ -276,7 +284,7 @@ fn empty_catalogues(imported: &Imported, language: Language) -> Vec<Finding> {
         .filter(|(_, predicate, _)| lists.contains(predicate))
         .filter_map(|(subject, ..)| subject.iri())
         .collect();
-    let Sentences { message, why, remedy } = words::EMPTY_CATALOGUE.sentences(language);
+    let FindingText { message, why, remedy } = words::EMPTY_CATALOGUE.sentences(language);
     imported
         .entries
         .iter()

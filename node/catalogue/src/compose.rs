@@ -80,7 +80,7 @@ pub fn description(
 ) -> Result<Description, ComposeError> {
     let iri = match given(new.iri.as_deref()) {
         Some(iri) => absolute("iri", iri)?,
-        None => made_up(required("title", &new.title)?, agency),
+        None => derive_iri(required("title", &new.title)?, agency),
     };
     let mut graph = Composer { triples: Vec::new(), iri: iri.clone() };
     let dataset = Node::Iri(iri.clone());
@@ -112,7 +112,7 @@ pub fn description(
 
 /// Derives an IRI from the agency and the titles, so that composing the same dataset again updates
 /// it instead of creating a duplicate.
-fn made_up(titles: Vec<Text>, agency: &AgencyId) -> String {
+fn derive_iri(titles: Vec<Text>, agency: &AgencyId) -> String {
     let mut titles: Vec<String> = titles
         .into_iter()
         .map(|title| format!("{}@{}", title.text, title.language.unwrap_or_default()))

@@ -116,11 +116,11 @@ fn rdf(data: &[u8], format: Format) {
     assert_eq!(triples.iter().collect::<BTreeSet<_>>().len(), triples.len(), "a triple twice");
     assert!(graph.warnings().len() <= FINDINGS_MAX);
     for triple in &triples {
-        clean(triple);
+        assert_valid(triple);
     }
     for form in Format::ALL {
-        if let Some(read) = again(&triples, form) {
-            same(&triples, &read, form);
+        if let Some(read) = round_trip(&triples, form) {
+            assert_same(&triples, &read, form);
         }
     }
     let Some(found) = imported(data, format.into()) else { return };
@@ -182,10 +182,10 @@ fn other_form(data: &[u8], form: Form) {
     let Some(found) = imported(data, form) else { return };
     entries(&found, data);
     for entry in &found.entries {
-        entry.description.owned_triples().for_each(|triple| clean(&triple));
+        entry.description.owned_triples().for_each(|triple| assert_valid(&triple));
     }
-    let again = imported(data, form).map(|again| again.entries);
-    assert!(again.as_ref() == Some(&found.entries), "other records the second time");
+    let second = imported(data, form).map(|it| it.entries);
+    assert!(second.as_ref() == Some(&found.entries), "other records the second time");
 }
 
 /// Checks the invariants of imported entries, in any format.
@@ -206,7 +206,7 @@ fn imported(data: &[u8], form: Form) -> Option<Imported> {
 }
 
 /// Asserts that IRIs are absolute and language tags normalised, as the rest of the node assumes.
-fn clean((subject, predicate, object): &Triple) {
+fn assert_valid((subject, predicate, object): &Triple) {
     let absolute = |iri: &str| assert!(Iri::parse(iri).is_ok(), "<{iri}> is no absolute IRI");
     subject.iri().into_iter().for_each(absolute);
     absolute(predicate);
@@ -229,7 +229,7 @@ fn written(triples: &[Triple], format: Format) -> Vec<u8> {
 
 /// Serialises a graph and parses it again. Returns `None` if the graph is empty and the format
 /// cannot express that.
-fn again(triples: &[Triple], format: Format) -> Option<Vec<Triple>> {
+fn round_trip(triples: &[Triple], format: Format) -> Option<Vec<Triple>> {
     let bytes = written(triples, format);
     match rdf::parse(&bytes, format, None) {
         Ok(graph) => Some(graph.triples().collect()),
@@ -242,7 +242,7 @@ fn again(triples: &[Triple], format: Format) -> Option<Vec<Triple>> {
 
 /// Asserts that a graph survived a round trip. RDF/XML may lose triples, and blank nodes may be
 /// renumbered.
-fn same(before: &[Triple], after: &[Triple], format: Format) {
+fn assert_same(before: &[Triple], after: &[Triple], format: Format) {
     if format == Format::RdfXml {
         assert!(after.len() <= before.len(), "{format}: more than was written");
         return;
@@ -306,5 +306,5 @@ pub fn dataset(data: &[u8]) {
     let Ok(composed) = compose::description(&new, &agency, None) else { return };
     assert_eq!(Description::decode(&composed.encode()).as_ref(), Ok(&composed));
     assert_eq!(compose::description(&new, &agency, None).as_ref(), Ok(&composed));
-    composed.owned_triples().for_each(|triple| clean(&triple));
+    composed.owned_triples().for_each(|triple| assert_valid(&triple));
 }

@@ -166,7 +166,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_geometry_in_degrees_has_no_box() {
+    fn only_geometries_in_degrees_have_a_box() {
         let nested = "GEOMETRYCOLLECTION(".repeat(10_000);
         let deep = format!("{{\"coordinates\":{}", "[".repeat(100_000));
         for text in [

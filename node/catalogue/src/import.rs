@@ -200,7 +200,7 @@ pub(crate) fn read_keeping<E>(
     agency: &AgencyId,
     keep: impl Fn(Entry) -> E,
 ) -> Result<(Imported<E>, Annotations), ImportError> {
-    let (imported, mut annotations) = divide(reader::whole(bytes, options)?, agency, keep)?;
+    let (imported, mut annotations) = split_entries(reader::whole(bytes, options)?, agency, keep)?;
     refuse_all_private(&imported)?;
     inspect::locate(&mut annotations, bytes);
     Ok((imported, annotations))
@@ -228,7 +228,7 @@ pub(crate) fn private_ids(
 }
 
 /// Splits a catalogue into entries. The result is empty only if all are marked as not public.
-fn divide<E>(
+fn split_entries<E>(
     page: reader::Page,
     agency: &AgencyId,
     keep: impl Fn(Entry) -> E,
@@ -274,7 +274,7 @@ fn divide<E>(
 }
 
 /// Builds the entry for one entity's triples.
-fn entry(graph: &Graph, part: &split::Part) -> Result<Entry, ImportError> {
+fn entry(graph: &Graph, part: &split::EntityTriples) -> Result<Entry, ImportError> {
     let iri = graph.iri(part.entity).unwrap_or_default();
     Ok(Entry { kind: part.kind, description: numbered(graph, iri, &part.triples)? })
 }

@@ -77,7 +77,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_first_language_that_is_spoken_is_taken() {
+    fn the_first_supported_language_is_chosen() {
         assert_eq!(Language::accepted("de, en;q=0.8, sv"), Some(Language::English));
         assert_eq!(Language::accepted("nb-NO,nb;q=0.9,en;q=0.8"), Some(Language::Swedish));
         assert_eq!(Language::accepted("fi, *"), None);

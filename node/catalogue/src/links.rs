@@ -201,7 +201,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_is_called_by_where_it_was_read() {
+    fn a_file_is_named_after_its_url() {
         for (address, format, name) in [
             (
                 "https://data.norrvik.example/oppna/badplatser.csv",
@@ -247,7 +247,7 @@ mod tests {
     }
 
     #[test]
-    fn every_name_is_one_that_files_may_have() {
+    fn every_name_is_a_valid_file_name() {
         let long = format!("https://{}.example/{}", "a".repeat(300), "å".repeat(300));
         let odd = [
             &long,
@@ -286,7 +286,7 @@ mod tests {
     }
 
     #[test]
-    fn services_are_told_from_files() {
+    fn services_are_distinguished_from_files() {
         for (address, format, leads) in [
             ("https://a.example/a.csv", "", LeadsTo::File),
             ("https://a.example/karta", "WMS", LeadsTo::Service),

@@ -209,7 +209,7 @@ impl Reader {
             ("a", false) => {
                 self.end_run();
                 self.link =
-                    tag.attribute("href").and_then(|to| words::leads(&entities::decoded(to)));
+                    tag.attribute("href").and_then(|to| words::link_target(&entities::decoded(to)));
             }
             ("a", true) => self.end_run(),
             ("li", false) => {

@@ -73,7 +73,7 @@ pub enum Format {
 }
 
 /// The names, media types and extensions of a format.
-struct Facts {
+struct FormatSpec {
     format: Format,
     name: &'static str,
     media_type: &'static str,
@@ -82,43 +82,43 @@ struct Facts {
 }
 
 /// All formats, in the order of the variants. The first extension of each is used for output.
-const FORMATS: [Facts; 6] = [
-    Facts {
+const FORMATS: [FormatSpec; 6] = [
+    FormatSpec {
         format: Format::Turtle,
         name: "turtle",
         media_type: "text/turtle",
         other_media_types: &["application/x-turtle", "application/turtle", "text/n3"],
         extensions: &["ttl", "turtle", "n3"],
     },
-    Facts {
+    FormatSpec {
         format: Format::RdfXml,
         name: "rdf-xml",
         media_type: "application/rdf+xml",
         other_media_types: &["application/xml", "text/xml"],
         extensions: &["rdf", "xml", "owl"],
     },
-    Facts {
+    FormatSpec {
         format: Format::JsonLd,
         name: "json-ld",
         media_type: "application/ld+json",
         other_media_types: &["application/json"],
         extensions: &["jsonld", "json"],
     },
-    Facts {
+    FormatSpec {
         format: Format::NTriples,
         name: "n-triples",
         media_type: "application/n-triples",
         other_media_types: &["text/ntriples"],
         extensions: &["nt"],
     },
-    Facts {
+    FormatSpec {
         format: Format::NQuads,
         name: "n-quads",
         media_type: "application/n-quads",
         other_media_types: &["text/x-nquads"],
         extensions: &["nq"],
     },
-    Facts {
+    FormatSpec {
         format: Format::TriG,
         name: "trig",
         media_type: "application/trig",
@@ -132,28 +132,28 @@ impl Format {
     pub const ALL: [Self; 6] =
         [Self::Turtle, Self::RdfXml, Self::JsonLd, Self::NTriples, Self::NQuads, Self::TriG];
 
-    fn facts(self) -> &'static Facts {
+    fn spec(self) -> &'static FormatSpec {
         &FORMATS[self as usize]
     }
 
     /// Returns the name used in the API: `turtle`, `rdf-xml`, `json-ld`, ...
     pub fn name(self) -> &'static str {
-        self.facts().name
+        self.spec().name
     }
 
     /// Returns the registered media type.
     pub fn media_type(self) -> &'static str {
-        self.facts().media_type
+        self.spec().media_type
     }
 
     /// Returns the usual file extension, without the dot.
     pub fn extension(self) -> &'static str {
-        self.facts().extensions.first().copied().unwrap_or_default()
+        self.spec().extensions.first().copied().unwrap_or_default()
     }
 
     /// Returns the format with this API name.
     pub fn from_name(name: &str) -> Option<Self> {
-        FORMATS.iter().find(|facts| facts.name == name).map(|facts| facts.format)
+        FORMATS.iter().find(|spec| spec.name == name).map(|spec| spec.format)
     }
 
     /// Finds the format of a media type; parameters after `;` are ignored.
@@ -163,10 +163,10 @@ impl Format {
         let essence = media_type.split(';').next().unwrap_or_default().trim().to_ascii_lowercase();
         FORMATS
             .iter()
-            .find(|facts| {
-                facts.media_type == essence || facts.other_media_types.contains(&essence.as_str())
+            .find(|spec| {
+                spec.media_type == essence || spec.other_media_types.contains(&essence.as_str())
             })
-            .map(|facts| facts.format)
+            .map(|spec| spec.format)
     }
 
     /// Finds the format by the extension of a file name or of the path of a URL.
@@ -176,8 +176,8 @@ impl Format {
         let extension = extension.to_ascii_lowercase();
         FORMATS
             .iter()
-            .find(|facts| facts.extensions.contains(&extension.as_str()))
-            .map(|facts| facts.format)
+            .find(|spec| spec.extensions.contains(&extension.as_str()))
+            .map(|spec| spec.format)
     }
 
     /// Guesses the format from the start of a file. The fallback is Turtle, whose parser also reads

@@ -223,12 +223,12 @@ fn read_place(task: &Task, file: &[u8], fetch: &dyn Fetch) -> Result<Option<Read
                 // Only a check needs all descriptions at once.
                 let (read, annotations) =
                     import::read_keeping(file, &options, &task.agency, |entry| task.keep(&entry))?;
-                let reading = task.tell(read, None, Validators::default());
+                let reading = task.build_reading(read, None, Validators::default());
                 return Ok(Some(task.annotate(reading, &annotations)));
             }
             let (read, annotations) =
                 import::read_keeping(file, &options, &task.agency, |entry| entry)?;
-            let reading = task.check_and_tell(read, file, Validators::default());
+            let reading = task.check_and_build(read, file, Validators::default());
             Ok(Some(task.annotate(reading, &annotations)))
         }
         Place::Address { address, kind, known } => {
@@ -236,7 +236,7 @@ fn read_place(task: &Task, file: &[u8], fetch: &dyn Fetch) -> Result<Option<Read
             let read =
                 import::harvest_annotated(fetch, address, &options, known.as_ref(), &task.agency)?;
             Ok(read.map(|(whole, annotations)| {
-                let reading = task.check_and_tell(whole.imported, &whole.body, whole.validators);
+                let reading = task.check_and_build(whole.imported, &whole.body, whole.validators);
                 task.annotate(reading, &annotations)
             }))
         }
@@ -244,7 +244,7 @@ fn read_place(task: &Task, file: &[u8], fetch: &dyn Fetch) -> Result<Option<Read
 }
 
 /// The data that a reading retains for each entry.
-struct Kept {
+struct EntrySummary {
     kind: RecordKind,
     readable_links: usize,
     statement: Option<Statement>,
@@ -273,30 +273,36 @@ impl Task {
         reading
     }
 
-    fn keep(&self, entry: &Entry) -> Kept {
+    fn keep(&self, entry: &Entry) -> EntrySummary {
         let is_wanted = self.is_wanted || inventory::is_row(entry);
         let statement = is_wanted.then(|| Statement::describe(entry.kind, &entry.description));
-        Kept { kind: entry.kind, readable_links: readable_links(entry), statement }
+        EntrySummary { kind: entry.kind, readable_links: readable_links(entry), statement }
     }
 
     /// Builds the reading of an import from `source`, and validates it if the task requests that.
-    fn check_and_tell(&self, imported: Imported, source: &[u8], validators: Validators) -> Reading {
+    fn check_and_build(
+        &self,
+        imported: Imported,
+        source: &[u8],
+        validators: Validators,
+    ) -> Reading {
         let options = |profile| CheckOptions { profile, language: self.language };
         // Rows are checked when they have become datasets.
         let has_rows = imported.entries.iter().any(inventory::is_row);
         let report = |profile| check::report(&imported, source, options(profile));
         let check = self.check.map(|it| if has_rows { CheckReport::default() } else { report(it) });
-        self.tell(imported.keeping(|entry| self.keep(&entry)), check, validators)
+        self.build_reading(imported.keeping(|entry| self.keep(&entry)), check, validators)
     }
 
-    fn tell(
+    fn build_reading(
         &self,
-        imported: Imported<Kept>,
+        imported: Imported<EntrySummary>,
         check: Option<CheckReport>,
         validators: Validators,
     ) -> Reading {
         let report = report(&imported, self.language);
-        let statements = imported.entries.into_iter().filter_map(|kept| kept.statement).collect();
+        let statements =
+            imported.entries.into_iter().filter_map(|summary| summary.statement).collect();
         Reading { statements, account: Account { report, check, validators } }
     }
 }
@@ -312,7 +318,7 @@ pub(crate) fn readable_links(entry: &Entry) -> usize {
 }
 
 /// Summarises an import's format, counts and warnings.
-fn report(imported: &Imported<Kept>, language: Language) -> ImportReport {
+fn report(imported: &Imported<EntrySummary>, language: Language) -> ImportReport {
     let count = |kind| {
         let entries = imported.entries.iter().filter(|entry| entry.kind == kind);
         import::count(entries.count())
@@ -326,7 +332,9 @@ fn report(imported: &Imported<Kept>, language: Language) -> ImportReport {
         dataset_series: count(RecordKind::DatasetSeries),
         catalogues: count(RecordKind::Catalogue),
         distributions: imported.distributions,
-        unread_links: import::count(imported.entries.iter().map(|kept| kept.readable_links).sum()),
+        unread_links: import::count(
+            imported.entries.iter().map(|summary| summary.readable_links).sum(),
+        ),
         not_carried: imported.not_carried.clone(),
         warnings: noticed.map(|remark| check::noticed(remark, language)).collect(),
         ..ImportReport::default()

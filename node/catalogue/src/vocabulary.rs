@@ -170,23 +170,23 @@ fn last<'a>(dates: impl IntoIterator<Item = &'a Option<String>>) -> Option<&'a s
 
 /// A per-thread cache of normalised values. Thousands of descriptions repeat the same few values,
 /// and a lookup takes a fifth of the time of normalising one.
-struct Remembered<T>(HashMap<String, T, foldhash::fast::RandomState>);
+struct ValueCache<T>(HashMap<String, T, foldhash::fast::RandomState>);
 
 /// The capacity, which exceeds the number of formats or licences that one agency uses. A full cache
 /// is cleared.
-const REMEMBERED_MAX: usize = 500;
+const CACHED_VALUES_MAX: usize = 500;
 
 /// The maximum length of a cached value. Longer ones are free text and rarely repeat.
-const REMEMBERED_BYTES_MAX: usize = 200;
+const CACHED_BYTES_MAX: usize = 200;
 
-impl<T: Clone> Remembered<T> {
+impl<T: Clone> ValueCache<T> {
     fn new() -> RefCell<Self> {
         RefCell::new(Self(HashMap::default()))
     }
 
     /// Returns the cached result for `raw`, or computes it with `read`.
-    fn or_read(values: &RefCell<Self>, raw: &str, read: fn(&str) -> T) -> T {
-        if raw.len() > REMEMBERED_BYTES_MAX {
+    fn get_or_read(values: &RefCell<Self>, raw: &str, read: fn(&str) -> T) -> T {
+        if raw.len() > CACHED_BYTES_MAX {
             return read(raw);
         }
         if let Some(known) = values.borrow().0.get(raw) {
@@ -194,7 +194,7 @@ impl<T: Clone> Remembered<T> {
         }
         let value = read(raw);
         let known = &mut values.borrow_mut().0;
-        if known.len() >= REMEMBERED_MAX {
+        if known.len() >= CACHED_VALUES_MAX {
             known.clear();
         }
         known.insert(raw.to_owned(), value.clone());
@@ -236,7 +236,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_date_is_what_the_agency_says_or_none() {
+    fn only_dates_that_the_agency_states_are_used() {
         let date = |text: &str| Some(text.to_owned());
         let form = |modified| Distribution { modified, ..Distribution::default() };
         let mut resource = Resource {
@@ -252,7 +252,7 @@ mod tests {
     }
 
     #[test]
-    fn what_nobody_has_heard_of_keeps_its_words_on_one_line() {
+    fn unknown_values_are_shown_on_one_line() {
         assert_eq!(unknown("  Fri\n användning "), "Fri användning");
         let long = unknown(&"å".repeat(500));
         assert_eq!(long.chars().count(), UNKNOWN_CHARS_MAX);

@@ -63,7 +63,7 @@ fn try_form(before: &Description, file: &Path) {
 }
 
 #[test]
-fn the_form_takes_every_dataset_and_changes_only_what_was_changed() {
+fn the_form_accepts_every_dataset_and_changes_only_edited_fields() {
     for folder in corpus::folders() {
         // The versions of a catalogue have most of their datasets in common.
         let mut tried = BTreeSet::new();

@@ -11,7 +11,7 @@ fn corpus(name: &str) -> PathBuf {
 }
 
 #[test]
-fn every_file_of_the_corpora_keeps_the_promises() {
+fn every_file_of_the_corpora_passes_its_fuzz_target() {
     let mut broken = Vec::new();
     for (name, target) in TARGETS {
         let files: Vec<PathBuf> = fs::read_dir(corpus(name))

@@ -178,7 +178,7 @@ const SMALL: [(&str, Figures); 18] = [
 ];
 
 #[test]
-fn the_small_catalogues_give_what_is_in_them() {
+fn the_small_catalogues_give_the_expected_counts() {
     let mut noticed = BTreeSet::new();
     let found = SMALL.map(|(file, _)| {
         let [row]: [Row; 1] = catalogues(file).try_into().unwrap();
@@ -287,12 +287,12 @@ fn catalogues_of_the_united_states_are_read() {
 }
 
 #[test]
-fn answers_of_ckan_are_read() {
+fn ckan_responses_are_read() {
     assert!(import_folder("ckan/").iter().all(|(_, imported)| imported.format == Form::Ckan));
 }
 
 #[test]
-fn what_did_not_change_between_versions_has_the_same_bytes() {
+fn unchanged_entries_have_the_same_bytes_across_versions() {
     let versions = import_folder("versions/");
     let mut found = Vec::new();
     for pair in versions.windows(2) {
@@ -330,7 +330,7 @@ fn what_did_not_change_between_versions_has_the_same_bytes() {
 }
 
 #[test]
-fn what_is_exported_is_imported_as_the_same_entries() {
+fn an_export_is_imported_as_the_same_entries() {
     let small_only = ["ckan/", "us/saltmarsh", "versions/foremalsbanken"];
     for start in ["swedish/", "norwegian/", "european/"].into_iter().chain(small_only) {
         for row in catalogues(start) {
@@ -364,7 +364,7 @@ fn turtle_and_rdf_xml_of_the_same_dataset_are_the_same_bytes() {
 }
 
 #[test]
-fn examples_of_how_it_should_be_pass_the_check() {
+fn model_examples_pass_the_check() {
     let mut rows = catalogues("swedish/forebild");
     assert_eq!(rows.len(), 2);
     rows.extend(optional_catalogues("swedish/digg-"));
@@ -427,7 +427,7 @@ fn files_in_other_encodings_are_read() {
 }
 
 #[test]
-fn a_file_is_what_its_bytes_are_whatever_its_name_says() {
+fn the_content_overrides_a_wrong_format() {
     for (name, format) in [("xml.ttl", Format::RdfXml), ("turtle.rdf", Format::Turtle)] {
         let imported = import(&fixture(name), Format::from_file_name(name)).unwrap();
         assert_eq!((imported.format, imported.entries.len()), (format.into(), 1), "{name}");
@@ -473,7 +473,7 @@ fn language_tags_are_written_in_one_way() {
 }
 
 #[test]
-fn named_graphs_are_merged_and_a_byte_order_mark_is_nothing() {
+fn named_graphs_are_merged_and_a_byte_order_mark_is_ignored() {
     for name in ["graphs.trig", "graphs.nq"] {
         let imported = import(&fixture(name), None).unwrap();
         assert_eq!(Some(imported.format), Format::from_file_name(name).map(Form::Rdf));
@@ -534,7 +534,7 @@ fn short_names_for_long_iris_do_not_fill_the_memory() {
 }
 
 #[test]
-fn a_file_that_is_too_large_is_not_looked_at() {
+fn a_file_that_is_too_large_is_not_parsed() {
     let text = " ".repeat(rdf::FILE_BYTES_MAX + 1);
     assert!(refused(&text, Format::Turtle).contains("bytes, more than the limit"));
 }

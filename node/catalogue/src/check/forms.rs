@@ -385,7 +385,7 @@ mod tests {
     }
 
     #[test]
-    fn values_are_taken_as_the_vocabularies_have_them() {
+    fn values_must_be_in_their_vocabulary() {
         let authority = |path: &str| named(&format!("{AUTHORITY}{path}"));
         assert!(Form::Theme.fits(&authority("data-theme/ENVI")));
         assert!(!Form::Theme.fits(&authority("data-theme/MILJO")));

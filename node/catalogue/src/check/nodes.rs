@@ -33,8 +33,8 @@ impl Nodes {
     /// Returns the path from the entity to a node's property:
     /// `dcat:distribution[2]/dcterms:license`.
     pub(super) fn path(&self, node: &Node, property: Option<&str>) -> String {
-        let way = self.paths.get(node).map_or("", String::as_str);
-        let steps = [way.into(), property.map(rdf::shortened).unwrap_or_default()];
+        let prefix = self.paths.get(node).map_or("", String::as_str);
+        let steps = [prefix.into(), property.map(rdf::shortened).unwrap_or_default()];
         let steps: Vec<&str> =
             steps.iter().map(AsRef::as_ref).filter(|step: &&str| !step.is_empty()).collect();
         steps.join("/")
@@ -85,8 +85,8 @@ fn paths(description: &Description) -> BTreeMap<Node, String> {
     let mut to_do = VecDeque::from([entity]);
     while let Some(node) = to_do.pop_front() {
         let Some(subject) = by_name.get(&node) else { continue };
-        let way = paths.get(&node).cloned().unwrap_or_default();
-        if way.len() > PATH_BYTES_MAX {
+        let prefix = paths.get(&node).cloned().unwrap_or_default();
+        if prefix.len() > PATH_BYTES_MAX {
             continue;
         }
         for property in &subject.properties {
@@ -98,10 +98,10 @@ fn paths(description: &Description) -> BTreeMap<Node, String> {
                 if paths.contains_key(&next) {
                     continue;
                 }
-                let slash = if way.is_empty() { "" } else { "/" };
+                let slash = if prefix.is_empty() { "" } else { "/" };
                 let which = if several { format!("[{index}]") } else { String::new() };
                 let step = rdf::shortened(&property.predicate);
-                paths.insert(next.clone(), format!("{way}{slash}{step}{which}"));
+                paths.insert(next.clone(), format!("{prefix}{slash}{step}{which}"));
                 to_do.push_back(next);
             }
         }

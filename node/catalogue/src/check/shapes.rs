@@ -65,7 +65,7 @@ pub(super) fn violations(description: &Description) -> impl Iterator<Item = Viol
         let classes = subject.objects(RDF_TYPE).iter().filter_map(Object::text);
         let applying = classes.filter_map(|class| SHAPES.get(class)).flatten();
         applying.filter_map(move |shape| {
-            let test = shape.failed(subject.objects(&shape.property))?;
+            let test = shape.first_violation(subject.objects(&shape.property))?;
             Some(Violation { class: shape.class, node, property: &shape.property, test })
         })
     })
@@ -73,7 +73,7 @@ pub(super) fn violations(description: &Description) -> impl Iterator<Item = Viol
 
 impl Shape {
     /// Returns the first constraint that `values` violate.
-    fn failed(&self, values: &[Object]) -> Option<Test> {
+    fn first_violation(&self, values: &[Object]) -> Option<Test> {
         if values.len() < self.count.0 {
             return Some(Test::Present);
         }

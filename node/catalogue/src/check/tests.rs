@@ -30,7 +30,7 @@ fn rules(turtle: &str, severity: Severity) -> Vec<String> {
 }
 
 #[test]
-fn what_is_mandatory_is_an_error() {
+fn missing_mandatory_properties_are_errors() {
     let errors = rules(
         "<urn:c> a dcat:Catalog . <urn:d> a dcat:Dataset ; dct:title \"  \" ;
            dcat:distribution <urn:x> ; dct:publisher <urn:p> . <urn:s> a dcat:DataService .",
@@ -99,13 +99,14 @@ fn findings_are_bounded_and_in_order() {
 }
 
 #[test]
-fn every_rule_says_something_of_its_own_in_both_languages() {
+fn every_rule_has_a_unique_id_and_text_in_both_languages() {
     let mut ids = BTreeSet::new();
     for rule in rules::all() {
         assert!(ids.insert(rule.id), "{} twice", rule.id);
         assert!(rule.property.starts_with("http"), "{}", rule.property);
-        let said = |language| words::sentences(rule.class, rule.property, rule.test, language);
-        let (swedish, english) = (said(Language::Swedish), said(Language::English));
+        let finding_text =
+            |language| words::sentences(rule.class, rule.property, rule.test, language);
+        let (swedish, english) = (finding_text(Language::Swedish), finding_text(Language::English));
         for sentences in [&swedish, &english] {
             for sentence in [&sentences.message, &sentences.why, &sentences.remedy] {
                 assert!(!sentence.trim().is_empty(), "{}", rule.id);
@@ -117,7 +118,7 @@ fn every_rule_says_something_of_its_own_in_both_languages() {
 }
 
 #[test]
-fn a_finding_says_where_why_and_what_to_do_in_the_language_asked_for() {
+fn a_finding_has_a_path_and_a_reason_in_the_requested_language() {
     let turtle = "<urn:d> a dcat:Dataset ; dcat:distribution <urn:x>, <urn:y> .
         <urn:x> dcat:accessURL <https://data.example/> .
         <urn:y> dcat:accessURL <https://data.example/> ; dct:license \"fri\" .";
@@ -135,7 +136,7 @@ fn a_finding_says_where_why_and_what_to_do_in_the_language_asked_for() {
 }
 
 #[test]
-fn europe_asks_for_other_things_than_sweden() {
+fn the_european_and_swedish_profiles_differ() {
     let turtle = "<urn:d> a dcat:Dataset ; dct:title \"A\"@sv ; dct:description \"B\"@sv ;
           dct:issued \"i fjol\" ; dcat:distribution <urn:x> .
         <urn:x> a dcat:Distribution ; dcat:accessURL <https://data.example/> ;
@@ -153,7 +154,7 @@ fn europe_asks_for_other_things_than_sweden() {
 }
 
 #[test]
-fn what_the_law_on_high_value_data_asks_of_several_parts_is_found() {
+fn high_value_requirements_across_resources_are_checked() {
     let law = "dcatap:applicableLegislation <http://data.europa.eu/eli/reg_impl/2023/138/oj>";
     let category = "dcatap:hvdCategory <http://data.europa.eu/bna/c_e1da4e07>";
     let warns = |turtle: &str, rule: &str| rules(turtle, Severity::Warning).contains(&rule.into());
@@ -172,7 +173,7 @@ fn what_the_law_on_high_value_data_asks_of_several_parts_is_found() {
 }
 
 #[test]
-fn what_the_national_portal_does_not_take_is_told() {
+fn constructs_that_the_national_portal_rejects_are_reported() {
     let turtle = "<urn:c> a dcat:Catalog ; dcat:record <urn:r> ; dcat:dataset <urn:d> .
         <urn:r> a dcat:CatalogRecord ; foaf:primaryTopic <urn:d> .
         <urn:d> a dcat:Dataset ; dct:publisher <urn:p> ; dcat:contactPoint <urn:p> ;

@@ -16,14 +16,19 @@ use properties::PropertyWords;
 
 /// The message, reason and remedy of a finding, in one language.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Sentences {
+pub(super) struct FindingText {
     pub(super) message: String,
     pub(super) why: String,
     pub(super) remedy: String,
 }
 
 /// Builds the text of the finding for a property that fails `test`.
-pub(super) fn sentences(class: Class, property: &str, test: Test, language: Language) -> Sentences {
+pub(super) fn sentences(
+    class: Class,
+    property: &str,
+    test: Test,
+    language: Language,
+) -> FindingText {
     let known = properties::of(class, property);
     let curie = rdf::shortened(property);
     let name = known.map_or(&*curie, |known| known.name.text(language));
@@ -33,20 +38,22 @@ pub(super) fn sentences(class: Class, property: &str, test: Test, language: Lang
     };
     let message = message(class, name, test, language);
     match test {
-        Test::Present | Test::PresentForHighValue => {
-            Sentences { message, why: why(None), remedy: add(known, &curie, language) }
-        }
-        Test::Languages => Sentences {
+        Test::Present | Test::PresentForHighValue => FindingText {
+            message,
+            why: why(None),
+            remedy: remedy_for_missing(known, &curie, language),
+        },
+        Test::Languages => FindingText {
             message,
             why: WHY_LANGUAGE.text(language).to_owned(),
             remedy: MARK_LANGUAGE.text(language).to_owned(),
         },
-        Test::HasForm(form) => Sentences {
+        Test::HasForm(form) => FindingText {
             message,
             why: why(form.why()),
             remedy: form.remedy().text(language).to_owned(),
         },
-        Test::AtMostOne => Sentences {
+        Test::AtMostOne => FindingText {
             message,
             why: WHY_ONE.text(language).to_owned(),
             remedy: match language {
@@ -54,7 +61,7 @@ pub(super) fn sentences(class: Class, property: &str, test: Test, language: Lang
                 Language::English => format!("keep only one value of {curie}"),
             },
         },
-        Test::Named => Sentences {
+        Test::Named => FindingText {
             message,
             why: WHY_NAMED.text(language).to_owned(),
             remedy: GIVE_IRI.text(language).to_owned(),
@@ -75,9 +82,13 @@ fn message(class: Class, name: &str, test: Test, language: Language) -> String {
             format!("{class} falls under the high-value datasets regulation but has no {name}")
         }
         (Test::Languages, Language::Swedish) => format!("{name} utan språk"),
-        (Test::Languages, Language::English) => format!("{} without a language tag", a(name)),
+        (Test::Languages, Language::English) => {
+            format!("{} without a language tag", with_article(name))
+        }
         (Test::HasForm(form), Language::Swedish) => format!("{name} {}", form.fault().swedish),
-        (Test::HasForm(form), Language::English) => format!("{} {}", a(name), form.fault().english),
+        (Test::HasForm(form), Language::English) => {
+            format!("{} {}", with_article(name), form.fault().english)
+        }
         (Test::AtMostOne, Language::Swedish) => format!("{class} har flera värden för {name}"),
         (Test::AtMostOne, Language::English) => format!("{class} has several values for {name}"),
         (Test::Named, Language::Swedish) => format!("{class} har ingen IRI"),
@@ -86,7 +97,7 @@ fn message(class: Class, name: &str, test: Test, language: Language) -> String {
 }
 
 /// Puts an English article before a name that takes one.
-fn a(name: &str) -> String {
+fn with_article(name: &str) -> String {
     let is_curie = name.contains(':');
     if is_curie || ["access rights", "applicable legislation", "documentation"].contains(&name) {
         return name.to_owned();
@@ -96,7 +107,7 @@ fn a(name: &str) -> String {
 }
 
 /// Builds the remedy for a missing property.
-fn add(known: Option<&PropertyWords>, curie: &str, language: Language) -> String {
+fn remedy_for_missing(known: Option<&PropertyWords>, curie: &str, language: Language) -> String {
     match (known, language) {
         (Some(known), Language::Swedish) => format!("lägg till {curie}{}", known.how.swedish),
         (Some(known), Language::English) => format!("add {curie}{}", known.how.english),
@@ -130,20 +141,24 @@ const GIVE_IRI: Words =
 
 /// The fixed message, reason and remedy of a finding, in both languages.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Saying {
+pub(super) struct FixedFinding {
     message: Words,
     why: Words,
     remedy: Words,
 }
 
-impl Saying {
-    pub(super) fn sentences(self, language: Language) -> Sentences {
-        let said = |words: Words| words.text(language).to_owned();
-        Sentences { message: said(self.message), why: said(self.why), remedy: said(self.remedy) }
+impl FixedFinding {
+    pub(super) fn sentences(self, language: Language) -> FindingText {
+        let finding_text = |words: Words| words.text(language).to_owned();
+        FindingText {
+            message: finding_text(self.message),
+            why: finding_text(self.why),
+            remedy: finding_text(self.remedy),
+        }
     }
 }
 
-pub(super) const EMPTY_CATALOGUE: Saying = Saying {
+pub(super) const EMPTY_CATALOGUE: FixedFinding = FixedFinding {
     message: words("katalogen har inga datamängder", "the catalogue lists no datasets"),
     why: words(
         "den som skördar går från katalogen till datamängderna och hittar annars inga",
@@ -152,7 +167,7 @@ pub(super) const EMPTY_CATALOGUE: Saying = Saying {
     remedy: words("ange varje datamängd med dcat:dataset", "list each dataset with dcat:dataset"),
 };
 
-pub(super) const CATALOGUE_RECORD: Saying = Saying {
+pub(super) const CATALOGUE_RECORD: FixedFinding = FixedFinding {
     message: words(
         "en dcat:CatalogRecord, som DCAT-AP-SE inte tillåter",
         "a dcat:CatalogRecord, which DCAT-AP-SE does not allow",
@@ -167,7 +182,7 @@ pub(super) const CATALOGUE_RECORD: Saying = Saying {
     ),
 };
 
-pub(super) const SHARED_CONTACT: Saying = Saying {
+pub(super) const SHARED_CONTACT: FixedFinding = FixedFinding {
     message: words(
         "utgivaren och kontakten har samma IRI",
         "the publisher and the contact have the same IRI",
@@ -180,7 +195,7 @@ pub(super) const SHARED_CONTACT: Saying = Saying {
     remedy: words("ge kontakten en egen IRI", "give the contact an IRI of its own"),
 };
 
-pub(super) const NO_HIGH_VALUE_FORM: Saying = Saying {
+pub(super) const NO_HIGH_VALUE_DISTRIBUTION: FixedFinding = FixedFinding {
     message: words(
         "datamängden är särskilt värdefull enligt lag, men ingen distribution sägs omfattas",
         "the dataset falls under the high-value datasets regulation, but none of its \
@@ -196,7 +211,7 @@ pub(super) const NO_HIGH_VALUE_FORM: Saying = Saying {
     ),
 };
 
-pub(super) const CATEGORY_WITHOUT_LAW: Saying = Saying {
+pub(super) const CATEGORY_WITHOUT_LAW: FixedFinding = FixedFinding {
     message: words(
         "kategorin för särskilt värdefulla data är angiven, men inte lagen",
         "the dataset has a high-value dataset category but does not cite the regulation",

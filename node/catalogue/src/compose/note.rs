@@ -26,9 +26,9 @@ pub fn note(new: &NewNote, agency: &AgencyId) -> Result<Note, ComposeError> {
         if is_answer { texts("title", &new.title)? } else { required("title", &new.title)? };
     let text = texts("text", &new.text)?;
     // An answer needs a text if it declines the request or names no dataset.
-    let has_to_say =
+    let needs_text =
         is_answer && (new.dataset.is_empty() || new.state == Some(RequestState::Declined));
-    if has_to_say && text.is_empty() {
+    if needs_text && text.is_empty() {
         return Err(ComposeError::Missing { field: "text" });
     }
     if is_answer && new.about.is_empty() {
@@ -41,12 +41,12 @@ pub fn note(new: &NewNote, agency: &AgencyId) -> Result<Note, ComposeError> {
             "allowed except in an answer to a data request",
         ));
     }
-    title.iter().try_for_each(|one| demand_short("title", &one.text, LINE_CHARS_MAX))?;
-    text.iter().try_for_each(|one| demand_short("text", &one.text, TEXT_CHARS_MAX))?;
+    title.iter().try_for_each(|one| check_length("title", &one.text, LINE_CHARS_MAX))?;
+    text.iter().try_for_each(|one| check_length("text", &one.text, TEXT_CHARS_MAX))?;
     let mut note = Note {
-        about: each("about", &new.about, absolute)?,
-        dataset: each("dataset", &new.dataset, absolute)?,
-        page: each("page", &new.page, web)?,
+        about: parse_each("about", &new.about, absolute)?,
+        dataset: parse_each("dataset", &new.dataset, absolute)?,
+        page: parse_each("page", &new.page, web)?,
         creator: line("creator", new.creator.as_deref())?,
         cost: line("cost", new.cost.as_deref())?,
         benefit: new.benefit.as_ref().map(benefit).transpose()?,
@@ -61,13 +61,13 @@ pub fn note(new: &NewNote, agency: &AgencyId) -> Result<Note, ComposeError> {
     };
     note.iri = match given(new.iri.as_deref()) {
         Some(iri) => absolute("iri", iri)?,
-        None => made_up(&note, agency),
+        None => derive_iri(&note, agency),
     };
     Ok(note)
 }
 
 /// Parses each non-empty IRI with `read`, and enforces [`NAMED_MAX`].
-fn each(
+fn parse_each(
     field: &'static str,
     iris: &[String],
     read: fn(&'static str, &str) -> Result<String, ComposeError>,
@@ -80,11 +80,11 @@ fn each(
 
 fn line(field: &'static str, text: Option<&str>) -> Result<Option<String>, ComposeError> {
     let Some(text) = given(text) else { return Ok(None) };
-    demand_short(field, text, LINE_CHARS_MAX)?;
+    check_length(field, text, LINE_CHARS_MAX)?;
     Ok(Some(text.to_owned()))
 }
 
-fn demand_short(field: &'static str, text: &str, chars_max: usize) -> Result<(), ComposeError> {
+fn check_length(field: &'static str, text: &str, chars_max: usize) -> Result<(), ComposeError> {
     let Some((end, _)) = text.char_indices().nth(chars_max) else { return Ok(()) };
     let beginning: String = text.get(..end).unwrap_or_default().chars().take(40).collect();
     let expected = match chars_max {
@@ -106,7 +106,7 @@ fn benefit(new: &Benefit) -> Result<Benefit, ComposeError> {
 }
 
 /// Derives an IRI from the agency and the note's content.
-fn made_up(note: &Note, agency: &AgencyId) -> String {
+fn derive_iri(note: &Note, agency: &AgencyId) -> String {
     let mut hasher = blake3::Hasher::new();
     let mut part = |text: &str| {
         hasher.update(&u64::try_from(text.len()).unwrap_or(u64::MAX).to_be_bytes());
@@ -133,23 +133,23 @@ mod tests {
         note(new, &AgencyId::from_bytes([1; 32])).map_err(|error| error.field())
     }
 
-    fn said(text: &str) -> Vec<Text> {
+    fn swedish(text: &str) -> Vec<Text> {
         vec![Text { text: text.to_owned(), language: Some("sv".to_owned()) }]
     }
 
     #[test]
     fn the_same_words_make_the_same_note() {
         let lesson =
-            NewNote { title: said(" Så valde vi CC0 "), ..NewNote::new(NoteKind::Lesson) };
+            NewNote { title: swedish(" Så valde vi CC0 "), ..NewNote::new(NoteKind::Lesson) };
         let note = compose(&lesson).unwrap();
-        assert_eq!(note.title, said("Så valde vi CC0"));
+        assert_eq!(note.title, swedish("Så valde vi CC0"));
         assert_eq!(compose(&lesson), Ok(note.clone()));
-        let other = NewNote { text: said("Mer"), ..lesson };
+        let other = NewNote { text: swedish("Mer"), ..lesson };
         assert_ne!(compose(&other).unwrap().iri, note.iri);
     }
 
     #[test]
-    fn who_answers_says_to_what_and_who_declines_says_why() {
+    fn an_answer_needs_a_request_and_a_refusal_needs_a_reason() {
         let answer = NewNote {
             about: vec!["urn:x:fråga".to_owned()],
             state: Some(RequestState::Declined),
@@ -157,20 +157,20 @@ mod tests {
             ..NewNote::new(NoteKind::Answer)
         };
         assert_eq!(compose(&answer), Err(Some("text")));
-        assert!(compose(&NewNote { text: said("Sekretess"), ..answer.clone() }).is_ok());
+        assert!(compose(&NewNote { text: swedish("Sekretess"), ..answer.clone() }).is_ok());
         let published = NewNote { state: Some(RequestState::Published), ..answer.clone() };
         assert!(compose(&published).is_ok());
         assert_eq!(compose(&NewNote { about: Vec::new(), ..published }), Err(Some("about")));
-        let request = NewNote { title: said("Data"), kind: NoteKind::Request, ..answer };
+        let request = NewNote { title: swedish("Data"), kind: NoteKind::Request, ..answer };
         assert_eq!(compose(&request), Err(Some("state")));
     }
 
     #[test]
-    fn what_is_too_long_or_no_address_is_refused_by_its_field() {
-        let tool = NewNote { title: said("Verktyg"), ..NewNote::new(NoteKind::Tool) };
+    fn long_texts_and_invalid_urls_are_rejected_by_field() {
+        let tool = NewNote { title: swedish("Verktyg"), ..NewNote::new(NoteKind::Tool) };
         for (new, field) in [
-            (NewNote { title: said(&"å".repeat(201)), ..tool.clone() }, "title"),
-            (NewNote { text: said(&"å".repeat(10_001)), ..tool.clone() }, "text"),
+            (NewNote { title: swedish(&"å".repeat(201)), ..tool.clone() }, "title"),
+            (NewNote { text: swedish(&"å".repeat(10_001)), ..tool.clone() }, "text"),
             (NewNote { page: vec!["javascript:x".to_owned()], ..tool.clone() }, "page"),
             (NewNote { about: vec!["bad".to_owned(); 21], ..tool.clone() }, "about"),
             (NewNote { title: Vec::new(), ..tool }, "title"),

@@ -72,7 +72,7 @@ fn the_same_title_is_the_same_dataset() {
 }
 
 #[test]
-fn what_cannot_be_is_refused_by_the_name_of_its_field() {
+fn errors_name_the_invalid_field() {
     let some = |text: &str| Some(text.to_owned());
     let cases = [
         ("title", NewDataset { title: swedish(" "), ..cycles() }),
@@ -96,7 +96,7 @@ fn what_cannot_be_is_refused_by_the_name_of_its_field() {
 }
 
 #[test]
-fn who_leaves_out_how_an_address_is_reached_means_the_web() {
+fn a_url_without_a_scheme_gets_https() {
     for (typed, meant) in [
         (" sjovik.example/cykel.csv ", "https://sjovik.example/cykel.csv"),
         ("sjovik.example:8080?a=b", "https://sjovik.example:8080?a=b"),

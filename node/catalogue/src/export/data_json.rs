@@ -128,7 +128,7 @@ impl Entity<'_> {
         fields.list("keyword", keywords.into_iter().collect());
         fields.one("modified", resource.modified.clone().or_else(|| resource.issued.clone()));
         fields.one("issued", resource.issued.clone());
-        let publisher = self.below(term::DCTERMS_PUBLISHER).next();
+        let publisher = self.children(term::DCTERMS_PUBLISHER).next();
         let publisher = publisher.and_then(|publisher| publisher.organization(0));
         fields.one("publisher", Some(publisher.unwrap_or_else(|| organization(agency))));
         fields.one("contactPoint", contact(&resource.contact_point));
@@ -140,18 +140,18 @@ impl Entity<'_> {
         fields.one("accrualPeriodicity", updated.map(|raw| interval(raw)));
         fields.list("language", resource.language.iter().map(|raw| language(raw)).collect());
         fields.one("landingPage", resource.landing_page.first().cloned());
-        fields.list("references", self.said(REFERENCES));
+        fields.list("references", self.texts_of(REFERENCES));
         let theme = |raw: String| {
             vocabulary::published::theme(&raw).map_or(raw, |theme| theme.english.to_owned())
         };
-        fields.list("theme", self.said(term::DCAT_THEME).into_iter().map(theme).collect());
+        fields.list("theme", self.texts_of(term::DCAT_THEME).into_iter().map(theme).collect());
         let wholes = [term::DCTERMS_IS_PART_OF, term::DCAT_IN_SERIES];
-        let whole = wholes.iter().flat_map(|property| self.said(property)).next();
+        let whole = wholes.iter().flat_map(|property| self.texts_of(property)).next();
         fields.one("isPartOf", whole.map(|whole| identifiers.name(&whole).to_owned()));
-        let forms = self.below(term::DCAT_DISTRIBUTION).zip(&resource.distribution);
-        let is_imported = !self.said(&format!("{POD}accessLevel")).is_empty();
-        let forms = forms.map(|(node, form)| node.distribution(form, is_imported));
-        fields.list("distribution", forms.collect());
+        let distributions = self.children(term::DCAT_DISTRIBUTION).zip(&resource.distribution);
+        let is_imported = !self.texts_of(&format!("{POD}accessLevel")).is_empty();
+        let distributions = distributions.map(|(node, form)| node.distribution(form, is_imported));
+        fields.list("distribution", distributions.collect());
         self.shared(&mut fields);
         Value::Object(fields.0)
     }
@@ -181,9 +181,9 @@ impl Entity<'_> {
 
     /// Adds the fields common to datasets and distributions, and the Project Open Data properties.
     fn shared(&self, fields: &mut Fields) {
-        fields.one("rights", self.said(term::DCTERMS_RIGHTS).into_iter().next());
-        fields.one("conformsTo", self.said(term::DCTERMS_CONFORMS_TO).into_iter().next());
-        fields.one("describedBy", self.said(DESCRIBED_BY).into_iter().next());
+        fields.one("rights", self.texts_of(term::DCTERMS_RIGHTS).into_iter().next());
+        fields.one("conformsTo", self.texts_of(term::DCTERMS_CONFORMS_TO).into_iter().next());
+        fields.one("describedBy", self.texts_of(DESCRIBED_BY).into_iter().next());
         let subject = self.description.subject(&self.node);
         for property in subject.map(|one| one.properties.as_slice()).unwrap_or_default() {
             let Some(name) = property.predicate.strip_prefix(POD) else { continue };
@@ -199,7 +199,7 @@ impl Entity<'_> {
     /// Returns this organisation with its parent organisations.
     fn organization(&self, depth: u8) -> Option<Value> {
         let mut found = organization(&self.text(term::FOAF_NAME)?);
-        let whole = self.below(SUB_ORGANIZATION_OF).next();
+        let whole = self.children(SUB_ORGANIZATION_OF).next();
         let whole = whole.filter(|_| depth < ORGANIZATIONS_DEPTH_MAX);
         if let Some(whole) = whole.and_then(|whole| whole.organization(depth + 1)) {
             found["subOrganizationOf"] = whole;
@@ -208,7 +208,7 @@ impl Entity<'_> {
     }
 
     fn access_level(&self, resource: &Resource) -> String {
-        if let Some(level) = self.said(&format!("{POD}accessLevel")).into_iter().next() {
+        if let Some(level) = self.texts_of(&format!("{POD}accessLevel")).into_iter().next() {
             return level;
         }
         let rights = vocabulary::access_rights_of(resource);
@@ -225,8 +225,8 @@ impl Entity<'_> {
     fn temporal(&self, periods: &[Period]) -> Option<String> {
         let period = periods.iter().find(|period| period.start.is_some() || period.end.is_some());
         let Some(Period { start, end }) = period else {
-            let said = self.description.objects(&self.node, term::DCTERMS_TEMPORAL);
-            let literal = said.iter().find(|said| matches!(said, Object::Literal(_)));
+            let texts_of = self.description.objects(&self.node, term::DCTERMS_TEMPORAL);
+            let literal = texts_of.iter().find(|texts_of| matches!(texts_of, Object::Literal(_)));
             return literal.and_then(Object::text).map(str::to_owned);
         };
         let or_open = |day: &Option<String>| day.clone().unwrap_or_default();
@@ -234,7 +234,7 @@ impl Entity<'_> {
     }
 
     /// Returns the nodes that a property leads to.
-    fn below(&self, property: &str) -> impl Iterator<Item = Self> {
+    fn children(&self, property: &str) -> impl Iterator<Item = Self> {
         let objects = self.description.objects(&self.node, property).iter();
         objects.filter_map(|object| {
             Some(Self { description: self.description, node: object.as_node()? })
@@ -242,16 +242,16 @@ impl Entity<'_> {
     }
 
     /// Returns the values of a property as text. A blank node gives its label.
-    fn said(&self, property: &str) -> Vec<String> {
+    fn texts_of(&self, property: &str) -> Vec<String> {
         let objects = self.description.objects(&self.node, property).iter();
-        let said = objects.filter_map(|object| match object {
+        let texts_of = objects.filter_map(|object| match object {
             Object::Iri(_) | Object::Literal(_) => object.text().map(str::to_owned),
             Object::Blank(blank) => {
                 let node = Self { description: self.description, node: Node::Blank(*blank) };
                 [term::SKOS_PREF_LABEL, term::RDFS_LABEL].iter().find_map(|label| node.text(label))
             }
         });
-        said.collect()
+        texts_of.collect()
     }
 
     /// Returns a property's text in the preferred language.

@@ -20,13 +20,13 @@ pub(super) type Hash = [u8; 32];
 /// returns the IRIs for those blank nodes of a description that should get one.
 pub(super) fn merge<'a>(
     descriptions: impl IntoIterator<Item = &'a Description>,
-    name_blanks: impl Fn(&Description, &mut Trees<'_>) -> HashMap<u32, String>,
+    name_blanks: impl Fn(&Description, &mut BlankTrees<'_>) -> HashMap<u32, String>,
 ) -> Document<'a> {
     let mut triples: Vec<Triple<'a>> = Vec::new();
     let mut shared: HashMap<Hash, u32> = HashMap::new();
     let mut next = 0_u32;
     for description in descriptions {
-        let mut trees = Trees::new(description);
+        let mut trees = BlankTrees::new(description);
         let names = name_blanks(description, &mut trees);
         let keys = trees.keys();
         let mut own: HashMap<u32, u32> = HashMap::new();
@@ -67,14 +67,14 @@ fn take(next: &mut u32) -> u32 {
 }
 
 /// Hashes the blank nodes of a description that form trees below an IRI.
-pub(super) struct Trees<'a> {
+pub(super) struct BlankTrees<'a> {
     subjects: HashMap<&'a Node, &'a Subject>,
     /// How often each blank node is referred to.
     references: HashMap<u32, u32>,
     contents: HashMap<u32, Option<Hash>>,
 }
 
-impl<'a> Trees<'a> {
+impl<'a> BlankTrees<'a> {
     fn new(description: &'a Description) -> Self {
         let mut references: HashMap<u32, u32> = HashMap::new();
         for (.., object) in description.triples() {
@@ -138,7 +138,7 @@ impl<'a> Trees<'a> {
 
     fn hash(&mut self, blank: u32, depth: u32) -> Option<Hash> {
         let name = Node::Blank(blank);
-        let mut said: Vec<Vec<u8>> = Vec::new();
+        let mut statements: Vec<Vec<u8>> = Vec::new();
         let subject = self.subjects.get(&name).copied();
         for property in subject.map(|subject| subject.properties.as_slice()).unwrap_or_default() {
             for object in &property.objects {
@@ -156,12 +156,12 @@ impl<'a> Trees<'a> {
                         bytes.extend(format!("\"{kind}\0{}", literal.text).into_bytes());
                     }
                 }
-                said.push(bytes);
+                statements.push(bytes);
             }
         }
-        said.sort_unstable();
+        statements.sort_unstable();
         let mut hasher = blake3::Hasher::new();
-        for bytes in said {
+        for bytes in statements {
             hasher.update(&u64::try_from(bytes.len()).unwrap_or(u64::MAX).to_le_bytes());
             hasher.update(&bytes);
         }

@@ -21,7 +21,7 @@ use dela_protocol::description::{Description, Node, Object};
 use dela_protocol::id::AgencyId;
 
 use super::Document;
-use super::merge::{self, Trees, Triple};
+use super::merge::{self, BlankTrees, Triple};
 use crate::triples::DescriptionExt as _;
 
 const VCARD: &str = "http://www.w3.org/2006/vcard/ns#";
@@ -53,14 +53,14 @@ pub fn catalogue<'a>(descriptions: &'a [Description], agency: &Agency) -> Docume
     drop_records(&mut document);
     separate_contacts(&mut document, &agency.id);
     let structure = Structure::of(&document, descriptions);
-    structure.settle(&mut document, agency);
+    structure.restructure(&mut document, agency);
     document
 }
 
 /// Derives an IRI for a resource from its `kind` and its identifying `content`.
-fn name(agency: &AgencyId, what: &str, says: &[u8]) -> String {
+fn name(agency: &AgencyId, kind: &str, content: &[u8]) -> String {
     let mut hasher = blake3::Hasher::new();
-    hasher.update(b"dela:portal\0").update(what.as_bytes()).update(b"\0").update(says);
+    hasher.update(b"dela:portal\0").update(kind.as_bytes()).update(b"\0").update(content);
     let hash = hasher.finalize().to_hex();
     format!("urn:dela:{agency}:{}", hash.get(..32).unwrap_or_default())
 }
@@ -69,13 +69,13 @@ fn name(agency: &AgencyId, what: &str, says: &[u8]) -> String {
 fn name_blanks(
     agency: &AgencyId,
     description: &Description,
-    trees: &mut Trees<'_>,
+    trees: &mut BlankTrees<'_>,
 ) -> HashMap<u32, String> {
     let mut names = HashMap::new();
     let mut taken = BTreeSet::new();
     for (subject, predicate, object) in description.triples() {
         let Object::Blank(blank) = object else { continue };
-        let what = match predicate {
+        let kind = match predicate {
             term::DCAT_DISTRIBUTION => "distribution",
             term::DCTERMS_PUBLISHER | term::DCTERMS_CREATOR => "agent",
             term::DCAT_CONTACT_POINT => "contact",
@@ -84,18 +84,20 @@ fn name_blanks(
         if names.contains_key(blank) {
             continue;
         }
-        let mut says = match what {
+        let mut content = match kind {
             "distribution" => addresses(description, subject, *blank),
             _ => trees.content_of(*blank).map(|hash| hash.to_vec()),
         };
-        if what == "distribution" && says.as_ref().is_some_and(|says| taken.contains(says)) {
-            says = None;
+        if kind == "distribution" && content.as_ref().is_some_and(|content| taken.contains(content))
+        {
+            content = None;
         }
         // A duplicate, or a node that is not a tree, is identified by its number instead. The
         // importer derived that number from the node's content.
-        let says = says.unwrap_or_else(|| format!("{}\n{blank}", description.iri()).into_bytes());
-        names.insert(*blank, name(agency, what, &says));
-        taken.insert(says);
+        let content =
+            content.unwrap_or_else(|| format!("{}\n{blank}", description.iri()).into_bytes());
+        names.insert(*blank, name(agency, kind, &content));
+        taken.insert(content);
     }
     names
 }
@@ -171,7 +173,7 @@ fn separate_contacts(document: &mut Document<'_>, agency: &AgencyId) {
         true
     });
     for name in renamed.into_values() {
-        let says = |triples: &[Triple<'_>], wanted: &str| {
+        let has = |triples: &[Triple<'_>], wanted: &str| {
             let is = |(subject, predicate, _): &Triple<'_>| {
                 subject.iri() == Some(&name) && **predicate == *wanted
             };
@@ -180,7 +182,7 @@ fn separate_contacts(document: &mut Document<'_>, agency: &AgencyId) {
         // Copy only the properties that the contact lacks.
         let lacks: Vec<&str> = [term::VCARD_FN, term::VCARD_HAS_EMAIL, term::RDF_TYPE]
             .into_iter()
-            .filter(|wanted| !says(&document.triples, wanted))
+            .filter(|wanted| !has(&document.triples, wanted))
             .collect();
         let wanted = copied.iter().filter(|(subject, predicate, _)| {
             subject.iri() == Some(&name) && lacks.contains(&&**predicate)
@@ -256,7 +258,7 @@ impl Structure {
 
     /// Rewrites the document to have one main catalogue, with the other non-empty ones as its parts
     /// and every entry listed.
-    fn settle(&self, document: &mut Document<'_>, agency: &Agency) {
+    fn restructure(&self, document: &mut Document<'_>, agency: &Agency) {
         let main = self.main().unwrap_or(&agency.address).to_owned();
         let is_shown = |iri: &str| {
             iri == main || self.catalogues.get(iri).is_some_and(|members| !members.is_empty())
@@ -282,13 +284,13 @@ impl Structure {
             document.say(&main, predicate, Object::Iri(entry.clone()));
         }
         if self.catalogues.is_empty() {
-            self.introduce(document, &main, agency);
+            self.add_main_catalogue(document, &main, agency);
         }
     }
 
     /// Generates the main catalogue of an agency that has published none. It has no licence,
     /// because the agency has not granted one.
-    fn introduce(&self, document: &mut Document<'_>, main: &str, agency: &Agency) {
+    fn add_main_catalogue(&self, document: &mut Document<'_>, main: &str, agency: &Agency) {
         let iri = |iri: &str| Object::Iri(iri.to_owned());
         document.say(main, term::RDF_TYPE, iri(term::DCAT_CLASS_CATALOG));
         for (language, title) in [("sv", "Öppna data från"), ("en", "Open data from")] {

@@ -50,12 +50,13 @@ impl Profile {
         match self {
             Self::DcatApSe => {}
             Self::DcatAp => {
-                let said = core::mem::take(triples);
-                let mut translation = Translation { said: Vec::with_capacity(said.len()), blanks };
-                for subject in said.chunk_by(|a, b| a.0 == b.0) {
+                let input = core::mem::take(triples);
+                let mut translation =
+                    Translation { output: Vec::with_capacity(input.len()), blanks };
+                for subject in input.chunk_by(|a, b| a.0 == b.0) {
                     translation.subject(subject);
                 }
-                *triples = translation.said;
+                *triples = translation.output;
             }
         }
     }
@@ -97,14 +98,14 @@ const NODES: [(&str, &str); 12] = [
 
 /// The translation of a document, subject by subject.
 struct Translation<'a, 'b> {
-    said: Vec<Triple<'a>>,
+    output: Vec<Triple<'a>>,
     blanks: &'b mut u32,
 }
 
 impl<'a> Translation<'a, '_> {
     /// Translates the triples of one subject.
-    fn subject(&mut self, said: &[Triple<'a>]) {
-        for triple in said {
+    fn subject(&mut self, input: &[Triple<'a>]) {
+        for triple in input {
             let find: fn(&str) -> Option<String> = match &*triple.1 {
                 term::DCTERMS_FORMAT => vocabulary::file_type,
                 term::DCAT_MEDIA_TYPE | DCAT_COMPRESS_FORMAT | DCAT_PACKAGE_FORMAT => {
@@ -117,19 +118,19 @@ impl<'a> Translation<'a, '_> {
                 _ => |_| None,
             };
             match triple.2.text().and_then(find) {
-                Some(iri) => self.say(triple.0.clone(), triple.1.clone(), Object::Iri(iri)),
+                Some(iri) => self.push(triple.0.clone(), triple.1.clone(), Object::Iri(iri)),
                 None => self.value(triple),
             }
         }
-        self.media_type(said);
+        self.media_type(input);
     }
 
     /// Adds the media type of a distribution that has exactly one format and no media type.
-    fn media_type(&mut self, said: &[Triple<'a>]) {
+    fn media_type(&mut self, input: &[Triple<'a>]) {
         let values = |wanted: &'static str| {
-            said.iter().filter(move |(_, predicate, _)| **predicate == *wanted)
+            input.iter().filter(move |(_, predicate, _)| **predicate == *wanted)
         };
-        if values(term::DCAT_MEDIA_TYPE).next().is_some() || !is_distribution(said) {
+        if values(term::DCAT_MEDIA_TYPE).next().is_some() || !is_distribution(input) {
             return;
         }
         let formats: BTreeSet<String> = values(term::DCTERMS_FORMAT)
@@ -137,9 +138,9 @@ impl<'a> Translation<'a, '_> {
             .filter_map(vocabulary::media_type)
             .collect();
         if let (Some((subject, ..)), 1, Some(only)) =
-            (said.first(), values(term::DCTERMS_FORMAT).count(), formats.into_iter().next())
+            (input.first(), values(term::DCTERMS_FORMAT).count(), formats.into_iter().next())
         {
-            self.say(subject.clone(), Cow::Borrowed(term::DCAT_MEDIA_TYPE), Object::Iri(only));
+            self.push(subject.clone(), Cow::Borrowed(term::DCAT_MEDIA_TYPE), Object::Iri(only));
         }
     }
 
@@ -147,36 +148,36 @@ impl<'a> Translation<'a, '_> {
     fn value(&mut self, triple: &Triple<'a>) {
         let (subject, predicate, object) = triple;
         let Object::Literal(literal) = &**object else {
-            self.said.push(triple.clone());
+            self.output.push(triple.clone());
             return;
         };
         let class = NODES.iter().find(|(property, _)| **predicate == **property);
         let is_node = class.is_some() || ADDRESSES.contains(&&**predicate);
         if let Some(iri) = node_named(&literal.text).filter(|_| is_node) {
-            self.say(subject.clone(), predicate.clone(), Object::Iri(iri));
+            self.push(subject.clone(), predicate.clone(), Object::Iri(iri));
         } else if let Some((_, class)) = class {
             let blank = *self.blanks;
             *self.blanks = blank.wrapping_add(1);
             let node: Cow<'a, Node> = Cow::Owned(Node::Blank(blank));
             let label =
                 if *class == SKOS_CONCEPT { term::SKOS_PREF_LABEL } else { term::RDFS_LABEL };
-            self.say(subject.clone(), predicate.clone(), Object::Blank(blank));
+            self.push(subject.clone(), predicate.clone(), Object::Blank(blank));
             let class = Object::Iri((*class).to_owned());
-            self.say(node.clone(), Cow::Borrowed(term::RDF_TYPE), class);
-            self.said.push((node, Cow::Borrowed(label), object.clone()));
+            self.push(node.clone(), Cow::Borrowed(term::RDF_TYPE), class);
+            self.output.push((node, Cow::Borrowed(label), object.clone()));
         } else if let Some(datatype) = datatype(predicate, &literal.text)
             .filter(|datatype| xsd_type_of(object) != Some(datatype))
         {
             let datatype = format!("{}{datatype}", term::XSD);
             let object = Object::typed(literal.text.trim().to_owned(), datatype);
-            self.say(subject.clone(), predicate.clone(), object);
+            self.push(subject.clone(), predicate.clone(), object);
         } else {
-            self.said.push(triple.clone());
+            self.output.push(triple.clone());
         }
     }
 
-    fn say(&mut self, subject: Cow<'a, Node>, predicate: Cow<'a, str>, object: Object) {
-        self.said.push((subject, predicate, Cow::Owned(object)));
+    fn push(&mut self, subject: Cow<'a, Node>, predicate: Cow<'a, str>, object: Object) {
+        self.output.push((subject, predicate, Cow::Owned(object)));
     }
 }
 
@@ -192,8 +193,8 @@ fn licence(raw: &str) -> Option<String> {
     vocabulary::licence_iri(raw)
 }
 
-fn is_distribution(said: &[Triple<'_>]) -> bool {
-    said.iter().any(|(_, predicate, object)| {
+fn is_distribution(input: &[Triple<'_>]) -> bool {
+    input.iter().any(|(_, predicate, object)| {
         **predicate == *term::RDF_TYPE && object.text() == Some(term::DCAT_CLASS_DISTRIBUTION)
     })
 }

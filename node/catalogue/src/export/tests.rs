@@ -16,7 +16,7 @@ fn description_of(turtle: &str) -> Vec<Description> {
 }
 
 #[test]
-fn what_datasets_share_is_written_once() {
+fn shared_resources_are_written_once() {
     let descriptions = description_of(
         ":a a dcat:Dataset ; dcat:contactPoint :c . :b a dcat:Dataset ; dcat:contactPoint :c .
          :c :telephone [ :number \"1\" ] , [ :number \"2\" ] .",
@@ -37,7 +37,7 @@ fn blank_nodes_of_different_datasets_stay_apart() {
 }
 
 #[test]
-fn what_another_node_signed_cannot_break_out_of_a_term() {
+fn values_from_peers_cannot_break_out_of_a_term() {
     let iri = "https://example.org/x> <y";
     let triples = [
         (Node::Iri(iri.to_owned()), "p q", Object::in_language("text\u{0}", "not a tag")),
@@ -69,7 +69,7 @@ fn a_cycle_and_a_deep_chain_of_blank_nodes_are_written() {
 }
 
 #[test]
-fn an_iri_identifies_and_what_the_agency_calls_it_stays_beside_it() {
+fn the_iri_becomes_the_identifier_and_the_original_is_kept() {
     let descriptions = description_of(
         "@prefix dcterms: <http://purl.org/dc/terms/> .
          :a a dcat:Dataset ; dcterms:identifier \"1\" ; dcat:distribution [ dcterms:identifier \"1\" ] .
@@ -81,15 +81,15 @@ fn an_iri_identifies_and_what_the_agency_calls_it_stays_beside_it() {
     let text = String::from_utf8(document.write(Format::NTriples)).unwrap();
     for name in ["a", "b", "c"] {
         let subject = format!("<https://example.org/{name}> <http://purl.org/dc/terms/identifier>");
-        let said: Vec<&str> = text.lines().filter(|line| line.starts_with(&subject)).collect();
-        assert_eq!(said, [format!("{subject} \"https://example.org/{name}\" .")], "{text}");
+        let found: Vec<&str> = text.lines().filter(|line| line.starts_with(&subject)).collect();
+        assert_eq!(found, [format!("{subject} \"https://example.org/{name}\" .")], "{text}");
     }
     assert_eq!(text.matches("core#notation> \"1\"").count(), 2, "{text}");
     assert_eq!(text.matches("terms/identifier> \"1\"").count(), 1, "of the distribution: {text}");
 }
 
 #[test]
-fn a_data_json_goes_out_as_it_came() {
+fn a_data_json_round_trips() {
     let dataset = serde_json::json!({
         "@type": "dcat:Dataset",
         "identifier": "SC-1",
@@ -157,7 +157,7 @@ fn a_data_json_goes_out_as_it_came() {
 }
 
 #[test]
-fn a_data_json_of_dcat_ap_says_what_follows_and_no_more() {
+fn a_data_json_from_dcat_ap_invents_no_values() {
     let descriptions = description_of(
         "@prefix dcterms: <http://purl.org/dc/terms/> .
          :a a dcat:Dataset ; dcterms:title \"Luft\"@sv , \"Air\"@en ; dcterms:identifier \"1\" ;
@@ -171,9 +171,12 @@ fn a_data_json_of_dcat_ap_says_what_follows_and_no_more() {
     let written = data_json(&descriptions, "Provby", "https://data.provby.example/data.json");
     let written: serde_json::Value = serde_json::from_slice(&written).unwrap();
     let [a, b] = written["dataset"].as_array().unwrap().as_slice() else { panic!("{written}") };
-    let said = ["identifier", "title", "modified", "accrualPeriodicity", "accessLevel"];
+    let found = ["identifier", "title", "modified", "accrualPeriodicity", "accessLevel"];
     let iri = "https://example.org/a";
-    assert_eq!(said.map(|name| a[name].as_str().unwrap()), [iri, "Air", "2024", "R/P1D", "public"]);
+    assert_eq!(
+        found.map(|name| a[name].as_str().unwrap()),
+        [iri, "Air", "2024", "R/P1D", "public"]
+    );
     assert_eq!((&a["language"][0], &a["publisher"]["name"]), (&"sv".into(), &"Provby".into()));
     assert_eq!((a.get("license"), a.get("contactPoint")), (None, None));
     assert_eq!(

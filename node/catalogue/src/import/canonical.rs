@@ -132,19 +132,23 @@ fn dataset(graph: &Graph, triples: &[[TermId; 3]]) -> Dataset {
 /// their references to each other: each of `n` connected nodes visits all the others, once for each
 /// permutation of similar references.
 fn steps(graph: &Graph, triples: &[[TermId; 3]]) -> u64 {
-    let looks = looks(graph, triples);
+    let signatures = signatures(graph, triples);
     let mut alike: HashMap<u64, u32> = HashMap::new();
-    for look in looks.values() {
-        *alike.entry(*look).or_default() += 1;
+    for signature in signatures.values() {
+        *alike.entry(*signature).or_default() += 1;
     }
     let tied = |term: &TermId| {
-        looks.get(term).and_then(|look| alike.get(look)).is_some_and(|number| *number > 1)
+        signatures
+            .get(term)
+            .and_then(|signature| alike.get(signature))
+            .is_some_and(|number| *number > 1)
     };
     let mut neighbours: BTreeMap<TermId, Vec<(u64, TermId)>> = BTreeMap::new();
     for [subject, predicate, object] in triples {
         if subject != object && tied(subject) && tied(object) {
-            let (there, back) = (looks.get(object), looks.get(subject));
-            let edge = |direction: u8, look: Option<&u64>| hash(&(direction, predicate, look));
+            let (there, back) = (signatures.get(object), signatures.get(subject));
+            let edge =
+                |direction: u8, signature: Option<&u64>| hash(&(direction, predicate, signature));
             neighbours.entry(*subject).or_default().push((edge(0, there), *object));
             neighbours.entry(*object).or_default().push((edge(1, back), *subject));
         }
@@ -175,8 +179,8 @@ fn steps(graph: &Graph, triples: &[[TermId; 3]]) -> u64 {
 }
 
 /// Hashes each blank node's own triples, like the first-degree hash of RDFC-1.0.
-fn looks(graph: &Graph, triples: &[[TermId; 3]]) -> HashMap<TermId, u64> {
-    let mut said: HashMap<TermId, Vec<u64>> = HashMap::new();
+fn signatures(graph: &Graph, triples: &[[TermId; 3]]) -> HashMap<TermId, u64> {
+    let mut hashes: HashMap<TermId, Vec<u64>> = HashMap::new();
     for [subject, predicate, object] in triples {
         // All other blank nodes hash alike, and differently from the node itself.
         let view = |me: TermId, term: TermId| match (graph.is_blank(term), term == me) {
@@ -187,14 +191,15 @@ fn looks(graph: &Graph, triples: &[[TermId; 3]]) -> HashMap<TermId, u64> {
         let mut ends = vec![*subject, *object];
         ends.dedup();
         for me in ends.into_iter().filter(|term| graph.is_blank(*term)) {
-            let look = hash(&(view(me, *subject), predicate, view(me, *object)));
-            said.entry(me).or_default().push(look);
+            let signature = hash(&(view(me, *subject), predicate, view(me, *object)));
+            hashes.entry(me).or_default().push(signature);
         }
     }
-    said.into_iter()
-        .map(|(term, mut looks)| {
-            looks.sort_unstable();
-            (term, hash(&looks))
+    hashes
+        .into_iter()
+        .map(|(term, mut signatures)| {
+            signatures.sort_unstable();
+            (term, hash(&signatures))
         })
         .collect()
 }

@@ -18,7 +18,7 @@ use dela_protocol::id::AgencyId;
 
 use super::form::Form;
 use super::reader::{self, Page};
-use super::{ImportOptions, Imported, divide};
+use super::{ImportOptions, Imported, split_entries};
 
 mod ckan;
 mod csw;
@@ -112,7 +112,8 @@ pub(crate) fn harvest_annotated(
     let mut session = Session::new(fetch);
     let Some(whole) = whole(&mut session, address, options, known)? else { return Ok(None) };
     let import = |error| unreadable(address, error);
-    let (imported, mut annotations) = divide(whole.page, agency, |entry| entry).map_err(import)?;
+    let (imported, mut annotations) =
+        split_entries(whole.page, agency, |entry| entry).map_err(import)?;
     annotations.extend(session.guessed.take());
     super::inspect::locate(&mut annotations, &whole.body);
     let harvest = Harvest {
@@ -126,7 +127,7 @@ pub(crate) fn harvest_annotated(
 }
 
 /// A whole catalogue, not yet split into entries.
-struct Whole {
+struct WholeCatalogue {
     page: Page,
     validators: Validators,
     body: Vec<u8>,
@@ -138,8 +139,8 @@ fn whole(
     address: &str,
     options: &HarvestOptions,
     known: Option<&Validators>,
-) -> Result<Option<Whole>, HarvestError> {
-    let many = |page| Whole { page, validators: Validators::default(), body: Vec::new() };
+) -> Result<Option<WholeCatalogue>, HarvestError> {
+    let many = |page| WholeCatalogue { page, validators: Validators::default(), body: Vec::new() };
     let is_auto = options.kind == SourceKind::Auto;
     if let Some(page) = csw::by_address(session, address, options.kind)? {
         return Ok(Some(many(page)));
@@ -182,7 +183,7 @@ fn whole(
     }
     let (page, alone) = pages::follow(session, address, options, response)?;
     Ok(Some(match alone {
-        Some(first) => Whole { page, validators: first.validators, body: first.body },
+        Some(first) => WholeCatalogue { page, validators: first.validators, body: first.body },
         None => many(page),
     }))
 }
@@ -197,7 +198,7 @@ fn is_feed(
     if options.kind != SourceKind::Auto {
         return Ok(options.kind == SourceKind::DcatApFeed);
     }
-    if !reader::names_feed(&document.body) {
+    if !reader::mentions_feed(&document.body) {
         return Ok(false);
     }
     if !matches!(form(document), None | Some(Form::Rdf(Format::TriG | Format::NQuads)))
@@ -293,7 +294,7 @@ impl<'a> Session<'a> {
                 Ok(Some(Response { document, links }))
             }
             Answer::NotModified if known.is_some() => Ok(None),
-            Answer::NotModified => Err(unasked(address)),
+            Answer::NotModified => Err(unexpected_not_modified(address)),
         }
     }
 
@@ -304,12 +305,12 @@ impl<'a> Session<'a> {
 
     /// Fetches a document unconditionally, with its `Link` headers.
     fn response(&mut self, address: &str, accept: &str) -> Result<Response, HarvestError> {
-        self.get(address, accept, None)?.ok_or_else(|| unasked(address))
+        self.get(address, accept, None)?.ok_or_else(|| unexpected_not_modified(address))
     }
 }
 
 /// Returns the error for a 304 response to an unconditional request.
-fn unasked(address: &str) -> HarvestError {
+fn unexpected_not_modified(address: &str) -> HarvestError {
     FetchError::Status { address: address.to_owned(), status: 304, retry_after: None }.into()
 }
 

@@ -7,7 +7,7 @@ use std::collections::{BTreeSet, HashMap};
 use dela_protocol::dcat::term;
 use dela_protocol::description::Object;
 
-use super::split::{Entities, Parts};
+use super::split::{Entities, SplitGraph};
 use crate::language::words;
 use crate::rdf::{self, Annotations, Graph, Notice, NoticeKind, Noticed, TermId, decode, lines};
 use crate::triples::tag_of;
@@ -82,7 +82,7 @@ const NOT_IN_XML: NoticeKind = NoticeKind {
 };
 
 /// Returns the warnings about a graph that has been split into entries.
-pub(super) fn notices(graph: &Graph, entities: &Entities, parts: &Parts) -> Vec<Notice> {
+pub(super) fn notices(graph: &Graph, entities: &Entities, parts: &SplitGraph) -> Vec<Notice> {
     let all = listed(graph, entities).chain(shared(graph, entities));
     Notice::first_of_each_kind(all.chain(of_terms(graph, parts)))
 }
@@ -174,7 +174,7 @@ fn two_in_one_language<'a>(
 
 /// Finds damaged texts and the properties that RDF/XML cannot express. Each is reported once, and
 /// an entry has at most one warning of each kind about its texts.
-fn of_terms(graph: &Graph, parts: &Parts) -> Vec<Notice> {
+fn of_terms(graph: &Graph, parts: &SplitGraph) -> Vec<Notice> {
     let terms = || (0..).take(graph.term_count()).map(|id| (id, graph.term(id)));
     let texts = || {
         terms().filter_map(|(id, term)| match term {

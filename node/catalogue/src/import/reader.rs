@@ -114,7 +114,7 @@ fn text_page(text: &str, options: &ImportOptions) -> Result<Page, ImportError> {
         return feed::whole(&named);
     }
     let mut graph = named.merged();
-    let (paging, left_out) = hydra::take_out(&mut graph);
+    let (paging, left_out) = hydra::extract_paging(&mut graph);
     Ok(Page { form: format.into(), graph, left_out, paging })
 }
 
@@ -125,7 +125,7 @@ pub(super) fn named(bytes: &[u8], format: Format, base: &str) -> Result<NamedGra
 
 /// Returns whether a document mentions a namespace that every feed uses. This is a cheap test
 /// before parsing.
-pub(super) fn names_feed(bytes: &[u8]) -> bool {
+pub(super) fn mentions_feed(bytes: &[u8]) -> bool {
     let names: [&[u8]; 2] = [b"w3id.org/ldes#", b"w3id.org/tree#"];
     names.iter().any(|name| bytes.windows(name.len()).any(|window| window == *name))
 }

@@ -101,7 +101,7 @@ impl Entities {
 
 /// The triples that become one record.
 #[derive(Debug)]
-pub(super) struct Part {
+pub(super) struct EntityTriples {
     pub(super) entity: TermId,
     pub(super) kind: RecordKind,
     pub(super) triples: Vec<[TermId; 3]>,
@@ -109,14 +109,14 @@ pub(super) struct Part {
 
 /// A graph that has been split into records.
 #[derive(Debug)]
-pub(super) struct Parts {
-    pub(super) entries: Vec<Part>,
+pub(super) struct SplitGraph {
+    pub(super) entries: Vec<EntityTriples>,
     /// The triples that are not reachable from any entry.
     pub(super) rest: Vec<[TermId; 3]>,
 }
 
 /// Splits a graph whose entities all have IRIs.
-pub(super) fn split(graph: &Graph, entities: &Entities) -> Result<Parts, ImportError> {
+pub(super) fn split(graph: &Graph, entities: &Entities) -> Result<SplitGraph, ImportError> {
     let mut walk = Walk::new(graph, entities);
     let mut entries = Vec::new();
     let mut total = 0_usize;
@@ -127,10 +127,10 @@ pub(super) fn split(graph: &Graph, entities: &Entities) -> Result<Parts, ImportE
         if total > total_max {
             return Err(ImportError::Shared { triples: total });
         }
-        entries.push(Part { entity, kind, triples });
+        entries.push(EntityTriples { entity, kind, triples });
     }
     let rest = walk.rest();
-    Ok(Parts { entries, rest })
+    Ok(SplitGraph { entries, rest })
 }
 
 /// Walks over a graph, entity by entity.
@@ -246,7 +246,7 @@ impl<'a> Walk<'a> {
                 }
                 triples.push(*triple);
                 let [_, predicate, object] = triple;
-                if self.leads_on(*predicate, *object) && self.take(*object, entity) {
+                if self.follows(*predicate, *object) && self.take(*object, entity) {
                     to_do.push(*object);
                 }
             }
@@ -261,7 +261,7 @@ impl<'a> Walk<'a> {
     }
 
     /// Returns whether a triple's object belongs in the same record as its subject.
-    fn leads_on(&self, predicate: TermId, object: TermId) -> bool {
+    fn follows(&self, predicate: TermId, object: TermId) -> bool {
         !self.triples_of(object).is_empty()
             && self.entities.kind(object).is_none()
             && !self.is_record.contains(&object)
@@ -281,7 +281,7 @@ impl<'a> Walk<'a> {
     }
 }
 
-impl Parts {
+impl SplitGraph {
     /// Counts the subjects of a class in all entries.
     pub(super) fn instances(&self, graph: &Graph, class: &'static str) -> usize {
         let ids = graph.find(&[term::RDF_TYPE, class]);
@@ -304,7 +304,7 @@ impl Parts {
                 *class = graph.iri(*object);
             }
         }
-        // A subject that is referred to but not included is a vocabulary: see `leads_on`.
+        // A subject that is referred to but not included is a vocabulary: see `follows`.
         let carried = self.entries.iter().flat_map(|part| &part.triples);
         let referred: BTreeSet<TermId> =
             carried.map(|[.., object]| *object).filter(|one| classes.contains_key(one)).collect();

@@ -89,7 +89,7 @@ fn a_catalogue_stays_the_same_when_members_come_and_go() {
 }
 
 #[test]
-fn a_catalogue_record_travels_with_what_it_is_about() {
+fn a_catalogue_record_is_stored_with_its_topic() {
     let imported = import(
         ":c a dcat:Catalog ; dcat:record :r . :d a dcat:Dataset .
          :r a dcat:CatalogRecord ; foaf:primaryTopic :d ; dct:modified \"2026\" .",
@@ -103,7 +103,7 @@ fn a_catalogue_record_travels_with_what_it_is_about() {
 }
 
 #[test]
-fn entities_without_an_iri_are_named_from_what_is_theirs_alone() {
+fn entities_without_an_iri_are_named_from_a_unique_key() {
     let text = ":c a dcat:Catalog ; dcat:dataset
         [ a dcat:Dataset ; dct:identifier \"1\" ; dct:title \"A\" ],
         [ a dcat:Dataset ; dct:identifier \"2\" ; dct:title \"A\" ],
@@ -135,7 +135,7 @@ fn two_subjects_of_one_name_are_one_dataset() {
 }
 
 #[test]
-fn a_file_without_datasets_says_what_it_has_instead() {
+fn the_error_for_a_file_without_datasets_lists_its_types() {
     let error = import(":p a foaf:Agent . :q a foaf:Agent .").unwrap_err();
     assert!(error.to_string().contains("2 of type <http://xmlns.com/foaf/0.1/Agent>"), "{error}");
     assert!(error.hint().contains("dcat:Dataset"));
@@ -182,7 +182,7 @@ fn a_thesaurus_without_an_iri_travels_with_the_dataset() {
 }
 
 #[test]
-fn what_is_relative_is_named_as_it_stands() {
+fn messages_show_relative_iris_as_written() {
     let error = import("<x> a <#y> .").unwrap_err().to_string();
     assert_eq!(error, "no datasets found: the file has 1 of type <#y>");
     let rest = import(":d a dcat:Dataset . <x> a <#y> .").unwrap().not_carried.subjects;
@@ -204,7 +204,7 @@ fn blank_nodes_that_cannot_be_told_apart_are_refused_at_once() {
 }
 
 #[test]
-fn what_is_just_allowed_takes_bounded_time() {
+fn blank_nodes_just_within_the_limit_take_bounded_time() {
     let cycle = |nodes: u32| {
         (0..nodes)
             .map(|n| format!(":d dct:relation _:b{n} . _:b{n} :p _:b{} .\n", (n + 1) % nodes))
@@ -385,7 +385,7 @@ fn versions_of_catalogues_are_carried_without_loss() {
 }
 
 #[test]
-fn one_page_of_several_is_refused_as_a_file_unless_it_is_meant() {
+fn one_page_of_several_is_refused_as_a_file_unless_allowed() {
     let page = "<https://example.org/d> a <http://www.w3.org/ns/dcat#Dataset> .
         <https://example.org/?page=1>
             <http://www.w3.org/ns/hydra/core#nextPage> \"https://example.org/?page=2\" .";
@@ -414,19 +414,19 @@ fn feeds_come_out_as_expected() {
 fn feeds_in(folder: &Path) -> usize {
     let cases = entries(folder);
     for case in &cases {
-        feed_comes_out(case);
+        check_feed_case(case);
     }
     cases.len()
 }
 
 /// Runs one case. It replays `before.ttl` as Create activities, adds the feed, and compares the
 /// result with `after.ttl`.
-fn feed_comes_out(case: &Path) {
+fn check_feed_case(case: &Path) {
     let file = |name: &str| std::fs::read(case.join(name)).expect("a case has three files");
     let graph = |name: &str| {
         rdf::parse(&file(name), Format::Turtle, None).expect("the expected graphs are Turtle")
     };
-    let told = |(subject, predicate, object): Triple| {
+    let as_activity = |(subject, predicate, object): Triple| {
         let entity = subject.iri().unwrap_or("urn:blank").to_owned();
         let line = rdf::write([(&subject, predicate.as_str(), &object)], Format::NTriples);
         let line = String::from_utf8(line).expect("serialised RDF is UTF-8");
@@ -438,13 +438,13 @@ fn feed_comes_out(case: &Path) {
             term::RDF_TYPE
         )
     };
-    let text: String = graph("before.ttl").triples().map(told).collect();
+    let text: String = graph("before.ttl").triples().map(as_activity).collect();
     let base = "https://example.org/feed";
     let mut feed = reader::feed::Feed::default();
     let before = reader::named(text.as_bytes(), Format::NQuads, base).unwrap_or_default();
     feed.add(&before, 0).expect("the initial state is a valid feed");
     let page = reader::named(&file("feed.trig"), Format::TriG, base).expect("a feed can be read");
     feed.add(&page, 1).expect("the feed is valid");
-    let came = canonical_lines(feed.finish().expect("a feed is a catalogue").graph.triples());
-    assert_eq!(came, canonical_lines(graph("after.ttl").triples()), "{}", case.display());
+    let result = canonical_lines(feed.finish().expect("a feed is a catalogue").graph.triples());
+    assert_eq!(result, canonical_lines(graph("after.ttl").triples()), "{}", case.display());
 }

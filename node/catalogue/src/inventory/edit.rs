@@ -52,21 +52,21 @@ const LISTS: [Field; 9] = [
 ];
 
 /// A resource of the dataset that has columns of its own.
-struct Part {
+struct NestedResource {
     predicate: &'static str,
     class: &'static str,
     name: &'static str,
     fields: &'static [Field],
 }
 
-const CONTACT: Part = Part {
+const CONTACT: NestedResource = NestedResource {
     predicate: term::DCAT_CONTACT_POINT,
     class: term::VCARD_ORGANIZATION,
     name: "contact",
     fields: &[Field::ContactName, Field::ContactEmail, Field::ContactPhone],
 };
 
-const PERIOD: Part = Part {
+const PERIOD: NestedResource = NestedResource {
     predicate: term::DCTERMS_TEMPORAL,
     class: term::DCTERMS_PERIOD_OF_TIME,
     name: "period",
@@ -393,7 +393,7 @@ impl<'a> Editor<'a> {
         }
     }
 
-    fn set_part(&mut self, part: &Part) {
+    fn set_part(&mut self, part: &NestedResource) {
         let row = self.row;
         if part.fields.iter().all(|field| self.edited(*field).is_none()) {
             return;

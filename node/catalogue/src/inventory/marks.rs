@@ -5,7 +5,7 @@
 //! Invariant: in a column of statuses, a value that is not understood never publishes its row.
 
 use super::cells::{is_none, yes_or_no};
-use crate::vocabulary::marks::{Mark, has_negation, has_reservation, says_published, words};
+use crate::vocabulary::marks::{Mark, has_negation, has_reservation, means_published, words};
 
 /// The maximum number of words in a status. Longer values are comments.
 const STATUS_WORDS_MAX: usize = 3;
@@ -100,7 +100,7 @@ impl MarkColumn {
                 closed += usize::from(mark == Mark::Closed);
                 has_doubt |= mark == Mark::Suspect;
                 has_open |= mark == Mark::Open;
-                has_published |= says_published(cell);
+                has_published |= means_published(cell);
                 is_brief &= cell.split_whitespace().count() <= STATUS_WORDS_MAX;
             }
         }

@@ -42,7 +42,7 @@ const DOUBTS: [&str; 9] = [
 ];
 
 /// The fields that few other tables have.
-const TELLING: [Field; 9] = [
+const DISTINCTIVE: [Field; 9] = [
     Field::Licence,
     Field::Access,
     Field::Frequency,
@@ -96,7 +96,7 @@ fn is_inventory(headings: &[(usize, Heading)], unknown: usize) -> bool {
     let has_description = has(&[Field::Description, Field::DescriptionEn]);
     let has_address = has(&[Field::AccessUrl, Field::DownloadUrl]);
     let is_mostly_known = headings.len() > unknown.max(1);
-    match of(&TELLING).filter(|it| !it.is_vague).count() {
+    match of(&DISTINCTIVE).filter(|it| !it.is_vague).count() {
         _ if !has(titles) => has(&[Field::Iri]) && headings.len() > 1 && unknown == 0,
         0 if of(titles).any(|it| !it.is_vague) => {
             is_mostly_known && (has_description || has_address)

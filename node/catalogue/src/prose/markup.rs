@@ -84,7 +84,7 @@ pub(super) fn parts(text: &str) -> impl Iterator<Item = Markup<'_>> {
     let mut rest = text;
     // After one unclosed hidden element, end tags are no longer searched for, to keep the time
     // linear.
-    let mut all_end = true;
+    let mut all_closed = true;
     core::iter::from_fn(move || {
         while !rest.is_empty() {
             if let Some(after) = comment(rest) {
@@ -93,9 +93,9 @@ pub(super) fn parts(text: &str) -> impl Iterator<Item = Markup<'_>> {
             }
             if let Some((tag, after)) = tag(rest) {
                 let is_hidden = HIDDEN.iter().any(|name| tag.name.eq_ignore_ascii_case(name));
-                let hides = is_hidden && !tag.closes && all_end;
+                let hides = is_hidden && !tag.closes && all_closed;
                 let end = if hides { after_end_of(tag.name, after) } else { None };
-                all_end &= !hides || end.is_some();
+                all_closed &= !hides || end.is_some();
                 rest = end.unwrap_or(after);
                 return Some(Markup::Tag(tag));
             }

@@ -51,7 +51,7 @@ fn html_is_read_as_its_text() {
 }
 
 #[test]
-fn what_is_no_markup_stays() {
+fn text_without_markup_is_unchanged() {
     for text in [
         "pH < 7 och > 5, a<b",
         "GET /v1/<kommun>/<time>",
@@ -121,7 +121,7 @@ fn a_text_fits_on_one_line() {
 
 proptest::proptest! {
     #[test]
-    fn whatever_comes_is_read_and_has_no_empty_part(
+    fn any_input_parses_without_empty_parts(
         text in "([<>&;=\"'/ \n\\[\\]()*#-]|br|p|a href|https://|li|style|!--|å|x){0,60}"
     ) {
         for block in Prose::read(&text).blocks {

@@ -7,7 +7,7 @@ use crate::vocabulary;
 
 /// Returns the sanitised target of a link: an HTTP or HTTPS URL, or one `mailto:` address without
 /// parameters. Returns `None` for any other target.
-pub(super) fn leads(raw: &str) -> Option<String> {
+pub(super) fn link_target(raw: &str) -> Option<String> {
     let raw: String = raw.chars().filter(|c| !c.is_control()).collect();
     let raw = raw.trim();
     let (begin, rest) = raw.split_at_checked("mailto:".len()).unwrap_or(("", ""));
@@ -40,7 +40,7 @@ pub(super) fn add_linked(text: &str, parts: &mut Vec<Part>) {
     let mut rest = &*text;
     while let Some((before, name, to, after)) = link(rest) {
         add_words(before, parts);
-        match leads(to) {
+        match link_target(to) {
             Some(address) => parts.push(Part::Link { text: name.to_owned(), address }),
             None => add_text(name, parts),
         }
@@ -73,7 +73,7 @@ fn add_words(text: &str, parts: &mut Vec<Part>) {
         match address_in(word) {
             Some((before, address, after)) => {
                 add_text(before, parts);
-                match leads(address) {
+                match link_target(address) {
                     Some(to) => parts.push(Part::Link { text: address.to_owned(), address: to }),
                     None => add_text(address, parts),
                 }

@@ -355,15 +355,15 @@ fn any_text(texts: &[Text]) -> bool {
 
 /// Returns the dataset indicators that a dataset meets.
 pub(super) fn met_by_dataset(description: &Description, resource: &Resource) -> u64 {
-    let is_said = |predicate: &str| !description.entity_objects(predicate).is_empty();
-    let forms = &resource.distribution;
+    let is_stated = |predicate: &str| !description.entity_objects(predicate).is_empty();
+    let distributions = &resource.distribution;
     bits([
         ("keyword_usage", any_text(&resource.keyword)),
-        ("categories", is_said(term::DCAT_THEME)),
-        ("geo_search", is_said(term::DCTERMS_SPATIAL)),
-        ("time_based_search", is_said(term::DCTERMS_TEMPORAL)),
+        ("categories", is_stated(term::DCAT_THEME)),
+        ("geo_search", is_stated(term::DCTERMS_SPATIAL)),
+        ("time_based_search", is_stated(term::DCTERMS_TEMPORAL)),
         ("dcat_ap_compliance", check::conforms_to_dcat_ap(description)),
-        ("access_rights", is_said(term::DCTERMS_ACCESS_RIGHTS)),
+        ("access_rights", is_stated(term::DCTERMS_ACCESS_RIGHTS)),
         (
             "access_rights_vocabulary",
             resource.access_rights.iter().any(|raw| {
@@ -371,12 +371,15 @@ pub(super) fn met_by_dataset(description: &Description, resource: &Resource) -> 
                     && vocabulary::published::access_right(raw).is_some()
             }),
         ),
-        ("contact_point", is_said(term::DCAT_CONTACT_POINT)),
-        ("publisher", is_said(term::DCTERMS_PUBLISHER)),
-        ("issued", resource.issued.is_some() || forms.iter().any(|form| form.issued.is_some())),
+        ("contact_point", is_stated(term::DCAT_CONTACT_POINT)),
+        ("publisher", is_stated(term::DCTERMS_PUBLISHER)),
+        (
+            "issued",
+            resource.issued.is_some() || distributions.iter().any(|form| form.issued.is_some()),
+        ),
         (
             "modified",
-            resource.modified.is_some() || forms.iter().any(|form| form.modified.is_some()),
+            resource.modified.is_some() || distributions.iter().any(|form| form.modified.is_some()),
         ),
     ])
 }

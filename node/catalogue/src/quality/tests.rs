@@ -33,7 +33,7 @@ fn dimensions_have_the_points_of_the_method() {
 }
 
 #[test]
-fn a_description_scores_what_it_has_and_no_more() {
+fn a_description_scores_only_the_indicators_it_meets() {
     // Keywords 30, theme 30; title and description are missing, so it does not
     // comply.
     let bare = marks("<urn:d> dcat:keyword \"luft\" ; dcat:theme <urn:t> .").score();
@@ -56,7 +56,7 @@ fn a_description_scores_what_it_has_and_no_more() {
 
 /// An indicator whose name is misspelt where it is evaluated would never be met.
 #[test]
-fn a_description_can_have_every_point_there_is() {
+fn a_description_can_meet_every_indicator() {
     let whole = marks(
         "<urn:d> dct:title \"A\"@sv ; dct:description \"B\"@sv ; dct:issued \"2026\" ;
            dct:modified \"2026\" ; dcat:keyword \"luft\"@sv ; dcat:theme <urn:t> ;
@@ -93,7 +93,7 @@ fn the_best_distribution_counts_for_the_dataset_and_each_for_the_catalogue() {
 }
 
 #[test]
-fn high_value_data_are_told_apart() {
+fn high_value_datasets_get_their_own_marks() {
     let law = "dcatap:applicableLegislation <http://data.europa.eu/eli/reg_impl/2023/138/oj>";
     let of = marks(&format!(
         "<urn:d> {law} ; dcatap:hvdCategory <http://data.europa.eu/bna/c_e1da4e07> ;

@@ -26,7 +26,7 @@ use crate::language::words;
 const PARSE_TIME_MAX: Duration = Duration::from_secs(60);
 
 /// The number of triples between checks of the deadline and the size limits.
-const TRIPLES_PER_LOOK: usize = 256;
+const TRIPLES_PER_CHECK: usize = 256;
 
 /// The implicit datatype of plain literals.
 const XSD_STRING: &str = "http://www.w3.org/2001/XMLSchema#string";
@@ -140,7 +140,7 @@ impl Builder {
         let name = self.node(name);
         self.named.entry(name).or_default().push(triple);
         self.named_triples += 1;
-        self.look()
+        self.check_limits()
     }
 
     /// Adds a parser's triple to the default graph.
@@ -151,7 +151,7 @@ impl Builder {
     /// Adds a triple of this builder's terms.
     pub(crate) fn add(&mut self, triple: [TermId; 3]) -> Result<(), ParseError> {
         self.triples.push(triple);
-        self.look()
+        self.check_limits()
     }
 
     /// Adds triples of another graph. Its blank nodes are replaced with fresh ones.
@@ -180,12 +180,12 @@ impl Builder {
         }
     }
 
-    fn look(&self) -> Result<(), ParseError> {
+    fn check_limits(&self) -> Result<(), ParseError> {
         let triples = self.triples.len() + self.named_triples;
         // The text size is checked on every triple, because a prefix, and so each name that uses
         // it, can be as long as the file.
         let is_long = self.text_bytes > FILE_TEXT_BYTES_MAX;
-        if is_long || triples.is_multiple_of(TRIPLES_PER_LOOK) {
+        if is_long || triples.is_multiple_of(TRIPLES_PER_CHECK) {
             self.within_bounds(triples)
         } else {
             Ok(())
@@ -266,7 +266,7 @@ impl Builder {
         }
         let relative = iri::reference(&text).map(Cow::into_owned);
         if relative.is_none() && Iri::parse(text.as_str()).is_ok() {
-            self.suspect(&text);
+            self.warn_if_executable(&text);
             return self.new_term(Object::Iri(text));
         }
         let reference = relative.as_deref().unwrap_or(&text);
@@ -286,24 +286,24 @@ impl Builder {
 
     /// Repairs or resolves an invalid or relative IRI, and reports the repair.
     fn read(&mut self, text: &str) -> String {
-        let (read, what) = if let Some(read) = iri::with_escapes(text) {
+        let (read, warning) = if let Some(read) = iri::with_escapes(text) {
             (read.clone(), Some(Noticed::IriCharacters { repaired: read }))
         } else if let Some(read) = iri::with_scheme(text) {
             (read.clone(), Some(Noticed::IriWithoutScheme { repaired: read }))
         } else {
             let read = iri::resolve(text, self.base());
             let is_as_written = self.base().resolve_unchecked(text).as_str() == read;
-            let what = match (self.base.is_some(), is_as_written) {
+            let warning = match (self.base.is_some(), is_as_written) {
                 (false, _) => Some(Noticed::IriRelative),
                 (true, false) => Some(Noticed::IriCharacters { repaired: read.clone() }),
                 (true, true) => None,
             };
-            (read, what)
+            (read, warning)
         };
-        if let Some(what) = what {
-            self.report(Remark::new(what, text));
+        if let Some(warning) = warning {
+            self.report(Remark::new(warning, text));
         }
-        self.suspect(&read);
+        self.warn_if_executable(&read);
         read
     }
 
@@ -325,7 +325,7 @@ impl Builder {
     }
 
     /// Warns about an IRI whose scheme can run code.
-    fn suspect(&mut self, iri: &str) {
+    fn warn_if_executable(&mut self, iri: &str) {
         let scheme = iri.split(':').next().unwrap_or_default();
         if ["javascript", "vbscript", "data"].iter().any(|bad| scheme.eq_ignore_ascii_case(bad)) {
             self.report(Remark::new(Noticed::IriScheme { scheme: scheme.to_owned() }, iri));

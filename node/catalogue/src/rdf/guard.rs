@@ -68,7 +68,7 @@ pub(super) fn check<'a>(
     base: Option<&str>,
 ) -> Result<Checked<'a>, ParseError> {
     let text = readable(bytes)?;
-    let as_it_is = Checked::new(Cow::Borrowed(text), Vec::new());
+    let unchanged = Checked::new(Cow::Borrowed(text), Vec::new());
     match (format, looks_like(text)) {
         (Format::RdfXml, Some(Format::RdfXml)) => rdf_xml(declaring_utf_8(xml_lines(text)), base),
         (Format::JsonLd, Some(Format::JsonLd)) => {
@@ -76,9 +76,9 @@ pub(super) fn check<'a>(
             json_ld(&checked.text)?;
             Ok(checked)
         }
-        (Format::Turtle | Format::TriG | Format::NTriples | Format::NQuads, None) => Ok(as_it_is),
+        (Format::Turtle | Format::TriG | Format::NTriples | Format::NQuads, None) => Ok(unchanged),
         // TriG may begin with the default graph in braces.
-        (Format::TriG, Some(Format::JsonLd)) if !text.contains("\":") => Ok(as_it_is),
+        (Format::TriG, Some(Format::JsonLd)) if !text.contains("\":") => Ok(unchanged),
         (_, looks) => Err(other_format(format, looks)),
     }
 }
@@ -86,13 +86,13 @@ pub(super) fn check<'a>(
 /// Checks and repairs RDF/XML, and blanks out text that is not the value of a property. Readers
 /// that parse the XML first and the RDF second ignore such text too.
 fn rdf_xml<'a>(mut text: Cow<'a, str>, base: Option<&str>) -> Result<Checked<'a>, ParseError> {
-    let xml::Look { mut open_elements, mut stray_text, repairs } = xml::check(&text)?;
+    let xml::ScanResult { mut open_elements, mut stray_text, repairs } = xml::check(&text)?;
     let (repaired, notices) = repairs.finish();
     if let Some(repaired) = repaired {
         // The limits must hold for the text that the parser gets.
-        let look = xml::check(&repaired)?;
-        (open_elements, stray_text) = (look.open_elements, look.stray_text);
-        if look.repairs.finish().0.is_some() {
+        let scan = xml::check(&repaired)?;
+        (open_elements, stray_text) = (scan.open_elements, scan.stray_text);
+        if scan.repairs.finish().0.is_some() {
             let hint = "check the file with an XML validator";
             return Err(ParseError::new(None, "the file is not valid RDF/XML", hint));
         }
@@ -119,18 +119,18 @@ fn rdf_xml<'a>(mut text: Cow<'a, str>, base: Option<&str>) -> Result<Checked<'a>
 fn remarks(
     text: &str,
     places: &[Range<usize>],
-    say: impl Fn(&Range<usize>) -> Remark,
+    remark_at: impl Fn(&Range<usize>) -> Remark,
 ) -> Vec<Remark> {
     let (mut line, mut at) = (1, 0);
-    let told = places.iter().take(FINDINGS_MAX).map(|place| {
+    let located = places.iter().take(FINDINGS_MAX).map(|place| {
         let stray = text.get(place.clone()).unwrap_or_default();
         // The text may begin with a line break.
         let start = place.start + (stray.len() - stray.trim_start().len());
         line += line_at(text.as_bytes().get(at..).unwrap_or_default(), start - at) - 1;
         at = start;
-        say(place).at_line(line)
+        remark_at(place).at_line(line)
     });
-    told.collect()
+    located.collect()
 }
 
 /// Normalises line endings as XML 1.0, section 2.11, requires. The parser does not, so a multi-line
@@ -161,7 +161,7 @@ impl<'a> Checked<'a> {
 
     /// Rejects XML with unclosed elements. Call this after parsing succeeds: the RDF/XML parser
     /// accepts a truncated file, and importing half a catalogue would withdraw the other half.
-    pub(super) fn demand_whole(&self) -> Result<(), ParseError> {
+    pub(super) fn refuse_truncated(&self) -> Result<(), ParseError> {
         if self.open_elements == 0 {
             return Ok(());
         }

@@ -192,7 +192,7 @@ mod tests {
     }
 
     #[test]
-    fn what_feeds_contain_is_repaired() {
+    fn invalid_iris_are_repaired() {
         let cases = [
             ("http://a.example/{id}", "http://a.example/%7Bid%7D"),
             ("http://a.example/a b", "http://a.example/a%20b"),
@@ -217,7 +217,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_relative_is_known_after_parsers_resolved_it() {
+    fn relative_iris_are_recovered_after_resolution() {
         let base = Iri::parse(UNRESOLVED).unwrap();
         let relative = [
             "",
@@ -245,7 +245,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_is_certainly_meant_gets_a_scheme() {
+    fn only_clear_host_names_get_a_scheme() {
         let address = |text| with_scheme(text);
         assert_eq!(address("www.a.example/x y").unwrap(), "https://www.a.example/x%20y");
         for text in ["www.html", "www", "a.example", "d/www.a.example", "www..example", "www.a.1"] {
@@ -257,7 +257,7 @@ mod tests {
 
     proptest::proptest! {
         #[test]
-        fn whatever_comes_is_a_valid_iri(text in "\\PC{0,40}|[a-z:/%\\[\\]#?@{} .0-9\\x00-\\x20]{0,30}") {
+        fn any_text_is_repaired_to_a_valid_iri(text in "\\PC{0,40}|[a-z:/%\\[\\]#?@{} .0-9\\x00-\\x20]{0,30}") {
             let iri = repaired(&text);
             proptest::prop_assert!(Iri::parse(iri.as_str()).is_ok(), "{iri}");
         }

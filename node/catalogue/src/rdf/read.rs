@@ -32,7 +32,7 @@ pub(crate) fn parse_named(
     checked.remarks.drain(..).for_each(|remark| builder.report(remark));
     fill(&mut builder, &checked.text, format)
         .map_err(|error| guard::other_xml(&checked.text).unwrap_or(error))?;
-    checked.demand_whole()?;
+    checked.refuse_truncated()?;
     Ok(builder.finish_named(checked.text.as_bytes()))
 }
 

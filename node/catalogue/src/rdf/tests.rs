@@ -106,15 +106,15 @@ fn refused(read: Result<Graph, ParseError>) -> String {
 }
 
 #[test]
-fn terms_that_lead_from_one_to_the_next_are_followed_so_far_and_no_further() {
+fn chains_of_term_definitions_are_limited() {
     let chain = |length: usize| -> String {
         let terms = (0..length).map(|n| format!("\"t{n}\":\"t{}:x\",", n + 1));
         terms.chain([format!("\"t{length}\":\"urn:x/\"")]).collect()
     };
-    let said = ",\"t0\":\"x\"";
-    assert_eq!(json_ld(&chain(20), said).unwrap().len(), 1);
+    let found = ",\"t0\":\"x\"";
+    assert_eq!(json_ld(&chain(20), found).unwrap().len(), 1);
     for length in [40, 1_500] {
-        let error = refused(json_ld(&chain(length), said));
+        let error = refused(json_ld(&chain(length), found));
         assert!(error.contains("chained more than 32 levels deep"), "{error}");
     }
     // Chains through scoped contexts and cycles are rejected too.
@@ -173,7 +173,7 @@ fn namespaces_cannot_be_made_to_fill_the_memory() {
 }
 
 #[test]
-fn what_hides_in_a_comment_is_read_as_the_parser_reads_it() {
+fn the_guard_and_the_parser_agree_on_comments() {
     let attributes: String = (0..300).map(|n| format!(" e:a{n}=\"x\"")).collect();
     let element = format!("<e:p{attributes}/>");
     let error = refused(rdf_xml("", &element));
@@ -189,7 +189,7 @@ fn what_hides_in_a_comment_is_read_as_the_parser_reads_it() {
 }
 
 #[test]
-fn text_that_no_property_has_for_its_value_is_left_out_and_reported() {
+fn stray_text_is_left_out_and_reported() {
     let cases = [
         ("<e:p rdf:resource=\"urn:b\">B &amp; C</e:p>", 1, "B &amp; C"),
         ("<e:p>\nabout <e:B rdf:about=\"urn:b\"/></e:p>", 2, "about"),
@@ -207,7 +207,7 @@ fn text_that_no_property_has_for_its_value_is_left_out_and_reported() {
 }
 
 #[test]
-fn what_is_certainly_meant_by_a_relative_iri_is_read_so() {
+fn unambiguous_relative_iris_are_completed() {
     let turtle = b"<urn:d> <http://purl.org/dc/terms/format> <text/csv> .
         <text/csv> a <urn:Format> .
         <urn:d> <urn:p> <www.a.example/b>, <text/plain> .";
@@ -216,13 +216,13 @@ fn what_is_certainly_meant_by_a_relative_iri_is_read_so() {
         [(None, FALLBACK_BASE), (Some("https://a.example/x"), "https://a.example/")]
     {
         let graph = parse(turtle, Format::Turtle, base).unwrap();
-        let said: Vec<Triple> = graph.triples().collect();
-        let objects: Vec<_> = said.iter().filter_map(|(.., object)| object.text()).collect();
+        let found: Vec<Triple> = graph.triples().collect();
+        let objects: Vec<_> = found.iter().filter_map(|(.., object)| object.text()).collect();
         let plain = format!("{plain}text/plain");
         for object in [csv, "https://www.a.example/b", &plain] {
             assert!(objects.contains(&object), "{object} in {objects:?}");
         }
-        assert!(said.iter().any(|(subject, ..)| subject.iri() == Some(csv)));
+        assert!(found.iter().any(|(subject, ..)| subject.iri() == Some(csv)));
         let rules: Vec<_> = graph.warnings().iter().map(|one| (one.rule(), one.line)).collect();
         let relative = base.is_none().then_some(("iri-relative", Some(3)));
         let certain = [("iri-relative", Some(3)), ("iri-relative", Some(2))];
@@ -232,7 +232,7 @@ fn what_is_certainly_meant_by_a_relative_iri_is_read_so() {
 
 proptest! {
     #[test]
-    fn whatever_is_read_is_written_and_read_the_same(
+    fn any_graph_round_trips_in_every_format(
         triples in proptest::collection::vec(("[a-c]", "[a-c]", "\\PC{0,12}", 0..4), 1..12)
     ) {
         let text: String = triples

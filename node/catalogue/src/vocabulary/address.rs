@@ -53,7 +53,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_base_that_the_reader_made_up_is_never_shown() {
+    fn the_fallback_base_is_never_shown() {
         for (raw, shown, leads_to) in [
             ("http://relative.invalid/application/x.yaml", "application/x.yaml", None),
             (

@@ -260,7 +260,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_name_is_one_by_the_rules_of_ckan_and_leads_back() {
+    fn names_follow_the_rules_of_ckan_and_resolve_to_their_id() {
         let id = EntityId::from_bytes([0xab; 16]);
         for (title, name) in [
             ("Luftkvalitet i realtid", "luftkvalitet-i-realtid-abababababababab"),

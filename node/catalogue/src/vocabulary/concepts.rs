@@ -16,7 +16,7 @@ pub struct Concept {
     /// Its English label.
     pub english: &'static str,
     /// Its code in another standard: `sv` for the language `SWE`.
-    pub(super) elsewhere: Option<&'static str>,
+    pub(super) other_code: Option<&'static str>,
 }
 
 impl Concept {
@@ -38,7 +38,7 @@ pub(super) fn read(vocabulary: &str) -> Vec<Concept> {
         let mut parts = line.split('\t');
         let is_of_it = parts.next() == Some(vocabulary);
         let (code, swedish, english) = (parts.next()?, parts.next()?, parts.next()?);
-        is_of_it.then(|| Concept { code, swedish, english, elsewhere: parts.next() })
+        is_of_it.then(|| Concept { code, swedish, english, other_code: parts.next() })
     };
     lines.filter_map(concept).collect()
 }
@@ -76,13 +76,13 @@ pub fn language(raw: &str) -> Option<&'static Concept> {
     let tag = last.split('-').next().unwrap_or(last);
     let is_tag = |short: &str| short.eq_ignore_ascii_case(tag);
     let mut known = LANGUAGES.iter();
-    known.find(|one| is_tag(one.code) || one.elsewhere.is_some_and(is_tag))
+    known.find(|one| is_tag(one.code) || one.other_code.is_some_and(is_tag))
 }
 
 /// Returns the tag (BCP 47) of the language with this IRI or code, where it has two
 /// letters.
 pub fn language_tag(raw: &str) -> Option<&'static str> {
-    language(raw)?.elsewhere
+    language(raw)?.other_code
 }
 
 /// Returns the planned availability with this IRI or code.
@@ -131,7 +131,7 @@ pub fn frequency_iri(raw: &str) -> Option<String> {
 pub fn frequency(raw: &str) -> Option<&'static Concept> {
     let older = raw.trim().rsplit_once("purl.org/cld/freq/").and_then(|(_, name)| {
         let mut known = FREQUENCIES.iter();
-        Some(known.find(|frequency| frequency.elsewhere == Some(name))?.code)
+        Some(known.find(|frequency| frequency.other_code == Some(name))?.code)
     });
     find(&FREQUENCIES, "frequency", older.unwrap_or(raw))
 }
@@ -195,7 +195,7 @@ mod tests {
     }
 
     #[test]
-    fn every_line_of_the_table_is_a_concept_and_says_one_thing() {
+    fn every_line_of_the_table_is_a_distinct_concept() {
         let all = [
             &THEMES,
             &ACCESS_RIGHTS,
@@ -210,7 +210,8 @@ mod tests {
         let lines = TABLE.lines().filter(|line| !line.starts_with('#')).count();
         assert_eq!(all.iter().map(|concepts| concepts.len()).sum::<usize>(), lines);
         for concepts in all {
-            let names = concepts.iter().flat_map(|one| one.elsewhere.into_iter().chain([one.code]));
+            let names =
+                concepts.iter().flat_map(|one| one.other_code.into_iter().chain([one.code]));
             let names: Vec<_> = names.collect();
             let once: std::collections::BTreeSet<_> = names.iter().collect();
             assert_eq!(once.len(), names.len(), "{names:?}");
@@ -219,7 +220,7 @@ mod tests {
 
     #[test]
     fn short_names_lead_to_languages() {
-        for short in LANGUAGES.iter().filter_map(|language| language.elsewhere) {
+        for short in LANGUAGES.iter().filter_map(|language| language.other_code) {
             assert_eq!(language_tag(short), Some(short));
         }
         assert_eq!(language_tag("SWE"), Some("sv"));

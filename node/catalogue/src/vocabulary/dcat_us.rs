@@ -48,7 +48,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_interval_is_one_of_a_frequency_of_the_eu() {
+    fn every_interval_belongs_to_an_eu_frequency() {
         for (code, expected) in INTERVALS {
             let iri = super::super::frequency_iri(code).unwrap();
             assert_eq!(interval(&iri), expected);

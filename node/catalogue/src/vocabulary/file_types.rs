@@ -152,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_vocabulary_has_no_term_for_gets_none() {
+    fn a_format_without_a_term_gets_none() {
         assert_eq!(file_type("Hålkort"), None);
         assert_eq!(media_type("application/x-hålkort"), None);
         assert_eq!(media_type("http://example.org/format"), None);

@@ -9,7 +9,7 @@ use std::sync::LazyLock;
 
 use super::names::fold;
 use super::spellings::FORMAT_VOCABULARIES;
-use super::{Format, OTHER, Remembered, bare, squeezed, unknown, written};
+use super::{Format, OTHER, ValueCache, bare, squeezed, unknown, written};
 use crate::language::{Language, words};
 use crate::rdf::iri::is_media_type;
 
@@ -153,9 +153,9 @@ pub(super) fn is_service(key: &str) -> bool {
 /// value or a placeholder gets an empty key.
 pub fn format(raw: &str) -> Format {
     thread_local! {
-        static KNOWN: RefCell<Remembered<Format>> = Remembered::new();
+        static KNOWN: RefCell<ValueCache<Format>> = ValueCache::new();
     }
-    KNOWN.with(|known| Remembered::or_read(known, raw, read))
+    KNOWN.with(|known| ValueCache::get_or_read(known, raw, read))
 }
 
 fn read(raw: &str) -> Format {
@@ -310,7 +310,7 @@ mod tests {
     }
 
     #[test]
-    fn what_real_catalogues_write_is_recognised() {
+    fn formats_from_real_catalogues_are_recognised() {
         for (raw, key) in [
             ("http://relative.invalid/application/x.yaml", "YAML"),
             ("http://relative.invalid/application/javascript", "JavaScript"),
@@ -330,7 +330,7 @@ mod tests {
     }
 
     #[test]
-    fn formats_nobody_has_heard_of_are_one_and_keep_their_own_words() {
+    fn unknown_formats_share_a_key_and_keep_their_labels() {
         let own = |label: &str| Format { key: OTHER.to_owned(), label: label.to_owned() };
         assert_eq!(format("Hålkort"), own("Hålkort"));
         assert_eq!(format("https://norrvik.example/format/hålkort"), own("hålkort"));

@@ -42,7 +42,7 @@ impl Names {
         let mut names = Self(HashMap::new());
         for concept in concepts {
             let code = concept.code;
-            for name in [code].into_iter().chain(concept.elsewhere) {
+            for name in [code].into_iter().chain(concept.other_code) {
                 names.add(name, concept);
             }
             for label in [concept.swedish, concept.english] {

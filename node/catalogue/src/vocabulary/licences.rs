@@ -7,7 +7,7 @@ use std::cell::RefCell;
 use std::collections::HashMap;
 use std::sync::LazyLock;
 
-use super::{Licence, OTHER, Remembered, bare, squeezed, unknown, written};
+use super::{Licence, OTHER, ValueCache, bare, squeezed, unknown, written};
 use crate::language::{Language, words};
 
 /// A known licence: its key, label, IRI and other spellings, each without a scheme or reduced to
@@ -191,9 +191,9 @@ pub fn licence_label(key: &str, language: Language) -> String {
 /// Returns the key and label of a licence by any of its names.
 fn known(raw: &str) -> Option<(String, String)> {
     thread_local! {
-        static KNOWN: RefCell<Remembered<Option<(String, String)>>> = Remembered::new();
+        static KNOWN: RefCell<ValueCache<Option<(String, String)>>> = ValueCache::new();
     }
-    KNOWN.with(|known| Remembered::or_read(known, raw, read))
+    KNOWN.with(|known| ValueCache::get_or_read(known, raw, read))
 }
 
 fn read(raw: &str) -> Option<(String, String)> {
@@ -365,7 +365,7 @@ mod tests {
     }
 
     #[test]
-    fn terms_of_an_agencys_own_are_one_and_no_address_is_shown() {
+    fn custom_terms_share_a_key_and_hide_their_url() {
         let text = "Fri användning, ange källa";
         assert_eq!(licence(text), Licence { key: OTHER.to_owned(), label: text.to_owned() });
         for raw in ["https://norrvik.example/villkor", "http://relative.invalid/www.x.example/v"] {
@@ -382,7 +382,7 @@ mod tests {
     }
 
     #[test]
-    fn names_lead_to_the_addresses_that_sweden_demands() {
+    fn names_map_to_the_iris_that_sweden_requires() {
         let iri = |name| licence_iri(name).unwrap();
         assert_eq!(iri("CC0-1.0"), "http://creativecommons.org/publicdomain/zero/1.0/");
         assert_eq!(iri("cc by 4.0"), "http://creativecommons.org/licenses/by/4.0/");

@@ -209,7 +209,7 @@ pub(crate) fn has_reservation(text: &str) -> bool {
 }
 
 /// Returns whether a value can only mean that something is published.
-pub(crate) fn says_published(text: &str) -> bool {
+pub(crate) fn means_published(text: &str) -> bool {
     PUBLISHED.has(&words(text))
 }
 
@@ -239,7 +239,7 @@ mod tests {
     }
 
     #[test]
-    fn prose_holds_only_if_it_speaks_of_secrecy() {
+    fn prose_holds_only_if_it_mentions_secrecy() {
         for (text, mark) in [
             ("Materialet är inte sekretessbelagt.", Silent),
             ("Sekretessbelagda uppgifter redovisas ej.", Silent),

@@ -129,7 +129,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_a_licence_permits_follows_from_its_name() {
+    fn permissions_follow_from_the_licence_key() {
         for (raw, permission) in [
             ("http://creativecommons.org/publicdomain/zero/1.0/", Some(Permission::Anything)),
             ("CC-BY-2.5-SE", Some(Permission::WithSource)),

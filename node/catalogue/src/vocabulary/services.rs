@@ -46,8 +46,8 @@ impl TableAddresses {
         };
         let query = address.split_once('?').map_or("", |(_, query)| query);
         let language = query.split('&').find(|pair| pair.starts_with("lang="));
-        let with = |place: &str, asked: &[&str]| {
-            let pairs: Vec<&str> = language.into_iter().chain(asked.iter().copied()).collect();
+        let with = |place: &str, parameters: &[&str]| {
+            let pairs: Vec<&str> = language.into_iter().chain(parameters.iter().copied()).collect();
             let mark = if pairs.is_empty() { "" } else { "?" };
             format!("{table}/{place}{mark}{}", pairs.join("&"))
         };
@@ -90,16 +90,16 @@ pub fn service(address: &str) -> Option<Service> {
     let parts: Vec<&str> = path.split('/').collect();
     let last = parts.last().copied().unwrap_or_default();
     let has = |part: &str| parts.contains(&part);
-    let asks = |wanted: &str| query.split('&').any(|pair| pair == wanted);
+    let has_parameter = |wanted: &str| query.split('&').any(|pair| pair == wanted);
     let is_file = last.contains('.');
     let is_pxweb =
         has("doris") || (has("pxweb") && has("api")) || (host == "data.ssb.no" && has("table"));
     let is_pxweb = is_pxweb || is_pxweb_2 || has_route;
     Some(match () {
         () if is_pxweb => Service::PxWeb,
-        () if asks("service=wms") || ["wms", "wmsserver"].contains(&last) => Service::Wms,
-        () if asks("service=wmts") || last == "wmts" => Service::Wmts,
-        () if asks("service=wfs") || ["wfs", "wfsserver"].contains(&last) => Service::Wfs,
+        () if has_parameter("service=wms") || ["wms", "wmsserver"].contains(&last) => Service::Wms,
+        () if has_parameter("service=wmts") || last == "wmts" => Service::Wmts,
+        () if has_parameter("service=wfs") || ["wfs", "wfsserver"].contains(&last) => Service::Wfs,
         () if has("rest") && ["mapserver", "featureserver"].iter().any(|server| has(server)) => {
             Service::ArcGis
         }
@@ -114,7 +114,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn services_are_known_by_their_address() {
+    fn services_are_recognised_by_their_url() {
         for (address, kind) in [
             (
                 "https://api.scb.se/OV0104/v1/doris/sv/ssd/BE/BE0101/BE0101A/Tabell",
@@ -155,7 +155,7 @@ mod tests {
         }
     }
     #[test]
-    fn a_table_is_asked_where_its_version_has_it() {
+    fn table_urls_follow_the_api_version() {
         let old = "https://api.scb.se/OV0104/v1/doris/sv/ssd/BE/Tabell";
         let same = TableAddresses { metadata: old.to_owned(), numbers: old.to_owned() };
         assert_eq!(TableAddresses::of(old), same);

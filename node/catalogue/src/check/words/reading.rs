@@ -2,7 +2,7 @@
 
 use dela_protocol::api::{Finding, Severity};
 
-use super::{Saying, Sentences, WHY_LANGUAGE};
+use super::{FindingText, FixedFinding, WHY_LANGUAGE};
 use crate::language::{Language, Words, words};
 use crate::rdf::{Notice, NoticeKind, Noticed, Remark, shorten};
 
@@ -12,7 +12,7 @@ pub(in crate::check) fn finding(remark: &Remark, language: Language) -> Finding 
         return Notice::new(&NOT_PUBLIC, "").with(not_public(counts, language)).finding(language);
     }
     let whole = words("hela filen", "the whole file");
-    let Sentences { message, why, remedy } = sentences(remark, language);
+    let FindingText { message, why, remedy } = sentences(remark, language);
     let subject = if remark.subject.is_empty() { whole.text(language) } else { &remark.subject };
     Finding {
         severity: Severity::Warning,
@@ -26,9 +26,9 @@ pub(in crate::check) fn finding(remark: &Remark, language: Language) -> Finding 
     }
 }
 
-fn sentences(remark: &Remark, language: Language) -> Sentences {
+fn sentences(remark: &Remark, language: Language) -> FindingText {
     let subject = &remark.subject;
-    let mut said = match &remark.what {
+    let mut finding_text = match &remark.what {
         Noticed::NamedGraphs { .. } => NAMED_GRAPHS,
         Noticed::IriCharacters { .. } => IRI_CHARACTERS,
         Noticed::IriScheme { .. } => IRI_SCHEME,
@@ -55,8 +55,8 @@ fn sentences(remark: &Remark, language: Language) -> Sentences {
     }
     .sentences(language);
     // The position of the quoted value is the same in both languages.
-    let message = said.message;
-    said.message = match &remark.what {
+    let message = finding_text.message;
+    finding_text.message = match &remark.what {
         Noticed::NamedGraphs { triples } => format!("{triples} {message}"),
         Noticed::IriCharacters { repaired: read }
         | Noticed::IriWithoutScheme { repaired: read } => {
@@ -86,7 +86,7 @@ fn sentences(remark: &Remark, language: Language) -> Sentences {
             format!("{message}{}{title}", key.unwrap_or_default())
         }
     };
-    said
+    finding_text
 }
 
 /// Lists the counts of [`Remark::not_public`] that are not zero.
@@ -126,7 +126,7 @@ fn key(from: &str) -> Option<Words> {
     })
 }
 
-const NAMED_GRAPHS: Saying = Saying {
+const NAMED_GRAPHS: FixedFinding = FixedFinding {
     message: words(
         "tripplar står i namngivna grafer; graferna slogs ihop utan sina namn",
         "triples are in named graphs; the graphs were merged and their names dropped",
@@ -140,7 +140,7 @@ const NAMED_GRAPHS: Saying = Saying {
         "no action is needed if the graph names carry no meaning",
     ),
 };
-const IRI_CHARACTERS: Saying = Saying {
+const IRI_CHARACTERS: FixedFinding = FixedFinding {
     message: words("är ingen giltig IRI och lästes som", "is not a valid IRI and was read as"),
     why: words(
         "en del program vägrar läsa en ogiltig IRI, och andra läser den på sitt eget sätt",
@@ -151,7 +151,7 @@ const IRI_CHARACTERS: Saying = Saying {
         "percent-encode characters such as spaces, braces and brackets",
     ),
 };
-const IRI_SCHEME: Saying = Saying {
+const IRI_SCHEME: FixedFinding = FixedFinding {
     message: words(
         "en IRI med ett sådant schema visas som text och aldrig som länk",
         "an IRI with this scheme is shown as text, never as a link",
@@ -162,7 +162,7 @@ const IRI_SCHEME: Saying = Saying {
     ),
     remedy: words("ange en adress som börjar med http eller https", "use an http or https URL"),
 };
-const IRI_RELATIVE: Saying = Saying {
+const IRI_RELATIVE: FixedFinding = FixedFinding {
     message: words(
         "är relativ, och filen har ingen basadress",
         "is relative, and the file has no base IRI",
@@ -176,7 +176,7 @@ const IRI_RELATIVE: Saying = Saying {
         "write the full IRI with its scheme (https://…), or set a base IRI for the file",
     ),
 };
-const IRI_WITHOUT_SCHEME: Saying = Saying {
+const IRI_WITHOUT_SCHEME: FixedFinding = FixedFinding {
     message: words("börjar inte med https:// och lästes som", "has no https:// and was read as"),
     why: words(
         "utan https:// betyder det en fil bredvid katalogen, och länken går ingenstans",
@@ -184,7 +184,7 @@ const IRI_WITHOUT_SCHEME: Saying = Saying {
     ),
     remedy: words("skriv hela adressen", "write the full URL"),
 };
-const STRAY_TEXT: Saying = Saying {
+const STRAY_TEXT: FixedFinding = FixedFinding {
     message: words(
         "står där RDF/XML inte har plats för någon text, och utelämnades",
         "is text in a position where RDF/XML does not allow it, and was skipped",
@@ -198,7 +198,7 @@ const STRAY_TEXT: Saying = Saying {
         "remove the text, or put it in a property of its own, such as dcterms:title",
     ),
 };
-const HALF_CHARACTER: Saying = Saying {
+const HALF_CHARACTER: FixedFinding = FixedFinding {
     message: words(
         "har ett halvt tecken, som lästes som \u{FFFD}",
         "contains half a character (an unpaired surrogate), which was read as \u{FFFD}",
@@ -209,7 +209,7 @@ const HALF_CHARACTER: Saying = Saying {
     ),
     remedy: words("skriv tecknet på nytt", "retype the character"),
 };
-const FEED_IN_PART: Saying = Saying {
+const FEED_IN_PART: FixedFinding = FixedFinding {
     message: words(
         "flödet verkar fortsätta ett tidigare flöde eller gallra äldre poster, men lästes som \
          hela katalogen",
@@ -225,7 +225,7 @@ const FEED_IN_PART: Saying = Saying {
         "import a feed that contains every entry, or the catalogue itself",
     ),
 };
-const ONE_PAGE: Saying = Saying {
+const ONE_PAGE: FixedFinding = FixedFinding {
     message: words(
         "filen är en sida av flera, och bara den lästes; nästa sida",
         "the file is one page of several, and only this one was read; next page",
@@ -239,7 +239,7 @@ const ONE_PAGE: Saying = Saying {
         "import the URL of the first page to read all pages",
     ),
 };
-const INCOMPLETE: Saying = Saying {
+const INCOMPLETE: FixedFinding = FixedFinding {
     message: words(
         "filen är en sida av flera, och bara den lästes",
         "the file is one page of several, and only this one was read",
@@ -261,7 +261,7 @@ const NOT_PUBLIC: NoticeKind = NoticeKind {
         "if it should be published, make it public in CKAN and import again",
     ),
 };
-const SAME_IRI: Saying = Saying {
+const SAME_IRI: FixedFinding = FixedFinding {
     message: words(
         "har samma IRI som en post före den, och fick en annan",
         "has the same IRI as an earlier entry and was given a new one",
@@ -272,7 +272,7 @@ const SAME_IRI: Saying = Saying {
     ),
     remedy: words("ge varje post en egen IRI", "give each entry an IRI of its own"),
 };
-const LANGUAGE_TAG: Saying = Saying {
+const LANGUAGE_TAG: FixedFinding = FixedFinding {
     message: words("är ingen språktagg och utelämnades", "is not a language tag and was dropped"),
     why: WHY_LANGUAGE,
     remedy: words("använd en tagg som sv, en eller nb", "use a tag such as sv, en or nb"),
@@ -282,17 +282,17 @@ const WHY_TEXT: Words = words(
     "the format requires a string here, and other harvesters skip the field",
 );
 const GIVE_TEXT: Words = words("ange en text", "use a string");
-const KEPT_AS_JSON: Saying = Saying {
+const KEPT_AS_JSON: FixedFinding = FixedFinding {
     message: words("är ingen text och behölls som JSON", "is not a string and was kept as JSON"),
     why: WHY_TEXT,
     remedy: GIVE_TEXT,
 };
-const NUMBER_AS_TEXT: Saying = Saying {
+const NUMBER_AS_TEXT: FixedFinding = FixedFinding {
     message: words("är ett tal och lästes som text", "is a number and was read as a string"),
     why: WHY_TEXT,
     remedy: GIVE_TEXT,
 };
-const BOOL_AS_TEXT: Saying = Saying {
+const BOOL_AS_TEXT: FixedFinding = FixedFinding {
     message: words(
         "är sant eller falskt och lästes som text",
         "is true or false and was read as a string",
@@ -300,7 +300,7 @@ const BOOL_AS_TEXT: Saying = Saying {
     why: WHY_TEXT,
     remedy: GIVE_TEXT,
 };
-const NULL: Saying = Saying {
+const NULL: FixedFinding = FixedFinding {
     message: words("är null och utelämnades", "is null and was skipped"),
     why: words(
         "null säger ingenting, och läsare som prövar formatet godtar det inte",
@@ -308,7 +308,7 @@ const NULL: Saying = Saying {
     ),
     remedy: words("utelämna fältet", "omit the field"),
 };
-const EMPTY_DATASET: Saying = Saying {
+const EMPTY_DATASET: FixedFinding = FixedFinding {
     message: words("beskriver ingenting och utelämnades", "is empty and was skipped"),
     why: words(
         "en tom datamängd går varken att hitta eller att känna igen nästa gång",
@@ -316,7 +316,7 @@ const EMPTY_DATASET: Saying = Saying {
     ),
     remedy: words("ta bort den, eller beskriv den", "remove it, or fill in its fields"),
 };
-const NO_IDENTIFIER: Saying = Saying {
+const NO_IDENTIFIER: FixedFinding = FixedFinding {
     message: words("saknar identifierare", "has no identifier"),
     why: words(
         "utan identifierare blir den en annan datamängd när titeln ändras",
@@ -324,7 +324,7 @@ const NO_IDENTIFIER: Saying = Saying {
     ),
     remedy: words("ge den en identifierare som inte ändras", "give it a stable identifier"),
 };
-const PART_OF_NOTHING: Saying = Saying {
+const PART_OF_NOTHING: FixedFinding = FixedFinding {
     message: words(
         "anger ingen datamängd som finns i filen",
         "does not refer to a dataset in this file",
@@ -338,7 +338,7 @@ const PART_OF_NOTHING: Saying = Saying {
         "use the identifier of a dataset in this file",
     ),
 };
-const NO_PERIOD: Saying = Saying {
+const NO_PERIOD: FixedFinding = FixedFinding {
     message: words(
         "är ingen tidsperiod och behölls som text",
         "is not a valid period and was kept as text",
@@ -354,7 +354,7 @@ const NO_PERIOD: Saying = Saying {
 };
 const GIVE_OWN_IRI: Words =
     words("ge den en egen IRI (rdf:about, @id)", "give it an IRI of its own (rdf:about, @id)");
-const BY_KEY: Saying = Saying {
+const BY_KEY: FixedFinding = FixedFinding {
     message: words(
         "en post utan IRI fick ett namn av",
         "an entity without an IRI was given one derived from",
@@ -365,7 +365,7 @@ const BY_KEY: Saying = Saying {
     ),
     remedy: GIVE_OWN_IRI,
 };
-const BY_CONTENT: Saying = Saying {
+const BY_CONTENT: FixedFinding = FixedFinding {
     message: words(
         "en post utan IRI fick ett namn av allt som sägs om den",
         "an entity without an IRI was given one derived from all its properties",
@@ -376,7 +376,7 @@ const BY_CONTENT: Saying = Saying {
     ),
     remedy: GIVE_OWN_IRI,
 };
-const ONLY_CATALOGUE: Saying = Saying {
+const ONLY_CATALOGUE: FixedFinding = FixedFinding {
     message: words(
         "katalogen har ingen IRI och fick ett namn som den enda i filen",
         "the catalogue has no IRI and was given the default one for a file's only catalogue",
@@ -429,8 +429,8 @@ mod tests {
     }
 
     #[test]
-    fn everything_noticed_is_told_with_its_reason_in_both_languages() {
-        let told: Vec<String> = remarks()
+    fn every_warning_has_a_reason_in_both_languages() {
+        let rendered: Vec<String> = remarks()
             .iter()
             .flat_map(|remark| {
                 [Language::English, Language::Swedish].map(|one| finding(remark, one))
@@ -443,11 +443,11 @@ mod tests {
                 )
             })
             .collect();
-        insta::assert_snapshot!("reading", told.concat());
+        insta::assert_snapshot!("reading", rendered.concat());
     }
 
     #[test]
-    fn what_is_quoted_of_a_file_is_cut() {
+    fn quoted_values_are_truncated() {
         let long = "x".repeat(100_000);
         let tag = Remark::new(Noticed::LanguageTag { tag: long.clone() }, "");
         assert!(finding(&tag, Language::Swedish).message.len() < 1_000);

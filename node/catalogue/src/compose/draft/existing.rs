@@ -16,9 +16,9 @@ use dela_protocol::dcat::{Text, term};
 use dela_protocol::description::{Description, DescriptionError, Node, Object, Triple};
 use dela_protocol::id::AgencyId;
 
-use super::read::{Read, read};
+use super::read::{LoadedForm, read};
 use super::values::given;
-use super::write::{WrittenFor, name_of, written};
+use super::write::{WriteTarget, name_of, written};
 use super::{Draft, FieldFault, Issuer};
 use crate::import::{self, ImportError};
 use crate::text::truncated;
@@ -31,7 +31,7 @@ const KEPT_CHARS_MAX: usize = 300;
 #[derive(Debug, Clone)]
 pub struct Existing {
     description: Description,
-    read: Read,
+    read: LoadedForm,
     /// The triples that the unedited form would produce.
     written: BTreeSet<Triple>,
     /// The validation errors of the unedited form.
@@ -91,7 +91,7 @@ impl Existing {
     #[deprecated(note = "use `kept`")]
     pub fn hidden(&self) -> usize {
         let triples = self.description.owned_triples();
-        triples.filter(|triple| !self.written.contains(self.spelled(triple))).count()
+        triples.filter(|triple| !self.written.contains(self.respelled(triple))).count()
     }
 
     /// Returns whether the dataset names a publisher.
@@ -118,10 +118,10 @@ impl Existing {
                 let is_hidden = |object: &&Object| {
                     let triple =
                         ((*node).clone(), property.predicate.to_string(), (*object).clone());
-                    !self.written.contains(self.spelled(&triple))
+                    !self.written.contains(self.respelled(&triple))
                 };
-                let crowded = |object: &Object| {
-                    let found = self.read.crowded.iter();
+                let overflow = |object: &Object| {
+                    let found = self.read.overflow.iter();
                     let mut found = found.filter(|one| one.has(node, &property.predicate, object));
                     found.next().map(|one| match number {
                         Some(number) => format!("d{number}.{}", one.field),
@@ -130,7 +130,7 @@ impl Existing {
                 };
                 let mut by_field: BTreeMap<Option<String>, Vec<Text>> = BTreeMap::new();
                 for object in property.objects.iter().filter(is_hidden) {
-                    by_field.entry(crowded(object)).or_default().push(self.words(object));
+                    by_field.entry(overflow(object)).or_default().push(self.words(object));
                 }
                 kept.extend(by_field.into_iter().map(|(field, values)| Kept {
                     field,
@@ -168,55 +168,56 @@ impl Existing {
         let named = [&draft.publisher_name, &draft.publisher_number, &draft.publisher_type];
         let is_named = !self.has_publisher() && named.iter().any(|text| given(text).is_some());
         let (written, faults) = self.write(draft, issuer.filter(|_| is_named));
-        let was_there = |fault: &FieldFault| {
+        let is_preexisting = |fault: &FieldFault| {
             let of = |draft, fault: &FieldFault| (typed(draft, &fault.field), fault.fault);
             self.faults.iter().any(|old| of(&self.read.draft, old) == of(draft, fault))
         };
-        let faults: Vec<_> = faults.into_iter().filter(|fault| !was_there(fault)).collect();
+        let faults: Vec<_> = faults.into_iter().filter(|fault| !is_preexisting(fault)).collect();
         if !faults.is_empty() {
             return Err(EditError::Fields(faults));
         }
-        let has_room = |(subject, predicate, object): &&Triple| {
-            !self.read.crowded.iter().any(|one| one.has(subject, predicate, object))
+        let fits = |(subject, predicate, object): &&Triple| {
+            !self.read.overflow.iter().any(|one| one.has(subject, predicate, object))
         };
-        let gone: BTreeSet<&Triple> = self.written.difference(&written).filter(has_room).collect();
-        let come: BTreeSet<&Triple> = written.difference(&self.written).filter(has_room).collect();
-        if gone.is_empty() && come.is_empty() {
+        let removed: BTreeSet<&Triple> = self.written.difference(&written).filter(fits).collect();
+        let added: BTreeSet<&Triple> = written.difference(&self.written).filter(fits).collect();
+        if removed.is_empty() && added.is_empty() {
             return Ok(self.description.clone());
         }
-        let untrue = self.untrue(draft);
+        let stale_properties = self.stale_properties(draft);
         let is_kept = |triple: &Triple| {
             let (subject, predicate, object) = triple;
             let is_empty = object.text().is_some_and(|text| text.trim().is_empty());
-            let is_filled = is_empty && come.iter().any(|(s, p, _)| (s, p) == (subject, predicate));
-            !gone.contains(self.spelled(triple))
+            let is_filled =
+                is_empty && added.iter().any(|(s, p, _)| (s, p) == (subject, predicate));
+            !removed.contains(self.respelled(triple))
                 && !is_filled
-                && !untrue.contains(&(subject.clone(), predicate.as_str()))
+                && !stale_properties.contains(&(subject.clone(), predicate.as_str()))
         };
         let kept = self.description.owned_triples();
-        let all = kept.filter(is_kept).chain(come.iter().map(|triple| (*triple).clone()));
-        settled(self.description.iri(), self.led_to(all.collect()))
+        let all = kept.filter(is_kept).chain(added.iter().map(|triple| (*triple).clone()));
+        canonical_description(self.description.iri(), self.prune_unreachable(all.collect()))
     }
 
     /// Converts a draft of this dataset to triples and validation errors.
     fn write(&self, draft: &Draft, issuer: Option<&Issuer>) -> (BTreeSet<Triple>, Vec<FieldFault>) {
-        let target = WrittenFor {
+        let target = WriteTarget {
             iri: self.description.iri().to_owned(),
             issuer,
             parts: self.read.parts.clone(),
-            fresh: fresh(&self.description),
+            fresh_blank: fresh_blank(&self.description),
         };
         written(draft, &target)
     }
 
     /// Returns a published triple in the spelling that the form would produce.
-    fn spelled<'a>(&'a self, published: &'a Triple) -> &'a Triple {
-        self.read.spelled.get(published).unwrap_or(published)
+    fn respelled<'a>(&'a self, published: &'a Triple) -> &'a Triple {
+        self.read.respelled.get(published).unwrap_or(published)
     }
 
     /// Returns the properties of distributions and places that the edit makes stale.
-    fn untrue(&self, draft: &Draft) -> BTreeSet<(Node, &'static str)> {
-        let mut untrue = BTreeSet::new();
+    fn stale_properties(&self, draft: &Draft) -> BTreeSet<(Node, &'static str)> {
+        let mut stale_properties = BTreeSet::new();
         let before = &self.read.draft;
         let pairs = self.read.parts.distributions.iter().zip(&before.distributions);
         for (node, before) in pairs {
@@ -224,34 +225,34 @@ impl Existing {
                 continue;
             };
             if now.format != before.format {
-                untrue.insert((node.clone(), term::DCAT_MEDIA_TYPE));
+                stale_properties.insert((node.clone(), term::DCAT_MEDIA_TYPE));
             }
             if (&now.access_url, &now.download_url) != (&before.access_url, &before.download_url) {
-                untrue.insert((node.clone(), term::DCAT_BYTE_SIZE));
-                untrue.insert((node.clone(), term::SPDX_CHECKSUM));
+                stale_properties.insert((node.clone(), term::DCAT_BYTE_SIZE));
+                stale_properties.insert((node.clone(), term::SPDX_CHECKSUM));
             }
         }
         if let Some(place) = &self.read.parts.place
             && draft.place_other != before.place_other
         {
             let outline = [term::DCAT_BBOX, term::DCAT_CENTROID, term::LOCN_GEOMETRY];
-            untrue.extend(outline.map(|property| (place.clone(), property)));
+            stale_properties.extend(outline.map(|property| (place.clone(), property)));
         }
-        untrue
+        stale_properties
     }
 
     /// Removes the triples that the edit made unreachable from the entity. Triples that were
     /// already unreachable are kept.
-    fn led_to(&self, all: BTreeSet<Triple>) -> BTreeSet<Triple> {
+    fn prune_unreachable(&self, all: BTreeSet<Triple>) -> BTreeSet<Triple> {
         let entity = self.description.entity();
-        let before = reached(&entity, self.description.triples().map(|(s, _, o)| (s, o)));
-        let now = reached(&entity, all.iter().map(|(s, _, o)| (s, o)));
+        let before = reachable(&entity, self.description.triples().map(|(s, _, o)| (s, o)));
+        let now = reachable(&entity, all.iter().map(|(s, _, o)| (s, o)));
         let apart: BTreeSet<&Node> =
             self.description.subjects().iter().map(|one| &one.name).collect();
-        let is_led_to = |(subject, ..): &Triple| {
+        let is_reachable = |(subject, ..): &Triple| {
             now.contains(subject) || (apart.contains(subject) && !before.contains(subject))
         };
-        all.into_iter().filter(is_led_to).collect()
+        all.into_iter().filter(is_reachable).collect()
     }
 }
 
@@ -274,13 +275,20 @@ pub fn composed(
     agency: &AgencyId,
 ) -> Result<Description, EditError> {
     let iri = super::iri_for(draft, agency);
-    let target = WrittenFor { iri, issuer: Some(issuer), ..WrittenFor::default() };
-    let (said, faults) = written(draft, &target);
-    if faults.is_empty() { settled(&target.iri, said) } else { Err(EditError::Fields(faults)) }
+    let target = WriteTarget { iri, issuer: Some(issuer), ..WriteTarget::default() };
+    let (triples, faults) = written(draft, &target);
+    if faults.is_empty() {
+        canonical_description(&target.iri, triples)
+    } else {
+        Err(EditError::Fields(faults))
+    }
 }
 
 /// Builds a description with canonically numbered blank nodes.
-pub(super) fn settled(iri: &str, triples: BTreeSet<Triple>) -> Result<Description, EditError> {
+pub(super) fn canonical_description(
+    iri: &str,
+    triples: BTreeSet<Triple>,
+) -> Result<Description, EditError> {
     let description = Description::new(iri, triples)?;
     let is_blank = |(subject, _, object): (&Node, &str, &Object)| {
         matches!(subject, Node::Blank(_)) || matches!(object, Object::Blank(_))
@@ -292,7 +300,7 @@ pub(super) fn settled(iri: &str, triples: BTreeSet<Triple>) -> Result<Descriptio
 }
 
 /// Returns all nodes that are reachable from `from`, including itself.
-pub(super) fn reached<'a>(
+pub(super) fn reachable<'a>(
     from: &Node,
     edges: impl Iterator<Item = (&'a Node, &'a Object)>,
 ) -> BTreeSet<Node> {
@@ -300,20 +308,20 @@ pub(super) fn reached<'a>(
     for (subject, object) in edges {
         next.entry(subject).or_default().extend(object.as_node());
     }
-    let mut reached = BTreeSet::from([from.clone()]);
+    let mut reachable = BTreeSet::from([from.clone()]);
     let mut to_do = vec![from.clone()];
     while let Some(node) = to_do.pop() {
         for other in next.get(&node).into_iter().flatten() {
-            if reached.insert(other.clone()) {
+            if reachable.insert(other.clone()) {
                 to_do.push(other.clone());
             }
         }
     }
-    reached
+    reachable
 }
 
 /// Returns an unused blank node number.
-fn fresh(description: &Description) -> u32 {
+fn fresh_blank(description: &Description) -> u32 {
     let nodes = description.triples().flat_map(|(s, _, o)| [Some(s.clone()), o.as_node()]);
     let numbers = nodes.flatten().filter_map(|node| match node {
         Node::Blank(number) => Some(number),

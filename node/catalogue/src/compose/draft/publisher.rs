@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use dela_protocol::dcat::term;
 use dela_protocol::description::{Description, Node, Object, Triple};
 
-use super::existing::{reached, settled};
+use super::existing::{canonical_description, reachable};
 use super::values::{self, given};
 use super::{Draft, EditError, Fault, FieldFault};
 use crate::triples::{DescriptionExt as _, object_of, tag_of};
@@ -178,10 +178,10 @@ pub fn with_publisher(
     triples.extend(facts.map(|(predicate, object)| (node.clone(), predicate, object)));
     triples.insert((entity.clone(), term::DCTERMS_PUBLISHER.to_owned(), object_of(&node)));
     // The former publisher stays if another property, such as the creator, refers to it.
-    let before = reached(&entity, description.triples().map(|(s, _, o)| (s, o)));
-    let after = reached(&entity, triples.iter().map(|(s, _, o)| (s, o)));
+    let before = reachable(&entity, description.triples().map(|(s, _, o)| (s, o)));
+    let after = reachable(&entity, triples.iter().map(|(s, _, o)| (s, o)));
     triples.retain(|(subject, ..)| after.contains(subject) || !before.contains(subject));
-    settled(description.iri(), triples)
+    canonical_description(description.iri(), triples)
 }
 
 fn is_named_by(node: &Node, number: &str) -> bool {

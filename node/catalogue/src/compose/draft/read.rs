@@ -21,18 +21,18 @@ use crate::vocabulary;
 
 /// The form contents read from a description, with the state needed to apply edits to it.
 #[derive(Debug, Clone, Default)]
-pub(super) struct Read {
+pub(super) struct LoadedForm {
     pub(super) draft: Draft,
     /// Maps each published triple to the form's spelling of it, where they differ.
-    pub(super) spelled: BTreeMap<Triple, Triple>,
+    pub(super) respelled: BTreeMap<Triple, Triple>,
     /// The properties whose values do not fit in their field.
-    pub(super) crowded: Vec<Crowded>,
-    pub(super) parts: Parts,
+    pub(super) overflow: Vec<Overflow>,
+    pub(super) parts: ExistingNodes,
 }
 
 /// The existing nodes of a description that the form edits.
 #[derive(Debug, Clone, Default)]
-pub(super) struct Parts {
+pub(super) struct ExistingNodes {
     pub(super) contact: Option<Node>,
     /// The node that has the telephone number of the contact.
     pub(super) telephone: Option<Node>,
@@ -47,7 +47,7 @@ pub(super) struct Parts {
 
 /// A property whose values do not fit in its field.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Crowded {
+pub(super) struct Overflow {
     subject: Node,
     predicate: &'static str,
     language: String,
@@ -55,7 +55,7 @@ pub(super) struct Crowded {
     pub(super) field: &'static str,
 }
 
-impl Crowded {
+impl Overflow {
     /// Returns whether a triple is one of the values that do not fit.
     pub(super) fn has(&self, subject: &Node, predicate: &str, object: &Object) -> bool {
         self.subject == *subject
@@ -65,9 +65,9 @@ impl Crowded {
 }
 
 /// Fills the form from a description.
-pub(super) fn read(description: &Description) -> Read {
+pub(super) fn read(description: &Description) -> LoadedForm {
     let entity = description.entity();
-    let mut reader = Reader { description, entity, read: Read::default() };
+    let mut reader = Reader { description, entity, read: LoadedForm::default() };
     reader.texts();
     reader.choices();
     reader.times();
@@ -80,11 +80,11 @@ pub(super) fn read(description: &Description) -> Read {
 struct Reader<'a> {
     description: &'a Description,
     entity: Node,
-    read: Read,
+    read: LoadedForm,
 }
 
 /// A subject, a property, and the name of the field that shows its value.
-type Place<'a> = (&'a Node, &'static str, &'static str);
+type FieldLocation<'a> = (&'a Node, &'static str, &'static str);
 
 impl<'a> Reader<'a> {
     fn objects(&self, subject: &Node, predicate: &str) -> &'a [Object] {
@@ -92,19 +92,25 @@ impl<'a> Reader<'a> {
     }
 
     /// Records the form's spelling of a published triple, if it differs.
-    fn spell(&mut self, subject: &Node, predicate: &str, object: &Object, written: Triple) {
+    fn record_spelling(
+        &mut self,
+        subject: &Node,
+        predicate: &str,
+        object: &Object,
+        written: Triple,
+    ) {
         let published = (subject.clone(), predicate.to_owned(), object.clone());
         if published != written {
-            self.read.spelled.insert(published, written);
+            self.read.respelled.insert(published, written);
         }
     }
 
     /// Returns the field text for `found`, a list of properties and values. If they do not give
     /// exactly one text, the field is empty and marked as overflowing. `typed` converts a value to
     /// field text, and `read` converts it back.
-    fn one(
+    fn single_value(
         &mut self,
-        (subject, predicate, field): Place<'_>,
+        (subject, predicate, field): FieldLocation<'_>,
         found: &[(&str, &Object)],
         typed: impl Fn(&str) -> String,
         read: impl Fn(&str) -> Result<Object, Fault>,
@@ -119,13 +125,13 @@ impl<'a> Reader<'a> {
                 let written = values::value(text.trim(), read).0;
                 for (published, object) in found {
                     let written = (subject.clone(), predicate.to_owned(), written.clone());
-                    self.spell(subject, published, object, written);
+                    self.record_spelling(subject, published, object, written);
                 }
                 text
             }
             _ => {
                 let first = found.first().map(|(_, object)| *object);
-                self.read.crowded.push(Crowded {
+                self.read.overflow.push(Overflow {
                     subject: subject.clone(),
                     predicate,
                     language: first.map(language_or_swedish).unwrap_or_default().to_owned(),
@@ -139,29 +145,34 @@ impl<'a> Reader<'a> {
     /// Returns the field text for a single-valued property.
     fn single(
         &mut self,
-        place: Place<'_>,
+        place: FieldLocation<'_>,
         typed: impl Fn(&str) -> String,
         read: impl Fn(&str) -> Result<Object, Fault>,
     ) -> String {
         let objects = self.objects(place.0, place.1);
         let found: Vec<_> = objects.iter().map(|object| (place.1, object)).collect();
-        self.one(place, &found, typed, read)
+        self.single_value(place, &found, typed, read)
     }
 
     /// Returns the field text for one language. Untagged text counts as Swedish if no text is
     /// tagged as Swedish.
-    fn text(&mut self, place: Place<'_>, language: &'static str, chars_max: usize) -> String {
+    fn text(
+        &mut self,
+        place: FieldLocation<'_>,
+        language: &'static str,
+        chars_max: usize,
+    ) -> String {
         let objects = self.objects(place.0, place.1);
-        let spoken = |wanted: Option<&str>| {
+        let in_language = |wanted: Option<&str>| {
             let found = objects.iter().filter(|object| language_of(object) == wanted);
             found.map(|object| (place.1, object)).collect::<Vec<_>>()
         };
-        let mut found = spoken(Some(language));
+        let mut found = in_language(Some(language));
         if found.is_empty() && language == "sv" {
-            found = spoken(None);
+            found = in_language(None);
         }
         let typed = if chars_max == LINE_CHARS_MAX { on_one_line } else { values::cleaned };
-        self.one(place, &found, typed, values::text_in(language, chars_max))
+        self.single_value(place, &found, typed, values::text_in(language, chars_max))
     }
 
     fn texts(&mut self) {
@@ -181,23 +192,23 @@ impl<'a> Reader<'a> {
     fn keywords(&mut self, language: &str) -> String {
         let entity = self.entity.clone();
         let objects = self.objects(&entity, term::DCAT_KEYWORD);
-        let speaks_none = !objects.iter().any(|object| language_of(object) == Some(language));
-        let spoken = Some(language).filter(|_| !speaks_none || language != "sv");
+        let has_none = !objects.iter().any(|object| language_of(object) == Some(language));
+        let in_language = Some(language).filter(|_| !has_none || language != "sv");
         let mut words = Vec::new();
-        for object in objects.iter().filter(|object| language_of(object) == spoken) {
-            let Some(word) = object.text().filter(|word| values::is_typed_as_one(word)) else {
+        for object in objects.iter().filter(|object| language_of(object) == in_language) {
+            let Some(word) = object.text().filter(|word| values::is_single_keyword(word)) else {
                 continue;
             };
             let written = Object::in_language(word, language);
             let written = (entity.clone(), term::DCAT_KEYWORD.to_owned(), written);
-            self.spell(&entity, term::DCAT_KEYWORD, object, written);
+            self.record_spelling(&entity, term::DCAT_KEYWORD, object, written);
             words.push(word);
         }
         words.join("\n")
     }
 
     /// Returns the codes of the values that the form offers as options. Other values are preserved.
-    fn several(
+    fn offered_codes(
         &mut self,
         predicate: &str,
         code: impl Fn(&str) -> Option<&'static str>,
@@ -210,7 +221,7 @@ impl<'a> Reader<'a> {
                 && let Some(iri) = iri(code)
             {
                 let written = (entity.clone(), predicate.to_owned(), Object::Iri(iri));
-                self.spell(&entity, predicate, object, written);
+                self.record_spelling(&entity, predicate, object, written);
                 if !codes.iter().any(|known| known == code) {
                     codes.push(code.to_owned());
                 }
@@ -221,12 +232,12 @@ impl<'a> Reader<'a> {
 
     fn choices(&mut self) {
         let entity = self.entity.clone();
-        self.read.draft.themes = self.several(
+        self.read.draft.themes = self.offered_codes(
             term::DCAT_THEME,
             |raw| vocabulary::published::theme(raw).map(|theme| theme.code),
             vocabulary::theme_iri,
         );
-        self.read.draft.languages = self.several(
+        self.read.draft.languages = self.offered_codes(
             term::DCTERMS_LANGUAGE,
             |raw| {
                 let code = vocabulary::published::language(raw)?.code;
@@ -266,12 +277,13 @@ impl<'a> Reader<'a> {
         self.read.draft.issued = self.single(issued, typed, values::date);
         let modified = (&entity, term::DCTERMS_MODIFIED, "modified");
         self.read.draft.modified = self.single(modified, typed, values::date);
-        let Some(period) = self.only_node(term::DCTERMS_TEMPORAL, "period_start") else { return };
+        let Some(period) = self.single_node(term::DCTERMS_TEMPORAL, "period_start") else { return };
         let description = self.description;
         let mut end = |predicate, other, field| {
-            let said = |by| description.objects(&period, by).iter().map(move |date| (by, date));
-            let found: Vec<_> = said(predicate).chain(said(other)).collect();
-            self.one((&period, predicate, field), &found, typed, values::date)
+            let values_of =
+                |by| description.objects(&period, by).iter().map(move |date| (by, date));
+            let found: Vec<_> = values_of(predicate).chain(values_of(other)).collect();
+            self.single_value((&period, predicate, field), &found, typed, values::date)
         };
         let start = end(term::DCAT_START_DATE, term::SCHEMA_START_DATE, "period_start");
         let end = end(term::DCAT_END_DATE, term::SCHEMA_END_DATE, "period_end");
@@ -280,14 +292,14 @@ impl<'a> Reader<'a> {
     }
 
     /// Returns the only node that a property refers to. Other values mark the field as overflowing.
-    fn only_node(&mut self, predicate: &'static str, field: &'static str) -> Option<Node> {
+    fn single_node(&mut self, predicate: &'static str, field: &'static str) -> Option<Node> {
         let entity = self.entity.clone();
         match self.objects(&entity, predicate) {
             [] => None,
             [only] if only.as_node().is_some() => only.as_node(),
             [first, ..] => {
                 let language = language_or_swedish(first).to_owned();
-                self.read.crowded.push(Crowded { subject: entity, predicate, language, field });
+                self.read.overflow.push(Overflow { subject: entity, predicate, language, field });
                 None
             }
         }
@@ -295,7 +307,7 @@ impl<'a> Reader<'a> {
 
     fn places(&mut self) {
         let entity = self.entity.clone();
-        self.read.draft.places = self.several(
+        self.read.draft.places = self.offered_codes(
             term::DCTERMS_SPATIAL,
             |raw| vocabulary::place(raw).map(|place| place.code),
             vocabulary::place_iri,
@@ -311,7 +323,7 @@ impl<'a> Reader<'a> {
                 text.clone_into(&mut self.read.draft.place_other);
                 let written = values::value(text, values::name).0;
                 let written = (node.clone(), term::SKOS_PREF_LABEL.to_owned(), written);
-                self.spell(&node, term::SKOS_PREF_LABEL, name, written);
+                self.record_spelling(&node, term::SKOS_PREF_LABEL, name, written);
                 self.read.parts.place = Some(node);
                 return;
             }
@@ -323,7 +335,7 @@ impl<'a> Reader<'a> {
     }
 
     fn contact(&mut self) {
-        let Some(contact) = self.only_node(term::DCAT_CONTACT_POINT, "contact_name") else {
+        let Some(contact) = self.single_node(term::DCAT_CONTACT_POINT, "contact_name") else {
             return;
         };
         let name = (&contact, term::VCARD_FN, "contact_name");
@@ -358,8 +370,8 @@ impl<'a> Reader<'a> {
         let entity = self.entity.clone();
         let nodes = self.objects(&entity, term::DCAT_DISTRIBUTION).iter();
         for node in nodes.filter_map(Object::as_node).take(DISTRIBUTIONS_MAX) {
-            let one = self.distribution(&node);
-            self.read.draft.distributions.push(one);
+            let single_value = self.distribution(&node);
+            self.read.draft.distributions.push(single_value);
             self.read.parts.distributions.push(node);
         }
         let own = self.licence(&entity);
@@ -370,18 +382,23 @@ impl<'a> Reader<'a> {
     /// Fills the dataset's licence field with its own licence, or with one that all distributions
     /// share. Distributions with that licence get an empty field.
     fn share_licence(&mut self, own: (String, String)) {
-        let of = |one: &DraftDistribution| (one.licence.clone(), one.licence_other.clone());
+        let of = |single_value: &DraftDistribution| {
+            (single_value.licence.clone(), single_value.licence_other.clone())
+        };
         let draft = &mut self.read.draft;
         let shared = match draft.distributions.first().map(of) {
             Some(first) if own.0.is_empty() => {
-                let is_shared = draft.distributions.iter().all(|one| of(one) == first);
+                let is_shared =
+                    draft.distributions.iter().all(|single_value| of(single_value) == first);
                 if is_shared { first } else { own }
             }
             _ => own,
         };
-        for one in draft.distributions.iter_mut().filter(|one| of(one) == shared) {
-            one.licence.clear();
-            one.licence_other.clear();
+        for single_value in
+            draft.distributions.iter_mut().filter(|single_value| of(single_value) == shared)
+        {
+            single_value.licence.clear();
+            single_value.licence_other.clear();
         }
         (draft.licence, draft.licence_other) = shared;
     }

@@ -16,7 +16,7 @@ fn agency() -> AgencyId {
     AgencyId::of_inception(b"a fictional agency")
 }
 
-fn asked() -> Issuer {
+fn form_issuer() -> Issuer {
     Issuer::Asked { name: "Sjövik".to_owned(), iri: "urn:dela:sjovik".to_owned() }
 }
 
@@ -84,7 +84,7 @@ fn errors(description: &Description) -> Vec<String> {
 
 #[test]
 fn a_whole_form_becomes_a_dataset_without_errors_and_is_read_back() {
-    let made = composed(&cycles(), &asked(), &agency()).unwrap();
+    let made = composed(&cycles(), &form_issuer(), &agency()).unwrap();
     assert_eq!(errors(&made), [""; 0]);
     let dataset = Resource::of(&made);
     assert_eq!(dataset.title_in(&["en"]), Some("Counted bicycles"));
@@ -107,7 +107,7 @@ fn a_whole_form_becomes_a_dataset_without_errors_and_is_read_back() {
 }
 
 #[test]
-fn every_fault_is_told_by_the_name_of_its_field() {
+fn every_fault_is_reported_with_its_field() {
     let bad = Draft {
         title_sv: owned(" "),
         title_en: String::new(),
@@ -134,7 +134,7 @@ fn every_fault_is_told_by_the_name_of_its_field() {
         }],
         ..cycles()
     };
-    let Err(EditError::Fields(faults)) = composed(&bad, &asked(), &agency()) else {
+    let Err(EditError::Fields(faults)) = composed(&bad, &form_issuer(), &agency()) else {
         panic!("it is not refused")
     };
     let fields: std::collections::BTreeSet<&str> =
@@ -198,7 +198,7 @@ fn lines(description: &Description) -> Vec<String> {
 }
 
 #[test]
-fn what_the_form_does_not_show_is_kept() {
+fn hidden_properties_survive_an_edit() {
     let before = imported(IMPORTED);
     let existing = Existing::read(before.clone());
     assert_eq!(existing.draft().title_sv, "Luft");
@@ -207,13 +207,13 @@ fn what_the_form_does_not_show_is_kept() {
     draft.title_en = owned("Air");
     let after = existing.edited(&draft, None).unwrap();
     let (old, new) = (lines(&before), lines(&after));
-    let gone: Vec<_> = old.iter().filter(|line| !new.contains(line)).collect();
-    let come: Vec<_> = new.iter().filter(|line| !old.contains(line)).collect();
-    assert_eq!((gone.len(), come.len()), (0, 1), "{gone:#?} {come:#?}");
+    let removed: Vec<_> = old.iter().filter(|line| !new.contains(line)).collect();
+    let added: Vec<_> = new.iter().filter(|line| !old.contains(line)).collect();
+    assert_eq!((removed.len(), added.len()), (0, 1), "{removed:#?} {added:#?}");
 }
 
 #[test]
-fn what_belonged_to_a_distribution_goes_with_it_and_what_became_untrue_goes() {
+fn an_edit_drops_removed_distributions_and_stale_properties() {
     let existing = Existing::read(imported(IMPORTED));
     let mut draft = existing.draft().clone();
     assert_eq!(draft.distributions[1].licence, "CC-BY-4.0");
@@ -221,8 +221,8 @@ fn what_belonged_to_a_distribution_goes_with_it_and_what_became_untrue_goes() {
     draft.distributions[0].access_url = owned("https://sjovik.example/ny.csv");
     let after = existing.edited(&draft, None).unwrap();
     let text = lines(&after).join("\n");
-    for gone in ["nyckel", "luft.json", "byteSize", "checksumValue", "luft.csv"] {
-        assert!(!text.contains(gone), "{gone}: {text}");
+    for removed in ["nyckel", "luft.json", "byteSize", "checksumValue", "luft.csv"] {
+        assert!(!text.contains(removed), "{removed}: {text}");
     }
     for kept in ["kolumner", "mediaType", "ny.csv", "eget", "rum", "ProvenanceStatement"] {
         assert!(text.contains(kept), "{kept}: {text}");
@@ -233,11 +233,11 @@ fn what_belonged_to_a_distribution_goes_with_it_and_what_became_untrue_goes() {
 }
 
 #[test]
-fn what_there_is_no_room_for_is_shown_and_kept_while_the_rest_is_changed() {
-    let crowded = IMPORTED
+fn overflowing_values_are_listed_and_survive_an_edit() {
+    let overflow = IMPORTED
         .replace("\"Luft\",", "\"Luft\"@sv, \"Luften\"@sv,")
         .replace("dcat:contactPoint [", "dcat:contactPoint [ vcard:fn \"Bo\" ], [");
-    let before = imported(&crowded);
+    let before = imported(&overflow);
     let existing = Existing::read(before.clone());
     let kept = existing.kept(existing.draft());
     let in_field = |name: &str| {
@@ -263,7 +263,7 @@ fn what_there_is_no_room_for_is_shown_and_kept_while_the_rest_is_changed() {
 }
 
 #[test]
-fn a_fault_that_was_published_is_only_told_to_who_touches_it() {
+fn a_published_fault_is_reported_only_if_its_field_is_edited() {
     let existing = Existing::read(imported(
         "@prefix dcat: <http://www.w3.org/ns/dcat#> . @prefix dcterms: <http://purl.org/dc/terms/> .
          <urn:x> a dcat:Dataset ; dcterms:issued \"i fjol\" ;
@@ -281,13 +281,13 @@ fn a_fault_that_was_published_is_only_told_to_who_touches_it() {
     draft.frequency = owned("DAILY");
     draft.distributions[0].format = owned("CSV");
     let after = lines(&existing.edited(&draft, None).unwrap()).join("\n");
-    for gone in ["i fjol", "ofta", "\"\""] {
-        assert!(!after.contains(gone), "{gone}: {after}");
+    for removed in ["i fjol", "ofta", "\"\""] {
+        assert!(!after.contains(removed), "{removed}: {after}");
     }
 }
 
 #[test]
-fn fields_become_a_draft_and_only_fields_do() {
+fn a_draft_ignores_unknown_fields() {
     let draft = Draft::from_fields([
         ("title_sv", "Luft\r\n\u{0}"),
         ("themes", "ENVI"),
@@ -306,7 +306,7 @@ fn fields_become_a_draft_and_only_fields_do() {
 proptest! {
     /// Any typed text is stored as a literal and passes validation.
     #[test]
-    fn hostile_texts_are_texts(title in "\\PC{1,80}", text in any::<String>(), words in any::<String>(), place in any::<String>()) {
+    fn hostile_texts_stay_literals(title in "\\PC{1,80}", text in any::<String>(), words in any::<String>(), place in any::<String>()) {
         let draft = Draft::from_fields([
             ("title_sv", title.as_str()),
             ("description_sv", text.as_str()),
@@ -317,7 +317,7 @@ proptest! {
             ("publisher_type", "LocalAuthority"),
         ]);
         prop_assume!(!draft.title_sv.trim().is_empty());
-        match composed(&draft, &asked(), &agency()) {
+        match composed(&draft, &form_issuer(), &agency()) {
             Ok(made) => {
                 prop_assert_eq!(errors(&made), Vec::<String>::new());
                 let entity = Node::Iri(made.iri().to_owned());
@@ -335,9 +335,9 @@ proptest! {
 
     /// Only HTTP and HTTPS URLs reach the graph.
     #[test]
-    fn addresses_are_of_the_web(address in any::<String>()) {
+    fn only_web_urls_are_accepted(address in any::<String>()) {
         let draft = Draft { landing_page: address.clone(), ..cycles() };
-        match composed(&draft, &asked(), &agency()) {
+        match composed(&draft, &form_issuer(), &agency()) {
             Ok(made) => {
                 let pages = Resource::of(&made).landing_page;
                 prop_assert!(pages.iter().all(|page| page.starts_with("http")), "{:?}", pages);

@@ -183,7 +183,7 @@ pub(super) fn keywords(text: &str) -> Vec<&str> {
 }
 
 /// Returns whether a keyword survives a round trip through the form as one keyword.
-pub(super) fn is_typed_as_one(word: &str) -> bool {
+pub(super) fn is_single_keyword(word: &str) -> bool {
     given(word) == Some(word) && !word.contains(['\n', ',', ';']) && cleaned(word) == word
 }
 
@@ -205,7 +205,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn dates_are_typed_by_what_they_say_and_read_back() {
+    fn dates_get_the_datatype_of_their_precision() {
         for (text, kind) in [
             ("2024", "gYear"),
             ("2024-02", "gYearMonth"),
@@ -253,9 +253,9 @@ mod tests {
     }
 
     #[test]
-    fn keywords_are_apart_by_commas_and_lines() {
+    fn keywords_are_separated_by_commas_and_lines() {
         assert_eq!(keywords("luft, miljö\n\nluft;hav "), ["luft", "miljö", "hav"]);
-        assert!(is_typed_as_one("god luft") && !is_typed_as_one("luft, vatten"));
+        assert!(is_single_keyword("god luft") && !is_single_keyword("luft, vatten"));
     }
 
     #[test]

@@ -12,8 +12,8 @@ use dela_protocol::dcat::{Text, term};
 use dela_protocol::description::{Node, Object, Triple};
 use dela_protocol::id::AgencyId;
 
-use super::super::{RDF_TYPE, distribution_name, made_up};
-use super::read::Parts;
+use super::super::{RDF_TYPE, derive_iri, distribution_name};
+use super::read::ExistingNodes;
 use super::values::{self, given};
 use super::{
     DISTRIBUTIONS_MAX, Draft, DraftDistribution, Fault, FieldFault, Issuer, KEYWORDS_MAX,
@@ -27,13 +27,13 @@ use crate::vocabulary;
 
 /// The entity that a draft is written for, and its existing nodes.
 #[derive(Debug, Clone, Default)]
-pub(super) struct WrittenFor<'a> {
+pub(super) struct WriteTarget<'a> {
     pub(super) iri: String,
     /// The publisher to add, or `None` to leave the publisher unchanged.
     pub(super) issuer: Option<&'a Issuer>,
-    pub(super) parts: Parts,
+    pub(super) parts: ExistingNodes,
     /// An unused blank node number.
-    pub(super) fresh: u32,
+    pub(super) fresh_blank: u32,
 }
 
 /// Returns the IRI of a new dataset. The same titles always give the same IRI.
@@ -43,13 +43,13 @@ pub fn iri_for(draft: &Draft, agency: &AgencyId) -> String {
         let text = given(text)?.to_owned();
         Some(Text { text, language: Some(language.to_owned()) })
     });
-    made_up(titles.collect(), agency)
+    derive_iri(titles.collect(), agency)
 }
 
 /// Converts a draft to triples, and returns them with its validation errors.
 pub(super) fn written(
     draft: &Draft,
-    target: &WrittenFor<'_>,
+    target: &WriteTarget<'_>,
 ) -> (BTreeSet<Triple>, Vec<FieldFault>) {
     let dataset = Node::Iri(target.iri.clone());
     let mut writer = Writer { target, dataset, triples: Vec::new(), faults: Vec::new() };
@@ -65,7 +65,7 @@ pub(super) fn written(
 }
 
 struct Writer<'a> {
-    target: &'a WrittenFor<'a>,
+    target: &'a WriteTarget<'a>,
     dataset: Node,
     triples: Vec<Triple>,
     faults: Vec<FieldFault>,
@@ -110,7 +110,7 @@ impl Writer<'_> {
                 self.fault(name, Fault::Missing);
             }
         }
-        self.titled(&dataset, "", titles, descriptions);
+        self.add_texts(&dataset, "", titles, descriptions);
         for (text, language) in [(&draft.keywords_sv, "sv"), (&draft.keywords_en, "en")] {
             let words = values::keywords(text);
             let field = format!("keywords_{language}");
@@ -127,7 +127,7 @@ impl Writer<'_> {
     }
 
     /// Adds titles and descriptions, each with its language.
-    fn titled(
+    fn add_texts(
         &mut self,
         subject: &Node,
         prefix: &str,
@@ -183,8 +183,9 @@ impl Writer<'_> {
         self.value(&dataset, term::DCTERMS_MODIFIED, "modified", &draft.modified, values::date);
         let (start, end) = (given(&draft.period_start), given(&draft.period_end));
         if start.is_some() || end.is_some() {
-            let (there, class) = (self.target.parts.period.clone(), term::DCTERMS_PERIOD_OF_TIME);
-            let node = self.part(&dataset, term::DCTERMS_TEMPORAL, class, "period", there);
+            let (existing, class) =
+                (self.target.parts.period.clone(), term::DCTERMS_PERIOD_OF_TIME);
+            let node = self.part(&dataset, term::DCTERMS_TEMPORAL, class, "period", existing);
             let (from, to) = (&draft.period_start, &draft.period_end);
             self.value(&node, term::DCAT_START_DATE, "period_start", from, values::date);
             self.value(&node, term::DCAT_END_DATE, "period_end", to, values::date);
@@ -200,16 +201,16 @@ impl Writer<'_> {
             return self.value(&dataset, term::DCTERMS_SPATIAL, field, place, values::address);
         }
         // The place is a blank node with a label, because this dataset should not define its IRI.
-        let there = self.target.parts.place.clone();
-        if there.is_none() {
-            self.add_iri(&Node::Blank(self.target.fresh), RDF_TYPE, term::DCTERMS_LOCATION);
+        let existing = self.target.parts.place.clone();
+        if existing.is_none() {
+            self.add_iri(&Node::Blank(self.target.fresh_blank), RDF_TYPE, term::DCTERMS_LOCATION);
         }
-        let node = there.unwrap_or(Node::Blank(self.target.fresh));
+        let node = existing.unwrap_or(Node::Blank(self.target.fresh_blank));
         self.value(&node, term::SKOS_PREF_LABEL, "place_other", place, values::name);
         self.add(&dataset, term::DCTERMS_SPATIAL, object_of(&node));
     }
 
-    /// Links `subject` to the node `there`, or else to a new node of `class` whose IRI ends in
+    /// Links `subject` to the node `existing`, or else to a new node of `class` whose IRI ends in
     /// `name`.
     fn part(
         &mut self,
@@ -217,10 +218,10 @@ impl Writer<'_> {
         predicate: &str,
         class: &str,
         name: &str,
-        there: Option<Node>,
+        existing: Option<Node>,
     ) -> Node {
-        let is_new = there.is_none();
-        let node = there.unwrap_or_else(|| Node::Iri(self.name_of_part(name)));
+        let is_new = existing.is_none();
+        let node = existing.unwrap_or_else(|| Node::Iri(self.name_of_part(name)));
         if is_new {
             self.add_iri(&node, RDF_TYPE, class);
         }
@@ -239,9 +240,9 @@ impl Writer<'_> {
             return;
         }
         let dataset = self.dataset.clone();
-        let there = self.target.parts.contact.clone();
+        let existing = self.target.parts.contact.clone();
         let class = term::VCARD_ORGANIZATION;
-        let contact = self.part(&dataset, term::DCAT_CONTACT_POINT, class, "contact", there);
+        let contact = self.part(&dataset, term::DCAT_CONTACT_POINT, class, "contact", existing);
         // A contact must have a name, so the e-mail address is the fallback.
         let name = name.or(email).unwrap_or_default();
         self.value(&contact, term::VCARD_FN, "contact_name", name, values::name);
@@ -257,8 +258,8 @@ impl Writer<'_> {
         if self.target.parts.has_bare_telephone {
             return self.value(&contact, link, field, telephone, values::telephone);
         }
-        let there = self.target.parts.telephone.clone();
-        let node = self.part(&contact, link, term::VCARD_VOICE, "telephone", there);
+        let existing = self.target.parts.telephone.clone();
+        let node = self.part(&contact, link, term::VCARD_VOICE, "telephone", existing);
         self.value(&node, term::VCARD_HAS_VALUE, field, telephone, values::telephone);
     }
 
@@ -301,8 +302,8 @@ impl Writer<'_> {
         let dataset = self.dataset.clone();
         let high_value = given(&draft.high_value).is_some();
         let mut used = Vec::new();
-        let there = draft.distributions.iter().enumerate().filter(|(_, one)| !one.is_blank());
-        for (number, one) in there {
+        let existing = draft.distributions.iter().enumerate().filter(|(_, one)| !one.is_blank());
+        for (number, one) in existing {
             let node = self.distribution_node(one, &mut used);
             self.distribution(number, one, &node, licence.as_ref());
             if high_value {
@@ -321,9 +322,10 @@ impl Writer<'_> {
     /// that the name is stable when other distributions are added or removed.
     fn distribution_node(&mut self, one: &DraftDistribution, used: &mut Vec<Node>) -> Node {
         let dataset = self.dataset.clone();
-        let there = self.target.parts.distributions.iter();
-        let mut there = there.filter(|node| name_of(node) == one.node && !used.contains(node));
-        let there = there.next().cloned();
+        let existing = self.target.parts.distributions.iter();
+        let mut existing =
+            existing.filter(|node| name_of(node) == one.node && !used.contains(node));
+        let existing = existing.next().cloned();
         let first = distribution_name([&one.access_url, &one.download_url, &one.format]);
         let taken = |name: &str| {
             let node = Node::Iri(self.name_of_part(name));
@@ -336,7 +338,7 @@ impl Writer<'_> {
             .find(|name| !taken(name))
             .unwrap_or_default();
         let class = term::DCAT_CLASS_DISTRIBUTION;
-        let node = self.part(&dataset, term::DCAT_DISTRIBUTION, class, &name, there);
+        let node = self.part(&dataset, term::DCAT_DISTRIBUTION, class, &name, existing);
         used.push(node.clone());
         node
     }
@@ -369,7 +371,7 @@ impl Writer<'_> {
         }
         let titles = [("sv", &one.title_sv), ("en", &one.title_en)];
         let descriptions = [("sv", &one.description_sv), ("en", &one.description_en)];
-        self.titled(node, &field(""), titles, descriptions);
+        self.add_texts(node, &field(""), titles, descriptions);
         let read = values::chosen(vocabulary::availability_iri);
         let (field, availability) = (field("availability"), &one.availability);
         self.value(node, term::DCATAP_AVAILABILITY, &field, availability, read);

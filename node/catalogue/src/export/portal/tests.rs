@@ -59,9 +59,9 @@ fn catalogues_are_parts_of_the_main_one_and_none_is_empty() {
 }
 
 #[test]
-fn who_has_no_catalogue_gets_one_without_a_licence() {
-    let said = descriptions(":a a dcat:Dataset ; dcterms:publisher :kommunen .");
-    let lines = lines(&said);
+fn a_generated_catalogue_has_no_licence() {
+    let published = descriptions(":a a dcat:Dataset ; dcterms:publisher :kommunen .");
+    let lines = lines(&published);
     let main = agency().address;
     assert!(has(&lines, &main, term::RDF_TYPE, term::DCAT_CLASS_CATALOG), "{lines:#?}");
     assert!(has(&lines, &main, term::DCAT_DATASET, "https://example.org/a"), "{lines:#?}");
@@ -70,7 +70,7 @@ fn who_has_no_catalogue_gets_one_without_a_licence() {
 }
 
 #[test]
-fn what_the_harvester_wants_names_for_gets_the_same_one_every_time() {
+fn generated_iris_are_stable() {
     let one = ":a a dcat:Dataset ; dcat:contactPoint [ a vcard:Organization ; vcard:fn \"Arkivet\" ] ;
            dcterms:publisher [ a foaf:Agent ; foaf:name \"Provköping\" ] ;
            dcat:distribution [ a dcat:Distribution ; dcat:accessURL :csv ] , [ dcat:accessURL :x ] .";
@@ -123,7 +123,7 @@ fn catalogue_records_are_left_out() {
 }
 
 #[test]
-fn a_blank_node_that_is_no_tree_is_still_named() {
+fn a_blank_node_in_a_cycle_is_still_named() {
     let blank = |number| Node::Blank(number);
     let dataset = Node::Iri("urn:d".to_owned());
     let triples = [
@@ -131,8 +131,8 @@ fn a_blank_node_that_is_no_tree_is_still_named() {
         (blank(0), "urn:p".to_owned(), Object::Blank(1)),
         (blank(1), "urn:p".to_owned(), Object::Blank(0)),
     ];
-    let said = [Description::new("urn:d", triples).unwrap()];
-    let bytes = catalogue(&said, &agency()).write(Format::NTriples);
+    let published = [Description::new("urn:d", triples).unwrap()];
+    let bytes = catalogue(&published, &agency()).write(Format::NTriples);
     let graph = rdf::parse(&bytes, Format::NTriples, None).unwrap();
     let text = String::from_utf8(bytes).unwrap();
     assert!(text.contains("publisher> <urn:dela:"), "{text}");

@@ -20,9 +20,9 @@ const EMPTY_PAGES_MAX: u32 = 400;
 
 /// Reads all pages of a feed, given the first.
 pub(super) fn follow(session: &mut Session<'_>, first: Document) -> Result<Page, HarvestError> {
-    let asked = first.address.clone();
+    let requested = first.address.clone();
     let mut feed = Feed::default();
-    let mut seen = BTreeSet::from([bare(&asked)]);
+    let mut seen = BTreeSet::from([bare(&requested)]);
     let mut to_do = VecDeque::new();
     let mut document = first;
     let (mut number, mut empty_pages) = (0, 0);
@@ -31,7 +31,7 @@ pub(super) fn follow(session: &mut Session<'_>, first: Document) -> Result<Page,
         let format = format(&document);
         let page = reader::named(&document.body, format, &document.address).map_err(import)?;
         for link in feed.add(&page, number).map_err(import)? {
-            let next = rebased(&link, &document.address, &asked)?;
+            let next = rebased(&link, &document.address, &requested)?;
             if seen.insert(bare(&next)) {
                 to_do.push_back(next);
             }
@@ -42,7 +42,7 @@ pub(super) fn follow(session: &mut Session<'_>, first: Document) -> Result<Page,
         empty_pages = if is_empty { empty_pages + 1 } else { 0 };
         if empty_pages > EMPTY_PAGES_MAX {
             return Err(HarvestError::Answer {
-                address: asked,
+                address: requested,
                 what: format!("is a feed with more than {EMPTY_PAGES_MAX} empty pages in a row"),
                 hint: "ask the feed's operator to remove the relation from its last page",
             });
@@ -50,7 +50,7 @@ pub(super) fn follow(session: &mut Session<'_>, first: Document) -> Result<Page,
         let Some(next) = to_do.pop_front() else { break };
         document = session.document(&next, ACCEPT)?;
     }
-    feed.finish().map_err(|error| unreadable(&asked, error))
+    feed.finish().map_err(|error| unreadable(&requested, error))
 }
 
 /// Returns the format of a page.

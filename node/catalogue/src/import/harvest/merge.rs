@@ -27,31 +27,31 @@ pub(super) struct Merger {
     /// The sum of the pages' own item counts, if they have them.
     items: Option<u64>,
     /// The hashes of the blank node trees on earlier pages, each with its subject and property.
-    said: BTreeSet<[u8; 32]>,
+    seen: BTreeSet<[u8; 32]>,
 }
 
 impl Merger {
     /// Adds a page.
     pub(super) fn add(&mut self, page: &Page) -> Result<(), ParseError> {
         let graph = &page.graph;
-        let looks = Looks::of(graph);
+        let trees = BlankTrees::of(graph);
         let mut repeated = BTreeSet::new();
-        let mut said = Vec::new();
+        let mut seen = Vec::new();
         for [subject, predicate, object] in graph.ids() {
             if graph.is_blank(*subject) || !graph.is_blank(*object) {
                 continue;
             }
             // A blank node that is not the root of a tree is always kept.
-            let Some(look) = looks.tree(*object, DEPTH_MAX) else { continue };
+            let Some(content) = trees.tree(*object, DEPTH_MAX) else { continue };
             let hash =
-                hash(&format!("{:?}{:?}", graph.term(*subject), graph.term(*predicate)), &look);
-            if self.said.contains(&hash) {
+                hash(&format!("{:?}{:?}", graph.term(*subject), graph.term(*predicate)), &content);
+            if self.seen.contains(&hash) {
                 repeated.insert([*subject, *predicate, *object]);
-                looks.below(*object, &mut repeated);
+                trees.below(*object, &mut repeated);
             }
-            said.push(hash);
+            seen.push(hash);
         }
-        self.said.extend(said);
+        self.seen.extend(seen);
         let triples: Vec<[TermId; 3]> =
             graph.ids().iter().filter(|triple| !repeated.contains(*triple)).copied().collect();
         self.builder.append(graph, &triples)?;
@@ -85,17 +85,17 @@ impl Merger {
     }
 }
 
-fn hash(place: &str, look: &str) -> [u8; 32] {
-    *blake3::hash(format!("{place}\n{look}").as_bytes()).as_bytes()
+fn hash(place: &str, content: &str) -> [u8; 32] {
+    *blake3::hash(format!("{place}\n{content}").as_bytes()).as_bytes()
 }
 
 /// The reference counts of a page's blank nodes, for comparing the trees that they form.
-struct Looks<'a> {
+struct BlankTrees<'a> {
     graph: &'a Graph,
     references: HashMap<TermId, u32>,
 }
 
-impl<'a> Looks<'a> {
+impl<'a> BlankTrees<'a> {
     fn of(graph: &'a Graph) -> Self {
         let mut references: HashMap<TermId, u32> = HashMap::new();
         for [_, _, object] in graph.ids() {

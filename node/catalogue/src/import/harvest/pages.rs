@@ -59,7 +59,7 @@ pub(super) fn follow(
         if starts_late && page.paging.total.is_none() {
             return Err(not_first(address));
         }
-        match once(session, response.document, page) {
+        match read_once(session, response.document, page) {
             Ok(Some(whole)) => return Ok(whole),
             Ok(None) => {}
             Err(HarvestError::Half { .. }) if starts_late => return Err(not_first(address)),
@@ -70,42 +70,42 @@ pub(super) fn follow(
 }
 
 /// Reads all pages once; `None` if the catalogue changed meanwhile.
-fn once(
+fn read_once(
     session: &mut Session<'_>,
     first: Document,
     page: Page,
 ) -> Result<Option<(Page, Option<Document>)>, HarvestError> {
-    let asked = first.address.clone();
+    let requested = first.address.clone();
     let (form, mut total) = (page.form, page.paging.total);
-    let mut link_to = link(&page, &asked, &asked)?;
+    let mut link_to = link(&page, &requested, &requested)?;
     if link_to.is_none() {
         return without_link(session, first, page).map(Some);
     }
     let mut seen = Seen::default();
-    seen.page(&asked, &first.body);
+    seen.page(&requested, &first.body);
     let mut merger = Merger::default();
-    merger.add(&page).map_err(|error| unreadable(&asked, error))?;
+    merger.add(&page).map_err(|error| unreadable(&requested, error))?;
     let mut progress = Progress::default();
     progress.add(&page);
     let mut stopped = None;
     let mut last = page.paging.last;
     while let Some(next) = link_to.take() {
         if seen.addresses.contains(&next) {
-            return circle(&asked, merger, form, total, next);
+            return end_at_loop(&requested, merger, form, total, next);
         }
         let response = session.response(&next, ACCEPT)?;
         let document = &response.document;
-        let mut page = response.with_links(later_page(document, form, &asked)?);
+        let mut page = response.with_links(later_page(document, form, &requested)?);
         total = total.or(page.paging.total);
         if page.paging.total.is_some() && page.paging.total != total {
             return Ok(None);
         }
         progress.add(&page);
         if !seen.page(&next, &document.body) && progress.empty_pages == 0 {
-            return circle(&asked, merger, form, total, next);
+            return end_at_loop(&requested, merger, form, total, next);
         }
         merger.add(&page).map_err(|error| unreadable(&document.address, error))?;
-        link_to = link(&page, &document.address, &asked)?;
+        link_to = link(&page, &document.address, &requested)?;
         last = page.paging.last.take().or(last);
         page.paging.last.clone_from(&last);
         if link_to.is_none() && total.is_none() && page.paging.has_later_page() {
@@ -118,7 +118,7 @@ fn once(
     }
     let mut page = merger.finish(form);
     page.graph.annotations.extend(stopped);
-    complete(&asked, &page, total)?;
+    check_complete(&requested, &page, total)?;
     Ok(Some((page, None)))
 }
 
@@ -129,7 +129,7 @@ fn without_link(
     page: Page,
 ) -> Result<(Page, Option<Document>), HarvestError> {
     if page.paging.total.is_some() {
-        complete(&first.address, &page, page.paging.total)?;
+        check_complete(&first.address, &page, page.paging.total)?;
     } else if page.paging.has_other_pages() {
         return Err(without_next(&first.address));
     } else if page.paging.last.is_none()
@@ -172,15 +172,15 @@ fn without_next(address: &str) -> HarvestError {
 
 /// Handles a link to a page that was already read. This is the end if the stated total has been
 /// received, because some portals link the last page to itself.
-fn circle(
-    asked: &str,
+fn end_at_loop(
+    requested: &str,
     merger: Merger,
     form: Form,
     total: Option<u64>,
     next: String,
 ) -> Result<Option<(Page, Option<Document>)>, HarvestError> {
     let page = merger.finish(form);
-    if total.is_some() && complete(asked, &page, total).is_ok() {
+    if total.is_some() && check_complete(requested, &page, total).is_ok() {
         return Ok(Some((page, None)));
     }
     Err(HarvestError::Circle { address: next })
@@ -230,11 +230,11 @@ impl Seen {
 }
 
 /// Returns the URL of the next page, with the host and filters of the original request.
-fn link(page: &Page, address: &str, asked: &str) -> Result<Option<String>, HarvestError> {
+fn link(page: &Page, address: &str, requested: &str) -> Result<Option<String>, HarvestError> {
     let Some(next) = &page.paging.next else { return Ok(None) };
-    let mut next = rebased(next, address, asked)?;
+    let mut next = rebased(next, address, requested)?;
     if Url::new(&next).position().is_some() {
-        for (name, value) in Url::new(asked).parameters() {
+        for (name, value) in Url::new(requested).parameters() {
             let is_kept =
                 Url::new(&next).parameters().any(|kept| kept.0 == name && kept.1 == value);
             if FILTERS.contains(&&*name) && !is_kept {
@@ -247,10 +247,10 @@ fn link(page: &Page, address: &str, asked: &str) -> Result<Option<String>, Harve
 
 /// Resolves a page's link onto the host of the original request. Characters that a URL cannot have
 /// are percent-encoded. A link that is still invalid is an error, never the last page.
-pub(super) fn rebased(link: &str, page: &str, asked: &str) -> Result<String, HarvestError> {
+pub(super) fn rebased(link: &str, page: &str, requested: &str) -> Result<String, HarvestError> {
     let resolve = || {
         let link = Iri::parse(iri::escape(page)).ok()?.resolve(&iri::escape(link)).ok()?;
-        let (origin, _) = Url::new(asked).origin_and_segments()?;
+        let (origin, _) = Url::new(requested).origin_and_segments()?;
         let query = link.query().map(|query| format!("?{query}")).unwrap_or_default();
         let target = ascii(&format!("{}{query}", link.path()));
         link.authority().map(|_| format!("{origin}{target}"))
@@ -268,7 +268,7 @@ fn ascii(text: &str) -> String {
 }
 
 /// Fails if the merged pages have fewer entries than the stated total.
-fn complete(address: &str, page: &Page, total: Option<u64>) -> Result<(), HarvestError> {
+fn check_complete(address: &str, page: &Page, total: Option<u64>) -> Result<(), HarvestError> {
     let Some(total) = total else { return Ok(()) };
     let came = page.items();
     if came < total {

@@ -15,7 +15,7 @@ use crate::import::{ImportError, read};
 pub(super) struct Site {
     pages: BTreeMap<String, Vec<(String, Vec<u8>)>>,
     link_headers: BTreeMap<String, Vec<String>>,
-    asked: RefCell<Vec<String>>,
+    requested: RefCell<Vec<String>>,
 }
 
 impl Site {
@@ -40,8 +40,8 @@ impl Site {
         self
     }
 
-    pub(super) fn asked(&self) -> Vec<String> {
-        self.asked.borrow().clone()
+    pub(super) fn requested(&self) -> Vec<String> {
+        self.requested.borrow().clone()
     }
 
     pub(super) fn harvest(&self, address: &str) -> Result<Harvest, HarvestError> {
@@ -109,8 +109,9 @@ impl Fetch for Site {
 
     fn get(&self, request: &Request<'_>) -> Result<Answer, FetchError> {
         let address = request.address.to_owned();
-        let before = self.asked.borrow().iter().filter(|asked| **asked == address).count();
-        self.asked.borrow_mut().push(address.clone());
+        let before =
+            self.requested.borrow().iter().filter(|requested| **requested == address).count();
+        self.requested.borrow_mut().push(address.clone());
         let Some(documents) = self.pages.get(&address) else {
             return Err(FetchError::Status { address, status: 404, retry_after: None });
         };
@@ -131,7 +132,7 @@ pub(super) fn iris(harvest: &Harvest) -> Vec<&str> {
 pub(super) const AT: &str = "https://data.example.org/catalogue";
 
 #[test]
-fn a_document_is_read_with_what_recognises_it() {
+fn a_harvest_returns_validators_for_the_next() {
     let site = Site::default().turtle(AT, "<a> a dcat:Dataset .");
     let read = site.harvest(AT).unwrap();
     assert_eq!(iris(&read), ["https://data.example.org/a"]);
@@ -169,7 +170,7 @@ fn paged(next: fn(u32) -> String) -> Site {
 }
 
 #[test]
-fn pages_are_followed_whichever_words_they_use() {
+fn pages_are_followed_in_either_hydra_vocabulary() {
     let links: [fn(u32) -> String; 4] = [
         |page| {
             format!(
@@ -213,7 +214,7 @@ fn pages_that_lead_back_are_refused() {
         error.to_string(),
         format!("the page links form a loop: {AT}?page=2 was already read")
     );
-    assert_eq!(site.asked().len(), 3);
+    assert_eq!(site.requested().len(), 3);
     // The same page under new URLs is also a loop.
     let mut site = Site::default().turtle(AT, ":a a dcat:Dataset . <> hydra:next \"?page=1\" .");
     for page in 1..5 {
@@ -369,7 +370,7 @@ fn half_a_ckan_site_is_an_error() {
 }
 
 #[test]
-fn a_web_page_that_is_no_site_says_so() {
+fn a_web_page_is_reported_as_html() {
     let site = Site::default().page(AT, "text/html", "<!DOCTYPE html><html></html>");
     let error = site.harvest(AT).unwrap_err();
     assert!(error.to_string().contains("this is an HTML page"), "{error}");

@@ -11,7 +11,7 @@
 use dela_protocol::api::NotCarried;
 use dela_protocol::dcat::term;
 
-use super::fields::{Done, Field, How, Mapping, is_iri};
+use super::fields::{Done, Field, Mapping, ValueType, is_iri};
 use super::json::{Kind, Path, Value};
 use super::{Page, Paging, json};
 use crate::import::form::Form;
@@ -215,7 +215,7 @@ impl Reader {
             }
         }
         if !has_resources && let Some(licence) = licence {
-            self.map.written(dataset, term::DCTERMS_LICENSE, How::Either, licence)?;
+            self.map.written(dataset, term::DCTERMS_LICENSE, ValueType::Either, licence)?;
         }
         Ok(())
     }
@@ -253,7 +253,7 @@ impl Reader {
         let path = path.member("theme");
         if let Some(theme) = fields.get("theme") {
             for theme in listed(theme).as_ref().unwrap_or(theme).items() {
-                if let Some(theme) = self.map.text(theme, How::Either, &path) {
+                if let Some(theme) = self.map.text(theme, ValueType::Either, &path) {
                     self.map.theme(dataset, &theme)?;
                 }
             }
@@ -336,14 +336,14 @@ impl Reader {
         if fields.get("license").is_none()
             && let Some(licence) = licence
         {
-            self.map.written(node, term::DCTERMS_LICENSE, How::Either, licence)?;
+            self.map.written(node, term::DCTERMS_LICENSE, ValueType::Either, licence)?;
         }
         if let Some(hash) = fields.text("hash") {
             let class = "http://spdx.org/rdf/terms#Checksum";
             let checksum = self.map.nested(node, term::SPDX_CHECKSUM, class, None)?;
             self.map.add_text(checksum, term::SPDX_CHECKSUM_VALUE, hash)?;
             if let Some(algorithm) = fields.text("hash_algorithm") {
-                self.map.written(checksum, term::SPDX_ALGORITHM, How::Either, algorithm)?;
+                self.map.written(checksum, term::SPDX_ALGORITHM, ValueType::Either, algorithm)?;
             }
         }
         self.rest(node, &fields, &DISTRIBUTION)

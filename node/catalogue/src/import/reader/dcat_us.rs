@@ -12,7 +12,7 @@ use std::collections::HashMap;
 use dela_protocol::api::NotCarried;
 use dela_protocol::dcat::term;
 
-use super::fields::{Done, Field, How, Mapping, is_iri};
+use super::fields::{Done, Field, Mapping, ValueType, is_iri};
 use super::json::{Kind, Path, Value};
 use super::{Page, Paging, json};
 use crate::import::count;
@@ -43,37 +43,37 @@ const UNKNOWN_ACCESS: NoticeKind = NoticeKind {
 
 /// The fields of datasets and of the catalogue that map directly to a property.
 const RESOURCE: [Field<'static>; 13] = [
-    ("title", term::DCTERMS_TITLE, How::Text),
-    ("description", term::DCTERMS_DESCRIPTION, How::Text),
-    ("keyword", term::DCAT_KEYWORD, How::Text),
-    ("identifier", term::DCTERMS_IDENTIFIER, How::Text),
-    ("modified", term::DCTERMS_MODIFIED, How::Date),
-    ("issued", term::DCTERMS_ISSUED, How::Date),
-    ("language", term::DCTERMS_LANGUAGE, How::Either),
-    ("license", term::DCTERMS_LICENSE, How::Either),
-    ("rights", term::DCTERMS_RIGHTS, How::Either),
-    ("accrualPeriodicity", term::DCTERMS_ACCRUAL_PERIODICITY, How::Either),
-    ("landingPage", term::DCAT_LANDING_PAGE, How::Link),
-    ("conformsTo", term::DCTERMS_CONFORMS_TO, How::Link),
-    ("references", REFERENCES, How::Link),
+    ("title", term::DCTERMS_TITLE, ValueType::Text),
+    ("description", term::DCTERMS_DESCRIPTION, ValueType::Text),
+    ("keyword", term::DCAT_KEYWORD, ValueType::Text),
+    ("identifier", term::DCTERMS_IDENTIFIER, ValueType::Text),
+    ("modified", term::DCTERMS_MODIFIED, ValueType::Date),
+    ("issued", term::DCTERMS_ISSUED, ValueType::Date),
+    ("language", term::DCTERMS_LANGUAGE, ValueType::Either),
+    ("license", term::DCTERMS_LICENSE, ValueType::Either),
+    ("rights", term::DCTERMS_RIGHTS, ValueType::Either),
+    ("accrualPeriodicity", term::DCTERMS_ACCRUAL_PERIODICITY, ValueType::Either),
+    ("landingPage", term::DCAT_LANDING_PAGE, ValueType::Link),
+    ("conformsTo", term::DCTERMS_CONFORMS_TO, ValueType::Link),
+    ("references", REFERENCES, ValueType::Link),
 ];
 
 /// The fields of distributions.
 const DISTRIBUTION: [Field<'static>; 9] = [
-    ("title", term::DCTERMS_TITLE, How::Text),
-    ("description", term::DCTERMS_DESCRIPTION, How::Text),
-    ("accessURL", term::DCAT_ACCESS_URL, How::Link),
-    ("downloadURL", term::DCAT_DOWNLOAD_URL, How::Link),
-    ("mediaType", term::DCAT_MEDIA_TYPE, How::MediaType),
-    ("format", term::DCTERMS_FORMAT, How::Either),
-    ("license", term::DCTERMS_LICENSE, How::Either),
-    ("rights", term::DCTERMS_RIGHTS, How::Either),
-    ("conformsTo", term::DCTERMS_CONFORMS_TO, How::Link),
+    ("title", term::DCTERMS_TITLE, ValueType::Text),
+    ("description", term::DCTERMS_DESCRIPTION, ValueType::Text),
+    ("accessURL", term::DCAT_ACCESS_URL, ValueType::Link),
+    ("downloadURL", term::DCAT_DOWNLOAD_URL, ValueType::Link),
+    ("mediaType", term::DCAT_MEDIA_TYPE, ValueType::MediaType),
+    ("format", term::DCTERMS_FORMAT, ValueType::Either),
+    ("license", term::DCTERMS_LICENSE, ValueType::Either),
+    ("rights", term::DCTERMS_RIGHTS, ValueType::Either),
+    ("conformsTo", term::DCTERMS_CONFORMS_TO, ValueType::Link),
 ];
 
 /// The fields of a contact point.
 const CONTACT: [Field<'static>; 2] =
-    [("fn", term::VCARD_FN, How::Text), ("hasEmail", term::VCARD_HAS_EMAIL, How::Mail)];
+    [("fn", term::VCARD_FN, ValueType::Text), ("hasEmail", term::VCARD_HAS_EMAIL, ValueType::Mail)];
 
 /// Reads a `data.json`.
 pub(super) fn read(bytes: &[u8], base: Option<&str>) -> Result<Page, ParseError> {
@@ -204,7 +204,7 @@ impl Reader {
                 }
                 "theme" => {
                     for theme in value.items() {
-                        if let Some(theme) = self.map.text(theme, How::Either, &path) {
+                        if let Some(theme) = self.map.text(theme, ValueType::Either, &path) {
                             self.map.theme(node, &theme)?;
                         }
                     }
@@ -241,7 +241,12 @@ impl Reader {
             return self.map.field(node, *field, value, path);
         }
         if name == "describedBy" {
-            return self.map.field(node, ("describedBy", DESCRIBED_BY, How::Link), value, path);
+            return self.map.field(
+                node,
+                ("describedBy", DESCRIBED_BY, ValueType::Link),
+                value,
+                path,
+            );
         }
         let name = name.strip_prefix("pod:").unwrap_or(name);
         self.map.value(node, &format!("{POD}{name}"), value)
@@ -263,7 +268,7 @@ impl Reader {
             self.unknown_levels.push(notice.at_line(value.line));
         }
         let property = format!("{POD}accessLevel");
-        if let Some(text) = self.map.text(value, How::Text, path) {
+        if let Some(text) = self.map.text(value, ValueType::Text, path) {
             self.map.add_text(node, &property, &text)?;
         }
         Ok(())
@@ -271,13 +276,13 @@ impl Reader {
 
     fn is_part_of(&mut self, node: TermId, value: &Value, path: &Path<'_>) -> Done {
         for item in value.items() {
-            let Some(identifier) = self.map.text(item, How::Either, path) else { continue };
+            let Some(identifier) = self.map.text(item, ValueType::Either, path) else { continue };
             if let Some(collection) = self.datasets.get(&identifier) {
                 let collection = *collection;
                 self.map.add(node, term::DCTERMS_IS_PART_OF, collection)?;
                 continue;
             }
-            self.map.written(node, term::DCTERMS_IS_PART_OF, How::Either, &identifier)?;
+            self.map.written(node, term::DCTERMS_IS_PART_OF, ValueType::Either, &identifier)?;
             self.map.warn(Noticed::PartOfNothing, item, path);
         }
         Ok(())
@@ -285,7 +290,7 @@ impl Reader {
 
     fn temporal(&mut self, node: TermId, value: &Value, path: &Path<'_>) -> Done {
         for item in value.items() {
-            let Some(text) = self.map.text(item, How::Either, path) else { continue };
+            let Some(text) = self.map.text(item, ValueType::Either, path) else { continue };
             match text.split_once('/') {
                 Some((start, end)) if !start.starts_with('R') && !end.contains('/') => {
                     let some =
@@ -303,7 +308,7 @@ impl Reader {
 
     fn publisher(&mut self, node: TermId, property: &str, value: &Value, path: &Path<'_>) -> Done {
         if !matches!(value.kind, Kind::Object(_)) {
-            let Some(name) = self.map.text(value, How::Text, path) else { return Ok(()) };
+            let Some(name) = self.map.text(value, ValueType::Text, path) else { return Ok(()) };
             let agent = self.map.nested(node, property, term::FOAF_ORGANIZATION, None)?;
             return self.map.add_text(agent, term::FOAF_NAME, &name);
         }
@@ -315,7 +320,12 @@ impl Reader {
             match name.as_str() {
                 "@id" | "@type" => (),
                 "name" => {
-                    self.map.field(agent, ("name", term::FOAF_NAME, How::Text), value, &path)?;
+                    self.map.field(
+                        agent,
+                        ("name", term::FOAF_NAME, ValueType::Text),
+                        value,
+                        &path,
+                    )?;
                 }
                 // The parser has limited the nesting depth.
                 "subOrganizationOf" => self.publisher(agent, SUB_ORGANIZATION_OF, value, &path)?,
@@ -333,7 +343,7 @@ impl Reader {
             value.text_of("@id"),
         )?;
         if !matches!(value.kind, Kind::Object(_)) {
-            return self.map.field(contact, ("fn", term::VCARD_FN, How::Text), value, path);
+            return self.map.field(contact, ("fn", term::VCARD_FN, ValueType::Text), value, path);
         }
         for (name, value) in value.members() {
             if !["@id", "@type"].contains(&name.as_str()) {
@@ -350,7 +360,12 @@ impl Reader {
         for (at, item) in value.items().iter().enumerate() {
             let path = path.item(at);
             if !matches!(item.kind, Kind::Object(_)) {
-                self.map.field(node, ("", term::DCAT_DISTRIBUTION, How::Either), item, &path)?;
+                self.map.field(
+                    node,
+                    ("", term::DCAT_DISTRIBUTION, ValueType::Either),
+                    item,
+                    &path,
+                )?;
                 continue;
             }
             let iri = item.text_of("@id");

@@ -29,7 +29,7 @@ const AS_OBJECT: &str = "https://www.w3.org/ns/activitystreams#object";
 const AS_PUBLISHED: &str = "https://www.w3.org/ns/activitystreams#published";
 const EVENT_STREAM: &str = "https://w3id.org/ldes#EventStream";
 /// The retention policies under which a feed drops old activities.
-const FORGETTING: [&str; 2] =
+const RETENTION_POLICIES: [&str; 2] =
     ["https://w3id.org/ldes#DurationAgoPolicy", "https://w3id.org/ldes#PointInTimePolicy"];
 const TREE_NODE: &str = "https://w3id.org/tree#node";
 const TREE_VIEW: &str = "https://w3id.org/tree#view";
@@ -41,9 +41,9 @@ pub(in crate::import) fn is_feed(graph: &Graph) -> bool {
     let ids = graph.find(&[EVENT_STREAM, term::RDF_TYPE, AS_OBJECT]);
     let Some(rdf_type) = ids.get(term::RDF_TYPE) else { return false };
     let stream = ids.get(EVENT_STREAM);
-    let says_so =
+    let is_stream =
         |[_, predicate, object]: &[TermId; 3]| predicate == rdf_type && Some(object) == stream;
-    (ids.contains_key(AS_OBJECT) || graph.ids().iter().any(says_so))
+    (ids.contains_key(AS_OBJECT) || graph.ids().iter().any(is_stream))
         && Entities::find(graph).is_empty()
 }
 
@@ -65,7 +65,7 @@ pub(in super::super) struct Feed {
     triples: usize,
     left_out: u64,
     /// The feed's retention policy, if it drops old activities.
-    forgetting: Option<&'static str>,
+    retention_policy: Option<&'static str>,
     /// The links of the last page added.
     links: Vec<String>,
 }
@@ -110,7 +110,8 @@ impl Feed {
             }
         }
         self.left_out = self.left_out.saturating_add(count(graph.len()));
-        self.forgetting = self.forgetting.or_else(|| graph.find(&FORGETTING).into_keys().min());
+        self.retention_policy =
+            self.retention_policy.or_else(|| graph.find(&RETENTION_POLICIES).into_keys().min());
         let empty = activities.is_empty();
         for (activity, about) in activities {
             self.take(page, activity, about, number)?;
@@ -177,7 +178,7 @@ impl Feed {
         let mut builder = Builder::default();
         let mut entities = self.entities.iter();
         let unknown = entities.find(|(_, version)| !version.is_created).map(|(entity, _)| entity);
-        if let Some(sign) = unknown.map(String::as_str).or(self.forgetting) {
+        if let Some(sign) = unknown.map(String::as_str).or(self.retention_policy) {
             builder.report(Remark::new(Noticed::FeedInPart { sign: sign.to_owned() }, ""));
         }
         for content in self.entities.into_values().filter_map(|version| version.content) {

@@ -23,7 +23,7 @@ const RDF_JSON: &str = "http://www.w3.org/1999/02/22-rdf-syntax-ns#JSON";
 
 /// The type of RDF value that a field becomes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum How {
+pub(super) enum ValueType {
     /// A literal.
     Text,
     /// An IRI if the text is one, and otherwise a literal.
@@ -41,7 +41,7 @@ pub(super) enum How {
 }
 
 /// A field's name, its property and its value type.
-pub(super) type Field<'a> = (&'a str, &'a str, How);
+pub(super) type Field<'a> = (&'a str, &'a str, ValueType);
 
 /// A graph under construction from JSON.
 pub(super) struct Mapping {
@@ -127,7 +127,7 @@ impl Mapping {
     pub(super) fn field(
         &mut self,
         subject: TermId,
-        (_, property, how): Field<'_>,
+        (_, property, value_type): Field<'_>,
         value: &Value,
         path: &Path<'_>,
     ) -> Done {
@@ -136,9 +136,12 @@ impl Mapping {
         }
         for (at, item) in value.items().iter().enumerate() {
             let path = if matches!(value.kind, Kind::List(_)) { &path.item(at) } else { path };
-            if let Some(text) = self.text(item, how, path) {
-                self.written(subject, property, how, &text)?;
-            } else if how == How::Text && is_prose(property) && !item.translations().is_empty() {
+            if let Some(text) = self.text(item, value_type, path) {
+                self.written(subject, property, value_type, &text)?;
+            } else if value_type == ValueType::Text
+                && is_prose(property)
+                && !item.translations().is_empty()
+            {
                 for (tag, text) in item.translations() {
                     let object = self.builder.in_language(text, Some(&tag));
                     self.add(subject, property, object)?;
@@ -154,12 +157,17 @@ impl Mapping {
 
     /// Returns a scalar as text, with a warning if it has the wrong type. Returns `None` for null,
     /// blank text, lists and objects.
-    pub(super) fn text(&mut self, value: &Value, how: How, path: &Path<'_>) -> Option<String> {
+    pub(super) fn text(
+        &mut self,
+        value: &Value,
+        value_type: ValueType,
+        path: &Path<'_>,
+    ) -> Option<String> {
         match &value.kind {
             Kind::Text(text) if text.trim().is_empty() => None,
-            Kind::Text(text) if how == How::Text => Some(text.clone()),
+            Kind::Text(text) if value_type == ValueType::Text => Some(text.clone()),
             Kind::Text(text) => Some(text.trim().to_owned()),
-            Kind::Number(number) if how == How::Bytes => Some(number.clone()),
+            Kind::Number(number) if value_type == ValueType::Bytes => Some(number.clone()),
             Kind::Number(number) => {
                 self.warn(Noticed::NumberAsText, value, path);
                 Some(number.clone())
@@ -181,21 +189,23 @@ impl Mapping {
         &mut self,
         subject: TermId,
         property: &str,
-        how: How,
+        value_type: ValueType,
         text: &str,
     ) -> Done {
         let xsd = |name: &str| format!("{}{name}", term::XSD);
-        let object = match (how, date(text)) {
-            (How::Link, _) => self.builder.iri(text.to_owned()),
-            (How::MediaType, _) if is_media_type(text) => {
+        let object = match (value_type, date(text)) {
+            (ValueType::Link, _) => self.builder.iri(text.to_owned()),
+            (ValueType::MediaType, _) if is_media_type(text) => {
                 self.builder.iri(format!("{MEDIA_TYPES}{text}"))
             }
-            (How::Either | How::Mail | How::MediaType, _) if is_iri(text) => {
+            (ValueType::Either | ValueType::Mail | ValueType::MediaType, _) if is_iri(text) => {
                 self.builder.iri(text.to_owned())
             }
-            (How::Mail, _) if text.contains('@') => self.builder.iri(format!("mailto:{text}")),
-            (How::Date, Some(datatype)) => self.builder.typed(text, &xsd(datatype)),
-            (How::Bytes, _) if is_digits(text) => {
+            (ValueType::Mail, _) if text.contains('@') => {
+                self.builder.iri(format!("mailto:{text}"))
+            }
+            (ValueType::Date, Some(datatype)) => self.builder.typed(text, &xsd(datatype)),
+            (ValueType::Bytes, _) if is_digits(text) => {
                 self.builder.typed(text, &xsd("nonNegativeInteger"))
             }
             _ => self.builder.plain(text),
@@ -230,9 +240,9 @@ impl Mapping {
         if let Some((geometry, datatype)) = geometry(value) {
             return self.located(subject, term::LOCN_GEOMETRY, &geometry, datatype);
         }
-        let Some(text) = self.text(value, How::Either, path) else {
+        let Some(text) = self.text(value, ValueType::Either, path) else {
             return if matches!(value.kind, Kind::Object(_)) {
-                let field = ("spatial", term::DCTERMS_SPATIAL, How::Text);
+                let field = ("spatial", term::DCTERMS_SPATIAL, ValueType::Text);
                 self.field(subject, field, value, path)
             } else {
                 Ok(())
@@ -266,7 +276,7 @@ impl Mapping {
             self.nested(subject, term::DCTERMS_TEMPORAL, term::DCTERMS_PERIOD_OF_TIME, None)?;
         for (property, text) in [(term::DCAT_START_DATE, start), (term::DCAT_END_DATE, end)] {
             if let Some(text) = text {
-                self.written(period, property, How::Date, text)?;
+                self.written(period, property, ValueType::Date, text)?;
             }
         }
         Ok(())

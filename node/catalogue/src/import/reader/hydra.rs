@@ -46,7 +46,7 @@ fn local_name(iri: &str) -> Option<&str> {
 }
 
 /// Removes the pagination metadata from a graph and returns it.
-pub(in super::super) fn take_out(graph: &mut Graph) -> (Paging, NotCarried) {
+pub(in super::super) fn extract_paging(graph: &mut Graph) -> (Paging, NotCarried) {
     let rdf_type = graph.id_of(term::RDF_TYPE);
     // The Hydra term that a triple uses, as a property or as a class.
     let hydra_term = |&[_, predicate, object]: &[TermId; 3]| {

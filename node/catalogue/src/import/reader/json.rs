@@ -393,7 +393,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn values_know_their_lines_and_are_written_as_they_were() {
+    fn values_keep_their_lines_and_spelling() {
         let text = "{\n \"a\": [1.50, null,\n true], \"b\": {\"c\":\n \"\\u00e5\\n\"}}";
         let value = parse(text.as_bytes(), &mut Vec::new()).unwrap();
         assert_eq!(value.to_string(), "{\"a\":[1.50,null,true],\"b\":{\"c\":\"å\\n\"}}");
@@ -403,7 +403,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_json_says_where() {
+    fn invalid_json_is_reported_with_its_line() {
         for (text, line) in [("{\"a\":\n1,,}", 2), ("{}\n{}", 2), ("{\n\"a\": ", 2), ("{", 1)] {
             assert_eq!(
                 parse(text.as_bytes(), &mut Vec::new()).unwrap_err().line,
@@ -416,7 +416,7 @@ mod tests {
     }
 
     #[test]
-    fn forms_are_known_by_the_names_at_the_top() {
+    fn formats_are_detected_by_top_level_keys() {
         let cases = [
             ("{\"dataset\": []}", Shape::DcatUs),
             (

@@ -20,7 +20,7 @@ fn resources(imported: &Imported) -> BTreeMap<String, Resource> {
 }
 
 /// Returns the objects of every property whose IRI ends in `property`.
-fn said<'a>(imported: &'a Imported, property: &str) -> Vec<&'a str> {
+fn objects<'a>(imported: &'a Imported, property: &str) -> Vec<&'a str> {
     let entries = imported.entries.iter();
     let triples = entries.flat_map(|entry| entry.description.triples());
     triples
@@ -88,13 +88,13 @@ fn a_data_json_is_read_as_dcat() {
     assert_eq!(resources["Named"].iri, "https://example.org/c");
     assert_eq!(resources["Named"].spatial, ["Exampleland"]);
     // Fields without a DCAT term keep their own names.
-    assert_eq!(said(&imported, "schema#accessLevel"), ["restricted public"]);
-    assert_eq!(said(&imported, "schema#bureauCode"), ["018:10"]);
-    assert_eq!(said(&imported, "schema#dataQuality"), ["true"]);
-    assert_eq!(said(&imported, "schema#ourOwn"), ["{\"a\":[1,\"b\"]}"]);
-    assert!(said(&imported, "#bbox")[0].starts_with("POLYGON((-83.7 42.2,"));
+    assert_eq!(objects(&imported, "schema#accessLevel"), ["restricted public"]);
+    assert_eq!(objects(&imported, "schema#bureauCode"), ["018:10"]);
+    assert_eq!(objects(&imported, "schema#dataQuality"), ["true"]);
+    assert_eq!(objects(&imported, "schema#ourOwn"), ["{\"a\":[1,\"b\"]}"]);
+    assert!(objects(&imported, "#bbox")[0].starts_with("POLYGON((-83.7 42.2,"));
     // A collection is referred to by the IRI it got.
-    assert!(said(&imported, "/isPartOf").contains(&resources["707"].iri.as_str()));
+    assert!(objects(&imported, "/isPartOf").contains(&resources["707"].iri.as_str()));
 }
 
 #[test]
@@ -162,11 +162,11 @@ fn version_3_of_a_data_json_is_read_with_all_that_it_nests() {
     assert!(gauges.distribution[0].media_type[0].ends_with("media-types/text/csv"));
     assert_eq!(resources["Outer"].publisher[0].name[0].text, "Bureau");
     assert_eq!(resources["Inside"].identifier, ["ds-2"]);
-    assert_eq!(said(&imported, "#servesDataset"), [gauges.iri.as_str()]);
-    assert!(said(&imported, "#seriesMember").contains(&resources["2001"].iri.as_str()));
-    assert_eq!(said(&imported, "locn#geometry"), ["POINT(1 2)"]);
-    assert_eq!(said(&imported, "dcat-us#identifierNote").len(), 0);
-    assert_eq!(said(&imported, "dcat-us#a"), ["1"]);
+    assert_eq!(objects(&imported, "#servesDataset"), [gauges.iri.as_str()]);
+    assert!(objects(&imported, "#seriesMember").contains(&resources["2001"].iri.as_str()));
+    assert_eq!(objects(&imported, "locn#geometry"), ["POINT(1 2)"]);
+    assert_eq!(objects(&imported, "dcat-us#identifierNote").len(), 0);
+    assert_eq!(objects(&imported, "dcat-us#a"), ["1"]);
     assert_eq!(found(&imported, "json-same-iri")[0].subject, "$.catalog[0].dataset[2]");
     assert_eq!(found(&imported, "json-dataset")[0].subject, "$.catalog[0].dataset[1]");
     assert_eq!(imported.not_carried.triples, 0);
@@ -226,10 +226,10 @@ fn packages_of_ckan_are_read_as_dcat() {
         assert_eq!(distribution.byte_size.as_deref(), Some("1234"));
         // The fields that ckanext-dcat omits: the URL slug, a second contact, the licence's id and
         // custom fields. A resource's id is in its IRI only if the site is known.
-        let mut names = said(&imported, "schema.org/name");
+        let mut names = objects(&imported, "schema.org/name");
         names.sort_unstable();
         assert_eq!(names, ["author", "colour", "id", "license_id", "name", "weight"]);
-        assert_eq!(said(&imported, "locn#geometry").len(), 1);
+        assert_eq!(objects(&imported, "locn#geometry").len(), 1);
     }
 }
 
@@ -249,7 +249,7 @@ fn packages_that_share_an_address_stay_two() {
     let resources = resources(&imported);
     assert_eq!(resources.keys().collect::<Vec<_>>(), ["A", "B"]);
     assert_eq!(resources["A"].iri, "https://example.org/a");
-    assert_eq!(said(&imported, "schema.org/value"), ["https://example.org/a"]);
+    assert_eq!(objects(&imported, "schema.org/value"), ["https://example.org/a"]);
     assert_eq!(found(&imported, "json-same-iri")[0].subject, "$[2]");
 }
 
@@ -320,7 +320,7 @@ fn a_feed_is_the_newest_of_each_entity() {
 }
 
 #[test]
-fn a_feed_that_says_too_little_is_refused() {
+fn an_incomplete_feed_is_refused() {
     let stream = format!("{FEED_PREFIXES} :feed a ldes:EventStream .\n");
     let without = activity(":1", "Create", ":d", 1, "");
     let error = import(&format!("{stream}{without}"), None).unwrap_err().to_string();

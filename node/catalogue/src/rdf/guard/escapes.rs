@@ -76,7 +76,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_halves_are_replaced() {
+    fn only_unpaired_surrogates_are_replaced() {
         let cases = [
             (r#"["a\udc92s"]"#, r#"["a\ufffds"]"#),
             (r#"["\ud83d\ude00 \\udc92"]"#, r#"["\ud83d\ude00 \\udc92"]"#),

@@ -29,7 +29,7 @@ const TEXT_BYTES_MAX: usize = 2_048;
 const COPIES_MAX: usize = 2_000_000;
 
 /// Why a scan stopped before the end of the file.
-enum End {
+enum ScanError {
     /// The JSON is invalid, which the parser will report.
     Broken,
     /// The file exceeds a limit.
@@ -57,8 +57,8 @@ struct Term {
 pub(super) fn check(text: &str) -> Result<(), ParseError> {
     let mut scan = Scan::new(text);
     match scan.contexts().and_then(|()| Scan::new(text).uses_of(&scan)) {
-        Ok(()) | Err(End::Broken) => Ok(()),
-        Err(End::Refused { at, message, hint }) => {
+        Ok(()) | Err(ScanError::Broken) => Ok(()),
+        Err(ScanError::Refused { at, message, hint }) => {
             Err(ParseError::new(Some(line_at(text.as_bytes(), at)), message, hint))
         }
     }
@@ -88,19 +88,19 @@ impl<'a> Scan<'a> {
         }
     }
 
-    fn next(&mut self) -> Result<JsonEvent<'a>, End> {
+    fn next(&mut self) -> Result<JsonEvent<'a>, ScanError> {
         let rest = self.text.get(self.at..).unwrap_or_default();
         let read = self.parser.parse_next(rest, true);
         self.at += read.consumed_bytes;
-        read.event.and_then(Result::ok).ok_or(End::Broken)
+        read.event.and_then(Result::ok).ok_or(ScanError::Broken)
     }
 
-    fn refused(&self, message: String, hint: &'static str) -> End {
-        End::Refused { at: self.at, message, hint }
+    fn refused(&self, message: String, hint: &'static str) -> ScanError {
+        ScanError::Refused { at: self.at, message, hint }
     }
 
     /// Scans all contexts in the file, at any depth.
-    fn contexts(&mut self) -> Result<(), End> {
+    fn contexts(&mut self) -> Result<(), ScanError> {
         // The number of terms in scope in each open object and array.
         let mut open = vec![0_usize];
         loop {
@@ -111,7 +111,7 @@ impl<'a> Scan<'a> {
                 JsonEvent::EndObject | JsonEvent::EndArray => drop(open.pop()),
                 JsonEvent::ObjectKey(name) if name == "@context" => {
                     let Context { terms, .. } = self.context()?;
-                    let Some(here) = open.last_mut() else { return Err(End::Broken) };
+                    let Some(here) = open.last_mut() else { return Err(ScanError::Broken) };
                     *here = here.saturating_add(terms);
                     self.terms_max = self.terms_max.max(*here);
                     self.added += 1;
@@ -123,7 +123,7 @@ impl<'a> Scan<'a> {
         }
     }
 
-    fn within_bounds(&self) -> Result<(), End> {
+    fn within_bounds(&self) -> Result<(), ScanError> {
         let hint = "define all terms once, in a single @context at the top of the file";
         if self.terms_max > TERMS_MAX {
             let message = format!("more than {TERMS_MAX} JSON-LD terms are in scope at once");
@@ -141,7 +141,7 @@ impl<'a> Scan<'a> {
 
     /// Counts the uses of terms with a scoped context: once for each object in such a term's value,
     /// and once for each resource that has it as its type. `contexts` is the finished first pass.
-    fn uses_of(&mut self, contexts: &Self) -> Result<(), End> {
+    fn uses_of(&mut self, contexts: &Self) -> Result<(), ScanError> {
         if contexts.adding.is_empty() {
             return Ok(());
         }
@@ -171,12 +171,12 @@ impl<'a> Scan<'a> {
     }
 
     /// Reads a context.
-    fn context(&mut self) -> Result<Context, End> {
+    fn context(&mut self) -> Result<Context, ScanError> {
         let event = self.next_in_context()?;
         self.context_of(&event)
     }
 
-    fn context_of(&mut self, event: &JsonEvent<'a>) -> Result<Context, End> {
+    fn context_of(&mut self, event: &JsonEvent<'a>) -> Result<Context, ScanError> {
         match event {
             JsonEvent::StartObject => self.terms(),
             JsonEvent::StartArray => {
@@ -196,7 +196,7 @@ impl<'a> Scan<'a> {
         }
     }
 
-    fn next_in_context(&mut self) -> Result<JsonEvent<'a>, End> {
+    fn next_in_context(&mut self) -> Result<JsonEvent<'a>, ScanError> {
         let event = self.next()?;
         match &event {
             JsonEvent::String(text) | JsonEvent::ObjectKey(text) if text.len() > TEXT_BYTES_MAX => {
@@ -209,7 +209,7 @@ impl<'a> Scan<'a> {
         }
     }
 
-    fn terms(&mut self) -> Result<Context, End> {
+    fn terms(&mut self) -> Result<Context, ScanError> {
         let mut terms: HashMap<String, Term> = HashMap::new();
         loop {
             match self.next_in_context()? {
@@ -226,7 +226,7 @@ impl<'a> Scan<'a> {
                     term.by.push(name.to_string());
                     terms.insert(name.into_owned(), term);
                 }
-                _ => return Err(End::Broken),
+                _ => return Err(ScanError::Broken),
             }
         }
         let own = terms.values().map(|term| term.own.terms).fold(0, usize::saturating_add);
@@ -241,7 +241,7 @@ impl<'a> Scan<'a> {
     }
 
     /// Reads the definition of a term.
-    fn term(&mut self) -> Result<Term, End> {
+    fn term(&mut self) -> Result<Term, ScanError> {
         let mut term = Term::default();
         match self.next_in_context()? {
             JsonEvent::String(text) => term.by.push(text.into_owned()),
@@ -259,7 +259,7 @@ impl<'a> Scan<'a> {
                             self.skip(&event)?;
                         }
                     }
-                    _ => return Err(End::Broken),
+                    _ => return Err(ScanError::Broken),
                 }
             },
             other => self.skip(&other)?,
@@ -268,7 +268,7 @@ impl<'a> Scan<'a> {
     }
 
     /// Skips the rest of the value that begins with the event `begun`.
-    fn skip(&mut self, begun: &JsonEvent<'a>) -> Result<(), End> {
+    fn skip(&mut self, begun: &JsonEvent<'a>) -> Result<(), ScanError> {
         let mut depth =
             usize::from(matches!(begun, JsonEvent::StartObject | JsonEvent::StartArray));
         while depth > 0 {

@@ -36,7 +36,7 @@ const RDF: &[u8] = b"http://www.w3.org/1999/02/22-rdf-syntax-ns#";
 
 /// The result of scanning a file.
 #[derive(Debug, Default)]
-pub(super) struct Look<'a> {
+pub(super) struct ScanResult<'a> {
     /// The number of elements that are still open at the end.
     pub(super) open_elements: usize,
     /// The ranges of text that is not the value of a property.
@@ -279,7 +279,7 @@ impl Scope<'_> {
 }
 
 /// Rejects XML that exceeds the limits. Syntax errors are left for the parser to report.
-pub(super) fn check(text: &str) -> Result<Look<'_>, ParseError> {
+pub(super) fn check(text: &str) -> Result<ScanResult<'_>, ParseError> {
     let mut reader = Reader::from_str(text);
     reader.config_mut().expand_empty_elements = true;
     // HTML leaves elements open. The parser reports other tags that do not match.
@@ -307,7 +307,7 @@ pub(super) fn check(text: &str) -> Result<Look<'_>, ParseError> {
             Ok(Event::Eof) | Err(_) => {
                 let Scope { open, mut stray_text, repairs, .. } = scope;
                 stray_text.sort_unstable_by_key(|place| place.start);
-                return Ok(Look { open_elements: open.len(), stray_text, repairs });
+                return Ok(ScanResult { open_elements: open.len(), stray_text, repairs });
             }
             Ok(_) => Ok(()),
         };

@@ -33,12 +33,12 @@ enum Fault {
 /// Sends at most seven records at a time. Every third belongs to Åby.
 struct Server {
     fault: Fault,
-    asked: RefCell<Vec<String>>,
+    requested: RefCell<Vec<String>>,
 }
 
 impl Server {
     fn new(fault: Fault) -> Self {
-        Self { fault, asked: RefCell::default() }
+        Self { fault, requested: RefCell::default() }
     }
 
     fn body(&self, url: &str) -> Option<String> {
@@ -85,7 +85,7 @@ impl Server {
 impl Fetch for Server {
     fn get(&self, request: &Request<'_>) -> Result<Answer, FetchError> {
         let address = request.address.to_owned();
-        self.asked.borrow_mut().push(address.clone());
+        self.requested.borrow_mut().push(address.clone());
         let Some(body) = self.body(&address) else {
             return Err(FetchError::Unreachable { address, reason: "timeout".to_owned() });
         };
@@ -118,7 +118,7 @@ fn a_constraint_is_sent_and_the_owner_is_not() {
     let address = format!("{ENDPOINT}?request=GetRecords&CONSTRAINT=AnyText+like+'%25a%25'");
     let reading = server.read(&with_owner(&address, " A\u{30a}BY  kommun")).unwrap();
     assert_eq!(reading.account.report.datasets, RECORDS / 3);
-    for url in server.asked.take() {
+    for url in server.requested.take() {
         assert!(url.starts_with(ENDPOINT) && url.contains("sortBy") && !url.contains("owner"));
         assert_eq!(address::parameter(&url, "constraint").unwrap(), "AnyText like '%a%'");
     }

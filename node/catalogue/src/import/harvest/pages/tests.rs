@@ -190,7 +190,7 @@ fn a_data_json_file_that_refers_to_other_pages_is_refused() {
 }
 
 #[test]
-fn links_are_followed_on_the_host_that_was_asked() {
+fn links_are_followed_on_the_original_host() {
     let asked = "https://data.example.org/catalogue.ttl";
     let cases = [
         (

@@ -11,7 +11,7 @@ use std::collections::{HashMap, HashSet};
 use dela_protocol::dcat::term;
 
 use super::Done;
-use crate::import::reader::fields::{How, Mapping, geometry, is_iri};
+use crate::import::reader::fields::{Mapping, ValueType, geometry, is_iri};
 use crate::import::reader::json::{Kind, Path, Value};
 use crate::rdf::{self, Noticed, ParseError, TermId};
 
@@ -20,45 +20,73 @@ const DCAT_US: &str = "http://data.resources.gov/ontology/dcat-us#";
 
 /// Fields with the same name as their property: the vocabulary's prefix, the value type and the
 /// names. Fields in no table belong to [`DCAT_US`].
-const FIELDS: [(&str, How, &str); 19] = [
-    ("dcterms", How::Text, "title description identifier abstract bibliographicCitation"),
-    ("dcterms", How::Date, "issued modified created"),
-    ("dcterms", How::Either, "accessRights accrualPeriodicity conformsTo contributor creator"),
-    ("dcterms", How::Either, "format hasPart isPartOf isReferencedBy language license provenance"),
-    ("dcterms", How::Either, "publisher relation replaces rights rightsHolder source spatial"),
-    ("dcterms", How::Either, "subject temporal"),
-    ("dcat", How::Text, "keyword version spatialResolutionInMeters temporalResolution"),
-    ("dcat", How::Date, "startDate endDate"),
-    ("dcat", How::Link, "accessURL downloadURL endpointURL"),
-    ("dcat", How::MediaType, "mediaType compressFormat packageFormat"),
-    ("dcat", How::Bytes, "byteSize"),
-    ("dcat", How::Either, "accessService bbox catalog centroid contactPoint dataset distribution"),
+const FIELDS: [(&str, ValueType, &str); 19] = [
+    ("dcterms", ValueType::Text, "title description identifier abstract bibliographicCitation"),
+    ("dcterms", ValueType::Date, "issued modified created"),
+    (
+        "dcterms",
+        ValueType::Either,
+        "accessRights accrualPeriodicity conformsTo contributor creator",
+    ),
+    (
+        "dcterms",
+        ValueType::Either,
+        "format hasPart isPartOf isReferencedBy language license provenance",
+    ),
+    (
+        "dcterms",
+        ValueType::Either,
+        "publisher relation replaces rights rightsHolder source spatial",
+    ),
+    ("dcterms", ValueType::Either, "subject temporal"),
+    ("dcat", ValueType::Text, "keyword version spatialResolutionInMeters temporalResolution"),
+    ("dcat", ValueType::Date, "startDate endDate"),
+    ("dcat", ValueType::Link, "accessURL downloadURL endpointURL"),
+    ("dcat", ValueType::MediaType, "mediaType compressFormat packageFormat"),
+    ("dcat", ValueType::Bytes, "byteSize"),
     (
         "dcat",
-        How::Either,
+        ValueType::Either,
+        "accessService bbox catalog centroid contactPoint dataset distribution",
+    ),
+    (
+        "dcat",
+        ValueType::Either,
         "endpointDescription first hadRole hasCurrentVersion hasVersion inSeries",
     ),
-    ("dcat", How::Either, "landingPage last previousVersion qualifiedRelation record seriesMember"),
-    ("dcat", How::Either, "servesDataset service theme themeTaxonomy"),
-    ("adms", How::Either, "representationTechnique sample schemaAgency status supportedSchema"),
-    ("foaf", How::Either, "givenName homepage name page primaryTopic"),
-    ("skos", How::Either, "altLabel definition inScheme notation prefLabel scopeNote"),
-    ("prov", How::Either, "agent qualifiedAttribution wasAttributedTo wasGeneratedBy wasUsedBy"),
+    (
+        "dcat",
+        ValueType::Either,
+        "landingPage last previousVersion qualifiedRelation record seriesMember",
+    ),
+    ("dcat", ValueType::Either, "servesDataset service theme themeTaxonomy"),
+    (
+        "adms",
+        ValueType::Either,
+        "representationTechnique sample schemaAgency status supportedSchema",
+    ),
+    ("foaf", ValueType::Either, "givenName homepage name page primaryTopic"),
+    ("skos", ValueType::Either, "altLabel definition inScheme notation prefLabel scopeNote"),
+    (
+        "prov",
+        ValueType::Either,
+        "agent qualifiedAttribution wasAttributedTo wasGeneratedBy wasUsedBy",
+    ),
 ];
 
 /// More such fields, from vocabularies that have only a few.
-const OTHER_FIELDS: [(&str, How, &str); 11] = [
-    ("vcard", How::Mail, "hasEmail"),
-    ("vcard", How::Text, "address country-name family-name fn given-name locality"),
-    ("vcard", How::Text, "organization-name postal-code region street-address tel"),
-    ("spdx", How::Either, "algorithm checksum checksumValue licenseText"),
-    ("locn", How::Text, "adminUnitL1 adminUnitL2 geometry postCode postName thoroughfare"),
-    ("org", How::Either, "memberOf subOrganizationOf"),
-    ("dcatap", How::Either, "availability"),
-    ("adms", How::Text, "versionNotes"),
-    ("odrs", How::Text, "attributionText"),
-    ("rdfs", How::Text, "label"),
-    ("schema", How::Either, "image"),
+const OTHER_FIELDS: [(&str, ValueType, &str); 11] = [
+    ("vcard", ValueType::Mail, "hasEmail"),
+    ("vcard", ValueType::Text, "address country-name family-name fn given-name locality"),
+    ("vcard", ValueType::Text, "organization-name postal-code region street-address tel"),
+    ("spdx", ValueType::Either, "algorithm checksum checksumValue licenseText"),
+    ("locn", ValueType::Text, "adminUnitL1 adminUnitL2 geometry postCode postName thoroughfare"),
+    ("org", ValueType::Either, "memberOf subOrganizationOf"),
+    ("dcatap", ValueType::Either, "availability"),
+    ("adms", ValueType::Text, "versionNotes"),
+    ("odrs", ValueType::Text, "attributionText"),
+    ("rdfs", ValueType::Text, "label"),
+    ("schema", ValueType::Either, "image"),
 ];
 
 /// Fields whose property has another name, or whose vocabulary has no known prefix.
@@ -121,7 +149,7 @@ pub(super) fn is_version(file: &Value) -> bool {
 
 /// Reads a catalogue.
 pub(super) fn read(map: Mapping, file: &Value, base: Option<&str>) -> Result<Mapping, ParseError> {
-    let mut reader = Reader { map, known: HashMap::new(), told: HashSet::new() };
+    let mut reader = Reader { map, known: HashMap::new(), seen: HashSet::new() };
     let catalogue = reader.map.node(file.text_of("@id").or(base));
     reader.node(catalogue, "Catalog", file, &Path::Root)?;
     Ok(reader.map)
@@ -133,7 +161,7 @@ struct Reader {
     known: HashMap<String, TermId>,
     /// The objects already added for each entity. A series repeats its first and last members in
     /// full.
-    told: HashSet<(TermId, blake3::Hash)>,
+    seen: HashSet<(TermId, blake3::Hash)>,
 }
 
 impl Reader {
@@ -172,7 +200,7 @@ impl Reader {
 
     /// Adds a field whose value is a scalar or an empty object.
     fn value(&mut self, node: TermId, name: &str, value: &Value, path: &Path<'_>) -> Done {
-        let (property, how) = property(name);
+        let (property, value_type) = property(name);
         if LISTS.contains(&name) && matches!(value.kind, Kind::Object(_)) {
             self.map.warn(Noticed::EmptyDataset, value, path);
             return Ok(());
@@ -183,13 +211,13 @@ impl Reader {
             ("theme", Some(text)) => self.map.theme(node, text),
             ("bbox" | "centroid" | "geometry", Some(_)) => match geometry(value) {
                 Some(place) => self.geometry(node, &property, place),
-                None => self.map.field(node, (name, &property, how), value, path),
+                None => self.map.field(node, (name, &property, value_type), value, path),
             },
             (_, Some(text)) if expected(name) == "Agent" => {
                 let agent = self.map.nested(node, &property, term::FOAF_AGENT, None)?;
                 self.map.add_text(agent, term::FOAF_NAME, text)
             }
-            _ => self.map.field(node, (name, &property, how), value, path),
+            _ => self.map.field(node, (name, &property, value_type), value, path),
         }
     }
 
@@ -221,7 +249,7 @@ impl Reader {
         let entity = self.entity(object, LISTS.contains(&name), path);
         self.map.add(node, &property, entity)?;
         let only_names = object.members().iter().all(|(name, _)| name.starts_with('@'));
-        let is_new = self.told.insert((entity, blake3::hash(object.to_string().as_bytes())));
+        let is_new = self.seen.insert((entity, blake3::hash(object.to_string().as_bytes())));
         if only_names || !is_new { Ok(()) } else { self.node(entity, class, object, path) }
     }
 
@@ -248,15 +276,15 @@ impl Reader {
 }
 
 /// Returns the property and the value type of a field.
-fn property(name: &str) -> (String, How) {
+fn property(name: &str) -> (String, ValueType) {
     if let Some((_, property)) = RENAMED.iter().find(|(known, _)| *known == name) {
-        return ((*property).to_owned(), How::Either);
+        return ((*property).to_owned(), ValueType::Either);
     }
     let fields = FIELDS.iter().chain(&OTHER_FIELDS);
     let known = fields.into_iter().find(|(.., names)| has(names, name));
     match known {
-        Some((prefix, how, _)) => (rdf::expanded(&format!("{prefix}:{name}")), *how),
-        None => (expanded(name, &[]), How::Either),
+        Some((prefix, value_type, _)) => (rdf::expanded(&format!("{prefix}:{name}")), *value_type),
+        None => (expanded(name, &[]), ValueType::Either),
     }
 }
 

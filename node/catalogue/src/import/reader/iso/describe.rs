@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use dela_protocol::dcat::term;
 
-use super::super::fields::{DCTERMS, Done, How, Mapping, WKT};
+use super::super::fields::{DCTERMS, Done, Mapping, ValueType, WKT};
 use super::access::{self, Access};
 use super::online::{self, Link};
 use super::record::{self, Party, Record, Text};
@@ -244,7 +244,7 @@ impl Describer<'_> {
         for (property, date) in [(term::DCTERMS_ISSUED, issued), (term::DCTERMS_MODIFIED, modified)]
         {
             if let Some(date) = date {
-                self.mapping.written(self.node, property, How::Date, &date)?;
+                self.mapping.written(self.node, property, ValueType::Date, &date)?;
             }
         }
         Ok(())

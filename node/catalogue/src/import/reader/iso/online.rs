@@ -65,9 +65,10 @@ fn link(record: &Record<'_>, resource: &Element, url: String, stated: Option<&st
     let has = |word: &str| protocol.split(|c: char| !c.is_alphanumeric()).any(|it| it == word);
     let function = resource.value_at("function").unwrap_or_default();
     let parts = Url::new(&url);
-    let asked = parts.parameters().find(|(name, _)| name.eq_ignore_ascii_case("service"));
-    let is_asked = |word: &str| asked.as_ref().is_some_and(|(_, it)| it.eq_ignore_ascii_case(word));
-    let service = SERVICES.iter().find(|(word, _)| has(word) || is_asked(word));
+    let requested = parts.parameters().find(|(name, _)| name.eq_ignore_ascii_case("service"));
+    let is_requested =
+        |word: &str| requested.as_ref().is_some_and(|(_, it)| it.eq_ignore_ascii_case(word));
+    let service = SERVICES.iter().find(|(word, _)| has(word) || is_requested(word));
     let is_download = has("nedladdning") || has("download") || function == "download";
     let of_file = parts
         .origin_and_segments()
