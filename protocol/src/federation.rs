@@ -27,6 +27,7 @@ pub mod card;
 pub mod certificate;
 pub mod charter;
 pub mod decision;
+mod flaw;
 mod listing;
 mod prevailing;
 mod tally;
@@ -37,6 +38,10 @@ pub use act::{Act, ActKey};
 use card::Card;
 use charter::{Charter, CharterError, Guests};
 use decision::{Decision, DecisionError, Disposition, Motion, Vote};
+#[cfg(feature = "sim")]
+pub use flaw::Flaw;
+#[cfg(not(feature = "sim"))]
+use flaw::Flaw;
 use prevailing::{Prevailing, prevailing};
 pub use tally::{MotionState, Progress};
 
@@ -170,26 +175,6 @@ pub struct Federation {
 /// The votes on one motion, keyed by the voter and whether the vote is in favour.
 type Ballot = BTreeMap<([u8; 32], bool), Vote>;
 
-/// A bug that can be planted in the tally, to test that the simulator finds it.
-#[cfg(feature = "sim")]
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Flaw {
-    /// Counts votes against as votes in favour.
-    CountAgainst,
-    /// Passes a motion with one vote too few.
-    OneFewer,
-    /// Adopts a charter without the consent of its own council.
-    OldCouncilAlone,
-    /// Keeps the decisions of a replaced council that were not carried over.
-    CarryAll,
-    /// Counts the votes of keys that hold no seat.
-    CountAnyone,
-    /// Admits every agency, regardless of the decisions.
-    AdmitAnyone,
-    /// Lets anyone resign on behalf of any agency.
-    ResignAnyone,
-}
-
 impl Federation {
     /// Returns an open federation, whose id is derived from its name ([`FederationId::open`]). It
     /// has no council, and every agency belongs to it.
@@ -219,17 +204,6 @@ impl Federation {
         };
         federation.digest = federation.compute_digest();
         federation
-    }
-
-    /// Plants a bug.
-    #[cfg(feature = "sim")]
-    pub fn plant(&mut self, flaw: Flaw) {
-        self.flaw = Some(flaw);
-    }
-
-    #[cfg(feature = "sim")]
-    fn has(&self, flaw: Flaw) -> bool {
-        self.flaw == Some(flaw)
     }
 
     /// Returns its id.
@@ -267,11 +241,7 @@ impl Federation {
 
     /// Returns how an agency's data must be treated.
     pub fn admittance(&self, agency: &AgencyId) -> Admittance<'_> {
-        #[cfg(feature = "sim")]
-        if self.has(Flaw::AdmitAnyone) {
-            return Admittance::Full;
-        }
-        if self.is_open {
+        if self.is_open || self.has(Flaw::AdmitAnyone) {
             return Admittance::Full;
         }
         let Some(member) = self.members.get(agency) else { return Admittance::None };
@@ -429,27 +399,20 @@ impl Federation {
         let Some((at, council)) = at.and_then(|at| Some((at, self.chain.get(at)?))) else {
             return Ok(ActOutcome::Deferred);
         };
-        if council.seat(motion.mover()).is_none() && !self.counts_anyone() {
+        if council.seat(motion.mover()).is_none() && !self.has(Flaw::CountAnyone) {
             return Err(FederationError::NoSeat);
         }
         let successor = self.chain.get(at + 1).map(Charter::statement);
-        match &statement.decision {
-            Decision::Amend(charter) => {
-                let (now, next) = (council.statement(), charter.statement());
-                let follows = next.previous == Some(council.id()) && now.number + 1 == next.number;
-                if !follows {
-                    return Err(FederationError::OutOfPlace);
-                }
+        if let Some(charter) = proposed(&motion) {
+            let (now, next) = (council.statement(), charter.statement());
+            let follows = next.previous == Some(council.id()) && now.number + 1 == next.number;
+            if !follows {
+                return Err(FederationError::OutOfPlace);
             }
-            Decision::Admit { .. }
-            | Decision::Suspend { .. }
-            | Decision::Revoke { .. }
-            | Decision::Quota { .. } => {
-                let is_past = successor.is_some_and(|next| !next.carried.contains(&motion.id()));
-                if is_past && !self.carries_all() {
-                    return Ok(ActOutcome::Obsolete);
-                }
-            }
+        } else if successor.is_some_and(|next| !next.carried.contains(&motion.id()))
+            && !self.has(Flaw::CarryAll)
+        {
+            return Ok(ActOutcome::Obsolete);
         }
         self.motions.insert(motion.id(), motion);
         Ok(ActOutcome::New)
@@ -468,7 +431,7 @@ impl Federation {
             (None, None) if self.resigns(&vote) => true,
             (None, None) => return Ok(ActOutcome::Deferred),
         };
-        if !has_seat && !self.counts_anyone() {
+        if !has_seat && !self.has(Flaw::CountAnyone) {
             return Err(FederationError::NoSeat);
         }
         let ballot = self.votes.entry(vote.motion()).or_default();
@@ -484,7 +447,8 @@ impl Federation {
     /// Any other vote is not an error, because the card may not be known here yet.
     fn resigns(&self, vote: &Vote) -> bool {
         let is_taken_back = |card: &Card| {
-            let is_own = card.statement().council_key == *vote.voter() || self.resigns_anyone();
+            let is_own =
+                card.statement().council_key == *vote.voter() || self.has(Flaw::ResignAnyone);
             is_own && card.resignation() == vote.motion()
         };
         let admits = |motion: &Motion| {
@@ -580,11 +544,7 @@ impl Federation {
 
     /// Returns whether the council of `next` has approved the motion that proposes it.
     fn is_approved_by_next(&self, motion: &Motion, next: &Charter) -> bool {
-        #[cfg(feature = "sim")]
-        if self.has(Flaw::OldCouncilAlone) {
-            return true;
-        }
-        self.is_approved_by(motion, next)
+        self.has(Flaw::OldCouncilAlone) || self.is_approved_by(motion, next)
     }
 
     /// Drops the motions of replaced councils that were not carried over. No vote can give them any
@@ -601,7 +561,7 @@ impl Federation {
             let Some(carried) = successors.get(&motion.statement().charter) else { continue };
             let id = motion.id();
             let is_carried = carried.as_ref().is_none_or(|carried| carried.contains(&id));
-            if is_carried || proposed(motion).is_some() || self.carries_all() {
+            if is_carried || proposed(motion).is_some() || self.has(Flaw::CarryAll) {
                 kept.insert(id);
             }
         }
@@ -680,13 +640,11 @@ impl Federation {
     /// Returns whether enough seats of `council` are in favour of a motion.
     fn is_approved_by(&self, motion: &Motion, council: &Charter) -> bool {
         let needed = motion.statement().decision.threshold(council);
-        #[cfg(feature = "sim")]
         let needed = needed - usize::from(self.has(Flaw::OneFewer) && needed > 1);
         self.seats_for(motion, council) >= needed
     }
 
     fn seats_for(&self, motion: &Motion, council: &Charter) -> usize {
-        #[cfg(feature = "sim")]
         if self.has(Flaw::CountAnyone) {
             return self.votes.get(&motion.id()).map_or(0, BTreeMap::len) + 1;
         }
@@ -699,44 +657,9 @@ impl Federation {
             let ballot = self.votes.get(&motion.id());
             ballot.is_some_and(|ballot| ballot.contains_key(&(*key.as_bytes(), is_for)))
         };
-        #[cfg(feature = "sim")]
-        if self.has(Flaw::CountAgainst) && has_voted(false) {
-            return true;
-        }
-        motion.mover() == key || has_voted(true)
-    }
-
-    #[cfg(feature = "sim")]
-    fn counts_anyone(&self) -> bool {
-        self.has(Flaw::CountAnyone)
-    }
-
-    #[cfg(not(feature = "sim"))]
-    #[expect(clippy::unused_self, reason = "the call is the same with and without the simulator")]
-    const fn counts_anyone(&self) -> bool {
-        false
-    }
-
-    #[cfg(feature = "sim")]
-    fn resigns_anyone(&self) -> bool {
-        self.has(Flaw::ResignAnyone)
-    }
-
-    #[cfg(not(feature = "sim"))]
-    #[expect(clippy::unused_self, reason = "the call is the same with and without the simulator")]
-    const fn resigns_anyone(&self) -> bool {
-        false
-    }
-
-    #[cfg(feature = "sim")]
-    fn carries_all(&self) -> bool {
-        self.has(Flaw::CarryAll)
-    }
-
-    #[cfg(not(feature = "sim"))]
-    #[expect(clippy::unused_self, reason = "the call is the same with and without the simulator")]
-    const fn carries_all(&self) -> bool {
-        false
+        motion.mover() == key
+            || has_voted(true)
+            || (self.has(Flaw::CountAgainst) && has_voted(false))
     }
 }
 
@@ -746,11 +669,6 @@ fn founding(first: &Charter) -> MotionId {
 
 /// Returns the charter that a motion proposes, if any.
 fn proposed(motion: &Motion) -> Option<&Charter> {
-    match &motion.statement().decision {
-        Decision::Amend(charter) => Some(charter),
-        Decision::Admit { .. }
-        | Decision::Suspend { .. }
-        | Decision::Revoke { .. }
-        | Decision::Quota { .. } => None,
-    }
+    let Decision::Amend(charter) = &motion.statement().decision else { return None };
+    Some(charter)
 }

@@ -213,6 +213,11 @@ pub(crate) fn hash(context: &'static str, parts: &[&[u8]]) -> [u8; 32] {
     blake3::derive_key(context, &all)
 }
 
+/// Returns the first eight bytes of an id or hash, as summaries and bucket digests carry them.
+pub(crate) fn first_eight(bytes: &[u8; 32]) -> [u8; 8] {
+    bytes.first_chunk().copied().unwrap_or_default()
+}
+
 impl FederationId {
     /// Returns the id of the federation whose first charter has these bytes.
     pub fn of_charter(bytes: &[u8]) -> Self {

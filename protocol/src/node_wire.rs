@@ -13,12 +13,13 @@ use serde::{Deserialize, Serialize};
 use serde_bytes::{ByteArray, ByteBuf};
 
 use crate::codec::{self, CodecError};
-use crate::id::{Digest, NodeId, NodeRecordId, hash};
+use crate::id::{Digest, NodeId, NodeRecordId, first_eight, hash};
 use crate::limits::{
     NODE_MESSAGE_BYTES_MAX, NODE_RECORDS_PER_MESSAGE_MAX, NODES_MAX, NODES_REQUEST_BYTES_MAX,
 };
 use crate::node_record::NodeRecord;
 use crate::time::Timestamp;
+use crate::wire::{message, split};
 
 /// The name and version of the protocol, followed on the network by the
 /// federation id.
@@ -88,10 +89,6 @@ pub fn name(node: &NodeId) -> ByteArray<8> {
 pub fn bucket(node: &NodeId) -> u8 {
     let [first, ..] = node.as_bytes();
     *first
-}
-
-fn first_eight(bytes: &[u8; 32]) -> [u8; 8] {
-    bytes.first_chunk().copied().unwrap_or_default()
 }
 
 /// Returns the digest of each bucket, or zeros for an empty one. `records` must be ordered by node
@@ -182,17 +179,6 @@ impl NodesResponse {
             _ => Err(CodecError::Invalid("unknown response type")),
         }
     }
-}
-
-fn message<T: Serialize>(kind: u8, fields: &T) -> Vec<u8> {
-    let mut bytes = vec![kind];
-    bytes.extend(codec::encode(fields));
-    bytes
-}
-
-fn split(bytes: &[u8]) -> Result<(u8, &[u8]), CodecError> {
-    let (&kind, fields) = bytes.split_first().ok_or(CodecError::Malformed { offset: 0 })?;
-    Ok((kind, fields))
 }
 
 fn at_most(count: usize, count_max: usize) -> Result<(), CodecError> {

@@ -599,13 +599,21 @@ impl<S: Store> Replica<S> {
         self.store
     }
 
+    fn peer_ids(&self) -> Vec<NodeId> {
+        self.peers.keys().copied().collect()
+    }
+
+    fn random_peer(&mut self) -> Option<NodeId> {
+        let peers = self.peer_ids();
+        self.chance.pick(&peers).copied()
+    }
+
     fn wake(&mut self) -> Result<(), S::Error> {
         self.heartbeat_if_due()?;
         if self.next_round <= self.now {
             self.next_round = self.now.after(self.chance.jittered(RECONCILE_INTERVAL));
-            let peers: Vec<NodeId> = self.peers.keys().copied().collect();
-            if let Some(peer) = self.chance.pick(&peers) {
-                self.begin_round(*peer);
+            if let Some(peer) = self.random_peer() {
+                self.begin_round(peer);
             }
         }
         let due = |peer: &Peer| peer.round_at.is_some_and(|at| at <= self.now);

@@ -305,6 +305,14 @@ impl Request {
 }
 
 impl Response {
+    /// Returns the records that the response carries.
+    pub(crate) fn records(&self) -> &[Vec<u8>] {
+        let (Self::Page(Page { records, .. }) | Self::Records { records, .. }) = self else {
+            return &[];
+        };
+        records
+    }
+
     /// Returns the bytes to send.
     pub fn encode(&self) -> Vec<u8> {
         match self {
@@ -377,13 +385,13 @@ impl Response {
     }
 }
 
-fn message<T: Serialize>(kind: u8, fields: &T) -> Vec<u8> {
+pub(crate) fn message<T: Serialize>(kind: u8, fields: &T) -> Vec<u8> {
     let mut bytes = vec![kind];
     bytes.extend(codec::encode(fields));
     bytes
 }
 
-fn split(bytes: &[u8]) -> Result<(u8, &[u8]), CodecError> {
+pub(crate) fn split(bytes: &[u8]) -> Result<(u8, &[u8]), CodecError> {
     let (&kind, fields) = bytes.split_first().ok_or(CodecError::Malformed { offset: 0 })?;
     Ok((kind, fields))
 }

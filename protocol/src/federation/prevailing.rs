@@ -152,15 +152,9 @@ impl<'a> Prevailing<'a> {
 }
 
 fn standing(ending: &Motion) -> Standing {
-    match &ending.statement().decision {
-        Decision::Revoke { disposition, last_head, successor, .. } => Standing::Revoked {
-            disposition: *disposition,
-            last_head: last_head.clone(),
-            successor: *successor,
-        },
-        Decision::Suspend { .. }
-        | Decision::Admit { .. }
-        | Decision::Quota { .. }
-        | Decision::Amend(_) => Standing::Suspended,
-    }
+    let decision = ending.statement().decision.clone();
+    let Decision::Revoke { disposition, last_head, successor, .. } = decision else {
+        return Standing::Suspended;
+    };
+    Standing::Revoked { disposition, last_head, successor }
 }

@@ -2,7 +2,7 @@
 
 use core::time::Duration;
 
-use crate::id::hash;
+use crate::id::{first_eight, hash};
 
 /// A stream of numbers determined by a seed.
 #[derive(Debug)]
@@ -19,8 +19,7 @@ impl Chance {
     fn number(&mut self) -> u64 {
         self.drawn += 1;
         let bytes = hash("dela 1 chance", &[&self.seed.to_be_bytes(), &self.drawn.to_be_bytes()]);
-        let (first, _) = bytes.as_chunks::<8>();
-        first.first().map_or(0, |chunk| u64::from_be_bytes(*chunk))
+        u64::from_be_bytes(first_eight(&bytes))
     }
 
     /// Returns one of `choices`, with equal probability.

@@ -294,8 +294,7 @@ impl<S: Store> Replica<S> {
     /// random peer is tried.
     fn advance_fetch(&mut self, agency: AgencyId) {
         if self.fetches.get(&agency).is_some_and(|fetch| fetch.sources.is_empty()) {
-            let peers: Vec<NodeId> = self.peers.keys().copied().collect();
-            let picked = self.chance.pick(&peers).copied();
+            let picked = self.random_peer();
             self.fetches.change(&agency, |fetch| fetch.sources.extend(picked));
         }
         let Some(fetch) = self.fetches.get(&agency) else { return };
@@ -338,18 +337,8 @@ impl<S: Store> Replica<S> {
         }
         let more = page.more;
         let read = self.read_page(peer, agency, page);
-        // If records had to be removed, the page no longer follows the cursor.
-        let is_overrun = self.cut_overrun()?;
-        let (head, records) = match read {
-            Ok(Some(read)) if !is_overrun => read,
-            Ok(_) => {
-                self.back_off(agency);
-                return Ok(());
-            }
-            Err(reason) => {
-                self.blame(peer, reason);
-                return Ok(());
-            }
+        let Some((head, records)) = self.usable_response(peer, agency, read)? else {
+            return Ok(());
         };
         let Some(held) = self.catalogues.get(&agency).cloned() else { return Ok(()) };
         let is_older = held.head.as_ref().is_some_and(|held| head.rank() <= held.rank());
@@ -395,6 +384,24 @@ impl<S: Store> Replica<S> {
         self.commit(batch, Some(peer))?;
         self.begin_repair(peer, agency, head.clone());
         Ok(())
+    }
+
+    /// Returns a decoded page or map if the fetch can continue with it. Otherwise backs off, or
+    /// gives the peer a strike if the response was invalid.
+    pub(super) fn usable_response<T>(
+        &mut self,
+        peer: NodeId,
+        agency: AgencyId,
+        read: Result<Option<T>, String>,
+    ) -> Result<Option<T>, S::Error> {
+        // If records had to be removed, the response no longer follows the cursor.
+        let is_overrun = self.cut_overrun()?;
+        match read {
+            Ok(Some(read)) if !is_overrun => return Ok(Some(read)),
+            Ok(_) => self.back_off(agency),
+            Err(reason) => self.blame(peer, reason),
+        }
+        Ok(None)
     }
 
     /// Returns the batch that adds the records up to `last`, and whether it completes `head`.

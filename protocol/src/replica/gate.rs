@@ -263,8 +263,7 @@ impl<S: Store> Replica<S> {
         own.gate.state = GateState::Recovering;
         let position = own.gate.newest;
         self.outputs.push(Output::Event(Event::Recovering { position }));
-        let peers: Vec<NodeId> = self.peers.keys().copied().collect();
-        for peer in peers {
+        for peer in self.peer_ids() {
             self.request_own_head(peer);
         }
     }

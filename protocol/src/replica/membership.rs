@@ -80,8 +80,7 @@ impl<S: Store> Replica<S> {
     /// Submits this card as an application to every peer, until our agency is a member.
     pub fn apply_with(&mut self, card: Card) {
         self.applicants.card = Some(card);
-        let peers: Vec<NodeId> = self.peers.keys().copied().collect();
-        for peer in peers {
+        for peer in self.peer_ids() {
             self.send_application(peer);
         }
     }
@@ -175,8 +174,7 @@ impl<S: Store> Replica<S> {
         if message.len() <= ANNOUNCEMENT_BYTES_MAX {
             self.outputs.push(Output::Announce(message));
         } else {
-            let peers: Vec<NodeId> = self.peers.keys().copied().collect();
-            for peer in peers {
+            for peer in self.peer_ids() {
                 self.compare_acts(peer);
             }
         }
@@ -605,8 +603,7 @@ impl<S: Store> Replica<S> {
             return Ok(());
         }
         // There may be more acts than fit in one response, and other peers may lack them too.
-        let peers: Vec<NodeId> = self.peers.keys().copied().collect();
-        for peer in peers {
+        for peer in self.peer_ids() {
             self.compare_acts(peer);
             self.begin_round(peer);
         }
@@ -631,10 +628,7 @@ impl<S: Store> Replica<S> {
             return Ok(Verdict::Ignore);
         }
         self.accounts.note_news();
-        let peers: Vec<NodeId> = self.peers.keys().copied().collect();
-        for peer in peers {
-            self.begin_round(peer);
-        }
+        self.begin_rounds();
         Ok(Verdict::Accept)
     }
 

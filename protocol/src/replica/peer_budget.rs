@@ -315,17 +315,7 @@ impl PeerBudgets {
     ) {
         let Some(account) = self.by_peer.get_mut(&peer) else { return };
         account.work.charge(work(request, response), now);
-        let records: &[Vec<u8>] = match response {
-            Response::Page(page) => &page.records,
-            Response::Records { records, .. } => records,
-            Response::Same
-            | Response::Buckets(_)
-            | Response::Summaries(_)
-            | Response::Heads(_)
-            | Response::NotReady
-            | Response::Membership(_)
-            | Response::Map { .. } => &[],
-        };
+        let records = response.records();
         account.served_bytes.charge(records.iter().map(|record| count(record.len())).sum(), now);
         let records = count(records.len());
         account.totals.records_sent = account.totals.records_sent.saturating_add(records);

@@ -13,7 +13,7 @@ use crate::catalogue::Catalogue;
 use crate::federation::Admittance;
 use crate::fork::Fork;
 use crate::head::{Head, Rank};
-use crate::id::{AgencyId, HeadId, NodeId, hash};
+use crate::id::{AgencyId, NodeId, first_eight, hash};
 use crate::limits::{
     AGENCIES_PER_MESSAGE_MAX, BUCKET_STEPS_BACK_MAX, PROMISES_PER_ROUND_MAX,
     RECONCILE_INTERVAL_MIN, RECONCILE_RETRY,
@@ -154,8 +154,7 @@ impl<S: Store> Replica<S> {
 
     /// Starts a round with every peer. If gossip failed to bring us a change, they may lack it too.
     pub(super) fn begin_rounds(&mut self) {
-        let peers: Vec<NodeId> = self.peers.keys().copied().collect();
-        for peer in peers {
+        for peer in self.peer_ids() {
             self.begin_round(peer);
         }
     }
@@ -451,9 +450,4 @@ pub(super) fn summary(agency: &AgencyId, head: &Head) -> Summary {
 /// Returns the digest of a bucket, from the digest input of each agency in it.
 fn digest(heads: &[Vec<u8>]) -> [u8; 8] {
     if heads.is_empty() { [0; 8] } else { first_eight(&hash("dela 2 bucket", &[&heads.concat()])) }
-}
-
-fn first_eight(bytes: &[u8; HeadId::BYTES]) -> [u8; 8] {
-    let (chunks, _) = bytes.as_chunks::<8>();
-    chunks.first().copied().unwrap_or_default()
 }

@@ -88,18 +88,7 @@ impl<S: Store> Replica<S> {
         (positions, more): (Vec<Position>, bool),
     ) -> Result<(), S::Error> {
         let read = self.read_head(peer, agency, head);
-        let is_overrun = self.cut_overrun()?;
-        let head = match read {
-            Ok(Some(head)) if !is_overrun => head,
-            Ok(_) => {
-                self.back_off(agency);
-                return Ok(());
-            }
-            Err(reason) => {
-                self.blame(peer, reason);
-                return Ok(());
-            }
-        };
+        let Some(head) = self.usable_response(peer, agency, read)? else { return Ok(()) };
         let Some(repair) = self.repair(&agency) else { return Ok(()) };
         let is_first = repair.map.is_empty();
         if head.rank() < repair.head.rank() || (!is_first && head != repair.head) {

@@ -42,17 +42,7 @@ impl<S: Store> Replica<S> {
             Request::Records { agency, positions } => self.records(agency, positions)?,
         };
         self.accounts.note_served(from, request, &response, self.now);
-        let records = match &response {
-            Response::Page(page) => page.records.len(),
-            Response::Records { records, .. } => records.len(),
-            Response::Same
-            | Response::Buckets(_)
-            | Response::Summaries(_)
-            | Response::Heads(_)
-            | Response::NotReady
-            | Response::Membership(_)
-            | Response::Map { .. } => 0,
-        };
+        let records = response.records().len();
         self.outputs.push(Output::Respond { token, response });
         if records > 0 {
             self.outputs.push(Output::Event(Event::Served { peer: from, records }));

@@ -446,6 +446,17 @@ impl Town {
         verdict.unwrap()
     }
 
+    /// Delivers a request from any peer, and returns the response.
+    pub(crate) fn requested(&mut self, from: NodeId, to: usize, request: Request) -> Response {
+        let before = self.log.len();
+        self.handle(to, Input::Requested { from, token: u64::MAX - 1, request });
+        let response = self.log[before..].iter().find_map(|(_, output)| match output {
+            Output::Respond { response, .. } => Some(response.clone()),
+            _ => None,
+        });
+        response.unwrap()
+    }
+
     /// Makes the stranger answer its latest request.
     pub(crate) fn stranger_answers(&mut self, response: Response) {
         let (asker, id, _) = self.asked.pop().expect("the stranger was not asked");

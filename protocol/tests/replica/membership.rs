@@ -9,11 +9,11 @@ use dela_protocol::federation::charter::{Charter, CharterStatement, Guests, Seat
 use dela_protocol::federation::decision::{Decision, Disposition, Motion, MotionStatement, Vote};
 use dela_protocol::federation::{Act, Federation, Standing};
 use dela_protocol::head::Head;
-use dela_protocol::id::{FederationId, HeadId, MotionId, NodeId};
+use dela_protocol::id::{FederationId, HeadId, MotionId};
 use dela_protocol::key::SecretKey;
 use dela_protocol::limits::CERTIFICATE_LIFETIME;
 use dela_protocol::record::{Position, Record};
-use dela_protocol::replica::{ChangeKeyError, Input, Output, PublishError, Replica, Verdict};
+use dela_protocol::replica::{ChangeKeyError, Input, PublishError, Replica, Verdict};
 use dela_protocol::store::MemoryStore;
 use dela_protocol::wire::membership::{Answer, Introduction, Question};
 use dela_protocol::wire::{Announcement, Request, Response};
@@ -81,6 +81,23 @@ fn founded(guests: Guests) -> Federation {
 pub(crate) fn town(count: usize, guests: Guests) -> Town {
     let mut town = Town::in_federation(count, founded(guests));
     town.connect_all();
+    town
+}
+
+/// Returns a town in which BERG has been admitted, and all nodes have its one dataset.
+pub(super) fn town_with_berg() -> Town {
+    let mut town = town(4, Guests::Read);
+    admit(&mut town, BERG, 1);
+    town.publish(BERG, vec![dataset("berg", "Berg")]);
+    town.pass(MINUTES);
+    town
+}
+
+/// Returns a town of the three founders, all of which have one dataset of LUFT.
+pub(super) fn town_with_dataset(guests: Guests) -> Town {
+    let mut town = town(3, guests);
+    town.publish(LUFT, vec![dataset("luft", "Luft")]);
+    town.pass(MINUTES);
     town
 }
 
@@ -174,10 +191,7 @@ fn a_newcomer_that_knows_nothing_but_the_id_learns_who_belongs() {
 
 #[test]
 fn purged_is_gone_everywhere_and_stays_gone() {
-    let mut town = town(4, Guests::Read);
-    admit(&mut town, BERG, 1);
-    town.publish(BERG, vec![dataset("berg", "Berg")]);
-    town.pass(MINUTES);
+    let mut town = town_with_berg();
     revoke(&mut town, BERG, Disposition::Purge);
     town.publish(BERG, vec![dataset("mer", "Mer")]);
     town.pass(MINUTES);
@@ -192,10 +206,7 @@ fn purged_is_gone_everywhere_and_stays_gone() {
 
 #[test]
 fn hidden_records_are_kept_but_not_shown_or_served_until_readmission() {
-    let mut town = town(4, Guests::Read);
-    admit(&mut town, BERG, 1);
-    town.publish(BERG, vec![dataset("berg", "Berg")]);
-    town.pass(MINUTES);
+    let mut town = town_with_berg();
     revoke(&mut town, BERG, Disposition::Hide);
     town.pass(MINUTES);
     for index in [LUFT, SKOG, VATTEN] {
@@ -206,13 +217,7 @@ fn hidden_records_are_kept_but_not_shown_or_served_until_readmission() {
     town.connect_all();
     let agency = scribe(BERG).agency.id();
     let asked = Request::Since { agency, after: Position::START };
-    town.clear_log();
-    town.handle(LUFT, Input::Requested { from: node(SKOG), token: 0, request: asked });
-    let answer = town.log.iter().find_map(|(_, output)| match output {
-        Output::Respond { response, .. } => Some(response.clone()),
-        _ => None,
-    });
-    assert_eq!(answer, Some(Response::NotReady));
+    assert_eq!(town.requested(node(SKOG), LUFT, asked), Response::NotReady);
     admit(&mut town, BERG, 2);
     town.pass(MINUTES);
     for index in [LUFT, SKOG, VATTEN] {
@@ -248,10 +253,7 @@ fn late_verification_results_do_not_undo_a_revocation() {
 #[test]
 fn a_readmitted_agency_returns_with_a_previously_known_head() {
     for disposition in [Disposition::Hide, Disposition::Purge, Disposition::Keep] {
-        let mut town = town(4, Guests::Read);
-        admit(&mut town, BERG, 1);
-        town.publish(BERG, vec![dataset("berg", "Berg")]);
-        town.pass(MINUTES);
+        let mut town = town_with_berg();
         let first = town.head(LUFT, BERG).unwrap();
         town.publish(BERG, vec![dataset("dal", "Dal")]);
         town.pass(MINUTES);
@@ -275,10 +277,7 @@ fn a_readmitted_agency_returns_with_a_previously_known_head() {
 
 #[test]
 fn a_pinned_member_and_its_peers_have_equal_digests() {
-    let mut town = town(4, Guests::Read);
-    admit(&mut town, BERG, 1);
-    town.publish(BERG, vec![dataset("berg", "Berg")]);
-    town.pass(MINUTES);
+    let mut town = town_with_berg();
     revoke(&mut town, BERG, Disposition::Keep);
     // The revoked agency keeps publishing.
     town.publish(BERG, vec![dataset("mer", "Mer")]);
@@ -287,14 +286,12 @@ fn a_pinned_member_and_its_peers_have_equal_digests() {
     let known: Vec<_> = town.replicas.iter().map(Replica::known).collect();
     assert!(known.iter().all(|one| *one == known[LUFT]), "or they would compare for ever");
     let agency = scribe(BERG).agency.id();
-    town.clear_log();
     let asked = Request::Since { agency, after: Position::START };
-    town.handle(BERG, Input::Requested { from: node(SKOG), token: 0, request: asked });
-    let answer = town.log.iter().find_map(|(_, output)| match output {
-        Output::Respond { response, .. } => Some(response.clone()),
-        _ => None,
-    });
-    assert_eq!(answer, Some(Response::NotReady), "it tells no more than the others");
+    assert_eq!(
+        town.requested(node(SKOG), BERG, asked),
+        Response::NotReady,
+        "it tells no more than the others"
+    );
 }
 
 #[test]
@@ -341,10 +338,7 @@ fn kept_is_frozen_at_the_head_that_was_named_also_where_more_was_held() {
 
 #[test]
 fn a_newcomer_gets_a_pinned_catalogue() {
-    let mut town = town(4, Guests::Read);
-    admit(&mut town, BERG, 1);
-    town.publish(BERG, vec![dataset("berg", "Berg")]);
-    town.pass(MINUTES);
+    let mut town = town_with_berg();
     revoke(&mut town, BERG, Disposition::Keep);
     for other in [LUFT, SKOG, VATTEN] {
         town.disconnect(BERG, other);
@@ -358,10 +352,7 @@ fn a_newcomer_gets_a_pinned_catalogue() {
 
 #[test]
 fn a_newcomer_gets_a_catalogue_pinned_after_a_key_rotation() {
-    let mut town = town(4, Guests::Read);
-    admit(&mut town, BERG, 1);
-    town.publish(BERG, vec![dataset("berg", "Berg")]);
-    town.pass(MINUTES);
+    let mut town = town_with_berg();
     rotate(&mut town, BERG);
     town.publish(BERG, vec![dataset("mer", "Mer")]);
     town.pass(MINUTES);
@@ -378,10 +369,7 @@ fn a_newcomer_gets_a_catalogue_pinned_after_a_key_rotation() {
 
 #[test]
 fn suspended_is_frozen_and_goes_on_when_it_is_admitted_again() {
-    let mut town = town(4, Guests::Read);
-    admit(&mut town, BERG, 1);
-    town.publish(BERG, vec![dataset("berg", "Berg")]);
-    town.pass(MINUTES);
+    let mut town = town_with_berg();
     let agency = scribe(BERG).agency.id();
     decide(&mut town, Decision::Suspend { agency, generation: 1 });
     town.publish(BERG, vec![dataset("mer", "Mer")]);
@@ -441,9 +429,7 @@ fn decide_without_luft(town: &mut Town, decision: Decision) {
 
 #[test]
 fn a_key_is_not_replaced_before_recovery_has_finished() {
-    let mut town = town(3, Guests::Read);
-    town.publish(LUFT, vec![dataset("luft", "Luft")]);
-    town.pass(MINUTES);
+    let mut town = town_with_dataset(Guests::Read);
     // It has lost everything but its keys.
     town.restart(LUFT, |store| *store = MemoryStore::default());
     town.replicas[LUFT].confirm();
@@ -491,9 +477,7 @@ pub(super) fn rotate(town: &mut Town, index: usize) -> Agency {
 
 #[test]
 fn a_thief_of_a_key_that_was_replaced_adds_nothing_however_far_it_runs_ahead() {
-    let mut town = town(3, Guests::Read);
-    town.publish(LUFT, vec![dataset("luft", "Luft")]);
-    town.pass(MINUTES);
+    let mut town = town_with_dataset(Guests::Read);
     let thief = scribe(LUFT);
     let far = Position::last_of_key(0);
     let federation = town.replicas[LUFT].federation().id();
@@ -517,13 +501,7 @@ fn a_thief_of_a_key_that_was_replaced_adds_nothing_however_far_it_runs_ahead() {
         assert_eq!(shown(&town, index, LUFT), 1, "old records stay valid");
     }
     assert!(town.agrees());
-    town.clear_log();
-    town.handle(SKOG, Input::Announced { from: node(VATTEN), token, bytes });
-    let verdict = town.log.iter().find_map(|(_, output)| match output {
-        Output::Judge { verdict, .. } => Some(*verdict),
-        _ => None,
-    });
-    assert_eq!(verdict, Some(Verdict::Ignore));
+    assert_eq!(town.announced_by(node(VATTEN), SKOG, bytes), Verdict::Ignore);
     town.publish(LUFT, vec![dataset("nytt", "Nytt")]);
     town.pass(MINUTES);
     assert_eq!(shown(&town, VATTEN, LUFT), 2);
@@ -531,9 +509,7 @@ fn a_thief_of_a_key_that_was_replaced_adds_nothing_however_far_it_runs_ahead() {
 
 #[test]
 fn the_old_key_adds_nothing_either_where_the_new_one_has_not_been_heard_yet() {
-    let mut town = town(3, Guests::Read);
-    town.publish(LUFT, vec![dataset("luft", "Luft")]);
-    town.pass(MINUTES);
+    let mut town = town_with_dataset(Guests::Read);
     for other in [SKOG, VATTEN] {
         town.disconnect(LUFT, other);
     }
@@ -638,28 +614,11 @@ fn what_was_made_for_another_federation_is_refused() {
     let commitment = skog.commitment(at(2), HeadId::NONE, &[]);
     let head = Head::sign(&skog.signer, &federation(), &commitment);
     let bytes = skog.announcement(&head, &[]);
-    town.clear_log();
-    town.handle(LUFT, Input::Announced { from: node(VATTEN), token: 1_000_000, bytes });
-    let verdict = town.log.iter().find_map(|(_, output)| match output {
-        Output::Judge { verdict, .. } => Some(*verdict),
-        _ => None,
-    });
-    assert_eq!(verdict, Some(Verdict::Reject));
+    assert_eq!(town.announced_by(node(VATTEN), LUFT, bytes), Verdict::Reject);
     let elsewhere = card(BERG, federation()).bytes().to_vec();
     let request = Request::Membership(Question::Apply { card: elsewhere });
     town.handle(LUFT, Input::Requested { from: node(SKOG), token: 0, request });
     assert_eq!(town.replicas[LUFT].applications().count(), 0);
-}
-
-/// Sends a request to a node, and returns its response.
-fn answer(town: &mut Town, index: usize, from: NodeId, request: Request) -> Response {
-    let before = town.log.len();
-    town.handle(index, Input::Requested { from, token: 9_999, request });
-    let answer = town.log[before..].iter().find_map(|(_, output)| match output {
-        Output::Respond { response, .. } => Some(response.clone()),
-        _ => None,
-    });
-    answer.unwrap()
 }
 
 #[test]
@@ -685,9 +644,9 @@ fn a_hello_with_an_invalid_certificate_grants_no_access() {
         town.handle(LUFT, Input::Connected(stranger()));
         let statements = skog.agency.statements().to_vec();
         let hello = Question::Hello(Introduction { statements, certificate });
-        drop(answer(&mut town, LUFT, stranger(), Request::Membership(hello)));
+        drop(town.requested(stranger(), LUFT, Request::Membership(hello)));
         let asked = Request::Since { agency: skog.agency.id(), after: Position::START };
-        let told = answer(&mut town, LUFT, stranger(), asked);
+        let told = town.requested(stranger(), LUFT, asked);
         let is_refused = matches!(told, Response::Membership(Answer::Denied) | Response::NotReady);
         assert!(is_refused, "a certificate {what} was believed: {told:?}");
         town.handle(LUFT, Input::Disconnected(stranger()));
@@ -698,9 +657,7 @@ fn a_hello_with_an_invalid_certificate_grants_no_access() {
 
 #[test]
 fn guests_that_may_only_apply_get_only_membership_responses() {
-    let mut town = town(3, Guests::Apply);
-    town.publish(LUFT, vec![dataset("luft", "Luft")]);
-    town.pass(MINUTES);
+    let mut town = town_with_dataset(Guests::Apply);
     town.handle(LUFT, Input::Connected(stranger()));
     let agency = scribe(LUFT).agency.id();
     let (after, positions) = (Position::START, vec![town.held(LUFT, LUFT)[0].position()]);
@@ -712,12 +669,12 @@ fn guests_that_may_only_apply_get_only_membership_responses() {
         Request::Map { agency, after },
         Request::Records { agency, positions },
     ] {
-        let told = answer(&mut town, LUFT, stranger(), closed.clone());
+        let told = town.requested(stranger(), LUFT, closed.clone());
         assert_eq!(told, Response::Membership(Answer::Denied), "to {closed:?}");
     }
     let digest = town.replicas[LUFT].federation().digest();
     let asked = Request::Membership(Question::Acts { digest });
-    assert_eq!(answer(&mut town, LUFT, stranger(), asked), Response::Membership(Answer::Noted));
+    assert_eq!(town.requested(stranger(), LUFT, asked), Response::Membership(Answer::Noted));
 }
 
 #[test]
@@ -734,13 +691,7 @@ fn a_head_and_a_record_made_for_another_federation_with_a_charter_are_refused() 
         let commitment = skog.commitment(at(2), HeadId::NONE, core::slice::from_ref(&record));
         let head = Head::sign(&skog.signer, &of_head, &commitment);
         let bytes = skog.announcement(&head, &[record]);
-        town.clear_log();
-        town.handle(LUFT, Input::Announced { from: node(VATTEN), token: 1_000_000, bytes });
-        let verdict = town.log.iter().find_map(|(_, output)| match output {
-            Output::Judge { verdict, .. } => Some(*verdict),
-            _ => None,
-        });
-        assert_eq!(verdict, Some(Verdict::Reject));
+        assert_eq!(town.announced_by(node(VATTEN), LUFT, bytes), Verdict::Reject);
         assert!(town.held(LUFT, SKOG).is_empty() && town.head(LUFT, SKOG).is_none());
     }
 }

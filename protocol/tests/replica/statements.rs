@@ -17,7 +17,7 @@ use dela_protocol::time::Timestamp;
 use dela_protocol::wire::Announcement;
 
 use super::harness::{BERG, LUFT, SKOG, VATTEN, node};
-use super::membership::{MINUTES, admit, next, revoke, rotate, shown, town};
+use super::membership::{MINUTES, next, revoke, rotate, shown, town_with_berg, town_with_dataset};
 use crate::agencies::{Scribe, dataset};
 
 fn secret(byte: u8) -> SecretKey {
@@ -28,9 +28,7 @@ fn secret(byte: u8) -> SecretKey {
 /// which it forwarded them could not, and would give it a strike.
 #[test]
 fn what_a_newcomer_would_refuse_is_not_passed_on_by_who_knows_better() {
-    let mut town = town(3, Guests::Read);
-    town.publish(LUFT, vec![dataset("luft", "Luft")]);
-    town.pass(MINUTES);
+    let mut town = town_with_dataset(Guests::Read);
     let agency = rotate(&mut town, LUFT);
     town.pass(MINUTES);
     let before = town.head(VATTEN, LUFT).unwrap();
@@ -59,10 +57,7 @@ fn what_a_newcomer_would_refuse_is_not_passed_on_by_who_knows_better() {
 
 #[test]
 fn a_node_that_missed_a_key_rotation_gets_the_pinned_catalogue() {
-    let mut town = town(4, Guests::Read);
-    admit(&mut town, BERG, 1);
-    town.publish(BERG, vec![dataset("berg", "Berg")]);
-    town.pass(MINUTES);
+    let mut town = town_with_berg();
     for other in [LUFT, SKOG, BERG] {
         town.disconnect(VATTEN, other);
     }
@@ -82,10 +77,7 @@ fn a_node_that_missed_a_key_rotation_gets_the_pinned_catalogue() {
 
 #[test]
 fn a_node_that_blocks_a_pinned_member_has_the_same_root() {
-    let mut town = town(4, Guests::Read);
-    admit(&mut town, BERG, 1);
-    town.publish(BERG, vec![dataset("berg", "Berg")]);
-    town.pass(MINUTES);
+    let mut town = town_with_berg();
     rotate(&mut town, BERG);
     town.pass(MINUTES);
     revoke(&mut town, BERG, Disposition::Keep);
