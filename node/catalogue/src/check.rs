@@ -106,15 +106,14 @@ pub fn description(
         findings.extend(judge.portal());
         findings.extend(judge.high_value(kind));
     }
-    let finding_text: BTreeSet<_> = findings
+    let text: BTreeSet<_> = findings
         .iter()
         .map(|found: &Finding| (found.subject.clone(), found.path.clone()))
         .collect();
     let european = shapes::violations(description)
         .filter(|violation| options.profile == Profile::DcatAp || !violation.is_swedish_usage())
         .map(|violation| judge.shape(violation, options.profile));
-    let is_new =
-        |found: &Finding| !finding_text.contains(&(found.subject.clone(), found.path.clone()));
+    let is_new = |found: &Finding| !text.contains(&(found.subject.clone(), found.path.clone()));
     findings.extend(european.filter(is_new));
     findings.into_iter().collect()
 }
@@ -139,16 +138,10 @@ impl Validator<'_> {
         broken
             .map(|node| {
                 let objects = self.description.objects(node, rule.property);
-                let mut finding_text =
+                let mut text =
                     words::sentences(rule.class, rule.property, rule.test, self.language);
-                finding_text.message = quoted(finding_text.message, rule.test, objects);
-                self.finding(
-                    rule.severity,
-                    rule.id.to_owned(),
-                    node,
-                    Some(rule.property),
-                    finding_text,
-                )
+                text.message = quoted(text.message, rule.test, objects);
+                self.finding(rule.severity, rule.id.to_owned(), node, Some(rule.property), text)
             })
             .collect()
     }
@@ -177,10 +170,9 @@ impl Validator<'_> {
             Profile::DcatApSe => Severity::Warning,
             Profile::DcatAp => Severity::Error,
         };
-        let mut finding_text = words::sentences(class, property, test, self.language);
-        finding_text.message =
-            quoted(finding_text.message, test, self.description.objects(node, property));
-        self.finding(severity, violation.rule(), node, Some(property), finding_text)
+        let mut text = words::sentences(class, property, test, self.language);
+        text.message = quoted(text.message, test, self.description.objects(node, property));
+        self.finding(severity, violation.rule(), node, Some(property), text)
     }
 
     /// Finds constructs that the national portal's harvester rejects.
@@ -190,17 +182,17 @@ impl Validator<'_> {
         for subject in self.description.subjects() {
             let node = &subject.name;
             if self.description.objects(node, term::RDF_TYPE).contains(&record) {
-                let finding_text = words::CATALOGUE_RECORD.sentences(self.language);
+                let text = words::CATALOGUE_RECORD.sentences(self.language);
                 let rule = "catalogue-record".to_owned();
-                findings.push(self.finding(Severity::Warning, rule, node, None, finding_text));
+                findings.push(self.finding(Severity::Warning, rule, node, None, text));
             }
         }
         let publishers = self.nodes.of_class(Class::Agent);
         for contact in self.nodes.of_class(Class::Contact) {
             if publishers.contains(contact) {
-                let finding_text = words::SHARED_CONTACT.sentences(self.language);
+                let text = words::SHARED_CONTACT.sentences(self.language);
                 let rule = "contact-publisher".to_owned();
-                findings.push(self.finding(Severity::Error, rule, contact, None, finding_text));
+                findings.push(self.finding(Severity::Error, rule, contact, None, text));
             }
         }
         findings
@@ -218,14 +210,14 @@ impl Validator<'_> {
         let law = Some(term::DCATAP_APPLICABLE_LEGISLATION);
         let mut findings = Vec::new();
         if applies && none_covered {
-            let finding_text = words::NO_HIGH_VALUE_DISTRIBUTION.sentences(self.language);
+            let text = words::NO_HIGH_VALUE_DISTRIBUTION.sentences(self.language);
             let rule = "dataset-hvd-distribution".to_owned();
-            findings.push(self.finding(Severity::Warning, rule, &entity, law, finding_text));
+            findings.push(self.finding(Severity::Warning, rule, &entity, law, text));
         }
         if has_category && !applies {
-            let finding_text = words::CATEGORY_WITHOUT_LAW.sentences(self.language);
+            let text = words::CATEGORY_WITHOUT_LAW.sentences(self.language);
             let rule = "hvd-legislation".to_owned();
-            findings.push(self.finding(Severity::Warning, rule, &entity, law, finding_text));
+            findings.push(self.finding(Severity::Warning, rule, &entity, law, text));
         }
         findings
     }
@@ -236,7 +228,7 @@ impl Validator<'_> {
         rule: String,
         node: &Node,
         property: Option<&str>,
-        finding_text: FindingText,
+        text: FindingText,
     ) -> Finding {
         let path = self.nodes.path(node, property);
         Finding {
@@ -245,9 +237,9 @@ impl Validator<'_> {
             subject: shown(node.iri().unwrap_or(self.description.iri())).into_owned(),
             path: Some(shown(&path).into_owned()).filter(|path| !path.is_empty()),
             line: None,
-            message: shown(&finding_text.message).into_owned(),
-            why: finding_text.why,
-            remedy: finding_text.remedy,
+            message: shown(&text.message).into_owned(),
+            why: text.why,
+            remedy: text.remedy,
         }
     }
 }

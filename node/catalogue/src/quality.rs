@@ -70,8 +70,8 @@ impl Marks {
         }
         let best = distributions.iter().copied().max_by_key(|met| points_of(*met));
         let met = indicators::met_by_dataset(description, resource);
-        let extra_bits = extra_bits(description, resource);
-        Self { dataset: met | best.unwrap_or_default() | extra_bits, distributions }
+        let extra = extra_bits(description, resource);
+        Self { dataset: met | best.unwrap_or_default() | extra, distributions }
     }
 
     /// Returns whether a bit is set for the dataset.
@@ -92,23 +92,22 @@ fn extra_bits(description: &Description, resource: &Resource) -> u64 {
     let open = distributions.iter().any(is_open)
         || resource.license.iter().any(|raw| is_open_licence(raw));
     let entity = description.entity();
-    let mut extra_bits = bit(open, Marks::OPEN_LICENCE);
-    extra_bits |=
-        bit(distributions.iter().any(|form| !form.access_service.is_empty()), Marks::SERVICE);
+    let mut extra = bit(open, Marks::OPEN_LICENCE);
+    extra |= bit(distributions.iter().any(|form| !form.access_service.is_empty()), Marks::SERVICE);
     if !check::is_high_value(description, &entity) {
-        return extra_bits;
+        return extra;
     }
     let covered = description
         .subjects()
         .iter()
         .any(|subject| subject.name != entity && check::is_high_value(description, &subject.name));
     let is_category = |iri: &String| vocabulary::published::high_value_category(iri).is_some();
-    extra_bits |= bit(true, Marks::HIGH_VALUE);
-    extra_bits |= bit(resource.hvd_category.iter().any(is_category), Marks::HIGH_VALUE_CATEGORY);
-    extra_bits |= bit(covered, Marks::HIGH_VALUE_DISTRIBUTION);
-    extra_bits |= bit(open, Marks::HIGH_VALUE_LICENCE);
+    extra |= bit(true, Marks::HIGH_VALUE);
+    extra |= bit(resource.hvd_category.iter().any(is_category), Marks::HIGH_VALUE_CATEGORY);
+    extra |= bit(covered, Marks::HIGH_VALUE_DISTRIBUTION);
+    extra |= bit(open, Marks::HIGH_VALUE_LICENCE);
     let download = distributions.iter().any(|form| !form.download_url.is_empty());
-    extra_bits | bit(download, Marks::HIGH_VALUE_DOWNLOAD)
+    extra | bit(download, Marks::HIGH_VALUE_DOWNLOAD)
 }
 
 fn is_open(form: &Distribution) -> bool {

@@ -32,41 +32,18 @@ pub(super) fn sentences(
     let known = properties::of(class, property);
     let curie = rdf::shortened(property);
     let name = known.map_or(&*curie, |known| known.name.text(language));
-    let why = |test_why: Option<Words>| {
-        let own = known.map(|known| known.why);
-        test_why.or(own).unwrap_or(WHY_DCAT_AP).text(language).to_owned()
+    let own_why = known.map_or(WHY_DCAT_AP, |known| known.why);
+    let text = |words: Words| words.text(language).to_owned();
+    let (why, remedy) = match test {
+        Test::Present | Test::PresentForHighValue => {
+            (own_why, remedy_for_missing(known, &curie, language))
+        }
+        Test::Languages => (WHY_LANGUAGE, text(MARK_LANGUAGE)),
+        Test::HasForm(form) => (form.why().unwrap_or(own_why), text(form.remedy())),
+        Test::AtMostOne => (WHY_ONE, format!("{} {curie}", KEEP_ONE.text(language))),
+        Test::Named => (WHY_NAMED, text(GIVE_IRI)),
     };
-    let message = message(class, name, test, language);
-    match test {
-        Test::Present | Test::PresentForHighValue => FindingText {
-            message,
-            why: why(None),
-            remedy: remedy_for_missing(known, &curie, language),
-        },
-        Test::Languages => FindingText {
-            message,
-            why: WHY_LANGUAGE.text(language).to_owned(),
-            remedy: MARK_LANGUAGE.text(language).to_owned(),
-        },
-        Test::HasForm(form) => FindingText {
-            message,
-            why: why(form.why()),
-            remedy: form.remedy().text(language).to_owned(),
-        },
-        Test::AtMostOne => FindingText {
-            message,
-            why: WHY_ONE.text(language).to_owned(),
-            remedy: match language {
-                Language::Swedish => format!("behåll ett värde för {curie}"),
-                Language::English => format!("keep only one value of {curie}"),
-            },
-        },
-        Test::Named => FindingText {
-            message,
-            why: WHY_NAMED.text(language).to_owned(),
-            remedy: GIVE_IRI.text(language).to_owned(),
-        },
-    }
+    FindingText { message: message(class, name, test, language), why: text(why), remedy }
 }
 
 /// Describes the failed test.
@@ -108,12 +85,8 @@ fn with_article(name: &str) -> String {
 
 /// Builds the remedy for a missing property.
 fn remedy_for_missing(known: Option<&PropertyWords>, curie: &str, language: Language) -> String {
-    match (known, language) {
-        (Some(known), Language::Swedish) => format!("lägg till {curie}{}", known.how.swedish),
-        (Some(known), Language::English) => format!("add {curie}{}", known.how.english),
-        (None, Language::Swedish) => format!("lägg till {curie}"),
-        (None, Language::English) => format!("add {curie}"),
-    }
+    let how = known.map_or("", |known| known.how.text(language));
+    format!("{} {curie}{how}", words("lägg till", "add").text(language))
 }
 
 const WHY_DCAT_AP: Words = words(
@@ -131,6 +104,7 @@ const WHY_ONE: Words = words(
     "den som läser väljer ett av värdena, och alla väljer inte samma",
     "each client picks one of the values, and different clients pick different ones",
 );
+const KEEP_ONE: Words = words("behåll ett värde för", "keep only one value of");
 const WHY_NAMED: Words = words(
     "den nationella portalen skördar bara det som har en egen IRI och kan kännas igen nästa gång",
     "the national portal only harvests resources that it can recognise by their IRI from one \
@@ -149,12 +123,8 @@ pub(super) struct FixedFinding {
 
 impl FixedFinding {
     pub(super) fn sentences(self, language: Language) -> FindingText {
-        let finding_text = |words: Words| words.text(language).to_owned();
-        FindingText {
-            message: finding_text(self.message),
-            why: finding_text(self.why),
-            remedy: finding_text(self.remedy),
-        }
+        let text = |words: Words| words.text(language).to_owned();
+        FindingText { message: text(self.message), why: text(self.why), remedy: text(self.remedy) }
     }
 }
 

@@ -118,13 +118,9 @@ impl<'a> BlankTrees<'a> {
         }
     }
 
-    /// Hashes the content of a blank node and its descendants. Returns `None` if they are not a
-    /// tree.
-    pub(super) fn content_of(&mut self, blank: u32) -> Option<Hash> {
-        self.content(blank, 0)
-    }
-
-    fn content(&mut self, blank: u32, depth: u32) -> Option<Hash> {
+    /// Hashes the content of a blank node and its descendants, starting at `depth`. Returns `None`
+    /// if they are not a tree.
+    pub(super) fn content(&mut self, blank: u32, depth: u32) -> Option<Hash> {
         if depth > DEPTH_MAX || self.references.get(&blank) != Some(&1) {
             return None;
         }

@@ -86,7 +86,7 @@ fn name_blanks(
         }
         let mut content = match kind {
             "distribution" => addresses(description, subject, *blank),
-            _ => trees.content_of(*blank).map(|hash| hash.to_vec()),
+            _ => trees.content(*blank, 0).map(|hash| hash.to_vec()),
         };
         if kind == "distribution" && content.as_ref().is_some_and(|content| taken.contains(content))
         {

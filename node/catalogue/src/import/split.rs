@@ -331,7 +331,7 @@ impl SplitGraph {
 
 /// Summarises the types in a graph without datasets, for the error message.
 pub(super) fn found_instead(graph: &Graph) -> String {
-    /// Enough to see what kind of file it is.
+    /// Enough types to recognise the kind of file.
     const NAMED_MAX: usize = 5;
     let rdf_type = graph.id_of(term::RDF_TYPE);
     let mut classes: BTreeMap<&str, usize> = BTreeMap::new();
@@ -355,7 +355,7 @@ pub(super) fn found_instead(graph: &Graph) -> String {
     format!("the file has {}", named.join(", "))
 }
 
-/// Returns what follows the last `/` or `#` of an IRI.
+/// Returns the text after the last `/` or `#` of an IRI.
 fn local_name(iri: &str) -> &str {
     iri.rsplit(['/', '#']).next().unwrap_or(iri)
 }

@@ -26,7 +26,7 @@ pub(crate) use error_page::server_error;
 /// overflow its stack.
 const JSON_DEPTH_MAX: usize = 128;
 
-/// The ways in which programs wrap a catalogue: how the file begins, what it is, and the hint.
+/// The ways in which programs wrap a catalogue: the prefix, a description and the hint.
 const WRAPPED: [(&str, &str, &str); 8] = [
     (
         "---",

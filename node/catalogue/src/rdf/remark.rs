@@ -117,20 +117,7 @@ impl Remark {
             | Noticed::Unnamed { title: Some(text), .. } => {
                 *text = shorten(core::mem::take(text));
             }
-            Noticed::NamedGraphs { .. }
-            | Noticed::IriRelative
-            | Noticed::StrayText
-            | Noticed::HalfCharacter
-            | Noticed::SameIri
-            | Noticed::KeptAsJson
-            | Noticed::NumberAsText
-            | Noticed::BoolAsText
-            | Noticed::Null
-            | Noticed::EmptyDataset
-            | Noticed::NoIdentifier
-            | Noticed::PartOfNothing
-            | Noticed::NoPeriod
-            | Noticed::Unnamed { title: None, .. } => {}
+            _ => {}
         }
         Self { what, subject: subject.into(), line: None }
     }

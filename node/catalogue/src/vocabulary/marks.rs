@@ -69,7 +69,7 @@ pub(crate) fn words(text: &str) -> Vec<String> {
     words.filter(|word| !word.is_empty()).map(str::to_owned).collect()
 }
 
-/// Returns the words of a value, or of the last segment of an IRI. `Public/Internal` is no IRI.
+/// Returns the words of a value, or of the last segment of an IRI. `Public/Internal` is not one.
 fn name(text: &str) -> Vec<String> {
     words(if text.contains(':') { last_segment(text) } else { text })
 }

@@ -28,7 +28,7 @@ pub(in crate::check) fn finding(remark: &Remark, language: Language) -> Finding 
 
 fn sentences(remark: &Remark, language: Language) -> FindingText {
     let subject = &remark.subject;
-    let mut finding_text = match &remark.what {
+    let mut text = match &remark.what {
         Noticed::NamedGraphs { .. } => NAMED_GRAPHS,
         Noticed::IriCharacters { .. } => IRI_CHARACTERS,
         Noticed::IriScheme { .. } => IRI_SCHEME,
@@ -55,8 +55,8 @@ fn sentences(remark: &Remark, language: Language) -> FindingText {
     }
     .sentences(language);
     // The position of the quoted value is the same in both languages.
-    let message = finding_text.message;
-    finding_text.message = match &remark.what {
+    let message = text.message;
+    text.message = match &remark.what {
         Noticed::NamedGraphs { triples } => format!("{triples} {message}"),
         Noticed::IriCharacters { repaired: read }
         | Noticed::IriWithoutScheme { repaired: read } => {
@@ -71,22 +71,14 @@ fn sentences(remark: &Remark, language: Language) -> FindingText {
         }
         Noticed::IriScheme { scheme } => format!("{scheme}: {message}"),
         Noticed::LanguageTag { tag } => format!("`{tag}` {message}"),
-        Noticed::KeptAsJson
-        | Noticed::NumberAsText
-        | Noticed::BoolAsText
-        | Noticed::Null
-        | Noticed::SameIri
-        | Noticed::EmptyDataset
-        | Noticed::NoIdentifier
-        | Noticed::PartOfNothing
-        | Noticed::NoPeriod => format!("{subject} {message}"),
         Noticed::Unnamed { from, title } => {
             let key = key(from).map(|key| format!(" {}", key.text(language)));
             let title = title.as_ref().map(|title| format!(": {title}")).unwrap_or_default();
             format!("{message}{}{title}", key.unwrap_or_default())
         }
+        _ => format!("{subject} {message}"),
     };
-    finding_text
+    text
 }
 
 /// Lists the counts of [`Remark::not_public`] that are not zero.

@@ -110,9 +110,8 @@ fn name_of(
         return Ok(id.to_owned());
     }
     let group = action(session, &site.address, show, &id_query(id))?;
-    let name = group
-        .text_of("name")
-        .ok_or_else(|| unexpected_response(&site.address, show, "has no name"))?;
+    let name =
+        group.text_of("name").ok_or_else(|| bad_response(&site.address, show, "has no name"))?;
     Ok(name.to_owned())
 }
 
@@ -228,7 +227,7 @@ fn search(
         };
         let count = result.get("count").and_then(Value::number);
         let Some(count) = count else {
-            return Err(unexpected_response(site, "package_search", "has no count"));
+            return Err(bad_response(site, "package_search", "has no count"));
         };
         if *total.get_or_insert(count) != count {
             return Ok(false);
@@ -238,11 +237,7 @@ fn search(
         let before = seen.len();
         for (at, package) in packages.iter().enumerate() {
             let Some(id) = package.text_of("id") else {
-                return Err(unexpected_response(
-                    site,
-                    "package_search",
-                    "has a package without an id",
-                ));
+                return Err(bad_response(site, "package_search", "has a package without an id"));
             };
             if seen.insert(id.to_owned()) {
                 let path = Path::Root.item(before + at);
@@ -263,7 +258,7 @@ fn search(
         }
         if seen.len() == before {
             let what = "repeated the same packages, so its paging does not work";
-            return Err(unexpected_response(site, "package_search", what));
+            return Err(bad_response(site, "package_search", what));
         }
         if repeated {
             return Ok(false);
@@ -300,11 +295,7 @@ fn list(session: &mut Session<'_>, site: &str, reader: &mut Reader) -> Result<()
     let names = action(session, site, "package_list", "")?;
     for (at, name) in names.items().iter().enumerate() {
         let Some(name) = name.text() else {
-            return Err(unexpected_response(
-                site,
-                "package_list",
-                "contains values that are not names",
-            ));
+            return Err(bad_response(site, "package_list", "contains values that are not names"));
         };
         show(session, site, name, at, reader)?;
     }
@@ -338,26 +329,26 @@ fn action(
     let document = session.document(&address, ACCEPT)?;
     let mut answer = json::parse(&document.body, &mut session.remarks).map_err(|error| {
         let named = str::from_utf8(&document.body).ok().and_then(rdf::server_error);
-        unexpected_response(site, name, &format!("is not JSON ({})", named.unwrap_or(error)))
+        bad_response(site, name, &format!("is not JSON ({})", named.unwrap_or(error)))
     })?;
     session.remarks.truncate(FINDINGS_MAX);
     let success = answer.get("success").map(|success| &success.kind);
     if success != Some(&Kind::Bool(true)) {
         let message = answer.get("error").and_then(|error| error.text_of("message"));
         let what = format!("is an error: {}", message.unwrap_or("no message"));
-        return Err(unexpected_response(site, name, &what));
+        return Err(bad_response(site, name, &what));
     }
     let Kind::Object(members) = &mut answer.kind else {
-        return Err(unexpected_response(site, name, "is not a JSON object"));
+        return Err(bad_response(site, name, "is not a JSON object"));
     };
     let result = members.iter().position(|(name, _)| name == "result");
     match result {
         Some(at) => Ok(members.swap_remove(at).1),
-        None => Err(unexpected_response(site, name, "has no result")),
+        None => Err(bad_response(site, name, "has no result")),
     }
 }
 
-fn unexpected_response(site: &str, action: &str, what: &str) -> HarvestError {
+fn bad_response(site: &str, action: &str, what: &str) -> HarvestError {
     HarvestError::Answer {
         address: site.to_owned(),
         what: format!("is a CKAN site whose response to {action} {what}"),

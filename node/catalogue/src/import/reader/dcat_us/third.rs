@@ -11,6 +11,7 @@ use std::collections::{HashMap, HashSet};
 use dela_protocol::dcat::term;
 
 use super::Done;
+use crate::import::reader::fields::ValueType::{Bytes, Date, Either, Link, Mail, MediaType, Text};
 use crate::import::reader::fields::{Mapping, ValueType, geometry, is_iri};
 use crate::import::reader::json::{Kind, Path, Value};
 use crate::rdf::{self, Noticed, ParseError, TermId};
@@ -20,73 +21,37 @@ const DCAT_US: &str = "http://data.resources.gov/ontology/dcat-us#";
 
 /// Fields with the same name as their property: the vocabulary's prefix, the value type and the
 /// names. Fields in no table belong to [`DCAT_US`].
-const FIELDS: [(&str, ValueType, &str); 19] = [
-    ("dcterms", ValueType::Text, "title description identifier abstract bibliographicCitation"),
-    ("dcterms", ValueType::Date, "issued modified created"),
-    (
-        "dcterms",
-        ValueType::Either,
-        "accessRights accrualPeriodicity conformsTo contributor creator",
-    ),
-    (
-        "dcterms",
-        ValueType::Either,
-        "format hasPart isPartOf isReferencedBy language license provenance",
-    ),
-    (
-        "dcterms",
-        ValueType::Either,
-        "publisher relation replaces rights rightsHolder source spatial",
-    ),
-    ("dcterms", ValueType::Either, "subject temporal"),
-    ("dcat", ValueType::Text, "keyword version spatialResolutionInMeters temporalResolution"),
-    ("dcat", ValueType::Date, "startDate endDate"),
-    ("dcat", ValueType::Link, "accessURL downloadURL endpointURL"),
-    ("dcat", ValueType::MediaType, "mediaType compressFormat packageFormat"),
-    ("dcat", ValueType::Bytes, "byteSize"),
-    (
-        "dcat",
-        ValueType::Either,
-        "accessService bbox catalog centroid contactPoint dataset distribution",
-    ),
-    (
-        "dcat",
-        ValueType::Either,
-        "endpointDescription first hadRole hasCurrentVersion hasVersion inSeries",
-    ),
-    (
-        "dcat",
-        ValueType::Either,
-        "landingPage last previousVersion qualifiedRelation record seriesMember",
-    ),
-    ("dcat", ValueType::Either, "servesDataset service theme themeTaxonomy"),
-    (
-        "adms",
-        ValueType::Either,
-        "representationTechnique sample schemaAgency status supportedSchema",
-    ),
-    ("foaf", ValueType::Either, "givenName homepage name page primaryTopic"),
-    ("skos", ValueType::Either, "altLabel definition inScheme notation prefLabel scopeNote"),
-    (
-        "prov",
-        ValueType::Either,
-        "agent qualifiedAttribution wasAttributedTo wasGeneratedBy wasUsedBy",
-    ),
-];
-
-/// More such fields, from vocabularies that have only a few.
-const OTHER_FIELDS: [(&str, ValueType, &str); 11] = [
-    ("vcard", ValueType::Mail, "hasEmail"),
-    ("vcard", ValueType::Text, "address country-name family-name fn given-name locality"),
-    ("vcard", ValueType::Text, "organization-name postal-code region street-address tel"),
-    ("spdx", ValueType::Either, "algorithm checksum checksumValue licenseText"),
-    ("locn", ValueType::Text, "adminUnitL1 adminUnitL2 geometry postCode postName thoroughfare"),
-    ("org", ValueType::Either, "memberOf subOrganizationOf"),
-    ("dcatap", ValueType::Either, "availability"),
-    ("adms", ValueType::Text, "versionNotes"),
-    ("odrs", ValueType::Text, "attributionText"),
-    ("rdfs", ValueType::Text, "label"),
-    ("schema", ValueType::Either, "image"),
+const FIELDS: &[(&str, ValueType, &str)] = &[
+    ("dcterms", Text, "title description identifier abstract bibliographicCitation"),
+    ("dcterms", Date, "issued modified created"),
+    ("dcterms", Either, "accessRights accrualPeriodicity conformsTo contributor creator"),
+    ("dcterms", Either, "format hasPart isPartOf isReferencedBy language license provenance"),
+    ("dcterms", Either, "publisher relation replaces rights rightsHolder source spatial"),
+    ("dcterms", Either, "subject temporal"),
+    ("dcat", Text, "keyword version spatialResolutionInMeters temporalResolution"),
+    ("dcat", Date, "startDate endDate"),
+    ("dcat", Link, "accessURL downloadURL endpointURL"),
+    ("dcat", MediaType, "mediaType compressFormat packageFormat"),
+    ("dcat", Bytes, "byteSize"),
+    ("dcat", Either, "accessService bbox catalog centroid contactPoint dataset distribution"),
+    ("dcat", Either, "endpointDescription first hadRole hasCurrentVersion hasVersion inSeries"),
+    ("dcat", Either, "landingPage last previousVersion qualifiedRelation record seriesMember"),
+    ("dcat", Either, "servesDataset service theme themeTaxonomy"),
+    ("adms", Either, "representationTechnique sample schemaAgency status supportedSchema"),
+    ("foaf", Either, "givenName homepage name page primaryTopic"),
+    ("skos", Either, "altLabel definition inScheme notation prefLabel scopeNote"),
+    ("prov", Either, "agent qualifiedAttribution wasAttributedTo wasGeneratedBy wasUsedBy"),
+    ("vcard", Mail, "hasEmail"),
+    ("vcard", Text, "address country-name family-name fn given-name locality"),
+    ("vcard", Text, "organization-name postal-code region street-address tel"),
+    ("spdx", Either, "algorithm checksum checksumValue licenseText"),
+    ("locn", Text, "adminUnitL1 adminUnitL2 geometry postCode postName thoroughfare"),
+    ("org", Either, "memberOf subOrganizationOf"),
+    ("dcatap", Either, "availability"),
+    ("adms", Text, "versionNotes"),
+    ("odrs", Text, "attributionText"),
+    ("rdfs", Text, "label"),
+    ("schema", Either, "image"),
 ];
 
 /// Fields whose property has another name, or whose vocabulary has no known prefix.
@@ -278,13 +243,11 @@ impl Reader {
 /// Returns the property and the value type of a field.
 fn property(name: &str) -> (String, ValueType) {
     if let Some((_, property)) = RENAMED.iter().find(|(known, _)| *known == name) {
-        return ((*property).to_owned(), ValueType::Either);
+        return ((*property).to_owned(), Either);
     }
-    let fields = FIELDS.iter().chain(&OTHER_FIELDS);
-    let known = fields.into_iter().find(|(.., names)| has(names, name));
-    match known {
+    match FIELDS.iter().find(|(.., names)| has(names, name)) {
         Some((prefix, value_type, _)) => (rdf::expanded(&format!("{prefix}:{name}")), *value_type),
-        None => (expanded(name, &[]), ValueType::Either),
+        None => (expanded(name, &[]), Either),
     }
 }
 
