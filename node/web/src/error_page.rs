@@ -32,7 +32,8 @@ use maud::{Markup, html};
 use self::content::{Failure, WithdrawnEntry};
 use super::components::layout::{self, Frame, Masthead};
 use super::i18n::language::Language;
-use super::{PageRequest, admin, mark_as_html, visible};
+use crate::admin;
+use crate::page::{PageRequest, mark_as_html, visible};
 
 /// The first path segments of the public pages.
 const PAGES: [&str; 18] = [

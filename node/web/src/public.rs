@@ -6,6 +6,7 @@ pub(crate) mod annual_report;
 pub(crate) mod council;
 pub(crate) mod dataset;
 pub(crate) mod federation;
+pub(crate) mod handlers;
 pub(crate) mod notes;
 pub(crate) mod quality;
 pub(crate) mod schema_org;

@@ -6,7 +6,9 @@ use axum::response::{IntoResponse as _, Response};
 use axum::routing::{any, get};
 use dela_http::{App, WebUi};
 
-use crate::{PageRequest, admin, chart_download, error_page, specification_page, table_page};
+use crate::page::{PageRequest, nothing_there};
+use crate::public::handlers;
+use crate::{admin, assets, chart_download, error_page, specification_page, table_page};
 
 /// Returns the router of the whole server: the web UI, the APIs and the feeds.
 pub fn router(app: App) -> Router {
@@ -21,34 +23,34 @@ pub fn router(app: App) -> Router {
 
 fn pages() -> Router<App> {
     Router::new()
-        .route("/", get(crate::start))
-        .route("/search", get(crate::search))
-        .route("/dataset/{id}", get(crate::dataset_or_graph))
+        .route("/", get(handlers::start))
+        .route("/search", get(handlers::search))
+        .route("/dataset/{id}", get(handlers::dataset_or_graph))
         .route("/dataset/{id}/table", get(table_page::table))
-        .route("/dataset/{id}/changes", get(crate::changes))
+        .route("/dataset/{id}/changes", get(handlers::changes))
         .route("/dataset/{id}/chart.svg", get(chart_download::chart_image))
         .merge(specification_pages())
-        .route("/notes", get(crate::notes))
-        .route("/note/{id}", get(crate::note))
-        .route("/agencies", get(crate::agency_list))
-        .route("/agency/{id}", get(crate::agency))
-        .route("/agency/{id}/year", get(crate::year))
-        .route("/agency/{id}/year.svg", get(crate::year_picture))
-        .route("/federation", get(crate::federation))
-        .route("/federation/council", get(crate::council))
-        .route("/insight", get(crate::insight))
-        .route("/insight/agencies", get(crate::side_by_side))
-        .route("/insight/uses", get(crate::uses))
-        .route("/insight/sought", get(crate::sought))
-        .route("/quality", get(crate::quality))
-        .route("/sources", get(crate::sources))
-        .route("/about", get(crate::about))
-        .route("/accessibility", get(crate::accessibility))
-        .route("/privacy", get(crate::privacy))
-        .route("/style.css", get(crate::style))
-        .route("/script.js", get(crate::script))
-        .route("/icon.svg", get(crate::icon))
-        .route("/logo", get(crate::logo))
+        .route("/notes", get(handlers::notes))
+        .route("/note/{id}", get(handlers::note))
+        .route("/agencies", get(handlers::agency_list))
+        .route("/agency/{id}", get(handlers::agency))
+        .route("/agency/{id}/year", get(handlers::year))
+        .route("/agency/{id}/year.svg", get(handlers::year_picture))
+        .route("/federation", get(handlers::federation))
+        .route("/federation/council", get(handlers::council))
+        .route("/insight", get(handlers::insight))
+        .route("/insight/agencies", get(handlers::side_by_side))
+        .route("/insight/uses", get(handlers::uses))
+        .route("/insight/sought", get(handlers::sought))
+        .route("/quality", get(handlers::quality))
+        .route("/sources", get(handlers::sources))
+        .route("/about", get(handlers::about))
+        .route("/accessibility", get(handlers::accessibility))
+        .route("/privacy", get(handlers::privacy))
+        .route("/style.css", get(assets::style))
+        .route("/script.js", get(assets::script))
+        .route("/icon.svg", get(assets::icon))
+        .route("/logo", get(assets::logo))
         .merge(admin::routes())
 }
 
@@ -64,5 +66,5 @@ fn specification_pages() -> Router<App> {
 }
 
 async fn not_found(visit: PageRequest) -> Response {
-    crate::nothing_there(&visit).unwrap_or_else(|| StatusCode::NOT_FOUND.into_response())
+    nothing_there(&visit).unwrap_or_else(|| StatusCode::NOT_FOUND.into_response())
 }

@@ -22,7 +22,7 @@ use dela_core::query::DatasetName;
 use dela_http::error::{ApiError, HINT_PATHS, Kind};
 use dela_http::limits::{Client, RequestContext};
 use dela_http::request::Segment;
-use dela_http::url;
+use dela_http::{App, url};
 use dela_os::clock::now;
 use dela_protocol::api::{NoteView, Subject};
 use dela_protocol::note::NoteKind;
@@ -35,9 +35,9 @@ use super::mark_private;
 use crate::components::layout::Frame;
 use crate::i18n::language::Language;
 use crate::i18n::notes::{HEADING_ANSWERS, ask as say};
+use crate::page::{PageRequest, respond};
 use crate::public::dataset::date;
 use crate::public::notes::{follow, reply, standing, subject};
-use crate::{App, PageRequest, respond};
 
 /// What the public can write.
 const KINDS: [NoteKind; 3] = [NoteKind::Request, NoteKind::Question, NoteKind::Use];

@@ -26,9 +26,10 @@ use maud::Markup;
 
 use super::FormPage;
 use super::layout::{go, refuse};
+use crate::components::layout::Frame;
 use crate::i18n::language::Language;
 use crate::i18n::{admin as say, sign_in};
-use crate::{Frame, PageRequest, respond};
+use crate::page::{PageRequest, respond};
 
 /// The longest form: a dataset with long descriptions in two languages and
 /// forty distributions.

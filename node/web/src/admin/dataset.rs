@@ -12,6 +12,7 @@ use dela_catalogue::vocabulary::is_restricted;
 use dela_core::files::uploads::UploadError;
 use dela_core::publish::{EditionPlan, PublishError, title_of};
 use dela_core::query::Index;
+use dela_http::App;
 use dela_http::error::ApiError;
 use dela_protocol::api::DatasetFiles;
 use dela_protocol::id::EntityId;
@@ -28,7 +29,6 @@ use super::joining::{self, Following};
 use super::layout::{fragment, go, refuse};
 use super::waiting::{Acceptance, WaitingFile};
 use super::{FormPage, dataset_form, findings, preview as shown_before, review};
-use crate::App;
 use crate::admin::Workspaces as _;
 use crate::i18n::admin::form as say;
 

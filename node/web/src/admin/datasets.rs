@@ -8,6 +8,7 @@ use dela_core::publish::Withdrawals;
 use dela_core::publish::postponed::{Postponed, PostponedState};
 use dela_core::query::specifications::Specification;
 use dela_core::query::{DatasetName, IndexError, SearchRequest};
+use dela_http::App;
 use dela_http::error::{ApiError, Kind};
 use dela_os::clock::now;
 use dela_protocol::api::{DatasetKind, DatasetSummary, SearchPage, Sort};
@@ -22,7 +23,6 @@ use super::findings::technical;
 use super::joining::combined_link;
 use super::layout::go;
 use super::preview::day;
-use crate::App;
 use crate::i18n::language::Localised as _;
 use crate::i18n::{admin as say, files};
 

@@ -6,7 +6,7 @@ use axum::extract::State;
 use axum::response::Response;
 use dela_catalogue::language::{Words, words};
 use dela_http::request::to_the_end;
-use dela_http::url;
+use dela_http::{App, url};
 use dela_protocol::api::DatasetView;
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::FileId;
@@ -16,7 +16,6 @@ use super::FormPage;
 use super::auth::{Submitted, foreign, refused};
 use super::files::{PATH, own_dataset};
 use super::layout::go;
-use crate::App;
 use crate::public::dataset::size;
 use crate::public::sources::moment;
 

@@ -7,6 +7,7 @@ use dela_catalogue::language::Words;
 use dela_core::federation::council::Council;
 use dela_core::query::{DatasetName, Index};
 use dela_core::reports::notices::motion_name;
+use dela_http::App;
 use dela_http::error::ApiError;
 use dela_os::clock::now;
 use dela_protocol::api::{
@@ -19,7 +20,6 @@ use super::auth::{Fields, SignedIn, Submitted, apart, refused};
 use super::confirm::{DISPOSITIONS, named};
 use super::layout::go;
 use super::{FormPage, TYPED_CHARS_MAX};
-use crate::App;
 use crate::i18n::council as say;
 use crate::i18n::language::Localised as _;
 use crate::public::council as shown;

@@ -4,13 +4,13 @@ use axum::extract::State;
 use axum::response::Response;
 use dela_catalogue::language::{Words, words};
 use dela_core::reports::health::FullHealth;
+use dela_http::App;
 use dela_protocol::api::{HealthPart, HealthState};
 use maud::{Markup, html};
 
 use super::FormPage;
 use super::auth::SignedIn;
 use super::findings::technical;
-use crate::App;
 use crate::i18n::admin::{self as say, failures};
 use crate::i18n::notes::desk;
 use crate::i18n::{council, links, replicas};

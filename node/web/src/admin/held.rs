@@ -6,6 +6,7 @@ use axum::response::Response;
 use axum::routing::{get, post};
 use dela_catalogue::language::{Words, words};
 use dela_core::publish::{CommitError, PendingEdition, Publisher, in_language};
+use dela_http::App;
 use dela_http::error::ApiError;
 use dela_http::request::to_the_end;
 use dela_protocol::api::DatasetView;
@@ -16,7 +17,6 @@ use super::auth::{SignedIn, Submitted, refused};
 use super::files::{self, own_dataset, put_aside};
 use super::layout::go;
 use super::waiting::{Placement, WaitingFile};
-use crate::App;
 use crate::i18n::files as say;
 use crate::public::sources::moment;
 

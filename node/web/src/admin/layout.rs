@@ -16,7 +16,7 @@ use crate::components::layout::Frame;
 use crate::i18n::language::Language;
 use crate::i18n::notes::desk;
 use crate::i18n::{admin as say, council, links};
-use crate::respond;
+use crate::page::respond;
 
 /// A page in the making.
 pub(super) struct FormPage<'a> {

@@ -6,6 +6,7 @@ use axum::extract::State;
 use axum::response::Response;
 use dela_core::links::closed::ClosedLink;
 use dela_core::links::{Links, needs_somebody};
+use dela_http::App;
 use dela_protocol::api::{ImportReport, Link, LinkList, LinkState};
 use maud::{Markup, html};
 
@@ -13,7 +14,6 @@ use super::auth::{SignedIn, Submitted, refused};
 use super::findings::technical;
 use super::layout::go;
 use super::{FormPage, held};
-use crate::App;
 use crate::components::external_link;
 use crate::i18n::language::Localised as _;
 use crate::i18n::links as say;

@@ -14,12 +14,12 @@ use super::files::{Chosen, chooser};
 use super::{
     FormPage, govern, health, links, notes, replicas, setup, sign_in, specifications, tokens, trash,
 };
-use crate::PageRequest;
 use crate::i18n::notes::desk;
 use crate::i18n::{
     admin as say, council, files as words, links as linked, own_specifications as specified,
     replicas as copies, setup as steps, year,
 };
+use crate::page::PageRequest;
 
 mod first_steps;
 

@@ -6,6 +6,7 @@ use axum::response::Response;
 use dela_catalogue::language::{Language, Words, words};
 use dela_core::ops::health::replicas::remedy;
 use dela_core::reports::replicas::{Cursor, PageRequest, RemovalFilter};
+use dela_http::App;
 use dela_os::clock::now;
 use dela_protocol::api::{
     FileRemoval, FileReplicas, RemovalList, RemovalParty, ReplicaCopy, ReplicaCopyList,
@@ -18,7 +19,6 @@ use maud::{Markup, html};
 use super::FormPage;
 use super::auth::SignedIn;
 use super::findings::technical;
-use crate::App;
 use crate::i18n::language::Localised as _;
 use crate::i18n::{files, replicas as say};
 use crate::public::dataset::{holders, size};

@@ -9,6 +9,7 @@ use axum::response::Response;
 use dela_catalogue::shared_files;
 use dela_core::files::uploads::UploadError;
 use dela_core::publish::{PublishError, in_language};
+use dela_http::App;
 use dela_tables::TableFile;
 use maud::{Markup, html};
 
@@ -17,7 +18,6 @@ use super::auth::{SignedIn, Submitted, refused};
 use super::files::{Chosen, gone, own_dataset, put_aside};
 use super::layout::go;
 use super::waiting::{Placement, WaitingFile, is_misfit};
-use crate::App;
 use crate::admin::Workspaces as _;
 use crate::components::layout::Frame;
 use crate::i18n::{files as words, reading as changed, review as say};

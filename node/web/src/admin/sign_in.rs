@@ -28,9 +28,9 @@ use self::form::{Notice, page_to};
 use super::auth::{Fields, Submitted, foreign, refused};
 use super::layout::go;
 use super::tokens;
-use crate::PageRequest;
 use crate::i18n::language::Language;
 use crate::i18n::sign_in as say;
+use crate::page::PageRequest;
 
 mod form;
 mod link;

@@ -13,9 +13,9 @@ use dela_http::url;
 use dela_protocol::api::SourcesStatus;
 use maud::{DOCTYPE, Markup, html};
 
-use crate::PageRequest;
 use crate::i18n::language::{Language, Localised as _, Words};
 use crate::i18n::{about, admin, federation, insight, notes, specification, start};
+use crate::page::PageRequest;
 use crate::public::sources;
 
 /// The id of what people come for on a page of hits. Where a page has it, they can

@@ -4,10 +4,10 @@ use core::time::Duration;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use dela_core::query::specifications::Specification;
+use dela_http::App;
 use dela_tables::specification::Report;
 use tokio::sync::OnceCell;
 
-use crate::App;
 use crate::admin::waiting::WaitingFile;
 
 /// How long a page waits for a check. The check then continues, and a later page shows it.

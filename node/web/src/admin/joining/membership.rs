@@ -9,6 +9,7 @@ use dela_core::files::cache::DatasetRef;
 use dela_core::files::tables::edition_schema;
 use dela_core::query::specifications::Specification;
 use dela_core::query::{DatasetName, Index};
+use dela_http::App;
 use dela_http::error::ApiError;
 use dela_http::request::to_the_end;
 use dela_protocol::api::DatasetView;
@@ -18,7 +19,6 @@ use dela_tables::schema::{ColumnSchema, TableSchema};
 use maud::{Markup, html};
 
 use super::{Candidates, combined_link, matched_columns, page, template_link};
-use crate::App;
 use crate::admin::auth::{Submitted, refused};
 use crate::admin::layout::go;
 use crate::admin::specifications::find;

@@ -6,13 +6,13 @@ use axum::response::Response;
 use dela_catalogue::language::Words;
 use dela_core::query::DatasetName;
 use dela_core::reports::replicas::rules::{RULES, RuleChange, SubjectName};
+use dela_http::App;
 use dela_http::paths::required_role;
 use dela_http::request::word;
 use dela_protocol::api::{ReplicaOverview, ReplicaRuleReport, ReplicaScope};
 use maud::{Markup, html};
 
 use super::{PATH, the_rest};
-use crate::App;
 use crate::admin::auth::{SignedIn, Submitted, refused};
 use crate::admin::field::Fields;
 use crate::admin::layout::go;

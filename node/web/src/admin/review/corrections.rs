@@ -6,12 +6,12 @@
 use axum::response::Response;
 use dela_catalogue::language::Words;
 use dela_core::publish::{PublishError, blocking};
+use dela_http::App;
 use dela_tables::TableFile;
 use dela_tables::schema::{ChartChoice, TableSchema};
 use maud::{Markup, html};
 
 use super::{PATH, chart, columns, hidden_fields, is_current, layout, misfit, result, store};
-use crate::App;
 use crate::admin::FormPage;
 use crate::admin::auth::Submitted;
 use crate::admin::field::Fields;

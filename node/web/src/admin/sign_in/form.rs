@@ -11,9 +11,10 @@ use maud::{Markup, html};
 
 use super::{PATH, Place, sign_on};
 use crate::admin::auth::asked;
+use crate::components::layout::Frame;
 use crate::i18n::admin::NAME;
 use crate::i18n::sign_in as say;
-use crate::{Frame, PageRequest};
+use crate::page::PageRequest;
 
 /// How long the page waits for the identity provider. People with a token must not wait longer.
 const PROVIDER_WAIT: Duration = Duration::from_secs(2);

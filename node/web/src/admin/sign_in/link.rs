@@ -21,10 +21,10 @@ use maud::html;
 
 use super::form::{Notice, page};
 use super::{Place, begin_session, read_form, with_cookie};
-use crate::PageRequest;
 use crate::admin::auth::{apart, asked, refused};
 use crate::admin::layout::go;
 use crate::i18n::sign_in as say;
+use crate::page::PageRequest;
 
 pub(super) const PATH: &str = "/share/sign-in/link";
 

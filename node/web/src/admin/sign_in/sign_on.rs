@@ -19,11 +19,11 @@ use maud::html;
 
 use super::form::{Notice, page_to};
 use super::{Place, begin_session, destination, no_randomness, with_cookie};
-use crate::PageRequest;
 use crate::admin::auth::{Fields, asked, refused};
 use crate::admin::layout::go;
 use crate::i18n::language::Language;
 use crate::i18n::sign_in as say;
+use crate::page::PageRequest;
 
 pub(super) const PATH: &str = "/share/sign-in/oidc";
 

@@ -13,6 +13,7 @@ use dela_core::publish::in_language;
 use dela_core::publish::specifications::SpecificationDraft;
 use dela_core::query::DatasetName;
 use dela_core::query::specifications::Specification;
+use dela_http::App;
 use dela_http::error::ApiError;
 use dela_http::request::blocking_large;
 use dela_http::request::table::Question;
@@ -25,7 +26,6 @@ use dela_tables::specification::Definition;
 use dela_tables::{Refusal, Warning};
 
 use super::{find_own, preview};
-use crate::App;
 use crate::admin::Workspaces as _;
 use crate::admin::auth::{begin_upload, foreign};
 use crate::admin::layout::go;

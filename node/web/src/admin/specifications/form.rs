@@ -4,6 +4,7 @@ use axum::extract::State;
 use axum::response::Response;
 use dela_catalogue::language::Words;
 use dela_core::query::{Index, IndexError, SearchRequest};
+use dela_http::App;
 use dela_http::error::ApiError;
 use dela_protocol::api::Sort;
 use dela_search::{Filters, Term};
@@ -11,7 +12,6 @@ use maud::{Markup, html};
 
 use super::draft::{PATH, StagedSpecification, TECHNICAL};
 use super::find_own;
-use crate::App;
 use crate::admin::auth::SignedIn;
 use crate::admin::findings::technical;
 use crate::admin::{FormPage, Workspaces as _};

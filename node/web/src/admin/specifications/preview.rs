@@ -8,6 +8,7 @@ use dela_catalogue::compose::address_meant;
 use dela_catalogue::language::Words;
 use dela_core::query::Index;
 use dela_core::query::specifications::Specification;
+use dela_http::App;
 use dela_http::request::{blocking, to_the_end};
 use dela_protocol::api::ChangeKind;
 use dela_tables::specification::{Definition, Term, iri_key};
@@ -15,7 +16,6 @@ use maud::{Markup, html};
 
 use super::affected;
 use super::draft::{self, StagedSpecification};
-use crate::App;
 use crate::admin::auth::{SignedIn, Submitted, refused};
 use crate::admin::joining::mapping::describe;
 use crate::admin::layout::go;

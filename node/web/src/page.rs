@@ -1,0 +1,136 @@
+//! The request for an HTML page, and the response that carries the page or its error.
+
+use std::sync::Arc;
+
+use axum::extract::FromRequestParts;
+use axum::http::header::{ACCEPT, CONTENT_TYPE, VARY};
+use axum::http::request::Parts;
+use axum::http::{HeaderMap, HeaderValue};
+use axum::response::{IntoResponse, Response};
+use dela_core::query::Index;
+use dela_core::site::Site;
+use dela_http::app::App;
+use dela_http::error::{ApiError, HINT_PATHS, Kind};
+use dela_http::public_url::PublicAddress;
+use dela_http::request::{Parameters, blocking};
+use dela_protocol::id::AgencyId;
+use maud::Markup;
+
+use crate::components::layout::{Frame, Masthead};
+use crate::error_page;
+use crate::i18n::language::{Language, Localised as _};
+
+/// What every page of this site is asked with.
+#[derive(Debug)]
+pub(crate) struct PageRequest {
+    pub language: Language,
+    /// Path and query, for the link to the other language.
+    pub here: String,
+    pub query: String,
+    pub headers: HeaderMap,
+    pub address: PublicAddress,
+    pub site: Arc<Site>,
+}
+
+impl FromRequestParts<App> for PageRequest {
+    type Rejection = core::convert::Infallible;
+
+    async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Self::Rejection> {
+        let query = parts.uri.query().unwrap_or_default().to_owned();
+        let asked = Parameters::read(&query).and_then(|mut asked| asked.one("lang"));
+        let asked = asked.ok().flatten();
+        let here = parts.uri.path_and_query().map_or("/", |found| found.as_str()).to_owned();
+        Ok(Self {
+            language: Language::choose(asked.as_deref(), &parts.headers),
+            here,
+            query,
+            headers: parts.headers.clone(),
+            address: PublicAddress::called(parts, app),
+            site: app.current_site(),
+        })
+    }
+}
+
+impl PageRequest {
+    /// Makes a page from what the index says, away from the event loop.
+    pub(crate) async fn show(
+        self,
+        app: App,
+        make: impl FnOnce(&Index, &Frame) -> Result<Markup, ApiError> + Send + 'static,
+    ) -> Response {
+        let masthead = Masthead::from(&self);
+        let around = masthead.clone();
+        let shown = blocking(move || {
+            let frame = Frame::new(&app.index, around)?;
+            make(&app.index, &frame.with_sources(app.reporter().sources_status()))
+        });
+        respond(shown.await, masthead)
+    }
+
+    /// Makes a page of what was asked for, or says why that cannot be.
+    pub(crate) async fn show_asked<T: Send + 'static>(
+        self,
+        app: App,
+        asked: Result<T, ApiError>,
+        make: impl FnOnce(&Index, &Frame, T) -> Result<Markup, ApiError> + Send + 'static,
+    ) -> Response {
+        self.show(app, move |index, frame| make(index, frame, asked?)).await
+    }
+
+    /// Makes a page of the agency that is asked for with `agency`, or of all.
+    pub(crate) async fn show_of(
+        self,
+        app: App,
+        make: impl FnOnce(&Index, &Frame, Option<&AgencyId>) -> Result<Markup, ApiError>
+        + Send
+        + 'static,
+    ) -> Response {
+        let agency = Parameters::read(&self.query).and_then(|mut asked| asked.one("agency"));
+        self.show_asked(app, agency, move |index, frame, agency| {
+            let agency = agency.map(|name| index.agency_named(&name)).transpose()?;
+            make(index, frame, agency.as_ref())
+        })
+        .await
+    }
+}
+
+/// Responds with a page. An error is marked so that [`error_page::render`] turns it into one.
+pub(crate) fn respond(shown: Result<Markup, ApiError>, masthead: impl Into<Masthead>) -> Response {
+    match shown {
+        Ok(page) => {
+            let mut response = visible(page.into_string()).into_response();
+            mark_as_html(&mut response);
+            response
+        }
+        Err(refusal) => {
+            let mut response = refusal.into_response();
+            response.extensions_mut().insert(error_page::AsPage(masthead.into().language));
+            response
+        }
+    }
+}
+
+pub(crate) fn mark_as_html(response: &mut Response) {
+    let headers = response.headers_mut();
+    headers.insert(CONTENT_TYPE, HeaderValue::from_static("text/html; charset=utf-8"));
+    headers.insert(VARY, HeaderValue::from_static("accept, accept-language"));
+}
+
+/// Shows what would not be seen: control characters, and those that turn the
+/// direction of writing and can make a text read as another.
+pub(crate) fn visible(page: String) -> String {
+    let is_hidden = |c: char| {
+        (c.is_control() && !matches!(c, '\n' | '\r' | '\t'))
+            || matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
+    };
+    if page.contains(is_hidden) { page.replace(is_hidden, "\u{fffd}") } else { page }
+}
+
+/// Answers where there is nothing: with a page for who reads pages.
+pub(crate) fn nothing_there(visit: &PageRequest) -> Option<Response> {
+    let reads_pages = visit.headers.get(ACCEPT)?.to_str().ok()?.contains("text/html");
+    reads_pages.then(|| {
+        let refusal = ApiError::new(Kind::NotFound, "page not found", HINT_PATHS);
+        respond(Err(refusal), visit)
+    })
+}

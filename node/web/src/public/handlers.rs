@@ -1,0 +1,461 @@
+//! Request handlers for the public pages. Each parses the request, queries the index and renders.
+
+use core::time::Duration;
+
+use axum::extract::State;
+use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE};
+use axum::http::{HeaderMap, HeaderValue};
+use axum::response::{IntoResponse, Response};
+use dela_catalogue::calendar::Day;
+use dela_catalogue::rdf::Format;
+use dela_core::query::{DatasetName, Index, NotesRequest, SearchRequest};
+use dela_core::reports::annual::AnnualReport;
+use dela_core::reports::replicas::Coverage;
+use dela_core::site::OwnPage;
+use dela_core::usage::UsageKind;
+use dela_http::app::App;
+use dela_http::error::{ApiError, Kind};
+use dela_http::middleware::usage::{UsageRecorder, Use};
+use dela_http::rdf;
+use dela_http::request::lists::{NotesQuery, agency_request, search_request};
+use dela_http::request::table::Question;
+use dela_http::request::{Parameters, Segment, blocking};
+use dela_http::response::conditional::Preconditions;
+use dela_http::tables::Compared;
+use dela_os::clock::now;
+use dela_protocol::agency::profile_iri;
+use dela_protocol::api::{DatasetKind, Sort};
+use dela_protocol::id::AgencyId;
+use dela_protocol::note::NoteKind;
+use dela_search::{Filters, Term, kind_name};
+
+use super::specification::related;
+use super::{
+    about, agency, annual_report, council, dataset, federation, notes, quality, search, sources,
+    start, statistics,
+};
+use crate::admin;
+use crate::components::layout::Frame;
+use crate::i18n::language::Localised as _;
+use crate::page::{PageRequest, respond};
+
+/// What a search has in its address beside what it is narrowed by.
+const SEARCH_PARAMETERS: [&str; 4] = ["q", "sort", "limit", "after"];
+
+/// How many agencies stand on one page of the list, of the federation's and of
+/// those side by side: each takes some 400 bytes, and a page is to stay below
+/// 100 KB.
+const AGENCIES_SHOWN: usize = 100;
+const MEMBERS_SHOWN: usize = 50;
+const COMPARED_SHOWN: usize = 100;
+
+/// How many datasets are named as the most used.
+const MOST_USED_SHOWN: usize = 25;
+
+/// How many of the latest events are shown: as many as fit beside the list.
+const EVENTS_SHOWN: usize = 12;
+
+/// How many agencies are named that contradict themselves.
+const FORKS_SHOWN: usize = 20;
+
+/// How many notes are shown with a dataset or an agency.
+const NOTES_SHOWN: usize = 5;
+
+/// How many datasets of an agency are shown on its page.
+const NEWEST_SHOWN: usize = 5;
+
+/// How long a dataset's page waits for the first check of its files' holders. Connected holders
+/// respond within this, and a visitor hardly notices it.
+const HOLDERS_WAIT: Duration = Duration::from_millis(250);
+
+/// The start page; also hits, for addresses from when they stood here.
+pub(crate) async fn start(State(app): State<App>, visit: PageRequest) -> Response {
+    let is_of_search = |name: &str| {
+        SEARCH_PARAMETERS.contains(&name) || Term::FACETS.iter().any(|term| term.name() == name)
+    };
+    if form_urlencoded::parse(visit.query.as_bytes()).any(|(name, _)| is_of_search(&name)) {
+        return search(State(app), visit).await;
+    }
+    let today = Day::of(now());
+    visit.show(app, move |index, frame| Ok(start::page(frame, index, today)?)).await
+}
+
+/// What the site is, and who to ask.
+pub(crate) async fn about(State(app): State<App>, visit: PageRequest) -> Response {
+    about_site(app, visit, OwnPage::About).await
+}
+
+/// The accessibility statement.
+pub(crate) async fn accessibility(State(app): State<App>, visit: PageRequest) -> Response {
+    about_site(app, visit, OwnPage::Accessibility).await
+}
+
+/// What the site knows of those who read it.
+pub(crate) async fn privacy(State(app): State<App>, visit: PageRequest) -> Response {
+    about_site(app, visit, OwnPage::Privacy).await
+}
+
+async fn about_site(app: App, visit: PageRequest, page: OwnPage) -> Response {
+    let features =
+        about::Features { counts_usage: app.usage_counter.is_some(), has_sso: app.oidc.is_some() };
+    visit
+        .show(app, move |index, frame| {
+            // These pages are there also while nothing can be found.
+            let agency = index.agency(&index.own()).ok();
+            Ok(about::page(frame, page, agency.as_ref(), features))
+        })
+        .await
+}
+
+/// The search page. Parameters it does not know are those that other sites add
+/// to links, and are passed over.
+pub(crate) async fn search(State(app): State<App>, visit: PageRequest) -> Response {
+    let asked =
+        Parameters::read(&visit.query).and_then(|mut parameters| search_request(&mut parameters));
+    let slip = UsageRecorder::here();
+    visit
+        .show_asked(app, asked, move |index, frame, mut asked| {
+            let (found, values) = dela_core::values::search(index, &asked)?;
+            let leads = search::Leads::find(index, &asked, &found, values)?;
+            // The page labels and links the filters by their keys.
+            asked.filters = index.resolve_filters(&asked.filters)?;
+            let unmatched = index.unmatched_filters(&asked.filters, found.total)?;
+            if search::is_in_vain(&asked, &found) {
+                slip.put(Use::InVain(asked.words.clone()));
+            }
+            Ok(search::page(frame, &asked, &found, &unmatched, &leads))
+        })
+        .await
+}
+
+/// One dataset: as a page, or as RDF by the extension or what the client
+/// accepts.
+pub(crate) async fn dataset_or_graph(
+    State(app): State<App>,
+    segment: Result<Segment, ApiError>,
+    asked: Preconditions,
+    visit: PageRequest,
+) -> Response {
+    let id = match segment {
+        Ok(Segment(id)) => id,
+        Err(refusal) => return respond(Err(refusal), &visit),
+    };
+    match form_of(&id, &visit.headers) {
+        Err(refusal) => refusal.into_response(),
+        Ok((id, Some(format))) => {
+            let answer = match id.parse::<DatasetName>() {
+                Ok(name) => rdf::dataset(app, name, format, asked).await,
+                Err(refusal) => Err(refusal.into()),
+            };
+            answer.unwrap_or_else(IntoResponse::into_response)
+        }
+        Ok((id, None)) => match id.parse::<DatasetName>() {
+            Ok(name) => Box::pin(dataset_page(app, name, visit)).await,
+            Err(refusal) => respond(Err(refusal.into()), &visit),
+        },
+    }
+}
+
+/// The page of a dataset or a note.
+async fn dataset_page(app: App, name: DatasetName, visit: PageRequest) -> Response {
+    let secret = admin::csrf_token_of(&app, &visit.headers);
+    let is_private = secret.is_some();
+    let (loader, usage) = (app.clone(), UsageRecorder::here());
+    // Its error is ignored, because rendering the page reports the same one.
+    let holders = app.check_holders(name.clone(), Coverage::Newest, HOLDERS_WAIT);
+    let table = async {
+        app.small_table(app.edition(name.clone(), &Question::default()).await.ok()?).await
+    };
+    let (table, _) = futures::future::join(table, holders).await;
+    let make = move |index: &Index, frame: &Frame| {
+        let (view, quality) = index.dataset_scored(&name, frame.language)?;
+        if view.summary.kind == DatasetKind::Note {
+            return Ok(notes::page(frame, &index.note(&name)?, secret.is_some()));
+        }
+        let (iri, id) = (view.summary.iri.as_str(), view.summary.id);
+        let known = index.notes_at_hand(&NotesRequest::about_it(iri, NOTES_SHOWN))?;
+        let known = notes::on_dataset(frame, iri, &id.to_string(), &known);
+        usage.put(Use::Of(id, UsageKind::Opened));
+        let said = frame.language.choose_text(&view.resource.description);
+        let frame = frame.telling(said.map_or("", |(text, _)| text), &format!("/dataset/{id}"));
+        let is_own =
+            view.summary.agency == index.own() && view.summary.kind == DatasetKind::Dataset;
+        let offer = secret.filter(|_| is_own).map(|secret| admin::offer(&frame, &secret, &view));
+        let tables = dataset::files::Tables::load(&loader, &view, table, frame.language)?;
+        let used = index.used(&view.summary.agency, Some(&id), Day::of(now()))?;
+        let same = related::same_data(&frame, index, &view, tables.main_schema(&view));
+        let parts = (offer.as_ref(), &same, &known);
+        Ok(dataset::page(&frame, &view, quality.as_ref(), &tables, parts, used))
+    };
+    let mut response = visit.show(app, make).await;
+    // The number of holders, and the word "today", change without any change to the dataset.
+    response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-cache"));
+    if is_private { admin::mark_private(response) } else { response }
+}
+
+/// The difference between an edition of a dataset's file and an earlier one.
+pub(crate) async fn changes(
+    State(app): State<App>,
+    segment: Result<Segment, ApiError>,
+    visit: PageRequest,
+) -> Response {
+    let asked = async {
+        let name = segment?.0.parse::<DatasetName>()?;
+        let question = Question::read(&visit.query)?;
+        Ok((app.compare_editions(name.clone(), &question).await?, name))
+    };
+    let asked = Box::pin(asked).await;
+    let make = |index: &Index, frame: &Frame, (compared, name): (Compared, DatasetName)| {
+        Ok(dataset::changes::page(frame, &index.dataset(&name)?, &compared))
+    };
+    visit.show_asked(app, asked, make).await
+}
+
+/// Takes the extension off an id, and finds the form in which it is wanted;
+/// `None` for the page.
+fn form_of<'a>(id: &'a str, headers: &HeaderMap) -> Result<(&'a str, Option<Format>), ApiError> {
+    // An IRI may contain dots; an id does not.
+    if id.contains(':') {
+        return Ok((id, rdf::negotiate(headers, None)?));
+    }
+    match id.rsplit_once('.') {
+        None => Ok((id, rdf::negotiate(headers, None)?)),
+        Some((id, "html")) => Ok((id, None)),
+        Some((bare, _)) => match Format::from_file_name(id) {
+            Some(format) => Ok((bare, Some(format))),
+            None => Err(ApiError::new(
+                Kind::NotFound,
+                "datasets are not available with that file extension",
+                "use .ttl, .rdf, .jsonld, .nt, .nq, .trig or no extension",
+            )),
+        },
+    }
+}
+
+/// What people know about data.
+pub(crate) async fn notes(State(app): State<App>, visit: PageRequest) -> Response {
+    let asked = Parameters::read(&visit.query).and_then(|mut asked| NotesQuery::read(&mut asked));
+    visit
+        .show_asked(app, asked, move |index, frame, asked| {
+            let about = asked.about.clone();
+            let request = asked.request(index)?;
+            if !request.is_first() {
+                return Ok(notes::list(frame, &request, &about, &index.notes(&request)?));
+            }
+            let newest = |kinds: &[NoteKind]| NotesRequest::newest(kinds, notes::FRONT_SHOWN);
+            let waiting = index.notes(&newest(&[]).unanswered())?;
+            let mut known = Vec::new();
+            for kind in notes::KNOWN {
+                let some = index.notes(&newest(&[kind]))?;
+                known.extend(Some((kind, some)).filter(|(_, some)| !some.notes.is_empty()));
+            }
+            Ok(notes::front(frame, &notes::Front { waiting, known }))
+        })
+        .await
+}
+
+/// One note.
+pub(crate) async fn note(
+    State(app): State<App>,
+    segment: Result<Segment, ApiError>,
+    visit: PageRequest,
+) -> Response {
+    let name = segment.and_then(|Segment(id)| Ok(id.parse::<DatasetName>()?));
+    let may_answer = admin::csrf_token_of(&app, &visit.headers).is_some();
+    let make = move |index: &Index, frame: &Frame, name| {
+        Ok(notes::page(frame, &index.note(&name)?, may_answer))
+    };
+    let response = visit.show_asked(app, name, make).await;
+    if may_answer { admin::mark_private(response) } else { response }
+}
+
+/// The charter and the council.
+pub(crate) async fn council(State(app): State<App>, visit: PageRequest) -> Response {
+    let council = app.council();
+    visit
+        .show_asked(app, council, move |_, frame, council| {
+            Ok(council::page(frame, &council.report(), &council.invitation()))
+        })
+        .await
+}
+
+/// The agencies.
+pub(crate) async fn agency_list(State(app): State<App>, visit: PageRequest) -> Response {
+    let asked = Parameters::read(&visit.query)
+        .and_then(|mut asked| agency_request(&mut asked, AGENCIES_SHOWN));
+    visit
+        .show_asked(app, asked, move |index, frame, request| {
+            Ok(agency::list(frame, &index.agencies(&request)?, request.after.is_none()))
+        })
+        .await
+}
+
+/// One agency.
+pub(crate) async fn agency(
+    State(app): State<App>,
+    segment: Result<Segment, ApiError>,
+    visit: PageRequest,
+) -> Response {
+    visit
+        .show_asked(app, segment.map(|Segment(id)| id), move |index, frame, id| {
+            let id = index.agency_named(&id)?;
+            let agency = index.agency(&id)?;
+            let newest = SearchRequest {
+                filters: Filters::default()
+                    .with(Term::Agency, [id.to_string()])
+                    .with(Term::Kind, [kind_name(DatasetKind::Dataset)]),
+                sort: Sort::Modified,
+                limit: NEWEST_SHOWN,
+                ..SearchRequest::default()
+            };
+            let nodes = index.nodes().nodes.into_iter();
+            let (asks, tells) = ([NoteKind::Request, NoteKind::Question], notes::KNOWN);
+            let asked = NotesRequest::newest(&asks, NOTES_SHOWN).about([profile_iri(&id)]);
+            let told = NotesRequest::newest(&tells, NOTES_SHOWN).signed_by(&id);
+            let shown = agency::AgencyView {
+                agency,
+                insight: index.insight(Some(&id), frame.language)?,
+                newest: index.search(&newest)?,
+                lately: index.lately().get(&Some(id)).copied().unwrap_or_default(),
+                counted_since: index.counted_since(Some(&id)),
+                nodes: nodes.filter(|node| node.agency == Some(id)).collect(),
+                publishers: Vec::new(),
+                asked: index.notes(&asked)?,
+                told: index.notes(&told)?,
+                used: index.used(&id, None, Day::of(now()))?,
+            };
+            let about = shown.agency.profile.as_ref().map(|profile| &*profile.description);
+            let said = frame.language.choose_text(about.unwrap_or_default());
+            let path = format!("/agency/{id}");
+            let frame = frame.telling(said.map_or("", |(text, _)| text), &path);
+            Ok(agency::page(&frame, &shown, now()))
+        })
+        .await
+}
+
+/// What an agency shares and who uses it, on one sheet of paper.
+pub(crate) async fn year(
+    State(app): State<App>,
+    segment: Result<Segment, ApiError>,
+    visit: PageRequest,
+) -> Response {
+    visit
+        .show_asked(app, segment.map(|Segment(id)| id), |index, frame, id| {
+            let id = index.agency_named(&id)?;
+            Ok(annual_report::page(frame, &AnnualReport::new(index, &id, frame.language)?))
+        })
+        .await
+}
+
+/// The picture on that sheet.
+pub(crate) async fn year_picture(
+    State(app): State<App>,
+    Segment(id): Segment,
+    visit: PageRequest,
+) -> Result<Response, ApiError> {
+    let language = visit.language;
+    let drawn = blocking(move || {
+        let id = app.index.agency_named(&id)?;
+        let year = AnnualReport::new(&app.index, &id, language)?;
+        let nothing = "this agency has no data to chart yet";
+        annual_report::picture(&year, language)
+            .ok_or_else(|| ApiError::new(Kind::NotFound, nothing, "try again once it shares data"))
+    });
+    Ok(([(CONTENT_TYPE, "image/svg+xml")], drawn.await?.into_string()).into_response())
+}
+
+/// The federation.
+pub(crate) async fn federation(State(app): State<App>, visit: PageRequest) -> Response {
+    let asked = Parameters::read(&visit.query)
+        .and_then(|mut asked| agency_request(&mut asked, MEMBERS_SHOWN));
+    visit
+        .show_asked(app, asked, move |index, frame, request| {
+            let report = index.federation()?;
+            // Forks are rare, and who looks for them asks for nothing else.
+            let forked = if report.forks == 0 { Vec::new() } else { index.forked(FORKS_SHOWN)? };
+            let shown = federation::FederationView {
+                list: index.agencies(&request)?,
+                request,
+                forked,
+                insight: index.insight(None, frame.language)?,
+                latest: index.latest_events(None, EVENTS_SHOWN)?,
+                report,
+            };
+            Ok(federation::page(frame, &shown, now()))
+        })
+        .await
+}
+
+/// What there is, of one agency or of all.
+pub(crate) async fn insight(State(app): State<App>, visit: PageRequest) -> Response {
+    visit
+        .show_of(app, |index, frame, agency| {
+            let report = index.insight(agency, frame.language)?;
+            Ok(statistics::page(frame, &report, Day::of(now())))
+        })
+        .await
+}
+
+/// How much data are used: of all agencies, of one, or one dataset.
+pub(crate) async fn uses(State(app): State<App>, visit: PageRequest) -> Response {
+    let asked = Parameters::read(&visit.query).and_then(|mut asked| {
+        let dataset = asked.one("dataset")?.map(|name| name.parse::<DatasetName>()).transpose()?;
+        Ok((asked.one("agency")?, dataset))
+    });
+    visit
+        .show_asked(app, asked, move |index, frame, (agency, dataset)| {
+            let today = Day::of(now());
+            let agency = agency.map(|name| index.agency_named(&name)).transpose()?;
+            let report = match dataset {
+                Some(name) => index.uses_of(&name, today)?,
+                None => index.uses(agency.as_ref(), MOST_USED_SHOWN, today)?,
+            };
+            let profile = report.agency.map(|agency| index.profile(&agency)).transpose()?;
+            let name = profile.as_ref().map(|profile| profile.name.as_str());
+            Ok(statistics::uses(frame, &report, name))
+        })
+        .await
+}
+
+/// What people look for and nobody shares.
+pub(crate) async fn sought(State(app): State<App>, visit: PageRequest) -> Response {
+    let today = Day::of(now());
+    visit.show(app, move |index, frame| Ok(statistics::sought(frame, &index.sought(today)?))).await
+}
+
+/// The agencies side by side.
+pub(crate) async fn side_by_side(State(app): State<App>, visit: PageRequest) -> Response {
+    let asked = Parameters::read(&visit.query).and_then(|mut asked| {
+        let sort =
+            asked.word("sort", &dela_http::request::lists::INSIGHT_SORTS)?.unwrap_or_default();
+        let after: Option<AgencyId> =
+            asked.parsed("after", "the `next` value from the previous page")?;
+        Ok((sort, after))
+    });
+    let (sort, after) = match asked {
+        Ok(asked) => asked,
+        Err(refusal) => return respond(Err(refusal), &visit),
+    };
+    visit
+        .show(app, move |index, frame| {
+            let list = index.insight_of_agencies(sort, COMPARED_SHOWN, after.as_ref())?;
+            Ok(statistics::side_by_side(frame, &list, sort, after.is_none()))
+        })
+        .await
+}
+
+/// How good the descriptions are: of one agency, or of all.
+pub(crate) async fn quality(State(app): State<App>, visit: PageRequest) -> Response {
+    visit
+        .show_of(app, |index, frame, agency| {
+            let report = index.quality(agency, frame.language)?;
+            Ok(quality::page(frame, &report, Day::of(now())))
+        })
+        .await
+}
+
+/// The sources.
+pub(crate) async fn sources(State(app): State<App>, visit: PageRequest) -> Response {
+    let listed = app.scheduler.as_ref().map(|keeper| keeper.sources().list()).unwrap_or_default();
+    visit.show(app, move |_, frame| Ok(sources::page(frame, &listed))).await
+}
