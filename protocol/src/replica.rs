@@ -72,7 +72,7 @@ pub use sabotage::Sabotage;
 #[cfg(not(feature = "sim"))]
 use sabotage::Sabotage;
 pub use verify::Check;
-use verify::VerificationBatch;
+use verify::PendingChecks;
 
 use crate::agency::{Agency, Signer};
 use crate::catalogue::Catalogue;
@@ -338,7 +338,7 @@ pub struct Replica<S> {
     is_short_of_room: bool,
     /// Agencies that have records with unverified signatures.
     to_check: BTreeSet<AgencyId>,
-    checking: BTreeMap<u64, VerificationBatch>,
+    checking: BTreeMap<u64, PendingChecks>,
     next_request: u64,
     next_round: Timestamp,
     chance: Chance,

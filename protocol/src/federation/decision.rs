@@ -252,14 +252,8 @@ impl Motion {
             return Err(CodecError::Invalid("a reason too long or with control characters").into());
         }
         cose::verify(&mover, Domain::Motion, federation, &opened.payload, &opened.signature)?;
-        let parts = DecisionFields {
-            kind,
-            agency,
-            generation,
-            numbers,
-            object: object.into_vec(),
-            successor,
-        };
+        let parts =
+            Fields { kind, agency, generation, numbers, object: object.into_vec(), successor };
         let decision = parts.read(federation)?;
         let id = MotionId::of(&bytes);
         let statement = MotionStatement { charter, decision, reason, issued_at };
@@ -288,7 +282,7 @@ impl Motion {
 }
 
 /// The fields of a motion that depend on its kind.
-struct DecisionFields {
+struct Fields {
     kind: u8,
     agency: Option<AgencyId>,
     generation: u32,
@@ -297,7 +291,7 @@ struct DecisionFields {
     successor: Option<AgencyId>,
 }
 
-impl DecisionFields {
+impl Fields {
     fn read(self, federation: &FederationId) -> Result<Decision, DecisionError> {
         let Self { kind, agency, generation, numbers, object, successor } = self;
         let unused = CodecError::Invalid("a motion with what its kind has no use for");

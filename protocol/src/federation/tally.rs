@@ -130,7 +130,7 @@ impl Federation {
         &'a self,
         motion: &'a Motion,
         council: &'a Charter,
-        is_in_favour: bool,
+        in_favour: bool,
     ) -> Vec<(&'a Seat, Timestamp)> {
         let ballot = self.votes.get(&motion.id());
         let cast = |seat: &Seat, is_for| {
@@ -142,11 +142,8 @@ impl Federation {
             .filter_map(|seat| {
                 let moved = (*motion.mover() == seat.key).then(|| motion.statement().issued_at);
                 let is_for = moved.or_else(|| cast(seat, true));
-                let when = if is_in_favour {
-                    is_for
-                } else {
-                    cast(seat, false).filter(|_| is_for.is_none())
-                };
+                let when =
+                    if in_favour { is_for } else { cast(seat, false).filter(|_| is_for.is_none()) };
                 when.map(|when| (seat, when))
             })
             .collect()

@@ -26,7 +26,7 @@ use crate::time::Timestamp;
 use crate::wire::{Page, Request};
 
 use super::quota::NEVER;
-use super::reconcile::{FetchStep, Purpose};
+use super::reconcile::{Purpose, Step};
 use super::verify::SiftedRecords;
 
 /// The initial and maximum backoff when a source has nothing newer than we do. The source is
@@ -313,7 +313,7 @@ impl<S: Store> Replica<S> {
             None => match fetch.sources.iter().copied().find(has_room) {
                 Some(peer) => {
                     let after = catalogue.cursor;
-                    (peer, FetchStep::Page { after }, Request::Since { agency, after })
+                    (peer, Step::Page { after }, Request::Since { agency, after })
                 }
                 None => return,
             },

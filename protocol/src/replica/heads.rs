@@ -118,7 +118,7 @@ impl<S: Store> Replica<S> {
     /// Rejects a gossiped head whose statements are incomplete or wrongly signed, even if the valid
     /// ones are known here. A node that does not know the agency would reject it if we forwarded
     /// it.
-    fn check_gossiped_statements(
+    fn check_statements(
         &self,
         statements: &[Vec<u8>],
         head: &Head,
@@ -167,7 +167,7 @@ impl<S: Store> Replica<S> {
         if let Some(judgement) = self.council_restriction(&head, channel) {
             return Ok(judgement);
         }
-        self.check_gossiped_statements(&statements, &head, channel)?;
+        self.check_statements(&statements, &head, channel)?;
         if !self.knows_signer(from, statements, &head)? {
             return Ok(Judgement::Undecided);
         }
@@ -394,15 +394,12 @@ impl<S: Store> Replica<S> {
         if held.is_none() && claimed.is_none() {
             return Vec::new();
         }
-        encode_digest_input(
-            &catalogue.id(),
-            [held, claimed, self.open_fork(catalogue).map(Fork::loser)],
-        )
+        encode_heads(&catalogue.id(), [held, claimed, self.open_fork(catalogue).map(Fork::loser)])
     }
 }
 
 /// Returns the bytes of [`Replica::digest_input`] for these heads.
-pub(super) fn encode_digest_input(agency: &AgencyId, heads: [Option<&Head>; 3]) -> Vec<u8> {
+pub(super) fn encode_heads(agency: &AgencyId, heads: [Option<&Head>; 3]) -> Vec<u8> {
     let heads = heads.map(|head| *head.map_or(HeadId::NONE, Head::id).as_bytes());
     [agency.as_bytes(), heads.as_flattened()].concat()
 }

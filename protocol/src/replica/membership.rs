@@ -509,7 +509,7 @@ impl<S: Store> Replica<S> {
     }
 
     /// Responds to a membership request.
-    pub(super) fn respond_to_membership(&mut self, from: NodeId, question: &Question) -> Answer {
+    pub(super) fn serve_membership(&mut self, from: NodeId, question: &Question) -> Answer {
         match question {
             Question::Hello(theirs) => {
                 if let Err(reason) = self.on_introduction(from, theirs.clone()) {
@@ -568,11 +568,7 @@ impl<S: Store> Replica<S> {
     }
 
     /// Handles a peer's membership response.
-    pub(super) fn on_membership_response(
-        &mut self,
-        peer: NodeId,
-        answer: Answer,
-    ) -> Result<(), S::Error> {
+    pub(super) fn on_membership(&mut self, peer: NodeId, answer: Answer) -> Result<(), S::Error> {
         match answer {
             Answer::Hello(theirs) => match self.on_introduction(peer, theirs) {
                 Ok(()) => self.on_greeted(peer),

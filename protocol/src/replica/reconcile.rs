@@ -6,7 +6,7 @@
 
 use std::collections::BTreeSet;
 
-use super::heads::{Channel, Judgement, encode_digest_input};
+use super::heads::{Channel, Judgement, encode_heads};
 use super::prefetch::Prefetch;
 use super::{Event, Output, Replica, Sabotage};
 use crate::catalogue::Catalogue;
@@ -45,12 +45,12 @@ pub(super) enum Purpose {
     /// A membership request.
     Membership,
     /// A step in fetching one agency's catalogue.
-    Catalogue(AgencyId, FetchStep),
+    Catalogue(AgencyId, Step),
 }
 
 /// A step in fetching or repairing a catalogue.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum FetchStep {
+pub(super) enum Step {
     /// A page of changes.
     Page {
         /// The position after which it starts.
@@ -184,23 +184,17 @@ impl<S: Store> Replica<S> {
                 self.on_prefetched_page(peer, prefetch, page)?;
             }
             (Purpose::OwnHead, Response::Heads(heads)) => self.on_own_head(peer, heads),
-            (Purpose::Catalogue(agency, FetchStep::Page { after }), Response::Page(page)) => {
+            (Purpose::Catalogue(agency, Step::Page { after }), Response::Page(page)) => {
                 self.on_page(peer, (agency, after), page)?;
             }
-            (
-                Purpose::Catalogue(agency, FetchStep::Map),
-                Response::Map { head, positions, more },
-            ) => {
+            (Purpose::Catalogue(agency, Step::Map), Response::Map { head, positions, more }) => {
                 self.on_map(peer, agency, head, (positions, more))?;
             }
-            (
-                Purpose::Catalogue(agency, FetchStep::Records),
-                Response::Records { head, records },
-            ) => {
+            (Purpose::Catalogue(agency, Step::Records), Response::Records { head, records }) => {
                 self.on_repair_records(peer, agency, &head, records)?;
             }
             (Purpose::Membership, Response::Membership(answer)) => {
-                self.on_membership_response(peer, answer)?;
+                self.on_membership(peer, answer)?;
             }
             (Purpose::Rescue { after }, Response::Page(page)) => {
                 self.on_rescued_page(peer, after, page)?;
@@ -277,7 +271,7 @@ impl<S: Store> Replica<S> {
         steps.sort_by_key(|(at, ..)| core::cmp::Reverse(*at));
         steps.into_iter().take(BUCKET_STEPS_BACK_MAX).any(|(_, index, head)| {
             if let Some(known) = heads.get_mut(index) {
-                *known = encode_digest_input(&head.agency(), [Some(head), None, None]);
+                *known = encode_heads(&head.agency(), [Some(head), None, None]);
             }
             digest(&heads) == theirs
         })

@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::Replica;
 use super::announce::read_record;
 use super::fetch::distinct;
-use super::reconcile::FetchStep;
+use super::reconcile::Step;
 use crate::head::Head;
 use crate::id::{AgencyId, EntityId, NodeId};
 use crate::limits::{POSITIONS_PER_REQUEST_MAX, REPAIR_BYTES_MAX};
@@ -43,13 +43,13 @@ impl Repair {
         positions_of(&self.head)
     }
 
-    pub(super) fn request(&self, agency: AgencyId) -> (FetchStep, Request) {
+    pub(super) fn request(&self, agency: AgencyId) -> (Step, Request) {
         if !self.map_is_whole {
             let after = self.map.last().copied().unwrap_or(Position::START);
-            return (FetchStep::Map, Request::Map { agency, after });
+            return (Step::Map, Request::Map { agency, after });
         }
         let positions = self.wanted.iter().take(POSITIONS_PER_REQUEST_MAX).copied().collect();
-        (FetchStep::Records, Request::Records { agency, positions })
+        (Step::Records, Request::Records { agency, positions })
     }
 }
 

@@ -22,7 +22,7 @@ impl<S: Store> Replica<S> {
     ) -> Result<(), S::Error> {
         let response = match request {
             Request::Membership(question) => {
-                Response::Membership(self.respond_to_membership(from, question))
+                Response::Membership(self.serve_membership(from, question))
             }
             _ if !self.may_read(&from) => membership::denied(),
             Request::Status { root } => {

@@ -37,7 +37,7 @@ impl Check {
 
 /// A batch of one agency's records that is being verified, in order of position.
 #[derive(Debug)]
-pub(super) struct VerificationBatch {
+pub(super) struct PendingChecks {
     pub(super) agency: AgencyId,
     records: Vec<Record>,
 }
@@ -80,7 +80,7 @@ impl<S: Store> Replica<S> {
             let checks = records.iter().map(check).collect();
             self.next_request += 1;
             let id = self.next_request;
-            self.checking.insert(id, VerificationBatch { agency, records });
+            self.checking.insert(id, PendingChecks { agency, records });
             self.outputs.push(Output::Verify { id, checks });
         }
         Ok(())
@@ -94,7 +94,7 @@ impl<S: Store> Replica<S> {
 
     /// Applies the results of a batch of signature checks.
     pub(super) fn on_verified(&mut self, id: u64, holds: &[bool]) -> Result<(), S::Error> {
-        let Some(VerificationBatch { agency, records }) = self.checking.remove(&id) else {
+        let Some(PendingChecks { agency, records }) = self.checking.remove(&id) else {
             return Ok(());
         };
         let Some(held) = self.catalogues.get(&agency) else { return Ok(()) };

@@ -1,8 +1,8 @@
 //! The times at which this node audits one holder. All files of the holder share them, and so share
 //! a connection.
 //!
-//! Invariant: a holder cannot predict them. Otherwise it could keep nothing, and fetch each file just
-//! before its audit.
+//! Invariant: a holder cannot predict them. Otherwise it could keep nothing, and fetch each file
+//! just before its audit.
 
 use core::fmt;
 use core::time::Duration;

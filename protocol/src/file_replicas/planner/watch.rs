@@ -220,7 +220,8 @@ impl Watches {
     /// Watches a file that another holder wants this node to hold.
     pub(super) fn propose(&mut self, key: FileKey, now: Timestamp, until: Timestamp) {
         self.request(key, now, until, |it| &mut it.proposed, |it| &mut it.proposed_until);
-        // A repeated request extends the watch, so that this node sees the same losses as the sender.
+        // A repeated request extends the watch, so that this node sees the same losses as the
+        // sender.
         if let Some((watch, _)) = self.files.get_mut(&key) {
             watch.proposed_until = until;
         }

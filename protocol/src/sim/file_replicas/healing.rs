@@ -92,8 +92,9 @@ impl Simulation {
         let publisher = self.by_agency[&key.agency];
         let holds = |node: &Node| node.intact(&key.file).is_some() && node.must_serve(key);
         let holders: Vec<usize> = self.holders(&key.file).collect();
-        // Bytes that are held only for another publisher are no copy of this one's file.
-        // Small copies leave the repair to a publisher that is up, which a dishonest one may neglect.
+        // Bytes that are held only for another publisher do not count as a copy of this one's file.
+        // Small copies leave the repair to a publisher that is up, which a dishonest one may
+        // neglect.
         let is_neglected = !self.nodes[publisher].is_honest() && self.nodes[publisher].is_up;
         let is_watched = |at: &usize| {
             let role = self.nodes[*at].copies.get(&key);
