@@ -13,7 +13,7 @@ use std::process::Command;
 /// A file that tests live beside may be long; what is not tests may not.
 const LINES_MAX: usize = 800;
 
-/// The most packages Cargo.lock may name. There are 710: libp2p takes some 260, tantivy 70, the
+/// The most packages Cargo.lock may name. There are 712: libp2p takes some 260, tantivy 70, the
 /// HTTP side 60, single sign-on 42, table formats and their test oracles 36, encrypted key files 21,
 /// MCP 14, web sockets 6.
 /// Raising this is a decision: say in the commit what the new packages replace and what they cost.
@@ -642,7 +642,7 @@ fn the_corpora_are_small() {
 #[test]
 fn every_record_kind_is_documented() {
     let code = read("protocol/src/record.rs");
-    let page = read("docs/reference/records.md");
+    let page = read("docs/reference/protocol.md");
     let start = code.text.find("pub enum RecordKind {").expect("record.rs has RecordKind");
     let body = code.text[start..].split("\n}").next().unwrap_or_default();
     let mut findings = Findings::default();
