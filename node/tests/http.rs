@@ -55,6 +55,7 @@ mod peer_downloads;
 mod pxweb;
 mod removal;
 mod replicas;
+mod requests;
 mod roles;
 mod schema_pages;
 mod share;

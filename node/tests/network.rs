@@ -2,6 +2,7 @@
 
 mod hostile;
 mod nodes;
+mod raw_codec;
 
 use std::time::Duration;
 

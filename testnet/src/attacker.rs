@@ -8,7 +8,6 @@
 //! attack is never rejected because of a mistake in the test.
 
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
-use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::thread::{self, JoinHandle};
@@ -19,7 +18,7 @@ use dela_protocol::id::{AgencyId, Digest, FederationId};
 use dela_protocol::limits::ANNOUNCEMENT_BYTES_MAX;
 use dela_protocol::record::Position;
 use dela_protocol::wire::{PROTOCOL, Request, TOPIC};
-use futures::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _, StreamExt as _};
+use futures::StreamExt as _;
 use libp2p::gossipsub::{self, IdentTopic, MessageId};
 use libp2p::request_response::{self, Message, ProtocolSupport};
 use libp2p::swarm::{NetworkBehaviour, SwarmEvent};
@@ -28,8 +27,11 @@ use libp2p::{Multiaddr, PeerId, StreamProtocol, Swarm, SwarmBuilder, identity, n
 use crate::chance::Chance;
 
 mod forgery;
+#[path = "../../node/tests/network/raw_codec.rs"]
+mod raw_codec;
 
 use forgery::Forger;
+use raw_codec::RawCodec;
 
 /// A kind of attack.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -385,67 +387,4 @@ fn behaviour(deaf: bool, name: StreamProtocol) -> Result<Behaviour, BoxError> {
 fn frame(body: &[u8]) -> anyhow::Result<Vec<u8>> {
     let length = u32::try_from(body.len()).context("the message is too long")?.to_be_bytes();
     Ok([&[0][..], &length, &length, body].concat())
-}
-
-/// The maximum size of a response that is read, which covers any that a node may send.
-const RESPONSE_BYTES_MAX: u64 = 4 * 1024 * 1024;
-
-/// A codec that uses Dela's protocol name but writes arbitrary bytes.
-#[derive(Debug, Clone, Copy)]
-struct RawCodec {
-    /// Whether responses are never read.
-    deaf: bool,
-}
-
-impl request_response::Codec for RawCodec {
-    type Protocol = StreamProtocol;
-    type Request = Vec<u8>;
-    type Response = Vec<u8>;
-
-    async fn read_request<T>(&mut self, _: &StreamProtocol, io: &mut T) -> io::Result<Vec<u8>>
-    where
-        T: AsyncRead + Unpin + Send,
-    {
-        read(io).await
-    }
-
-    async fn read_response<T>(&mut self, _: &StreamProtocol, io: &mut T) -> io::Result<Vec<u8>>
-    where
-        T: AsyncRead + Unpin + Send,
-    {
-        if self.deaf {
-            futures::future::pending::<()>().await;
-        }
-        read(io).await
-    }
-
-    async fn write_request<T>(
-        &mut self,
-        _: &StreamProtocol,
-        io: &mut T,
-        bytes: Vec<u8>,
-    ) -> io::Result<()>
-    where
-        T: AsyncWrite + Unpin + Send,
-    {
-        io.write_all(&bytes).await
-    }
-
-    async fn write_response<T>(
-        &mut self,
-        _: &StreamProtocol,
-        io: &mut T,
-        bytes: Vec<u8>,
-    ) -> io::Result<()>
-    where
-        T: AsyncWrite + Unpin + Send,
-    {
-        io.write_all(&bytes).await
-    }
-}
-
-async fn read<T: AsyncRead + Unpin + Send>(io: &mut T) -> io::Result<Vec<u8>> {
-    let mut bytes = Vec::new();
-    io.take(RESPONSE_BYTES_MAX).read_to_end(&mut bytes).await?;
-    Ok(bytes)
 }

@@ -7,6 +7,7 @@ use dela_protocol::api::{DatasetView, SearchPage};
 use quick_xml::events::Event;
 
 use super::fixture::{Node, node};
+use super::requests::assert_has;
 use super::{get, write};
 
 /// Shares a file with one of the node's own datasets, and returns that dataset.
@@ -45,12 +46,6 @@ fn parse(svg: &str) -> (Vec<String>, String) {
             Event::Eof => return (elements, texts.join(" ")),
             _ => {}
         }
-    }
-}
-
-fn assert_has(text: &str, parts: &[&str]) {
-    for part in parts {
-        assert!(text.contains(part), "{part}: {text}");
     }
 }
 

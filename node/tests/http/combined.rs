@@ -20,6 +20,7 @@ use tokio::sync::{mpsc, watch};
 
 use super::damaged_tables::replace_silently;
 use super::fixture::{Node, empty_node};
+use super::requests::ok;
 use super::{Answer, get, send, write};
 
 mod responses;
@@ -32,11 +33,6 @@ const JANUARY: &str = "id;datum;leverantör;belopp\nA1;2025-01-02;Skolmat AB;10,
     A2;2025-01-20;Taxi AB;4,00\n";
 const FEBRUARY: &str = "id;datum;leverantör;belopp\nA3;2025-02-03;Skolmat AB;1,25\n";
 const NORTH: &str = "ID,Datum,Leverantör,Belopp\nN1,2025-01-05,Skolmat AB,100.00\n";
-
-fn ok(answer: &Answer) -> Value {
-    assert_eq!(answer.status, StatusCode::OK, "{}", answer.text());
-    answer.json()
-}
 
 /// A node with a specification.
 struct Ledgers {

@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use dela_catalogue::rdf::{self, Format};
 
 use super::fixture::node_with_short_log;
-use super::harvest::{ask, dataset, path_of};
+use super::harvest::{dataset, path_of};
+use super::requests::request_with;
 use super::*;
 
 const AS: &str = "https://www.w3.org/ns/activitystreams#";
@@ -29,7 +30,7 @@ async fn copy(node: &Node) -> Copied {
         if seen.contains(&path) {
             continue;
         }
-        let page = ask(node, "GET", &path, &[("accept", "application/n-quads")]).await;
+        let page = request_with(node, "GET", &path, &[("accept", "application/n-quads")]).await;
         assert_eq!(page.status, 200, "{path}: {}", page.text());
         let page = page.text();
         let links = page.split(NODE).skip(1).filter_map(|rest| rest.split('>').next());
@@ -144,11 +145,11 @@ async fn the_feed_is_offered_only_in_formats_with_named_graphs() {
         ("application/ld+json", Format::JsonLd),
         ("text/turtle, application/ld+json;q=0.5", Format::JsonLd),
     ] {
-        let answer = ask(&node, "GET", "/feed", &[("accept", accept)]).await;
+        let answer = request_with(&node, "GET", "/feed", &[("accept", accept)]).await;
         assert_eq!(answer.header("content-type"), format.media_type(), "{accept}");
         assert!(rdf::parse(&answer.body, format, None).unwrap().len() > 5);
     }
-    let refused = ask(&node, "GET", "/feed", &[("accept", "text/turtle")]).await;
+    let refused = request_with(&node, "GET", "/feed", &[("accept", "text/turtle")]).await;
     assert_eq!(refused.status, 406);
     assert!(refused.text().contains("application/trig, application/ld+json"), "{}", refused.text());
 }

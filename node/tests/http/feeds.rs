@@ -4,13 +4,8 @@ use axum::body::Body;
 use axum::http::{Request, StatusCode};
 
 use super::fixture::{Node, node, node_without_search};
+use super::requests::get_with;
 use super::{Answer, get, send};
-
-/// Sends a GET request with one header.
-async fn get_with_header(node: &Node, path: &str, name: &str, value: &str) -> Answer {
-    let request = Request::get(path).header(name, value).body(Body::empty()).unwrap();
-    send(&node.router, request).await
-}
 
 /// Returns how many entries a feed has.
 async fn entries(node: &Node, path: &str) -> usize {
@@ -27,11 +22,10 @@ async fn a_feed_is_atom_with_stable_ids() {
     insta::with_settings!({ omit_expression => true, snapshot_path => "../snapshots" }, {
         insta::assert_snapshot!("feed", answer.text());
     });
-    let elsewhere = get_with_header(
+    let elsewhere = get_with(
         &node,
         "/feeds/search.atom?q=luftkvalitet&lang=en",
-        "host",
-        "data.example.org",
+        &[("host", "data.example.org")],
     )
     .await;
     let ids = |answer: &Answer| -> Vec<String> {
@@ -81,16 +75,16 @@ async fn an_unchanged_feed_is_not_sent_again() {
     let path = "/feeds/dataset.atom";
     let first = get(&node, path).await;
     assert_eq!(first.header("last-modified"), "Thu, 01 Jan 2026 08:00:00 GMT");
-    let again = get_with_header(&node, path, "if-none-match", first.header("etag")).await;
+    let again = get_with(&node, path, &[("if-none-match", first.header("etag"))]).await;
     assert_eq!((again.status, again.body.len()), (StatusCode::NOT_MODIFIED, 0));
     let since =
-        get_with_header(&node, path, "if-modified-since", first.header("last-modified")).await;
+        get_with(&node, path, &[("if-modified-since", first.header("last-modified"))]).await;
     assert_eq!(since.status, StatusCode::NOT_MODIFIED);
     let head = send(&node.router, Request::head(path).body(Body::empty()).unwrap()).await;
     assert_eq!((head.status, head.header("etag")), (StatusCode::OK, first.header("etag")));
     let turtle = "<urn:x:ny> a <http://www.w3.org/ns/dcat#Dataset> .\n";
     node.world.lock().unwrap().other_publishes(turtle);
-    let changed = get_with_header(&node, path, "if-none-match", first.header("etag")).await;
+    let changed = get_with(&node, path, &[("if-none-match", first.header("etag"))]).await;
     assert_eq!(changed.status, StatusCode::OK);
     assert!(changed.text().contains("urn:x:ny"), "without a title its address stands for it");
 }

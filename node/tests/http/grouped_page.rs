@@ -11,6 +11,7 @@ use super::ckan::{post, result};
 use super::file_distributions::{publish_bare, upload};
 use super::fixture::{Node, empty_node, node};
 use super::get;
+use super::requests::{assert_has, between, page};
 
 const LEDGER: &str = "Leverantör;Enhet;Datum;Belopp\n\
     Alfa AB;Skola;2024-12-30;1 000,50\n\
@@ -29,17 +30,6 @@ async fn node_with_ledger() -> (Node, String) {
     (node, format!("/dataset/{id}/table"))
 }
 
-async fn page(node: &Node, path: &str) -> String {
-    let answer = get(node, path.split('#').next().unwrap()).await;
-    assert_eq!(answer.status, StatusCode::OK, "{path}: {}", answer.text());
-    answer.text()
-}
-
-fn between<'a>(text: &'a str, start: &str, end: &str) -> &'a str {
-    let (_, rest) = text.split_once(start).unwrap_or_else(|| panic!("no {start} in {text}"));
-    rest.split_once(end).unwrap().0
-}
-
 /// Returns the rows of the listed table, each as the visible texts of its cells.
 fn cells(page: &str) -> Vec<String> {
     let body = between(between(page, "id=\"rows\"", "</table>"), "<tbody>", "</tbody>");
@@ -56,12 +46,6 @@ fn link(page: &str, text: &str) -> String {
     let (before, _) = page.rsplit_once(text).unwrap_or_else(|| panic!("no {text} in {page}"));
     let (_, href) = before.rsplit_once("href=\"").unwrap();
     href.split('"').next().unwrap().replace("&amp;", "&")
-}
-
-fn assert_has(text: &str, parts: &[&str]) {
-    for part in parts {
-        assert!(text.contains(part), "{part}: {text}");
-    }
 }
 
 #[tokio::test]

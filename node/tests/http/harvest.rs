@@ -5,18 +5,10 @@ use std::collections::BTreeMap;
 
 use dela_catalogue::rdf::{self, Format};
 
+use super::requests::request_with;
 use super::*;
 
 const DCAT_DATASET: &str = "<http://www.w3.org/ns/dcat#dataset>";
-
-/// Sends a request with these headers.
-pub(super) async fn ask(node: &Node, method: &str, path: &str, headers: &[(&str, &str)]) -> Answer {
-    let mut request = Request::builder().method(method).uri(path);
-    for (name, value) in headers {
-        request = request.header(*name, *value);
-    }
-    send(&node.router, request.body(Body::empty()).unwrap()).await
-}
 
 /// Returns the URL that a page links to with a Hydra property, if any.
 fn link(page: &str, property: &str) -> Option<String> {
@@ -132,12 +124,15 @@ async fn every_format_has_the_same_statements() {
         assert_eq!(answer.status, 200);
         assert!(answer.header("content-type").starts_with(format.media_type()), "{extension}");
         let negotiated = [("accept", format.media_type())];
-        let by_header = ask(&node, "GET", "/catalog", &negotiated).await;
+        let by_header = request_with(&node, "GET", "/catalog", &negotiated).await;
         let count = |answer: &Answer| rdf::parse(&answer.body, format, None).unwrap().len();
         assert_eq!(count(&answer), count(&by_header), "{extension}");
         assert_eq!(by_header.header("vary"), "accept");
     }
-    assert_eq!(ask(&node, "GET", "/catalog", &[("accept", "image/png")]).await.status, 406);
+    assert_eq!(
+        request_with(&node, "GET", "/catalog", &[("accept", "image/png")]).await.status,
+        406
+    );
 }
 
 #[tokio::test]
@@ -151,25 +146,25 @@ async fn a_page_is_not_sent_again_until_something_changes() {
         format!("/api/v1/agencies/{}/catalogue", node.own),
     ] {
         let whole = get(&node, &path).await;
-        let head = ask(&node, "HEAD", &path, &[]).await;
+        let head = request_with(&node, "HEAD", &path, &[]).await;
         assert_eq!((head.status.as_u16(), head.body.len()), (200, 0), "{path}");
         for name in ["etag", "content-type", "last-modified", "vary", "cache-control"] {
             assert!(!whole.header(name).is_empty(), "{path}: {name}");
             assert_eq!(head.header(name), whole.header(name), "{path}: {name}");
         }
         let tag = whole.header("etag").to_owned();
-        let again = ask(&node, "GET", &path, &[("if-none-match", &tag)]).await;
+        let again = request_with(&node, "GET", &path, &[("if-none-match", &tag)]).await;
         assert_eq!((again.status.as_u16(), again.body.len()), (304, 0), "{path}");
         assert_eq!(again.header("etag"), tag);
         let since = [("if-modified-since", whole.header("last-modified"))];
-        assert_eq!(ask(&node, "GET", &path, &since).await.status, 304, "{path}");
+        assert_eq!(request_with(&node, "GET", &path, &since).await.status, 304, "{path}");
         let path = format!("{path}?profile=dcat-ap");
-        let other = ask(&node, "GET", &path, &[("if-none-match", &tag)]).await;
+        let other = request_with(&node, "GET", &path, &[("if-none-match", &tag)]).await;
         assert_eq!(other.status, 200, "{path}");
     }
     let tag = get(&node, "/catalog.rdf").await.header("etag").to_owned();
     node.world.lock().unwrap().other_publishes(&dataset(1));
-    let changed = ask(&node, "GET", "/catalog.rdf", &[("if-none-match", &tag)]).await;
+    let changed = request_with(&node, "GET", "/catalog.rdf", &[("if-none-match", &tag)]).await;
     assert_eq!(changed.status, 200);
 }
 
@@ -216,7 +211,7 @@ async fn formats_are_vocabulary_terms_in_the_european_profile() {
 async fn links_use_the_host_name_of_the_request() {
     let node = node();
     let called = [("host", "data.example.org")];
-    let page = ask(&node, "GET", "/catalog.nt?limit=1", &called).await.text();
+    let page = request_with(&node, "GET", "/catalog.nt?limit=1", &called).await.text();
     let next = link(&page, "next").unwrap();
     assert!(next.starts_with("http://data.example.org/catalog.nt?limit=1&page=2&after="), "{next}");
 }
@@ -291,6 +286,7 @@ async fn a_data_json_has_the_own_datasets() {
     assert_eq!(identifiers, own.map(Some));
     assert_eq!(datasets[1]["contactPoint"]["hasEmail"], "mailto:miljo@sjovik.example");
     assert_eq!(datasets[1]["distribution"][0]["mediaType"], "text/csv");
-    let held = ask(&node, "GET", "/data.json", &[("if-none-match", answer.header("etag"))]).await;
+    let held =
+        request_with(&node, "GET", "/data.json", &[("if-none-match", answer.header("etag"))]).await;
     assert_eq!(held.status, StatusCode::NOT_MODIFIED);
 }

@@ -5,6 +5,7 @@ use dela_protocol::api::{DatasetView, MadeToken, SpecificationList, Trace};
 use serde_json::{Value, json};
 
 use super::fixture::{Node, node};
+use super::requests::assert_has;
 use super::share::{Browser, cycles, hidden_field};
 use super::{Answer, get, write};
 
@@ -114,13 +115,6 @@ async fn post(node: &Node, path: &str, body: &Value) -> String {
     let answer = write(node, "POST", path, "application/json", &body.to_string()).await;
     assert_eq!(answer.status, StatusCode::OK, "{}", answer.text());
     answer.json::<Value>()["id"].as_str().unwrap().to_owned()
-}
-
-#[track_caller]
-fn assert_has(page: &str, texts: &[&str]) {
-    for text in texts {
-        assert!(page.contains(text), "{text} is missing from {page}");
-    }
 }
 
 #[tokio::test]

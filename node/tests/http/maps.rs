@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 use super::file_distributions::{publish_bare, upload};
 use super::fixture::{Node, empty_node, node_looking_like};
 use super::get;
+use super::requests::page;
 
 const BEACHES: &str = "Namn;Typ;Lat;Lon\n\
     Viken <b>;hav;63,75;20,33\nUdden;hav;20,45;63,70\nSjön;sjö;63,83;20,11\n\
@@ -19,12 +20,6 @@ async fn share(node: &Node, file: &str) -> String {
     let id = publish_bare(node, "bad").await;
     upload(node, &id, "bad.csv", "text/csv", file).await;
     id
-}
-
-async fn page(node: &Node, link: &str) -> String {
-    let answer = get(node, link.split('#').next().unwrap()).await;
-    assert_eq!(answer.status, StatusCode::OK, "{link}: {}", answer.text());
-    answer.text()
 }
 
 /// Returns the target of the map's link with this name.

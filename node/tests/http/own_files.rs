@@ -19,6 +19,7 @@ use dela_protocol::time::Timestamp;
 use tokio::sync::mpsc;
 
 use super::fixture::{Node, empty_node};
+use super::requests::call;
 use super::share::{Browser, cycles, hidden_field};
 use super::site::Site;
 use super::{Answer, get, write};
@@ -42,10 +43,6 @@ fn turtle(name: &str, more: &str) -> String {
 
 fn id(node: &Node, name: &str) -> EntityId {
     EntityId::of(&node.own, &format!("https://data.example.org/{name}"))
-}
-
-async fn call(node: &Node, method: &str, path: &str) -> Answer {
-    write(node, method, path, "application/json", "").await
 }
 
 async fn import(node: &Node, query: &str, catalogue: &str) -> Imported {

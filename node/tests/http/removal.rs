@@ -8,16 +8,13 @@ use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::time::Timestamp;
 
 use super::fixture::{Node, empty_node};
+use super::requests::call;
 use super::share::Browser;
 use super::site::Site;
-use super::{Answer, get, write};
+use super::{get, write};
 
 const WRONG: &str = "Månad;Kommentar\n2026-01;Öppet\n2026-02;Vaktmästaren sjukskriven\n";
 const RIGHT: &str = "Månad;Kommentar\n2026-01;Öppet\n2026-02;Stängt\n";
-
-async fn call(node: &Node, method: &str, path: &str) -> Answer {
-    write(node, method, path, "application/json", "").await
-}
 
 async fn publish(node: &Node, name: &str, more: &str) -> EntityId {
     let iri = format!("https://data.example.org/{name}");

@@ -6,6 +6,7 @@ use axum::http::StatusCode;
 use dela_protocol::api::{DatasetView, SearchPage};
 
 use super::fixture::{Node, node};
+use super::requests::assert_has;
 use super::share::{Browser, cycles, hidden_field};
 use super::{Answer, get, id_of, write};
 
@@ -90,13 +91,6 @@ impl<'a> Clerk<'a> {
         let view = get(self.node, &format!("/api/v1/datasets/{}", self.dataset)).await;
         let files = view.json::<DatasetView>().files.into_iter();
         files.map(|file| (file.name, file.editions.len())).collect()
-    }
-}
-
-#[track_caller]
-fn assert_has(page: &str, texts: &[&str]) {
-    for text in texts {
-        assert!(page.contains(text), "{text} is missing from {page}");
     }
 }
 

@@ -161,7 +161,7 @@ async fn preflight_requests_allow_only_reading_public_data() {
         assert_eq!(get(&node, path).await.header("access-control-allow-origin"), "", "{path}");
     }
     let held = [("if-none-match", "*"), ("sec-fetch-site", "cross-site")];
-    let answer = super::harvest::ask(&node, "GET", "/catalog.ttl", &held).await;
+    let answer = super::requests::get_with(&node, "/catalog.ttl", &held).await;
     assert_eq!(answer.status, StatusCode::NOT_MODIFIED);
     assert_eq!(answer.header("access-control-allow-origin"), "*");
 }

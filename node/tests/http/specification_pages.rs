@@ -4,6 +4,7 @@ use serde_json::{Value, json};
 
 use super::file_distributions::{publish, publish_bare, upload};
 use super::fixture::{Node, empty_node};
+use super::requests::{assert_has, between, page};
 use super::{get, write};
 
 const IRI: &str = "https://specs.example/ledger";
@@ -68,18 +69,6 @@ async fn ledger() -> (Node, String, String) {
     (node, path, first)
 }
 
-async fn page(node: &Node, path: &str) -> String {
-    let answer = get(node, path.split('#').next().unwrap()).await;
-    assert_eq!(answer.status, 200, "{path}: {}", answer.text());
-    answer.text()
-}
-
-fn assert_has(page: &str, texts: &[&str]) {
-    for text in texts {
-        assert!(page.contains(text), "the page lacks {text:?}: {page}");
-    }
-}
-
 /// Returns the URL of the first link whose text begins with `text`.
 fn link(page: &str, text: &str) -> String {
     let mut links = page.split("<a ").skip(1).filter_map(|tag| tag.split_once('>'));
@@ -88,11 +77,6 @@ fn link(page: &str, text: &str) -> String {
         .unwrap_or_else(|| panic!("no link {text}: {page}"));
     let (_, url) = tag.split_once("href=\"").unwrap();
     url.split('"').next().unwrap().replace("&amp;", "&")
-}
-
-/// Returns the text of the page between two marks.
-fn between<'a>(page: &'a str, start: &str, end: &str) -> &'a str {
-    page.split_once(start).unwrap().1.split_once(end).unwrap().0
 }
 
 #[tokio::test]

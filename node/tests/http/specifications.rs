@@ -10,6 +10,7 @@ use dela_tables::specification::Definition;
 use serde_json::{Value, json};
 
 use super::fixture::{Node, empty_node};
+use super::requests::ok;
 use super::{Answer, get, send, write};
 
 const ALL: &str = "/api/v1/specifications";
@@ -21,11 +22,6 @@ fn schema() -> Value {
         { "name": "name", "type": "string", "constraints": { "required": true } },
         { "name": "depth", "type": "number" },
     ] })
-}
-
-fn ok(answer: &Answer) -> Value {
-    assert_eq!(answer.status, StatusCode::OK, "{}", answer.text());
-    answer.json()
 }
 
 async fn post(node: &Node, path: &str, body: &Value) -> Answer {

@@ -13,6 +13,7 @@ use serde_json::{Value, json};
 use tower::ServiceExt as _;
 
 use super::fixture::{Node, node};
+use super::requests::get_with;
 use super::{Answer, get, id_of, send, write};
 
 const LEDGER: &str = "Kommunkod;Leverantör;Datum;Belopp\n0164;=Alfa;2026-01-05;0,10\n\
@@ -36,12 +37,6 @@ async fn share(node: &Node, file: &str) -> String {
     let shared = write(node, "POST", &path, "text/csv", file).await;
     assert_eq!(shared.status, StatusCode::OK, "{}", shared.text());
     format!("/api/v1/datasets/{id}/rows")
-}
-
-async fn get_with(node: &Node, path: &str, headers: &[(&str, &str)]) -> Answer {
-    let request =
-        headers.iter().fold(Request::get(path), |it, (name, value)| it.header(*name, *value));
-    send(&node.router, request.body(Body::empty()).unwrap()).await
 }
 
 fn tables(answer: &Answer) -> Vec<Table> {

@@ -10,6 +10,7 @@ use dela_protocol::table_schema::FileSchemas;
 use serde_json::{Value, json};
 
 use super::fixture::{Node, TOKEN, empty_node};
+use super::requests::ok;
 use super::{Answer, get, send, write};
 
 const AMBIGUOUS: &str = "Plats,Halt\nÅviken,\"1,250\"\nAlsjön,\"2,500\"\n";
@@ -17,11 +18,6 @@ const NEXT_MONTH: &str = "Plats,Halt\nÅviken,\"1,750\"\nAlsjön,\"2,500\"\nEkud
 
 fn id(node: &Node, name: &str) -> EntityId {
     EntityId::of(&node.own, &format!("https://data.example.org/{name}"))
-}
-
-fn ok(answer: &Answer) -> Value {
-    assert_eq!(answer.status, StatusCode::OK, "{}", answer.text());
-    answer.json()
 }
 
 async fn describe(node: &Node, name: &str, more: &str) {

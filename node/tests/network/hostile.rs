@@ -1,12 +1,10 @@
 //! Hostile peers that use libp2p and Dela's protocol names but violate the protocol.
 
-use std::io;
-
 use dela_node::network::{Network, NetworkEvent};
 use dela_protocol::id::{FederationId, NodeId};
 use dela_protocol::limits::MESSAGE_BYTES_MAX;
 use dela_protocol::wire::{PROTOCOL, Response};
-use futures::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _, StreamExt as _};
+use futures::StreamExt as _;
 use libp2p::core::Transport as _;
 use libp2p::core::transport::MemoryTransport;
 use libp2p::core::upgrade::Version;
@@ -15,61 +13,8 @@ use libp2p::swarm::SwarmEvent;
 use libp2p::{Multiaddr, PeerId, StreamProtocol, Swarm, identity, noise, swarm, yamux};
 use tokio::time::timeout;
 
+use super::raw_codec::RawCodec;
 use super::{PATIENCE, config, noise_bytes, start, status};
-
-/// A codec that uses Dela's protocol name but writes arbitrary bytes.
-#[derive(Clone, Default)]
-pub(super) struct RawCodec;
-
-impl request_response::Codec for RawCodec {
-    type Protocol = StreamProtocol;
-    type Request = Vec<u8>;
-    type Response = Vec<u8>;
-
-    async fn read_request<T>(&mut self, _: &StreamProtocol, io: &mut T) -> io::Result<Vec<u8>>
-    where
-        T: AsyncRead + Unpin + Send,
-    {
-        read_all(io).await
-    }
-
-    async fn read_response<T>(&mut self, _: &StreamProtocol, io: &mut T) -> io::Result<Vec<u8>>
-    where
-        T: AsyncRead + Unpin + Send,
-    {
-        read_all(io).await
-    }
-
-    async fn write_request<T>(
-        &mut self,
-        _: &StreamProtocol,
-        io: &mut T,
-        bytes: Vec<u8>,
-    ) -> io::Result<()>
-    where
-        T: AsyncWrite + Unpin + Send,
-    {
-        io.write_all(&bytes).await
-    }
-
-    async fn write_response<T>(
-        &mut self,
-        _: &StreamProtocol,
-        io: &mut T,
-        bytes: Vec<u8>,
-    ) -> io::Result<()>
-    where
-        T: AsyncWrite + Unpin + Send,
-    {
-        io.write_all(&bytes).await
-    }
-}
-
-async fn read_all<T: AsyncRead + Unpin + Send>(io: &mut T) -> io::Result<Vec<u8>> {
-    let mut bytes = Vec::new();
-    io.read_to_end(&mut bytes).await?;
-    Ok(bytes)
-}
 
 pub(super) type Hostile = Swarm<request_response::Behaviour<RawCodec>>;
 

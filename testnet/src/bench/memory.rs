@@ -13,13 +13,13 @@ use std::time::Duration;
 use anyhow::{Context as _, bail};
 use dela_catalogue::export;
 use dela_catalogue::rdf::Format;
-use dela_cli::{Client, ImportOptions, InputFormat, Upload};
+use dela_cli::Client;
 
 use super::population::bytes_in;
 use super::table::{Row, Unit, figure};
 use super::{Settings, progress, written};
 use crate::cluster::Cluster;
-use crate::sample;
+use crate::{sample, up};
 
 /// The name of this benchmark.
 pub(super) const NAME: &str = "memory";
@@ -104,15 +104,7 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
 fn import(client: &Client, numbers: std::ops::Range<u64>) -> anyhow::Result<()> {
     let datasets: Vec<_> = numbers.map(written::dataset).collect();
     let file = export::catalogue(&datasets, Format::Turtle);
-    let mut body = file.as_slice();
-    let upload = Upload {
-        bytes: u64::try_from(body.len())?,
-        body: &mut body,
-        media_type: "text/turtle",
-        format: Some(InputFormat::Turtle),
-        base: None,
-    };
-    client.import(upload, ImportOptions::default())?;
+    up::import(client, str::from_utf8(&file)?)?;
     Ok(())
 }
 

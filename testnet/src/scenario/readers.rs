@@ -10,11 +10,11 @@ use std::thread::{self, JoinHandle};
 use std::time::Instant;
 
 use anyhow::{Context as _, anyhow, ensure};
-use dela_cli::{Client, ImportOptions, InputFormat, OutputFormat, Profile, SearchQuery, Upload};
+use dela_cli::{Client, OutputFormat, Profile, SearchQuery};
 
 use super::{Options, Outcome, Report};
 use crate::cluster::Cluster;
-use crate::sample;
+use crate::{sample, up};
 
 /// The default number of datasets, which is the size of Statistics Sweden's catalogue.
 const DATASETS: u32 = 1_159;
@@ -91,15 +91,7 @@ fn catalogue(datasets: u32, round: u32) -> String {
 
 /// Imports a catalogue, and returns how many records changed.
 fn import(client: &Client, turtle: &str, datasets: u32) -> anyhow::Result<u64> {
-    let mut body = turtle.as_bytes();
-    let upload = Upload {
-        bytes: u64::try_from(turtle.len())?,
-        body: &mut body,
-        media_type: "text/turtle",
-        format: Some(InputFormat::Turtle),
-        base: None,
-    };
-    let report = client.import(upload, ImportOptions::default())?.value;
+    let report = up::import(client, turtle)?;
     ensure!(report.datasets == u64::from(datasets), "the node read {} datasets", report.datasets);
     ensure!(report.withdrawn == 0, "{} datasets were withdrawn", report.withdrawn);
     Ok(report.changed)

@@ -29,6 +29,16 @@ pub(crate) fn violations(browser: &Browser, axe: &str) -> Vec<String> {
     run_axe(browser, "")
 }
 
+/// Opens every disclosure, checks that the page is accessible and fits the window, and returns its
+/// text.
+pub(crate) fn check_expanded(browser: &Browser, axe: &str) -> String {
+    browser.run("document.querySelectorAll('details').forEach((it) => { it.open = true })", &[]);
+    assert_eq!(violations(browser, axe), Vec::<String>::new(), "{}", browser.address());
+    let fits = browser.run("return document.documentElement.scrollWidth <= innerWidth", &[]);
+    assert_eq!(fits, true, "{}", browser.address());
+    browser.text("main")
+}
+
 /// Runs axe-core, which the page has already, with more options.
 fn run_axe(browser: &Browser, options: &str) -> Vec<String> {
     let found = browser.run_to_end(&format!(

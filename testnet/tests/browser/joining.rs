@@ -5,22 +5,14 @@ use std::path::Path;
 
 use dela_testnet::sample::joined::neighbour_datasets;
 
-use super::accessibility::{axe, violations};
+use super::accessibility::{axe, check_expanded};
 use super::driver::{Browser, PHONE};
 use super::site::{Site, sign_in};
 
 #[test]
 fn a_clerk_publishes_a_specification_and_follows_it() {
     let (site, axe, browser) = (Site::start(), axe(), Browser::of(PHONE));
-    // Opens every disclosure, checks the page, and returns its text.
-    let check = || {
-        browser
-            .run("document.querySelectorAll('details').forEach((it) => { it.open = true })", &[]);
-        assert_eq!(violations(&browser, &axe), Vec::<String>::new(), "{}", browser.address());
-        let fits = browser.run("return document.documentElement.scrollWidth <= innerWidth", &[]);
-        assert_eq!(fits, true, "{}", browser.address());
-        browser.text("main")
-    };
+    let check = || check_expanded(&browser, &axe);
     sign_in(&browser, &site);
     browser.follow_text("Specifikationer");
     browser.follow_text("Ny specifikation"); // typos: svenska

@@ -7,7 +7,7 @@ use dela_cli::SearchQuery;
 use dela_testnet::cluster::Cluster;
 use dela_testnet::{sample, up};
 
-use super::accessibility::{axe, violations};
+use super::accessibility::{axe, check_expanded};
 use super::driver::{Browser, PHONE};
 use super::site::sign_in_at;
 
@@ -38,15 +38,7 @@ fn a_pin_is_seen_by_visitors_and_a_removal_is_confirmed() {
     let [publisher, holder] = [0, 1].map(|index| cluster.members[index].http.clone());
     let [asks_publisher, asks_holder] = [0, 1].map(|index| cluster.members[index].client.clone());
     let (axe, browser) = (axe(), Browser::of(PHONE));
-    // Opens every disclosure, checks the page, and returns its text.
-    let check = || {
-        browser
-            .run("document.querySelectorAll('details').forEach((it) => { it.open = true })", &[]);
-        assert_eq!(violations(&browser, &axe), Vec::<String>::new(), "{}", browser.address());
-        let fits = browser.run("return document.documentElement.scrollWidth <= innerWidth", &[]);
-        assert_eq!(fits, true, "{}", browser.address());
-        browser.text("main")
-    };
+    let check = || check_expanded(&browser, &axe);
     let open = |address: &str| {
         browser.go(address);
         check()
