@@ -3,7 +3,7 @@
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write as _};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 /// The suffix of a temporary file that is still being written.
 pub const DRAFT: &str = ".new";
@@ -22,9 +22,8 @@ pub fn replace_private(path: &Path, content: &[u8]) -> io::Result<()> {
 pub fn replace_as(path: &Path, content: &[u8], mode: u32) -> io::Result<()> {
     let folder = folder_of(path);
     fs::create_dir_all(folder)?;
-    let mut draft = path.as_os_str().to_owned();
-    draft.push(DRAFT);
-    write(draft.as_ref(), content, mode)?;
+    let draft = with_suffix(path, DRAFT);
+    write(&draft, content, mode)?;
     fs::rename(&draft, path)?;
     sync_folder(folder)
 }
@@ -70,4 +69,22 @@ pub fn sync_all(folder: &Path) -> io::Result<()> {
 pub fn folder_of(path: &Path) -> &Path {
     let parent = path.parent().filter(|parent| !parent.as_os_str().is_empty());
     parent.unwrap_or_else(|| Path::new("."))
+}
+
+/// Appends a suffix to a path's file name, keeping any extension that it has.
+#[doc(hidden)]
+#[must_use]
+pub fn with_suffix(path: &Path, suffix: &str) -> PathBuf {
+    let mut name = path.as_os_str().to_owned();
+    name.push(suffix);
+    name.into()
+}
+
+/// Converts the error for a missing file into `None`.
+#[doc(hidden)]
+pub fn unless_missing<T>(result: io::Result<T>) -> io::Result<Option<T>> {
+    match result {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+        other => other.map(Some),
+    }
 }

@@ -27,8 +27,8 @@ pub enum StateFileError {
     #[error(transparent)]
     System(#[from] io::Error),
     /// The file exceeds the size limit.
-    #[error("it is larger than {BYTES_MAX} bytes")]
-    TooLong,
+    #[error("it is larger than {0} bytes")]
+    TooLong(u64),
     /// The first line names another format.
     #[error("its format is unknown to this version")]
     OtherForm,
@@ -42,10 +42,20 @@ pub enum StateFileError {
 
 /// Reads a file whose format name is `form`, such as `dela source 1`.
 pub fn read<T: DeserializeOwned>(path: &Path, form: &str) -> Result<T, StateFileError> {
+    read_limited(path, form, BYTES_MAX)
+}
+
+/// Like [`read`], with another size limit.
+#[doc(hidden)]
+pub fn read_limited<T: DeserializeOwned>(
+    path: &Path,
+    form: &str,
+    bytes_max: u64,
+) -> Result<T, StateFileError> {
     let mut text = String::new();
-    File::open(path)?.take(BYTES_MAX + 1).read_to_string(&mut text)?;
-    if u64::try_from(text.len()).unwrap_or(u64::MAX) > BYTES_MAX {
-        return Err(StateFileError::TooLong);
+    File::open(path)?.take(bytes_max + 1).read_to_string(&mut text)?;
+    if text.len() as u64 > bytes_max {
+        return Err(StateFileError::TooLong(bytes_max));
     }
     let (first, rest) = text.split_once('\n').ok_or(StateFileError::OtherForm)?;
     let hash = first.strip_prefix(form).and_then(|hash| hash.strip_prefix(' '));
@@ -68,9 +78,6 @@ pub fn seal(form: &str, content: &impl Serialize) -> io::Result<Vec<u8>> {
 
 /// Removes a file, durably.
 pub fn remove(path: &Path) -> io::Result<()> {
-    match fs::remove_file(path) {
-        Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
-        _ => {}
-    }
+    atomic_file::unless_missing(fs::remove_file(path))?;
     atomic_file::sync_folder(atomic_file::folder_of(path))
 }
