@@ -74,7 +74,7 @@ impl CommitPlan {
                 replaced.entry(record.entity()).or_default().push(Version::of(&record));
             }
             records.insert(*position, None);
-            if tables.newest().position(number, &record.entity()) == Some(*position) {
+            if tables.newest.read().position(number, &record.entity()) == Some(*position) {
                 entities.insert(record.entity(), None);
                 changed.insert(record.entity());
             }
@@ -111,7 +111,7 @@ impl CommitPlan {
             catalogue: batch.catalogue.encode(),
             versions: versions(tables, number, replaced, &entities)?,
             bundles: bundles(tables, number, &records, packer)?,
-            rows: tables.newest().rows_after(number, &entities, &tables.trees()?.rows)?,
+            rows: tables.newest.read().rows_after(number, &entities, &tables.trees()?.rows)?,
             records,
             entities,
             log,
@@ -124,10 +124,10 @@ impl CommitPlan {
     /// Writes the commit atomically, and updates the in-memory index and cache.
     pub(crate) fn write(&self, tables: &Tables) -> Result<(), TableError> {
         let trees = tables.trees()?;
-        let mut newest = tables.newest_mut();
+        let mut newest = tables.newest.write();
         self.transact(&trees)?;
         newest.apply(self.number, &self.entities);
-        let mut recent = tables.recent();
+        let mut recent = tables.recent.lock();
         for (position, put) in &self.records {
             match put {
                 Some((record, standing @ Standing::Verified)) => {

@@ -8,17 +8,19 @@ use std::ffi::OsString;
 use std::io::{self, Read as _, Write as _};
 use std::path::{Path, PathBuf};
 use std::process::{self, ExitCode, Stdio};
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 use std::time::Instant;
 use std::{fs, thread};
 
 use dela_os::atomic_file::{DRAFT, folder_of, sync_all, sync_folder};
+use dela_os::atomic_file::{unless_missing, with_suffix};
 use dela_os::disk::space;
 use dela_os::subprocess::{Program, Role};
 
 use crate::bundle::{Bundle, Bundler};
 use crate::compression::Packer;
 use crate::error::StoreError;
+use crate::error::at;
 use crate::folder::{Condition, Folder};
 use crate::fsync::EngineFiles;
 use crate::tables::{TableError, Trees};
@@ -71,7 +73,7 @@ pub fn compact(dir: &Path) -> Result<Compacted, StoreError> {
     clear(dir)?;
     // If `dir` is a symbolic link to another disk, the store must stay on that disk.
     let dir = &fs::canonicalize(dir).map_err(at(dir))?;
-    let new = beside(dir);
+    let new = with_suffix(dir, DRAFT);
     fs::create_dir(&new).map_err(at(&new))?;
     let copied = copy(dir, &new);
     folder.end()?;
@@ -104,15 +106,14 @@ impl SledStore {
             Ok(folders) => folders,
             Err(error) => return Ok(Err(error)),
         };
-        let mut engine = shared.tables.engine.write().unwrap_or_else(PoisonError::into_inner);
+        let mut engine = shared.tables.engine.write();
         *engine = None;
         let exchanged = wait_until_closed(&real).map_err(|error| error.of(dir));
         let exchanged = exchanged.and_then(|()| swap_in(&real, &new).map_err(at(dir)));
         let opened = open_engine(dir, self.cache_bytes).map_err(TableError::from);
         *engine = Some(Arc::new(shared.check_damage(opened.and_then(Trees::open))?));
         drop(engine);
-        *self.files.lock().unwrap_or_else(PoisonError::into_inner) =
-            EngineFiles::open(dir).map_err(at(dir))?;
+        *self.files.lock() = EngineFiles::open(dir).map_err(at(dir))?;
         // `new` now holds the old store, or the copy if the swap failed.
         Ok(exchanged.and(fs::remove_dir_all(&new).map_err(at(&new))))
     }
@@ -126,7 +127,7 @@ impl SledStore {
         if space(&real).is_ok_and(|(free, _)| free < needed) {
             return Err(StoreError::DiskFull { dir: dir.to_owned() });
         }
-        let new = beside(&real);
+        let new = with_suffix(&real, DRAFT);
         fs::create_dir(&new).map_err(at(&new))?;
         if let Err(error) = self.shared.tables.trees().and_then(|old| copy_trees(&old.db, &new)) {
             drop(fs::remove_dir_all(&new));
@@ -138,22 +139,14 @@ impl SledStore {
 
 /// Deletes the copy that an interrupted compaction left. The caller must hold the folder's lock.
 pub(crate) fn clear(dir: &Path) -> Result<(), StoreError> {
-    let left = beside(&fs::canonicalize(dir).map_err(at(dir))?);
+    let left = with_suffix(&fs::canonicalize(dir).map_err(at(dir))?, DRAFT);
     if left.exists() { fs::remove_dir_all(&left).map_err(at(&left)) } else { Ok(()) }
-}
-
-fn at(path: &Path) -> impl Fn(io::Error) -> StoreError {
-    let path = path.to_owned();
-    move |error| StoreError::io(&path, error)
 }
 
 /// Copies the marker files to the new folder, syncs it, and swaps it with the old one.
 fn swap_in(dir: &Path, new: &Path) -> io::Result<()> {
     for name in Folder::CARRIED_OVER {
-        match fs::copy(dir.join(name), new.join(name)) {
-            Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
-            _ => {}
-        }
+        unless_missing(fs::copy(dir.join(name), new.join(name)))?;
     }
     // The engine never syncs its blobs, and the old store is about to be deleted.
     sync_all(new)?;
@@ -170,12 +163,8 @@ pub(crate) fn note_growth(dir: &Path, held: u64) -> io::Result<()> {
 
 /// Returns whether compaction would free much space. A store in which nothing was replaced takes
 /// less than half of `held`. `last` is the size after the last compaction.
-const fn is_grown(bytes: u64, held: u64, last: Option<u64>) -> bool {
-    let last = match last {
-        Some(last) => last,
-        None => 0,
-    };
-    bytes >= GROWN_BYTES_MIN && bytes >= held && bytes / 2 >= last / 4 * 3
+fn is_grown(bytes: u64, held: u64, last: Option<u64>) -> bool {
+    bytes >= GROWN_BYTES_MIN && bytes >= held && bytes / 2 >= last.unwrap_or(0) / 4 * 3
 }
 
 /// Compacts the store in `dir` if it is marked as grown and the disk has space for two copies.
@@ -230,12 +219,6 @@ pub fn serve(mut arguments: impl Iterator<Item = OsString>) -> ExitCode {
         }
         None => ExitCode::FAILURE,
     }
-}
-
-fn beside(dir: &Path) -> PathBuf {
-    let mut path = dir.as_os_str().to_owned();
-    path.push(DRAFT);
-    path.into()
 }
 
 /// Copies all trees, and closes both stores.

@@ -8,9 +8,11 @@ use std::fs::{self, OpenOptions};
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
+use dela_os::atomic_file::unless_missing;
 use dela_os::atomic_file::{folder_of, replace, sync_folder};
 
 use crate::error::StoreError;
+use crate::error::at;
 
 /// The file's magic number, which ends with the format version.
 const MAGIC: &[u8; 8] = b"delaac\0\x01";
@@ -29,32 +31,24 @@ impl Acts {
 
     /// Returns the acts in the order in which they were added.
     pub(crate) fn read(&self) -> Result<Vec<Vec<u8>>, StoreError> {
-        match fs::read(&self.path) {
-            Ok(bytes) => split(&bytes).ok_or_else(|| self.foreign()),
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Vec::new()),
-            Err(error) => Err(StoreError::io(&self.path, error)),
-        }
+        let bytes = unless_missing(fs::read(&self.path)).map_err(at(&self.path))?;
+        bytes.map_or(Ok(Vec::new()), |bytes| split(&bytes).ok_or_else(|| self.foreign()))
     }
 
     /// Writes the first acts, replacing any existing file.
     pub(crate) fn begin(&self, acts: &[Vec<u8>]) -> Result<(), StoreError> {
-        self.replace(acts).map_err(|error| StoreError::io(&self.path, error))
+        self.replace(acts).map_err(at(&self.path))
     }
 
     /// Adds acts; they are durable when this returns.
     pub(crate) fn add(&self, acts: &[Vec<u8>]) -> Result<(), StoreError> {
-        self.append(acts).map_err(|error| StoreError::io(&self.path, error))
+        self.append(acts).map_err(at(&self.path))
     }
 
     fn append(&self, acts: &[Vec<u8>]) -> io::Result<()> {
+        let Some(bytes) = unless_missing(fs::read(&self.path))? else { return self.replace(acts) };
         // Truncate a partly written act, which would otherwise hide all later ones.
-        let kept = match fs::read(&self.path) {
-            Ok(bytes) => split(&bytes).map_or(0, |kept| length(&kept)),
-            Err(error) if error.kind() == io::ErrorKind::NotFound => {
-                return self.replace(acts);
-            }
-            Err(error) => return Err(error),
-        };
+        let kept = split(&bytes).map_or(0, |kept| length(&kept));
         let mut file = OpenOptions::new().append(true).open(&self.path)?;
         file.set_len(kept)?;
         file.write_all(&joined(acts))?;

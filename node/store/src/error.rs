@@ -78,6 +78,11 @@ pub(crate) fn is_locked(error: &sled::Error) -> bool {
     matches!(error, sled::Error::Io(error) if error.to_string().contains("could not acquire lock"))
 }
 
+/// Returns a function that converts an I/O error at `path`, for use with `map_err`.
+pub(crate) fn at(path: &Path) -> impl Fn(io::Error) -> StoreError {
+    move |error| StoreError::io(path, error)
+}
+
 fn hint(error: &io::Error) -> &'static str {
     match error.kind() {
         io::ErrorKind::PermissionDenied | io::ErrorKind::ReadOnlyFilesystem => {

@@ -18,8 +18,10 @@ use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use dela_os::atomic_file::{replace, sync_folder};
+use dela_os::atomic_file::{unless_missing, with_suffix};
 
 use crate::error::StoreError;
+use crate::error::at;
 
 /// The current format version. Increase it for any change that an older delad would misread.
 const FORMAT: u32 = 2;
@@ -28,6 +30,7 @@ const FORMAT: u32 = 2;
 /// twice, but an engine that panics or runs out of memory does so every time.
 const UNFINISHED_MAX: u32 = 3;
 
+const LOCK: &str = ".lock";
 const VERSION: &str = "version";
 const OPENING: &str = "opening";
 const DAMAGED: &str = "damaged";
@@ -48,12 +51,6 @@ pub(crate) struct Folder {
     dir: PathBuf,
     /// The lock file is next to the folder, so the lock survives when the folder is moved.
     _lock: File,
-}
-
-fn lock_path(dir: &Path) -> PathBuf {
-    let mut path = dir.as_os_str().to_owned();
-    path.push(".lock");
-    path.into()
 }
 
 /// Deletes the damaged stores that were moved aside from `dir`.
@@ -88,9 +85,9 @@ impl Folder {
         if dir.exists() && !dir.is_dir() {
             return Err(StoreError::NotADirectory { dir: dir.to_owned() });
         }
-        fs::create_dir_all(dir).map_err(|error| StoreError::io(dir, error))?;
-        let path = lock_path(dir);
-        let lock = File::create(&path).map_err(|error| StoreError::io(&path, error))?;
+        fs::create_dir_all(dir).map_err(at(dir))?;
+        let path = with_suffix(dir, LOCK);
+        let lock = File::create(&path).map_err(at(&path))?;
         match lock.try_lock() {
             Ok(()) => Ok(Self { dir: dir.to_owned(), _lock: lock }),
             Err(TryLockError::WouldBlock) => Err(StoreError::InUse { dir: dir.to_owned() }),
@@ -100,8 +97,8 @@ impl Folder {
 
     /// Returns a folder that the parent process has already locked.
     pub(crate) fn locked_by_parent(dir: PathBuf) -> Result<Self, StoreError> {
-        let path = lock_path(&dir);
-        let lock = File::open(&path).map_err(|error| StoreError::io(&path, error))?;
+        let path = with_suffix(&dir, LOCK);
+        let lock = File::open(&path).map_err(at(&path))?;
         Ok(Self { dir, _lock: lock })
     }
 
@@ -134,7 +131,7 @@ impl Folder {
     /// Records that the open succeeded.
     pub(crate) fn end(&self) -> Result<(), StoreError> {
         let path = self.dir.join(OPENING);
-        fs::remove_file(&path).map_err(|error| StoreError::io(&path, error))
+        fs::remove_file(&path).map_err(at(&path))
     }
 
     /// Records damage found at run time, so that the next open moves the folder aside. If this
@@ -159,7 +156,7 @@ impl Folder {
             .truncate(false)
             .open(&path)
             .and_then(|mut file| file.write_all(&bytes))
-            .map_err(|error| StoreError::io(&path, error))
+            .map_err(at(&path))
     }
 
     /// Reads the flush marker. Returns `None` if it is missing or corrupt.
@@ -180,7 +177,7 @@ impl Folder {
         for name in self.names()? {
             if name.starts_with("snap.") {
                 let path = self.dir.join(name);
-                fs::remove_file(&path).map_err(|error| StoreError::io(&path, error))?;
+                fs::remove_file(&path).map_err(at(&path))?;
                 removed = true;
             }
         }
@@ -190,11 +187,7 @@ impl Folder {
     /// Moves the folder aside and creates an empty one. Returns the old folder's new path.
     pub(crate) fn set_aside(&self) -> Result<PathBuf, StoreError> {
         let now = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs());
-        let named = |mark: &str| {
-            let mut name = self.dir.as_os_str().to_owned();
-            name.push(format!(".damaged-{now}{mark}"));
-            PathBuf::from(name)
-        };
+        let named = |mark: &str| with_suffix(&self.dir, &format!(".damaged-{now}{mark}"));
         // The name is only taken if this happens twice in a second, in tests or restart loops.
         let aside = core::iter::once(named(""))
             .chain((2..=1_000).map(|again| named(&format!("-{again}"))))
@@ -205,7 +198,7 @@ impl Folder {
             Some(parent) => sync_folder(parent),
             None => Ok(()),
         });
-        synced.map_err(|error| StoreError::io(&self.dir, error))?;
+        synced.map_err(at(&self.dir))?;
         Ok(aside)
     }
 
@@ -248,28 +241,21 @@ impl Folder {
     }
 
     fn names(&self) -> Result<Vec<String>, StoreError> {
-        fs::read_dir(&self.dir)
-            .and_then(|entries| {
-                entries
-                    .map(|entry| entry.map(|entry| entry.file_name().to_string_lossy().into()))
-                    .collect()
-            })
-            .map_err(|error| StoreError::io(&self.dir, error))
+        let name =
+            |entry: io::Result<fs::DirEntry>| Ok(entry?.file_name().to_string_lossy().into());
+        fs::read_dir(&self.dir).and_then(|all| all.map(name).collect()).map_err(at(&self.dir))
     }
 
     /// Reads a marker file, or returns `None` if it is missing. Invalid UTF-8 is replaced, so that
     /// a corrupt file fails when it is parsed.
     fn read(&self, name: &str) -> Result<Option<String>, StoreError> {
         let path = self.dir.join(name);
-        match fs::read(&path) {
-            Ok(bytes) => Ok(Some(String::from_utf8_lossy(&bytes).into_owned())),
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-            Err(error) => Err(StoreError::io(&path, error)),
-        }
+        let bytes = unless_missing(fs::read(&path)).map_err(at(&path))?;
+        Ok(bytes.map(|bytes| String::from_utf8_lossy(&bytes).into_owned()))
     }
 
     fn write(&self, name: &str, text: &str) -> Result<(), StoreError> {
         let path = self.dir.join(name);
-        replace(&path, text.as_bytes()).map_err(|error| StoreError::io(&path, error))
+        replace(&path, text.as_bytes()).map_err(at(&path))
     }
 }

@@ -4,14 +4,17 @@
 //! unreadable file is an error and is never treated as zero, because an agency that forgot the mark
 //! would sign two records for the same position.
 
+use std::fs;
 use std::path::Path;
-use std::{fs, io};
 
 use dela_os::atomic_file::replace;
+use dela_os::atomic_file::unless_missing;
 use dela_protocol::record::Position;
 use dela_protocol::store::HighWater;
 
 use crate::error::StoreError;
+use crate::error::at;
+use crate::tables::{position_value, read_position};
 
 /// The file's magic number, which ends with the format version.
 const MAGIC: &[u8; 8] = b"delahw\0\x01";
@@ -20,11 +23,8 @@ const FILE_BYTES: usize = BODY_BYTES + 32;
 
 /// Reads the mark. Without a file, returns the mark of an agency that has never signed.
 pub(crate) fn read(path: &Path) -> Result<HighWater, StoreError> {
-    let bytes = match fs::read(path) {
-        Ok(bytes) => bytes,
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(HighWater::default()),
-        Err(error) => return Err(StoreError::io(path, error)),
-    };
+    let bytes = unless_missing(fs::read(path)).map_err(at(path))?;
+    let Some(bytes) = bytes else { return Ok(HighWater::default()) };
     decode(&bytes).map_err(|what| StoreError::HighWater { path: path.to_owned(), what })
 }
 
@@ -43,15 +43,13 @@ pub(crate) fn begin(path: &Path, is_known: bool) -> Result<HighWater, StoreError
 
 /// Writes the mark; it is durable when this returns.
 pub(crate) fn write(path: &Path, mark: HighWater) -> Result<(), StoreError> {
-    replace(path, &encode(mark)).map_err(|error| StoreError::io(path, error))
+    replace(path, &encode(mark)).map_err(at(path))
 }
 
 fn encode(mark: HighWater) -> Vec<u8> {
     let mut bytes = MAGIC.to_vec();
-    for position in [mark.reserved, mark.published] {
-        bytes.extend(position.epoch.to_be_bytes());
-        bytes.extend(position.seq.to_be_bytes());
-    }
+    bytes.extend(position_value(mark.reserved));
+    bytes.extend(position_value(mark.published));
     let checksum = blake3::hash(&bytes);
     bytes.extend(checksum.as_bytes());
     bytes
@@ -76,11 +74,7 @@ fn decode(bytes: &[u8]) -> Result<HighWater, String> {
     if blake3::hash(body).as_bytes() != checksum {
         return Err("its checksum does not match".to_owned());
     }
-    let position = |at: usize| {
-        let epoch = body.get(at..at + 4)?.try_into().ok()?;
-        let seq = body.get(at + 4..at + 12)?.try_into().ok()?;
-        Some(Position { epoch: u32::from_be_bytes(epoch), seq: u64::from_be_bytes(seq) })
-    };
+    let position = |start: usize| read_position(body.get(start..start + 12)?).ok();
     match (position(8), position(20)) {
         (Some(reserved), Some(published)) => Ok(HighWater { reserved, published }),
         _ => Err("it is truncated".to_owned()),

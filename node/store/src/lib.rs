@@ -10,7 +10,7 @@
 
 use std::panic::{self, AssertUnwindSafe};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
+use std::sync::Arc;
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -20,6 +20,7 @@ use dela_protocol::id::{AgencyId, EntityId, FederationId};
 use dela_protocol::record::{Position, Record, RecordKind};
 use dela_protocol::store::{Batch, HighWater, Standing, Store};
 use dela_protocol::time::Timestamp;
+use parking_lot::{Mutex, RwLock};
 
 mod bundle;
 mod check;
@@ -204,13 +205,14 @@ impl SledStore {
         let shared = &self.shared;
         let Some(number) = shared.number(agency) else { return Ok(()) };
         let last = shared.check_damage(commit::note(&shared.tables, number, entity, at))?;
-        shared.directory_mut().last_change = last;
+        shared.directory.write().last_change = last;
         Ok(())
     }
 
     /// Requests a compaction at the next start if the store is much larger than its records need.
     pub fn note_growth(&self) {
-        let held = self.shared.directory().catalogues.iter().map(|catalogue| catalogue.bytes).sum();
+        let held =
+            self.shared.directory.read().catalogues.iter().map(|catalogue| catalogue.bytes).sum();
         let dir = self.shared.folder.dir();
         if let Err(error) = compaction::note_growth(dir, held) {
             tracing::debug!(%error, "cannot determine the size of the store");
@@ -372,23 +374,15 @@ impl Shared {
     }
 
     fn number(&self, agency: &AgencyId) -> Option<u32> {
-        self.directory().number(agency)
+        self.directory.read().number(agency)
     }
 
     fn agency(&self, number: u32) -> Option<AgencyId> {
-        self.directory().id(number)
-    }
-
-    fn directory(&self) -> RwLockReadGuard<'_, Directory> {
-        self.directory.read().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    fn directory_mut(&self) -> RwLockWriteGuard<'_, Directory> {
-        self.directory.write().unwrap_or_else(PoisonError::into_inner)
+        self.directory.read().id(number)
     }
 
     fn verify(&self) -> Result<Verified, StoreError> {
-        let directory = self.directory();
+        let directory = self.directory.read();
         let mut again = Directory { ids: directory.ids.clone(), ..Directory::default() };
         self.check_damage(self.tables.check(&mut again, &self.federation, true))
     }
@@ -445,7 +439,7 @@ impl Store for SledStore {
     type Error = StoreError;
 
     fn catalogues(&self) -> Result<Vec<Catalogue>, StoreError> {
-        let directory = self.shared.directory();
+        let directory = self.shared.directory.read();
         Ok(directory.catalogues.iter().map(|catalogue| Catalogue::clone(catalogue)).collect())
     }
 
@@ -455,7 +449,7 @@ impl Store for SledStore {
         entity: &EntityId,
     ) -> Result<Option<Position>, StoreError> {
         let number = self.shared.number(agency);
-        Ok(number.and_then(|number| self.shared.tables.newest().position(number, entity)))
+        Ok(number.and_then(|number| self.shared.tables.newest.read().position(number, entity)))
     }
 
     fn record(&self, agency: &AgencyId, position: Position) -> Result<Option<Record>, StoreError> {
@@ -479,13 +473,13 @@ impl Store for SledStore {
         after: Position,
         bytes_max: usize,
     ) -> Result<Vec<Record>, StoreError> {
-        let checked = self.shared.directory().of(agency).map(|catalogue| catalogue.checked);
+        let checked = self.shared.directory.read().of(agency).map(|catalogue| catalogue.checked);
         let after = after.max(checked.unwrap_or(Position::START));
         let is_wanted = |label: RecordHeader| label.standing == Standing::Unverified;
         let records = self.shared.records_after(agency, after, bytes_max, is_wanted)?;
         // Cache the records, because the search indexer reads them once they are verified.
         if let Some(number) = self.shared.number(agency) {
-            let mut recent = self.shared.tables.recent();
+            let mut recent = self.shared.tables.recent.lock();
             for record in &records {
                 recent.add(number, record, Standing::Unverified);
             }
@@ -553,7 +547,7 @@ impl Store for SledStore {
         let last =
             shared.check_damage(shared.tables.last_commit())?.map_or(0, |commit| commit.last());
         let failed = |error| StoreError::io(shared.folder.dir(), error);
-        let files = self.files.get_mut().unwrap_or_else(PoisonError::into_inner);
+        let files = self.files.get_mut();
         let blobs = files.blobs().map_err(failed)?;
         shared.check_damage(shared.tables.trees().and_then(|trees| Ok(trees.db.flush()?)))?;
         // Sync before the flush marker and the high-water mark are written, since they must never
@@ -578,7 +572,7 @@ impl SledStore {
         let plan = CommitPlan::of(
             &batch,
             &shared.tables,
-            &shared.directory(),
+            &shared.directory.read(),
             &mut self.packer,
             self.changes_max,
         );
@@ -587,7 +581,7 @@ impl SledStore {
         let (agency, changed) = (batch.catalogue.id(), plan.removed.iter().chain(added));
         shared.removals.observe(&agency, changed);
         // For a new agency, hold the lock so that no reader sees its number without its id.
-        let directory = plan.new_agency.map(|agency| (shared.directory_mut(), agency));
+        let directory = plan.new_agency.map(|agency| (shared.directory.write(), agency));
         shared.check_damage(plan.write(&shared.tables))?;
         if let Some((mut directory, agency)) = directory {
             directory.add(agency);
@@ -602,7 +596,7 @@ impl SledStore {
     /// see, so it must be updated together with the end of the change log.
     fn show(&self, written: PendingCommit) {
         let PendingCommit { number, catalogue, last_change } = written;
-        self.shared.directory_mut().set_catalogue(number, catalogue, last_change);
+        self.shared.directory.write().set_catalogue(number, catalogue, last_change);
     }
 }
 

@@ -57,19 +57,19 @@ impl Reader {
 
     /// Returns the state of every agency's catalogue.
     pub fn catalogues(&self) -> Vec<Arc<Catalogue>> {
-        self.shared.directory().catalogues.clone()
+        self.shared.directory.read().catalogues.clone()
     }
 
     /// Returns the state of every agency's catalogue, and the number of the last change that this
     /// state includes.
     pub fn catalogues_through(&self) -> (Vec<Arc<Catalogue>>, u64) {
-        let directory = self.shared.directory();
+        let directory = self.shared.directory.read();
         (directory.catalogues.clone(), directory.last_change)
     }
 
     /// Returns the state of one agency's catalogue.
     pub fn catalogue(&self, agency: &AgencyId) -> Option<Arc<Catalogue>> {
-        self.shared.directory().of(agency).cloned()
+        self.shared.directory.read().of(agency).cloned()
     }
 
     /// Returns the newest record about an entity, which may be a withdrawal.
@@ -110,7 +110,7 @@ impl Reader {
 
     /// Returns the agency that owns an entity, without reading the record.
     pub fn agency_of(&self, entity: &EntityId) -> Option<AgencyId> {
-        let first = self.shared.tables.newest().onwards(*entity).next();
+        let first = self.shared.tables.newest.read().onwards(*entity).next();
         let (_, number, _) = first.filter(|(found, ..)| found == entity)?;
         self.shared.agency(number)
     }
@@ -186,7 +186,7 @@ impl Reader {
     fn entities_from(&self, first: EntityId) -> impl Iterator<Item = EntityId> {
         let mut before = None;
         core::iter::from_fn(move || {
-            let newest = self.shared.tables.newest();
+            let newest = self.shared.tables.newest.read();
             let mut onwards = newest.onwards(before.unwrap_or(first));
             before = Some(onwards.find(|(entity, ..)| Some(*entity) != before)?.0);
             before
@@ -209,7 +209,7 @@ impl Reader {
     }
 
     fn find_changes(&self, number: u64, limit: usize) -> Result<Vec<Change>, TableError> {
-        let last = self.shared.directory().last_change;
+        let last = self.shared.directory.read().last_change;
         let trees = self.shared.tables.trees()?;
         let log = &trees.changes;
         let next = number.saturating_add(1).to_be_bytes();
@@ -239,7 +239,7 @@ impl Reader {
 
     /// Returns the number of the last visible change, or 0 if there is none.
     pub fn last_change(&self) -> Result<u64, StoreError> {
-        Ok(self.shared.directory().last_change)
+        Ok(self.shared.directory.read().last_change)
     }
 
     /// Returns the number of the oldest change in the log, or 1 if the log is empty. A consumer
@@ -314,7 +314,7 @@ impl Shared {
             Standing::Verified => true,
             Standing::Quarantined => false,
             Standing::Unverified => {
-                let directory = self.directory();
+                let directory = self.directory.read();
                 let catalogue = directory.catalogue(number);
                 catalogue.is_some_and(|catalogue| position <= catalogue.checked)
             }

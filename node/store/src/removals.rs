@@ -10,7 +10,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::{fs, io};
 
 use dela_os::atomic_file;
@@ -22,6 +22,7 @@ use dela_protocol::limits::{REMOVAL_AGENCIES_MAX, REMOVALS_MAX};
 use dela_protocol::record::{Position, Record, RecordKind};
 use dela_protocol::removal::RemovalSet;
 use dela_protocol::table_schema::FileSchemas;
+use parking_lot::Mutex;
 
 use crate::{Reader, StoreError};
 
@@ -85,10 +86,6 @@ impl Removals {
         Ok(Self { folder, state: Mutex::new(state) })
     }
 
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Returns the data folder.
     pub fn data_folder(&self) -> &Path {
         atomic_file::folder_of(&self.folder)
@@ -96,27 +93,32 @@ impl Removals {
 
     /// Returns an agency's removals, if it has any.
     pub fn of(&self, agency: &AgencyId) -> Option<Arc<RemovalSet>> {
-        self.state().sets.get(agency).map(|(set, _)| Arc::clone(set))
+        self.state.lock().sets.get(agency).map(|(set, _)| Arc::clone(set))
     }
 
     /// Returns the digest of each agency's signed removals.
     pub fn digests(&self) -> BTreeMap<AgencyId, Digest> {
-        self.state().sets.iter().filter_map(|(id, (_, digest))| Some((*id, (*digest)?))).collect()
+        self.state
+            .lock()
+            .sets
+            .iter()
+            .filter_map(|(id, (_, digest))| Some((*id, (*digest)?)))
+            .collect()
     }
 
     /// Returns a number that grows whenever removals, or records that they concern, change.
     pub fn revision(&self) -> u64 {
-        self.state().revision
+        self.state.lock().revision
     }
 
     /// Returns the revision at which an agency was last marked, or 0.
     pub fn revision_of(&self, agency: &AgencyId) -> u64 {
-        self.state().revisions.get(agency).copied().unwrap_or_default()
+        self.state.lock().revisions.get(agency).copied().unwrap_or_default()
     }
 
     /// Returns whether a set for another agency would stay within the limits.
     pub fn has_room(&self) -> bool {
-        let state = self.state();
+        let state = self.state.lock();
         let total: usize = state.sets.values().map(|(set, _)| set.removals().len()).sum();
         // One slot is reserved for the node's own agency.
         state.sets.len() + 1 < REMOVAL_AGENCIES_MAX && total < REMOVALS_MAX
@@ -136,7 +138,7 @@ impl Removals {
                 return result;
             }
             let (is_new, digest) = (!set.removals().eq(held.removals()), set.digest());
-            let mut state = self.state();
+            let mut state = self.state.lock();
             if state.sets.get(&id).map(|(set, _)| set) == before.as_ref() {
                 state.sets.insert(id, (Arc::new(set), digest));
                 state.unsaved.insert(id);
@@ -156,7 +158,7 @@ impl Removals {
         mut records: impl Iterator<Item = &'a Record>,
     ) {
         if self.of(agency).is_some_and(|set| records.any(|record| set.concerns(record))) {
-            self.state().mark(*agency);
+            self.state.lock().mark(*agency);
             // The marker must be on the disk before the commit. A failure is retried later.
             self.save().ok();
         }
@@ -164,19 +166,19 @@ impl Removals {
 
     /// Returns whether some change is not on the disk.
     pub fn is_unsaved(&self) -> bool {
-        !self.state().unsaved.is_empty()
+        !self.state.lock().unsaved.is_empty()
     }
 
     /// Returns whether an agency's removals are on the disk.
     pub fn is_stored(&self, agency: &AgencyId) -> bool {
-        !self.state().unsaved.contains(agency)
+        !self.state.lock().unsaved.contains(agency)
     }
 
     /// Writes the changed sets and their markers. Only the store's owner calls this.
     pub fn save(&self) -> io::Result<()> {
         loop {
             let (id, set, is_marked) = {
-                let mut state = self.state();
+                let mut state = self.state.lock();
                 let Some(id) = state.unsaved.pop_first() else { return Ok(()) };
                 let set = state.sets.get(&id).map(|(set, _)| Arc::clone(set));
                 (id, set, state.marked.contains_key(&id))
@@ -191,7 +193,7 @@ impl Removals {
                 atomic_file::replace_private(&self.folder.join(id.to_string()), &bytes)
             };
             write().inspect_err(|_| {
-                self.state().unsaved.insert(id);
+                self.state.lock().unsaved.insert(id);
             })?;
         }
     }
@@ -202,18 +204,18 @@ impl Removals {
 
     /// Returns the agencies whose records await erasure, each with its [`Self::revision_of`].
     pub fn marked(&self) -> BTreeMap<AgencyId, u64> {
-        self.state().marked.clone()
+        self.state.lock().marked.clone()
     }
 
     /// Returns whether a peer is waiting for an erasure.
     pub fn is_erasure_requested(&self) -> bool {
-        self.state().is_requested
+        self.state.lock().is_requested
     }
 
     /// Returns whether the records that an agency had replaced by `position` are erased, and
     /// requests an erasure if they are not.
     pub fn require_erased(&self, agency: &AgencyId, position: Position) -> bool {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         let is_erased = state.erased.get(agency).is_some_and(|erased| *erased >= position);
         state.is_requested |= !is_erased;
         is_erased
@@ -224,12 +226,12 @@ impl Removals {
         let catalogues = reader.catalogues();
         let heads = catalogues.iter().map(|it| (it.id(), it.head.as_ref().map(Head::position)));
         let positions = heads.map(|(id, head)| (id, head.unwrap_or(Position::START))).collect();
-        Erasure { marked: self.state().marked.clone(), positions }
+        Erasure { marked: self.state.lock().marked.clone(), positions }
     }
 
     /// Records that an erasure is complete.
     pub fn end_erasure(&self, erasure: Erasure) {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         (state.erased, state.is_requested) = (erasure.positions, false);
         for (agency, revision) in erasure.marked {
             if state.marked.get(&agency) == Some(&revision) {
@@ -252,11 +254,7 @@ impl State {
 
 fn read(folder: &Path) -> io::Result<State> {
     let mut state = State::default();
-    let entries = match fs::read_dir(folder) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(state),
-        entries => entries?,
-    };
-    for entry in entries {
+    for entry in atomic_file::unless_missing(fs::read_dir(folder))?.into_iter().flatten() {
         let path = entry?.path();
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         if let Some(Ok(agency)) = name.strip_suffix(MARKER).map(str::parse) {

@@ -22,7 +22,7 @@
 
 use core::ops::Bound;
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
+use std::sync::Arc;
 
 use dela_protocol::catalogue::Catalogue;
 use dela_protocol::id::{AgencyId, EntityId, FederationId};
@@ -30,6 +30,7 @@ use dela_protocol::record::{Position, Record};
 use dela_protocol::set_digest::SetDigest;
 use dela_protocol::store::Standing;
 use dela_protocol::time::Timestamp;
+use parking_lot::{Mutex, RwLock};
 
 use crate::bundle::Bundle;
 use crate::latest;
@@ -77,8 +78,8 @@ pub(crate) struct Tables {
     pub(crate) engine: RwLock<Option<Arc<Trees>>>,
     /// A commit holds the write lock, so a reader with the lock finds every record that the index
     /// refers to. Lock order: the [`Directory`] first, then this.
-    newest: RwLock<LatestPositions>,
-    recent: Mutex<RecentCache>,
+    pub(crate) newest: RwLock<LatestPositions>,
+    pub(crate) recent: Mutex<RecentCache>,
 }
 
 /// A failure to read or write a table.
@@ -172,21 +173,9 @@ impl Tables {
     /// Returns the trees, for one lookup. A rewrite waits until they are dropped, and blocks this
     /// call meanwhile, so a reader must drop them before it calls this again or takes a lock.
     pub(crate) fn trees(&self) -> Result<Arc<Trees>, TableError> {
-        let trees = self.engine.read().unwrap_or_else(PoisonError::into_inner).clone();
+        let trees = self.engine.read().clone();
         let closed = || std::io::Error::other("the store could not be opened again");
         trees.ok_or_else(|| sled::Error::Io(closed()).into())
-    }
-
-    pub(crate) fn newest(&self) -> RwLockReadGuard<'_, LatestPositions> {
-        self.newest.read().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    pub(crate) fn newest_mut(&self) -> RwLockWriteGuard<'_, LatestPositions> {
-        self.newest.write().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    pub(crate) fn recent(&self) -> MutexGuard<'_, RecentCache> {
-        self.recent.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Reads the agency numbers. [`Self::check`] fills in the catalogues.
@@ -258,7 +247,7 @@ impl Tables {
 
     /// Checks that the newest record of every entity exists.
     fn check_entities(&self) -> Result<(), TableError> {
-        let newest = self.newest();
+        let newest = self.newest.read();
         let all = newest.onwards(EntityId::from_bytes([0; EntityId::BYTES]));
         let mut places: Vec<_> = all.map(|(_, number, position)| (number, position)).collect();
         // In this order each page of the engine is read once.
@@ -350,7 +339,7 @@ impl Tables {
         number: u32,
         position: Position,
     ) -> Result<Option<(Record, Standing)>, TableError> {
-        if let Some(found) = self.recent().take(number, position) {
+        if let Some(found) = self.recent.lock().take(number, position) {
             return Ok(Some(found));
         }
         let Some(bundle) = self.bundle(number, Bound::Included(position))? else { return Ok(None) };
@@ -367,7 +356,7 @@ impl Tables {
     ) -> impl Iterator<Item = Result<(u32, Record, Standing), TableError>> {
         let mut before = None;
         core::iter::from_fn(move || {
-            let newest = self.newest();
+            let newest = self.newest.read();
             let mut places = newest.onwards(*entity).take_while(|(found, ..)| found == entity);
             let (_, number, position) =
                 places.find(|(_, number, _)| Some(*number) > before && is_wanted(*number))?;
@@ -441,10 +430,8 @@ pub(crate) fn record_key(number: u32, position: Position) -> [u8; 16] {
 
 /// Decodes the agency number in a record key.
 pub(crate) fn key_number(key: &[u8]) -> Result<u32, TableError> {
-    key.first_chunk()
-        .copied()
-        .map(u32::from_be_bytes)
-        .ok_or_else(|| damaged("a record's key is invalid"))
+    let number = key.first_chunk().ok_or_else(|| damaged("a record's key is invalid"))?;
+    Ok(u32::from_be_bytes(*number))
 }
 
 /// Decodes the position in a record key.
@@ -462,12 +449,9 @@ pub(crate) fn entity_key(entity: &EntityId, number: u32) -> [u8; 20] {
 
 /// Decodes an entity key into the entity id and the agency number.
 pub(crate) fn key_entity(key: &[u8]) -> Result<(EntityId, u32), TableError> {
-    let (entity, number) =
-        key.split_at_checked(16).ok_or_else(|| damaged("an entity's key is invalid"))?;
-    array(entity)
-        .map(EntityId::from_bytes)
-        .zip(array(number).map(u32::from_be_bytes))
-        .ok_or_else(|| damaged("an entity's key is invalid"))
+    let [entity @ .., a, b, c, d] =
+        array::<20>(key).ok_or_else(|| damaged("an entity's key is invalid"))?;
+    Ok((EntityId::from_bytes(entity), u32::from_be_bytes([a, b, c, d])))
 }
 
 /// Encodes a position.
@@ -480,13 +464,9 @@ pub(crate) fn position_value(position: Position) -> [u8; 12] {
 
 /// Decodes a position.
 pub(crate) fn read_position(value: &[u8]) -> Result<Position, TableError> {
-    let (epoch, seq) = value.split_at_checked(4).ok_or_else(|| damaged("a position is invalid"))?;
-    match (array(epoch), array(seq)) {
-        (Some(epoch), Some(seq)) => {
-            Ok(Position { epoch: u32::from_be_bytes(epoch), seq: u64::from_be_bytes(seq) })
-        }
-        _ => Err(damaged("a position is invalid")),
-    }
+    let [a, b, c, d, seq @ ..] =
+        array::<12>(value).ok_or_else(|| damaged("a position is invalid"))?;
+    Ok(Position { epoch: u32::from_be_bytes([a, b, c, d]), seq: u64::from_be_bytes(seq) })
 }
 
 fn missing() -> TableError {
