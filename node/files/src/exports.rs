@@ -13,6 +13,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
+use dela_os::atomic_file::unless_missing;
 use dela_os::data_folder;
 use dela_protocol::id::FileId;
 
@@ -28,14 +29,6 @@ const EXTENSION: &str = "export";
 /// Returns the folder of exports, given a folder of files.
 fn folder(files: &Path) -> PathBuf {
     files.with_file_name(data_folder::EXPORTS)
-}
-
-/// Treats a missing file as success: another thread may have removed it.
-fn unless_missing<T>(result: io::Result<T>) -> io::Result<Option<T>> {
-    match result {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-        other => other.map(Some),
-    }
 }
 
 /// Removes all exports, given a folder of files.

@@ -7,11 +7,13 @@
 use std::collections::HashMap;
 use std::fs::{File, Metadata};
 use std::io::{self, Seek as _};
+use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+
 use std::time::{Duration, Instant, SystemTime};
 
 use dela_protocol::id::FileId;
+use parking_lot::Mutex;
 
 use crate::repair::FaultObserver;
 use crate::{CheckedFile, Contents, Files, PIECES, Parsing, TABLES, with_suffix};
@@ -71,9 +73,7 @@ struct Stamp {
 }
 
 impl Stamp {
-    #[cfg(unix)]
     fn of(metadata: &Metadata) -> Self {
-        use std::os::unix::fs::MetadataExt as _;
         // Unlike the modification time, the change time cannot be set back.
         let since = Duration::new(
             metadata.ctime().try_into().unwrap_or_default(),
@@ -81,11 +81,6 @@ impl Stamp {
         );
         let changed = SystemTime::UNIX_EPOCH.checked_add(since);
         Self { bytes: metadata.len(), inode: metadata.ino(), changed }
-    }
-
-    #[cfg(not(unix))]
-    fn of(metadata: &Metadata) -> Self {
-        Self { bytes: metadata.len(), inode: 0, changed: metadata.modified().ok() }
     }
 
     fn is_settled(self) -> bool {
@@ -96,12 +91,8 @@ impl Stamp {
 }
 
 impl Verdicts {
-    fn cache(&self) -> MutexGuard<'_, HashMap<FileId, Verdict>> {
-        self.cache.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     pub(crate) fn forget(&self, file: &FileId) {
-        self.cache().remove(file);
+        self.cache.lock().remove(file);
     }
 }
 
@@ -134,7 +125,7 @@ impl Files {
         }
         let is_large = self.verified_bytes(file) > SMALL_FILE_BYTES_MAX;
         let lock = if is_large { &self.verdicts.hashing_large } else { &self.verdicts.hashing };
-        let _alone = lock.lock().unwrap_or_else(PoisonError::into_inner);
+        let _alone = lock.lock();
         if let Some(known) = self.known_condition(file, age_max) {
             return known;
         }
@@ -154,7 +145,10 @@ impl Files {
             tracing::error!(path = %path.display(), "a stored file is damaged and is not served");
         }
         if is_settled {
-            self.verdicts.cache().insert(*file, Verdict { stamps, condition, at: Instant::now() });
+            self.verdicts
+                .cache
+                .lock()
+                .insert(*file, Verdict { stamps, condition, at: Instant::now() });
         }
         condition
     }
@@ -165,7 +159,7 @@ impl Files {
         if let [None, ..] = stamps {
             return Some(Condition::Missing);
         }
-        let verdict = self.verdicts.cache().get(file).copied()?;
+        let verdict = self.verdicts.cache.lock().get(file).copied()?;
         (verdict.stamps == stamps && verdict.at.elapsed() < age_max).then_some(verdict.condition)
     }
 

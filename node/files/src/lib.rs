@@ -14,10 +14,11 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use dela_os::atomic_file::{unless_missing, with_suffix};
 use dela_os::disk::Disk;
 use dela_os::{atomic_file, data_folder};
 use dela_protocol::id::{FileId, Sha256};
-use dela_protocol::pieces::{Leaves, PIECE_BYTES, PieceQuestion};
+use dela_protocol::pieces::{self, Leaves, PIECE_BYTES, PieceQuestion};
 use sha2::Digest as _;
 
 mod cached;
@@ -187,25 +188,13 @@ impl Files {
 
     /// Hashes and syncs a completely written draft.
     pub fn received(draft: Draft) -> io::Result<Received> {
-        let mut file = File::open(draft.path())?;
-        let (mut blake3, mut sha256) = (blake3::Hasher::new(), sha2::Sha256::new());
-        let (mut leaves, mut piece, mut bytes) = (Leaves::default(), Vec::new(), 0_u64);
-        loop {
-            piece.clear();
-            (&mut file).take(PIECE_BYTES).read_to_end(&mut piece)?;
-            if piece.is_empty() && bytes > 0 {
-                break;
-            }
-            blake3.update(&piece);
-            sha256.update(&piece);
-            leaves.push(&piece);
-            bytes += u64::try_from(piece.len()).unwrap_or(u64::MAX);
-            if piece.is_empty() {
-                break;
-            }
-        }
-        file.sync_all()?;
-        let file = FileId::from_bytes(*blake3.finalize().as_bytes());
+        let opened = File::open(draft.path())?;
+        let (mut sha256, mut bytes) = (sha2::Sha256::new(), 0);
+        let (file, leaves) = hash_pieces(&opened, |piece| {
+            sha256.update(piece);
+            bytes += piece.len() as u64;
+        })?;
+        opened.sync_all()?;
         let sha256 = Sha256::from_bytes(sha256.finalize().into());
         Ok(Received { draft, leaves, file, sha256, bytes })
     }
@@ -286,11 +275,9 @@ impl Files {
             let name = entry.file_name();
             let file = name.to_string_lossy().strip_suffix(NOTE).and_then(|name| name.parse().ok());
             let Some(file) = file else { continue };
-            match fs::read(entry.path()) {
-                // It was removed meanwhile.
-                Err(error) if error.kind() == io::ErrorKind::NotFound => {}
-                read => notes.push((file, String::from_utf8_lossy(&read?).into_owned())),
-            }
+            // It may have been removed meanwhile.
+            let note = unless_missing(fs::read(entry.path()))?;
+            notes.extend(note.map(|note| (file, String::from_utf8_lossy(&note).into_owned())));
         }
         Ok(notes)
     }
@@ -313,10 +300,7 @@ impl Files {
             // Delete the file first. Sidecars that a crash leaves are removed at the next start.
             let beside = SIDECARS.iter().map(|end| with_suffix(&path, end));
             for path in core::iter::once(path.clone()).chain(beside) {
-                match fs::remove_file(path) {
-                    Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
-                    _ => {}
-                }
+                unless_missing(fs::remove_file(path))?;
             }
         }
         if self.parsing == Parsing::Never { Ok(()) } else { self.remove_exports(gone) }
@@ -343,6 +327,19 @@ pub fn contents_beside(path: &Path) -> io::Result<Contents> {
     }
 }
 
+/// Returns the hash of a file and the hashes of its pieces, and passes each piece to `visit`.
+fn hash_pieces(file: &File, mut visit: impl FnMut(&[u8])) -> io::Result<(FileId, Leaves)> {
+    let (mut whole, mut leaves, mut piece) = (blake3::Hasher::new(), Leaves::default(), Vec::new());
+    for _ in 0..pieces::count(file.metadata()?.len()) {
+        piece.clear();
+        file.take(PIECE_BYTES).read_to_end(&mut piece)?;
+        whole.update(&piece);
+        leaves.push(&piece);
+        visit(&piece);
+    }
+    Ok((FileId::from_bytes(*whole.finalize().as_bytes()), leaves))
+}
+
 /// Makes a hard link, or a durable copy on a file system without links.
 fn link_or_copy(from: &Path, to: &Path) -> io::Result<()> {
     fs::hard_link(from, to).or_else(|error| {
@@ -352,12 +349,6 @@ fn link_or_copy(from: &Path, to: &Path) -> io::Result<()> {
         fs::copy(from, to)?;
         File::open(to)?.sync_all()
     })
-}
-
-fn with_suffix(path: &Path, end: &str) -> PathBuf {
-    let mut name = path.as_os_str().to_owned();
-    name.push(end);
-    name.into()
 }
 
 #[cfg(test)]

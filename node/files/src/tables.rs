@@ -8,11 +8,12 @@
 use std::fs::{self, File};
 use std::io;
 use std::path::Path;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use dela_protocol::id::FileId;
 use dela_tables::{Damaged, Refusal, TableFile};
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::{CheckedFile, Contents, Draft, Files, TABLES, with_suffix};
 
@@ -52,7 +53,7 @@ struct CachedTable {
 
 impl TableCache {
     fn entries(&self) -> MutexGuard<'_, Vec<CachedTable>> {
-        let mut entries = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut entries = self.0.lock();
         entries.retain(|one| one.opened_at.elapsed() < CACHED_FOR && !one.storage.is_damaged());
         entries
     }

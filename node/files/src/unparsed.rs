@@ -4,15 +4,15 @@
 //! scrubbing schedule survives a restart.
 
 use std::fs::{self, File};
-use std::io::{self, Read as _};
+use std::io;
 use std::path::Path;
 use std::time::SystemTime;
 
 use dela_os::atomic_file;
 use dela_protocol::id::FileId;
-use dela_protocol::pieces::{self, Leaves, PIECE_BYTES};
+use dela_protocol::pieces::Leaves;
 
-use crate::{Files, NOTE, PIECES, is_damage, with_suffix};
+use crate::{Files, NOTE, PIECES, hash_pieces, is_damage, with_suffix};
 
 impl Files {
     /// Moves a verified and synced file from `source` into the folder, durably.
@@ -41,7 +41,7 @@ impl Files {
     /// repaired where necessary, and the time is recorded.
     pub fn scrub(&self, file: &FileId) -> io::Result<bool> {
         let path = self.place(file);
-        let leaves = match hash(&path) {
+        let leaves = match File::open(&path).and_then(|opened| hash_pieces(&opened, |_| {})) {
             Ok((found, leaves)) if found == *file => leaves,
             Err(error) if !is_damage(&error) => return Err(error),
             Ok(_) | Err(_) => return Ok(false),
@@ -54,19 +54,6 @@ impl Files {
         }
         Ok(true)
     }
-}
-
-/// Returns the hash of a file, and those of its pieces.
-fn hash(path: &Path) -> io::Result<(FileId, Leaves)> {
-    let mut file = File::open(path)?;
-    let (mut whole, mut leaves, mut piece) = (blake3::Hasher::new(), Leaves::default(), Vec::new());
-    for _ in 0..pieces::count(file.metadata()?.len()) {
-        piece.clear();
-        (&mut file).take(PIECE_BYTES).read_to_end(&mut piece)?;
-        whole.update(&piece);
-        leaves.push(&piece);
-    }
-    Ok((FileId::from_bytes(*whole.finalize().as_bytes()), leaves))
 }
 
 #[cfg(test)]
