@@ -8,17 +8,19 @@
 //! elsewhere.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use dela_catalogue::quality::Rating;
 use dela_protocol::api::DatasetKind;
 use dela_protocol::id::AgencyId;
+use parking_lot::Mutex;
 use tantivy::collector::{Collector, SegmentCollector};
 use tantivy::columnar::{Column, StrColumn};
 use tantivy::query::AllQuery;
 use tantivy::{DocId, Score, SegmentOrdinal, SegmentReader};
 use time::OffsetDateTime;
 
+use crate::collecting::{first_ordinal, text_at};
 use crate::{Search, SearchError, Term, schema};
 
 /// The number of bits in a set of quality marks.
@@ -99,8 +101,7 @@ impl Tallies {
 }
 
 /// The cached statistics, with the index generation that they were computed from.
-#[derive(Debug, Default)]
-pub(crate) struct CachedTallies(Mutex<Option<(u64, Arc<Tallies>)>>);
+pub(crate) type CachedTallies = Mutex<Option<(u64, Arc<Tallies>)>>;
 
 impl Search {
     /// Returns the statistics of each agency. They are cached until the index changes.
@@ -108,7 +109,7 @@ impl Search {
         let searcher = self.inner.reader.searcher();
         let generation = searcher.generation().generation_id();
         // The lock is held during the computation, so that concurrent callers wait for its result.
-        let mut cached = self.inner.tallies.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut cached = self.inner.tallies.lock();
         if let Some((of, tallies)) = &*cached
             && *of == generation
         {
@@ -211,11 +212,11 @@ impl SegmentCollector for TallyOfSegment {
     type Fruit = tantivy::Result<SegmentSums>;
 
     fn collect(&mut self, doc: DocId, _: Score) {
-        let Some(agency) = first(self.agency.as_ref(), doc) else { return };
+        let Some(agency) = first_ordinal(self.agency.as_ref(), doc) else { return };
         let slot = usize::try_from(agency).ok().and_then(|agency| self.parts.get_mut(agency));
         let Some(slot) = slot else { return };
         let AgencySums { tally, high_value } = &mut **slot.get_or_insert_default();
-        let kind = first(self.kind.as_ref(), doc);
+        let kind = first_ordinal(self.kind.as_ref(), doc);
         let [dataset, service, series] = self.kinds.map(|known| kind.is_some() && kind == known);
         tally.data_services += u64::from(service);
         tally.dataset_series += u64::from(series);
@@ -223,8 +224,8 @@ impl SegmentCollector for TallyOfSegment {
             return;
         }
         tally.datasets += 1;
-        tally.without_licence += u64::from(first(self.licence.as_ref(), doc).is_none());
-        tally.without_format += u64::from(first(self.format.as_ref(), doc).is_none());
+        tally.without_licence += u64::from(first_ordinal(self.licence.as_ref(), doc).is_none());
+        tally.without_format += u64::from(first_ordinal(self.format.as_ref(), doc).is_none());
         count_bits(&mut tally.of_datasets, self.marks.first(doc).unwrap_or_default());
         for marks in self.form_marks.values_for_doc(doc) {
             tally.distributions += 1;
@@ -251,29 +252,17 @@ impl SegmentCollector for TallyOfSegment {
             let Some(part) = part else { continue };
             let AgencySums { mut tally, high_value } = *part;
             for (term, count) in high_value {
-                if let Some(code) = value(self.high_value.as_ref(), term)? {
+                if let Some(code) = text_at(self.high_value.as_ref(), term)? {
                     tally.high_value.insert(code, count);
                 }
             }
-            let agency = value(self.agency.as_ref(), number)?;
+            let agency = text_at(self.agency.as_ref(), number)?;
             if let Some(agency) = agency.and_then(|agency| agency.parse().ok()) {
                 parts.push((agency, tally));
             }
         }
         Ok(parts)
     }
-}
-
-/// Returns the term ordinal of a document's first value.
-fn first(column: Option<&StrColumn>, doc: DocId) -> Option<u64> {
-    column?.ords().first(doc)
-}
-
-/// Returns the value with this term ordinal.
-fn value(column: Option<&StrColumn>, number: u64) -> tantivy::Result<Option<String>> {
-    let Some(column) = column else { return Ok(None) };
-    let mut text = String::new();
-    Ok(column.ord_to_str(number, &mut text)?.then_some(text))
 }
 
 /// Returns the year of a Unix time. Returns `None` for 0, which marks an unreadable date, and for

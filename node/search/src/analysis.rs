@@ -7,7 +7,7 @@ use std::borrow::Cow;
 
 use tantivy::tokenizer::{
     AsciiFoldingFilter, Language, LowerCaser, RemoveLongFilter, SimpleTokenizer, Stemmer,
-    StopWordFilter, TextAnalyzer, TokenizerManager,
+    StopWordFilter, TextAnalyzer, TextAnalyzerBuilder, Tokenizer, TokenizerManager,
 };
 
 /// The length limit for a word. Swedish words reach 50 letters; anything longer is a URL or a key.
@@ -28,21 +28,18 @@ pub(crate) fn analyzers() -> TokenizerManager {
     let manager = TokenizerManager::default();
     manager.register(SWEDISH, stems(Language::Swedish));
     manager.register(ENGLISH, stems(Language::English));
-    manager.register(WORDS, plain());
+    manager.register(WORDS, lower_case_words().build());
     manager
 }
 
-fn plain() -> TextAnalyzer {
+fn lower_case_words() -> TextAnalyzerBuilder<impl Tokenizer> {
     TextAnalyzer::builder(SimpleTokenizer::default())
         .filter(RemoveLongFilter::limit(WORD_BYTES_MAX))
         .filter(LowerCaser)
-        .build()
 }
 
 fn stems(language: Language) -> TextAnalyzer {
-    let words = TextAnalyzer::builder(SimpleTokenizer::default())
-        .filter(RemoveLongFilter::limit(WORD_BYTES_MAX))
-        .filter(LowerCaser);
+    let words = lower_case_words();
     match StopWordFilter::new(language) {
         Some(stop_words) => words.filter(stop_words).filter(Stemmer::new(language)).build(),
         None => words.filter(Stemmer::new(language)).build(),
@@ -59,16 +56,11 @@ pub(crate) struct Analysis {
 
 impl Analysis {
     pub(crate) fn new() -> Self {
-        let folded = TextAnalyzer::builder(SimpleTokenizer::default())
-            .filter(RemoveLongFilter::limit(WORD_BYTES_MAX))
-            .filter(LowerCaser)
-            .filter(AsciiFoldingFilter)
-            .build();
         Self {
-            words: plain(),
+            words: lower_case_words().build(),
             swedish: stems(Language::Swedish),
             english: stems(Language::English),
-            folded,
+            folded: lower_case_words().filter(AsciiFoldingFilter).build(),
         }
     }
 

@@ -4,7 +4,7 @@
 //! are counted, but only the most frequent are cached, until the index changes.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use dela_protocol::api::DatasetKind;
 
@@ -36,13 +36,9 @@ pub struct Division {
     pub theme: Values,
 }
 
-/// The cache of [`Search::division`].
-#[derive(Debug, Default)]
-pub(crate) struct BreakdownCache(Mutex<CachedBreakdowns>);
-
 /// The counts by agency id, or `None` for all agencies, computed from one index generation.
 #[derive(Debug, Default)]
-struct CachedBreakdowns {
+pub(crate) struct CachedBreakdowns {
     of: u64,
     divisions: BTreeMap<Option<String>, Arc<Division>>,
 }
@@ -54,7 +50,7 @@ impl Search {
         let generation = self.inner.reader.searcher().generation().generation_id();
         let whose = agency.map(str::to_owned);
         {
-            let mut cached = self.inner.divisions.0.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut cached = self.inner.divisions.lock();
             if cached.of != generation {
                 *cached = CachedBreakdowns { of: generation, divisions: BTreeMap::new() };
             }
@@ -63,7 +59,7 @@ impl Search {
             }
         }
         let division = Arc::new(self.divide(agency)?);
-        let mut cached = self.inner.divisions.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut cached = self.inner.divisions.lock();
         if cached.of == generation {
             if cached.divisions.len() > CACHED_AGENCIES_MAX {
                 cached.divisions.clear();

@@ -7,10 +7,11 @@
 
 use core::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use dela_catalogue::language::Language;
 use dela_protocol::api::{Facet, FacetValue};
+use parking_lot::Mutex;
 use tantivy::collector::{Collector, SegmentCollector};
 use tantivy::columnar::{Column, StrColumn};
 use tantivy::index::SegmentId;
@@ -146,7 +147,7 @@ type CombinationCache = BTreeMap<(SegmentId, Term), Arc<Combinations>>;
 impl NumberingCache {
     fn of(&self, term: Term, searcher: &Searcher) -> tantivy::Result<Arc<Numbering>> {
         let generation = searcher.generation().generation_id();
-        let mut cached = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut cached = self.0.lock();
         let State { generation: of, numberings, combined } = &mut *cached;
         if *of != generation {
             numberings.clear();
@@ -211,7 +212,7 @@ impl BrowseCountCache {
         facets: &Facets,
         searcher: &Searcher,
     ) -> tantivy::Result<Counts> {
-        let all = || self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let all = || self.0.lock();
         let before =
             all().iter().find(|(of, _)| of == filters).map(|(_, cached)| Arc::clone(cached));
         let weight = query.weight(EnableScoring::disabled_from_searcher(searcher))?;

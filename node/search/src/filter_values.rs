@@ -11,7 +11,7 @@ use std::collections::BTreeSet;
 use dela_catalogue::language::Language;
 use dela_catalogue::vocabulary::{self, LicenceName, names};
 
-use crate::{FILTER_BYTES_MAX, FILTER_VALUES_MAX, Filters, Search, SearchError, Term};
+use crate::{Filters, Search, SearchError, Term, check_filter};
 
 /// The terms whose values people type in several ways.
 const TYPED: [Term; 9] = [
@@ -52,11 +52,7 @@ impl Search {
         let mut resolved = filters.clone();
         for term in TYPED {
             let typed = filters.of(term);
-            if typed.len() > FILTER_VALUES_MAX
-                || typed.iter().any(|value| value.len() > FILTER_BYTES_MAX)
-            {
-                return Err(SearchError::FilterTooLarge { facet: term.name() });
-            }
+            check_filter(term, typed)?;
             let mut indexed = None;
             let mut values = Vec::new();
             for value in typed {

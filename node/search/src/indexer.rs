@@ -10,11 +10,12 @@
 use core::fmt;
 use core::time::Duration;
 use std::collections::BTreeSet;
-use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::thread::JoinHandle;
 use std::time::Instant;
 
 use dela_protocol::id::EntityId;
+use parking_lot::{Condvar, Mutex};
 
 use crate::{Document, Search, SearchError, Writer};
 
@@ -270,48 +271,40 @@ struct State {
     erasures: (u64, u64),
 }
 
+impl State {
+    const fn is_idle(&self) -> bool {
+        !self.notified && !self.stopping
+    }
+}
+
 impl fmt::Debug for Shared {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_tuple("Shared").field(&self.lock().indexed).finish()
+        f.debug_tuple("Shared").field(&self.state.lock().indexed).finish()
     }
 }
 
 impl Shared {
-    fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Waits for a notification or a stop request. Returns whether the wait timed out.
     fn stays_idle_for(&self, time: Duration) -> bool {
-        let is_idle = |state: &mut State| !state.notified && !state.stopping;
-        let waited = self.changed.wait_timeout_while(self.lock(), time, is_idle);
-        waited.unwrap_or_else(PoisonError::into_inner).1.timed_out()
+        self.changed
+            .wait_while_for(&mut self.state.lock(), |state| state.is_idle(), time)
+            .timed_out()
     }
 
     /// Waits for a notification or the deadline. Returns false if the indexer must stop.
     fn wait(&self, until: Option<Instant>) -> bool {
-        let mut state = self.lock();
-        loop {
-            if state.stopping {
-                return false;
-            }
-            if state.notified {
-                state.notified = false;
-                return true;
-            }
-            state = match until.map(|until| until.saturating_duration_since(Instant::now())) {
-                Some(Duration::ZERO) => return true,
-                Some(left) => {
-                    let waited = self.changed.wait_timeout(state, left);
-                    waited.unwrap_or_else(PoisonError::into_inner).0
-                }
-                None => self.changed.wait(state).unwrap_or_else(PoisonError::into_inner),
-            };
+        let mut state = self.state.lock();
+        if let Some(until) = until {
+            self.changed.wait_while_until(&mut state, |state| state.is_idle(), until);
+        } else {
+            self.changed.wait_while(&mut state, |state| state.is_idle());
         }
+        state.notified = false;
+        !state.stopping
     }
 
     fn report(&self, (change, read): (u64, u64), step: &Result<Step, IndexerError>) {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         let failure = step.as_ref().err().map(ToString::to_string);
         if let Some(failure) = failure.as_deref().filter(|_| state.indexed.failure.is_none()) {
             tracing::error!(failure, "cannot update the search index");
@@ -341,7 +334,7 @@ fn erase(writer: &mut Writer, shared: &Shared, requested: u64) -> Option<Instant
         tracing::debug!(%error, "cannot erase deleted entries from the search index yet");
         return Some(Instant::now() + RETRY_INTERVAL);
     }
-    shared.lock().erasures.1 = requested;
+    shared.state.lock().erasures.1 = requested;
     None
 }
 
@@ -353,7 +346,7 @@ impl Indexer {
         let of_thread = Arc::clone(&shared);
         let thread = std::thread::Builder::new().name("indexer".to_owned()).spawn(move || {
             loop {
-                let (requested, done) = of_thread.lock().erasures;
+                let (requested, done) = of_thread.state.lock().erasures;
                 let step = follower.step(Instant::now());
                 of_thread.report((follower.indexed(), follower.read()), &step);
                 let until = match step {
@@ -383,7 +376,7 @@ impl Indexer {
 
     /// Returns the indexer's progress.
     pub fn indexed(&self) -> Indexed {
-        self.shared.lock().indexed.clone()
+        self.shared.state.lock().indexed.clone()
     }
 
     /// Stops the thread. Uncommitted changes are read again at the next start.
@@ -392,7 +385,7 @@ impl Indexer {
     }
 
     fn end(&mut self) {
-        self.shared.lock().stopping = true;
+        self.shared.state.lock().stopping = true;
         self.shared.changed.notify_all();
         if let Some(thread) = self.thread.take()
             && thread.join().is_err()
@@ -411,7 +404,7 @@ impl Drop for Indexer {
 impl Notifier {
     /// Wakes the indexer after a change.
     pub fn notify(&self) {
-        let mut state = self.shared.lock();
+        let mut state = self.shared.state.lock();
         state.notified = true;
         state.indexed.current = false;
         self.shared.changed.notify_all();
@@ -419,21 +412,21 @@ impl Notifier {
 
     /// Returns the indexer's progress.
     pub fn indexed(&self) -> Indexed {
-        self.shared.lock().indexed.clone()
+        self.shared.state.lock().indexed.clone()
     }
 
     /// Requests that the indexer catch up and then erase the words of deleted documents from its
     /// files.
     #[doc(hidden)]
     pub fn request_erasure(&self) {
-        self.shared.lock().erasures.0 += 1;
+        self.shared.state.lock().erasures.0 += 1;
         self.notify();
     }
 
     /// Returns whether all requested erasures are done.
     #[doc(hidden)]
     pub fn is_erased(&self) -> bool {
-        let (requested, done) = self.shared.lock().erasures;
+        let (requested, done) = self.shared.state.lock().erasures;
         requested == done
     }
 
@@ -446,23 +439,21 @@ impl Notifier {
     /// time, because it is failing or rebuilding, later calls return at once until it does.
     pub fn wait_for_reading(&self, change: u64, timeout: Duration) {
         let before = {
-            let state = self.shared.lock();
+            let state = self.shared.state.lock();
             if state.stalled_at == Some(state.indexed.read) {
                 return;
             }
             state.indexed.read
         };
         if !self.wait_until(timeout, |indexed| indexed.read >= change) {
-            let mut state = self.shared.lock();
+            let mut state = self.shared.state.lock();
             state.stalled_at = Some(before).filter(|before| *before == state.indexed.read);
         }
     }
 
     fn wait_until(&self, timeout: Duration, is_reached: impl Fn(&Indexed) -> bool) -> bool {
-        let state = self.shared.lock();
-        let changed = &self.shared.changed;
-        let waited =
-            changed.wait_timeout_while(state, timeout, |state| !is_reached(&state.indexed));
-        is_reached(&waited.unwrap_or_else(PoisonError::into_inner).0.indexed)
+        let mut state = self.shared.state.lock();
+        self.shared.changed.wait_while_for(&mut state, |it| !is_reached(&it.indexed), timeout);
+        is_reached(&state.indexed)
     }
 }

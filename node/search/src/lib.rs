@@ -15,6 +15,7 @@ use dela_protocol::edition::TableOutline;
 use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::note::Note;
 use dela_protocol::time::Timestamp;
+use parking_lot::Mutex;
 use tantivy::collector::Count;
 use tantivy::directory::error::OpenReadError;
 use tantivy::query::{AllQuery, BooleanQuery, ConstScoreQuery, Occur, Query as Clause};
@@ -24,6 +25,7 @@ mod aggregation;
 mod analysis;
 pub mod baseline;
 mod breakdown;
+mod collecting;
 mod combinations;
 mod compounds;
 mod condition;
@@ -92,7 +94,7 @@ struct Inner {
     /// Cached statistics per agency.
     tallies: aggregation::CachedTallies,
     /// Cached counts by licence, format and theme.
-    divisions: breakdown::BreakdownCache,
+    divisions: Mutex<breakdown::CachedBreakdowns>,
     /// Cached global ordinals of facet values.
     numberings: facets::NumberingCache,
     /// Cached facet counts of searches without words.
@@ -461,17 +463,18 @@ fn filtered(found: &dyn Clause, filters: &Filters, fields: &Fields) -> BooleanQu
     BooleanQuery::new(clauses)
 }
 
+/// Rejects a filter with too many values, or with one that is too long.
+fn check_filter(term: Term, values: &[String]) -> Result<(), SearchError> {
+    if values.len() > FILTER_VALUES_MAX || values.iter().any(|it| it.len() > FILTER_BYTES_MAX) {
+        return Err(SearchError::FilterTooLarge { facet: term.name() });
+    }
+    Ok(())
+}
+
 impl Query {
     /// Rejects filters that exceed the size limits.
     fn check_filters(&self) -> Result<(), SearchError> {
-        for (term, values) in self.filters.terms() {
-            if values.len() > FILTER_VALUES_MAX
-                || values.iter().any(|value| value.len() > FILTER_BYTES_MAX)
-            {
-                return Err(SearchError::FilterTooLarge { facet: term.name() });
-            }
-        }
-        Ok(())
+        self.filters.terms().try_for_each(|(term, values)| check_filter(term, values))
     }
 
     /// Returns a hash of the query, with which a cursor from another query is detected.
@@ -573,7 +576,7 @@ impl Search {
             reader,
             fields,
             tallies: aggregation::CachedTallies::default(),
-            divisions: breakdown::BreakdownCache::default(),
+            divisions: Mutex::default(),
             numberings: facets::NumberingCache::default(),
             browsed: facets::BrowseCountCache::default(),
             values: ValueIndex::default(),

@@ -9,10 +9,11 @@ use std::sync::Arc;
 
 use dela_protocol::id::EntityId;
 use tantivy::collector::{Collector, SegmentCollector};
-use tantivy::columnar::Column;
+
 use tantivy::query::{AllQuery, BooleanQuery, Query as Clause};
 use tantivy::{DocId, Score, SegmentOrdinal, SegmentReader, Term};
 
+use crate::collecting::{IdColumns, keep_smallest};
 use crate::schema::specification_key;
 use crate::{Query, Search, SearchError, filtered, query_parser, schema};
 
@@ -61,7 +62,7 @@ impl Search {
             inner.check_damage(inner.reader.searcher().search(&found, &collector))?;
         let more = ids.len() > wanted;
         ids.truncate(wanted);
-        let ids = ids.into_iter().skip(part.skip).map(whole).collect();
+        let ids = ids.into_iter().skip(part.skip).map(schema::joined).collect();
         Ok(Listing { total, ids, more })
     }
 
@@ -73,13 +74,8 @@ impl Search {
         let found = BooleanQuery::new_multiterms_query(terms.collect());
         let collector = Ids { among: None, after: None, limit: usize::MAX };
         let (_, ids) = inner.check_damage(inner.reader.searcher().search(&found, &collector))?;
-        Ok(ids.into_iter().map(whole).collect())
+        Ok(ids.into_iter().map(schema::joined).collect())
     }
-}
-
-fn whole((high, low): Id) -> EntityId {
-    let id = (u128::from(high) << 64) | u128::from(low);
-    EntityId::from_bytes(id.to_be_bytes())
 }
 
 /// Collects the lowest ids that are greater than `after`.
@@ -98,13 +94,11 @@ impl Collector for Ids {
         _: SegmentOrdinal,
         segment: &SegmentReader,
     ) -> tantivy::Result<IdsOfSegment> {
-        let columns = segment.fast_fields();
         Ok(IdsOfSegment {
             among: self.among.clone(),
             after: self.after,
             limit: self.limit,
-            high: columns.u64("id_high")?,
-            low: columns.u64("id_low")?,
+            ids: IdColumns::open(segment)?,
             total: 0,
             lowest: BinaryHeap::new(),
         })
@@ -128,8 +122,7 @@ struct IdsOfSegment {
     among: Option<Arc<[Id]>>,
     after: Option<Id>,
     limit: usize,
-    high: Column<u64>,
-    low: Column<u64>,
+    ids: IdColumns,
     total: u64,
     /// A max-heap of the lowest ids so far.
     lowest: BinaryHeap<Id>,
@@ -139,20 +132,13 @@ impl SegmentCollector for IdsOfSegment {
     type Fruit = (u64, Vec<Id>);
 
     fn collect(&mut self, doc: DocId, _: Score) {
-        let id = (self.high.first(doc).unwrap_or(0), self.low.first(doc).unwrap_or(0));
+        let id = self.ids.id(doc);
         if self.among.as_ref().is_some_and(|among| among.binary_search(&id).is_err()) {
             return;
         }
         self.total += 1;
-        if self.after.is_some_and(|after| id <= after) {
-            return;
-        }
-        if self.lowest.len() < self.limit {
-            self.lowest.push(id);
-        } else if let Some(mut highest) = self.lowest.peek_mut()
-            && id < *highest
-        {
-            *highest = id;
+        if self.after.is_none_or(|after| id > after) {
+            keep_smallest(&mut self.lowest, self.limit, id);
         }
     }
 

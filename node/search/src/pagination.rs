@@ -10,10 +10,11 @@ use data_encoding::BASE64URL_NOPAD;
 use dela_protocol::api::Sort;
 use dela_protocol::id::EntityId;
 use tantivy::collector::{Collector, SegmentCollector};
-use tantivy::columnar::{Column, StrColumn};
+use tantivy::columnar::{Column, StrColumn, TermOrdHit};
 use tantivy::{DocId, Score, SegmentOrdinal, SegmentReader};
 
 use crate::SearchError;
+use crate::collecting::{IdColumns, first_ordinal, keep_smallest, text_at};
 use crate::query_expansion::ALL_WORDS;
 
 /// The length limit for a cursor, which holds a title's sort key, an id and a query fingerprint.
@@ -63,8 +64,7 @@ impl SortPosition {
 
     /// Returns the id of the hit at this position.
     pub(crate) fn entity(&self) -> EntityId {
-        let id = (u128::from(self.id.0) << 64) | u128::from(self.id.1);
-        EntityId::from_bytes(id.to_be_bytes())
+        crate::schema::joined(self.id)
     }
 
     #[cfg(test)]
@@ -116,8 +116,7 @@ impl Collector for Page {
         Ok(PageOfSegment {
             after: self.after.as_ref().map(|place| order.threshold(place)).transpose()?,
             order,
-            id_high: columns.u64("id_high")?,
-            id_low: columns.u64("id_low")?,
+            ids: IdColumns::open(segment)?,
             limit: self.limit,
             total: 0,
             with_all_words: 0,
@@ -160,9 +159,7 @@ impl Order {
             // Scores are never negative, and such floats sort as their bits do.
             Self::Score => !u64::from(score.max(0.0).to_bits()),
             Self::Modified(column) => !column.first(doc).unwrap_or(0),
-            Self::Title(column) => {
-                column.as_ref().and_then(|column| column.ords().first(doc)).unwrap_or(u64::MAX)
-            }
+            Self::Title(column) => first_ordinal(column.as_ref(), doc).unwrap_or(u64::MAX),
         }
     }
 
@@ -176,56 +173,29 @@ impl Order {
         };
         let Some(column) = column else { return Ok((u64::MAX, None)) };
         // The title may not occur in this segment.
-        Ok(match rank(column, &place.key)? {
-            (ord, true) => (ord, Some(place.id)),
-            (ord, false) => (ord, None),
+        Ok(match column.dictionary().term_ord_or_next(&place.key)? {
+            TermOrdHit::Exact(ord) => (ord, Some(place.id)),
+            TermOrdHit::Next(ord) => (ord, None),
         })
     }
 
     /// Returns the key as bytes that have the same order in all segments.
     fn bytes(&self, key: u64) -> tantivy::Result<Vec<u8>> {
         let Self::Title(column) = self else { return Ok(key.to_be_bytes().to_vec()) };
-        let mut title = String::new();
-        if let Some(column) = column {
-            column.ord_to_str(key, &mut title)?;
-        }
-        Ok(title.into_bytes())
+        Ok(text_at(column.as_ref(), key)?.unwrap_or_default().into_bytes())
     }
-}
-
-/// Returns how many of the segment's titles sort before `title`, and whether the segment has it.
-fn rank(column: &StrColumn, title: &[u8]) -> tantivy::Result<(u64, bool)> {
-    if let Some(ord) = column.dictionary().term_ord(title)? {
-        return Ok((ord, true));
-    }
-    let mut low = 0;
-    let mut high = u64::try_from(column.dictionary().num_terms()).unwrap_or(u64::MAX);
-    let mut middle_title = String::new();
-    while low < high {
-        let middle = low.midpoint(high);
-        column.ord_to_str(middle, &mut middle_title)?;
-        if middle_title.as_bytes() < title { low = middle + 1 } else { high = middle }
-    }
-    Ok((low, false))
 }
 
 /// The collector for one segment.
 pub(crate) struct PageOfSegment {
     order: Order,
     after: Option<(u64, Option<(u64, u64)>)>,
-    id_high: Column<u64>,
-    id_low: Column<u64>,
+    ids: IdColumns,
     limit: usize,
     total: u64,
     with_all_words: u64,
     /// The best hits so far, in a heap with the worst on top.
     best: BinaryHeap<(u64, (u64, u64))>,
-}
-
-impl PageOfSegment {
-    fn id(&self, doc: DocId) -> (u64, u64) {
-        (self.id_high.first(doc).unwrap_or(0), self.id_low.first(doc).unwrap_or(0))
-    }
 }
 
 impl SegmentCollector for PageOfSegment {
@@ -240,19 +210,13 @@ impl SegmentCollector for PageOfSegment {
         if worst.is_some_and(|worst| key > worst.0) || self.limit == 0 {
             return;
         }
-        let id = self.id(doc);
+        let id = self.ids.id(doc);
         if let Some((after, after_id)) = self.after
             && (key < after || (key == after && after_id.is_some_and(|after_id| id <= after_id)))
         {
             return;
         }
-        if self.best.len() < self.limit {
-            self.best.push((key, id));
-        } else if let Some(mut worst) = self.best.peek_mut()
-            && (key, id) < *worst
-        {
-            *worst = (key, id);
-        }
+        keep_smallest(&mut self.best, self.limit, (key, id));
     }
 
     fn harvest(self) -> Self::Fruit {

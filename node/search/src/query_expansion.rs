@@ -306,10 +306,7 @@ impl QueryExpander<'_> {
             return Ok(None);
         }
         let Vocabulary { searcher, fields, .. } = self.vocabulary;
-        let is_known = match query_parser::query(&word.text, fields) {
-            Ok(Some(query)) => searcher.search(&*query, &Count)? > 0,
-            Ok(None) | Err(_) => true,
-        };
+        let is_known = spelling::has_hits(&word.text, searcher, fields)?;
         if is_known { Ok(None) } else { spelling::nearest(&word.text, searcher, fields) }
     }
 

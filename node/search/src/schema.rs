@@ -74,38 +74,14 @@ pub(crate) struct Fields {
     /// When the record was signed, in milliseconds.
     pub(crate) signed: Field,
     pub(crate) refinement: RefinementFields,
-    terms: Terms,
+    /// The field of each term, in the order of [`Term::ALL`].
+    terms: [Field; Term::ALL.len()],
     /// Licences and formats as published. Filters match them; facets do not count them.
     licence_spelling: Field,
     licence_id_spelling: Field,
     format_spelling: Field,
     /// The organisation numbers of publishers, and their names in other languages.
     publisher_spelling: Field,
-}
-
-/// The fields of the terms.
-#[derive(Debug, Clone, Copy)]
-struct Terms {
-    agency: Field,
-    publisher: Field,
-    theme: Field,
-    format: Field,
-    licence: Field,
-    access_rights: Field,
-    frequency: Field,
-    high_value: Field,
-    api: Field,
-    language: Field,
-    quality: Field,
-    kind: Field,
-    package: Field,
-    tag: Field,
-    licence_id: Field,
-    refers: Field,
-    conforms_to: Field,
-    address: Field,
-    note: Field,
-    about: Field,
 }
 
 impl Fields {
@@ -127,28 +103,7 @@ impl Fields {
 
     /// Returns the field of a term.
     pub(crate) const fn term(&self, term: Term) -> Field {
-        match term {
-            Term::Agency => self.terms.agency,
-            Term::Publisher => self.terms.publisher,
-            Term::Theme => self.terms.theme,
-            Term::Format => self.terms.format,
-            Term::Licence => self.terms.licence,
-            Term::AccessRights => self.terms.access_rights,
-            Term::Frequency => self.terms.frequency,
-            Term::HighValue => self.terms.high_value,
-            Term::Api => self.terms.api,
-            Term::Language => self.terms.language,
-            Term::Quality => self.terms.quality,
-            Term::Kind => self.terms.kind,
-            Term::Package => self.terms.package,
-            Term::Tag => self.terms.tag,
-            Term::LicenceId => self.terms.licence_id,
-            Term::Refers => self.terms.refers,
-            Term::ConformsTo => self.terms.conforms_to,
-            Term::Address => self.terms.address,
-            Term::Note => self.terms.note,
-            Term::About => self.terms.about,
-        }
+        self.terms[term as usize]
     }
 }
 
@@ -203,7 +158,7 @@ pub(crate) fn schema() -> (Schema, Fields) {
         licence_id_spelling: builder.add_text_field("licence_id_spelling", whole("raw")),
         format_spelling: builder.add_text_field("format_spelling", whole("raw")),
         publisher_spelling: builder.add_text_field("publisher_spelling", whole("raw")),
-        terms: Terms::new(|term| {
+        terms: Term::ALL.map(|term| {
             let options = match term {
                 // These have the most values and are never counted or sorted by, so they need no
                 // fast field.
@@ -217,39 +172,17 @@ pub(crate) fn schema() -> (Schema, Fields) {
     (builder.build(), fields)
 }
 
-impl Terms {
-    fn new(mut field: impl FnMut(Term) -> Field) -> Self {
-        Self {
-            agency: field(Term::Agency),
-            publisher: field(Term::Publisher),
-            theme: field(Term::Theme),
-            format: field(Term::Format),
-            licence: field(Term::Licence),
-            access_rights: field(Term::AccessRights),
-            frequency: field(Term::Frequency),
-            high_value: field(Term::HighValue),
-            api: field(Term::Api),
-            language: field(Term::Language),
-            quality: field(Term::Quality),
-            kind: field(Term::Kind),
-            package: field(Term::Package),
-            tag: field(Term::Tag),
-            licence_id: field(Term::LicenceId),
-            refers: field(Term::Refers),
-            conforms_to: field(Term::ConformsTo),
-            address: field(Term::Address),
-            note: field(Term::Note),
-            about: field(Term::About),
-        }
-    }
-}
-
 /// Returns the two halves of an id, which order hits that are otherwise equal.
 pub(crate) fn halves(id: &EntityId) -> (u64, u64) {
     let id = u128::from_be_bytes(*id.as_bytes());
     #[expect(clippy::cast_possible_truncation, reason = "only the lower half is needed")]
     let low = id as u64;
     ((id >> 64) as u64, low)
+}
+
+/// The inverse of [`halves`].
+pub(crate) fn joined((high, low): (u64, u64)) -> EntityId {
+    EntityId::from_bytes(((u128::from(high) << 64) | u128::from(low)).to_be_bytes())
 }
 
 /// Returns the index key for a name that is only matched as a whole. It is a short hash, because
@@ -549,6 +482,14 @@ fn seconds(modified: &str) -> u64 {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn each_term_has_the_field_with_its_name() {
+        let (schema, fields) = schema();
+        for term in Term::ALL {
+            assert_eq!(schema.get_field_name(fields.term(term)), term.name());
+        }
+    }
 
     #[test]
     fn published_date_formats_are_parsed() {

@@ -11,6 +11,7 @@ use tantivy::collector::{Collector, SegmentCollector};
 use tantivy::columnar::{Column, StrColumn};
 use tantivy::{DocId, Score, SegmentOrdinal, SegmentReader};
 
+use crate::collecting::{IdColumns, first_ordinal, keep_smallest, text_at};
 use crate::refinement::{CREATED, SortKey};
 use crate::selection::{Key, Order};
 
@@ -110,8 +111,7 @@ impl Collector for Ranking<'_> {
         Ok(RankingOfSegment {
             keys,
             id_descends: self.id_descends(),
-            id_high: columns.u64("id_high")?,
-            id_low: columns.u64("id_low")?,
+            ids: IdColumns::open(segment)?,
             kept: if self.limit == 0 { 0 } else { self.offset.saturating_add(self.limit) },
             total: 0,
             best: BinaryHeap::new(),
@@ -149,20 +149,14 @@ impl KeySource {
             // Scores are never negative, and such floats sort as their bits do.
             Self::Score => u64::from(score.max(0.0).to_bits()),
             Self::Number(column) => column.first(doc).unwrap_or(0),
-            Self::Text(column) => {
-                column.as_ref().and_then(|column| column.ords().first(doc)).unwrap_or(0)
-            }
+            Self::Text(column) => first_ordinal(column.as_ref(), doc).unwrap_or(0),
         }
     }
 
     /// Returns the key as bytes that have the same order in all segments.
     fn bytes(&self, number: u64) -> tantivy::Result<Vec<u8>> {
         let Self::Text(column) = self else { return Ok(number.to_be_bytes().to_vec()) };
-        let mut text = String::new();
-        if let Some(column) = column {
-            column.ord_to_str(number, &mut text)?;
-        }
-        Ok(text.into_bytes())
+        Ok(text_at(column.as_ref(), number)?.unwrap_or_default().into_bytes())
     }
 }
 
@@ -173,8 +167,7 @@ type SegmentSortKey = ([u64; Order::KEYS_MAX], (u64, u64));
 pub(crate) struct RankingOfSegment {
     keys: Vec<(KeySource, bool)>,
     id_descends: bool,
-    id_high: Column<u64>,
-    id_low: Column<u64>,
+    ids: IdColumns,
     /// How many of the best are kept.
     kept: usize,
     total: u64,
@@ -218,16 +211,9 @@ impl SegmentCollector for RankingOfSegment {
         if is_full && self.best.peek().is_some_and(|worst| numbers > worst.0) {
             return;
         }
-        let id =
-            |column: &Column<u64>| inverted_if(column.first(doc).unwrap_or(0), self.id_descends);
-        let place = (numbers, (id(&self.id_high), id(&self.id_low)));
-        if !is_full {
-            self.best.push(place);
-        } else if let Some(mut worst) = self.best.peek_mut()
-            && place < *worst
-        {
-            *worst = place;
-        }
+        let (high, low) = self.ids.id(doc);
+        let id = (inverted_if(high, self.id_descends), inverted_if(low, self.id_descends));
+        keep_smallest(&mut self.best, self.kept, (numbers, id));
     }
 
     fn harvest(mut self) -> Self::Fruit {

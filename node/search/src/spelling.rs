@@ -53,10 +53,7 @@ pub(crate) fn corrected(
     for chunk in analysis::composed(typed).split_whitespace() {
         let mut parts = Vec::new();
         for word in analysis.words(chunk) {
-            let known = match query_parser::query(&word, fields) {
-                Ok(Some(query)) => searcher.search(&*query, &Count)? > 0,
-                Ok(None) | Err(_) => true,
-            };
+            let known = has_hits(&word, searcher, fields)?;
             let nearest = if known || compared == WORDS_MAX {
                 None
             } else {
@@ -69,6 +66,12 @@ pub(crate) fn corrected(
         chunks.push(parts.join(" "));
     }
     Ok(replaced.then(|| chunks.join(" ")))
+}
+
+/// Returns whether a word matches any entry. One that cannot be searched for counts as matching.
+pub(crate) fn has_hits(word: &str, searcher: &Searcher, fields: &Fields) -> tantivy::Result<bool> {
+    let Ok(Some(query)) = query_parser::query(word, fields) else { return Ok(true) };
+    Ok(searcher.search(&*query, &Count)? > 0)
 }
 
 /// Returns the indexed word nearest to `word`, or a word prefix if no whole word is as near. Ties

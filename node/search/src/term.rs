@@ -64,6 +64,30 @@ pub enum Term {
 }
 
 impl Term {
+    /// All terms, in the order of their declaration, which is that of their fields in the schema.
+    pub(crate) const ALL: [Self; 20] = [
+        Self::Agency,
+        Self::Publisher,
+        Self::Theme,
+        Self::Format,
+        Self::Licence,
+        Self::AccessRights,
+        Self::Frequency,
+        Self::HighValue,
+        Self::Api,
+        Self::Language,
+        Self::Quality,
+        Self::Kind,
+        Self::Package,
+        Self::Tag,
+        Self::LicenceId,
+        Self::Refers,
+        Self::ConformsTo,
+        Self::Address,
+        Self::Note,
+        Self::About,
+    ];
+
     /// The terms that have both a filter and a facet, in display order.
     pub const FACETS: [Self; 12] = [
         Self::Agency,

@@ -8,9 +8,10 @@
 
 use core::fmt;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::Arc;
 
 use dela_protocol::id::{EntityId, FileId};
+use parking_lot::RwLock;
 
 use crate::analysis::{self, Analysis};
 
@@ -293,17 +294,17 @@ pub struct ValueIndex(RwLock<BTreeMap<(EntityId, String), Arc<FileValues>>>);
 impl ValueIndex {
     /// Adds the values of a dataset's file, replacing those of a file with the same name.
     pub fn insert(&self, dataset: EntityId, values: FileValues) {
-        let mut files = self.0.write().unwrap_or_else(PoisonError::into_inner);
+        let mut files = self.0.write();
         files.insert((dataset, values.name.clone()), Arc::new(values));
     }
 
     /// Removes the values of a dataset's file.
     pub fn remove(&self, dataset: EntityId, name: &str) {
-        self.0.write().unwrap_or_else(PoisonError::into_inner).remove(&(dataset, name.to_owned()));
+        self.0.write().remove(&(dataset, name.to_owned()));
     }
 
     pub(crate) fn is_empty(&self) -> bool {
-        self.0.read().unwrap_or_else(PoisonError::into_inner).is_empty()
+        self.0.read().is_empty()
     }
 
     /// Returns the values of each file that share the most with a question.
@@ -319,7 +320,7 @@ impl ValueIndex {
             }
         }
         let mut all = Vec::new();
-        for ((dataset, _), file) in &*self.0.read().unwrap_or_else(PoisonError::into_inner) {
+        for ((dataset, _), file) in &*self.0.read() {
             let values: BTreeSet<usize> =
                 prefixes.iter().flat_map(|prefix| file.candidates(prefix)).collect();
             let overlap = |value| Overlap::of(*dataset, file, value, question);
