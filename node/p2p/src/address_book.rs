@@ -73,9 +73,10 @@ pub(crate) struct Now {
 
 /// Where an entry was learnt from. Peers in one network group count as one source, because keys and
 /// addresses within a network cost nothing.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Default)]
 enum Source {
     /// This node reached it, or loaded it from the file.
+    #[default]
     Ours,
     /// A peer on the internet, identified by its network group.
     Group(Group),
@@ -99,7 +100,7 @@ impl SignedRecord {
 }
 
 /// The address book's entry for one node.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct BookEntry {
     record: Option<SignedRecord>,
     /// The record's addresses that the transport supports.
@@ -118,18 +119,7 @@ pub(crate) struct BookEntry {
 
 impl BookEntry {
     fn new(source: Source) -> Self {
-        Self {
-            record: None,
-            claimed: Vec::new(),
-            places: Vec::new(),
-            group: None,
-            source,
-            reached_at: None,
-            failed_at: None,
-            failures: 0,
-            not_before: None,
-            foreign_until: None,
-        }
+        Self { source, ..Self::default() }
     }
 
     /// Returns the addresses to dial: the observed ones first, then those in its record.
@@ -433,28 +423,15 @@ impl AddressBook {
         now: Instant,
     ) -> Option<(PeerId, Vec<Multiaddr>)> {
         let due = self.entries.iter().filter(|(peer, entry)| entry.is_due(now) && !taken(peer));
-        let mut kinds: [Vec<_>; 4] = Default::default();
-        for (peer, entry) in due {
-            let far = entry.group.as_ref().is_none_or(|group| !near.contains(group));
-            let unreached = entry.reached_at.is_none();
-            let [far_reached, far_unreached, near_reached, near_unreached] = &mut kinds;
-            let kind = match (far, unreached) {
-                (true, false) => far_reached,
-                (true, true) => far_unreached,
-                (false, false) => near_reached,
-                (false, true) => near_unreached,
-            };
-            kind.push((peer, entry));
-        }
-        let [far_reached, far_unreached, near_reached, near_unreached] = kinds;
-        let swap = rng.below(2) == 1;
-        let order = if swap {
-            [far_unreached, far_reached, near_unreached, near_reached]
-        } else {
-            [far_reached, far_unreached, near_reached, near_unreached]
+        let prefers_unreached = rng.below(2) == 1;
+        let rank = |entry: &BookEntry| {
+            let is_near = entry.group.as_ref().is_some_and(|group| near.contains(group));
+            (is_near, entry.reached_at.is_none() != prefers_unreached)
         };
-        let kind = order.into_iter().find(|kind| !kind.is_empty())?;
-        let (peer, entry) = kind.get(rng.below(kind.len()))?;
+        let mut due: Vec<_> = due.collect();
+        let best = due.iter().map(|(_, entry)| rank(entry)).min()?;
+        due.retain(|(_, entry)| rank(entry) == best);
+        let (peer, entry) = due.get(rng.below(due.len()))?;
         Some((
             **peer,
             entry.addresses().into_iter().take(PLACES_MAX + NODE_ADDRESSES_MAX).collect(),
@@ -472,37 +449,35 @@ impl AddressBook {
     }
 
     /// Iterates over all entries.
-    pub(crate) fn nodes(&self) -> impl Iterator<Item = BookEntryView<'_>> {
-        self.entries.iter().map(|(peer, entry)| BookEntryView { peer: *peer, entry })
+    pub(crate) fn nodes(&self) -> impl Iterator<Item = (&PeerId, &BookEntry)> {
+        self.entries.iter()
     }
 }
 
-/// A read-only view of one entry.
-#[derive(Debug)]
-pub(crate) struct BookEntryView<'a> {
-    pub(crate) peer: PeerId,
-    entry: &'a BookEntry,
-}
-
-impl BookEntryView<'_> {
+impl BookEntry {
     /// Converts the entry for the API. The caller supplies whether the node is a seed and whether
     /// it is connected.
-    pub(crate) fn to_known_node(&self, configured: bool, connected: bool, now: Now) -> KnownNode {
-        let entry = self.entry;
-        let record = entry.record();
-        let due = entry.not_before.max(entry.foreign_until);
+    pub(crate) fn to_known_node(
+        &self,
+        peer: &PeerId,
+        configured: bool,
+        connected: bool,
+        now: Now,
+    ) -> KnownNode {
+        let record = self.record();
+        let due = self.not_before.max(self.foreign_until);
         let wait = due.map(|at| at.saturating_duration_since(now.instant));
-        let dialable = !(entry.places.is_empty() && entry.claimed.is_empty());
+        let dialable = !(self.places.is_empty() && self.claimed.is_empty());
         KnownNode {
-            peer_id: self.peer.to_string(),
-            node: address::node_of(&self.peer).unwrap_or(NodeId::from_bytes([0; 32])),
-            addresses: entry.addresses().iter().map(Multiaddr::to_string).collect(),
+            peer_id: peer.to_string(),
+            node: address::node_of(peer).unwrap_or(NodeId::from_bytes([0; 32])),
+            addresses: self.addresses().iter().map(Multiaddr::to_string).collect(),
             agency: record.and_then(NodeRecord::agency),
             configured,
             connected,
-            reached_at: entry.reached_at,
-            failed_at: entry.failed_at,
-            failures: entry.failures,
+            reached_at: self.reached_at,
+            failed_at: self.failed_at,
+            failures: self.failures,
             next_try_at: (dialable && !connected).then(|| now.wall.after(wait.unwrap_or_default())),
             issued_at: record.map(NodeRecord::issued_at),
             expires_at: record.map(NodeRecord::expires_at),

@@ -7,17 +7,19 @@ use std::collections::HashSet;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::time::Duration;
 
+use dela_protocol::file_replicas::wire::PROTOCOL as REPLICAS;
 use dela_protocol::id::FederationId;
 use dela_protocol::limits::{ANNOUNCEMENT_BYTES_MAX, REQUEST_TIMEOUT};
+use dela_protocol::removal::wire::PROTOCOL as REMOVALS;
 use dela_protocol::wire::{PROTOCOL, TOPIC};
-use dela_protocol::{file_replicas, node_wire, pieces, presence, removal};
+use dela_protocol::{node_wire, pieces, presence};
 use libp2p::gossipsub::{self, IdentTopic, MessageId, TopicHash, WhitelistSubscriptionFilter};
 use libp2p::request_response::{self, ProtocolSupport};
 use libp2p::swarm::NetworkBehaviour;
 use libp2p::swarm::behaviour::toggle::Toggle;
 use libp2p::{StreamProtocol, allow_block_list, connection_limits, identify, identity, mdns, ping};
 
-use crate::codec::{PeersCodec, PresenceCodec, SyncCodec};
+use crate::codec::{Body, PeersCodec, PresenceCodec, StreamCodec, SyncCodec};
 use crate::files::{self, FilesCodec};
 use crate::removals::{self, RemovalsCodec};
 use crate::replicas::{self, ReplicasCodec};
@@ -59,10 +61,11 @@ const ENVELOPE_BYTES_MAX: usize = 4 * 1024 + 8 * 1024;
 
 /// Returns the name of the sync protocol in this federation.
 pub(crate) fn sync_protocol(federation: &FederationId) -> Result<StreamProtocol, NetworkError> {
-    protocol(format!("{PROTOCOL}/{federation}"))
+    protocol(PROTOCOL, federation)
 }
 
-fn protocol(name: String) -> Result<StreamProtocol, NetworkError> {
+fn protocol(prefix: &str, federation: &FederationId) -> Result<StreamProtocol, NetworkError> {
+    let name = format!("{prefix}/{federation}");
     StreamProtocol::try_from_owned(name).map_err(|error| NetworkError::Setup(error.to_string()))
 }
 
@@ -77,17 +80,7 @@ impl Behaviour {
         key: &identity::Keypair,
     ) -> Result<Self, NetworkError> {
         let federation = &config.federation;
-        let sync = request_response::Config::default()
-            .with_request_timeout(REQUEST_TIMEOUT)
-            .with_max_concurrent_streams(SYNC_STREAMS_MAX);
-        // Each side runs one round at a time, with sequential requests.
-        let peers = request_response::Config::default()
-            .with_request_timeout(Duration::from_secs(30))
-            .with_max_concurrent_streams(4);
-        let peers_name = protocol(format!("{}/{federation}", node_wire::PROTOCOL))?;
-        let files_name = protocol(format!("{}/{federation}", pieces::PROTOCOL))?;
-        let replicas_name = protocol(format!("{}/{federation}", file_replicas::wire::PROTOCOL))?;
-        let removals_name = protocol(format!("{}/{federation}", removal::wire::PROTOCOL))?;
+
         // Hide addresses here. Dela's own exchange shares them, and respects their scope.
         let identify = identify::Config::new("/dela/1".to_owned(), key.public())
             .with_agent_version(format!("dela/{}", dela_os::VERSION))
@@ -101,46 +94,30 @@ impl Behaviour {
             identify: identify::Behaviour::new(identify),
             ping: ping::Behaviour::new(ping),
             gossip: gossip(federation)?,
-            sync: request_response::Behaviour::with_codec(
-                SyncCodec::new(*federation),
-                [(sync_protocol(federation)?, ProtocolSupport::Full)],
-                sync,
-            ),
-            peers: request_response::Behaviour::with_codec(
-                PeersCodec::new(*federation),
-                [(peers_name, ProtocolSupport::Full)],
-                peers,
-            ),
-            presence: request_response::Behaviour::with_codec(
-                PresenceCodec::new(*federation),
-                [(
-                    protocol(format!("{}/{federation}", presence::PROTOCOL))?,
-                    ProtocolSupport::Full,
-                )],
-                request_response::Config::default()
-                    .with_request_timeout(REQUEST_TIMEOUT)
-                    .with_max_concurrent_streams(2),
-            ),
-            files: file_protocol(FilesCodec, files_name, files::STREAMS_MAX),
-            replicas: file_protocol(ReplicasCodec, replicas_name, replicas::STREAMS_MAX),
-            removals: file_protocol(RemovalsCodec, removals_name, removals::STREAMS_MAX),
+            sync: requests(federation, PROTOCOL, SYNC_STREAMS_MAX, REQUEST_TIMEOUT)?,
+            // Each side runs one round at a time, with sequential requests.
+            peers: requests(federation, node_wire::PROTOCOL, 4, Duration::from_secs(30))?,
+            presence: requests(federation, presence::PROTOCOL, 2, REQUEST_TIMEOUT)?,
+            files: requests(federation, pieces::PROTOCOL, files::STREAMS_MAX, REQUEST_TIMEOUT)?,
+            replicas: requests(federation, REPLICAS, replicas::STREAMS_MAX, REQUEST_TIMEOUT)?,
+            removals: requests(federation, REMOVALS, removals::STREAMS_MAX, REQUEST_TIMEOUT)?,
             mdns: mdns(config, key)?.into(),
         })
     }
 }
 
-fn file_protocol<C>(
-    codec: C,
-    name: StreamProtocol,
+/// Builds a request-response protocol, whose name is `prefix` followed by the federation's id.
+fn requests<Q: Body + 'static, A: Body + 'static>(
+    federation: &FederationId,
+    prefix: &str,
     streams_max: usize,
-) -> request_response::Behaviour<C>
-where
-    C: request_response::Codec<Protocol = StreamProtocol> + Clone + Send + 'static,
-{
+    timeout: Duration,
+) -> Result<request_response::Behaviour<StreamCodec<Q, A>>, NetworkError> {
+    let protocols = [(protocol(prefix, federation)?, ProtocolSupport::Full)];
     let config = request_response::Config::default()
-        .with_request_timeout(REQUEST_TIMEOUT)
+        .with_request_timeout(timeout)
         .with_max_concurrent_streams(streams_max);
-    request_response::Behaviour::with_codec(codec, [(name, ProtocolSupport::Full)], config)
+    Ok(request_response::Behaviour::with_codec(StreamCodec::new(*federation), protocols, config))
 }
 
 fn mdns(

@@ -16,11 +16,13 @@ use std::io;
 use dela_protocol::id::FederationId;
 use dela_protocol::limits::{
     MESSAGE_BYTES_MAX, NODE_MESSAGE_BYTES_MAX, NODES_REQUEST_BYTES_MAX, PRESENCE_BYTES_MAX,
+    REMOVAL_MESSAGE_BYTES_MAX,
 };
 use dela_protocol::node_record::NodeRecord;
 use dela_protocol::node_wire::{NodesRequest, NodesResponse};
 use dela_protocol::presence::Presence;
 use dela_protocol::wire::{Request, Response};
+use dela_protocol::{file_replicas, pieces, removal};
 use futures::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 use libp2p::{StreamProtocol, request_response};
 
@@ -149,7 +151,7 @@ fn pack(payload: &[u8]) -> io::Result<Option<Vec<u8>>> {
 }
 
 /// Writes `payload` as a frame, compressed if that is worthwhile.
-pub(crate) async fn write_frame<T: AsyncWrite + Unpin + Send>(
+async fn write_frame<T: AsyncWrite + Unpin + Send>(
     io: &mut T,
     payload: &[u8],
     bytes_max: usize,
@@ -162,7 +164,7 @@ pub(crate) async fn write_frame<T: AsyncWrite + Unpin + Send>(
 }
 
 /// Reads a frame whose payload has at most `bytes_max` bytes, compressed or not.
-pub(crate) async fn read_frame<T: AsyncRead + Unpin + Send>(
+async fn read_frame<T: AsyncRead + Unpin + Send>(
     io: &mut T,
     bytes_max: usize,
 ) -> io::Result<Vec<u8>> {
@@ -251,6 +253,10 @@ framed! {
     Response: MESSAGE_BYTES_MAX;
     NodesRequest: NODES_REQUEST_BYTES_MAX;
     Presence: PRESENCE_BYTES_MAX;
+    pieces::PieceQuestion: pieces::QUESTION_BYTES_MAX;
+    file_replicas::wire::Question: file_replicas::wire::QUESTION_BYTES_MAX;
+    file_replicas::wire::Answer: file_replicas::wire::ANSWER_BYTES_MAX;
+    removal::wire::Message: REMOVAL_MESSAGE_BYTES_MAX;
 }
 
 impl Framed for NodesResponse {
@@ -275,87 +281,102 @@ impl Framed for NodesResponse {
     }
 }
 
-/// The codec for protocols whose requests and responses are one frame each.
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct FrameCodec<Q, A> {
+/// The content of one direction of a stream: a request or a response.
+pub(crate) trait Body: Sized + Send {
+    /// Reads it from a peer in this federation.
+    fn read<T: AsyncRead + Unpin + Send>(
+        io: &mut T,
+        federation: &FederationId,
+    ) -> impl Future<Output = io::Result<Self>> + Send;
+
+    fn write<T: AsyncWrite + Unpin + Send>(
+        self,
+        io: &mut T,
+    ) -> impl Future<Output = io::Result<()>> + Send;
+}
+
+impl<M: Framed> Body for M {
+    async fn read<T: AsyncRead + Unpin + Send>(io: &mut T, id: &FederationId) -> io::Result<Self> {
+        let bytes = read_frame(io, M::BYTES_MAX).await?;
+        M::decode(&bytes, id).map_err(|error| Malformed::Message(error.to_string()).into())
+    }
+
+    async fn write<T: AsyncWrite + Unpin + Send>(self, io: &mut T) -> io::Result<()> {
+        write_frame(io, &self.encode(), M::BYTES_MAX).await
+    }
+}
+
+/// A request or its protocol violation. libp2p silently drops errors from reading a request, so the
+/// violation is passed to the swarm as a value.
+impl<M: Framed> Body for Result<M, Malformed> {
+    async fn read<T: AsyncRead + Unpin + Send>(io: &mut T, id: &FederationId) -> io::Result<Self> {
+        let read = M::read(io, id).await;
+        read.map(Ok).or_else(|error| blame(&error).cloned().map(Err).ok_or(error))
+    }
+
+    async fn write<T: AsyncWrite + Unpin + Send>(self, io: &mut T) -> io::Result<()> {
+        self?.write(io).await
+    }
+}
+
+/// The codec of every request-response protocol, with requests `Q` and responses `A`.
+pub(crate) struct StreamCodec<Q, A> {
     federation: FederationId,
     messages: PhantomData<fn() -> (Q, A)>,
 }
 
 /// The codec of the sync protocol between replicas.
-pub(crate) type SyncCodec = FrameCodec<Request, Response>;
+pub(crate) type SyncCodec = StreamCodec<Result<Request, Malformed>, Response>;
 /// The codec of the node record exchange.
-pub(crate) type PeersCodec = FrameCodec<NodesRequest, NodesResponse>;
+pub(crate) type PeersCodec = StreamCodec<Result<NodesRequest, Malformed>, NodesResponse>;
 /// The codec of the presence protocol.
-pub(crate) type PresenceCodec = FrameCodec<Presence, Presence>;
+pub(crate) type PresenceCodec = StreamCodec<Result<Presence, Malformed>, Presence>;
 
-impl<Q, A> FrameCodec<Q, A> {
+impl<Q, A> StreamCodec<Q, A> {
     /// Returns the codec for connections of a federation.
     pub(crate) fn new(federation: FederationId) -> Self {
         Self { federation, messages: PhantomData }
     }
 }
 
-impl<Q: Framed, A: Framed> FrameCodec<Q, A> {
-    async fn read<M: Framed, T>(&self, io: &mut T) -> io::Result<M>
-    where
-        T: AsyncRead + Unpin + Send,
-    {
-        let bytes = read_frame(io, M::BYTES_MAX).await?;
-        M::decode(&bytes, &self.federation)
-            .map_err(|error| Malformed::Message(error.to_string()).into())
+// Deriving this would require that the messages can be cloned.
+impl<Q, A> Clone for StreamCodec<Q, A> {
+    fn clone(&self) -> Self {
+        Self::new(self.federation)
     }
 }
 
-impl<Q: Framed, A: Framed> request_response::Codec for FrameCodec<Q, A> {
+impl<Q: Body, A: Body> request_response::Codec for StreamCodec<Q, A> {
     type Protocol = StreamProtocol;
-    /// The request or its protocol violation. libp2p silently drops errors from reading a request,
-    /// so the violation is passed to the swarm as a value.
-    type Request = Result<Q, Malformed>;
+    type Request = Q;
     type Response = A;
 
-    async fn read_request<T>(&mut self, _: &StreamProtocol, io: &mut T) -> io::Result<Self::Request>
+    async fn read_request<T>(&mut self, _: &StreamProtocol, io: &mut T) -> io::Result<Q>
     where
         T: AsyncRead + Unpin + Send,
     {
-        match self.read(io).await {
-            Ok(question) => Ok(Ok(question)),
-            Err(error) => match blame(&error) {
-                Some(malformed) => Ok(Err(malformed.clone())),
-                None => Err(error),
-            },
-        }
+        Q::read(io, &self.federation).await
     }
 
     async fn read_response<T>(&mut self, _: &StreamProtocol, io: &mut T) -> io::Result<A>
     where
         T: AsyncRead + Unpin + Send,
     {
-        self.read(io).await
+        A::read(io, &self.federation).await
     }
 
-    async fn write_request<T>(
-        &mut self,
-        _: &StreamProtocol,
-        io: &mut T,
-        question: Self::Request,
-    ) -> io::Result<()>
+    async fn write_request<T>(&mut self, _: &StreamProtocol, io: &mut T, body: Q) -> io::Result<()>
     where
         T: AsyncWrite + Unpin + Send,
     {
-        write_frame(io, &question?.encode(), Q::BYTES_MAX).await
+        body.write(io).await
     }
 
-    async fn write_response<T>(
-        &mut self,
-        _: &StreamProtocol,
-        io: &mut T,
-        answer: A,
-    ) -> io::Result<()>
+    async fn write_response<T>(&mut self, _: &StreamProtocol, io: &mut T, body: A) -> io::Result<()>
     where
         T: AsyncWrite + Unpin + Send,
     {
-        write_frame(io, &answer.encode(), A::BYTES_MAX).await
+        body.write(io).await
     }
 }
 

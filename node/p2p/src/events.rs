@@ -4,19 +4,24 @@
 //! anything is awaited, so cancelling [`Network::next`] loses no events.
 
 use std::io;
+use std::time::Instant;
 
 use dela_protocol::id::NodeId;
 use libp2p::core::ConnectedPoint;
 use libp2p::core::transport::TransportError;
 use libp2p::gossipsub::{self, MessageAcceptance};
-use libp2p::request_response::{self, Message, OutboundFailure, OutboundRequestId};
+use libp2p::request_response::{
+    self, Message, OutboundFailure, OutboundRequestId, ResponseChannel,
+};
 use libp2p::swarm::{ConnectionId, DialError, SwarmEvent};
 use libp2p::{PeerId, identify, mdns, ping};
 
 use crate::behaviour::BehaviourEvent;
 use crate::codec::{Malformed, SyncCodec};
 use crate::connection_manager::BookDial;
+use crate::outbox::{Lane, Outgoing};
 use crate::pending::{PendingAnnouncement, PushOutcome};
+use crate::serving::Incoming;
 use crate::{Link, Network, NetworkEvent, address, codec};
 
 /// The reason reported for a peer address that is this node's own.
@@ -305,6 +310,34 @@ impl Network {
                 }
             }
         }
+    }
+
+    /// Handles an event of the piece, replica or removal protocol. For a response, returns it with
+    /// its request.
+    pub(crate) fn on_lane_event<Q, A>(
+        &mut self,
+        lane: Lane,
+        event: request_response::Event<Q, A>,
+        incoming: fn(Q, ResponseChannel<A>) -> Incoming,
+    ) -> Option<(Outgoing, A)> {
+        match event {
+            request_response::Event::Message { peer, message, .. } => match message {
+                Message::Request { request, channel, .. } => {
+                    self.serving.push(peer, incoming(request, channel), Instant::now());
+                }
+                Message::Response { request_id, response } => {
+                    if lane != Lane::Removals {
+                        self.mark_used(&peer);
+                    }
+                    return Some((self.outbox.answered(lane, request_id)?, response));
+                }
+            },
+            request_response::Event::OutboundFailure { request_id, error, .. } => {
+                self.outbox.failed(lane, request_id, &error, Instant::now());
+            }
+            _ => {}
+        }
+        None
     }
 
     /// Forgets a sync request that was answered or has failed, and returns the driver's id for it.

@@ -7,16 +7,14 @@ use std::io;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 
-use dela_protocol::id::NodeId;
-use dela_protocol::pieces::{PIECE_BYTES, PieceQuestion, QUESTION_BYTES_MAX};
+use dela_protocol::id::{FederationId, NodeId};
+use dela_protocol::pieces::{PIECE_BYTES, PieceQuestion};
 use futures::{AsyncRead, AsyncWrite};
-use libp2p::StreamProtocol;
-use libp2p::request_response::{self, Event, Message};
 use tokio::sync::oneshot;
 
 use crate::Network;
 use crate::answer_slots::PeerSlots;
-use crate::codec::{Malformed, OptionalFrame, read_frame, write_frame};
+use crate::codec::{Body, OptionalFrame, StreamCodec};
 use crate::events::EventOf;
 use crate::outbox::{Lane, Outgoing};
 use crate::serving::{Incoming, PieceSource};
@@ -88,53 +86,17 @@ pub(crate) enum PieceAnswer {
 }
 
 /// The codec of the file transfer protocol.
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct FilesCodec;
+pub(crate) type FilesCodec = StreamCodec<PieceQuestion, PieceAnswer>;
 
-impl request_response::Codec for FilesCodec {
-    type Protocol = StreamProtocol;
-    type Request = PieceQuestion;
-    type Response = PieceAnswer;
-
-    async fn read_request<T>(&mut self, _: &StreamProtocol, io: &mut T) -> io::Result<PieceQuestion>
-    where
-        T: AsyncRead + Unpin + Send,
-    {
-        let bytes = read_frame(io, QUESTION_BYTES_MAX).await?;
-        PieceQuestion::decode(&bytes).map_err(|error| Malformed::Message(error.to_string()).into())
+impl Body for PieceAnswer {
+    async fn read<T: AsyncRead + Unpin + Send>(io: &mut T, _: &FederationId) -> io::Result<Self> {
+        OptionalFrame::read(io, ANSWER_BYTES_MAX).await.map(Self::Ready)
     }
 
-    async fn read_response<T>(&mut self, _: &StreamProtocol, io: &mut T) -> io::Result<PieceAnswer>
-    where
-        T: AsyncRead + Unpin + Send,
-    {
-        OptionalFrame::read(io, ANSWER_BYTES_MAX).await.map(PieceAnswer::Ready)
-    }
-
-    async fn write_request<T>(
-        &mut self,
-        _: &StreamProtocol,
-        io: &mut T,
-        question: PieceQuestion,
-    ) -> io::Result<()>
-    where
-        T: AsyncWrite + Unpin + Send,
-    {
-        write_frame(io, &question.encode(), QUESTION_BYTES_MAX).await
-    }
-
-    async fn write_response<T>(
-        &mut self,
-        _: &StreamProtocol,
-        io: &mut T,
-        answer: PieceAnswer,
-    ) -> io::Result<()>
-    where
-        T: AsyncWrite + Unpin + Send,
-    {
-        let (question, source, slots) = match answer {
-            PieceAnswer::Deferred { question, source, slots } => (question, source, slots),
-            PieceAnswer::Ready(data) => {
+    async fn write<T: AsyncWrite + Unpin + Send>(self, io: &mut T) -> io::Result<()> {
+        let (question, source, slots) = match self {
+            Self::Deferred { question, source, slots } => (question, source, slots),
+            Self::Ready(data) => {
                 let frame = OptionalFrame::new(data, false, ANSWER_BYTES_MAX)?;
                 return frame.write(io).await;
             }
@@ -169,25 +131,11 @@ impl Network {
     }
 
     pub(crate) fn on_files(&mut self, event: EventOf<FilesCodec>) {
-        match event {
-            Event::Message { peer, message: Message::Request { request, channel, .. }, .. } => {
-                self.serving.push(peer, Incoming::Piece(request, channel), Instant::now());
-            }
-            Event::Message {
-                peer, message: Message::Response { request_id, response }, ..
-            } => {
-                self.mark_used(&peer);
-                if let (Some(Outgoing::Piece(_, reply)), PieceAnswer::Ready(piece)) =
-                    (self.outbox.answered(Lane::Pieces, request_id), response)
-                {
-                    // The caller may have given up.
-                    reply.send(piece).ok();
-                }
-            }
-            Event::OutboundFailure { request_id, error, .. } => {
-                self.outbox.failed(Lane::Pieces, request_id, &error, Instant::now());
-            }
-            Event::InboundFailure { .. } | Event::ResponseSent { .. } => {}
+        if let Some((Outgoing::Piece(_, reply), PieceAnswer::Ready(piece))) =
+            self.on_lane_event(Lane::Pieces, event, Incoming::Piece)
+        {
+            // The caller may have given up.
+            reply.send(piece).ok();
         }
     }
 }

@@ -1,17 +1,18 @@
 //! Fuzz targets for the bytes received on network streams. See `dela_node::fuzz`.
 
+use core::fmt::Debug;
 use std::io;
 
 use dela_protocol::id::FederationId;
-use dela_protocol::limits::{MESSAGE_BYTES_MAX, NODE_MESSAGE_BYTES_MAX, NODES_REQUEST_BYTES_MAX};
+use dela_protocol::node_wire::{NodesRequest, NodesResponse};
+use dela_protocol::wire::{Request, Response};
 use futures::FutureExt as _;
 use futures::io::Cursor;
+use libp2p::Multiaddr;
 use libp2p::multiaddr::Protocol;
-use libp2p::request_response::Codec as _;
-use libp2p::{Multiaddr, StreamProtocol};
 
 use crate::address::Purpose;
-use crate::codec::{PeersCodec, REQUEST_BYTES_MAX, SyncCodec, blame};
+use crate::codec::{Body, Framed, Malformed, blame};
 use crate::{TransportKind, address};
 
 /// The header of a frame: its kind and two lengths.
@@ -25,10 +26,6 @@ fn now<T>(future: impl Future<Output = T>) -> T {
     future.now_or_never().expect("in-memory I/O is always ready")
 }
 
-fn protocol() -> StreamProtocol {
-    StreamProtocol::new("/fuzz")
-}
-
 /// Builds a frame whose header declares a decompressed size of `promised`.
 fn framed(kind: u8, promised: u32, body: &[u8]) -> Vec<u8> {
     let length = u32::try_from(body.len()).unwrap_or(u32::MAX);
@@ -38,41 +35,45 @@ fn framed(kind: u8, promised: u32, body: &[u8]) -> Vec<u8> {
 /// Decodes the input as a raw frame, as a declared length followed by a compressed body, and as the
 /// payload of a frame.
 pub fn frame(data: &[u8]) {
-    frame_as_sent(data);
+    read_both::<Request, Response>(data);
     if let Some((promised, packed)) = data.split_first_chunk() {
-        frame_as_sent(&framed(ZSTD, u32::from_be_bytes(*promised), packed));
+        read_both::<Request, Response>(&framed(ZSTD, u32::from_be_bytes(*promised), packed));
     }
     let length = u32::try_from(data.len()).unwrap_or(u32::MAX);
-    frame_as_sent(&framed(PLAIN, length, data));
+    read_both::<Request, Response>(&framed(PLAIN, length, data));
 }
 
-fn frame_as_sent(bytes: &[u8]) {
-    let (mut codec, protocol) = (SyncCodec::new(FederationId::open("fuzz")), protocol());
-    match now(codec.read_request(&protocol, &mut Cursor::new(bytes))) {
-        Ok(Ok(request)) => {
-            assert!(request.encode().len() <= REQUEST_BYTES_MAX);
-            let mut io = Cursor::new(Vec::new());
-            let sent = now(codec.write_request(&protocol, &mut io, Ok(request.clone())));
-            assert!(sent.is_ok(), "what was read cannot be sent: {sent:?}");
-            let read = now(codec.read_request(&protocol, &mut Cursor::new(io.into_inner())));
-            assert!(matches!(read, Ok(Ok(ref again)) if *again == request), "{read:?}");
-        }
+/// Reads the bytes as a request `Q` and as a response `A`. Whatever is accepted must be within its
+/// size limit and survive a round trip.
+fn read_both<Q, A>(bytes: &[u8])
+where
+    Q: Framed + Clone + PartialEq + Debug,
+    A: Framed + Clone + PartialEq + Debug,
+{
+    match read::<Result<Q, Malformed>>(bytes) {
+        Ok(Ok(request)) => assert_round_trip(&request),
         // A protocol violation, which is a valid outcome.
         Ok(Err(_)) => {}
         Err(error) => assert_truncated(bytes, &error),
     }
-    match now(codec.read_response(&protocol, &mut Cursor::new(bytes))) {
-        Ok(response) => {
-            assert!(response.encode().len() <= MESSAGE_BYTES_MAX);
-            let mut io = Cursor::new(Vec::new());
-            let sent = now(codec.write_response(&protocol, &mut io, response.clone()));
-            assert!(sent.is_ok(), "what was read cannot be sent: {sent:?}");
-            let read = now(codec.read_response(&protocol, &mut Cursor::new(io.into_inner())));
-            assert!(matches!(read, Ok(ref again) if *again == response), "{read:?}");
-        }
+    match read::<A>(bytes) {
+        Ok(response) => assert_round_trip(&response),
         Err(error) if blame(&error).is_some() => {}
         Err(error) => assert_truncated(bytes, &error),
     }
+}
+
+fn read<B: Body>(bytes: &[u8]) -> io::Result<B> {
+    now(B::read(&mut Cursor::new(bytes), &FederationId::open("fuzz")))
+}
+
+fn assert_round_trip<M: Framed + Clone + PartialEq + Debug>(message: &M) {
+    assert!(message.encode().len() <= M::BYTES_MAX);
+    let mut io = Cursor::new(Vec::new());
+    let sent = now(message.clone().write(&mut io));
+    assert!(sent.is_ok(), "a message that was read cannot be sent: {sent:?}");
+    let again = read::<M>(&io.into_inner());
+    assert!(again.as_ref().is_ok_and(|again| again == message), "{again:?}");
 }
 
 /// Checks that an error which blames no peer was caused by a truncated frame.
@@ -88,9 +89,9 @@ fn assert_truncated(bytes: &[u8], error: &io::Error) {
 /// Decodes the input as a node record exchange, both as a raw frame and as a payload, and parses it
 /// as an address.
 pub fn addresses(data: &[u8]) {
-    nodes_as_sent(data);
+    read_both::<NodesRequest, NodesResponse>(data);
     let length = u32::try_from(data.len()).unwrap_or(u32::MAX);
-    nodes_as_sent(&framed(PLAIN, length, data));
+    read_both::<NodesRequest, NodesResponse>(&framed(PLAIN, length, data));
     let Ok(text) = core::str::from_utf8(data) else { return };
     for kind in [TransportKind::Tcp, TransportKind::Memory] {
         for purpose in [Purpose::Listen, Purpose::Dial, Purpose::External] {
@@ -102,27 +103,6 @@ pub fn addresses(data: &[u8]) {
                 Err(error) => assert!(error.to_string().len() < 4096, "{error}"),
             }
         }
-    }
-}
-
-fn nodes_as_sent(bytes: &[u8]) {
-    let federation = FederationId::open("fuzz");
-    let (mut codec, protocol) = (PeersCodec::new(federation), protocol());
-    if let Ok(Ok(request)) = now(codec.read_request(&protocol, &mut Cursor::new(bytes))) {
-        assert!(request.encode().len() <= NODES_REQUEST_BYTES_MAX);
-        let mut io = Cursor::new(Vec::new());
-        let sent = now(codec.write_request(&protocol, &mut io, Ok(request.clone())));
-        assert!(sent.is_ok(), "what was read cannot be sent: {sent:?}");
-        let read = now(codec.read_request(&protocol, &mut Cursor::new(io.into_inner())));
-        assert!(matches!(read, Ok(Ok(ref again)) if *again == request), "{read:?}");
-    }
-    if let Ok(response) = now(codec.read_response(&protocol, &mut Cursor::new(bytes))) {
-        assert!(response.encode().len() <= NODE_MESSAGE_BYTES_MAX);
-        let mut io = Cursor::new(Vec::new());
-        let sent = now(codec.write_response(&protocol, &mut io, response.clone()));
-        assert!(sent.is_ok(), "what was read cannot be sent: {sent:?}");
-        let read = now(codec.read_response(&protocol, &mut Cursor::new(io.into_inner())));
-        assert!(matches!(read, Ok(ref again) if *again == response), "{read:?}");
     }
 }
 

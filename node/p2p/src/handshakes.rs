@@ -49,7 +49,7 @@ impl PendingHandshakes {
         &mut self,
         network: Option<u64>,
         handshake: F,
-    ) -> Abortable<HandshakeGuard<F>> {
+    ) -> Abortable<impl Future<Output = F::Output> + use<F>> {
         self.all.retain(|one| one.alive.strong_count() > 0);
         if self.all.len() >= self.count_max {
             self.abort_oldest();
@@ -57,10 +57,12 @@ impl PendingHandshakes {
         let alive = Arc::new(());
         let (abort, registration) = AbortHandle::new_pair();
         self.all.push_back(Handshake { network, abort, alive: Arc::downgrade(&alive) });
-        Abortable::new(
-            HandshakeGuard { handshake: Box::pin(handshake), _alive: alive },
-            registration,
-        )
+        let guarded = async move {
+            let output = handshake.await;
+            drop(alive);
+            output
+        };
+        Abortable::new(guarded, registration)
     }
 
     fn abort_oldest(&mut self) {
@@ -73,20 +75,6 @@ impl PendingHandshakes {
         if let Some(oldest) = oldest.and_then(|oldest| self.all.remove(oldest)) {
             oldest.abort.abort();
         }
-    }
-}
-
-/// A handshake that counts as pending until it is dropped.
-struct HandshakeGuard<F> {
-    handshake: Pin<Box<F>>,
-    _alive: Arc<()>,
-}
-
-impl<F: Future> Future for HandshakeGuard<F> {
-    type Output = F::Output;
-
-    fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<F::Output> {
-        self.handshake.poll_unpin(context)
     }
 }
 

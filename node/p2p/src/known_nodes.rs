@@ -38,9 +38,8 @@ impl Network {
             return;
         }
         let now = self.now();
-        let nodes = self.book.nodes().map(|known| {
-            let configured = self.dialler.wants(&known.peer);
-            known.to_known_node(configured, seen.1.contains(&known.peer), now)
+        let nodes = self.book.nodes().map(|(peer, entry)| {
+            entry.to_known_node(peer, self.dialler.wants(peer), seen.1.contains(peer), now)
         });
         let mut nodes: Vec<_> = nodes.collect();
         nodes.sort_by_key(|known| known.node);

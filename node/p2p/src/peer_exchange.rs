@@ -21,6 +21,7 @@ use libp2p::request_response::{self, Message, OutboundFailure, OutboundRequestId
 use crate::address_book::LearnOutcome;
 use crate::codec::{Malformed, PeersCodec};
 use crate::events::EventOf;
+use crate::serving::RequestCounts;
 use crate::{Network, address, codec};
 
 /// The minimum time between two rounds that a peer's differing root triggers. It is longer than a
@@ -30,9 +31,6 @@ const ROUND_INTERVAL_MIN: Duration = Duration::from_secs(10);
 /// The maximum number of requests from one peer within a rate limit window. A new node sends 18 in
 /// its first round.
 const SERVED_MAX: u32 = 64;
-
-/// The window of the rate limit.
-const SERVED_WITHIN: Duration = Duration::from_secs(60);
 
 /// The maximum number of pages in a round: enough for a full address book, at 256 records a page.
 const PAGES_MAX: u32 = 16;
@@ -50,7 +48,7 @@ struct PendingExchange {
 pub(crate) struct Exchange {
     pending: HashMap<OutboundRequestId, PendingExchange>,
     begun: BTreeMap<PeerId, Instant>,
-    served: BTreeMap<PeerId, (Instant, u32)>,
+    served: RequestCounts,
     /// When a round with any peer last started.
     last: Option<Instant>,
     /// Whether there are new records that should spread quickly.
@@ -63,19 +61,14 @@ pub(crate) struct Exchange {
 impl Exchange {
     /// Counts a request, and returns whether it is within the peer's rate limit.
     fn serves(&mut self, peer: PeerId, now: Instant) -> bool {
-        let (since, count) = self.served.entry(peer).or_insert((now, 0));
-        if now.duration_since(*since) >= SERVED_WITHIN {
-            (*since, *count) = (now, 0);
-        }
-        *count += 1;
-        *count <= SERVED_MAX
+        self.served.add(peer, now) <= SERVED_MAX
     }
 
     /// Forgets a disconnected peer. Its request count is kept, so that reconnecting does not reset
     /// the rate limit.
     fn forget(&mut self, peer: &PeerId, now: Instant) {
         self.begun.remove(peer);
-        self.served.retain(|_, (since, _)| now.duration_since(*since) < SERVED_WITHIN);
+        self.served.expire(now);
     }
 }
 
@@ -273,6 +266,7 @@ impl Network {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::serving::RATE_WINDOW;
 
     #[test]
     fn reconnecting_does_not_reset_the_rate_limit() {
@@ -285,8 +279,8 @@ mod tests {
         exchange.forget(&peer, now);
         assert!(!exchange.serves(peer, now));
         assert!(exchange.serves(PeerId::random(), now));
-        assert!(exchange.serves(peer, now + SERVED_WITHIN));
-        exchange.forget(&peer, now + 3 * SERVED_WITHIN);
-        assert!(exchange.served.is_empty(), "nobody is remembered for ever");
+        assert!(exchange.serves(peer, now + RATE_WINDOW));
+        exchange.forget(&peer, now + 3 * RATE_WINDOW);
+        assert!(exchange.served.0.is_empty(), "nobody is remembered for ever");
     }
 }

@@ -6,24 +6,26 @@
 //! - A request is not refused while the peer's proof of membership is on its way.
 //! - Each peer has a rate limit per minute, which reconnecting does not reset.
 
-use core::fmt::Debug;
+use core::fmt::{self, Debug};
 use std::collections::BTreeMap;
+use std::io;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use dela_files::Files;
 use dela_protocol::file_replicas::wire::{Answer, Question};
-use dela_protocol::id::NodeId;
+use dela_protocol::id::{FederationId, NodeId};
 use dela_protocol::pieces::PieceQuestion;
 use dela_protocol::removal::wire::Message;
+use futures::{AsyncRead, AsyncWrite};
 use libp2p::PeerId;
 use libp2p::request_response::ResponseChannel;
 
 use crate::Network;
 use crate::answer_slots::{PeerSlots, SharedSlots};
+use crate::codec::{Body, Framed};
 use crate::files::PieceAnswer;
-use crate::removals::{RemovalService, RemovalsAnswer};
-use crate::replicas::ReplicasAnswer;
+use crate::removals::RemovalService;
 
 /// The maximum number of requests for pieces from one peer within [`RATE_WINDOW`]: 2 GiB, as for
 /// records. A file of the maximum size takes 1,025 requests.
@@ -41,7 +43,7 @@ const SIGNATURES_PER_WINDOW_MAX: u32 = 20_000;
 const MESSAGE_COST: usize = 32;
 
 /// The period of the rate limits.
-const RATE_WINDOW: Duration = Duration::from_secs(60);
+pub(crate) const RATE_WINDOW: Duration = Duration::from_secs(60);
 
 /// The maximum number of requests that wait for their peer's proof of membership: eight from each
 /// of 32 peers that have just connected.
@@ -81,23 +83,62 @@ pub(crate) type MayRead<'a> = dyn Fn(&NodeId) -> bool + 'a;
 #[derive(Debug)]
 pub(crate) enum Incoming {
     Piece(PieceQuestion, ResponseChannel<PieceAnswer>),
-    Replicas(Question, ResponseChannel<ReplicasAnswer>),
-    Removals(Message, ResponseChannel<RemovalsAnswer>),
+    Replicas(Question, ResponseChannel<ServiceResponse<Answer>>),
+    Removals(Message, ResponseChannel<ServiceResponse<Message>>),
+}
+
+/// The response to a request about replicas or removals.
+pub(crate) enum ServiceResponse<A> {
+    /// It is computed on a blocking thread when it is written, once the peer has a free slot.
+    Deferred(PeerSlots, Box<dyn FnOnce() -> A + Send + Sync>),
+    /// It was received from a peer.
+    Ready(A),
+}
+
+impl<A> Debug for ServiceResponse<A> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("ServiceResponse").finish_non_exhaustive()
+    }
+}
+
+impl<A: Framed + 'static> Body for ServiceResponse<A> {
+    async fn read<T: AsyncRead + Unpin + Send>(io: &mut T, id: &FederationId) -> io::Result<Self> {
+        A::read(io, id).await.map(Self::Ready)
+    }
+
+    async fn write<T: AsyncWrite + Unpin + Send>(self, io: &mut T) -> io::Result<()> {
+        let (slots, respond) = match self {
+            Self::Deferred(slots, respond) => (slots, respond),
+            Self::Ready(response) => return response.write(io).await,
+        };
+        // The thread holds the slot, because it keeps running if the stream times out.
+        let slot = slots.for_question().await?;
+        let responding = tokio::task::spawn_blocking(move || {
+            let _slot = slot;
+            respond()
+        });
+        responding.await.map_err(io::Error::other)?.write(io).await
+    }
 }
 
 /// Counts each peer's requests within [`RATE_WINDOW`].
 #[derive(Debug, Default)]
-struct RequestCounts(BTreeMap<PeerId, (Instant, u32)>);
+pub(crate) struct RequestCounts(pub(crate) BTreeMap<PeerId, (Instant, u32)>);
 
 impl RequestCounts {
     /// Counts a request, and returns the peer's count in its current window.
-    fn add(&mut self, peer: PeerId, now: Instant) -> u32 {
+    pub(crate) fn add(&mut self, peer: PeerId, now: Instant) -> u32 {
         self.charge(peer, 1, now)
+    }
+
+    /// Forgets the windows that have ended.
+    pub(crate) fn expire(&mut self, now: Instant) {
+        self.0.retain(|_, (since, _)| now.duration_since(*since) < RATE_WINDOW);
     }
 
     /// Like [`Self::add`], for a request that counts as `cost`.
     fn charge(&mut self, peer: PeerId, cost: usize, now: Instant) -> u32 {
-        self.0.retain(|_, (since, _)| now.duration_since(*since) < RATE_WINDOW);
+        self.expire(now);
         let (_, count) = self.0.entry(peer).or_insert((now, 0));
         *count = count.saturating_add(u32::try_from(cost).unwrap_or(u32::MAX));
         *count
@@ -197,14 +238,15 @@ impl Network {
                 behaviour.files.send_response(channel, answer).ok();
             }
             (Incoming::Replicas(question, channel), PieceSource::Service(service)) => {
-                let answer = ReplicasAnswer::Deferred { from, question, service, slots };
+                let respond = Box::new(move || service.answer(from, question));
+                let answer = ServiceResponse::Deferred(slots, respond);
                 behaviour.replicas.send_response(channel, answer).ok();
             }
             (Incoming::Replicas(..), PieceSource::Shelves(_)) => {}
             (Incoming::Removals(request, channel), _) => {
                 if let Some(service) = self.serving.removals.clone() {
-                    let answer =
-                        RemovalsAnswer::Deferred { from, request, may_read, service, slots };
+                    let respond = Box::new(move || service.respond(from, &request, may_read));
+                    let answer = ServiceResponse::Deferred(slots, respond);
                     behaviour.removals.send_response(channel, answer).ok();
                 }
             }

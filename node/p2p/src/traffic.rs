@@ -11,12 +11,13 @@ use std::collections::BTreeMap;
 use std::io;
 use std::pin::Pin;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::task::{Context, Poll};
 
 use futures::{AsyncRead, AsyncWrite};
 use libp2p::PeerId;
 use libp2p::core::muxing::{StreamMuxer, StreamMuxerEvent};
+use parking_lot::Mutex;
 
 /// Byte counts in both directions.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -52,7 +53,7 @@ pub(crate) struct Traffic {
 impl Traffic {
     /// Wraps a connection with `peer`, so that its traffic is counted.
     pub(crate) fn count<M>(&self, peer: PeerId, inner: M) -> MeteredIo<M> {
-        let mut peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut peers = self.peers.lock();
         peers.retain(|_, counters| counters.strong_count() > 0);
         let known = peers.get(&peer).and_then(Weak::upgrade);
         let counters = known.unwrap_or_default();
@@ -65,7 +66,7 @@ impl Traffic {
 
     /// Returns the traffic with a peer since it connected.
     pub(crate) fn of(&self, peer: &PeerId) -> Bytes {
-        let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
+        let peers = self.peers.lock();
         peers.get(peer).and_then(Weak::upgrade).map(|it| it.read()).unwrap_or_default()
     }
 
@@ -202,7 +203,7 @@ mod tests {
         drop((first, second));
         assert_eq!(traffic.of(&one), Bytes::default());
         drop(traffic.count(other, Cursor::new(Vec::<u8>::new())));
-        assert_eq!(traffic.peers.lock().unwrap().len(), 1, "who left is forgotten");
+        assert_eq!(traffic.peers.lock().len(), 1, "who left is forgotten");
         assert_eq!(traffic.total(), Bytes { received: 4, sent: 3 });
     }
 }

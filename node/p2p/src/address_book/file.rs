@@ -7,39 +7,31 @@
 //! Invariant: reads have a size limit, and node records from the file are verified by their
 //! signatures like any others.
 
-use std::fs::File;
-use std::io::{self, Read as _};
+use std::io;
 use std::path::Path;
 
 use data_encoding::HEXLOWER;
+use dela_os::state_file::{self, StateFileError};
 use dela_protocol::id::{FederationId, NodeId};
 use dela_protocol::limits::{NODE_RECORD_BYTES_MAX, NODES_MAX};
 use dela_protocol::node_record::NodeRecord;
 use dela_protocol::time::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::{AddressBook, BookEntry, PLACES_MAX, Source, address};
+use super::{AddressBook, BookEntry, PLACES_MAX, address};
 
-/// The prefix of the first line, with the format version.
-const FORMAT_PREFIX: &str = "dela address book 1 ";
+/// The format name, with its version.
+const FORMAT: &str = "dela address book 1";
 
 /// The size limit of the file: a full book, in which each node has the largest record in
 /// hexadecimal and 2 KiB of other fields.
-const BYTES_MAX: usize = NODES_MAX * (2 * NODE_RECORD_BYTES_MAX + 2048);
+const BYTES_MAX: u64 = (NODES_MAX * (2 * NODE_RECORD_BYTES_MAX + 2048)) as u64;
 
 /// A failure to read the address book file.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum FileError {
     #[error(transparent)]
-    System(#[from] io::Error),
-    #[error("it is larger than {BYTES_MAX} bytes")]
-    TooLong,
-    #[error("its format is unknown to this version")]
-    UnknownFormat,
-    #[error("it is damaged: its checksum does not match")]
-    Damaged,
-    #[error("it cannot be parsed: {0}")]
-    Content(#[from] serde_json::Error),
+    Unreadable(#[from] StateFileError),
     #[error("it lists more than {NODES_MAX} nodes")]
     TooMany,
 }
@@ -63,22 +55,10 @@ pub(crate) fn count(path: &Path) -> Result<usize, FileError> {
 }
 
 fn read(path: &Path) -> Result<Vec<SavedNode>, FileError> {
-    let file = match File::open(path) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
-        opened => opened?,
+    let lines: Vec<SavedNode> = match state_file::read_limited(path, FORMAT, BYTES_MAX) {
+        Err(StateFileError::System(error)) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
+        read => read?,
     };
-    let mut text = String::new();
-    let limit = u64::try_from(BYTES_MAX).unwrap_or(u64::MAX).saturating_add(1);
-    file.take(limit).read_to_string(&mut text)?;
-    if text.len() > BYTES_MAX {
-        return Err(FileError::TooLong);
-    }
-    let (first, rest) = text.split_once('\n').ok_or(FileError::UnknownFormat)?;
-    let hash = first.strip_prefix(FORMAT_PREFIX).ok_or(FileError::UnknownFormat)?;
-    if hash != blake3::hash(rest.as_bytes()).to_hex().as_str() {
-        return Err(FileError::Damaged);
-    }
-    let lines: Vec<SavedNode> = serde_json::from_str(rest)?;
     if lines.len() > NODES_MAX {
         return Err(FileError::TooMany);
     }
@@ -105,7 +85,7 @@ impl AddressBook {
                 reached_at: line.reached_at,
                 failed_at: line.failed_at,
                 failures: line.failures,
-                ..BookEntry::new(Source::Ours)
+                ..BookEntry::default()
             };
             self.entries.entry(peer).or_insert(entry).update_group();
             if let Some(record) = record {
@@ -134,7 +114,6 @@ impl AddressBook {
                 })
             })
             .collect();
-        let json = serde_json::to_string(&lines).unwrap_or_default();
-        format!("{FORMAT_PREFIX}{}\n{json}", blake3::hash(json.as_bytes()).to_hex())
+        String::from_utf8_lossy(&state_file::seal(FORMAT, &lines).unwrap_or_default()).into_owned()
     }
 }

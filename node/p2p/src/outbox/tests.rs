@@ -487,7 +487,7 @@ async fn old_node() -> (PeerId, Multiaddr) {
         .boxed();
     let name = format!("{}/{}", pieces::PROTOCOL, FederationId::open("test"));
     let files = request_response::Behaviour::with_codec(
-        FilesCodec,
+        FilesCodec::new(FederationId::open("test")),
         [(StreamProtocol::try_from_owned(name).unwrap(), ProtocolSupport::Full)],
         request_response::Config::default().with_max_concurrent_streams(8),
     );
