@@ -58,15 +58,13 @@ use files::Chosen;
 use layout::FormPage;
 use waiting::WaitingFile;
 
-/// The parts of an upload beside the file itself: the form's secret and the
-/// borders between parts.
+/// The allowance for the rest of an upload form: the CSRF token and the multipart boundaries.
 const UPLOAD_FRAME_BYTES: usize = 64 * 1024;
 
-/// How much of what was typed is shown again where it could not be used: as much
-/// as an address may have.
+/// The most characters of rejected input that are shown again, which is enough for any valid URL.
 const TYPED_CHARS_MAX: usize = 2_000;
 
-/// What lies on somebody's desk: what is being worked on in one session.
+/// The unfinished work of one session.
 #[derive(Debug, Default)]
 struct Workspace {
     drafts: draft::SavedDrafts,
@@ -76,9 +74,9 @@ struct Workspace {
     typed: Typed,
     /// The specification that is being added or revised.
     specification: Option<specifications::draft::StagedSpecification>,
-    /// A token that was just made, until it was shown once.
+    /// A newly created token, kept until it has been shown once.
     made: Option<tokens::NewTokenView>,
-    /// The result of changing a pin or an exclusion, until it was shown once.
+    /// The result of changing a pin or an exclusion, kept until it has been shown once.
     replica_rule: replicas::rules::Outcome,
 }
 
@@ -125,8 +123,8 @@ impl Workspaces for App {
     }
 }
 
-/// What was typed about an address and could not be used, to be shown again. Not
-/// in the address of the page: it may be internal, or carry a key.
+/// Rejected input from the forms for sources and imports, kept to fill the form in again. It is not
+/// passed in the page's URL, because the typed URL may be internal or contain a key.
 #[derive(Debug, Clone, Default)]
 struct Typed {
     address: String,
@@ -135,13 +133,13 @@ struct Typed {
     grace: String,
 }
 
-/// Has no cache keep a page, and its forms say where they come from.
+/// Marks a response as private, so that it is not cached and its forms submit their origin.
 pub(super) fn mark_private(mut response: Response) -> Response {
     response.extensions_mut().insert(PrivatePage);
     response
 }
 
-/// Returns the routes that answer at once.
+/// Returns the routes that respond quickly.
 pub(crate) fn routes() -> Router<App> {
     Router::new()
         .route("/share", get(overview::page))
@@ -207,7 +205,7 @@ pub(crate) fn slow_routes() -> Router<App> {
         .route("/share/import/do", post(import::execute))
         .layer(DefaultBodyLimit::max(FILE_BYTES_MAX + UPLOAD_FRAME_BYTES))
         .merge(
-            // As long as a file may be: it is written as it comes.
+            // No body limit is needed here, because uploads are streamed to disk and limited there.
             Router::new()
                 .route("/share/files/send", post(files::send))
                 .route("/share/files/share", post(files::share))

@@ -9,10 +9,8 @@ use dela_http::app::App;
 
 use crate::page::{PageRequest, nothing_there};
 
-/// The one script.
 const SCRIPT: &str = include_str!("assets/script.js");
 
-/// The one style sheet.
 const STYLE: &str = concat!(
     include_str!("assets/style/base.css"),
     include_str!("assets/style/forms.css"),
@@ -26,34 +24,33 @@ const STYLE: &str = concat!(
     include_str!("assets/style/annual_report.css"),
 );
 
-/// The icon: three who share, and what joins them.
+/// The favicon: three connected nodes.
 const ICON: &str = include_str!("assets/icon.svg");
 
-/// The colour in which the icon is drawn, where the agency has none of its own.
+/// The icon's default colour, which the agency's accent colour replaces.
 const ICON_COLOUR: &str = "#0b5563";
 
-/// What a logo may do where somebody opens it by itself: a drawing may hold a
-/// script.
+/// The content security policy for a logo that is opened directly, because an SVG file can contain
+/// scripts.
 const LOGO_POLICY: &str = "default-src 'none'; style-src 'unsafe-inline'; sandbox";
 
-/// The script.
 pub(crate) async fn script() -> Response {
     still("text/javascript; charset=utf-8", SCRIPT)
 }
 
-/// The style sheet, with the agency's colour.
+/// Serves the style sheet, with the agency's accent colour.
 pub(crate) async fn style(State(app): State<App>) -> Response {
     let own = app.site.accent.map(Accent::style).unwrap_or_default();
     still("text/css; charset=utf-8", format!("{STYLE}{own}"))
 }
 
-/// The icon, in the agency's colour.
+/// Serves the favicon, in the agency's accent colour.
 pub(crate) async fn icon(State(app): State<App>) -> Response {
     let colour = app.site.accent.map(|accent| accent.colour().to_string());
     still("image/svg+xml", ICON.replace(ICON_COLOUR, colour.as_deref().unwrap_or(ICON_COLOUR)))
 }
 
-/// The agency's logo.
+/// Serves the agency's logo, if it has one.
 pub(crate) async fn logo(State(app): State<App>, visit: PageRequest) -> Response {
     let site = app.current_site();
     let Some(logo) = &site.logo else {
@@ -65,7 +62,7 @@ pub(crate) async fn logo(State(app): State<App>, visit: PageRequest) -> Response
     response
 }
 
-/// Answers with what is the same for everybody as long as the node runs.
+/// Responds with an asset that is the same for all visitors, and may be cached for an hour.
 fn still(media_type: &'static str, body: impl IntoResponse) -> Response {
     ([(CONTENT_TYPE, media_type), (CACHE_CONTROL, "max-age=3600")], body).into_response()
 }

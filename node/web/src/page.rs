@@ -20,7 +20,7 @@ use crate::components::layout::{Frame, Masthead};
 use crate::error_page;
 use crate::i18n::language::{Language, Localised as _};
 
-/// What every page of this site is asked with.
+/// The parts of a request that every page needs.
 #[derive(Debug)]
 pub(crate) struct PageRequest {
     pub language: Language,
@@ -52,7 +52,7 @@ impl FromRequestParts<App> for PageRequest {
 }
 
 impl PageRequest {
-    /// Makes a page from what the index says, away from the event loop.
+    /// Renders a page on the blocking thread pool, with access to the index.
     pub(crate) async fn show(
         self,
         app: App,
@@ -67,7 +67,8 @@ impl PageRequest {
         respond(shown.await, masthead)
     }
 
-    /// Makes a page of what was asked for, or says why that cannot be.
+    /// Like [`Self::show`], with a parsed parameter. If parsing failed, it responds with that
+    /// error.
     pub(crate) async fn show_asked<T: Send + 'static>(
         self,
         app: App,
@@ -77,7 +78,7 @@ impl PageRequest {
         self.show(app, move |index, frame| make(index, frame, asked?)).await
     }
 
-    /// Makes a page of the agency that is asked for with `agency`, or of all.
+    /// Renders a page for the agency in the `agency` parameter, or for all agencies without it.
     pub(crate) async fn show_of(
         self,
         app: App,
@@ -116,8 +117,8 @@ pub(crate) fn mark_as_html(response: &mut Response) {
     headers.insert(VARY, HeaderValue::from_static("accept, accept-language"));
 }
 
-/// Shows what would not be seen: control characters, and those that turn the
-/// direction of writing and can make a text read as another.
+/// Replaces control characters and bidirectional overrides with U+FFFD. They are invisible, and
+/// could disguise one text as another.
 pub(crate) fn visible(page: String) -> String {
     let is_hidden = |c: char| {
         (c.is_control() && !matches!(c, '\n' | '\r' | '\t'))
@@ -126,7 +127,7 @@ pub(crate) fn visible(page: String) -> String {
     if page.contains(is_hidden) { page.replace(is_hidden, "\u{fffd}") } else { page }
 }
 
-/// Answers where there is nothing: with a page for who reads pages.
+/// Responds with 404: as a page if the client accepts HTML, and otherwise without a body.
 pub(crate) fn nothing_there(visit: &PageRequest) -> Option<Response> {
     let reads_pages = visit.headers.get(ACCEPT)?.to_str().ok()?.contains("text/html");
     reads_pages.then(|| {

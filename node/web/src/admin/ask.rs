@@ -39,15 +39,14 @@ use crate::page::{PageRequest, respond};
 use crate::public::dataset::date;
 use crate::public::notes::{follow, reply, standing, subject};
 
-/// What the public can write.
+/// The kinds of note that the public can submit.
 const KINDS: [NoteKind; 3] = [NoteKind::Request, NoteKind::Question, NoteKind::Use];
 
-/// Returns the routes.
 pub(crate) fn routes() -> Router<App> {
     Router::new().route("/ask", get(form).post(send)).route("/ask/{id}", get(answer))
 }
 
-/// The form.
+/// Shows the form, pre-filled from the query parameters.
 async fn form(State(app): State<App>, visit: PageRequest) -> Response {
     let about = asked(&visit, "about");
     let letter = Submission {
@@ -62,7 +61,7 @@ async fn form(State(app): State<App>, visit: PageRequest) -> Response {
     show(app, visit, letter, None).await
 }
 
-/// Takes what somebody wrote.
+/// Validates a submission and stores it in the inbox.
 async fn send(
     State(app): State<App>,
     visit: PageRequest,
@@ -81,7 +80,7 @@ async fn send(
     let (sent, form) = (letter.clone(), fields.one("form").to_owned());
     let taken = apart(visit.language, move || {
         let inbox = inbox.ok_or_else(closed)?;
-        // What nobody here knows is not what it is about.
+        // Subjects that are not in the index are dropped.
         let about = sent.about.iter().filter_map(|about| index.subject_named(about).ok());
         let sent = Submission { about: about.collect(), ..sent };
         Ok(inbox.receive(sent, &form, from, now()))
@@ -101,7 +100,7 @@ async fn send(
     }
 }
 
-/// What became of a letter, for who knows its address.
+/// Shows the status of a submission. Anyone who knows its URL can see it.
 async fn answer(
     State(app): State<App>,
     segment: Result<Segment, ApiError>,
@@ -134,7 +133,7 @@ fn kind_named(name: &str) -> NoteKind {
     KINDS.into_iter().find(|kind| kind.name() == name).unwrap_or(NoteKind::Question)
 }
 
-/// Returns from where somebody asks. Who is signed in, or asks from within, is here.
+/// Returns the client's IP address. Requests from the agency itself count as localhost.
 fn place() -> IpAddr {
     match RequestContext::here().map(|context| context.client) {
         Some(Client::Network(address)) => address,
@@ -161,7 +160,7 @@ fn letter(fields: &Fields, language: Language) -> Submission {
     }
 }
 
-/// Says what is wrong with a letter.
+/// Returns the validation error of a submission, if it has one.
 fn fault(letter: &Submission) -> Option<Words> {
     let is_long = |text: &String| text.chars().count() > LINE_CHARS_MAX;
     let lines = [&letter.title, &letter.creator, &letter.page];
@@ -174,7 +173,7 @@ fn fault(letter: &Submission) -> Option<Words> {
     }
 }
 
-/// Shows the form, with what was written and why it was not taken.
+/// Shows the form with the submitted values. With an `error`, the status is 422.
 async fn show(app: App, visit: PageRequest, letter: Submission, why: Option<Words>) -> Response {
     let proof = app.inbox.as_ref().map(|inbox: &Inbox| inbox.form(place(), now()));
     let proof = proof.ok_or_else(closed);

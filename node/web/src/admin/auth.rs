@@ -31,15 +31,15 @@ use crate::i18n::language::Language;
 use crate::i18n::{admin as say, sign_in};
 use crate::page::{PageRequest, respond};
 
-/// The longest form: a dataset with long descriptions in two languages and
-/// forty distributions.
+/// The size of the largest form: a dataset with long descriptions in two languages and forty
+/// distributions.
 const FORM_BYTES_MAX: usize = 512 * 1024;
 
 /// The most fields a form has: forty distributions of nine fields, and all
 /// themes and places ticked.
 const FIELDS_MAX: usize = 1_000;
 
-/// Somebody who is signed in.
+/// An extractor for a request from a signed-in user who has the role that the route requires.
 pub(super) struct SignedIn {
     pub(super) key: SessionKey,
     pub(super) csrf_token: Secret,
@@ -48,7 +48,7 @@ pub(super) struct SignedIn {
     /// The user's name in the audit log.
     pub(super) who: String,
     pub(super) visit: PageRequest,
-    /// What is done to what, for the trace.
+    /// The subject of the request, which handlers fill in for the audit log.
     pub(super) about: About,
 }
 
@@ -71,7 +71,7 @@ impl SignedIn {
         Ok(Self { key, csrf_token, holder, who, visit, about })
     }
 
-    /// Returns what to say where they may not ask for this.
+    /// Returns a 403 page if the user lacks the role that the route requires.
     fn lacks_role(&self, parts: &Parts) -> Option<Response> {
         let needed = required_role(&parts.method, parts.uri.path());
         if self.holder.role >= needed {
@@ -88,12 +88,12 @@ impl SignedIn {
         self.visit.language
     }
 
-    /// Returns a parameter of the address.
+    /// Returns a query parameter, or an empty string if it is absent.
     pub(super) fn asked(&self, name: &'static str) -> String {
         asked(&self.visit, name)
     }
 
-    /// Makes a page, away from the event loop.
+    /// Renders an admin page on the blocking thread pool.
     pub(super) async fn show(
         self,
         app: App,
@@ -107,7 +107,7 @@ impl SignedIn {
     }
 }
 
-/// Returns a parameter of the address; the first, where it is given twice.
+/// Returns the first value of a query parameter, or an empty string if it is absent.
 pub(super) fn asked(visit: &PageRequest, name: &str) -> String {
     let mut pairs = form_urlencoded::parse(visit.query.as_bytes());
     pairs.find(|(key, _)| key == name).map(|(_, value)| value.into_owned()).unwrap_or_default()
@@ -116,7 +116,8 @@ pub(super) fn asked(visit: &PageRequest, name: &str) -> String {
 impl FromRequestParts<App> for SignedIn {
     type Rejection = Response;
 
-    /// Sends whoever is not signed in to where one signs in, and back.
+    /// Without a session, redirects a GET or HEAD request to the sign-in page, which later returns
+    /// to it. Other requests get a 403 page.
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Response> {
         let here = parts.uri.path_and_query().map(ToString::to_string).unwrap_or_default();
         match Self::find(parts, app).await {
@@ -133,12 +134,12 @@ fn signed_out(language: Language) -> Response {
     refuse(language, StatusCode::FORBIDDEN, say::SIGNED_OUT, say::SIGNED_OUT_TEXT)
 }
 
-/// Answers a form that is not from this page.
+/// Returns the 403 page for a form that fails the CSRF checks or is malformed.
 pub(super) fn foreign(language: Language) -> Response {
     refuse(language, StatusCode::FORBIDDEN, say::FOREIGN, say::FOREIGN_TEXT)
 }
 
-/// A form that was sent by somebody who is signed in, from this page.
+/// An extractor for a form that a signed-in user submitted, and that passed the CSRF checks.
 pub(super) struct Submitted {
     pub(super) signed: SignedIn,
     pub(super) fields: Fields,
@@ -168,8 +169,8 @@ impl FromRequest<App> for Submitted {
     }
 }
 
-/// Finds who sends a form, and refuses one from another site. The secret in the
-/// form remains to be compared.
+/// Checks the origin, the session and the role of a submitted form. The caller must still check its
+/// CSRF token.
 pub(super) async fn entitled(parts: &mut Parts, app: &App) -> Result<SignedIn, Response> {
     let own = is_same_origin(parts, app).await;
     match SignedIn::find(parts, app).await {
@@ -180,8 +181,8 @@ pub(super) async fn entitled(parts: &mut Parts, app: &App) -> Result<SignedIn, R
     }
 }
 
-/// Begins to read a form with a file. The secret comes first, so that nothing is kept for who
-/// has none.
+/// Authorises a multipart form. The CSRF token must be its first field, so that nothing is stored
+/// for an unauthorised client.
 pub(super) async fn begin_upload(
     app: &App,
     request: Request,
@@ -207,7 +208,7 @@ pub(super) async fn begin_upload(
 pub(super) struct Fields(Vec<(String, String)>);
 
 impl Fields {
-    /// Reads what an address asks for, as a form sends it that changes nothing.
+    /// Parses a query string, as submitted by a GET form.
     pub(super) fn of_address(query: &str) -> Self {
         Self::of_pairs(form_urlencoded::parse(query.as_bytes()))
     }
@@ -217,7 +218,7 @@ impl Fields {
         Self(pairs.map(|(name, value)| (name.into_owned(), value.into_owned())).collect())
     }
 
-    /// Reads the fields of a form, as far as there may be so many.
+    /// Reads a URL-encoded body. Fields beyond [`FIELDS_MAX`] are ignored.
     pub(super) async fn read(
         headers: &HeaderMap,
         stream: Body,
@@ -229,7 +230,7 @@ impl Fields {
         Ok(Self::of_pairs(form_urlencoded::parse(&bytes)))
     }
 
-    /// Returns the value of a field; empty where it was not sent.
+    /// Returns the value of a field, or an empty string if it was not sent.
     pub(super) fn one(&self, name: &str) -> &str {
         self.sent(name).unwrap_or_default()
     }
@@ -245,13 +246,13 @@ impl Fields {
     }
 }
 
-/// Returns the secret that the forms carry of somebody who asks, is signed in and may publish.
+/// Returns the session's CSRF token, if the request is from a signed-in user who may publish.
 pub(crate) fn csrf_token_of(app: &App, headers: &HeaderMap) -> Option<Secret> {
     let (_, secret, holder) = session_of(app, headers)?;
     (holder.role >= Role::Publish).then_some(secret)
 }
 
-/// Runs what reads the disk, and answers with a page where it fails.
+/// Runs `work` on the blocking thread pool, and turns its error into an error page.
 pub(super) async fn apart<T: Send + 'static>(
     language: Language,
     work: impl FnOnce() -> Result<T, ApiError> + Send + 'static,
@@ -259,7 +260,7 @@ pub(super) async fn apart<T: Send + 'static>(
     blocking(work).await.map_err(|refusal| refused(refusal, language))
 }
 
-/// Answers with a page that shows a problem.
+/// Returns the error page for an error.
 pub(super) fn refused(refusal: impl Into<ApiError>, language: Language) -> Response {
     respond(Err(refusal.into()), language).into_response()
 }

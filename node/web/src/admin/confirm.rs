@@ -31,42 +31,42 @@ use crate::i18n::language::Localised as _;
 use crate::i18n::{admin, council as say};
 use crate::public::council as shown;
 
-/// What can become of records, as forms have it.
+/// The options for an expelled agency's records, by their values in the form.
 pub(super) const DISPOSITIONS: [(&str, Disposition); 3] =
     [("keep", Disposition::Keep), ("hide", Disposition::Hide), ("purge", Disposition::Purge)];
 
-/// Fields that are of one page, and not of the deed.
+/// The form fields that belong to the confirmation page, and are not parameters of the action.
 const OF_THE_PAGE: [&str; 4] = ["lang", "secret", "typed", "fault"];
 
-/// Something that admits, removes, moves or cannot be taken back.
+/// A governance action that needs confirmation.
 #[derive(Debug, Clone)]
 enum Action {
     Motion(NewMotion),
     Vote(NewVote),
-    /// The agency's key is replaced.
+    /// Rotate the agency's key.
     Key,
-    /// The node moves to where this invites it.
+    /// Move the node to the federation in this invitation.
     Join(String),
-    /// The agency leaves the federation.
+    /// Leave the federation.
     Resign,
-    /// This node does not show an entry any more.
+    /// Hide an entry on this node.
     Hide {
-        /// What it may have been named by, the likeliest first.
+        /// The possible readings of the name that was typed, the likeliest first.
         names: Vec<DatasetName>,
         reason: String,
     },
 }
 
-/// Why the fields of a form are no deed.
+/// The reason why a form does not describe an action.
 enum Unclear {
     /// No form has this name.
     Unknown,
-    /// A field is missing or cannot be read: the name by which the page says so.
+    /// A field is missing or invalid. The value is the `fault` parameter for the governance page.
     Field(&'static str),
 }
 
 impl Action {
-    /// Reads what the form of that name asks for.
+    /// Parses the fields of the form called `name`.
     fn read(name: &str, fields: &Fields) -> Result<Self, Unclear> {
         let (agency, reason) = (fields.one("agency").to_owned(), why(fields));
         Ok(match name {
@@ -99,7 +99,7 @@ impl Action {
         })
     }
 
-    /// Tells what would follow.
+    /// Computes the action's impact without executing it.
     fn foresee(&self, council: &Council) -> Result<Foreseen, CouncilError> {
         Ok(match self {
             Self::Motion(new) => Foreseen::Voted(council.foresee_motion(new.clone(), now())?),
@@ -121,8 +121,8 @@ impl Action {
     }
 }
 
-/// Returns what somebody may mean who names a dataset: by its id or its IRI, or by the
-/// address of its page at a node.
+/// Returns the dataset names that a text may stand for: an id, an IRI, or the id in the URL of a
+/// dataset's page on any node.
 fn names(text: &str) -> Vec<DatasetName> {
     let text = text.trim();
     let of_page = text.rsplit_once("/dataset/").map(|(_, rest)| rest);
@@ -146,21 +146,22 @@ fn amendment(fields: &Fields, reason: String) -> NewMotion {
     }
 }
 
-/// What would follow from a deed.
+/// The predicted impact of an action.
 enum Foreseen {
     Voted(Voted),
-    /// The agency with this name signs with another key.
+    /// The key of the agency with this name is rotated.
     Key(String),
-    /// The node is there, with so many datasets of its agency.
+    /// The node moves to this federation, with this number of its agency's datasets.
     Moved(Invitation, Option<u64>),
-    /// The agency is no member any more.
+    /// The agency ceases to be a member.
     Resigned(Resignation),
-    /// An entry is not shown here, for a reason.
+    /// This entry is hidden on this node.
     Hidden(HiddenEntry),
 }
 
 impl Foreseen {
-    /// Returns the name to be typed: of who loses what it cannot take back.
+    /// Returns the name that the user must type to confirm: that of the agency which suffers an
+    /// irreversible loss.
     fn typed(&self) -> Option<&str> {
         match self {
             Self::Voted(voted) => voted.foresight.as_ref()?.loses.as_deref(),
@@ -171,7 +172,7 @@ impl Foreseen {
     }
 }
 
-/// Finds what a form asks for, and who would do it.
+/// Returns the form's name, its action and the council service, or else the response to send.
 fn begin(
     app: &App,
     name: Result<Segment, ApiError>,
@@ -191,7 +192,7 @@ fn begin(
     }
 }
 
-/// Tells what would follow, and asks whether it is to be done.
+/// Shows an action's impact, and asks for confirmation.
 pub(super) async fn ask(
     State(app): State<App>,
     name: Result<Segment, ApiError>,
@@ -227,7 +228,7 @@ pub(super) async fn ask(
     signed.show(app, make).await
 }
 
-/// Does what its page has told.
+/// Executes a confirmed action.
 pub(super) async fn execute(
     State(app): State<App>,
     name: Result<Segment, ApiError>,
@@ -272,12 +273,12 @@ pub(super) async fn execute(
     }
 }
 
-/// Returns by what the page is told what was done.
+/// Returns the `done` parameter for a vote: the motion's id, or `charter` for a founding signature.
 fn of_motion(voted: &Voted) -> String {
     voted.motion.as_ref().map_or_else(|| "charter".to_owned(), |motion| motion.id.to_string())
 }
 
-/// What a page tells before somebody decides.
+/// The heading and the explanation on a confirmation page.
 struct Preview {
     title: String,
     text: Markup,
@@ -376,7 +377,7 @@ fn told(
     }
 }
 
-/// Tells what becomes of an agency that leaves, and of its seat.
+/// Explains how a resignation affects the agency's datasets and its council seat.
 fn of_resignation(sheet: &FormPage<'_>, resigned: &Resignation) -> Markup {
     html! {
         p { (sheet.text(say::RESIGN_MEANS)) }
@@ -395,12 +396,12 @@ fn of_resignation(sheet: &FormPage<'_>, resigned: &Resignation) -> Markup {
     }
 }
 
-/// Returns what to call a hidden entry.
+/// Returns a hidden entry's title, or its IRI if it has none.
 pub(super) fn named(entry: &HiddenEntry) -> &str {
     if entry.title.is_empty() { &entry.iri } else { &entry.title }
 }
 
-/// Tells what a decision does to whom, and who decides it.
+/// Explains a motion's effect, who is affected and who decides.
 fn of_vote(
     sheet: &FormPage<'_>,
     motion: &MotionView,
@@ -455,7 +456,7 @@ fn count(sheet: &FormPage<'_>, label: Words, count: Option<u64>) -> Markup {
     }
 }
 
-/// Says whether this one vote is enough, and otherwise who has still to vote.
+/// States whether this vote passes the motion, or else who has yet to vote.
 fn deciding(sheet: &FormPage<'_>, motion: &MotionView) -> Markup {
     html! {
         @if motion.progress == MotionProgress::Passed { (sheet.text(say::AT_ONCE)) }
@@ -463,7 +464,7 @@ fn deciding(sheet: &FormPage<'_>, motion: &MotionView) -> Markup {
     }
 }
 
-/// Tells what another charter changes.
+/// Lists the differences between two charters.
 fn changes(sheet: &FormPage<'_>, before: &CharterView, after: &CharterView) -> Markup {
     let lacking = |these: &CharterView, those: &CharterView| {
         let sits = |agency| these.seats.iter().any(|seat| seat.agency == agency);

@@ -33,7 +33,7 @@ use crate::admin::Workspaces as _;
 use crate::i18n::admin::form as say;
 
 impl SavedDraft {
-    /// Reads a sketch from the fields of its form.
+    /// Parses a draft from the fields of its form.
     fn from_fields(fields: &Fields) -> Self {
         let of = fields.one("of").parse().ok().zip(fields.one("record").parse().ok());
         Self {
@@ -108,7 +108,7 @@ pub(super) async fn form(State(app): State<App>, signed: SignedIn) -> Response {
         .await
 }
 
-/// Takes in the form, and sends on to what is to be done next.
+/// Saves the form as a draft, and redirects according to the button that was pressed.
 pub(super) async fn submit(State(app): State<App>, submitted: Submitted) -> Response {
     let Submitted { signed, fields } = submitted;
     let language = signed.language();
@@ -166,7 +166,7 @@ fn moved(language: dela_catalogue::language::Language) -> Response {
     refuse(language, StatusCode::CONFLICT, say::MOVED, say::MOVED_TEXT)
 }
 
-/// Checks the form while somebody types: a part of a page.
+/// Validates the form while the user types, and responds with an HTML fragment.
 pub(super) async fn check(State(app): State<App>, submitted: Submitted) -> Response {
     let Submitted { signed, fields } = submitted;
     let language = signed.language();
@@ -195,7 +195,7 @@ pub(super) async fn check(State(app): State<App>, submitted: Submitted) -> Respo
     }
 }
 
-/// The dataset as it will be seen.
+/// Shows a draft as the public will see it.
 pub(super) async fn preview(State(app): State<App>, signed: SignedIn) -> Response {
     let language = signed.language();
     let (draft, fault) = (signed.asked("draft"), signed.asked("fault"));
@@ -243,7 +243,7 @@ pub(super) async fn preview(State(app): State<App>, signed: SignedIn) -> Respons
     }
 }
 
-/// Publishes what was previewed.
+/// Publishes the previewed draft.
 pub(super) async fn publish(State(app): State<App>, submitted: Submitted) -> Response {
     let Submitted { signed, fields } = submitted;
     let language = signed.language();
@@ -323,10 +323,10 @@ async fn accept(
     }
 }
 
-/// Waits until the list that comes next shows what was just published, but not
-/// for long: the page says that it is published, whatever the list shows.
+/// Waits briefly for the search index, so that the next page lists the newly published entry. A
+/// timeout is harmless, because that page confirms the publication regardless.
 pub(super) async fn wait_until_searchable(app: &App) {
-    /// A search takes in a change within a few tens of milliseconds.
+    /// The index normally applies a change within a few tens of milliseconds.
     const LIST_WITHIN: Duration = Duration::from_secs(2);
     let index = app.index.clone();
     let waited = tokio::task::spawn_blocking(move || index.wait_for_search(LIST_WITHIN));

@@ -249,7 +249,7 @@ fn summary(fields: &Fields<'_>, draft: &Draft) -> Markup {
     }
 }
 
-/// Lists what is wrong, each with a link to its field.
+/// Lists the validation errors, each with a link to its field.
 pub(super) fn faults(fields: &Fields<'_>, draft: &Draft) -> Markup {
     html! {
         ul {
@@ -264,8 +264,8 @@ pub(super) fn faults(fields: &Fields<'_>, draft: &Draft) -> Markup {
     }
 }
 
-/// Returns what stands before what is wrong: which distribution it is about, and what
-/// the field is called, unless the fault is that it is empty, which names it.
+/// Returns the prefix of an error message: the distribution, if any, and the field's label. The
+/// label is omitted for a missing value, whose message names the field.
 fn name_of(fields: &Fields<'_>, draft: &Draft, fault: &FieldFault) -> String {
     let (which, part) = match Draft::in_distribution(&fault.field) {
         Some((number, part)) => (distribution_name(fields, draft, number) + ": ", part),
@@ -286,7 +286,7 @@ fn distribution_name(fields: &Fields<'_>, draft: &Draft, number: usize) -> Strin
         .map_or_else(|| format!("{} {}", fields.text(say::DISTRIBUTION), number + 1), str::to_owned)
 }
 
-/// Returns what a field is called on the page, of the dataset or of a distribution.
+/// Returns the label of a field of the dataset, or of a distribution.
 fn label_of(field: &str, is_of_distribution: bool) -> Words {
     match field {
         "access_url" => say::ACCESS_URL,

@@ -32,7 +32,7 @@ const LISTED_MAX: usize = 50;
 /// The longest reason for a withdrawal: a few sentences, kept by every node.
 pub(super) const REASON_CHARS_MAX: usize = 1_000;
 
-/// The own datasets, and what waits to be withdrawn.
+/// Lists the agency's datasets and its pending withdrawals.
 pub(super) async fn list(State(app): State<App>, signed: SignedIn) -> Response {
     let (words, after) = (signed.asked("q"), signed.asked("after"));
     let (done, id) = (signed.asked("done"), signed.asked("id"));
@@ -48,7 +48,7 @@ pub(super) async fn list(State(app): State<App>, signed: SignedIn) -> Response {
                 after: Some(after).filter(|after| !after.is_empty()),
             };
             let found = match index.search(&request) {
-                // The catalogue of an agency that has never published.
+                // The agency has never published.
                 Err(IndexError::NoAgency(_)) => None,
                 found => Some(found?),
             };
@@ -150,7 +150,7 @@ fn row(sheet: &FormPage<'_>, hit: &DatasetSummary, waiting: &[Postponed]) -> Mar
     }
 }
 
-/// Shows what waits to be withdrawn, and how to undo it.
+/// Lists the pending withdrawals, with buttons to undo them.
 fn waiting(sheet: &FormPage<'_>, waiting: &[Postponed]) -> Markup {
     html! {
         @if !waiting.is_empty() {
@@ -203,13 +203,12 @@ fn pending(sheet: &FormPage<'_>, one: &Postponed) -> Markup {
     }
 }
 
-/// Writes how many seconds remain until a moment. The page's script counts them down,
-/// and then shows how it went.
+/// Shows the seconds until `at`. The page's script counts them down, and then shows the outcome.
 fn remaining(at: Timestamp) -> Markup {
     html! { time datetime=(at) data-countdown { (at.since(now()).as_secs()) } }
 }
 
-/// Asks whether an entry is to be withdrawn.
+/// Asks for confirmation of a withdrawal.
 pub(super) async fn confirm(State(app): State<App>, signed: SignedIn) -> Response {
     let name = signed.asked("id");
     let (shares, own_files) = (app.publisher.shares().clone(), app.publisher.own_files().clone());
@@ -251,7 +250,7 @@ pub(super) async fn confirm(State(app): State<App>, signed: SignedIn) -> Respons
         .await
 }
 
-/// Finds an entry of the agency's own, with its title.
+/// Returns the id and the title of one of the agency's own entries.
 fn own_entry(index: &dela_core::query::Index, name: &str) -> Result<(EntityId, String), ApiError> {
     let id: EntityId = name.parse().map_err(|_| IndexError::BadName(String::new()))?;
     let described = index.described(&DatasetName::Id(id))?;
@@ -263,7 +262,7 @@ fn own_entry(index: &dela_core::query::Index, name: &str) -> Result<(EntityId, S
     Ok((id, title))
 }
 
-/// Has an entry withdrawn, in a while.
+/// Schedules a withdrawal, after a delay in which it can be undone.
 pub(super) async fn withdraw(State(app): State<App>, submitted: Submitted) -> Response {
     let Submitted { signed, fields } = submitted;
     let language = signed.language();
@@ -280,7 +279,7 @@ pub(super) async fn withdraw(State(app): State<App>, submitted: Submitted) -> Re
     }
 }
 
-/// Leaves an entry published that waited to be withdrawn.
+/// Cancels a pending withdrawal.
 pub(super) async fn undo(State(app): State<App>, submitted: Submitted) -> Response {
     let Submitted { signed, fields } = submitted;
     let language = signed.language();
@@ -296,7 +295,7 @@ pub(super) async fn undo(State(app): State<App>, submitted: Submitted) -> Respon
     }
 }
 
-/// Has withdrawn after all what was stopped.
+/// Retries a withdrawal that was interrupted or failed.
 pub(super) async fn resume(State(app): State<App>, submitted: Submitted) -> Response {
     let Submitted { signed, fields } = submitted;
     let language = signed.language();

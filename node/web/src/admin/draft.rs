@@ -23,41 +23,40 @@ use super::waiting::WaitingFile;
 
 mod defaults;
 
-/// How many drafts a session keeps: somebody who has more open has forgotten the
-/// first. Each may have 512 KiB.
+/// How many drafts a session keeps before it evicts the oldest. Each may take 512 KiB.
 const SKETCHES_MAX: usize = 4;
 
 /// A dataset that is being filled in.
 #[derive(Debug, Clone, Default)]
 pub(super) struct SavedDraft {
-    /// Its name in the session.
+    /// Its id within the session.
     pub(super) id: String,
-    /// What was typed.
+    /// The values in the form.
     pub(super) draft: Draft,
-    /// Which published dataset it changes.
+    /// The published dataset that it edits, if any.
     pub(super) of: Option<BaseRevision>,
     /// The file that is shared with it.
     pub(super) file: Option<WaitingFile>,
 }
 
-/// A published dataset, as it was when somebody opened it.
+/// The revision of a published dataset that a draft was opened from, to detect concurrent edits.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct BaseRevision {
     pub(super) id: EntityId,
     pub(super) record: RecordId,
 }
 
-/// What a sketch comes to.
+/// The result of validating a draft.
 pub(super) enum Outcome {
-    /// A description, and what of it the form does not change.
+    /// The description to publish, and the fields that the form cannot edit.
     Made(Box<Description>, Closed),
-    /// Fields are to be mended.
+    /// Some fields are invalid.
     Faults(Vec<FieldFault>),
-    /// The dataset was changed by somebody else meanwhile.
+    /// Somebody else changed the dataset after the draft was opened.
     Moved,
 }
 
-/// Which fields are not on the form of a dataset, so that nobody is sent there.
+/// The fields that a dataset's form cannot edit, so that findings do not link to them.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Closed {
     kept: Vec<Kept>,
@@ -66,7 +65,7 @@ pub(super) struct Closed {
 }
 
 impl Closed {
-    /// Returns whether a field is missing.
+    /// Returns whether a field is read-only.
     pub(super) fn has(&self, field: &str) -> bool {
         let is_contact = field.starts_with("contact_");
         let is_kept = |kept: &Kept| {
@@ -78,12 +77,12 @@ impl Closed {
     }
 }
 
-/// The sketches of one session, the latest last.
+/// The drafts of one session, the most recently saved last.
 #[derive(Debug, Default)]
 pub(super) struct SavedDrafts(Vec<SavedDraft>);
 
 impl SavedDrafts {
-    /// Keeps a sketch, under a new name if it has none, and returns its name.
+    /// Saves a draft and returns its id. A draft with an unknown id gets a new, random one.
     pub(super) fn keep(&mut self, mut sketch: SavedDraft) -> Result<String, getrandom::Error> {
         if !self.0.iter().any(|known| known.id == sketch.id) || sketch.id.is_empty() {
             let mut bytes = [0; 8];
@@ -92,7 +91,7 @@ impl SavedDrafts {
         }
         let known = self.0.iter().position(|known| known.id == sketch.id);
         let known = known.map(|place| self.0.remove(place));
-        // A form carries no file.
+        // The form does not include the file, so the one that was saved earlier is kept.
         sketch.file = sketch.file.or(known.and_then(|known| known.file));
         if self.0.len() >= SKETCHES_MAX {
             self.0.remove(0);
@@ -102,7 +101,6 @@ impl SavedDrafts {
         Ok(id)
     }
 
-    /// Finds a sketch.
     pub(super) fn find(&self, id: &str) -> Option<SavedDraft> {
         self.0.iter().find(|known| known.id == id).cloned()
     }
@@ -112,7 +110,6 @@ impl SavedDrafts {
         self.0.iter_mut().find(|known| known.id == id)?.file.as_mut()
     }
 
-    /// Forgets a sketch.
     pub(super) fn forget(&mut self, id: &str) {
         self.0.retain(|known| known.id != id);
     }
@@ -153,7 +150,7 @@ impl SavedDraft {
         Ok(files)
     }
 
-    /// A new dataset, with what its file says of itself. Reads the disk.
+    /// Returns a new draft, pre-filled from the file's own metadata. Reads the disk.
     pub(super) fn begun_with(
         index: &Index,
         site: &Site,
@@ -162,7 +159,7 @@ impl SavedDraft {
     ) -> Result<Self, ApiError> {
         let mut sketch = Self::blank(index, site)?;
         let (draft, about) = (&mut sketch.draft, &file.read.contents.about);
-        // The file is where the data are.
+        // The file takes the place of the empty distribution.
         draft.distributions.clear();
         if about.is_swedish {
             draft.languages = vec!["SWE".to_owned()];
@@ -182,8 +179,8 @@ impl SavedDraft {
         Ok(sketch)
     }
 
-    /// Makes the description, or says why there is none, in the fields of a form in
-    /// this language. Reads the disk.
+    /// Validates the draft and builds its description. Errors refer to the fields of a form in
+    /// `language`. Reads the disk.
     pub(super) fn outcome(&self, index: &Index, language: Language) -> Result<Outcome, ApiError> {
         let (own, language) = (index.own(), self.main_language(language));
         let mut closed = Closed::default();
@@ -245,7 +242,7 @@ fn in_fields_of(language: Language, mut faults: Vec<FieldFault>) -> Vec<FieldFau
     faults
 }
 
-/// Returns a dataset of the agency's own, as far as the form shows it.
+/// Loads one of the agency's own datasets, with its values for the form.
 pub(super) fn own_dataset(index: &Index, id: EntityId) -> Result<(Described, Existing), ApiError> {
     let described = index.described(&DatasetName::Id(id))?;
     let record = &described.record;

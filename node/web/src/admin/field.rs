@@ -11,32 +11,32 @@ use maud::{Markup, html};
 use crate::i18n::admin::form as say;
 use crate::i18n::language::Language;
 
-/// Makes fields in one language, each with what is wrong with it.
+/// Renders form fields in one language, each with its validation error.
 #[derive(Clone, Copy)]
 pub(super) struct Fields<'a> {
     pub(super) language: Language,
     pub(super) faults: &'a [FieldFault],
-    /// What the dataset says and the form does not change.
+    /// The dataset's properties that the form cannot edit.
     pub(super) kept: &'a [Kept],
 }
 
-/// A line to write on.
+/// The name, label and value of a form field.
 #[derive(Clone, Copy)]
 pub(super) struct Line<'a> {
     pub(super) name: &'a str,
     pub(super) label: Words,
     pub(super) hint: Option<Words>,
     pub(super) value: &'a str,
-    /// What is written there, for the keyboard of a telephone: `text`, `url`, `email`,
-    /// `tel`. Not the type of the input: a browser would judge by its own rules, in a
-    /// language of its own.
+    /// The `inputmode`, which selects a phone's keyboard, such as `url`, `email` or `tel`. It is
+    /// not used as the input's `type`, because browsers would then validate by their own rules and
+    /// in their own language.
     pub(super) kind: &'static str,
     pub(super) autocomplete: &'static str,
     pub(super) needed: bool,
 }
 
 impl<'a> Line<'a> {
-    /// A line of text.
+    /// Creates an optional text field.
     pub(super) const fn new(name: &'a str, label: Words, value: &'a str) -> Self {
         Self { name, label, hint: None, value, kind: "text", autocomplete: "off", needed: false }
     }
@@ -68,12 +68,12 @@ impl Fields<'_> {
         Some(fault_text(self.language, found))
     }
 
-    /// Returns what the dataset says in place of a field that has no room for it.
+    /// Returns the published values that a field cannot represent, if there are any.
     pub(super) fn kept(&self, name: &str) -> Option<&Kept> {
         self.kept.iter().find(|kept| kept.field.as_deref() == Some(name))
     }
 
-    /// Shows what there is no room for, in the place of its field.
+    /// Shows such values as read-only text, in place of their field.
     pub(super) fn unchanged(&self, name: &str, label: Words, kept: &Kept) -> Markup {
         html! {
             div.field id=(name) tabindex="-1" {
@@ -91,7 +91,7 @@ impl Fields<'_> {
         (!ids.is_empty()).then(|| ids.join(" "))
     }
 
-    /// Shows a hint, and what is wrong.
+    /// Shows a field's hint and its error.
     pub(super) fn beside(&self, name: &str, hint: Option<Words>) -> Markup {
         html! {
             @if let Some(hint) = hint { p.hint id=(format!("{name}-hint")) { (self.text(hint)) } }
@@ -109,7 +109,7 @@ impl Fields<'_> {
         }
     }
 
-    /// A line to write on.
+    /// Shows a single-line text input.
     pub(super) fn line(&self, line: Line<'_>) -> Markup {
         let name = line.name;
         if let Some(kept) = self.kept(name) {
@@ -128,7 +128,7 @@ impl Fields<'_> {
         }
     }
 
-    /// Several lines to write on.
+    /// Shows a text area.
     pub(super) fn area(&self, line: Line<'_>, rows: u8) -> Markup {
         let name = line.name;
         if let Some(kept) = self.kept(name) {
@@ -138,7 +138,7 @@ impl Fields<'_> {
             div.field {
                 (self.label(&line))
                 (self.beside(name, line.hint))
-                // The first line end after the tag is not of the text.
+                // Browsers drop the first line break of a text area.
                 textarea id=(name) name=(name) rows=(rows)
                     aria-required=[line.needed.then_some("true")]
                     aria-invalid=[self.fault(name).map(|_| "true")]
@@ -149,7 +149,7 @@ impl Fields<'_> {
         }
     }
 
-    /// One of several, from a list.
+    /// Shows a drop-down list.
     pub(super) fn select(&self, line: Line<'_>, options: &[(&str, &str)]) -> Markup {
         let name = line.name;
         if let Some(kept) = self.kept(name) {
@@ -167,14 +167,14 @@ impl Fields<'_> {
                     @for (value, label) in options {
                         option value=(value) selected[*value == line.value] { (label) }
                     }
-                    // What is published and not offered stays what it is.
+                    // A published value that is not among the options is preserved.
                     @if !is_listed { option value=(line.value) selected { (line.value) } }
                 }
             }
         }
     }
 
-    /// One of several, all seen at once, each with what it means.
+    /// Shows radio buttons. Each option has a value, a label and an optional explanation.
     pub(super) fn radios(
         &self,
         name: &str,
@@ -191,8 +191,8 @@ impl Fields<'_> {
                 legend { (self.text(legend)) }
                 (self.beside(name, hint))
                 @for (number, (option, label, means)) in options.iter().enumerate() {
-                    // The first has the name of the field, so that the list of
-                    // faults leads to it.
+                    // The first button's id is the field's name, so that the error summary links to
+                    // it.
                     @let id = if number == 0 { name.to_owned() } else { format!("{name}-{number}") };
                     div.choice {
                         input id=(id) type="radio" name=(name) value=(option)
@@ -210,7 +210,7 @@ impl Fields<'_> {
         }
     }
 
-    /// Any of several.
+    /// Shows a checkbox for each concept.
     pub(super) fn boxes(&self, name: &str, concepts: &[Concept], chosen: &[String]) -> Markup {
         html! {
             div.choices {
@@ -227,14 +227,14 @@ impl Fields<'_> {
     }
 }
 
-/// Lists the values of something that is kept.
+/// Lists the values of a read-only property.
 pub(super) fn values(kept: &Kept) -> Markup {
     html! {
         ul.quiet { @for one in &kept.values { li lang=[one.language.as_deref()] { (one.text) } } }
     }
 }
 
-/// Says what to write in a field that is empty.
+/// Returns the message for a required field that is empty.
 fn missing(field: &str) -> Words {
     match Draft::in_distribution(field).map_or(field, |(_, part)| part) {
         "title_sv" | "title_en" => say::MISSING_TITLE,
@@ -248,7 +248,7 @@ fn missing(field: &str) -> Words {
     }
 }
 
-/// Says what is wrong with a field, after its name.
+/// Returns the message for a validation error, worded to follow the field's label.
 fn fault_text(language: Language, fault: &FieldFault) -> String {
     let text = |words: Words| words.text(language);
     match fault.fault {

@@ -39,12 +39,12 @@ pub(super) const PATH: &str = "/share/files";
 /// The most bytes that a browser adds to a file in the upload form: boundaries, fields and a name.
 const FORM_OVERHEAD_BYTES: u64 = 2 * 1024;
 
-/// What a file is chosen for.
+/// The dataset that an upload belongs to.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Chosen<'a> {
-    /// A dataset that is published.
+    /// A published dataset.
     Dataset(&'a str),
-    /// One that is being filled in; a new one, where it has no name.
+    /// A draft. An empty id starts a new one.
     Draft(&'a str),
 }
 
@@ -63,7 +63,7 @@ impl<'a> Chosen<'a> {
     }
 }
 
-/// Lets somebody choose a file, or drop one on the page.
+/// Shows the upload form, which also accepts a file that is dropped on the page.
 pub(super) fn chooser(frame: &Frame, secret: &Secret, chosen: Chosen<'_>, fault: bool) -> Markup {
     let (field, id) = chosen.pair();
     html! {
@@ -101,7 +101,7 @@ pub(crate) fn offer(frame: &Frame, secret: &Secret, view: &DatasetView) -> Marku
     }
 }
 
-/// The files of a dataset.
+/// Shows the page of a dataset's files.
 pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> Response {
     let (dataset, done) = (signed.asked("dataset"), signed.asked("done"));
     let waiting = review::find(&app, &signed, Chosen::Dataset(&dataset));
@@ -263,7 +263,7 @@ pub(super) async fn own_dataset(
     }
 }
 
-/// The page that says why a restricted dataset takes no file.
+/// Returns the page that explains why a restricted dataset cannot have files.
 pub(super) fn not_public(language: Language) -> Response {
     refuse(language, StatusCode::UNPROCESSABLE_ENTITY, say::NOT_PUBLIC, say::NOT_PUBLIC_TEXT)
 }
@@ -305,7 +305,7 @@ fn decide(
     }
 }
 
-/// Takes a file that is sent, reads it, and shows what is in it.
+/// Receives and parses an upload, and redirects to its review.
 pub(super) async fn send(State(app): State<App>, request: Request) -> Response {
     let length = upload::number(request.headers(), CONTENT_LENGTH).unwrap_or_default();
     let (signed, mut form) = match begin_upload(&app, request).await {
@@ -355,7 +355,7 @@ pub(super) async fn send(State(app): State<App>, request: Request) -> Response {
     go(language, PATH, [("dataset", id.as_str())], "waiting")
 }
 
-/// Returns the published dataset that an upload is for, and what it does to that dataset's files.
+/// Returns the published dataset that an upload is for, and whether it adds or replaces a file.
 async fn destination(
     app: &App,
     target: Chosen<'_>,
@@ -375,7 +375,7 @@ pub(super) fn put_aside(app: &App, signed: &SignedIn, dataset: &str, file: &Wait
     forget_other(app, before.flatten().map(|(_, file)| file).as_ref(), file);
 }
 
-/// Deletes the upload of a file whose place another has taken.
+/// Deletes the upload of a file that has been replaced by another.
 fn forget_other(app: &App, before: Option<&WaitingFile>, now: &WaitingFile) {
     if let Some(other) = before.and_then(WaitingFile::upload).filter(|it| Some(*it) != now.upload())
     {
@@ -383,7 +383,8 @@ fn forget_other(app: &App, before: Option<&WaitingFile>, now: &WaitingFile) {
     }
 }
 
-/// Opens the form of a dataset with a file: a new one, with what the file says of itself.
+/// Attaches a file to a draft, or to a new one that is pre-filled from the file, and redirects to
+/// its form.
 async fn begin_with(app: &App, signed: &SignedIn, id: &str, file: WaitingFile) -> Response {
     let language = signed.language();
     let kept = app.with_workspace(&signed.key, |workspace| workspace.drafts.find(id)).flatten();

@@ -21,31 +21,29 @@ use crate::i18n::language::Language;
 
 pub(super) mod technical;
 
-/// How many findings of a kind are shown: more than these are not mended in one
-/// go.
+/// How many findings of each severity are shown. Nobody fixes more than that at once.
 const FINDINGS_SHOWN: usize = 50;
 
-/// How many of the points that are missed are named.
+/// How many of the missed quality indicators are listed.
 const GAINS_SHOWN: usize = 5;
 
-/// Returns how to check a description for people who speak a language.
+/// Returns the default validation options, with messages in `language`.
 pub(super) fn options(language: Language) -> CheckOptions {
     CheckOptions { language, ..CheckOptions::default() }
 }
 
-/// The form in which something can be mended.
+/// The dataset form that findings link to.
 pub(super) struct Form<'a> {
-    /// Its address; empty where it is around the findings.
+    /// Its URL, or an empty string if the findings are shown inside it.
     pub(super) address: &'a str,
-    /// What it has no fields for.
+    /// The fields that it cannot edit.
     pub(super) closed: Closed,
     /// The files that the dataset will share, which count in its score.
     pub(super) files: &'a [DataFile],
 }
 
 impl Form<'_> {
-    /// Finds the field in which something can be mended: where it is, and what it is
-    /// called.
+    /// Returns the id and the label of the editable field that fixes a rule or an indicator.
     fn field(&self, language: Language, rule_or_indicator: &str) -> Option<(String, Words)> {
         let (field, label) = anchor(Field::of(rule_or_indicator)?);
         let is_in_a_language = field.ends_with('_');
@@ -54,7 +52,7 @@ impl Form<'_> {
     }
 }
 
-/// Shows what is found in a dataset, and its score.
+/// Shows a dataset's findings and its quality score.
 pub(super) fn dataset(language: Language, description: &Description, form: &Form<'_>) -> Markup {
     let findings = check::description(RecordKind::Dataset, description, options(language));
     html! {
@@ -144,7 +142,7 @@ fn mend(language: Language, form: &Form<'_>, (anchor, label): &(String, Words)) 
     html! {
         (say::FILL_IN.text(language)) " "
         a href={ (form.address) (query) "#" (anchor) } { (label.text(language)) }
-        // Some fields are called by a question.
+        // Some labels are questions.
         @if !label.text(language).ends_with('?') { "." }
     }
 }
@@ -179,14 +177,14 @@ const fn anchor(of: Field) -> (&'static str, Words) {
     }
 }
 
-/// Begins a sentence: rules speak in lower case, as errors do.
+/// Capitalises the first letter. The messages of rules begin in lower case, like errors.
 fn capitalised(text: &str) -> String {
     let mut chars = text.chars();
     let first = chars.next().map(|first| first.to_uppercase().to_string());
     format!("{}{}", first.unwrap_or_default(), chars.as_str())
 }
 
-/// Shows the score, and what would gain the most of what the form can give.
+/// Shows the quality score, and the fields that would raise it most.
 fn score(language: Language, description: &Description, form: &Form<'_>) -> Markup {
     let text = |words: Words| words.text(language);
     let score = Marks::with_files(description, &Resource::of(description), form.files).score();

@@ -29,7 +29,7 @@ pub(super) mod join;
 
 pub(super) const PATH: &str = "/share/federation";
 
-/// What the council decides, and what can be done about it.
+/// Shows the governance page.
 pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> Response {
     let council = match app.council() {
         Ok(council) => council,
@@ -57,7 +57,7 @@ fn all(
     let (text, report) = (|words| sheet.text(words), &council.report());
     let is_open = |one: &&MotionView| one.progress == MotionProgress::Open;
     let open: Vec<&MotionView> = report.motions.iter().filter(is_open).collect();
-    // One that was refused can pass yet.
+    // An amendment that was refused can still pass, so it counts as a rival.
     let present = report.charter.as_ref().map(|charter| charter.number);
     let may_follow = |one: &&MotionView| {
         let is_open = one.progress != MotionProgress::Passed;
@@ -112,7 +112,7 @@ fn all(
     sheet.around(text(say::GOVERN), PATH, &main)
 }
 
-/// Says what was done: how the motion stands now, or what else the page was told.
+/// Confirms the last action: the state of the motion whose id is `done`, or else a fixed message.
 fn done(sheet: &FormPage<'_>, report: &CouncilReport, done: &str) -> Markup {
     let plain = match done {
         "charter" => say::HAS_SIGNED,
@@ -174,7 +174,7 @@ fn has_vote(report: &CouncilReport, motion: &MotionView) -> bool {
         && (report.own.has_seat || proposed.any(|seat| seat.agency == report.own.agency))
 }
 
-/// A form that asks for the page that tells what would follow.
+/// Returns a GET form that opens the confirmation page of an action.
 fn ask(sheet: &FormPage<'_>, path: &str, pairs: &[(&str, &str)], inside: &Markup) -> Markup {
     html! {
         form action=(format!("{PATH}/{path}")) {
@@ -185,7 +185,7 @@ fn ask(sheet: &FormPage<'_>, path: &str, pairs: &[(&str, &str)], inside: &Markup
     }
 }
 
-/// A form that does at once what harms nobody.
+/// Returns a POST form for a harmless action, which is executed without confirmation.
 fn form(sheet: &FormPage<'_>, path: &str, pairs: &[(&str, &str)], inside: &Markup) -> Markup {
     html! {
         form method="post" action=(sheet.path(&format!("{PATH}/{path}"))) {
@@ -242,7 +242,7 @@ fn motion(
     }
 }
 
-/// The tick with which somebody means what they are warned of otherwise.
+/// Returns the checkbox that overrides a warning about an amendment.
 fn anyway(sheet: &FormPage<'_>, id: &str) -> Markup {
     let field = format!("anyway-{id}");
     html! {
@@ -373,7 +373,7 @@ fn amend(
     has_rivals: bool,
 ) -> Markup {
     let text = |words| sheet.text(words);
-    // Who sits stays, unless somebody takes the tick away.
+    // Current seat holders are ticked, so they keep their seats by default.
     let sits = |one: &MemberView| charter.seats.iter().any(|seat| seat.agency == one.agency);
     let may_sit = |one: &&MemberView| one.standing == StandingView::Member || sits(one);
     let members = report.members.iter().filter(may_sit);
@@ -412,7 +412,7 @@ fn amend(
     }
 }
 
-/// What this node alone does not show, and how to hide one more.
+/// Lists the entries that are hidden on this node, with the form that hides another.
 fn hiding(sheet: &FormPage<'_>, hidden: &[HiddenEntry]) -> Markup {
     let text = |words| sheet.text(words);
     let inside = html! {
@@ -490,7 +490,7 @@ pub(super) fn why(fields: &Fields) -> String {
     fields.one("reason").trim().chars().take(TYPED_CHARS_MAX).collect()
 }
 
-/// Shows an entry again that this node hides.
+/// Unhides an entry on this node.
 pub(super) async fn unhide(State(app): State<App>, submitted: Submitted) -> Response {
     let Submitted { signed, fields } = submitted;
     let shown = async {
@@ -503,7 +503,7 @@ pub(super) async fn unhide(State(app): State<App>, submitted: Submitted) -> Resp
     }
 }
 
-/// Asks the domain of an agency.
+/// Verifies an agency's domain.
 pub(super) async fn domain(State(app): State<App>, submitted: Submitted) -> Response {
     let Submitted { signed, fields } = submitted;
     let agency = fields.one("agency").to_owned();

@@ -45,7 +45,7 @@ pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> Response {
 
 fn show(sheet: &FormPage<'_>, report: &FullHealth) -> Markup {
     let mut parts: Vec<_> = report.all().collect();
-    // What cannot wait comes first.
+    // The most urgent checks come first.
     parts.sort_by_key(|part| core::cmp::Reverse(part.state));
     let main = html! {
         h1 { (sheet.text(NAME)) }

@@ -37,15 +37,14 @@ use crate::i18n::files::{FILES_WILL_BE_TRASHED, KEPT_FOR_FILES, ROW};
 use crate::i18n::inventory;
 use crate::i18n::language::{Language, Localised as _};
 
-/// For how long what was read is remembered: long enough to look through the
-/// difference, and to ask somebody.
+/// How long a staged import is kept: long enough to review the changes and consult a colleague.
 const REMEMBERED_FOR: Duration = Duration::from_secs(15 * 60);
 
-/// How many catalogues are remembered at a time: each may take, with its
-/// descriptions in memory, some times the 64 MiB its file may have.
+/// How many catalogues are staged at once, across all sessions. In memory, each may take several
+/// times the 64 MiB of its file.
 const REMEMBERED_MAX: usize = 2;
 
-/// How many changes of a kind are shown; the counts are of all.
+/// How many changes of each kind are listed. The counts cover all of them.
 const CHANGES_SHOWN: usize = 100;
 
 /// How many warnings about an inventory stand out. The list of findings has them all.
@@ -54,7 +53,7 @@ const INVENTORY_WARNINGS_SHOWN: usize = 20;
 /// Where the template and the export are downloaded.
 pub(super) const INVENTORY_PATH: &str = "/share/import/inventory";
 
-/// What was read, and the difference it would make.
+/// A parsed catalogue with the changes that it would make, or the reason why it could not be read.
 #[derive(Debug, Clone)]
 pub(super) struct StagedImport {
     name: String,
@@ -65,7 +64,7 @@ pub(super) struct StagedImport {
     fault: Option<(String, Option<String>)>,
 }
 
-/// What is to be mended in what was read.
+/// The validation findings of a staged import.
 #[derive(Debug, Clone, Default)]
 struct Found {
     /// How many findings there are.
@@ -82,10 +81,10 @@ impl Found {
     }
 }
 
-/// How many findings are kept: more than these are not mended in one go.
+/// How many findings are kept. Nobody fixes more than that at once.
 const FINDINGS_KEPT: usize = 100;
 
-/// What an import would change, for comparing.
+/// A summary of an import's changes, to detect that they differ from the preview.
 type Fingerprint = (u64, u64, u64, Vec<(dela_protocol::id::EntityId, ChangeKind)>);
 
 fn fingerprint(report: &ImportReport) -> Fingerprint {
@@ -93,7 +92,7 @@ fn fingerprint(report: &ImportReport) -> Fingerprint {
     (report.created, report.changed, report.withdrawn, changes.collect())
 }
 
-/// Where to import from.
+/// Shows the forms for importing from a file or a URL.
 pub(super) async fn form(State(app): State<App>, signed: SignedIn) -> Response {
     let fault = signed.asked("fault");
     let told = app.with_workspace(&signed.key, |workspace| {
@@ -203,7 +202,7 @@ pub(super) async fn download_inventory(State(app): State<App>, signed: SignedIn)
     download(&app, wanted).await.unwrap_or_else(|refusal| refused(refusal, language))
 }
 
-/// Reads a file that is sent.
+/// Parses an uploaded catalogue, and stages it.
 pub(super) async fn read_file(State(app): State<App>, request: Request) -> Response {
     let (signed, mut form) = match begin_upload(&app, request).await {
         Ok(begun) => begun,
@@ -226,7 +225,7 @@ pub(super) async fn read_file(State(app): State<App>, request: Request) -> Respo
     if bytes.is_empty() {
         return go(language, "/share/import", [("fault", "file")], "file");
     }
-    // The name of a file may say something else than it is.
+    // The extension is only a hint, because it may not match the content.
     let form = Format::from_file_name(&name).map(Into::into);
     let place = Place::File { form, base: None, is_whole: false };
     let task = app.publisher.task(place, language, Some(CheckOptions::default().profile));
@@ -237,7 +236,7 @@ pub(super) async fn read_file(State(app): State<App>, request: Request) -> Respo
     }
 }
 
-/// Reads what the node finds at an address.
+/// Fetches a catalogue from a URL, and stages it.
 pub(super) async fn read_address(State(app): State<App>, submitted: Submitted) -> Response {
     let Submitted { signed, fields } = submitted;
     let language = signed.language();
@@ -259,7 +258,7 @@ pub(super) async fn read_address(State(app): State<App>, submitted: Submitted) -
     }
 }
 
-/// Keeps why nothing could be read, and shows it beside the form.
+/// Stores the parse error in the session, and redirects to the form that shows it.
 fn unreadable(app: &App, signed: &SignedIn, name: String, refusal: &ApiError) -> Response {
     let problem = &refusal.problem;
     let line = problem.line.map(|line| format!("line {line}: ")).unwrap_or_default();
@@ -276,7 +275,7 @@ fn unreadable(app: &App, signed: &SignedIn, name: String, refusal: &ApiError) ->
     go(signed.language(), "/share/import", [("fault", "unreadable")], "")
 }
 
-/// Finds what would change, and keeps it with what was read.
+/// Computes the changes in a dry run, and stores them in the session with the catalogue.
 async fn lay(app: &App, signed: &SignedIn, name: String, reading: Arc<Reading>) -> Response {
     let language = signed.language();
     // The rows of an inventory are kept, and are merged again when they are published.
@@ -306,7 +305,7 @@ async fn lay(app: &App, signed: &SignedIn, name: String, reading: Arc<Reading>) 
     go(language, "/share/import/difference", [], "")
 }
 
-/// Forgets what was read too long ago, and the oldest of what is too much.
+/// Evicts expired imports from all sessions, and then the oldest until there is room for one more.
 fn make_room(app: &App, now: Timestamp) {
     let mut times = Vec::new();
     app.for_each_workspace(|workspace| {
@@ -332,7 +331,7 @@ fn is_old(workspace: &Workspace, now: Timestamp) -> bool {
     workspace.import.as_ref().is_some_and(|laid| now.since(laid.at) >= REMEMBERED_FOR)
 }
 
-/// Returns what was read and is still remembered.
+/// Returns the session's staged import, unless it has expired or failed.
 fn laid(app: &App, signed: &SignedIn) -> Option<StagedImport> {
     let found = app.with_workspace(&signed.key, |workspace| {
         if is_old(workspace, now()) {
@@ -347,7 +346,7 @@ fn gone(language: Language) -> Response {
     refuse(language, StatusCode::NOT_FOUND, say::IMPORT_GONE, say::IMPORT_GONE_TEXT)
 }
 
-/// What would change.
+/// Shows the changes that the staged import would make.
 pub(super) async fn difference(State(app): State<App>, signed: SignedIn) -> Response {
     let fault = signed.asked("fault");
     match laid(&app, &signed) {
@@ -435,7 +434,7 @@ fn counts(sheet: &FormPage<'_>, report: &ImportReport) -> Markup {
     }
 }
 
-/// Lists what changes, by what happens to it; what is withdrawn first.
+/// Lists the changes by kind, withdrawals first.
 fn changes(sheet: &FormPage<'_>, report: &ImportReport) -> Markup {
     let kinds: [(ChangeKind, Words, u64); 3] = [
         (ChangeKind::Withdrawn, say::WITHDRAWN, report.withdrawn),
@@ -464,7 +463,7 @@ fn changes(sheet: &FormPage<'_>, report: &ImportReport) -> Markup {
     }
 }
 
-/// Shows what is not carried, and what is to be mended.
+/// Shows the warnings, the statements that are not imported, and the validation findings.
 fn more(sheet: &FormPage<'_>, laid: &StagedImport) -> Markup {
     let StagedImport { report, findings, .. } = laid;
     let kept = report.warnings.iter().filter(|found| found.rule == "kept-by-source");
@@ -515,7 +514,7 @@ fn more(sheet: &FormPage<'_>, laid: &StagedImport) -> Markup {
     }
 }
 
-/// Carries out what was shown.
+/// Applies the staged import, if its changes are still those that were shown.
 pub(super) async fn execute(State(app): State<App>, submitted: Submitted) -> Response {
     let Submitted { signed, fields } = submitted;
     let language = signed.language();
@@ -544,7 +543,7 @@ pub(super) async fn execute(State(app): State<App>, submitted: Submitted) -> Res
         app.with_workspace(&signed.key, |workspace| workspace.import = Some(moved));
         return go(language, "/share/import/difference", [("fault", "moved")], "");
     }
-    // The work goes on to its end even if the client goes away.
+    // The import continues even if the client disconnects.
     let publisher = app.publisher.clone();
     let request = ImportRequest {
         allow_shrink,
@@ -567,7 +566,7 @@ pub(super) async fn execute(State(app): State<App>, submitted: Submitted) -> Res
     go(language, "/share/import/report", [], "")
 }
 
-/// What was changed.
+/// Shows the report of a completed import.
 pub(super) async fn report(State(app): State<App>, signed: SignedIn) -> Response {
     match laid(&app, &signed) {
         Some(laid) if laid.reading.is_none() => {

@@ -255,7 +255,7 @@ async fn stated(
     }
 }
 
-/// Names a specification in a list, where its author tells it from others with the same title.
+/// Returns a specification's label in a list. The author distinguishes those with the same title.
 fn label(specification: &Specification) -> String {
     let version = specification.version.as_ref().map(|it| format!(" {it}")).unwrap_or_default();
     format!("{}{version} ({})", cut(&specification.title), cut(&specification.agency_name))

@@ -18,7 +18,7 @@ use crate::i18n::notes::desk;
 use crate::i18n::{admin as say, council, links};
 use crate::page::respond;
 
-/// A page in the making.
+/// The context for rendering an admin page: the layout, the user and the CSRF token.
 pub(super) struct FormPage<'a> {
     pub(super) frame: &'a Frame,
     pub(super) csrf_token: &'a Secret,
@@ -50,18 +50,18 @@ impl FormPage<'_> {
         url::with_query(path, pairs.into_iter().chain(tag))
     }
 
-    /// Returns the field by which a form shows that it is from this page.
+    /// Returns the hidden field with the session's CSRF token.
     pub(super) fn csrf_field(&self) -> Markup {
         csrf_field(self.csrf_token)
     }
 
-    /// Returns whether who is signed in may see a page.
+    /// Returns whether the user's role allows viewing the page at `path`.
     pub(super) fn opens(&self, path: &str) -> bool {
         self.holder.role >= required_role(&Method::GET, path)
     }
 
-    /// Puts the menu and the frame around a page. `here` is the path of the task
-    /// it belongs to.
+    /// Wraps content in the admin menu and the site layout. `here` is the path of the current menu
+    /// item.
     pub(super) fn around(&self, title: &str, here: &str, main: &Markup) -> Markup {
         let tasks = [
             ("/share", say::OVERVIEW),
@@ -102,12 +102,12 @@ impl FormPage<'_> {
     }
 }
 
-/// Returns the field by which a form shows that it is from this page.
+/// Returns the hidden field with a CSRF token.
 pub(super) fn csrf_field(secret: &Secret) -> Markup {
     html! { input type="hidden" name="secret" value=(secret.reveal()); }
 }
 
-/// Answers with a page that says in the person's language why nothing was done.
+/// Returns a page that explains, in the user's language, why a request was rejected.
 pub(super) fn refuse(
     language: Language,
     status: StatusCode,
@@ -130,7 +130,7 @@ pub(super) fn refuse(
     response
 }
 
-/// Sends the browser on to a path of this site.
+/// Redirects to a path of this site with 303, and keeps the language.
 pub(super) fn go<'a>(
     language: Language,
     path: &str,
@@ -145,7 +145,7 @@ pub(super) fn go<'a>(
     (StatusCode::SEE_OTHER, [(LOCATION, place)]).into_response()
 }
 
-/// Answers with a part of a page.
+/// Responds with an HTML fragment, for the script to insert.
 pub(super) fn fragment(part: Markup) -> Response {
     let headers = [(CONTENT_TYPE, "text/html; charset=utf-8"), (CACHE_CONTROL, "no-store")];
     (headers, part.into_string()).into_response()

@@ -24,14 +24,14 @@ pub(super) const PATH: &str = "/share/links";
 /// How many links are listed: the page stays below 100 kB.
 const LISTED: usize = 100;
 
-/// The links.
+/// Shows the link checking page.
 pub(super) async fn list(State(app): State<App>, signed: SignedIn) -> Response {
     let listed = app.links().map(Links::list).unwrap_or_default();
     let closed = app.links().map(Links::closed).unwrap_or_default();
     signed.show(app, move |_, sheet| Ok(page(sheet, &listed, &closed))).await
 }
 
-/// Has them read, or not.
+/// Turns link checking on or off.
 pub(super) async fn set_link_checking(State(app): State<App>, submitted: Submitted) -> Response {
     let Submitted { signed, fields } = submitted;
     let is_on = fields.one("is_on") == "yes";
@@ -101,7 +101,7 @@ fn button(sheet: &FormPage<'_>, is_on: bool, class: &str, text: &str) -> Markup 
     }
 }
 
-/// Lists links of which the publisher should know.
+/// Lists the links that need the publisher's attention.
 fn table(sheet: &FormPage<'_>, links: &[(&Link, Option<&ClosedLink>)]) -> Markup {
     let text = |words| sheet.text(words);
     html! {
@@ -161,7 +161,7 @@ fn successor(sheet: &FormPage<'_>, link: &ClosedLink) -> Markup {
     }
 }
 
-/// Suggests after an import that its links be read, where they could be and are not.
+/// Suggests turning on link checking after an import that has unchecked links.
 pub(super) fn suggestion(sheet: &FormPage<'_>, report: &ImportReport) -> Markup {
     html! {
         @if report.unread_links > 0 {

@@ -36,15 +36,15 @@ use crate::public::notes::{rows, subject};
 
 pub(super) const PATH: &str = "/share/notes";
 
-/// How many letters, requests and notes one page shows: it stays below 100 kB.
+/// How many submissions, requests and notes the page shows, so that it stays below 100 kB.
 const LETTERS_SHOWN: usize = 20;
 const NOTES_SHOWN: usize = 10;
 
-/// The kinds that are written here; answers are written to something.
+/// The kinds of note that staff can start. An answer always belongs to another note.
 const KINDS: [NoteKind; 5] =
     [NoteKind::Lesson, NoteKind::Use, NoteKind::Tool, NoteKind::Question, NoteKind::Request];
 
-/// Lists what waits, and what the agency has written.
+/// Lists the pending submissions, the requests to the agency, and its own notes.
 pub(super) async fn list(State(app): State<App>, signed: SignedIn) -> Response {
     let letters = app.reporter().submissions_for(signed.holder.role);
     let done = !signed.asked("done").is_empty();
@@ -103,14 +103,14 @@ fn page(
     sheet.around(text(say::NAME), PATH, &main)
 }
 
-/// Shows a letter with what can be done about it, each with one click.
+/// Shows a submission, with a button for each way to handle it.
 fn row(
     sheet: &FormPage<'_>,
     received: &Received,
     about: Option<&dela_protocol::api::Subject>,
 ) -> Markup {
     let Received { id, at, letter, .. } = received;
-    // Who asks about somebody's data asks them.
+    // A request that has a subject is already addressed to that subject's agency.
     let is_to_whom_it_may = letter.about.is_empty() && letter.kind != NoteKind::Use;
     let deeds: &[(&str, Words)] = if is_to_whom_it_may {
         &[("own", say::PUBLISH_OWN), ("open", say::PUBLISH_OPEN)]
@@ -219,7 +219,7 @@ pub(super) async fn settle(State(app): State<App>, submitted: Submitted) -> Resp
     }
 }
 
-/// Makes a note of a letter.
+/// Converts a submission to a note. `own` is the agency's IRI, if the note is addressed to it.
 fn note_of(letter: Submission, own: Option<String>) -> NewNote {
     let Submission { kind, title, text, creator, page, about, language } = letter;
     let said = |text: String| vec![Text { text, language: Some(language.clone()) }];
@@ -233,13 +233,13 @@ fn note_of(letter: Submission, own: Option<String>) -> NewNote {
     }
 }
 
-/// The form for a note, or for an answer to one.
+/// Shows the form for a note, or for an answer to one.
 pub(super) async fn form(State(app): State<App>, signed: SignedIn) -> Response {
     let fields = Fields::of_address(&signed.visit.query);
     signed.show(app, move |index, sheet| write(index, sheet, &fields, None, None)).await
 }
 
-/// Signs what was written, once somebody has seen what there is already.
+/// Handles the form for a note. If the form is shown again, the audit log records no change.
 pub(super) async fn submit(State(app): State<App>, submitted: Submitted) -> Response {
     let Submitted { signed, fields } = submitted;
     let about = signed.about.clone();
@@ -324,7 +324,7 @@ fn kind_of(fields: &Fields) -> NoteKind {
     KINDS.into_iter().find(|kind| kind.name() == fields.one("kind")).unwrap_or(NoteKind::Lesson)
 }
 
-/// Shows the form with what was written, what resembles it, and why it cannot be signed.
+/// Shows the form for a note, with its values, any similar notes and any error.
 fn write(
     index: &Index,
     sheet: &FormPage<'_>,
@@ -412,7 +412,7 @@ fn answer_fields(sheet: &FormPage<'_>, form: &Form<'_>, fields: &Fields) -> Mark
     }
 }
 
-/// Names what may say or have the same already.
+/// Lists the similar notes and datasets that already exist.
 fn resembling(sheet: &FormPage<'_>, known: &NoteReport) -> Markup {
     let notes = NoteList { total: None, notes: known.similar.clone(), next: None };
     html! {

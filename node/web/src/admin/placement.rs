@@ -13,7 +13,8 @@ use super::{FormPage, review};
 use crate::i18n::{files, review as say};
 
 impl Placement {
-    /// Returns what is known without asking about an upload to a dataset with these files.
+    /// Returns the placement of an upload among `files`, or `Undecided` if the publisher must
+    /// choose.
     pub(super) fn of_upload(name: &str, files: &[DataFile]) -> Self {
         if files.iter().any(|file| file.name == name) {
             Self::Replaces(name.to_owned())

@@ -113,11 +113,11 @@ fn buttons(
     }
 }
 
-/// Shows what people will see.
+/// Shows the description as the public will see it.
 fn seen(language: Language, resource: &Resource, has_file: bool) -> Markup {
     let spoken = |text: &&Text| text.language.as_deref() != Some(language.tag());
     let in_order = |texts: &[Text]| {
-        // What is in the language of the page comes first.
+        // Texts in the language of the page come first.
         let mut texts = texts.to_vec();
         texts.sort_by_key(|text| spoken(&text));
         texts

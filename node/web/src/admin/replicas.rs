@@ -79,7 +79,7 @@ fn dataset_link(sheet: &FormPage<'_>, dataset: EntityId, title: &str) -> Markup 
     }
 }
 
-/// Says how many items a list leaves out, and names the command that lists them all.
+/// States how many items a list omits, and names the command that lists them all.
 fn the_rest(sheet: &FormPage<'_>, (shown, total): (usize, u64), command: &str) -> Markup {
     let left_out = total.saturating_sub(u64::try_from(shown).unwrap_or(u64::MAX));
     html! {
@@ -117,7 +117,7 @@ fn own_files(sheet: &FormPage<'_>, overview: &ReplicaOverview, short: &Shortfall
     }
 }
 
-/// Says what the publisher can do about a shortfall, and folds the commands and settings.
+/// Suggests how the publisher can resolve a shortfall, and folds the commands and settings.
 fn advice(sheet: &FormPage<'_>, shortfall: Shortfall) -> Markup {
     let Some(remedy) = remedy(shortfall).map(|remedy| sheet.text(remedy)) else { return html! {} };
     let plain = match shortfall {

@@ -150,7 +150,7 @@ fn other_tables(frame: &Frame, file: &WaitingFile) -> Markup {
     }
 }
 
-/// Returns the hidden fields of a form about the file under review.
+/// Returns the hidden fields that identify the file under review and how it is read.
 pub(super) fn hidden_fields(
     sheet: &FormPage<'_>,
     target: Chosen<'_>,
@@ -196,7 +196,7 @@ pub(super) fn misfit(sheet: &FormPage<'_>, target: Chosen<'_>, file: &WaitingFil
     }
 }
 
-/// Asks the publisher to confirm the privacy findings, and states what accepting means.
+/// Asks the publisher to confirm the privacy findings, and explains the effect of accepting.
 pub(super) fn consent(sheet: &FormPage<'_>, file: &WaitingFile, is_unsaid: bool) -> Markup {
     html! {
         @if file.has_findings() {

@@ -50,7 +50,7 @@ pub(super) fn routes() -> Router<App> {
         .route(CALLBACK_PATH, get(sign_on::finish).post(sign_on::resend))
 }
 
-/// Where a client is.
+/// The client's network location, for rate limits and cookie attributes.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Place {
     /// Its address, as reported by trusted reverse proxies.
@@ -138,7 +138,7 @@ fn destination(to: &str, language: Language) -> String {
     url::with_query(path, pairs.chain([("lang", language.tag())]))
 }
 
-/// Returns a path behind the sign-in, if this is one: nobody is sent elsewhere.
+/// Returns `to` only if it is the path of an admin page, which prevents open redirects.
 fn own_path(to: &str) -> Option<&str> {
     let path = to.split(['?', '#']).next().unwrap_or_default();
     let plain = to.bytes().all(|byte| byte.is_ascii_graphic() && byte != b'\\');

@@ -23,7 +23,7 @@ use crate::public::sources as shown;
 
 const PATH: &str = "/share/sources";
 
-/// The sources.
+/// Lists the sources.
 pub(super) async fn list(State(app): State<App>, signed: SignedIn) -> Response {
     let listed = app
         .scheduler
@@ -103,7 +103,7 @@ fn or<'a>(typed: &'a str, usual: &'a str) -> &'a str {
     if typed.is_empty() { usual } else { typed }
 }
 
-/// How often a source is asked, and how long what vanished stays.
+/// Shows the fields for the harvest interval and for the grace period of vanished records.
 fn times(sheet: &FormPage<'_>, id: &str, minutes: &str, hours: &str) -> Markup {
     let fields = [
         ("every", say::EVERY, say::EVERY_UNIT, minutes),
@@ -235,7 +235,7 @@ fn settings(sheet: &FormPage<'_>, source: &Source) -> Markup {
     }
 }
 
-/// Reads a number, or says that it is none.
+/// Parses a number field, ignoring spaces.
 fn number(fields: &Fields, name: &str) -> Option<u32> {
     let digits: String = fields.one(name).chars().filter(|c| !c.is_whitespace()).collect();
     digits.parse().ok()
@@ -257,7 +257,7 @@ pub(super) async fn add(State(app): State<App>, submitted: Submitted) -> Respons
         every: typed("every"),
         grace: typed("grace"),
     };
-    // Shown again only if something is wrong.
+    // The input is shown again only if it is rejected.
     app.with_workspace(&signed.key, |workspace| workspace.typed = typed);
     if new.every_minutes.is_none() || new.grace_hours.is_none() {
         return go(signed.language(), PATH, [("fault", "number")], "");
@@ -267,7 +267,7 @@ pub(super) async fn add(State(app): State<App>, submitted: Submitted) -> Respons
     answer(&signed, added.await, "added")
 }
 
-/// Sends on to the list, with what became of it.
+/// Redirects to the list, with the outcome of a change.
 fn answer(
     signed: &SignedIn,
     done: Result<Result<Source, SourceFault>, Response>,
@@ -289,7 +289,7 @@ fn answer(
     }
 }
 
-/// Changes how a source is asked.
+/// Changes a source's interval and grace period, and pauses or resumes it.
 pub(super) async fn change(State(app): State<App>, submitted: Submitted) -> Response {
     let Submitted { signed, fields } = submitted;
     let (every, grace) = (number(&fields, "every"), number(&fields, "grace"));
@@ -321,13 +321,12 @@ pub(super) async fn remove(State(app): State<App>, submitted: Submitted) -> Resp
     answer(&signed, removed.await, "removed")
 }
 
-/// Has a source asked now. Whoever asked need not wait for the answer, which may
-/// take half an hour: the list shows how it is.
+/// Starts a harvest in the background, because it may take half an hour. The list shows its state.
 pub(super) async fn run(State(app): State<App>, submitted: Submitted) -> Response {
     begin(&app, &submitted, false)
 }
 
-/// Takes somebody's word for it that what vanished is gone.
+/// Confirms that the records which vanished from a source should be withdrawn.
 pub(super) async fn accept(State(app): State<App>, submitted: Submitted) -> Response {
     begin(&app, &submitted, true)
 }
@@ -348,7 +347,7 @@ fn begin(app: &App, submitted: &Submitted, accepts: bool) -> Response {
     let id = source.id.clone();
     tokio::spawn(async move {
         let ended = if accepts { keeper.accept(&id).await } else { keeper.run(&id, false).await };
-        // How a run went is written down with the source; that none began is not.
+        // A run's outcome is stored with its source, but a failure to start is not.
         if let Err(fault) = ended {
             tracing::warn!(source = id, error = %fault, "could not start harvesting a source");
         }

@@ -208,7 +208,7 @@ fn affected(sheet: &FormPage<'_>, participants: &[Participant]) -> Markup {
     }
 }
 
-/// Explains what a withdrawal does, and asks for confirmation.
+/// Explains the effect of a withdrawal, and asks for confirmation.
 async fn confirm(State(app): State<App>, signed: SignedIn) -> Result<Response, Response> {
     let specification = find_own(&app, &signed.asked("id"), signed.language()).await?;
     let make = move |index: &Index, sheet: &FormPage<'_>| {

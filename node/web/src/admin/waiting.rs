@@ -29,7 +29,7 @@ enum Origin {
     Shared(EntityId),
 }
 
-/// What an upload does to the other files of its dataset.
+/// The effect of an upload on the other files of its dataset.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Placement {
     /// The dataset has files with other names, and the publisher has not answered.
@@ -65,7 +65,7 @@ pub(super) struct WaitingFile {
 pub(super) enum Acceptance {
     /// The file, read by its confirmed schema.
     Ready(Box<EditionPlan>),
-    /// The result differs from what was shown, and needs another look.
+    /// The result differs from the preview, and needs another review.
     Changed(Box<WaitingFile>),
 }
 

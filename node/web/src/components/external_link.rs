@@ -4,8 +4,7 @@ use dela_catalogue::vocabulary;
 use dela_http::url::followable;
 use maud::{Markup, html};
 
-/// Shows an address: as a link if it can be followed, else as the text that was
-/// written.
+/// Shows a URL as a link if it is safe to follow, and otherwise as the text that the agency wrote.
 pub(crate) fn address(address: &str) -> Markup {
     html! {
         @match followable(address) {

@@ -18,24 +18,21 @@ use crate::i18n::{about, admin, federation, insight, notes, specification, start
 use crate::page::PageRequest;
 use crate::public::sources;
 
-/// The id of what people come for on a page of hits. Where a page has it, they can
-/// skip to it.
+/// The id of the search results. A page that contains it gets a second skip link.
 const RESULTS: &str = "id=\"results\"";
 
 /// The attribute of a search form. The header has none if the page has its own.
 const SEARCH_FORM: &str = "role=\"search\"";
 
-/// How much is shown of a description where a link is passed on: what most sites
-/// and search engines show.
+/// The longest description in a link preview, which is about as much as search engines show.
 const TEASER_CHARS_MAX: usize = 200;
 
-/// Whose site it is, and in which language it speaks: all that a page needs which is
-/// made without a look at the index.
+/// The site's identity and the page's language: enough to render a page without the index.
 #[derive(Debug, Clone)]
 pub(crate) struct Masthead {
     pub(crate) language: Language,
     site: Arc<Site>,
-    /// Path and query of the page; none where it cannot be asked for again.
+    /// The page's path and query, or `None` if a link cannot repeat the request.
     here: Option<String>,
     address: Option<PublicAddress>,
 }
@@ -57,15 +54,15 @@ impl From<&PageRequest> for Masthead {
     }
 }
 
-/// What is shown of a page where a link to it is passed on.
+/// The metadata for link previews and search engines.
 #[derive(Debug, Clone, Default)]
 struct Teaser {
     description: Option<String>,
-    /// The one path of the page, without a language.
+    /// The canonical path of the page, without a language.
     path: Option<String>,
 }
 
-/// What is around a page.
+/// The context for rendering a page: its language, and the data for the header and the footer.
 #[derive(Debug, Clone)]
 pub(crate) struct Frame {
     pub(crate) language: Language,
@@ -77,7 +74,7 @@ pub(crate) struct Frame {
 }
 
 impl Frame {
-    /// Looks up what a page says of the node.
+    /// Reads the agency's name and the node's status from the index.
     pub(crate) fn new(index: &Index, masthead: Masthead) -> Result<Self, IndexError> {
         let (language, mut overview) = (masthead.language, index.overview()?);
         // The placeholder is for other nodes. This site is "Open data" until its agency has a name.
@@ -93,13 +90,12 @@ impl Frame {
         })
     }
 
-    /// Tells below the page how the sources are.
+    /// Adds the status of the sources, for the warnings in the footer.
     pub(crate) fn with_sources(self, sources: SourcesStatus) -> Self {
         Self { sources, ..self }
     }
 
-    /// Says what is shown where a link to the page is passed on, and at which path it
-    /// is, by whichever way somebody came.
+    /// Returns a copy with a description for link previews, and the page's canonical path.
     pub(crate) fn telling(&self, description: &str, path: &str) -> Self {
         let flat = dela_catalogue::prose::plain(description);
         let description = match flat.char_indices().nth(TEASER_CHARS_MAX) {
@@ -111,13 +107,13 @@ impl Frame {
         Self { teaser, ..self.clone() }
     }
 
-    /// Returns a path of this site in the language of the page. The language
-    /// travels in the address, because nothing is kept of who only reads.
+    /// Returns a path of this site in the language of the page. The language is passed in the URL,
+    /// because visitors have no cookies or sessions.
     pub(crate) fn path(&self, path: &str) -> String {
         self.masthead.path(path)
     }
 
-    /// Returns the whole address of a path of this site, where it is known.
+    /// Returns the absolute URL of a path, if the site's public URL is known.
     pub(crate) fn absolute(&self, path: &str) -> Option<String> {
         self.masthead.address.as_ref().map(|address| address.of(path))
     }
@@ -127,23 +123,22 @@ impl Frame {
         words.text(self.language)
     }
 
-    /// Returns the face of the site.
+    /// Returns the site's branding and settings.
     pub(crate) fn site(&self) -> &Site {
         &self.masthead.site
     }
 
-    /// Returns the name of the agency whose site it is, where it has said one.
+    /// Returns the name of the site's agency, if it has set one.
     pub(crate) fn agency(&self) -> Option<&str> {
         let said = self.language.choose_text(&self.overview.agency).map(|(name, _)| name.trim());
         said.filter(|name| !name.is_empty()).or(self.site().agency.as_deref())
     }
 
-    /// Returns what the site is called.
     pub(crate) fn site_name(&self) -> String {
         self.site().name(self.language, self.agency())
     }
 
-    /// Puts the frame around a page.
+    /// Wraps content in the site layout, and returns the whole HTML document.
     pub(crate) fn around(&self, title: &str, head: &Markup, main: &Markup) -> Markup {
         let (words, language) = (self.words, self.language);
         let state = html! {
@@ -166,12 +161,12 @@ impl Frame {
 
 /// The parts of a page.
 struct Whole<'a> {
-    /// What the site is called.
+    /// The site's name.
     name: &'a str,
     title: &'a str,
     head: &'a Markup,
     main: &'a Markup,
-    /// What somebody should know of the node's state.
+    /// The warnings about the node's state, for the footer.
     state: &'a Markup,
     teaser: &'a Teaser,
 }
@@ -215,7 +210,7 @@ impl Masthead {
         let tagline = self.language.words().tagline;
         let description = page.teaser.description.as_deref().unwrap_or(tagline);
         let absolute = |path: &str| self.address.as_ref().map(|address| address.of(path));
-        // Who shows links draws no SVG.
+        // Link previews do not support SVG images.
         let is_drawn = |media_type: &str| media_type == "image/svg+xml";
         let logo = self.site.logo.as_ref().filter(|logo| !is_drawn(logo.media_type));
         html! {
@@ -338,7 +333,7 @@ pub(crate) fn search_form(language: Language, query: &str) -> Markup {
     }
 }
 
-/// Puts around a page what needs no look at the index.
+/// Wraps content in the site layout without reading the index.
 pub(crate) fn bare(masthead: impl Into<Masthead>, title: &str, main: &Markup) -> Markup {
     let masthead = masthead.into();
     let none = html! {};
@@ -352,8 +347,7 @@ pub(crate) fn bare(masthead: impl Into<Masthead>, title: &str, main: &Markup) ->
     })
 }
 
-/// Returns a detail of the API, which begins in lower case and has no full
-/// stop, as a sentence.
+/// Turns an API message into a sentence, with a capital letter and a full stop.
 pub(crate) fn sentence(text: &str) -> String {
     let mut chars = text.chars();
     match chars.next() {

@@ -4,7 +4,7 @@
 
 use maud::{Markup, html};
 
-/// What is drawn for a theme, in a square of 24 by 24.
+/// The SVG path of each theme's icon, in a square of 24 by 24.
 const DRAWN: [(&str, &str); 14] = [
     ("AGRI", "M12 21v-9m0 0c0-4-3-6-8-6 0 4 3 6 8 6Zm0-3c0-3 2.5-5 7-5 0 4-2.5 6-7 6"),
     ("ECON", "M4 20.5h16M7 17v-4m5 4V9m5 8V4"),
@@ -40,7 +40,7 @@ const DRAWN: [(&str, &str); 14] = [
     ),
 ];
 
-/// Returns the picture of the theme with this code.
+/// Returns the icon of the theme with this code.
 pub(crate) fn picture(code: &str) -> Markup {
     let drawn = DRAWN.iter().find(|(theme, _)| *theme == code);
     html! {

@@ -13,7 +13,7 @@ pub(crate) const API: Words = words("API", "API");
 pub(crate) const AGENCY_UNNAMED: Words =
     words("Organisationen bakom webbplatsen", "The agency behind this site");
 
-// What it is.
+// The About page
 
 pub(crate) const WHAT: Words = words(
     "Här hittar du öppna data från oss och från de organisationer som vi delar katalog med. Varje \
@@ -92,7 +92,7 @@ pub(crate) const SOFTWARE_LONG: Words = words(
     "This site runs on Dela, which is open source under the MIT and Apache 2.0 licences. Version:",
 );
 
-// Whom to ask.
+// Contact details
 
 pub(crate) const NO_CONTACT: Words = words(
     "Ingen kontakt är angiven här. Vänd dig till organisationen på dess egen webbplats.",
@@ -222,7 +222,7 @@ pub(crate) const ESTIMATED: Words = words(
 pub(crate) const UPDATED: Words =
     words("Redogörelsen uppdaterades senast den", "This statement was last updated on");
 
-// What is known of who reads.
+// The privacy notice
 
 pub(crate) const PRIVACY_LEDE: Words = words(
     "Du kan läsa och söka här utan att någon registrerar vem du är.",

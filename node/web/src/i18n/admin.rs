@@ -321,7 +321,7 @@ pub(crate) const MANAGE: Words = words("Hantera källorna", "Manage sources");
 pub(crate) const NUMBER_NEEDED: Words =
     words("Skriv ett heltal inom gränserna.", "Enter a whole number within the limits.");
 
-// What is found, and the score
+// Findings and the quality score
 
 pub(crate) const CHECKED: Words = words("Granskning", "Checks");
 pub(crate) const IDENTITY_NUMBER: Words = words(

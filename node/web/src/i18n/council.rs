@@ -3,7 +3,7 @@
 use dela_catalogue::language::{Words, words};
 pub(crate) use dela_core::reports::notices::{ADMIT, REFUSE, REVOKE, SUSPEND};
 
-// What everybody sees
+// The public page
 
 pub(crate) const TITLE: Words = words("Stadga och råd", "Charter and council");
 pub(crate) const LEDE: Words = words(
@@ -99,7 +99,7 @@ pub(crate) const FOLLOW: Words =
 pub(crate) const AS_JSON: Words = words("Allt som JSON", "This page as JSON");
 pub(crate) const GOVERN_LINK: Words = words("Rösta eller föreslå", "Vote or propose");
 
-// Behind the sign-in
+// The governance page
 
 pub(crate) const GOVERN: Words = words("Federationen", "The federation");
 pub(crate) const GOVERN_TASK: Words = words(
@@ -205,7 +205,7 @@ pub(crate) const ANYWAY: Words = words(
 pub(crate) const ENDS: Words =
     words("Det skulle upphäva de här besluten", "It would cancel these decisions");
 
-// Before something is done
+// Confirmation pages
 
 pub(crate) const ADMIT_MEANS: Words = words(
     "Organisationen blir medlem, och dess datamängder visas hos alla i federationen.",
@@ -294,7 +294,7 @@ pub(crate) const TYPED_WRONG: Words = words(
 );
 pub(crate) const DO: Words = words("Bekräfta", "Confirm");
 
-// After it is done, behind the name of whom it is about
+// Results, which follow the name of the affected agency
 
 pub(crate) const IS_ADMITTED: Words = words("är nu medlem.", "is now a member.");
 pub(crate) const IS_SUSPENDED: Words = words("är nu avstängd.", "is now suspended.");
@@ -323,7 +323,7 @@ pub(crate) const AWAITS_OWN: Words = words("Er röst saknas.", "You have not vot
 pub(crate) const AWAITING_OWN: Words =
     words("Förslag som väntar på er röst", "Proposals waiting for your vote");
 
-// What this node alone does not show
+// Hidden entries
 
 pub(crate) const HIDE_HEAD: Words =
     words("Dölj en datamängd på den här webbplatsen", "Hide a dataset on this site");
@@ -346,7 +346,7 @@ pub(crate) const IS_HIDDEN: Words = words(
 pub(crate) const IS_SHOWN: Words =
     words("Datamängden visas igen.", "The dataset is visible again.");
 
-// Who applies and is refused
+// Rejecting an application
 
 pub(crate) const REFUSE_REASON: Words =
     words("Varför? Den som ansöker får läsa det.", "Reason (the applicant will see this)");

@@ -2,7 +2,7 @@
 
 use dela_catalogue::language::{Words, words};
 
-/// Stands between a publisher and the agency that passes its data on.
+/// The word between a publisher and the agency that publishes on its behalf.
 pub(crate) const THROUGH: Words = words("genom", "via");
 pub(crate) const PUBLISHERS: Words = words("Utgivare", "Publishers");
 pub(crate) const PUBLISHERS_NOTE: Words = words(

@@ -59,7 +59,7 @@ pub(crate) const CODE: Words = words("kod", "code");
 pub(crate) const BOOLEAN: Words = words("ja eller nej", "yes or no");
 pub(crate) const GEOMETRY: Words = words("plats", "location");
 
-// Behind the sign-in
+// The admin pages
 
 pub(crate) const FILES: Words = words("Filer", "Files");
 pub(crate) const NO_FILES: Words = words(

@@ -8,37 +8,38 @@ use dela_protocol::api::{AgencyState, DatasetKind, Sort};
 use dela_protocol::dcat::Text;
 use dela_search::{Term, kind_words};
 
-/// How the page speaks a language.
+/// Language negotiation, number formats and labels for a page's language.
 pub(crate) trait Localised: Sized + Copy {
-    /// Chooses by `?lang=`, else by what the browser prefers, else Swedish.
+    /// Chooses the language by the `lang` parameter, then by `Accept-Language`, and defaults to
+    /// Swedish.
     fn choose(asked: Option<&str>, headers: &HeaderMap) -> Self;
 
-    /// Returns the language to change to.
+    /// Returns the other supported language.
     fn other(self) -> Self;
 
-    /// Returns the words of the page.
+    /// Returns the shared texts in this language.
     fn words(self) -> &'static Words;
 
-    /// Returns the text to show, and its language where it is not that of the
-    /// page, for the `lang` attribute.
+    /// Chooses the best of several translations. Also returns its language tag if it differs from
+    /// the page's, for the `lang` attribute.
     fn choose_text(self, texts: &[Text]) -> Option<(&str, Option<&str>)>;
 
-    /// Writes a number with its thousands apart.
+    /// Formats an integer with thousands separators.
     fn number(self, number: u64) -> String;
 
-    /// Writes a number with so many decimals.
+    /// Formats a number with a fixed number of decimals.
     fn decimal(self, number: f64, decimals: usize) -> String;
 
-    /// Names a kind of entry.
+    /// Returns the label of a kind of entry.
     fn kind(self, kind: DatasetKind) -> &'static str;
 
-    /// Says how far an agency's catalogue is.
+    /// Returns the label of a catalogue's state.
     fn state(self, state: AgencyState) -> &'static str;
 
-    /// Names an order of hits.
+    /// Returns the label of a sort order.
     fn sort(self, sort: Sort) -> &'static str;
 
-    /// Returns what people call something that hits are narrowed by.
+    /// Returns the label of a search facet.
     fn facet(self, term: Term) -> &'static str;
 }
 
@@ -55,7 +56,7 @@ impl Localised for Language {
             Some(tags) => match Self::accepted(tags) {
                 Some(language) => language,
                 None if tags.trim().is_empty() || tags.contains('*') => Self::Swedish,
-                // Whoever reads neither is likelier to read English.
+                // A visitor who accepts neither language is more likely to read English.
                 None => Self::English,
             },
         }

@@ -83,7 +83,7 @@ pub(crate) const SHOW_TABLE: Words = words("Visa tabellen", "Show the table");
 pub(crate) const PART: Words = words("En del av tabellen", "Part of the table");
 pub(crate) const WHOLE: Words = words("Hela finns på", "The full table is at");
 
-/// Returns what a state is called.
+/// Returns the label of a link's state.
 pub(crate) const fn state(state: LinkState) -> Words {
     match state {
         LinkState::Gone => words("Trasig", "Broken"),

@@ -63,7 +63,7 @@ pub(crate) const CODE: Words = words("Källkod", "Source code");
 pub(crate) const FROM: Words = words("Från", "From");
 pub(crate) const UNKNOWN: Words = words("finns inte här", "not available on this site");
 
-/// Returns what a list of notes of a kind is called.
+/// Returns the heading for a list of notes of one kind.
 pub(crate) const fn several(kind: NoteKind) -> Words {
     match kind {
         NoteKind::Use => words("Så används data", "How data is used"),
@@ -75,7 +75,7 @@ pub(crate) const fn several(kind: NoteKind) -> Words {
     }
 }
 
-/// Says what becomes of a request.
+/// Returns the label of a request's state.
 pub(crate) const fn state(state: RequestState) -> Words {
     match state {
         RequestState::Seen => words("Undersöks", "Under review"),
@@ -85,7 +85,7 @@ pub(crate) const fn state(state: RequestState) -> Words {
     }
 }
 
-/// Where the public writes.
+/// Texts for the public submission form.
 pub(crate) mod ask {
     use dela_protocol::note::NoteKind;
 
@@ -173,7 +173,7 @@ pub(crate) mod ask {
     );
     pub(crate) const WISH: Words = words("Önska data som saknas", "Request missing data");
 
-    /// Says what somebody can write, as they would.
+    /// Returns the form's first-person label for a kind of note.
     pub(crate) const fn choice(kind: NoteKind) -> Words {
         match kind {
             NoteKind::Request => {
@@ -187,7 +187,7 @@ pub(crate) mod ask {
     }
 }
 
-/// Where the agency's own people read and write.
+/// Texts for the staff who moderate submissions and write notes.
 pub(crate) mod desk {
     use super::{Words, words};
 

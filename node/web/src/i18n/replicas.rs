@@ -33,7 +33,7 @@ pub(crate) const WHO_TEXT: Words = words(
 );
 pub(crate) const MORE: Words = words("till", "more");
 
-// Behind the sign-in
+// The admin pages
 
 pub(crate) const NAME: Words = words("Kopior av filer", "Copies of files");
 pub(crate) const TEXT: Words = words(

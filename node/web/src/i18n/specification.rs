@@ -102,7 +102,7 @@ pub(crate) const EMPTY_COLUMNS: Words = words(
     "Columns that nobody has filled in are not shown:",
 );
 
-/// Returns a few words for a kind of deviation, to stand in its cell.
+/// Returns a short label for a kind of deviation, to show in its cell.
 pub(crate) fn deviation(code: &str) -> Words {
     match code {
         "missing-column" => words("kolumnen saknas", "column missing"),

@@ -23,7 +23,7 @@ use crate::i18n::{about as say, specification};
 /// of its automated accessibility tests. Change it whenever that is done again.
 const ASSESSED_ON: &str = "2026-12-27";
 
-/// How many contacts of the agency's catalogue are named.
+/// How many contacts from the agency's catalogue are shown.
 const CONTACTS_SHOWN: usize = 3;
 
 /// The optional features that the privacy notice depends on.
@@ -74,7 +74,7 @@ fn part(frame: &Frame, heading: Words, text: Words) -> Markup {
     html! { h2 { (frame.text(heading)) } p { (frame.text(text)) } }
 }
 
-/// Shows what the agency adds: paragraphs, headings after `#`, and addresses as links.
+/// Shows the agency's custom text: paragraphs, headings after `#`, and URLs as links.
 fn own_text(frame: &Frame, page: OwnPage) -> Markup {
     let Some((text, language)) = frame.site().text(page, frame.language) else {
         return html! {};
@@ -93,7 +93,7 @@ fn own_text(frame: &Frame, page: OwnPage) -> Markup {
     }
 }
 
-/// Shows a word, as a link if it is an address. What ends a sentence is no part of it.
+/// Shows a word, as a link if it is a URL. Trailing punctuation stays outside the link.
 fn linked(word: &str) -> Markup {
     let bare = word.trim_end_matches(['.', ',', ';', ':', ')']);
     html! {
@@ -142,7 +142,7 @@ fn about(frame: &Frame, agency: Option<&AgencySummary>) -> Markup {
     }
 }
 
-/// Says whom to ask: who the settings name, else who the agency's catalogue does.
+/// Shows the contact details from the settings, or else those in the agency's catalogue.
 fn contacts(frame: &Frame, agency: Option<&AgencySummary>) -> Markup {
     let site = frame.site();
     if site.email.is_some() || site.contact.is_some() {

@@ -26,10 +26,10 @@ use crate::i18n::language::{Language, Localised as _};
 use crate::i18n::notes::{BY_AGENCY, TO_AGENCY};
 use crate::i18n::{federation as say, insight, uses, year};
 
-/// How many licences and formats are shown at a glance.
+/// How many licences and formats the summary shows.
 const VALUES_SHOWN: usize = 5;
 
-/// How many nodes of an agency are told of: it has one, or two while it moves.
+/// How many of an agency's nodes are shown. It has one, or two during a migration.
 const NODES_SHOWN: usize = 3;
 
 /// Returns a page of the list of agencies, by name.
@@ -75,7 +75,7 @@ pub(crate) fn list(frame: &Frame, list: &AgencyList, begins: bool) -> Markup {
     frame.around(words.agencies, &html! {}, &main)
 }
 
-/// Shows a state: with a sign, so that it is not told by colour alone.
+/// Shows a catalogue's state with a symbol, so that it is not conveyed by colour alone.
 pub(crate) fn state(frame: &Frame, state: AgencyState) -> Markup {
     let text = frame.language.state(state);
     html! {
@@ -89,12 +89,12 @@ pub(crate) fn state(frame: &Frame, state: AgencyState) -> Markup {
     }
 }
 
-/// Shows a moment as its day in words: today, yesterday, 26 November 2026.
+/// Shows the date of a timestamp in words: today, yesterday, 26 November 2026.
 pub(crate) fn when(language: Language, at: Timestamp, now: Timestamp) -> Markup {
     html! { time datetime=(at) { (in_words(language, Day::of(at), Day::of(now))) } }
 }
 
-/// Names a day as people do: today, yesterday, 26 November 2026.
+/// Formats a date in words: today, yesterday, 26 November 2026.
 pub(crate) fn in_words(language: Language, day: Day, today: Day) -> String {
     match today.number().saturating_sub(day.number()) {
         0 => say::TODAY.text(language).to_owned(),
@@ -103,26 +103,26 @@ pub(crate) fn in_words(language: Language, day: Day, today: Day) -> String {
     }
 }
 
-/// What the page of an agency shows.
+/// The content of an agency's page.
 pub(crate) struct AgencyView {
     pub(crate) agency: AgencySummary,
     pub(crate) insight: InsightReport,
-    /// Its datasets that were changed last.
+    /// Its most recently changed datasets.
     pub(crate) newest: SearchPage,
-    /// What changed in 30 days.
+    /// Its changes in the last 30 days.
     pub(crate) lately: Churn,
     /// The first day on which changes were counted.
     pub(crate) counted_since: Option<Day>,
-    /// The nodes that say they belong to it.
+    /// The nodes that claim to belong to it.
     pub(crate) nodes: Vec<KnownNode>,
     /// For whom it publishes beside itself, with how many datasets each has; the most
     /// first.
     pub(crate) publishers: Vec<(String, u64)>,
-    /// What it is asked.
+    /// The requests and questions addressed to it.
     pub(crate) asked: NoteList,
-    /// What it knows.
+    /// The lessons, uses and tools that it has published as notes.
     pub(crate) told: NoteList,
-    /// How much its data are used.
+    /// The usage counts of its data.
     pub(crate) used: UsageTotals,
 }
 
@@ -183,8 +183,7 @@ fn description(frame: &Frame, profile: &AgencyProfile) -> Markup {
     }
 }
 
-/// How much of a description is shown: a catalogue's says in a paragraph or two
-/// what it is about.
+/// How much of a catalogue's description is shown, which is usually a paragraph or two.
 const DESCRIPTION_BYTES_MAX: usize = 1_500;
 
 fn newest(frame: &Frame, id: &str, shown: &AgencyView) -> Markup {
@@ -305,7 +304,7 @@ fn at_a_glance(frame: &Frame, id: &str, report: &InsightReport) -> Markup {
     }
 }
 
-/// Says in words how fresh the catalogue is.
+/// States when the catalogue was last confirmed, and when the next confirmation is due.
 fn freshness(frame: &Frame, shown: &AgencyView, now: Timestamp) -> Markup {
     let (language, agency) = (frame.language, &shown.agency);
     html! {
@@ -324,7 +323,7 @@ fn freshness(frame: &Frame, shown: &AgencyView, now: Timestamp) -> Markup {
     }
 }
 
-/// Says what changed lately, or since when that is counted.
+/// Summarises the changes in the last 30 days, or since counting began if that is later.
 fn lately(frame: &Frame, shown: &AgencyView, now: Timestamp) -> Markup {
     let language = frame.language;
     let Some(since) = shown.counted_since else {
@@ -347,7 +346,7 @@ fn lately(frame: &Frame, shown: &AgencyView, now: Timestamp) -> Markup {
     }
 }
 
-/// Says how much its data are used, and leads to the sheet that tells others.
+/// Shows the usage count, and links to the annual report.
 fn used(frame: &Frame, id: &str, used: UsageTotals) -> Markup {
     html! {
         section {
@@ -395,7 +394,7 @@ fn contact(frame: &Frame, agency: &AgencySummary, profile: &AgencyProfile) -> Ma
 /// How many contacts of a catalogue are shown.
 const CONTACTS_SHOWN: usize = 3;
 
-/// Says how the agency's nodes are, as far as this node can know.
+/// Shows whether this node can reach the agency's nodes.
 fn nodes(frame: &Frame, shown: &AgencyView, now: Timestamp) -> Markup {
     html! {
         section {

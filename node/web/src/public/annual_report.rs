@@ -28,14 +28,14 @@ use crate::i18n::{insight, year as say};
 /// How many years are drawn.
 const YEARS_SHOWN: usize = 10;
 
-/// The size of the picture, of a line of text in it, and of what lies between columns.
+/// The chart's width and height, the height of a text line, and the gap between columns, in pixels.
 const WIDTH: u64 = 720;
 const HEIGHT: u64 = 150;
 const LINE: u64 = 20;
 const GAP: u64 = 10;
 
-/// Returns what is drawn: uses by month, or else when datasets were last updated. Nothing
-/// where there are few, or it would be one column.
+/// Returns the chart's title and columns: uses by month, or else datasets by year of last update.
+/// The latter needs more than a few datasets, and more than one column.
 fn columns(year: &AnnualReport, language: Language) -> Option<(Words, Vec<Column>)> {
     let (title, columns): (Words, Vec<Column>) = if year.is_used() {
         let months = year.uses.months.iter().map(|one| {
@@ -55,10 +55,10 @@ fn columns(year: &AnnualReport, language: Language) -> Option<(Words, Vec<Column
     (says_something || year.is_used()).then_some((title, columns))
 }
 
-/// What a column is called, and how high it is; nothing where nobody has counted.
+/// A column's label and value. The value is `None` if nothing was counted.
 type Column = (String, Option<u64>);
 
-/// Returns the picture of the page, which stands alone; `None` where there is nothing to draw.
+/// Returns the report's chart as a standalone SVG image, or `None` if there is nothing to draw.
 pub(crate) fn picture(year: &AnnualReport, language: Language) -> Option<Markup> {
     let (title, columns) = columns(year, language)?;
     let highest = columns.iter().filter_map(|(_, value)| *value).max().unwrap_or(0).max(1);
@@ -88,7 +88,7 @@ pub(crate) fn picture(year: &AnnualReport, language: Language) -> Option<Markup>
     })
 }
 
-/// How many notes a list may have where titles have two lines each, and all is on one sheet.
+/// The most notes in a list for which two-line titles still fit on one printed page.
 const ROOMY_NOTES_MAX: usize = 2;
 
 /// Returns the page.
@@ -98,7 +98,7 @@ pub(crate) fn page(frame: &Frame, year: &AnnualReport) -> Markup {
     let picture = picture(year, frame.language);
     let main = html! {
         (tools(frame, year, &id, picture.is_some()))
-        // With less to tell there is more room for each.
+        // A report with less content gets more spacing.
         article.year.roomy[notes <= ROOMY_NOTES_MAX].few[notes == 0 && year.has_few()] {
             (head(frame, year))
             @if year.insight.datasets > 0 {
@@ -125,7 +125,7 @@ fn name<'a>(frame: &Frame, year: &'a AnnualReport) -> (&'a str, Option<&'a str>)
     frame.language.choose_text(names).unwrap_or((&year.agency.name, None))
 }
 
-/// What stands above the sheet, and is not printed.
+/// Shows the print button and the downloads above the report. They are not printed.
 fn tools(frame: &Frame, year: &AnnualReport, id: &str, has_picture: bool) -> Markup {
     let pairs = [("lang", frame.language.tag()), ("agency", id)];
     let numbers = if year.is_used() { "uses-by-month.csv" } else { "years.csv" };
@@ -218,7 +218,7 @@ fn themes(frame: &Frame, report: &InsightReport) -> Markup {
     }
 }
 
-/// Names the datasets that are used most, or else those that were updated last.
+/// Lists the most used datasets, or else the most recently updated.
 fn datasets(frame: &Frame, year: &AnnualReport) -> Markup {
     let row = |id: String, title: &[Text], beside: Markup, about: &[Text]| {
         let (title, spoken) =
@@ -257,7 +257,7 @@ fn datasets(frame: &Frame, year: &AnnualReport) -> Markup {
     }
 }
 
-/// Shows a note on one line, with something beside it.
+/// Shows a note's title on one line, followed by `beside`.
 fn note(frame: &Frame, one: &NoteSummary, beside: &str) -> Markup {
     let (title, spoken) = frame
         .language

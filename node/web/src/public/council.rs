@@ -51,7 +51,8 @@ pub(crate) fn page(frame: &Frame, report: &CouncilReport, invitation: &Invitatio
     frame.around(title, &head, &main)
 }
 
-/// Says what kind of federation it is, and what is wrong with it.
+/// States whether the federation is open or has a charter, and warns if it is unfounded or has
+/// rival charters.
 pub(crate) fn state(frame: &Frame, report: &CouncilReport) -> Markup {
     let text = match (&report.charter, report.is_open) {
         (_, true) => say::OPEN,
@@ -139,7 +140,7 @@ fn members(frame: &Frame, report: &CouncilReport, charter: &CharterView) -> Mark
     }
 }
 
-/// Says what a member is now.
+/// Shows a member's current standing.
 pub(crate) fn standing(frame: &Frame, member: &MemberView) -> Markup {
     let (what, records) = match (member.standing, member.disposition) {
         (StandingView::Member, _) => (say::MEMBER, None),
@@ -154,7 +155,7 @@ pub(crate) fn standing(frame: &Frame, member: &MemberView) -> Markup {
     }
 }
 
-/// Says what becomes of the records of who is revoked.
+/// Describes the effect of a disposition on an expelled agency's records.
 pub(crate) const fn of_records(disposition: Disposition) -> Words {
     match disposition {
         Disposition::Keep => say::KEEP,
@@ -170,7 +171,7 @@ fn number(frame: &Frame, text: &str, is_sound: bool) -> Markup {
     }
 }
 
-/// A domain, with what it said when this node asked it.
+/// Shows a domain, with the result of this node's last verification.
 pub(crate) fn domain(frame: &Frame, text: &str, check: Option<&DomainCheck>) -> Markup {
     html! {
         (text)
@@ -195,7 +196,7 @@ fn applicants(frame: &Frame, applications: &[ApplicationView]) -> Markup {
     }
 }
 
-/// Who applies, as it says of itself.
+/// Shows an applicant's self-declared details.
 pub(crate) fn applicant(frame: &Frame, one: &ApplicationView) -> Markup {
     html! {
         strong { (one.name) } " "
@@ -215,7 +216,7 @@ fn open_motions(frame: &Frame, report: &CouncilReport) -> Markup {
     }
 }
 
-/// What is moved, by whom, and how it stands.
+/// Shows a motion, its state and its votes.
 pub(crate) fn motion(frame: &Frame, one: &MotionView) -> Markup {
     let what = motion_name(one.kind);
     let progress = match one.progress {
@@ -261,7 +262,7 @@ pub(crate) fn motion(frame: &Frame, one: &MotionView) -> Markup {
     }
 }
 
-/// Tells what an amendment would end.
+/// Lists the decisions that an amendment would end.
 pub(crate) fn ends(frame: &Frame, ends: &[EndedView]) -> Markup {
     html! {
         div.errors {
@@ -271,7 +272,7 @@ pub(crate) fn ends(frame: &Frame, ends: &[EndedView]) -> Markup {
     }
 }
 
-/// Says how many votes a motion lacks, and who has still to vote.
+/// States how many more votes a motion needs, and who has yet to vote.
 pub(crate) fn awaited(frame: &Frame, one: &MotionView) -> Markup {
     let names: Vec<&str> = one.awaited.iter().map(|seat| seat.name.as_str()).collect();
     html! {
@@ -321,15 +322,15 @@ pub(crate) fn invitation(frame: &Frame, text: &str, more: &Markup) -> Markup {
     }
 }
 
-/// The day of a moment.
+/// Formats the date of a timestamp.
 fn day(frame: &Frame, at: Timestamp) -> String {
     Day::of(at).long(frame.language)
 }
 
-/// Draws an invitation as a square, in the colours that readers know.
+/// Renders an invitation as an SVG QR code, in the black and white that scanners expect.
 fn square(text: &str) -> Option<String> {
     let code = QrCode::new(text).ok()?;
     let drawn = code.render::<svg::Color<'_>>().min_dimensions(240, 240).build();
-    // Inside a page an SVG needs no declaration.
+    // Inline SVG must not have an XML declaration.
     drawn.find("<svg").and_then(|start| drawn.get(start..)).map(str::to_owned)
 }

@@ -34,7 +34,7 @@ pub(crate) use distributions::size;
 pub(crate) use origin::above_table;
 pub(crate) use text::{beginning, prose};
 
-/// How many of each fact are shown: who has more has them in the RDF.
+/// How many values of each property are shown. The RDF has all of them.
 const EACH_MAX: usize = 10;
 
 /// Returns the page of an entry. `for_own` is shown only to its agency's staff, `same_data` links to
@@ -96,14 +96,13 @@ pub(crate) fn page(
         link rel="alternate" type="text/turtle" href=(format!("/dataset/{id}.ttl"));
         link rel="alternate" type="application/rdf+xml" href=(format!("/dataset/{id}.rdf"));
         link rel="alternate" type="application/ld+json" href=(format!("/dataset/{id}.jsonld"));
-        // Data for search engines; nothing here is run.
+        // Structured data for search engines. Browsers do not execute it.
         script type="application/ld+json" { (PreEscaped(schema_org::dataset(view, frame.language))) }
     };
     frame.around(title, &head, &main)
 }
 
-/// Names who answers for the data, and the agency that passes them on where it is
-/// another.
+/// Names the publisher, and the agency that signed the record if they differ.
 fn sender(frame: &Frame, view: &DatasetView) -> Markup {
     let summary = &view.summary;
     let names = vocabulary::publisher_beside(&view.resource, &summary.agency_name);
@@ -116,7 +115,7 @@ fn sender(frame: &Frame, view: &DatasetView) -> Markup {
     }
 }
 
-/// Says when data were changed, or else published, as far as their agency says so.
+/// Shows the date on which the data was modified, or else issued, according to its description.
 fn dated(frame: &Frame, resource: &Resource) -> Markup {
     let issued = vocabulary::issued(resource);
     match (vocabulary::changed(resource), issued) {
@@ -137,7 +136,7 @@ fn overdue(frame: &Frame, view: &DatasetView) -> Markup {
     }
 }
 
-/// Says when something was changed; an empty text says that nobody knows.
+/// Shows a modification date, or that it is unknown if `changed` is not a date.
 pub(crate) fn updated(frame: &Frame, changed: &str) -> Markup {
     html! {
         @if vocabulary::moment(changed).is_some() {
@@ -152,7 +151,7 @@ pub(crate) fn updated(frame: &Frame, changed: &str) -> Markup {
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Stated {
     label: String,
-    /// Where its text is.
+    /// The URL of its text.
     pub(crate) address: Option<String>,
     permission: Option<Permission>,
 }
@@ -167,7 +166,7 @@ pub(crate) fn licences(language: Language, resource: &Resource) -> Vec<Stated> {
     found
 }
 
-/// Returns a licence with its name; `None` where none is stated.
+/// Resolves a licence's label, URL and permissions. Returns `None` if no licence is stated.
 fn stated(language: Language, raw: &str) -> Option<Stated> {
     let licence = vocabulary::licence(raw);
     let is_own = licence.key == OTHER;
@@ -196,7 +195,7 @@ fn chip(frame: &Frame, licence: &Stated) -> Markup {
     }
 }
 
-/// Says of each licence what it permits, with a link to its text.
+/// Lists the licences, each with its permissions and a link to its text.
 fn terms(frame: &Frame, licences: &[Stated]) -> Markup {
     html! {
         @if licences.is_empty() { (frame.words.no_licence) }
@@ -281,7 +280,7 @@ fn facts(frame: &Frame, view: &DatasetView, used: UsageTotals) -> Markup {
     }
 }
 
-/// Shows the addresses that can be followed under a name.
+/// Shows the followable URLs under a label, as an item of a description list.
 fn addresses(frame: &Frame, name: Words, all: &[String]) -> Markup {
     let leading: Vec<_> = all.iter().filter_map(|one| url::followable(one)).collect();
     html! {
@@ -292,7 +291,7 @@ fn addresses(frame: &Frame, name: Words, all: &[String]) -> Markup {
     }
 }
 
-/// Shows what is said in codes of the EU.
+/// Shows the properties whose values come from the EU's controlled vocabularies.
 fn codes(frame: &Frame, resource: &Resource) -> Markup {
     let all = [
         (Term::Frequency, vocabulary::frequencies_of(resource)),
@@ -312,7 +311,7 @@ fn codes(frame: &Frame, resource: &Resource) -> Markup {
     }
 }
 
-/// Returns the keywords in the language preferred, or all if there are none.
+/// Returns the keywords in the preferred language, or all of them if there are none in it.
 fn keywords<'a>(resource: &'a Resource, preferred: [&str; 2]) -> Vec<&'a str> {
     let speaks = |text: &&Text| {
         text.language.as_deref().is_none_or(|tag| tag.split('-').next() == Some(preferred[0]))
@@ -344,7 +343,7 @@ pub(crate) fn contact(one: &Contact) -> Markup {
     }
 }
 
-/// Returns whether this can be nothing but one address.
+/// Returns whether a text is exactly one plain email address, and so is safe in a `mailto:` link.
 fn is_email(text: &str) -> bool {
     let is_plain = |c: char| c.is_alphanumeric() || ".-_+".contains(c);
     text.split_once('@').is_some_and(|(user, host)| {
@@ -418,7 +417,7 @@ fn as_data(frame: &Frame, view: &DatasetView) -> Markup {
     }
 }
 
-/// Shows a moment as its day, with the whole of it for machines.
+/// Shows the date part of a timestamp in a `time` element. Any other text is shown as it is.
 pub(crate) fn date(text: &str) -> Markup {
     let day = text.get(..10).filter(|day| {
         day.bytes().enumerate().all(|(at, byte)| match at {
@@ -434,13 +433,13 @@ pub(crate) fn date(text: &str) -> Markup {
     }
 }
 
-/// Returns what a theme is called in a language.
+/// Returns a theme's label, or its code if it is unknown.
 pub(crate) fn theme_label(language: Language, code: &str) -> String {
     let known = vocabulary::theme(code).map(|theme| theme.label(language.tag()));
     known.unwrap_or(code).to_owned()
 }
 
-/// Returns what a kind of entry is in the words of schema.org.
+/// Returns the schema.org type for a kind of entry.
 pub(crate) const fn schema_type(kind: DatasetKind) -> &'static str {
     match kind {
         DatasetKind::Dataset | DatasetKind::DatasetSeries => "Dataset",

@@ -19,13 +19,13 @@ use crate::components::layout::Frame;
 use crate::i18n::language::Localised as _;
 use crate::i18n::{council, federation as say, insight};
 
-/// What the page shows.
+/// The content of the page.
 pub(crate) struct FederationView {
     pub(crate) report: FederationReport,
-    /// The agencies of this page, and which were asked for.
+    /// The requested filter, order and page of the member list.
     pub(crate) request: AgencyRequest,
     pub(crate) list: AgencyList,
-    /// Those that contradict themselves or did.
+    /// The agencies that have signed conflicting catalogues, now or earlier.
     pub(crate) forked: Vec<AgencySummary>,
     pub(crate) insight: InsightReport,
     pub(crate) latest: EventList,
@@ -101,7 +101,7 @@ fn key_figures(frame: &Frame, report: &FederationReport) -> Markup {
     }
 }
 
-/// Says which agencies contradict themselves, and what to do.
+/// Lists the agencies with conflicting catalogues, and explains the remedy.
 fn forks(frame: &Frame, forked: &[AgencySummary]) -> Markup {
     let (ended, open): (Vec<_>, Vec<_>) =
         forked.iter().partition(|agency| agency.state != AgencyState::Conflicting);
@@ -132,12 +132,12 @@ fn forks(frame: &Frame, forked: &[AgencySummary]) -> Markup {
     }
 }
 
-/// How many agencies are in which state, in the order of [`AGENCY_STATES`].
+/// Returns the number of agencies in each state, in the order of [`AGENCY_STATES`].
 fn counts(states: &AgencyStates) -> [u64; AGENCY_STATES.len()] {
     [states.complete, states.catching_up, states.stale, states.withheld, states.conflicting]
 }
 
-/// Returns the address of the list with other agencies or in another order.
+/// Returns the URL of the member list with a filter, an order and a cursor.
 fn address(frame: &Frame, state: Option<&str>, sort: &str, after: Option<&str>) -> String {
     let pairs = [("lang", frame.language.tag())].into_iter();
     let pairs = pairs.chain(state.map(|state| ("state", state)));
@@ -190,7 +190,7 @@ fn members(frame: &Frame, shown: &FederationView, now: Timestamp) -> Markup {
     }
 }
 
-/// Returns what a state means.
+/// Returns the explanation of a state.
 pub(crate) const fn meaning(state: AgencyState) -> Words {
     match state {
         AgencyState::Complete => say::COMPLETE_LONG,
@@ -258,7 +258,7 @@ fn member(frame: &Frame, agency: &AgencySummary, now: Timestamp) -> Markup {
     }
 }
 
-/// Returns the links to the other pages of a list.
+/// Links to the first and the next page of a list. `address` returns the URL for a cursor.
 pub(crate) fn paging(
     frame: &Frame,
     begins: bool,
@@ -277,12 +277,11 @@ pub(crate) fn paging(
     }
 }
 
-/// Lists what happened last. A script may add what happens from then on: it is
-/// told where events come from, and the number of the last one that is shown.
+/// Lists the latest events. `data-events` gives the script the URL of the events that follow them.
 pub(crate) fn activity(frame: &Frame, latest: &EventList, now: Timestamp) -> Markup {
     html! {
         @if latest.events.is_empty() { p.quiet { (frame.text(say::NO_ACTIVITY)) } }
-        // The script asks for it again when something happens after that.
+        // The script reloads the list when a later event arrives.
         ol.activity #activity data-events=(format!("/api/v1/events?after={}", latest.through)) {
             @for event in &latest.events { (happened(frame, event, now)) }
         }

@@ -39,23 +39,22 @@ use crate::components::layout::Frame;
 use crate::i18n::language::Localised as _;
 use crate::page::{PageRequest, respond};
 
-/// What a search has in its address beside what it is narrowed by.
+/// The parameters of a search, apart from its filters.
 const SEARCH_PARAMETERS: [&str; 4] = ["q", "sort", "limit", "after"];
 
-/// How many agencies stand on one page of the list, of the federation's and of
-/// those side by side: each takes some 400 bytes, and a page is to stay below
-/// 100 KB.
+/// The page sizes of the agency list, the member list and the comparison. An agency takes about 400
+/// bytes, and a page must stay below 100 kB.
 const AGENCIES_SHOWN: usize = 100;
 const MEMBERS_SHOWN: usize = 50;
 const COMPARED_SHOWN: usize = 100;
 
-/// How many datasets are named as the most used.
+/// How many of the most used datasets are listed.
 const MOST_USED_SHOWN: usize = 25;
 
 /// How many of the latest events are shown: as many as fit beside the list.
 const EVENTS_SHOWN: usize = 12;
 
-/// How many agencies are named that contradict themselves.
+/// How many agencies with conflicting catalogues are listed.
 const FORKS_SHOWN: usize = 20;
 
 /// How many notes are shown with a dataset or an agency.
@@ -68,7 +67,7 @@ const NEWEST_SHOWN: usize = 5;
 /// respond within this, and a visitor hardly notices it.
 const HOLDERS_WAIT: Duration = Duration::from_millis(250);
 
-/// The start page; also hits, for addresses from when they stood here.
+/// Shows the start page, or search results for old URLs that have search parameters at `/`.
 pub(crate) async fn start(State(app): State<App>, visit: PageRequest) -> Response {
     let is_of_search = |name: &str| {
         SEARCH_PARAMETERS.contains(&name) || Term::FACETS.iter().any(|term| term.name() == name)
@@ -80,17 +79,17 @@ pub(crate) async fn start(State(app): State<App>, visit: PageRequest) -> Respons
     visit.show(app, move |index, frame| Ok(start::page(frame, index, today)?)).await
 }
 
-/// What the site is, and who to ask.
+/// Shows the About page.
 pub(crate) async fn about(State(app): State<App>, visit: PageRequest) -> Response {
     about_site(app, visit, OwnPage::About).await
 }
 
-/// The accessibility statement.
+/// Shows the accessibility statement.
 pub(crate) async fn accessibility(State(app): State<App>, visit: PageRequest) -> Response {
     about_site(app, visit, OwnPage::Accessibility).await
 }
 
-/// What the site knows of those who read it.
+/// Shows the privacy notice.
 pub(crate) async fn privacy(State(app): State<App>, visit: PageRequest) -> Response {
     about_site(app, visit, OwnPage::Privacy).await
 }
@@ -100,15 +99,14 @@ async fn about_site(app: App, visit: PageRequest, page: OwnPage) -> Response {
         about::Features { counts_usage: app.usage_counter.is_some(), has_sso: app.oidc.is_some() };
     visit
         .show(app, move |index, frame| {
-            // These pages are there also while nothing can be found.
+            // These pages must also work while the search index is unavailable.
             let agency = index.agency(&index.own()).ok();
             Ok(about::page(frame, page, agency.as_ref(), features))
         })
         .await
 }
 
-/// The search page. Parameters it does not know are those that other sites add
-/// to links, and are passed over.
+/// Shows search results. Unknown parameters are ignored, because other sites add them to links.
 pub(crate) async fn search(State(app): State<App>, visit: PageRequest) -> Response {
     let asked =
         Parameters::read(&visit.query).and_then(|mut parameters| search_request(&mut parameters));
@@ -128,8 +126,7 @@ pub(crate) async fn search(State(app): State<App>, visit: PageRequest) -> Respon
         .await
 }
 
-/// One dataset: as a page, or as RDF by the extension or what the client
-/// accepts.
+/// Serves a dataset as a page or as RDF, by the URL's extension or else by the `Accept` header.
 pub(crate) async fn dataset_or_graph(
     State(app): State<App>,
     segment: Result<Segment, ApiError>,
@@ -156,7 +153,7 @@ pub(crate) async fn dataset_or_graph(
     }
 }
 
-/// The page of a dataset or a note.
+/// Shows the page of a dataset or a note.
 async fn dataset_page(app: App, name: DatasetName, visit: PageRequest) -> Response {
     let secret = admin::csrf_token_of(&app, &visit.headers);
     let is_private = secret.is_some();
@@ -193,7 +190,7 @@ async fn dataset_page(app: App, name: DatasetName, visit: PageRequest) -> Respon
     if is_private { admin::mark_private(response) } else { response }
 }
 
-/// The difference between an edition of a dataset's file and an earlier one.
+/// Shows the difference between an edition of a dataset's file and an earlier one.
 pub(crate) async fn changes(
     State(app): State<App>,
     segment: Result<Segment, ApiError>,
@@ -211,8 +208,7 @@ pub(crate) async fn changes(
     visit.show_asked(app, asked, make).await
 }
 
-/// Takes the extension off an id, and finds the form in which it is wanted;
-/// `None` for the page.
+/// Strips the extension from an id, and negotiates the RDF format. `None` means HTML.
 fn form_of<'a>(id: &'a str, headers: &HeaderMap) -> Result<(&'a str, Option<Format>), ApiError> {
     // An IRI may contain dots; an id does not.
     if id.contains(':') {
@@ -232,7 +228,7 @@ fn form_of<'a>(id: &'a str, headers: &HeaderMap) -> Result<(&'a str, Option<Form
     }
 }
 
-/// What people know about data.
+/// Lists the notes, or shows their front page if there is no filter.
 pub(crate) async fn notes(State(app): State<App>, visit: PageRequest) -> Response {
     let asked = Parameters::read(&visit.query).and_then(|mut asked| NotesQuery::read(&mut asked));
     visit
@@ -254,7 +250,7 @@ pub(crate) async fn notes(State(app): State<App>, visit: PageRequest) -> Respons
         .await
 }
 
-/// One note.
+/// Shows one note.
 pub(crate) async fn note(
     State(app): State<App>,
     segment: Result<Segment, ApiError>,
@@ -269,7 +265,7 @@ pub(crate) async fn note(
     if may_answer { admin::mark_private(response) } else { response }
 }
 
-/// The charter and the council.
+/// Shows the charter and the council.
 pub(crate) async fn council(State(app): State<App>, visit: PageRequest) -> Response {
     let council = app.council();
     visit
@@ -279,7 +275,7 @@ pub(crate) async fn council(State(app): State<App>, visit: PageRequest) -> Respo
         .await
 }
 
-/// The agencies.
+/// Lists the agencies.
 pub(crate) async fn agency_list(State(app): State<App>, visit: PageRequest) -> Response {
     let asked = Parameters::read(&visit.query)
         .and_then(|mut asked| agency_request(&mut asked, AGENCIES_SHOWN));
@@ -290,7 +286,7 @@ pub(crate) async fn agency_list(State(app): State<App>, visit: PageRequest) -> R
         .await
 }
 
-/// One agency.
+/// Shows one agency.
 pub(crate) async fn agency(
     State(app): State<App>,
     segment: Result<Segment, ApiError>,
@@ -333,7 +329,7 @@ pub(crate) async fn agency(
         .await
 }
 
-/// What an agency shares and who uses it, on one sheet of paper.
+/// Shows an agency's annual report.
 pub(crate) async fn year(
     State(app): State<App>,
     segment: Result<Segment, ApiError>,
@@ -347,7 +343,7 @@ pub(crate) async fn year(
         .await
 }
 
-/// The picture on that sheet.
+/// Serves the chart of the annual report as SVG.
 pub(crate) async fn year_picture(
     State(app): State<App>,
     Segment(id): Segment,
@@ -364,14 +360,14 @@ pub(crate) async fn year_picture(
     Ok(([(CONTENT_TYPE, "image/svg+xml")], drawn.await?.into_string()).into_response())
 }
 
-/// The federation.
+/// Shows the status of the federation.
 pub(crate) async fn federation(State(app): State<App>, visit: PageRequest) -> Response {
     let asked = Parameters::read(&visit.query)
         .and_then(|mut asked| agency_request(&mut asked, MEMBERS_SHOWN));
     visit
         .show_asked(app, asked, move |index, frame, request| {
             let report = index.federation()?;
-            // Forks are rare, and who looks for them asks for nothing else.
+            // Forks are rare, so the query is usually skipped.
             let forked = if report.forks == 0 { Vec::new() } else { index.forked(FORKS_SHOWN)? };
             let shown = federation::FederationView {
                 list: index.agencies(&request)?,
@@ -386,7 +382,7 @@ pub(crate) async fn federation(State(app): State<App>, visit: PageRequest) -> Re
         .await
 }
 
-/// What there is, of one agency or of all.
+/// Shows the statistics of one agency, or of all.
 pub(crate) async fn insight(State(app): State<App>, visit: PageRequest) -> Response {
     visit
         .show_of(app, |index, frame, agency| {
@@ -396,7 +392,7 @@ pub(crate) async fn insight(State(app): State<App>, visit: PageRequest) -> Respo
         .await
 }
 
-/// How much data are used: of all agencies, of one, or one dataset.
+/// Shows the usage counts of all agencies, one agency or one dataset.
 pub(crate) async fn uses(State(app): State<App>, visit: PageRequest) -> Response {
     let asked = Parameters::read(&visit.query).and_then(|mut asked| {
         let dataset = asked.one("dataset")?.map(|name| name.parse::<DatasetName>()).transpose()?;
@@ -417,13 +413,13 @@ pub(crate) async fn uses(State(app): State<App>, visit: PageRequest) -> Response
         .await
 }
 
-/// What people look for and nobody shares.
+/// Lists the searches that found nothing.
 pub(crate) async fn sought(State(app): State<App>, visit: PageRequest) -> Response {
     let today = Day::of(now());
     visit.show(app, move |index, frame| Ok(statistics::sought(frame, &index.sought(today)?))).await
 }
 
-/// The agencies side by side.
+/// Compares the statistics of all agencies.
 pub(crate) async fn side_by_side(State(app): State<App>, visit: PageRequest) -> Response {
     let asked = Parameters::read(&visit.query).and_then(|mut asked| {
         let sort =
@@ -444,7 +440,7 @@ pub(crate) async fn side_by_side(State(app): State<App>, visit: PageRequest) -> 
         .await
 }
 
-/// How good the descriptions are: of one agency, or of all.
+/// Shows the metadata quality of one agency, or of all.
 pub(crate) async fn quality(State(app): State<App>, visit: PageRequest) -> Response {
     visit
         .show_of(app, |index, frame, agency| {
@@ -454,7 +450,7 @@ pub(crate) async fn quality(State(app): State<App>, visit: PageRequest) -> Respo
         .await
 }
 
-/// The sources.
+/// Shows the status of the harvest sources.
 pub(crate) async fn sources(State(app): State<App>, visit: PageRequest) -> Response {
     let listed = app.scheduler.as_ref().map(|keeper| keeper.sources().list()).unwrap_or_default();
     visit.show(app, move |_, frame| Ok(sources::page(frame, &listed))).await

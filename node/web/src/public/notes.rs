@@ -23,31 +23,31 @@ use crate::i18n::notes::{ask, desk};
 /// How much of a text is shown in a list.
 const EXCERPT_CHARS_MAX: usize = 220;
 
-/// How much of a text stands for a title, where there is none.
+/// How much of a note's text is used as its title, if it has none.
 const TITLE_CHARS_MAX: usize = 80;
 
-/// How many of what a note is about a list shows.
+/// How many of a note's subjects a list shows.
 const SUBJECTS_SHOWN: usize = 3;
 
 /// The kinds that can be chosen, in the order they are shown.
 const CHOICES: [NoteKind; 5] =
     [NoteKind::Request, NoteKind::Question, NoteKind::Lesson, NoteKind::Use, NoteKind::Tool];
 
-/// What the page of all notes begins with.
+/// The content of the front page of notes.
 pub(crate) struct Front {
-    /// Requests and questions that wait for a first word.
+    /// The unanswered requests and questions.
     pub(crate) waiting: NoteList,
-    /// What worked: the newest of each kind that there is some of.
+    /// The newest lessons, uses and tools. Kinds without notes are omitted.
     pub(crate) known: Vec<(NoteKind, NoteList)>,
 }
 
-/// How many notes each part of the first page has.
+/// How many notes each section of the front page has.
 pub(crate) const FRONT_SHOWN: usize = 5;
 
-/// The parts of the first page after what waits.
+/// The kinds of note that share experience, in the order of their sections.
 pub(crate) const KNOWN: [NoteKind; 3] = [NoteKind::Lesson, NoteKind::Use, NoteKind::Tool];
 
-/// Returns the page that begins with what is asked and unanswered.
+/// Returns the front page of notes, which begins with the unanswered ones.
 pub(crate) fn front(frame: &Frame, front: &Front) -> Markup {
     let is_empty = front.waiting.notes.is_empty() && front.known.is_empty();
     let main = html! {
@@ -80,7 +80,7 @@ pub(crate) fn front(frame: &Frame, front: &Front) -> Markup {
     frame.telling(frame.text(say::LEDE), "/notes").around(frame.text(say::TITLE), &html! {}, &main)
 }
 
-/// Returns a page of the notes that were asked for.
+/// Returns a page of the notes that match a request.
 pub(crate) fn list(
     frame: &Frame,
     asked: &NotesRequest,
@@ -122,7 +122,7 @@ pub(crate) fn list(
     frame.around(frame.text(say::TITLE), &html! {}, &main)
 }
 
-/// Returns the parameters of a list of notes, beside its page.
+/// Returns the query parameters of a list of notes, without its cursor.
 fn pairs(asked: &NotesRequest, about: &[String]) -> Vec<(&'static str, String)> {
     let filters = &asked.search.filters;
     let words = Some(&asked.search.words).filter(|words| !words.is_empty());
@@ -141,7 +141,7 @@ pub(crate) fn address(frame: &Frame, pairs: &[(&str, &str)]) -> String {
     url::with_query("/notes", core::iter::once(language).chain(pairs.iter().copied()))
 }
 
-/// Links to the feed of what is shown, as far as a feed can be narrowed.
+/// Links to the feed of a list, with those of its filters that feeds support.
 fn feed(frame: &Frame, pairs: &[(&str, &str)]) -> Markup {
     let kept = pairs.iter().filter_map(|(name, value)| match *name {
         "kind" => Some(("note", *value)),
@@ -159,7 +159,7 @@ fn feed(frame: &Frame, pairs: &[(&str, &str)]) -> Markup {
     }
 }
 
-/// The title, a field to search with, and the kinds to choose among.
+/// Shows the title, the search field and the tabs for the kinds of note.
 fn head(frame: &Frame, asked: &NotesRequest) -> Markup {
     let kinds = asked.search.filters.of(Term::Note);
     let tab = |name: Words, pairs: &[(&str, &str)], is_chosen: bool| {
@@ -189,7 +189,7 @@ fn head(frame: &Frame, asked: &NotesRequest) -> Markup {
     }
 }
 
-/// Shows what is known about a dataset, and where one asks or tells.
+/// Shows the notes about a dataset, and links to the submission form.
 pub(crate) fn on_dataset(frame: &Frame, iri: &str, id: &str, list: &NoteList) -> Markup {
     let ask = [("lang", frame.language.tag()), ("about", id)];
     html! {
@@ -198,7 +198,7 @@ pub(crate) fn on_dataset(frame: &Frame, iri: &str, id: &str, list: &NoteList) ->
     }
 }
 
-/// Shows notes where the data or the agency are; nothing where there are none.
+/// Shows a section of notes on a dataset's or an agency's page, or nothing if there are none.
 pub(crate) fn section(
     frame: &Frame,
     title: Words,
@@ -222,7 +222,7 @@ pub(crate) fn rows(frame: &Frame, list: &NoteList) -> Markup {
     html! { ul.hits { @for note in &list.notes { li { (row(frame, note)) } } } }
 }
 
-/// Shows a note in a list. An answer stands for what it answers.
+/// Shows a note in a list. An answer is headed by the note that it answers.
 fn row(frame: &Frame, summary: &NoteSummary) -> Markup {
     let answered = summary.subjects.iter().find(|subject| subject.kind == SubjectKind::Note);
     let answered = answered.filter(|_| summary.note.kind == NoteKind::Answer);
@@ -253,7 +253,7 @@ fn row(frame: &Frame, summary: &NoteSummary) -> Markup {
     }
 }
 
-/// Says what a note is, who it comes from, and who signed it.
+/// Shows a note's kind, author, signing agency and date.
 fn by(frame: &Frame, summary: &NoteSummary) -> Markup {
     html! {
         p.by {
@@ -271,7 +271,7 @@ fn sender(frame: &Frame, summary: &NoteSummary) -> Markup {
     }
 }
 
-/// Says how far a request or a question is.
+/// Shows the state of a request or a question, and how many have answered or joined it.
 pub(crate) fn standing(frame: &Frame, summary: &NoteSummary) -> Markup {
     let (kind, answers) = (summary.note.kind, summary.answer_count);
     let asks = matches!(kind, NoteKind::Request | NoteKind::Question);
@@ -321,7 +321,7 @@ fn cut(text: &str, chars_max: usize) -> String {
     }
 }
 
-/// Returns the path of what a note names, where there is a page about it.
+/// Returns the path of a subject's page, if it has one.
 fn path(frame: &Frame, subject: &Subject) -> Option<String> {
     let id = subject.id.as_deref()?;
     match subject.kind {
@@ -350,7 +350,7 @@ fn tag(frame: &Frame, subject: &Subject) -> Markup {
     }
 }
 
-/// Returns the page of one note, with a way to answer it for who `may_answer`.
+/// Returns the page of one note, with a button to answer it if `may_answer`.
 pub(crate) fn page(frame: &Frame, view: &NoteView, may_answer: bool) -> Markup {
     let summary = &view.summary;
     let note = &summary.note;
@@ -397,7 +397,7 @@ pub(crate) fn page(frame: &Frame, view: &NoteView, may_answer: bool) -> Markup {
     frame.telling(said, &path).around(&heading, &head, &main)
 }
 
-/// Leads to where one answers, or says that one waits too.
+/// Shows the buttons for answering a note and for joining a request.
 fn voices(frame: &Frame, summary: &NoteSummary, may_answer: bool) -> Markup {
     let (id, lang) = (summary.id.to_string(), ("lang", frame.language.tag()));
     let ask = [lang, ("kind", "request"), ("about", &id)];
@@ -415,7 +415,7 @@ fn voices(frame: &Frame, summary: &NoteSummary, may_answer: bool) -> Markup {
     }
 }
 
-/// Shows the steps of a request, and which it has come to.
+/// Shows the stages of a request, and marks the current one.
 fn way(frame: &Frame, summary: &NoteSummary) -> Markup {
     let end = match summary.state {
         Some(RequestState::Declined) => RequestState::Declined,
@@ -505,7 +505,7 @@ fn facts(frame: &Frame, summary: &NoteSummary) -> Markup {
     }
 }
 
-/// Says what a use has brought: `1200 timmar, 2026 (färre samtal)`.
+/// Shows the benefit of a use: `1200 timmar, 2026 (färre samtal)`.
 fn gained(benefit: &Benefit) -> Markup {
     html! {
         (benefit.value) " " (benefit.unit)

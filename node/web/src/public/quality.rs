@@ -19,7 +19,7 @@ use crate::i18n::insight::{
 };
 use crate::i18n::language::{Language, Localised as _};
 
-/// How many indicators are named as the best to mend first.
+/// How many of the most valuable improvements are listed.
 const BEST_SHOWN: usize = 5;
 
 /// Returns the page of an agency's quality, or of the federation's.
@@ -105,7 +105,7 @@ fn summary(frame: &Frame, report: &QualityReport) -> Markup {
     }
 }
 
-/// What would gain the most points.
+/// Lists the improvements that would gain the most points.
 fn gains(frame: &Frame, indicators: &[IndicatorShare]) -> Markup {
     let language = frame.language;
     let say = |swedish, english| words(swedish, english).text(language);
@@ -136,7 +136,7 @@ fn dimensions(frame: &Frame, report: &QualityReport) -> Markup {
         let found = Dimension::ALL.iter().find(|dimension| dimension.name() == name);
         found.map_or("", |dimension| dimension.words().text(language))
     };
-    // What nobody has tested is neither had nor lacked.
+    // Untested points count as neither gained nor missed.
     let untested = |name: &str| -> f64 {
         let own = report.indicators.iter().filter(|one| one.dimension == name);
         let points = |one: &IndicatorShare| {
@@ -202,8 +202,8 @@ fn high_value(frame: &Frame, report: &HighValueReport) -> Markup {
     }
 }
 
-/// Draws the points over time; two rows make a line. The numbers are in the
-/// table of the overview.
+/// Draws the score over time, if there are at least two values. The statistics page has them as a
+/// table.
 fn trend(frame: &Frame, days: &[HistoryPoint], today: Day) -> Markup {
     let language = frame.language;
     let trend = Trend::from_history(days, today);
@@ -275,7 +275,7 @@ fn indicators(frame: &Frame, indicators: &[IndicatorShare]) -> Markup {
     }
 }
 
-/// Returns what a dataset scores, for its page.
+/// Shows a dataset's quality score, for its page.
 pub(crate) fn of_dataset(frame: &Frame, quality: &DatasetQuality) -> Markup {
     let language = frame.language;
     let say = |swedish, english| words(swedish, english).text(language);
@@ -311,8 +311,7 @@ pub(crate) fn of_dataset(frame: &Frame, quality: &DatasetQuality) -> Markup {
     }
 }
 
-/// Shows a text of ours in which commands stand between backticks, as it is
-/// written for terminals.
+/// Shows one of Dela's own messages, with the parts between backticks as code.
 pub(crate) fn with_code(text: &str) -> Markup {
     html! {
         @for (place, part) in text.split('`').enumerate() {
@@ -337,7 +336,7 @@ fn counted(language: Language, count: u64, name: &str) -> String {
     format!("{} {}", language.number(count), noun.text(language))
 }
 
-/// Writes a number with one decimal, if it has one.
+/// Formats a number with one decimal, which is omitted if it is zero.
 pub(crate) fn decimal(language: Language, number: f64) -> String {
     #[expect(
         clippy::cast_possible_truncation,

@@ -11,11 +11,11 @@ use serde_json::{Map, Value, json};
 use super::dataset::schema_type;
 use crate::i18n::language::Language;
 
-/// The longest description search engines take.
+/// The longest description that search engines accept.
 const DESCRIPTION_CHARS_MAX: usize = 5_000;
 
-/// Returns the JSON-LD to stand in a `script` element: no `<` occurs in it, so
-/// it cannot end the element.
+/// Returns the JSON-LD for a `script` element. Every `<` is escaped, so it cannot close the
+/// element.
 pub(crate) fn dataset(view: &DatasetView, language: Language) -> String {
     let text = Value::Object(fields(view, language)).to_string();
     text.replace('<', "\\u003c")
@@ -41,7 +41,7 @@ fn fields(view: &DatasetView, language: Language) -> Map<String, Value> {
     set("description", json!(description));
     let landing = resource.landing_page.iter().find_map(|url| followable(url));
     set("url", json!(landing));
-    // Every node has a page of it: this is how they are known to be one thing.
+    // Every node has a page for the dataset. This lets search engines merge them.
     set("sameAs", json!(followable(&resource.iri).or(landing.clone())));
     set("identifier", json!(resource.identifier));
     set("keywords", resource.keyword.iter().map(|word| json!(word.text)).collect());
@@ -56,7 +56,7 @@ fn fields(view: &DatasetView, language: Language) -> Map<String, Value> {
     let publisher = organisation(publisher.unwrap_or(&view.summary.agency_name));
     set("creator", publisher.clone());
     set("publisher", publisher);
-    // Who passes them on, where that is another.
+    // The signing agency, if it is not the publisher.
     set("provider", names.map_or(Value::Null, |_| organisation(&view.summary.agency_name)));
     let catalogue = json!({ "@type": "DataCatalog", "name": view.summary.agency_name });
     set("includedInDataCatalog", catalogue);

@@ -22,27 +22,26 @@ use crate::i18n::{files, notes as say, search};
 /// How much of a description a hit shows.
 const EXCERPT_CHARS_MAX: usize = 220;
 
-/// How much of a description stands before its first mark, where that does not
-/// stand at the beginning.
+/// How much context precedes the first match in an excerpt from the middle of a description.
 const LEAD_CHARS_MAX: usize = 60;
 
 /// How many values of a facet are shown at first.
 const FACET_VALUES_SHOWN: usize = 6;
 
-/// How many facets are shown at first: those that most people choose by.
+/// How many facets are shown unfolded. The most used ones come first.
 const FACETS_SHOWN: usize = 5;
 
-/// The forms of RDF that pages name.
+/// The RDF media types and extensions that the page links to as alternates.
 const FORMS: [(&str, &str); 3] =
     [("application/rdf+xml", "rdf"), ("text/turtle", "ttl"), ("application/ld+json", "jsonld")];
 
-/// How many of the keywords, and of the columns, that were found a hit shows.
+/// How many matching keywords, and how many matching columns, a hit shows.
 const KEYWORDS_SHOWN: usize = 3;
 
 /// How many formats a hit shows.
 const FORMATS_SHOWN: usize = 6;
 
-/// Returns whether there is nothing for the words of a search, among everything.
+/// Returns whether an unfiltered search found nothing for its words as they were typed.
 pub(crate) fn is_in_vain(asked: &SearchRequest, found: &SearchPage) -> bool {
     let is_of_all = asked.filters.is_empty() && asked.after.is_none();
     !asked.words.is_empty() && is_of_all && (found.total == 0 || found.corrected.is_some())
@@ -71,9 +70,9 @@ pub(crate) fn page(
                 (form(frame, asked))
             }
         }
-        // The script says here how many hits there are, to who cannot see it.
+        // The script announces the number of hits here, for screen readers.
         p.hidden #told role="status" {}
-        // The script replaces all of this while one types.
+        // The script replaces this element while the user types.
         div.wide.columns #found data-in-vain[is_in_vain(asked, found)] {
             @if !found.facets.is_empty() && (found.total > 0 || is_narrowed) {
                 aside.facets #filters aria-label=(words.filters) { (facets(frame, asked, &found.facets)) }
@@ -143,7 +142,7 @@ fn suggestions(frame: &Frame, asked: &SearchRequest, unmatched: &Unmatched) -> M
     }
 }
 
-/// Says what to do where nothing was found.
+/// Suggests next steps for a search without hits.
 fn nothing(frame: &Frame, asked: &SearchRequest, begins: bool) -> Markup {
     let words = frame.words;
     let asked_all = &SearchRequest::default();
@@ -155,7 +154,7 @@ fn nothing(frame: &Frame, asked: &SearchRequest, begins: bool) -> Markup {
         @if !begins {
             @let wish = [("lang", frame.language.tag()), ("kind", "request"), ("title", &asked.words)];
             p { a.button.second href=(url::with_query("/ask", wish)) rel="nofollow" { (frame.text(say::ask::WISH)) } }
-            // Never a dead end: whoever has no other word looks by subject.
+            // Browsing by theme helps a visitor who cannot think of another word.
             p { (words.by_theme) }
             ul.themes {
                 @for theme in vocabulary::THEMES.iter().filter(|theme| theme.code != "OP_DATPRO") {
@@ -171,7 +170,7 @@ fn nothing(frame: &Frame, asked: &SearchRequest, begins: bool) -> Markup {
     }
 }
 
-/// Returns where what is searched for is served as RDF.
+/// Returns the URL of the search results as RDF.
 fn as_rdf(asked: &SearchRequest, extension: &str) -> String {
     let words = Some(("q", asked.words.as_str())).filter(|(_, words)| !words.is_empty());
     url::with_query(&format!("/catalog.{extension}"), words.into_iter().chain(filters(asked)))
@@ -239,7 +238,7 @@ fn count(frame: &Frame, asked: &SearchRequest, found: &SearchPage, begins: bool)
     }
 }
 
-/// Leads to what people know about what is searched for, where there is something.
+/// Links to the notes that match the search, if there are any.
 fn known(frame: &Frame, asked: &SearchRequest, found: &SearchPage) -> Markup {
     let kinds = found.facets.iter().find(|facet| facet.name == Term::Kind.name());
     let note = kind_name(DatasetKind::Note);
@@ -294,7 +293,7 @@ fn facets(frame: &Frame, asked: &SearchRequest, facets: &[Facet]) -> Markup {
         let facet = facets.iter().find(|facet| facet.name == term.name());
         facet.map_or(0, |facet| facet.values.len())
     };
-    // Where every agency publishes for itself, who publishes is the same question again.
+    // The publisher facet only repeats the agency facet if every agency publishes for itself.
     let says_more = count(Term::Publisher) > count(Term::Agency);
     let mut open: Vec<(Filter, Vec<&FacetValue>)> = facets
         .iter()
@@ -371,7 +370,7 @@ fn label(frame: &Frame, filter: Filter, value: &FacetValue) -> String {
     }
 }
 
-/// Shows the filters in force, each with a link that removes it.
+/// Shows the active filters, each with a link that removes it.
 fn chosen(frame: &Frame, asked: &SearchRequest, found: &SearchPage) -> Markup {
     let active: Vec<(Filter, &str)> = asked.filters.selected().collect();
     let name_of = |filter: Filter, value: &str| match filter {
@@ -402,8 +401,7 @@ fn chosen(frame: &Frame, asked: &SearchRequest, found: &SearchPage) -> Markup {
     }
 }
 
-/// Returns what the agency with this id is called. Only the first page has
-/// facets; hits know their agency's name.
+/// Returns an agency's name from the facets, which only the first page has, or else from the hits.
 fn agency_name<'a>(id: &str, found: &'a SearchPage) -> Option<&'a str> {
     let facet = found.facets.iter().find(|facet| facet.name == Term::Agency.name());
     let counted = facet.and_then(|facet| facet.values.iter().find(|known| known.value == id));
@@ -478,15 +476,13 @@ fn marked(text: &str, marking: &mut Highlighter) -> Markup {
     }
 }
 
-/// Shows the part of a description where the words of the search stand, or else
-/// its beginning.
+/// Shows the part of a description around its first match, or else its beginning.
 fn excerpt(text: &str, marking: &mut Highlighter) -> Markup {
     let flat = text.split_whitespace().collect::<Vec<_>>().join(" ");
     let first = marking.marks(&flat).first().map_or(0, |mark| mark.start);
     let before = flat.get(..first).unwrap_or_default();
     let lead = before.char_indices().rev().nth(LEAD_CHARS_MAX).map_or(0, |(at, _)| at);
-    // Where the mark stands in the first lines anyway, they are read from the
-    // beginning.
+    // If the match is within the first lines, the excerpt starts at the beginning.
     let begin = if before.chars().count() < EXCERPT_CHARS_MAX - LEAD_CHARS_MAX {
         0
     } else {

@@ -18,12 +18,12 @@ fn say(language: Language, swedish: &'static str, english: &'static str) -> &'st
     words(swedish, english).text(language)
 }
 
-/// Returns what a link to the page is called.
+/// Returns the title of the page.
 pub(crate) fn name(language: Language) -> &'static str {
     say(language, "Källor", "Sources")
 }
 
-/// Says below every page that somebody should look at a source.
+/// Shows the warnings about sources that appear in the footer of every page.
 pub(crate) fn footer(language: Language, status: SourcesStatus) -> Markup {
     let failing = match status.failing {
         1 => say(language, "källa kan inte läsas", "source cannot be read"),
@@ -149,7 +149,7 @@ pub(crate) fn state(language: Language, source: &Source) -> Markup {
     }
 }
 
-/// Says what waits, and what somebody should do.
+/// Warns about a source's failed harvest or vanished records, and suggests an action.
 fn advice(language: Language, source: &Source) -> Markup {
     let failed = source.runs.first().is_some_and(|run| run.outcome == Outcome::Failed);
     html! {
@@ -206,7 +206,7 @@ pub(crate) fn waiting(language: Language, waiting: &Waiting) -> Markup {
     }
 }
 
-/// Writes a moment to the minute.
+/// Shows a timestamp to the minute, in UTC.
 pub(crate) fn moment(at: Timestamp) -> Markup {
     let text = at.to_string();
     let minute = text.get(..16).map_or(text.clone(), |minute| minute.replace('T', " "));

@@ -145,7 +145,7 @@ fn invitation(frame: &Frame, specification: &Specification) -> Markup {
     html! { p { a.button href=(link) { (frame.text(say::JOIN)) } } }
 }
 
-/// States what a table is, who takes part, and whose rows are missing.
+/// Shows the description and the participants, and states whose rows are missing.
 fn lead(frame: &Frame, source: &CombinedTable) -> Markup {
     let included = publishers(source);
     let missing = || source.missing.iter().map(|it| (it.participant.publisher.as_str(), it.reason));

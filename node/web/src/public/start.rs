@@ -19,7 +19,7 @@ use crate::components::theme_icon;
 use crate::i18n::language::Localised as _;
 use crate::i18n::{about, admin, start as say};
 
-/// How many agencies have a row among the news: what fits on a screen.
+/// How many agencies have a row in the news, so that it fits on a screen.
 const NEWS_SHOWN: usize = 6;
 
 /// Returns the start page.
@@ -158,7 +158,7 @@ fn form(frame: &Frame) -> Markup {
     }
 }
 
-/// Leads past the search: to what the agency itself has, and to everything.
+/// Links to all datasets, and to those of the site's own agency.
 fn shortcuts(frame: &Frame, front: &StartPage) -> Markup {
     let own = frame.agency().filter(|_| front.own > 0 && front.agencies > 1);
     html! {
@@ -183,7 +183,7 @@ fn themes(frame: &Frame, themes: &[FacetValue]) -> Markup {
         let known = vocabulary::theme(&theme.value);
         known.map_or("", |known| known.label(frame.language.tag()))
     };
-    // In the order of the alphabet: the same every day.
+    // Alphabetical order keeps the list stable as the counts change.
     let mut themes: Vec<(&str, &FacetValue)> =
         themes.iter().map(|theme| (label(theme), theme)).collect();
     themes.sort_by_key(|(label, _)| *label);
@@ -246,7 +246,7 @@ fn row(frame: &Frame, news: &AgencyNews, (is_edition, is_cut): (bool, bool), tod
     }
 }
 
-/// The quiet row at the end.
+/// Shows the row of links at the end of the page.
 fn more(frame: &Frame) -> Markup {
     let links = [
         ("/share", admin::NAME, say::SHARE_LONG),

@@ -25,7 +25,7 @@ pub(crate) use over_time::records_over_time;
 pub(crate) use usage::{month, quietly, sought, uses};
 use years::years;
 
-/// The parts of insight, each a page.
+/// One of the statistics pages.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum View {
     Overview,
@@ -35,7 +35,7 @@ pub(crate) enum View {
     Sought,
 }
 
-/// Returns the links between the pages of insight, of the same agency.
+/// Returns the tabs of the statistics pages, which keep the chosen agency.
 pub(crate) fn tabs(frame: &Frame, view: View, agency: Option<&str>) -> Markup {
     let views = [
         (View::Overview, "/insight", say::OVERVIEW),
@@ -46,7 +46,7 @@ pub(crate) fn tabs(frame: &Frame, view: View, agency: Option<&str>) -> Markup {
     ];
     html! {
         nav.tabs aria-label=(frame.text(say::VIEWS)) {
-            // These are of all.
+            // The comparison and the failed searches always cover all agencies.
             @for (of, path, name) in views {
                 @let agency = agency.filter(|_| !matches!(of, View::SideBySide | View::Sought));
                 @let pairs = [("lang", frame.language.tag())].into_iter();
@@ -57,7 +57,7 @@ pub(crate) fn tabs(frame: &Frame, view: View, agency: Option<&str>) -> Markup {
     }
 }
 
-/// Returns the heading of a page of insight: of all agencies, or of one.
+/// Returns the heading of a statistics page, with the agency's name if it is about one.
 pub(crate) fn heading(frame: &Frame, name: Words, agency: Option<(&str, &str)>) -> Markup {
     html! {
         h1 {
@@ -101,7 +101,7 @@ pub(crate) fn page(frame: &Frame, report: &InsightReport, today: Day) -> Markup 
     frame.around(frame.text(say::TITLE), &html! {}, &main)
 }
 
-/// Where the numbers of a page can be had as files.
+/// Builds the links that download a page's figures.
 struct Files<'a> {
     frame: &'a Frame,
     agency: Option<&'a str>,
@@ -122,8 +122,8 @@ impl Files<'_> {
     }
 }
 
-/// Returns a part of a whole in percent: rounded, but nothing only where there is
-/// none, and a hundred only where it is all.
+/// Formats a rounded percentage. Values that would wrongly round to 0 or 100 become `<1%` and
+/// `>99%`.
 pub(crate) fn percent(language: Language, part: u64, whole: u64) -> String {
     let space = match language {
         Language::Swedish => "\u{a0}",
@@ -139,7 +139,7 @@ pub(crate) fn percent(language: Language, part: u64, whole: u64) -> String {
     }
 }
 
-/// One number with its name, and what more there is to say of it.
+/// Shows a key figure with its label and a note.
 pub(crate) fn figure(name: &str, number: &str, more: &Markup) -> Markup {
     html! {
         div {

@@ -211,7 +211,7 @@ pub(crate) fn paging(
     })
 }
 
-/// The same for any list. `link` returns the URL of the page after a number of items.
+/// Links to the previous and the next page of any list. `link` returns the URL for an offset.
 pub(crate) fn pages(
     frame: &Frame,
     Range { start: after, end }: Range<usize>,

@@ -9,7 +9,7 @@ use super::{both, label_of};
 use crate::admin::field::{Fields, Line};
 use crate::i18n::admin::form as say;
 
-/// The formats offered, by their key, those for everybody first.
+/// The keys of the formats on offer, the most common first.
 const FORMATS: [&str; 24] = [
     "CSV",
     "XLSX",

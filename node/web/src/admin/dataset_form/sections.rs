@@ -21,7 +21,7 @@ pub(super) const ACCESS_RIGHTS: [(&str, Words, Option<Words>); 4] = [
 ];
 
 pub(super) fn about(fields: &Fields<'_>, draft: &Draft) -> Markup {
-    // Provisional data are a matter of the EU's own institutions.
+    // The theme "provisional data" is meant for the EU's own institutions.
     let is_offered =
         |code: &str| code != "OP_DATPRO" || draft.themes.iter().any(|chosen| chosen == code);
     let themes = vocabulary::THEMES.iter().filter(|theme| is_offered(theme.code));
@@ -219,7 +219,7 @@ pub(super) fn unchanged(fields: &Fields<'_>) -> Markup {
     }
 }
 
-/// Returns what people call a property that the form may have no room for.
+/// Returns a plain label for a property that the form may be unable to edit.
 fn property(iri: &str) -> Option<Words> {
     Some(match iri {
         term::DCTERMS_PUBLISHER => say::PUBLISHER,

@@ -20,7 +20,7 @@ use crate::admin::layout::go;
 use crate::admin::waiting::{WaitingFile, is_misfit};
 use crate::i18n::review as say;
 
-/// What the forms of the page are about.
+/// The context shared by the correction forms.
 pub(super) struct Forms<'a> {
     pub(super) sheet: &'a FormPage<'a>,
     pub(super) target: Chosen<'a>,

@@ -110,7 +110,7 @@ pub(super) fn set_letters(schema: &mut TableSchema, read: &Dialect, fields: &Fie
     let delimiter = DELIMITERS.iter().find(|(name, ..)| *name == fields.one("delimiter"));
     let delimiter = delimiter.map(|(_, mark, _)| *mark).or(read.delimiter);
     if delimiter != read.delimiter {
-        // The header was sought among other cells.
+        // The header was detected with the old delimiter, so it is detected again.
         *schema = layout_only(&schema.source, Dialect::default());
     } else if encoding != read.encoding {
         *schema = layout_only(&schema.source, schema.dialect.clone());

@@ -1,6 +1,6 @@
 //! Lists the values of new and sparse text columns, where a stray comment is easily overlooked.
 //!
-//! Invariant: a list that lacks values or columns says so.
+//! Invariant: if a list omits values or columns, the page states that.
 
 use dela_tables::{Comparison, Field, Filter, Kind, Query, QueryError, Request, TableFile};
 use maud::{Markup, html};

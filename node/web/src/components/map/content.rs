@@ -1,4 +1,5 @@
-//! Decides what a map of rows shows: its view, its markers and shapes, and the strays outside it.
+//! Computes the content of a map of rows: its view, its markers and shapes, and the outliers beyond
+//! it.
 //!
 //! Invariant: the result is small, although up to a million positions are read for it.
 

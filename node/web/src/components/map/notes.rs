@@ -84,7 +84,7 @@ pub(super) fn outside(frame: &Frame, data: &MapData, links: Option<&Links>) -> M
     }
 }
 
-/// States where a close view is, and what is too coarse or too small to be shown in it.
+/// States where a close view is, and warns if the coast is imprecise or shapes are omitted.
 pub(super) fn view(frame: &Frame, data: &MapData, view: &View) -> Markup {
     let accuracy = frame.site().tiles().is_none().then(|| basemap::accuracy(view));
     let near = basemap::nearest_town(view)

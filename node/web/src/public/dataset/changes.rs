@@ -83,7 +83,7 @@ fn number(frame: &Frame, count: usize) -> String {
     frame.language.number(u64::try_from(count).unwrap_or(u64::MAX))
 }
 
-/// States what the counts do not cover: other columns, and rows that were not read.
+/// States the limits of the counts: added and removed columns, and rows that were not read.
 pub(crate) fn caveats(frame: &Frame, difference: &Difference) -> Markup {
     let columns = [
         (say::COLUMNS_ADDED, &difference.columns_added),

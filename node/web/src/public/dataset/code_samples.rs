@@ -14,7 +14,7 @@ use maud::{Markup, html};
 use crate::components::layout::Frame;
 use crate::public::quality::with_code;
 
-/// What reads an address, and what there is to know. `URL` stands for the address.
+/// Code samples by tool, with an optional note. `URL` is the placeholder for the URL.
 struct Recipe {
     tools: &'static [(&'static str, &'static str)],
     note: Option<Words>,
@@ -181,7 +181,7 @@ const PXWEB_2: Recipe = recipe(&[
 const ANY: Recipe = recipe(&[("curl", "curl -L -O 'URL'")]);
 const API: Recipe = recipe(&[("curl", "curl -L 'URL'")]);
 
-/// Returns what reads an address, by the kind of service there or else by its format.
+/// Returns the samples for a URL, by its kind of service or else by its format.
 fn recipe_for(address: &str, format: &str) -> Option<&'static Recipe> {
     let service = vocabulary::service(address);
     let is_layer = address.rsplit('/').next().is_some_and(|last| last.parse::<u16>().is_ok());
@@ -275,12 +275,13 @@ fn text_arguments(texts: &[&str]) -> (String, String, Option<Words>) {
     (python, format!(",\n  colClasses = c({})", each(" = \"character\"")), None)
 }
 
-/// Shows code that reads the data at an address, folded; nothing where none is known.
+/// Shows folded code samples that load the data at a URL, or nothing if there are none for it.
 pub(crate) fn examples(frame: &Frame, address: &str, format: &str) -> Markup {
     examples_of(frame, address, format, None)
 }
 
-/// The same, where it is known what was read there: a table is asked for by its own variables.
+/// Like [`examples`]. If the node has fetched a `PxWeb` table from the URL, the query in the
+/// samples uses that table's variables.
 pub(super) fn examples_of(
     frame: &Frame,
     address: &str,
@@ -315,14 +316,14 @@ fn samples(frame: &Frame, tools: &[(&str, String)], note: Option<Words>) -> Mark
     }
 }
 
-/// What stands in the recipes for tables where the question goes.
+/// The placeholder for the query in the `PxWeb` samples.
 const ANY_QUESTION: &str = "\"query\": []";
 
 fn question_of(parts: &str) -> String {
     format!("\"query\": [{parts}]")
 }
 
-/// Returns the question for the newest numbers of a table that was read, by its own variables.
+/// Builds the `PxWeb` query for the latest figures of a fetched table.
 fn question(read: &DataFile) -> Option<String> {
     let columns = &read.newest()?.tables.first()?.columns;
     let extents = columns.iter().filter_map(|column| Extent::read(&column.description));
@@ -330,7 +331,7 @@ fn question(read: &DataFile) -> Option<String> {
     Some(parts.join(", "))
 }
 
-/// Writes an address into code.
+/// Inserts a URL into a sample, and percent-encodes the characters that could end its quotes.
 fn filled(code: &str, address: &str) -> String {
     let mut quoted = String::with_capacity(address.len());
     for c in address.chars() {
@@ -350,7 +351,7 @@ fn filled(code: &str, address: &str) -> String {
     code.split("URL?").map(|part| part.replace("URL", &place)).collect::<Vec<_>>().join(&joined)
 }
 
-/// Returns the address of a service without what is asked of it there.
+/// Returns a service's URL without the parameters that select an operation or a format.
 fn service_at(address: &str) -> String {
     let (place, query) = address.split_once('?').unwrap_or((address, ""));
     let asks = ["service", "request", "version", "f"];

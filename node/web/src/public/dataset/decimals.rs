@@ -150,8 +150,8 @@ impl Decimals {
         Ok(found.join(" "))
     }
 
-    /// Returns how the table writes a number that was typed as the page shows it. Returns `None` if
-    /// the table lacks it, or if a column that is shown as written has the typed text.
+    /// Returns the table's notation of a number that was typed in the page's notation. Returns
+    /// `None` if the table lacks it, or if a column that is shown as written has the typed text.
     fn look_up(&self, table: &TableFile, typed: &str) -> Result<Option<String>, QueryError> {
         let number = Number::typed(typed, self.language);
         let Some(number) = number.filter(|_| !is_digits(typed)) else { return Ok(None) };

@@ -18,10 +18,11 @@ use crate::i18n::language::{Language, Localised as _};
 /// How many are shown before the rest are folded.
 const SHOWN: usize = 12;
 
-/// How many are on the page at all: it stays below 100 kB.
+/// How many are listed at all, so that the page stays below 100 kB.
 const LISTED_MAX: usize = 60;
 
-/// Returns whether there are data to get, or should be.
+/// Returns whether the page needs a section for distributions, even if only to state that there are
+/// none.
 pub(super) fn has_data(view: &DatasetView) -> bool {
     let resource = &view.resource;
     let has_forms = !resource.distribution.is_empty();
@@ -76,12 +77,12 @@ pub(super) fn distributions(frame: &Frame, view: &DatasetView) -> Markup {
     }
 }
 
-/// Parts the first of some from the others.
+/// Splits a slice after at most `first` items.
 fn split<T>(all: &[T], first: usize) -> (&[T], &[T]) {
     all.split_at(all.len().min(first))
 }
 
-/// Returns whether this tells about the data and is not the data, by its own title.
+/// Returns whether a distribution is only metadata, judging by its title.
 fn is_metadata(one: &Distribution) -> bool {
     let first = |text: &Text| -> Option<bool> {
         let mut words = text.text.split(|c: char| !c.is_alphanumeric());
@@ -95,7 +96,7 @@ fn speaks(one: &Distribution, language: Language) -> bool {
     one.title.iter().any(|text| text.language.as_deref() == Some(language.tag()))
 }
 
-/// Shows what a service has of its own: where it is, and how it is asked.
+/// Shows a data service's endpoints and its documentation.
 fn endpoints(frame: &Frame, view: &DatasetView) -> Markup {
     let resource = &view.resource;
     let described: Vec<_> =
@@ -124,8 +125,7 @@ fn endpoints(frame: &Frame, view: &DatasetView) -> Markup {
     }
 }
 
-/// Returns the button that leads to the agency's own page of the data, where that is
-/// the only place a person can take them from.
+/// Returns a button for the dataset's landing page, if no distribution or endpoint offers the data.
 fn landing_page(frame: &Frame, view: &DatasetView) -> Option<Markup> {
     let resource = &view.resource;
     let is_taken = |one: &Distribution| {
@@ -146,15 +146,15 @@ fn landing_page(frame: &Frame, view: &DatasetView) -> Option<Markup> {
     })
 }
 
-/// Returns whose site an address is at: the publisher's, where its own addresses are at
-/// the same domain, else that of its host.
+/// Returns a name for the site at a URL: the publisher's name if its homepage or contact has the
+/// same domain, and otherwise the host.
 fn site(language: Language, view: &DatasetView, address: &str) -> String {
     let resource = &view.resource;
     let host = host(address);
     let is_here = |own: &str| domain(own) == domain(host);
     let publisher = resource.publisher.iter().find(|publisher| !publisher.name.is_empty());
     let homepages = publisher.iter().flat_map(|one| &one.homepage);
-    // The contact is that of who describes the data, which may be another.
+    // The contact belongs to the describing agency, which may not be the publisher.
     let is_passed_on = vocabulary::publisher_beside(resource, &view.summary.agency_name).is_some();
     let contacts = resource.contact_point.iter().filter(|_| !is_passed_on);
     let emails = contacts.flat_map(|one| &one.email).filter_map(|email| email.split_once('@'));
@@ -167,7 +167,7 @@ fn site(language: Language, view: &DatasetView, address: &str) -> String {
     name.map_or(view.summary.agency_name.as_str(), |(name, _)| name).to_owned()
 }
 
-/// Returns the part of a host that one organisation has, from its end.
+/// Approximates the registrable domain of a host, as labels in reverse order.
 fn domain(host: &str) -> Vec<String> {
     const SHARED: [&str; 8] = ["co", "com", "gov", "org", "ac", "net", "edu", "kommune"];
     let labels: Vec<String> = host.to_lowercase().rsplit('.').map(str::to_owned).collect();
@@ -175,7 +175,7 @@ fn domain(host: &str) -> Vec<String> {
     labels.into_iter().take(if is_shared { 3 } else { 2 }).collect()
 }
 
-/// Returns the host of a web address, as people say it.
+/// Returns the host of a URL, without user, port or `www.`.
 fn host(address: &str) -> &str {
     let place = address.split_once("://").map_or(address, |(_, place)| place);
     let host = place.split(['/', '?', '#']).next().unwrap_or_default();
@@ -194,7 +194,7 @@ fn distribution(
     let formats = formats(one);
     let title = Text::in_languages(&one.title, &preferred);
     let address = one.download_url.iter().chain(&one.access_url).next().map(String::as_str);
-    // What is called metadata is how the table is asked for.
+    // In `PxWeb` catalogues, the distribution titled "metadata" is the table's API.
     let is_table = address.is_some_and(|to| vocabulary::service(to) == Some(Service::PxWeb));
     let table = (is_table && is_metadata(one)).then(|| frame.text(say::TABLE_API).to_owned());
     let name = table
@@ -251,12 +251,12 @@ fn actions(frame: &Frame, one: &Distribution, name: &str) -> Markup {
                 (text) span.hidden { ": " (name) }
             }
         }
-        // What is no web address is shown, and not made a link.
+        // A value that is not a web URL is shown as text.
         @for text in dead.filter(|text| !text.is_empty()) { code { (text) } }
     }
 }
 
-/// Says what is behind an address, and whether that is less than the data.
+/// Returns the label of the button for an access URL, and whether the button is secondary.
 fn opening(frame: &Frame, one: &Distribution, url: &str) -> (String, bool) {
     if is_metadata(one) {
         (frame.text(say::OPEN_METADATA).to_owned(), true)
@@ -284,7 +284,7 @@ fn last_segment(address: &str) -> &str {
     address.trim_end_matches('/').rsplit('/').next().unwrap_or(address)
 }
 
-/// Writes a number of bytes for people.
+/// Formats a byte count in decimal units. Returns `None` unless the text is a number of at least 1.
 pub(crate) fn size(language: Language, bytes: &str) -> Option<String> {
     let bytes: f64 = bytes.trim().parse().ok().filter(|bytes| *bytes >= 1.0)?;
     let units = ["B", "kB", "MB", "GB", "TB"];

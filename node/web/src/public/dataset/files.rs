@@ -44,13 +44,13 @@ const TABLES_SHOWN: usize = 3;
 /// How many columns of a table are shown; its own page has more.
 const COLUMNS_SHOWN: usize = 12;
 
-/// How many rows are shown: what an honest node signs. Others may have signed more.
+/// How many rows are shown. An honest node signs this many, but others may sign more.
 const ROWS_SHOWN: usize = 10;
 
 /// How many tables and columns of one file are listed.
 const LISTED: usize = 40;
 
-/// Returns the address of a file, which stays when its bytes change.
+/// Returns the path of a file, which is the same for all its editions.
 pub(crate) fn address(view: &DatasetView, file: &DataFile) -> String {
     format!("/dataset/{}/file/{}", view.summary.id, url::segment(&file.name))
 }
@@ -335,13 +335,13 @@ fn sheets(frame: &Frame, view: &DatasetView, name: &str, edition: &Edition) -> M
     }
 }
 
-/// Says how many rows there are.
+/// Formats a number of rows with its noun.
 pub(crate) fn rows(frame: &Frame, count: u64) -> String {
     let word = if count == 1 { say::ROW } else { say::ROWS };
     format!("{} {}", frame.language.number(count), frame.text(word))
 }
 
-/// Returns what the values of a column are, for people.
+/// Returns the label of a column type.
 pub(crate) fn kind(name: &str) -> Words {
     match name {
         "number" => say::NUMBER,
@@ -353,7 +353,7 @@ pub(crate) fn kind(name: &str) -> Words {
     }
 }
 
-/// Explains the columns that the file explains.
+/// Lists the columns that have a description.
 fn meanings(frame: &Frame, columns: &[ColumnOutline]) -> Markup {
     let explained: Vec<_> =
         columns.iter().filter(|one| !one.description.is_empty()).take(LISTED).collect();
@@ -372,7 +372,7 @@ fn meanings(frame: &Frame, columns: &[ColumnOutline]) -> Markup {
     }
 }
 
-/// Shows how a program reads the file, from this node or any other.
+/// Shows code samples that load the file or its rows.
 fn for_programs(frame: &Frame, view: &DatasetView, file: &DataFile, edition: &Edition) -> Markup {
     let rows = format!("/api/v1/datasets/{}/rows", view.summary.id);
     let rows = url::with_query(&rows, [("_file", file.name.as_str()), ("_format", "csv")]);

@@ -1,7 +1,8 @@
 //! States how many other agencies keep a file, and when that was last checked.
 //!
-//! Invariant: the text claims no more than this node has verified. It says "at least" unless every
-//! possible holder was asked, and never that there is no copy while some agency might have one.
+//! Invariant: the text claims no more than this node has verified. It has "at least" unless every
+//! possible holder was queried, and never denies that there is a copy while some agency might have
+//! one.
 
 use dela_catalogue::calendar::Day;
 use dela_os::clock::now;

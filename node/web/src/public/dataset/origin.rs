@@ -18,11 +18,11 @@ use crate::components::layout::Frame;
 use crate::i18n::language::Language;
 use crate::i18n::links as say;
 
-/// The files of a dataset that were read from its distributions.
+/// The files of a dataset that were fetched from its distributions.
 pub(super) struct Origins<'a>(Vec<(Link<'a>, &'a DataFile)>);
 
 impl<'a> Origins<'a> {
-    /// Finds out which files were read where.
+    /// Matches the dataset's files with the links in its description.
     pub(super) fn of(view: &'a DatasetView) -> Self {
         if view.files.is_empty() {
             return Self(Vec::new());
@@ -34,24 +34,24 @@ impl<'a> Origins<'a> {
         Self(links(&view.resource).into_iter().filter_map(file).collect())
     }
 
-    /// Returns where a file was read, if it was.
+    /// Returns the link from which a file was fetched, if any.
     pub(super) fn of_file(&self, name: &str) -> Option<&Link<'a>> {
         self.0.iter().find(|(_, file)| file.name == name).map(|(link, _)| link)
     }
 
-    /// Returns what was read from a distribution, if anything was.
+    /// Returns the file that was fetched from a distribution, if any.
     pub(super) fn of_distribution(&self, one: &Distribution) -> Option<&'a DataFile> {
         let read = self.0.iter().find(|(link, _)| core::ptr::eq(link.distribution, one));
         read.map(|(_, file)| *file)
     }
 }
 
-/// Returns what a file is called at the address where it was read.
+/// Returns a fetched file's original name, without the prefix that the node adds.
 pub(super) fn own_name(file: &DataFile) -> &str {
     file.name.split_once('_').map_or(&file.name, |(_, name)| name)
 }
 
-/// Says at a distribution that its agency has read it, and leads to what it found.
+/// States when the agency fetched a distribution, and links to its table.
 pub(super) fn read_here(frame: &Frame, view: &DatasetView, file: &DataFile) -> Markup {
     let Some(edition) = file.newest() else { return html! {} };
     html! {
@@ -66,7 +66,7 @@ pub(super) fn read_here(frame: &Frame, view: &DatasetView, file: &DataFile) -> M
     }
 }
 
-/// Says above a table where it was read, and what it lacks.
+/// States where a table was fetched from, and warns if it is an extract.
 pub(crate) fn above_table(frame: &Frame, view: &DatasetView, name: &str, table: usize) -> Markup {
     let origins = Origins::of(view);
     let Some(origin) = origins.of_file(name) else { return html! {} };
@@ -83,7 +83,7 @@ pub(crate) fn above_table(frame: &Frame, view: &DatasetView, name: &str, table: 
     }
 }
 
-/// Says what a table lacks of the one it was taken from.
+/// Warns that a table is only an extract of its source, and names the restricted columns.
 pub(super) fn lacking(frame: &Frame, origin: &Link<'_>, table: &TableOutline) -> Markup {
     let is_swedish = frame.language == Language::Swedish;
     let parts = table.columns.iter().filter_map(|column| {

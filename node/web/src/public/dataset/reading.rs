@@ -1,6 +1,7 @@
-//! Shows how a table was read: its warnings and remarks, who answers for it, and its odd cells.
+//! Shows how a table was parsed: its warnings and remarks, the status of its schema, and its odd
+//! cells.
 //!
-//! Invariant: warnings are never folded away, and stand above the table that they concern.
+//! Invariant: warnings are never folded away, and appear above the table that they concern.
 
 use dela_core::publish::in_language;
 use dela_tables::schema::Status;
@@ -47,7 +48,8 @@ pub(crate) fn remarks(frame: &Frame, table: &Table) -> Markup {
     }
 }
 
-/// States who answers for the way that a table is read.
+/// States whether a table's schema was confirmed by the publisher, declared by the file, or
+/// inferred.
 pub(crate) fn status(frame: &Frame, status: Status) -> Markup {
     html! {
         @match status {

@@ -9,11 +9,11 @@ use crate::components::layout::Frame;
 use crate::i18n::dataset::EARLIER_VERSIONS;
 use crate::i18n::language::Localised as _;
 
-/// The relations, as they are headed.
+/// The relations, in the order of their headings.
 const RELATIONS: [Relation; 4] =
     [Relation::Series, Relation::Member, Relation::Service, Relation::Served];
 
-/// Shows what else in the index belongs to an entry.
+/// Lists the related entries in the index.
 pub(super) fn related(frame: &Frame, view: &DatasetView) -> Markup {
     let of = |relation: Relation| -> Vec<&Related> {
         view.related.iter().filter(|one| one.relation == relation).collect()

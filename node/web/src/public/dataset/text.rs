@@ -11,8 +11,7 @@ pub(crate) fn prose(text: &str) -> Markup {
     shown(&Prose::read(text))
 }
 
-/// Shows the beginning of a text: as many of its parts as fit into so many bytes, and
-/// one at least.
+/// Shows the leading paragraphs and lists of a text, up to the one that reaches `bytes_max`.
 pub(crate) fn beginning(text: &str, bytes_max: usize) -> Markup {
     let mut read = Prose::read(text);
     let mut bytes = 0;

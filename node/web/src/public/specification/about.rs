@@ -100,7 +100,7 @@ fn joining(frame: &Frame, specification: &Specification, api: &str) -> Markup {
 
 fn for_programs(frame: &Frame, specification: &Specification, api: &str) -> Markup {
     let api = frame.absolute(api).unwrap_or_else(|| api.to_owned());
-    // The IRI is a stranger's text in a shell command.
+    // The IRI is untrusted, and must be quoted for the shell.
     let iri = specification.iri().replace('\'', "'\\''");
     let commands = [
         (say::API_ROWS, format!("curl '{api}/rows?_limit=10'")),

@@ -254,7 +254,7 @@ fn by_county(frame: &Frame, absent: &[&Municipality]) -> Markup {
     }
 }
 
-/// Shows the licence with this key, and what it permits.
+/// Shows the licence with this key, and its permissions.
 pub(super) fn licence(frame: &Frame, key: &str) -> Markup {
     let label = cut(&vocabulary::licence_label(key, frame.language));
     html! {

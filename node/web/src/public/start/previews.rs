@@ -174,7 +174,7 @@ fn columns(outline: &TableOutline) -> Vec<(usize, &ColumnOutline)> {
     columns
 }
 
-/// Shows a few of the first rows and columns, and says that they are an excerpt.
+/// Shows a few of the first rows and columns, with a caption that marks them as an excerpt.
 fn first_rows(
     frame: &Frame,
     outline: &TableOutline,

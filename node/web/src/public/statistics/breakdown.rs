@@ -16,7 +16,7 @@ use crate::i18n::language::Localised as _;
 const VALUES_SHOWN: usize = 8;
 const VALUES_FOLDED: usize = 22;
 
-/// How many datasets have each value, with a link to them.
+/// Shows how many datasets have each value, with links to them.
 pub(crate) fn values<'a>(
     frame: &Frame,
     name: Words,
@@ -55,8 +55,7 @@ pub(crate) fn values<'a>(
     }
 }
 
-/// Shows how datasets divide by one property: the most frequent values, and more
-/// that are folded.
+/// Shows the distribution of one property: the most frequent values, with further ones folded.
 fn breakdown(
     frame: &Frame,
     name: Words,
@@ -83,7 +82,7 @@ fn breakdown(
     }
 }
 
-/// Returns where the datasets with a value are found.
+/// Returns the URL of the search for datasets with a facet value.
 pub(crate) fn found(frame: &Frame, agency: Option<&str>, facet: &str, value: &str) -> String {
     let pairs = [("lang", frame.language.tag()), (facet, value)].into_iter();
     url::with_query("/search", pairs.chain(agency.map(|id| ("agency", id))))

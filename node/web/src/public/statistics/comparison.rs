@@ -13,7 +13,7 @@ use crate::i18n::language::Localised as _;
 use crate::public::federation::paging;
 use crate::public::quality::decimal;
 
-/// Returns the page of all agencies side by side.
+/// Returns the page that compares all agencies.
 pub(crate) fn side_by_side(
     frame: &Frame,
     list: &AgencyInsightList,

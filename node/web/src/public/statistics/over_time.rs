@@ -13,8 +13,7 @@ use crate::i18n::insight as say;
 use crate::i18n::language::Localised as _;
 use crate::public::quality::decimal;
 
-/// Shows the history in charts and a table; nothing to draw, while there is one
-/// day.
+/// Shows the history as charts and a table, once it covers at least two periods.
 pub(super) fn over_time(frame: &Frame, report: &InsightReport, today: Day) -> Markup {
     let trend = Trend::from_history(&report.history, today);
     let marks = chart::marks(&trend.labels(frame.language));
@@ -42,7 +41,7 @@ pub(super) fn over_time(frame: &Frame, report: &InsightReport, today: Day) -> Ma
     }
 }
 
-/// Draws how many records there were, and what changed: for the federation.
+/// Draws the number of records and of changes over time, for the federation page.
 pub(crate) fn records_over_time(frame: &Frame, report: &InsightReport, today: Day) -> Markup {
     let trend = Trend::from_history(&report.history, today);
     let marks = chart::marks(&trend.labels(frame.language));
@@ -65,7 +64,8 @@ fn one(label: &'static str, trend: &Trend, value: impl Fn(&Row) -> Option<f64>) 
     Series { label, values: trend.values(value) }
 }
 
-/// Makes a chart over time, which says where its first line begins and ends.
+/// Builds a time series chart. Its text alternative gives the first and last values of the first
+/// series.
 fn over<'a>(
     frame: &Frame,
     trend: &Trend,
@@ -88,7 +88,7 @@ fn over<'a>(
     Chart { id, title: frame.text(title), said, marks: marks.to_vec(), language, series }
 }
 
-/// Reads one number of a row, where anybody counted.
+/// Reads one count from a row, or `None` if it was not counted.
 type Count = fn(&Row) -> Option<u64>;
 
 fn churn(frame: &Frame, trend: &Trend, marks: &[Mark]) -> Markup {

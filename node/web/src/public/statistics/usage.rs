@@ -14,14 +14,14 @@ use crate::components::layout::Frame;
 use crate::i18n::language::{Language, Localised as _};
 use crate::i18n::{insight, uses as say};
 
-/// Says how often something was used at least: "Minst 12 gånger på tolv månader".
+/// Formats a usage count as a lower bound: "Minst 12 gånger på tolv månader".
 pub(crate) fn at_least(frame: &Frame, uses: Uses) -> String {
     let total = uses.total();
     let times = frame.text(if total == 1 { say::ONCE } else { say::TIMES });
     format!("{} {} {times}", frame.text(say::AT_LEAST), frame.language.number(total))
 }
 
-/// Says how many agencies have counted something.
+/// States how many agencies contributed to a count.
 fn counted_by(frame: &Frame, count: u64) -> String {
     if count == 1 {
         return frame.text(say::COUNTED_BY_ONE).to_owned();
@@ -30,8 +30,7 @@ fn counted_by(frame: &Frame, count: u64) -> String {
     format!("{by} {} {agencies}", frame.language.number(count))
 }
 
-/// Says quietly how much something is used, with a link to more; nothing where nobody has
-/// counted a use.
+/// Shows a usage count with a link to the details, or nothing if it is zero.
 pub(crate) fn quietly(frame: &Frame, used: UsageTotals, of: (&str, &str)) -> Markup {
     let address = url::with_query("/insight/uses", [("lang", frame.language.tag()), of]);
     html! {
@@ -42,13 +41,13 @@ pub(crate) fn quietly(frame: &Frame, used: UsageTotals, of: (&str, &str)) -> Mar
     }
 }
 
-/// Returns what a month is called: dec 2026.
+/// Formats a `YYYY-MM` month for display: dec 2026.
 pub(crate) fn month(language: Language, month: &str) -> String {
     let day = Day::parse(&format!("{month}-01"));
     day.map_or_else(|| month.to_owned(), |day| day.month(language))
 }
 
-/// Returns how much was used: of all agencies, of one with its name, or of one dataset.
+/// Returns the usage page for all agencies, one agency or one dataset.
 pub(crate) fn uses(frame: &Frame, report: &CountReport, agency_name: Option<&str>) -> Markup {
     let id = report.agency.map(|id| id.to_string());
     let files = Files { frame, agency: id.as_deref() };
@@ -90,7 +89,7 @@ fn named(frame: &Frame, one: &DatasetUses) -> Markup {
     }
 }
 
-/// Returns the uses of each month as columns; where nobody has counted there is none.
+/// Builds a column chart of uses by month. Months that nobody counted have no column.
 fn by_month<'a>(frame: &Frame, months: &[MonthUses]) -> Chart<'a> {
     let language = frame.language;
     let labels: Vec<String> = months.iter().map(|one| month(language, &one.month)).collect();
@@ -186,16 +185,16 @@ fn who(frame: &Frame, report: &CountReport) -> Markup {
     }
 }
 
-/// How many counts of agencies are shown, the last first; the API has all.
+/// How many monthly counts by agency are shown, newest first. The API has all of them.
 const WHO_SHOWN: usize = 100;
 
-/// Returns where data are asked for.
+/// Returns the URL of the form for requesting data, with `words` as its title.
 fn asking(frame: &Frame, words: &str) -> String {
     let pairs = [("lang", frame.language.tag()), ("kind", "request"), ("title", words)];
     url::with_query("/ask", pairs)
 }
 
-/// Returns what people look for and nobody shares.
+/// Returns the page of searches that found nothing.
 pub(crate) fn sought(frame: &Frame, sought: &[Sought]) -> Markup {
     let files = Files { frame, agency: None };
     let main = html! {

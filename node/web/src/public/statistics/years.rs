@@ -10,7 +10,7 @@ use crate::components::layout::Frame;
 use crate::i18n::insight as say;
 use crate::i18n::language::Localised as _;
 
-/// How many years are shown; what is older is in the file.
+/// How many years are shown. The CSV file also has the older ones.
 const YEARS_SHOWN: usize = 20;
 
 /// Shows in which years datasets were last changed.
@@ -54,7 +54,7 @@ pub(super) fn years(frame: &Frame, report: &InsightReport, files: &Files<'_>) ->
     }
 }
 
-/// Returns how many datasets do not say when they were changed.
+/// Returns how many datasets have no modification date.
 fn undated(report: &InsightReport) -> u64 {
     let dated: u64 = report.changed_in.iter().map(|year| year.datasets).sum();
     report.datasets.saturating_sub(dated)

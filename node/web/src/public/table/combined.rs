@@ -139,7 +139,7 @@ impl Origin {
     /// Reads the origin of a row in a batch.
     pub(super) fn read(source: &CombinedTable, batch: &Batch, row: usize) -> Self {
         let cell = |name: &str| batch.table().column(name).map_or("", |column| column.value(row));
-        // A file may have several tables, so its name does not tell which one a row is from.
+        // A file may have several tables, so its name does not identify the one that a row is from.
         let (place, mut end) = (batch.places().get(row).map_or(u64::MAX, |it| u64::from(*it)), 0);
         let file = source.sources.iter().find(|file| {
             end += file.report.rows;

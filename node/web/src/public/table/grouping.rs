@@ -36,7 +36,7 @@ pub(crate) struct Choice {
 }
 
 impl Choice {
-    /// Removes the form's parameters from a question. Returns `None` if it was not submitted.
+    /// Removes the form's parameters from a query. Returns `None` if it was not submitted.
     pub(crate) fn take(question: &mut Question) -> Option<Self> {
         let word = question.take(FUNCTION)?;
         Some(Self {
@@ -114,8 +114,8 @@ pub(crate) fn operands(sheet: &Sheet) -> Vec<&Field> {
     fields
 }
 
-/// Shows a list. The chosen option is added if it is missing, because a URL can ask for more than
-/// the form offers.
+/// Shows a drop-down list. The chosen option is added if it is missing, because a URL can request
+/// more than the form offers.
 pub(crate) fn select(
     frame: &Frame,
     (name, label): (&str, Words),

@@ -244,7 +244,7 @@ impl Sheet {
         self.link_to(&self.path, frame, is_kept, added)
     }
 
-    /// The same for another page of the table.
+    /// Like [`Self::link`], for the table's page at `path`.
     pub(crate) fn link_to<'a>(
         &'a self,
         path: &str,

@@ -70,7 +70,7 @@ impl<'a> Number<'a> {
         let has_thousands = (1..=3).contains(&first.len())
             && !first.starts_with('0')
             && others.iter().all(|group| group.len() == 3);
-        // A limit is no value, and a date or a range has several numbers.
+        // A bound such as `<5` is not a value, and a date or a range has several numbers.
         let is_one = !prefix.contains(['<', '>', '≤', '≥'])
             && !suffix.starts_with([':', '/'])
             && !suffix.strip_prefix(MINUS_SIGNS).is_some_and(|it| it.starts_with(is_numeric));
@@ -89,7 +89,7 @@ impl<'a> Number<'a> {
         })
     }
 
-    /// Writes it for people. Thousands stay separated if they were.
+    /// Formats it for display. Thousands stay separated if they were.
     pub(super) fn show(&self, language: Language, groups_thousands: bool) -> String {
         let separator = match language {
             Language::Swedish => '\u{a0}',
