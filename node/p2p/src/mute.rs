@@ -13,8 +13,8 @@ use libp2p::PeerId;
 /// The maximum number of muted peers, which exceeds the number of connections.
 const MUTED_MAX: usize = 1_000;
 
-/// How many bytes a muted peer may still send before it is disconnected. It may owe this node four
-/// pages a second, which is less, and honest nodes are never muted.
+/// How many bytes a muted peer may still send before it is disconnected. This leaves room for the
+/// responses that it may owe, at four pages a second. Honest nodes are never muted.
 const FLOOD_BYTES: u64 = 128 * 1024 * 1024;
 
 /// The application score of a muted peer. Gossipsub weights it by ten, so the rest of the score

@@ -122,7 +122,7 @@ impl Network {
     /// Returns whether another dial may start, and closes a connection for it if necessary.
     ///
     /// On-demand connections may take three fifths of the outbound connections and half of the
-    /// pending ones. By default that leaves 40 and 25, about twice what the node itself uses.
+    /// pending ones. By default that leaves 40 and 25, about twice the node's own use.
     fn make_room_on_demand(&mut self, waited: Duration, now: Instant) -> bool {
         let share = |limit: u32| usize::try_from(limit).unwrap_or(usize::MAX).max(1);
         let dials = &self.on_demand.dials;

@@ -100,7 +100,7 @@ impl TokenCache {
     /// Returns the terms of a text.
     pub(crate) fn forms(&mut self, text: &str) -> &Forms {
         self.of_text.each().into_iter().for_each(String::clear);
-        // The tables of Unicode are slow, and these are most of what is not ASCII.
+        // Unicode table lookups are slow, and this range covers most non-ASCII letters.
         let parts = |c: char| !(matches!(c, 'à'..='ö') || c.is_alphanumeric());
         for word in text.split(parts).filter(|word| !word.is_empty()) {
             if word.len() >= WORD_BYTES_MAX {

@@ -1,6 +1,6 @@
 //! The removals that a node keeps, in one file for each agency.
 //!
-//! The folder lies outside the store and belongs to no federation, so it survives a lost store and
+//! The folder is outside the store and belongs to no federation, so it survives a lost store and
 //! a move, and is part of every backup.
 //!
 //! Invariants:

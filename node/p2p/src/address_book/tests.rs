@@ -361,7 +361,7 @@ fn a_book_round_trips_through_its_file_without_its_backoff() {
         let chosen = loaded.choose(taken, &near, &mut Rng::seeded(1), Instant::now());
         assert_eq!(chosen.unwrap().1, [place(&at(number))]);
     }
-    // Records signed for another federation are dropped on loading.
+    // In another federation the records are dropped, and only the addresses are loaded.
     let mut elsewhere = book();
     elsewhere.load(&path, &FederationId::open("other")).unwrap();
     assert!(elsewhere.entries.values().all(|entry| entry.record.is_none()));
