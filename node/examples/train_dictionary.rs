@@ -25,7 +25,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         std::env::args_os().nth(1).map(PathBuf::from).ok_or("usage: train_dictionary FILE")?;
     let samples: Vec<Vec<u8>> = (0..SAMPLES)
         .map(|number| {
-            // Signed, because the envelope is part of what is compressed.
+            // Signed, because the store compresses the envelope too.
             let publisher = Publisher::numbered(number);
             let statement = Statement::describe(RecordKind::Dataset, &sample::dataset(number));
             publisher.sign(Position { epoch: 0, seq: number + 1 }, &statement).bytes().to_vec()

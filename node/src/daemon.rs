@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 
 use clap::{CommandFactory as _, Parser, Subcommand};
 use clap_complete::Shell;
-use dela_core::config::{Flags, FullConfig, LogFormat};
+use dela_core::config::{Flags, FullConfig};
 use dela_core::driver::ExitReason;
 use dela_core::identity::Identity;
 use dela_core::ops::health::DataFolder;
@@ -334,11 +334,7 @@ fn run(
     beginning: Beginning,
     stop: &CancellationToken,
 ) -> ExitCode {
-    let format = match config.base.log_format {
-        LogFormat::Text => telemetry::LogFormat::Text,
-        LogFormat::Json => telemetry::LogFormat::Json,
-    };
-    if let Err(error) = telemetry::start_logging(&config.base.log, format) {
+    if let Err(error) = telemetry::start_logging(&config.base.log, config.base.log_format) {
         return fail(EXIT_USAGE, &error, &["check the `log` setting and the --log flag"]);
     }
     if let Some(warning) = config::unknown_variables() {
@@ -440,10 +436,11 @@ async fn run_with_restarts(
             Err(error) => return Err(error),
         }
         beginning = Beginning::Usual;
+        let restarted = restart(program, &config, beginning, &supervisor, handover);
         node = tokio::select! {
             () = &mut stopping => return Ok(()),
             () = stop.cancelled() => return Ok(()),
-            node = restart(program, &config, beginning, &supervisor, handover) => match (node, former.take()) {
+            node = restarted => match (node, former.take()) {
                 (Err(error), Some(before)) => {
                     tracing::error!(%error, "the new settings failed; using the previous ones");
                     data.note_reload(false);

@@ -255,9 +255,9 @@ impl Node {
         async move { place.left().await }
     }
 
-    /// Stops the node. Waits for the driver, which disconnects the peers and flushes the store, then
-    /// for the HTTP server, and then for the background tasks. Last, it saves the usage counts and
-    /// stops the search indexer. Returns the reason why the driver ended.
+    /// Stops the node. Waits for the driver, which disconnects the peers and flushes the store,
+    /// then for the HTTP server, and then for the background tasks. Last, it saves the usage counts
+    /// and stops the search indexer. Returns the reason why the driver ended.
     pub async fn stop(mut self) -> Result<ExitReason, StartError> {
         self.handover = None;
         self.tasks.token().cancel();

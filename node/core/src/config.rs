@@ -15,6 +15,7 @@ use figment::error::Kind;
 use figment::providers::{Env, Format as _, Serialized, Toml};
 use figment::value::{Dict, Map};
 use figment::{Figment, Metadata, Profile, Provider};
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use crate::combined::CombinedSettings;
@@ -28,6 +29,8 @@ use crate::site::{
     AccessibilitySettings, Authority, MapSettings, Site, SiteError, SiteSettings, Tiles,
 };
 use crate::values::SearchSettings;
+
+pub use crate::telemetry::LogFormat;
 
 /// The name of the settings file in the data folder.
 pub const FILE_NAME: &str = "delad.toml";
@@ -102,16 +105,9 @@ pub struct Config {
     pub webhook: WebhookSettings,
 }
 
-const OUTBOUND: &str = "outbound";
-const REPLICAS: &str = "replicas";
-const SEARCH: &str = "search";
-const COMBINED: &str = "combined";
-const MAP: &str = "map";
-const OIDC: &str = "oidc";
-const ACCESSIBILITY: &str = "accessibility";
-
 /// The keys of the tables that [`Config`] does not have.
-const LATER_TABLES: [&str; 7] = [OUTBOUND, REPLICAS, SEARCH, COMBINED, MAP, OIDC, ACCESSIBILITY];
+const LATER_TABLES: [&str; 7] =
+    ["outbound", "replicas", "search", "combined", "map", "oidc", "accessibility"];
 
 /// All settings of a node: [`Config`], whose fields are fixed by its release, and the later ones.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
@@ -146,23 +142,17 @@ impl FullConfig {
     /// Loads all settings, from the same places as [`Config::load`].
     pub fn load(file: Option<&Path>, flags: &Flags) -> Result<Self, ConfigError> {
         let base = Config::load(file, flags)?;
-        let tables = Figment::from(Serialized::default(OUTBOUND, OutboundSettings::default()))
-            .merge(Serialized::default(REPLICAS, ReplicaSettings::default()))
-            .merge(Serialized::default(SEARCH, SearchSettings::default()))
-            .merge(Serialized::default(COMBINED, CombinedSettings::default()))
-            .merge(Serialized::default(MAP, MapSettings::default()))
-            .merge(Serialized::default(OIDC, OidcSettings::default()))
-            .merge(Serialized::default(ACCESSIBILITY, AccessibilitySettings::default()))
-            .merge(Toml::file(places(file, flags)?.1))
-            .merge(variables());
-        let outbound = tables.extract_inner(OUTBOUND).map_err(Box::new)?;
-        let replicas = tables.extract_inner(REPLICAS).map_err(Box::new)?;
-        let search = tables.extract_inner(SEARCH).map_err(Box::new)?;
-        let combined = tables.extract_inner(COMBINED).map_err(Box::new)?;
-        let map = tables.extract_inner(MAP).map_err(Box::new)?;
-        let oidc = tables.extract_inner(OIDC).map_err(Box::new)?;
-        let accessibility = tables.extract_inner(ACCESSIBILITY).map_err(Box::new)?;
-        let config = Self { base, outbound, replicas, search, combined, map, oidc, accessibility };
+        let sources = Figment::from(Toml::file(places(file, flags)?.1)).merge(variables());
+        let config = Self {
+            base,
+            outbound: table(&sources, "outbound")?,
+            replicas: table(&sources, "replicas")?,
+            search: table(&sources, "search")?,
+            combined: table(&sources, "combined")?,
+            map: table(&sources, "map")?,
+            oidc: table(&sources, "oidc")?,
+            accessibility: table(&sources, "accessibility")?,
+        };
         config.replicas()?;
         config.site()?;
         Ok(config)
@@ -170,8 +160,7 @@ impl FullConfig {
 
     /// Validates the `site`, `map` and `accessibility` settings, and reads the files they name.
     pub fn site(&self) -> Result<Site, ConfigError> {
-        let authority = Authority::read(&self.accessibility)
-            .map_err(|message| ConfigError::Invalid(Box::new(message.into())))?;
+        let authority = Authority::read(&self.accessibility).map_err(invalid)?;
         Ok(self.base.site()?.with_tiles(self.tiles()?).with_authority(authority))
     }
 
@@ -180,24 +169,23 @@ impl FullConfig {
     pub fn oidc(&self) -> Result<Option<crate::oidc::Provider>, ConfigError> {
         let (data, public_url) = (&self.base.data, self.base.public_url.as_deref());
         crate::oidc::Provider::new(&self.oidc, data, public_url, &self.outbound)
-            .map_err(|error| ConfigError::Invalid(Box::new(error.to_string().into())))
+            .map_err(|error| invalid(error.to_string()))
     }
 
     /// Validates the `map` settings, and returns the tile server if they name one.
     pub fn tiles(&self) -> Result<Option<Tiles>, ConfigError> {
-        self.map.validate().map_err(|message| ConfigError::Invalid(Box::new(message.into())))
+        self.map.validate().map_err(invalid)
     }
 
     /// Validates the `replicas` settings, and returns them.
     pub fn replicas(&self) -> Result<ReplicaSettings, ConfigError> {
-        let checked = self.replicas.validate().map(|()| self.replicas);
-        checked.map_err(|message| ConfigError::Invalid(Box::new(message.into())))
+        self.replicas.validate().map(|()| self.replicas).map_err(invalid)
     }
 
     /// Validates the `outbound` settings, and reads the files that they name.
     pub fn outbound(&self) -> Result<Outbound, ConfigError> {
         Outbound::read(&self.outbound, self.base.proxy()?.as_deref(), &self.base.data)
-            .map_err(|message| ConfigError::Invalid(Box::new(message.into())))
+            .map_err(invalid)
     }
 }
 
@@ -218,6 +206,19 @@ impl<P: Provider> Provider for BaseOnly<P> {
     }
 }
 
+/// Extracts one of the [`LATER_TABLES`], with defaults for the keys that `sources` lack.
+fn table<T>(sources: &Figment, key: &str) -> Result<T, ConfigError>
+where
+    T: Default + Serialize + DeserializeOwned,
+{
+    let merged = Figment::from(Serialized::default(key, T::default())).merge(sources.clone());
+    Ok(merged.extract_inner(key).map_err(Box::new)?)
+}
+
+fn invalid(message: String) -> ConfigError {
+    ConfigError::Invalid(Box::new(message.into()))
+}
+
 fn variables() -> Env {
     Env::prefixed("DELA_").filter(|key| is_setting(key.as_str()))
 }
@@ -231,17 +232,6 @@ fn with_all_keys(mut error: figment::Error) -> Box<figment::Error> {
         *keys = KEYS.get_or_init(|| keys.iter().copied().chain(LATER_TABLES).collect()).as_slice();
     }
     Box::new(error)
-}
-
-/// The format of log lines.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub enum LogFormat {
-    /// Human-readable text.
-    #[default]
-    Text,
-    /// One JSON object per line.
-    Json,
 }
 
 impl Default for Config {
@@ -429,9 +419,7 @@ impl Config {
         config.site()?;
         Ok(config)
     }
-}
 
-impl Config {
     /// Returns the private networks that sources may be in.
     pub fn source_networks(&self) -> Result<Networks, ConfigError> {
         networks("source_networks", &self.source_networks)

@@ -564,7 +564,10 @@ impl Driver {
             Event::Blamed { peer, reason } => {
                 tracing::debug!(peer.id = %peer.short(), reason, "peer violated the protocol");
             }
-            Event::CutOff { peer } => self.block(peer),
+            Event::CutOff { peer } => {
+                tracing::info!(peer.id = %peer, "peer cut off after three protocol violations");
+                self.network.block(peer);
+            }
             Event::Throttled { peer, budget, until } => self.throttle(peer, budget, until),
             Event::Verified { agency, records, refused } => {
                 tracing::debug!(agency.id = %agency.short(), records, refused, "signatures checked");
@@ -635,11 +638,6 @@ impl Driver {
         }
     }
 
-    fn block(&mut self, peer: NodeId) {
-        tracing::info!(peer.id = %peer, "peer cut off after three protocol violations");
-        self.network.block(peer);
-    }
-
     fn throttle(&mut self, peer: NodeId, budget: Budget, until: Timestamp) {
         tracing::info!(peer.id = %peer.short(), ?budget, "peer exceeded a rate limit");
         if matches!(budget, Budget::Announcements | Budget::Checks) {
@@ -668,15 +666,12 @@ impl Driver {
     }
 
     fn cut_off(&self) -> Vec<api::CutOff> {
-        let mut cut_off: Vec<_> = self
-            .replica
-            .cut_offs()
-            .map(|one| api::CutOff {
-                node: one.node,
-                at: one.at,
-                strikes: one.strikes.iter().map(strike).collect(),
-            })
-            .collect();
+        let view = self.replica.cut_offs().map(|one| api::CutOff {
+            node: one.node,
+            at: one.at,
+            strikes: one.strikes.iter().map(strike).collect(),
+        });
+        let mut cut_off: Vec<_> = view.collect();
         cut_off.reverse();
         cut_off
     }
@@ -691,14 +686,6 @@ impl Driver {
 
     fn applications(&self) -> Vec<(Card, Timestamp)> {
         self.replica.applications().map(|(card, since)| (card.clone(), since)).collect()
-    }
-
-    fn counts(&self) -> Counts {
-        Counts {
-            replica: self.replica.totals(),
-            bytes: self.network.bytes_total(),
-            dropped: self.network.dropped(),
-        }
     }
 
     /// Updates the alerts, and sends a new status snapshot.
@@ -723,7 +710,11 @@ impl Driver {
             peers: self.peers.values().map(|peer| self.with_account(peer)).collect(),
             cut_off: self.cut_off(),
             throttled: self.throttled(),
-            counts: self.counts(),
+            counts: Counts {
+                replica: self.replica.totals(),
+                bytes: self.network.bytes_total(),
+                dropped: self.network.dropped(),
+            },
             behind: count(self.replica.behind()),
             withheld: self.replica.withheld(),
             recovery,

@@ -163,8 +163,8 @@ impl Identity {
         let publishing = key_file::read(&path, key_passphrase)?;
         let signer = Signer::new(&agency, publishing.clone());
         let signer = signer.ok_or(IdentityError::OtherKey { path })?;
-        let node = key(&folder.join(NODE_KEY), None)?;
-        let council = key(&folder.join(COUNCIL_KEY), key_passphrase)?;
+        let node = key_file::read_or_create(&folder.join(NODE_KEY), None)?;
+        let council = key_file::read_or_create(&folder.join(COUNCIL_KEY), key_passphrase)?;
         // Clients receive this path, and have other working directories.
         let token_file = folder.join(TOKEN);
         let token_file = std::path::absolute(&token_file).unwrap_or(token_file);
@@ -275,7 +275,7 @@ impl Rotation {
         if let Some(recovery) = recovery {
             recovery.name_in(&mut keys)?;
         }
-        write_key(&coming, &next_key, passphrase)?;
+        key_file::write_key(&coming, &next_key, passphrase)?;
         let statement = agency.sign_rotation(&keys, &present, &key);
         let path = rotation_file(folder, agency.statements().len());
         agency
@@ -309,8 +309,8 @@ fn create(
     passphrase: Option<&Passphrase>,
     now: Timestamp,
 ) -> Result<(), IdentityError> {
-    let agency = key(&folder.join(AGENCY_KEY), passphrase)?;
-    let next = key(&folder.join(NEXT_KEY), passphrase)?;
+    let agency = key_file::read_or_create(&folder.join(AGENCY_KEY), passphrase)?;
+    let next = key_file::read_or_create(&folder.join(NEXT_KEY), passphrase)?;
     let inception = Keys {
         key: agency.public(),
         next_key_commitment: next.public().commitment(),
@@ -322,26 +322,8 @@ fn create(
     Ok(key_file::write(&folder.join(INCEPTION), &statement, 0o644)?)
 }
 
-/// Reads a key, generating it first if the file is missing.
-fn key(path: &Path, passphrase: Option<&Passphrase>) -> Result<SecretKey, IdentityError> {
-    if !path.exists() {
-        write_key(path, &key_file::draw()?, passphrase)?;
-    }
-    Ok(key_file::read(path, passphrase)?)
-}
-
-fn write_key(
-    path: &Path,
-    key: &SecretKey,
-    passphrase: Option<&Passphrase>,
-) -> Result<(), IdentityError> {
-    let text = key_file::to_text(key, passphrase)?;
-    Ok(key_file::write(path, text.as_bytes(), 0o600)?)
-}
-
 fn at(path: &Path) -> impl FnOnce(io::Error) -> IdentityError {
-    let path = path.to_owned();
-    move |source| IdentityError::File { path, source }
+    move |source| IdentityError::File { path: path.to_owned(), source }
 }
 
 #[cfg(test)]

@@ -1,5 +1,5 @@
-//! The operator's policy: allowlists and blocklists that limit what this node accepts, regardless
-//! of the federation's decisions. Each list is stored in a file.
+//! The operator's policy: allowlists and blocklists that limit the records that this node accepts,
+//! regardless of the federation's decisions. Each list is stored in a file.
 //!
 //! Invariant: the policy in force always matches the files. A rejected policy changes neither.
 

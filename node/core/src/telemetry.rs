@@ -7,7 +7,6 @@ use core::time::Duration;
 use std::collections::BTreeMap;
 use std::io::{self, IsTerminal as _};
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 
 use dela_protocol::api::{
     HealthReport, HealthState, NodeState, PartHealth, Source, Status, TroubleKind,
@@ -21,6 +20,7 @@ use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
 use prometheus_client::registry::Registry;
+use serde::{Deserialize, Serialize};
 use tracing_subscriber::EnvFilter;
 use tracing_subscriber::filter::ParseError;
 use tracing_subscriber::util::{SubscriberInitExt as _, TryInitError};
@@ -35,12 +35,14 @@ mod samples;
 use combined::{CombinedFigures, CombinedMetrics};
 use problems::ProblemMetrics;
 use replicas::{ReplicaFigures, ReplicaMetrics};
+use samples::{Sample, SampledMetrics, register};
 
 /// The media type of [`Metrics::encode`].
 pub const METRICS_MEDIA_TYPE: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 
 /// The format of log lines.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
 pub enum LogFormat {
     /// Human-readable text.
     #[default]
@@ -143,7 +145,7 @@ pub struct Counts {
 
 impl Counts {
     /// Returns each counter's name, help text and value.
-    fn all(&self) -> [(&'static str, &'static str, u64); 13] {
+    fn all(&self) -> [Sample; 13] {
         let Self { replica, bytes, dropped } = self;
         [
             (
@@ -190,8 +192,10 @@ pub struct Metrics {
     requests: Family<RequestLabels, Counter>,
     seconds: Seconds,
     uses: Family<UseLabels, Counter>,
-    gauges: Gauges,
-    counters: Vec<Counter>,
+    status: SampledMetrics,
+    alerts: Family<AlertLabels, Gauge>,
+    health: Family<HealthLabels, Gauge>,
+    traffic: SampledMetrics,
     sources: SourceGauges,
     replicas: ReplicaMetrics,
     combined: CombinedMetrics,
@@ -205,7 +209,7 @@ struct SourceLabels {
 }
 
 /// The gauges of the harvest sources, which are set at each scrape.
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone)]
 struct SourceGauges {
     age: Family<SourceLabels, Gauge>,
     failures: Family<SourceLabels, Gauge>,
@@ -214,28 +218,18 @@ struct SourceGauges {
 }
 
 impl SourceGauges {
-    fn register(&self, registry: &mut Registry) {
-        for (name, help, gauge) in [
-            (
-                "source_age_seconds",
-                "Seconds since the source was last harvested successfully, or else since it was \
-                 added",
-                &self.age,
-            ),
-            ("source_failures", "Consecutive failed harvests of the source", &self.failures),
-            (
-                "source_missing",
-                "Records that have disappeared from the source but are still published",
-                &self.missing,
-            ),
-            (
-                "source_suspicious",
-                "1 if so many records disappeared from the source that withdrawing them needs \
-                 approval",
-                &self.suspicious,
-            ),
-        ] {
-            registry.register(name, help, gauge.clone());
+    fn register(registry: &mut Registry) -> Self {
+        let age =
+            "Seconds since the source was last harvested successfully, or else since it was added";
+        let failures = "Consecutive failed harvests of the source";
+        let missing = "Records that have disappeared from the source but are still published";
+        let suspicious =
+            "1 if so many records disappeared from the source that withdrawing them needs approval";
+        Self {
+            age: register(registry, "source_age_seconds", age),
+            failures: register(registry, "source_failures", failures),
+            missing: register(registry, "source_missing", missing),
+            suspicious: register(registry, "source_suspicious", suspicious),
         }
     }
 
@@ -260,46 +254,30 @@ impl SourceGauges {
     }
 }
 
-/// The gauges of the node's status, which are set at each scrape.
-#[derive(Debug, Clone, Default)]
-struct Gauges {
-    ready: Gauge,
-    recovering: Gauge,
-    agencies: Gauge,
-    datasets: Gauge,
-    records: Gauge,
-    peers: Gauge,
-    behind: Gauge,
-    search_behind: Gauge,
-    sequence: Gauge,
-    trouble: Family<AlertLabels, Gauge>,
-    health: Family<HealthLabels, Gauge>,
-}
-
-impl Gauges {
-    fn register(&self, registry: &mut Registry) {
-        for (name, help, gauge) in [
-            ("ready", "1 if the node holds every record that has been announced", &self.ready),
-            ("recovering", "1 if the node is recovering its own catalogue", &self.recovering),
-            ("agencies", "Agencies in the index", &self.agencies),
-            ("datasets", "Datasets in the index, excluding withdrawn ones", &self.datasets),
-            ("records", "Records of all kinds in the index, excluding withdrawals", &self.records),
-            ("peers", "Connected peers", &self.peers),
-            ("behind", "Agencies with announced records that are not fetched yet", &self.behind),
-            (
-                "search_behind",
-                "Changes waiting to be added to the search index",
-                &self.search_behind,
-            ),
-            ("own_sequence", "Sequence number of this agency's catalogue", &self.sequence),
-        ] {
-            registry.register(name, help, gauge.clone());
-        }
-        let help = "1 while an alert of this kind is active";
-        registry.register("trouble", help, self.trouble.clone());
-        let help = "Result of each health check: 0 good, 1 unknown, 2 warning, 3 bad";
-        registry.register("health", help, self.health.clone());
-    }
+/// Returns the gauges of the node's status, which are all zero without one.
+fn status_gauges(status: Option<&Status>) -> [Sample; 9] {
+    let of = |value: fn(&Status) -> u64| status.map_or(0, value);
+    let is = |state| u64::from(status.is_some_and(|status| status.state == state));
+    let sequence = of(|it| it.position.map_or(0, |position| position.seq));
+    [
+        ("ready", "1 if the node holds every record that has been announced", is(NodeState::Ready)),
+        ("recovering", "1 if the node is recovering its own catalogue", is(NodeState::Recovering)),
+        ("agencies", "Agencies in the index", of(|it| it.agencies)),
+        ("datasets", "Datasets in the index, excluding withdrawn ones", of(|it| it.datasets)),
+        (
+            "records",
+            "Records of all kinds in the index, excluding withdrawals",
+            of(|it| it.records),
+        ),
+        ("peers", "Connected peers", of(|it| it.peers)),
+        ("behind", "Agencies with announced records that are not fetched yet", of(|it| it.behind)),
+        (
+            "search_behind",
+            "Changes waiting to be added to the search index",
+            of(|it| it.search_behind),
+        ),
+        ("own_sequence", "Sequence number of this agency's catalogue", sequence),
+    ]
 }
 
 impl Default for Metrics {
@@ -312,49 +290,30 @@ impl Metrics {
     /// Registers all metrics, at zero.
     pub fn new() -> Self {
         let mut registry = Registry::with_prefix("dela");
-        let requests = Family::default();
-        registry.register(
-            "http_requests",
-            "HTTP requests, by method, route and status",
-            requests.clone(),
-        );
+        let help = "HTTP requests, by method, route and status";
+        let requests = register(&mut registry, "http_requests", help);
         let seconds: Seconds = Family::new_with_constructor(histogram);
-        registry.register(
-            "http_request_seconds",
-            "HTTP response time in seconds, by route",
-            seconds.clone(),
-        );
-        let uses = Family::default();
-        registry.register(
-            "data_uses",
-            "Dataset page views (opened), file downloads (files) and table queries (tables)",
-            uses.clone(),
-        );
-        let gauges = Gauges::default();
-        gauges.register(&mut registry);
-        let counters = Counts::default().all().map(|(name, help, _)| {
-            let counter = Counter::default();
-            registry.register(name, help, counter.clone());
-            counter
-        });
-        let counters = counters.into();
-        let sources = SourceGauges::default();
-        sources.register(&mut registry);
-        let replicas = ReplicaMetrics::register(&mut registry);
-        let combined = CombinedMetrics::register(&mut registry);
-        let problems = ProblemMetrics::register(&mut registry);
-        let registry = Arc::new(Mutex::new(registry));
+        let help = "HTTP response time in seconds, by route";
+        registry.register("http_request_seconds", help, seconds.clone());
+        let help = "Dataset page views (opened), file downloads (files) and table queries (tables)";
+        let uses = register(&mut registry, "data_uses", help);
+        let status = SampledMetrics::register(&mut registry, &status_gauges(None), &[]);
+        let alerts = register(&mut registry, "trouble", "1 while an alert of this kind is active");
+        let help = "Result of each health check: 0 good, 1 unknown, 2 warning, 3 bad";
+        // The fields are registered, and so exported, in this order.
         Self {
-            registry,
             requests,
             seconds,
             uses,
-            gauges,
-            counters,
-            sources,
-            replicas,
-            combined,
-            problems,
+            status,
+            alerts,
+            health: register(&mut registry, "health", help),
+            traffic: SampledMetrics::register(&mut registry, &[], &Counts::default().all()),
+            sources: SourceGauges::register(&mut registry),
+            replicas: ReplicaMetrics::register(&mut registry),
+            combined: CombinedMetrics::register(&mut registry),
+            problems: ProblemMetrics::register(&mut registry),
+            registry: Arc::new(Mutex::new(registry)),
         }
     }
 
@@ -376,7 +335,7 @@ impl Metrics {
 
     /// Sets the result of one health check.
     pub fn set_health(&self, part: &str, state: HealthState) {
-        let gauge = self.gauges.health.get_or_create(&HealthLabels { part: part.to_owned() });
+        let gauge = self.health.get_or_create(&HealthLabels { part: part.to_owned() });
         gauge.set(match state {
             HealthState::Good => 0,
             HealthState::Unknown => 1,
@@ -387,7 +346,7 @@ impl Metrics {
 
     /// Removes the result of a health check that is reported only while it has a problem.
     pub fn remove_health(&self, part: &str) {
-        self.gauges.health.remove(&HealthLabels { part: part.to_owned() });
+        self.health.remove(&HealthLabels { part: part.to_owned() });
     }
 
     /// Lets another part of the node register metrics of its own.
@@ -416,29 +375,16 @@ impl Metrics {
         sources: &[Source],
         health: &HealthReport,
     ) -> String {
-        let set = |gauge: &Gauge, value: u64| {
-            gauge.set(i64::try_from(value).unwrap_or(i64::MAX));
-        };
-        set(&self.gauges.ready, u64::from(status.state == NodeState::Ready));
-        set(&self.gauges.recovering, u64::from(status.state == NodeState::Recovering));
-        set(&self.gauges.agencies, status.agencies);
-        set(&self.gauges.datasets, status.datasets);
-        set(&self.gauges.records, status.records);
-        set(&self.gauges.peers, status.peers);
-        set(&self.gauges.behind, status.behind);
-        set(&self.gauges.search_behind, status.search_behind);
-        set(&self.gauges.sequence, status.position.map_or(0, |position| position.seq));
+        self.status.set(&status_gauges(Some(status)), &[]);
         for kind in TroubleKind::ALL {
             let is_there = status.troubles.iter().any(|trouble| trouble.kind == kind);
-            let gauge = self.gauges.trouble.get_or_create(&AlertLabels { kind: kind.name() });
+            let gauge = self.alerts.get_or_create(&AlertLabels { kind: kind.name() });
             gauge.set(i64::from(is_there));
         }
         for PartHealth { part, state, .. } in &health.parts {
             self.set_health(part.name(), *state);
         }
-        for (counter, (_, _, value)) in self.counters.iter().zip(counts.all()) {
-            counter.inner().store(value, Ordering::Relaxed);
-        }
+        self.traffic.set(&[], &counts.all());
         self.sources.set(sources, health.examined_at);
         let registry = self.registry.lock();
         let mut text = String::new();

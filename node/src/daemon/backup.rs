@@ -34,7 +34,7 @@ mod records;
 mod restore;
 
 use earlier::RescuedEdition;
-pub(super) use records::address_of;
+pub(super) use records::{address_of, connectable};
 pub(super) use restore::{RestoreArgs, restore};
 
 /// The first entry of a backup, with its [`BackupMetadata`].
@@ -574,8 +574,7 @@ fn is_backup(file: &Path) -> bool {
 }
 
 fn at(path: &Path) -> impl FnOnce(io::Error) -> BackupError {
-    let path = path.to_owned();
-    move |source| BackupError::File { path, source }
+    move |source| BackupError::File { path: path.to_owned(), source }
 }
 
 #[cfg(test)]

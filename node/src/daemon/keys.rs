@@ -11,10 +11,11 @@ use clap::Subcommand;
 use dela_core::config::Config;
 use dela_core::identity;
 use dela_core::identity::key_file::{FileSet, KeyFileError, Passphrase};
-use dela_core::identity::{Identity, IdentityError, key_check, key_file};
+use dela_core::identity::{Identity, key_check, key_file};
 use dela_os::data_folder;
 use dela_protocol::agency::{Agency, Change};
-use dela_store::StoreError;
+
+use super::offline_commands::CommandError;
 
 /// The subcommands of `delad keys`.
 #[derive(Debug, Subcommand)]
@@ -35,27 +36,10 @@ pub(super) enum KeysCommand {
     Decrypt,
 }
 
-/// Why `delad keys` failed.
-#[derive(Debug, thiserror::Error)]
-pub(super) enum KeysError {
-    /// The agency's identity cannot be read.
-    #[error(transparent)]
-    Identity(#[from] IdentityError),
-    /// A key file or a passphrase is unusable.
-    #[error(transparent)]
-    Key(#[from] KeyFileError),
-    /// The data folder cannot be locked.
-    #[error(transparent)]
-    Store(#[from] StoreError),
-    /// The data folder has no agency.
-    #[error("there is no agency in {0} yet: start delad or run `delad init` to create one")]
-    None(PathBuf),
-}
-
 /// Runs the subcommand, and returns the text to print.
-pub(super) fn run(config: &Config, what: Option<&KeysCommand>) -> Result<String, KeysError> {
+pub(super) fn run(config: &Config, what: Option<&KeysCommand>) -> Result<String, CommandError> {
     if !Identity::exists(&config.data) {
-        return Err(KeysError::None(config.data.clone()));
+        return Err(CommandError::NoAgency(config.data.clone()));
     }
     match what {
         None => show(config),
@@ -67,7 +51,7 @@ pub(super) fn run(config: &Config, what: Option<&KeysCommand>) -> Result<String,
 }
 
 /// Lists the keys. Encrypted ones are opened only if that needs no prompt.
-fn show(config: &Config) -> Result<String, KeysError> {
+fn show(config: &Config) -> Result<String, CommandError> {
     let folder = &config.data;
     let passphrase = config.passphrase_file.as_deref().map(Passphrase::read).transpose()?;
     let agency = identity::stated(folder)?;
@@ -120,7 +104,7 @@ pub(super) fn statements(agency: &Agency) -> String {
     text
 }
 
-fn encrypt(config: &Config, new_file: Option<&Path>) -> Result<String, KeysError> {
+fn encrypt(config: &Config, new_file: Option<&Path>) -> Result<String, CommandError> {
     let folder = &config.data;
     let _alone = dela_store::hold(&folder.join(data_folder::STORE))?;
     key_file::finish(folder)?;
@@ -142,7 +126,7 @@ fn encrypt(config: &Config, new_file: Option<&Path>) -> Result<String, KeysError
     ))
 }
 
-fn decrypt(config: &Config) -> Result<String, KeysError> {
+fn decrypt(config: &Config) -> Result<String, CommandError> {
     let folder = &config.data;
     let _alone = dela_store::hold(&folder.join(data_folder::STORE))?;
     key_file::finish(folder)?;
@@ -162,7 +146,7 @@ fn rewrite(
     names: &[String],
     before: Option<&Passphrase>,
     after: Option<&Passphrase>,
-) -> Result<usize, KeysError> {
+) -> Result<usize, CommandError> {
     let (mut sets, mut count) = (BTreeMap::<&str, FileSet>::new(), 0);
     for name in names {
         let path = folder.join(name);
@@ -186,6 +170,7 @@ fn rewrite(
 
 #[cfg(test)]
 mod tests {
+    use dela_core::identity::IdentityError;
     use dela_protocol::time::Timestamp;
 
     use super::*;
@@ -228,7 +213,7 @@ mod tests {
             &self,
             passphrase: Option<&str>,
             new: Option<&str>,
-        ) -> Result<String, KeysError> {
+        ) -> Result<String, CommandError> {
             let new_passphrase_file = new.map(|name| self.file(name));
             run(&self.config(passphrase), Some(&KeysCommand::Encrypt { new_passphrase_file }))
         }

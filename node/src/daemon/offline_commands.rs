@@ -6,6 +6,7 @@ use std::{fs, io};
 
 use dela_core::config::Config;
 use dela_core::federation::council;
+use dela_core::identity::key_file::KeyFileError;
 use dela_core::identity::{Identity, IdentityError};
 use dela_core::membership;
 use dela_core::membership::{CurrentFederation, Invitation, Membership, MembershipError, moving};
@@ -23,10 +24,16 @@ use crate::node::{council_keys, high_water, open_identity};
 
 /// Why an offline subcommand failed.
 #[derive(Debug, thiserror::Error)]
-pub(super) enum OfflineCommandError {
+pub(super) enum CommandError {
     /// The agency's identity cannot be loaded.
     #[error(transparent)]
     Identity(#[from] IdentityError),
+    /// A key file or a passphrase is unusable.
+    #[error(transparent)]
+    Key(#[from] KeyFileError),
+    /// The data folder has no agency.
+    #[error("there is no agency in {0} yet: start delad or run `delad init` to create one")]
+    NoAgency(PathBuf),
     /// The store failed.
     #[error(transparent)]
     Store(#[from] StoreError),
@@ -64,7 +71,7 @@ pub(super) enum OfflineCommandError {
 }
 
 /// Creates the agency unless it exists, and returns the text to print.
-pub(super) fn init(config: &Config) -> Result<String, OfflineCommandError> {
+pub(super) fn init(config: &Config) -> Result<String, CommandError> {
     let _held = hold(config)?;
     let identity = identity(config)?;
     let agency = identity.agency.id();
@@ -76,20 +83,19 @@ pub(super) fn init(config: &Config) -> Result<String, OfflineCommandError> {
 }
 
 /// Writes the man pages of a command and its subcommands, and returns the text to print.
-pub(super) fn manual(command: clap::Command, folder: &Path) -> Result<String, OfflineCommandError> {
-    clap_mangen::generate_to(command, folder)
-        .map_err(|source| OfflineCommandError::File { path: folder.to_owned(), source })?;
+pub(super) fn manual(command: clap::Command, folder: &Path) -> Result<String, CommandError> {
+    clap_mangen::generate_to(command, folder).map_err(at(folder))?;
     Ok(format!("wrote the man pages to {}\n", folder.display()))
 }
 
 /// Returns the agency's card for founding a federation, as text.
-pub(super) fn card(config: &Config) -> Result<String, OfflineCommandError> {
+pub(super) fn card(config: &Config) -> Result<String, CommandError> {
     let card = keys(config)?.card(FederationId::ANY, now())?;
     Ok(format!("{}\n", membership::card_to_text(&card)))
 }
 
 /// Founds a federation, and returns its id with instructions for the other founders.
-pub(super) fn found(config: &Config, args: &FoundArgs) -> Result<String, OfflineCommandError> {
+pub(super) fn found(config: &Config, args: &FoundArgs) -> Result<String, CommandError> {
     moving::demand_unset(config.federation.as_deref(), None)?;
     let _held = hold(config)?;
     let keys = keys(config)?;
@@ -115,10 +121,9 @@ pub(super) fn found(config: &Config, args: &FoundArgs) -> Result<String, Offline
 }
 
 /// Schedules a move to the federation in an invitation, and returns the text to print.
-pub(super) fn join(config: &Config, invitation: &str) -> Result<String, OfflineCommandError> {
+pub(super) fn join(config: &Config, invitation: &str) -> Result<String, CommandError> {
     let text = match invitation {
-        "-" => io::read_to_string(io::stdin())
-            .map_err(|source| OfflineCommandError::File { path: "stdin".into(), source })?,
+        "-" => io::read_to_string(io::stdin()).map_err(at(Path::new("stdin")))?,
         text => text.to_owned(),
     };
     let invitation = Invitation::parse(&text)?;
@@ -143,7 +148,7 @@ pub(super) fn join(config: &Config, invitation: &str) -> Result<String, OfflineC
 }
 
 /// Compacts the store, and reports how much space that freed.
-pub(super) fn compact(config: &Config) -> Result<String, OfflineCommandError> {
+pub(super) fn compact(config: &Config) -> Result<String, CommandError> {
     const MEGABYTE: u64 = 1_000_000;
     let compacted =
         dela_store::compact(&config.data.join(data_folder::STORE)).map_err(store_error)?;
@@ -154,17 +159,20 @@ pub(super) fn compact(config: &Config) -> Result<String, OfflineCommandError> {
     Ok(format!("compacted the store from {before} MB to {now} MB\n"))
 }
 
-fn store_error(error: StoreError) -> OfflineCommandError {
+fn at(path: &Path) -> impl FnOnce(io::Error) -> CommandError {
+    move |source| CommandError::File { path: path.to_owned(), source }
+}
+
+fn store_error(error: StoreError) -> CommandError {
     match error {
-        StoreError::InUse { .. } => OfflineCommandError::Running,
+        StoreError::InUse { .. } => CommandError::Running,
         other => other.into(),
     }
 }
 
 /// Locks the data folder. Fails if a node is running on it.
-fn hold(config: &Config) -> Result<dela_store::Hold, OfflineCommandError> {
-    fs::create_dir_all(&config.data)
-        .map_err(|source| OfflineCommandError::File { path: config.data.clone(), source })?;
+fn hold(config: &Config) -> Result<dela_store::Hold, CommandError> {
+    fs::create_dir_all(&config.data).map_err(at(&config.data))?;
     dela_store::hold(&config.data.join(data_folder::STORE)).map_err(store_error)
 }
 
@@ -177,24 +185,23 @@ fn signing_instructions(federation: &Membership, founders: usize) -> String {
     )
 }
 
-fn keys(config: &Config) -> Result<council::Keys, OfflineCommandError> {
+fn keys(config: &Config) -> Result<council::Keys, CommandError> {
     if config.details().card().name.is_none() {
-        return Err(OfflineCommandError::NoName);
+        return Err(CommandError::NoName);
     }
     Ok(council_keys(config, &identity(config)?))
 }
 
-fn identity(config: &Config) -> Result<Identity, OfflineCommandError> {
+fn identity(config: &Config) -> Result<Identity, CommandError> {
     let mark = SledStore::begin(&high_water(config), Identity::exists(&config.data))?;
     let has_published = mark.published > Position::START;
     Ok(open_identity(config, has_published)?)
 }
 
 /// Reads a card as text. It is validated here, so that an error can name its file.
-fn read_card(path: &Path) -> Result<String, OfflineCommandError> {
-    let text = fs::read_to_string(path)
-        .map_err(|source| OfflineCommandError::File { path: path.to_owned(), source })?;
+fn read_card(path: &Path) -> Result<String, CommandError> {
+    let text = fs::read_to_string(path).map_err(at(path))?;
     membership::card_from_text(&text)
-        .map_err(|source| OfflineCommandError::CardFile { path: path.to_owned(), source })?;
+        .map_err(|source| CommandError::CardFile { path: path.to_owned(), source })?;
     Ok(text)
 }

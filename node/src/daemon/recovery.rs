@@ -23,7 +23,6 @@ use dela_core::identity::{AGENCY_KEY, INCEPTION, Identity, IdentityError, NEXT_K
 use dela_os::clock::now;
 use dela_os::{atomic_file, data_folder};
 use dela_protocol::agency::{Agency, AgencyError, Keys, RecoveryDraft, RecoveryError};
-use dela_protocol::key::SecretKey;
 use dela_store::StoreError;
 use serde::Deserialize;
 
@@ -232,8 +231,9 @@ fn begin(
     let passphrase = Passphrase::of_folder(folder, config.passphrase_file.as_deref())?;
     let keys = folder.join(FOLDER);
     fs::create_dir_all(&keys).map_err(at(&keys))?;
-    let key = new_key(&keys.join(AGENCY_KEY), passphrase.as_ref())?;
-    let next = new_key(&keys.join(NEXT_KEY), passphrase.as_ref())?;
+    // A second `begin` reuses the keys, so that an earlier draft can still be finished.
+    let key = key_file::read_or_create(&keys.join(AGENCY_KEY), passphrase.as_ref())?;
+    let next = key_file::read_or_create(&keys.join(NEXT_KEY), passphrase.as_ref())?;
     let stated = Keys {
         key: key.public(),
         next_key_commitment: next.public().commitment(),
@@ -410,18 +410,12 @@ fn stated(folder: &Path, files: &[PathBuf]) -> Result<(Agency, Option<String>), 
     let (mut all, mut name) = (Vec::new(), None);
     for path in files {
         let bytes = read(path)?;
-        match parse_agency_response(&bytes) {
-            Some(describe_draft) => {
-                all.extend(
-                    describe_draft
-                        .keys
-                        .statements
-                        .iter()
-                        .filter_map(|it| HEX.decode(it.as_bytes()).ok()),
-                );
-                name = Some(describe_draft.name);
-            }
-            None => all.push(bytes),
+        if let Ok(agency) = serde_json::from_slice::<AgencyResponse>(&bytes) {
+            let statements = agency.keys.statements.iter();
+            all.extend(statements.filter_map(|it| HEX.decode(it.as_bytes()).ok()));
+            name = Some(agency.name);
+        } else {
+            all.push(bytes);
         }
     }
     Ok((order_statements(all)?, name))
@@ -437,10 +431,6 @@ struct AgencyResponse {
 #[derive(Debug, Deserialize)]
 struct AgencyKeysResponse {
     statements: Vec<String>,
-}
-
-fn parse_agency_response(bytes: &[u8]) -> Option<AgencyResponse> {
-    serde_json::from_slice(bytes).ok()
 }
 
 /// Builds the agency from key statements in any order.
@@ -483,16 +473,6 @@ fn ensure_same_agency(folder: &Path, agency: &Agency) -> Result<(), RecoverError
     Err(RecoverError::OtherAgency { folder: folder.to_owned(), agency: there })
 }
 
-/// Reads a key, generating it first if the file is missing. A second `begin` thus reuses the keys,
-/// and an earlier draft can still be finished.
-fn new_key(path: &Path, passphrase: Option<&Passphrase>) -> Result<SecretKey, RecoverError> {
-    if !path.exists() {
-        let text = key_file::to_text(&key_file::draw()?, passphrase)?;
-        key_file::write(path, text.as_bytes(), 0o600)?;
-    }
-    Ok(key_file::read(path, passphrase)?)
-}
-
 fn to_text(draft: &RecoveryDraft) -> String {
     let mut text = PREFIX.to_owned();
     for (index, character) in BASE64.encode(&draft.encode()).chars().enumerate() {
@@ -524,8 +504,7 @@ fn read(path: &Path) -> Result<Vec<u8>, RecoverError> {
 }
 
 fn at(path: &Path) -> impl FnOnce(io::Error) -> RecoverError {
-    let path = path.to_owned();
-    move |source| RecoverError::File { path, source }
+    move |source| RecoverError::File { path: path.to_owned(), source }
 }
 
 #[cfg(test)]

@@ -1,12 +1,14 @@
 //! `delad sign-in-link`: creates a link that signs in to the web UI once.
 
-use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::net::SocketAddr;
 use std::{fs, io};
 
 use dela_core::config::FullConfig;
 use dela_core::identity::sign_in_links::SignInLinks;
 use dela_os::clock::now;
 use dela_os::data_folder;
+
+use super::backup::connectable;
 
 /// Creates a link for the node that listens at `address`, and returns its URL. The node may be
 /// running or stopped.
@@ -43,15 +45,9 @@ fn is_own(_file: &fs::Metadata) -> bool {
 }
 
 /// Returns the URL at which a browser reaches the node, without a final slash.
-fn base_url(public_url: Option<&str>, mut address: SocketAddr) -> String {
-    if let Some(url) = public_url {
-        return url.trim_end_matches('/').to_owned();
-    }
-    if address.ip().is_unspecified() {
-        let is_v4 = address.is_ipv4();
-        address.set_ip(if is_v4 { Ipv4Addr::LOCALHOST.into() } else { Ipv6Addr::LOCALHOST.into() });
-    }
-    format!("http://{address}")
+fn base_url(public_url: Option<&str>, address: SocketAddr) -> String {
+    let local = || format!("http://{}", connectable(address));
+    public_url.map_or_else(local, |url| url.trim_end_matches('/').to_owned())
 }
 
 #[cfg(test)]

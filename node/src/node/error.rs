@@ -113,15 +113,7 @@ impl StartError {
             Self::Network(_) => Some(
                 "addresses look like /ip4/192.0.2.1/tcp/4801; see --listen and --peer".to_owned(),
             ),
-            Self::Config(_)
-            | Self::Identity(_)
-            | Self::Belonging(_)
-            | Self::Policy(_)
-            | Self::Store(_)
-            | Self::Search(_)
-            | Self::Indexer(_)
-            | Self::Profile(_)
-            | Self::System { .. } => None,
+            _ => None,
         }
     }
 }

@@ -32,11 +32,11 @@ pub(super) fn start(
     let (own, copies, files) = open().map_err(system("opening the shared files"))?;
     let readers = Sandbox::new(program);
     let cache = FileCache::new(copies, index.clone(), readers.clone(), commands.clone());
-    let cache = cache.with_replicas(files.clone());
+    let cache = cache.with_replicas(files.clone()).with_tasks(tasks);
     let sources = (index.clone(), own.clone(), cache.clone());
     values::start(data, search, sources, readers.clone(), tasks)
         .map_err(system("deleting the searchable values"))?;
-    let publisher = Publisher::new(index.clone(), readers, own, commands.clone());
+    let publisher = Publisher::new(index.clone(), readers, own, commands.clone()).with_tasks(tasks);
     let parts = ReplicasParts {
         settings,
         files,

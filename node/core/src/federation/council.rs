@@ -27,6 +27,7 @@ use dela_protocol::limits::{HIDDEN_MAX, REASON_BYTES_MAX};
 use dela_protocol::time::Timestamp;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::{mpsc, oneshot};
+use tokio::task::{JoinError, spawn_blocking};
 
 use super::domain::{DomainError, Domains};
 use crate::control::command::{Command, CommandRefused};
@@ -180,6 +181,12 @@ pub enum CouncilError {
     Stopped,
 }
 
+impl From<JoinError> for CouncilError {
+    fn from(_: JoinError) -> Self {
+        Self::Stopped
+    }
+}
+
 /// The service for a node's council operations. Clones share their state.
 #[derive(Debug, Clone)]
 pub struct Council {
@@ -223,9 +230,7 @@ impl Keys {
         };
         Card::sign(&self.agency, &self.publishing, statement)
     }
-}
 
-impl Keys {
     /// Founds a federation by signing its first charter, and stores the charter. The caller decides
     /// whether the node moves to the returned federation.
     pub fn found(
@@ -373,8 +378,7 @@ impl Council {
         let recovery = recovery_keys(new)?;
         let council = self.clone();
         // The task runs to completion even if the client disconnects.
-        let rotated = tokio::spawn(async move { council.rotate_now(recovery, now).await });
-        rotated.await.map_err(|_| CouncilError::Stopped)?
+        tokio::spawn(async move { council.rotate_now(recovery, now).await }).await?
     }
 
     async fn rotate_now(
@@ -388,20 +392,15 @@ impl Council {
             (keys.folder.clone(), keys.passphrase.clone())
         };
         let rotation =
-            on_disk(move || Rotation::state(&folder, passphrase.as_ref(), recovery, now)).await?;
-        let (reply, answer) = oneshot::channel();
+            spawn_blocking(move || Rotation::state(&folder, passphrase.as_ref(), recovery, now))
+                .await??;
         let (statement, key) = (rotation.statement.clone(), rotation.key.clone());
-        let command = Command::ChangeKey { statement, key, reply };
-        let sent = self.commands.send(command).await;
-        let taken = match sent {
-            Ok(()) => answer.await.map_err(|_| CouncilError::Stopped)?,
-            Err(_) => return Err(CouncilError::Stopped),
-        };
+        let taken = self.request(|reply| Command::ChangeKey { statement, key, reply }).await?;
         if let Err(refused) = taken {
-            on_disk(move || rotation.undo()).await?;
+            spawn_blocking(move || rotation.undo()).await??;
             return Err(refused.into());
         }
-        let (agency, publishing) = on_disk(move || rotation.complete()).await?;
+        let (agency, publishing) = spawn_blocking(move || rotation.complete()).await??;
         let change = KeyChange {
             agency: agency.id(),
             key_index: agency.key_index(),
@@ -449,30 +448,31 @@ impl Council {
     pub async fn set_policy(&self, new: NodePolicy) -> Result<NodePolicy, CouncilError> {
         let council = self.clone();
         // The task runs to completion even if the client disconnects.
-        let set = tokio::spawn(async move { council.set_policy_now(new).await });
-        set.await.map_err(|_| CouncilError::Stopped)?
+        tokio::spawn(async move {
+            let policy = policy::of_replica(&new);
+            let _turn = council.changing.lock().await;
+            council.request(|reply| Command::Policy { policy, reply }).await??;
+            let folder = council.keys().folder.clone();
+            spawn_blocking(move || policy::write(&folder, &new)).await??;
+            Ok(council.policy())
+        })
+        .await?
     }
 
-    async fn set_policy_now(&self, new: NodePolicy) -> Result<NodePolicy, CouncilError> {
+    /// Sends a command to the driver, and returns its reply.
+    async fn request<T>(
+        &self,
+        command: impl FnOnce(oneshot::Sender<T>) -> Command,
+    ) -> Result<T, CouncilError> {
         let (reply, answer) = oneshot::channel();
-        let policy = policy::of_replica(&new);
-        let command = Command::Policy { policy, reply };
-        let _turn = self.changing.lock().await;
-        self.commands.send(command).await.map_err(|_| CouncilError::Stopped)?;
-        answer.await.map_err(|_| CouncilError::Stopped)??;
-        let folder = self.keys().folder.clone();
-        let kept = tokio::task::spawn_blocking(move || policy::write(&folder, &new)).await;
-        kept.map_err(|_| CouncilError::Stopped)??;
-        Ok(self.policy())
+        self.commands.send(command(reply)).await.map_err(|_| CouncilError::Stopped)?;
+        answer.await.map_err(|_| CouncilError::Stopped)
     }
 
     /// Submits acts to the driver.
     async fn take(&self, acts: &[Act]) -> Result<(), CouncilError> {
         let acts = acts.iter().map(Act::encode).collect();
-        let (reply, answer) = oneshot::channel();
-        let command = Command::Act { acts, reply };
-        self.commands.send(command).await.map_err(|_| CouncilError::Stopped)?;
-        Ok(answer.await.map_err(|_| CouncilError::Stopped)??)
+        Ok(self.request(|reply| Command::Act { acts, reply }).await??)
     }
 
     fn decision(
@@ -626,14 +626,6 @@ fn recovery_keys(new: NewKey) -> Result<Option<RecoveryKeys>, CouncilError> {
     let threshold = new.recovery_threshold.unwrap_or(more_than_half);
     let recovery = RecoveryKeys::new(threshold, keys).map_err(IdentityError::from)?;
     Ok(Some(recovery))
-}
-
-/// Runs disk work on a blocking thread.
-async fn on_disk<T: Send + 'static>(
-    work: impl FnOnce() -> Result<T, IdentityError> + Send + 'static,
-) -> Result<T, CouncilError> {
-    let done = tokio::task::spawn_blocking(work).await;
-    Ok(done.map_err(|_| CouncilError::Stopped)??)
 }
 
 /// Returns the charter in force, if it gives `key` a seat.

@@ -61,7 +61,7 @@ pub enum DomainError {
 /// The results of this node's domain checks. Clones share them.
 #[derive(Debug, Clone)]
 pub struct Domains {
-    file: Option<PathBuf>,
+    file: PathBuf,
     networks: Networks,
     outbound: Outbound,
     contact: Option<String>,
@@ -82,7 +82,7 @@ impl Domains {
         let read = fs::read(&file).ok();
         let checks = read.and_then(|bytes| serde_json::from_slice(&bytes).ok()).unwrap_or_default();
         let checks = Arc::new(Mutex::new(checks));
-        Self { file: Some(file), networks, outbound: Outbound::default(), contact, checks, stop }
+        Self { file, networks, outbound: Outbound::default(), contact, checks, stop }
     }
 
     /// Uses the operator's proxy and certificate authorities.
@@ -133,7 +133,7 @@ impl Domains {
             let oldest = checks.iter().min_by_key(|(_, check)| check.at).map(|(id, _)| *id);
             drop(oldest.and_then(|oldest| checks.remove(&oldest)));
         }
-        let Some(file) = &self.file else { return };
+        let file = &self.file;
         let written = serde_json::to_vec(&*checks).map_err(std::io::Error::from);
         if let Err(error) = written.and_then(|bytes| dela_os::atomic_file::replace(file, &bytes)) {
             tracing::warn!(

@@ -19,6 +19,7 @@ use crate::config::Config;
 use crate::query::Index;
 use crate::site::details::{self, Details, Fault, Field};
 use crate::site::{Logo, Site, profile};
+use crate::tasks::blocking;
 
 /// The agency's new details, for the driver to present to other nodes.
 #[derive(Debug, Clone)]
@@ -166,13 +167,13 @@ impl OwnDetails {
         let _turn = self.0.turn.lock().await;
         let (saved, logo) = self.validate(typed, logo)?;
         let own = self.clone();
-        let written = tokio::task::spawn_blocking(move || {
+        blocking(move || {
             details::save_logo(own.folder(), logo.as_ref())?;
             saved.save(own.folder())?;
             *own.0.state.lock() = State::new(&own.0.configured, saved, logo);
             Ok::<_, io::Error>(())
-        });
-        written.await.map_err(io::Error::other)??;
+        })
+        .await?;
         if let Err(error) = self.introduce(now).await {
             tracing::warn!(error, "saved the agency's details, but could not update its card");
         }

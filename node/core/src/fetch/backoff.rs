@@ -32,7 +32,7 @@ pub(crate) enum RunResult {
     },
 }
 
-/// Returns the time of the next run. `jitter` is a random number for jitter, so that nodes that
+/// Returns the time of the next run. `jitter` is a random number, so that nodes that
 /// started together do not all contact one server at once.
 pub(crate) fn next(now: Timestamp, every: Duration, ended: RunResult, jitter: u64) -> Timestamp {
     let wait = match ended {

@@ -158,6 +158,27 @@ pub fn read(path: &Path, passphrase: Option<&Passphrase>) -> Result<SecretKey, K
     parse(&read_secret(path)?, path, passphrase)
 }
 
+/// Reads a key, generating it first if the file is missing.
+#[doc(hidden)]
+pub fn read_or_create(
+    path: &Path,
+    passphrase: Option<&Passphrase>,
+) -> Result<SecretKey, KeyFileError> {
+    if !path.exists() {
+        write_key(path, &draw()?, passphrase)?;
+    }
+    read(path, passphrase)
+}
+
+/// Writes a key that only its owner can read, encrypted if there is a passphrase.
+pub(super) fn write_key(
+    path: &Path,
+    key: &SecretKey,
+    passphrase: Option<&Passphrase>,
+) -> Result<(), KeyFileError> {
+    write(path, to_text(key, passphrase)?.as_bytes(), 0o600)
+}
+
 /// Returns the key in a file if it is not encrypted, even if other users can read the file.
 pub fn read_plain(path: &Path) -> Option<SecretKey> {
     parse(read_text(path, |_| false).ok()?.trim(), path, None).ok()
@@ -354,8 +375,7 @@ pub fn write_new(path: &Path, text: &str) -> Result<(), KeyFileError> {
 }
 
 fn at(path: &Path) -> impl FnOnce(io::Error) -> KeyFileError {
-    let path = path.to_owned();
-    move |source| KeyFileError::File { path, source }
+    move |source| KeyFileError::File { path: path.to_owned(), source }
 }
 
 #[cfg(test)]

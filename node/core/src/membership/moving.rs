@@ -1,7 +1,7 @@
 //! Switching a node from one federation to another.
 //!
 //! All state that belongs to a federation (the store, the high-water mark, the council's acts, the
-//! search index, the address book and the history) is moved to `archive_folder/<id>`, and restored if
+//! search index, the address book and the history) is moved to `elsewhere/<id>`, and restored if
 //! the node returns. An agency that lost its high-water mark for a federation would sign two
 //! records for the same position there. Keys, sources and settings stay in place. The agency's own
 //! records are signed again in the new federation, where the old signatures are not valid.
@@ -307,8 +307,7 @@ fn archive_folder(folder: &Path, federation: &Membership) -> PathBuf {
 }
 
 fn at(path: &Path) -> impl FnOnce(io::Error) -> MembershipError {
-    let path = path.to_owned();
-    move |source| MembershipError::File { path, source }
+    move |source| MembershipError::File { path: path.to_owned(), source }
 }
 
 #[cfg(test)]

@@ -97,11 +97,7 @@ pub(super) fn unavailable(error: &dyn Error) -> SignInError {
 
 /// Returns an error's message followed by those of its causes.
 pub(super) fn with_causes(error: &dyn Error) -> String {
-    let mut messages = vec![error.to_string()];
-    let mut cause = error.source();
-    while let Some(error) = cause {
-        messages.push(error.to_string());
-        cause = error.source();
-    }
+    let chain = std::iter::successors(Some(error), |error| (*error).source());
+    let messages: Vec<String> = chain.map(ToString::to_string).collect();
     shown(&messages.join(": "))
 }

@@ -408,8 +408,8 @@ fn failure_reason(error: &FetchError) -> String {
     }
 }
 
-/// Sends new notices until the node stops. `pending_notices` returns the pending notices, or `None` if they
-/// cannot be determined now.
+/// Sends new notices until the node stops. `pending_notices` returns `None` if they cannot be
+/// determined at the moment.
 pub async fn follow(
     dispatcher: Dispatcher,
     pending_notices: impl Fn() -> Option<Vec<Notice>> + Clone + Send + 'static,

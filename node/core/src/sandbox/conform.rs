@@ -6,7 +6,7 @@
 
 use std::ffi::{OsStr, OsString};
 use std::fs::File;
-use std::io::{self, Read as _, Write};
+use std::io::{self, Write};
 use std::ops::Range;
 use std::path::Path;
 use std::process::ExitCode;
@@ -21,8 +21,8 @@ use dela_tables::{QueryError, Storage, TableFile};
 use serde::{Deserialize, Serialize};
 
 use super::allowance::Allowance;
-use super::contents::{run_worker, serve_owned};
-use super::{ReadError, Sandbox, on_thread, trailer};
+use super::contents::{run_on_thread, run_worker, serve_owned};
+use super::{ReadError, Sandbox, trailer};
 
 /// The most bytes of the outcomes of one file, which stay in memory. A report has a few KiB.
 const OUTCOMES_BYTES_MAX: u64 = 4 * 1024 * 1024;
@@ -153,12 +153,8 @@ impl Sandbox {
         let mut output = File::create(to).map_err(not_started)?;
         let Some(program) = self.program else {
             let definition = definition.clone();
-            let work = on_thread(move || {
-                let mut bytes = Vec::new();
-                (&stored).read_to_end(&mut bytes)?;
-                conform(&definition, scope, bytes, &mut output)
-            });
-            return work.await.ok_or(ReadError::Stopped)?.map_err(not_started);
+            let work = move |bytes| conform(&definition, scope, bytes, &mut output);
+            return run_on_thread(stored, work).await;
         };
         // A definition can be longer than an argument may be.
         let note = Draft::beside(to).map_err(not_started)?;

@@ -76,19 +76,12 @@ pub fn serve_contents(mut arguments: impl Iterator<Item = std::ffi::OsString>) -
         .next()
         .map_or(Ok(Allowance::SMALL), |json| serde_json::from_str(&json.to_string_lossy()));
     let Ok(allowance) = allowance else { return ExitCode::FAILURE };
-    serve_within(allowance, |file, mut to| read(file, (&name, &media_type), &how, &mut to))
+    serve_owned(allowance, |file, mut to| read(&file, (&name, &media_type), &how, &mut to))
 }
 
 /// Reads the small file that is this process's input, and writes the result of `make`.
 pub(super) fn serve_file(make: impl FnOnce(&[u8], &mut dyn Write) -> io::Result<()>) -> ExitCode {
-    serve_within(Allowance::SMALL, make)
-}
-
-fn serve_within(
-    allowance: Allowance,
-    make: impl FnOnce(&[u8], &mut dyn Write) -> io::Result<()>,
-) -> ExitCode {
-    serve_owned(allowance, |file, to| make(&file, to))
+    serve_owned(Allowance::SMALL, |file, to| make(&file, to))
 }
 
 /// Confines this process, reads its input, and writes the result of `make`.
@@ -132,6 +125,19 @@ pub(super) async fn run_worker(
     let death = WorkerExit::of(status, &said);
     tracing::warn!(?death, said, "a parser process died on a file; the node is unaffected");
     Ok(Some(death))
+}
+
+/// Passes the content of `input` to `work` on a thread, in place of a worker process.
+pub(super) async fn run_on_thread(
+    mut input: File,
+    work: impl FnOnce(Vec<u8>) -> io::Result<()> + Send + 'static,
+) -> Result<(), ReadError> {
+    let done = on_thread(move || {
+        let mut bytes = Vec::new();
+        input.read_to_end(&mut bytes)?;
+        work(bytes)
+    });
+    done.await.ok_or(ReadError::Stopped)?.map_err(ReadError::NotStarted)
 }
 
 impl Sandbox {
@@ -191,12 +197,8 @@ impl Sandbox {
         let _turn = self.turns.wait(allowance).await.ok_or(ReadError::Stopped)?;
         let Some(program) = self.program else {
             let (name, media_type, how) = (name.to_owned(), media_type.to_owned(), how.clone());
-            let work = on_thread(move || {
-                let mut bytes = Vec::new();
-                (&input).read_to_end(&mut bytes)?;
-                read(&bytes, (&name, &media_type), &how, &mut output)
-            });
-            work.await.ok_or(ReadError::Stopped)?.map_err(not_started)?;
+            let work = move |bytes: Vec<u8>| read(&bytes, (&name, &media_type), &how, &mut output);
+            run_on_thread(input, work).await?;
             return Ok((written(to).map_err(not_started)?, None));
         };
         // Instructions can be longer than an argument may be.

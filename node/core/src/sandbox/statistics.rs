@@ -5,7 +5,7 @@
 
 use std::ffi::OsString;
 use std::fs::File;
-use std::io::{self, Read as _, Write};
+use std::io::{self, Write};
 use std::path::Path;
 use std::process::ExitCode;
 
@@ -13,8 +13,8 @@ use dela_os::subprocess::Role;
 use dela_tables::pxweb::{self, Identity, Plan, ServerLimits};
 use serde::{Deserialize, Serialize};
 
-use super::contents::{run_worker, serve_file};
-use super::{ReadError, Sandbox, on_thread};
+use super::contents::{run_on_thread, run_worker, serve_file};
+use super::{ReadError, Sandbox};
 
 /// The worker's task. Each variant names its documents and its result.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -102,7 +102,7 @@ impl Sandbox {
     ) -> Result<bool, ReadError> {
         let not_started = ReadError::NotStarted;
         let open = || Ok((File::open(file)?, File::create(to)?));
-        let (mut input, mut output) = open().map_err(not_started)?;
+        let (input, mut output) = open().map_err(not_started)?;
         if let Some(program) = self.program {
             let argument = serde_json::to_string(&(task, first_bytes));
             let arguments = [argument.map_err(io::Error::other).map_err(not_started)?];
@@ -111,12 +111,7 @@ impl Sandbox {
                 return Ok(false);
             }
         } else {
-            let work = on_thread(move || {
-                let mut bytes = Vec::new();
-                input.read_to_end(&mut bytes)?;
-                task.run(&bytes, first_bytes, &mut output)
-            });
-            work.await.ok_or(ReadError::Stopped)?.map_err(not_started)?;
+            run_on_thread(input, move |bytes| task.run(&bytes, first_bytes, &mut output)).await?;
         }
         Ok(to.metadata().map_err(not_started)?.len() > 0)
     }

@@ -21,10 +21,8 @@ pub(super) struct ProblemMetrics(Family<ProblemLabels, Gauge>);
 
 impl ProblemMetrics {
     pub(super) fn register(registry: &mut Registry) -> Self {
-        let metrics = Self::default();
         let help = "Problems that need a person, by kind and state (warning or bad)";
-        registry.register("problems", help, metrics.0.clone());
-        metrics
+        Self(super::samples::register(registry, "problems", help))
     }
 
     /// Sets the counts. Each of `kinds` gets its series even if it has no problems.

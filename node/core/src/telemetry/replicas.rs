@@ -8,7 +8,7 @@ use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::Registry;
 
-use super::samples::{Sample, SampledMetrics};
+use super::samples::{Sample, SampledMetrics, register};
 
 /// The state of replicas in numbers. Each edition counts as a file.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -119,9 +119,9 @@ impl ReplicaMetrics {
     pub(super) fn register(registry: &mut Registry) -> Self {
         let zero = ReplicaFigures::default();
         let sampled = SampledMetrics::register(registry, &zero.gauges(), &zero.counters());
-        let below_target: Family<Reason, Gauge> = Family::default();
+
         let help = "This agency's editions with fewer than three verified holders, by reason";
-        registry.register("files_below_target", help, below_target.clone());
+        let below_target = register(registry, "files_below_target", help);
         let metrics = Self { sampled, below_target };
         metrics.set(&zero);
         metrics

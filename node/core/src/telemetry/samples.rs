@@ -44,10 +44,16 @@ fn register_each<M: Metric + Clone + Default>(
     registry: &mut Registry,
     samples: &[Sample],
 ) -> Vec<M> {
-    let register = |(name, help, _): &Sample| {
-        let metric = M::default();
-        registry.register(*name, *help, metric.clone());
-        metric
-    };
-    samples.iter().map(register).collect()
+    samples.iter().map(|(name, help, _)| register(registry, name, help)).collect()
+}
+
+/// Registers a new metric, and returns a handle to it.
+pub(super) fn register<M: Metric + Clone + Default>(
+    registry: &mut Registry,
+    name: &str,
+    help: &str,
+) -> M {
+    let metric = M::default();
+    registry.register(name, help, metric.clone());
+    metric
 }

@@ -63,7 +63,11 @@ pub(super) fn export(
 /// Returns the address at which the running node can be reached from this machine.
 pub(in crate::daemon) fn address_of(config: &Config) -> SocketAddr {
     let noted = fs::read_to_string(config.data.join(data_folder::HTTP_ADDRESS)).ok();
-    let mut address = noted.and_then(|text| text.trim().parse().ok()).unwrap_or(config.http);
+    connectable(noted.and_then(|text| text.trim().parse().ok()).unwrap_or(config.http))
+}
+
+/// Replaces an unspecified IP address, to which nothing can connect, with loopback.
+pub(in crate::daemon) fn connectable(mut address: SocketAddr) -> SocketAddr {
     if address.ip().is_unspecified() {
         let is_v4 = address.is_ipv4();
         address.set_ip(if is_v4 { Ipv4Addr::LOCALHOST.into() } else { Ipv6Addr::LOCALHOST.into() });

@@ -8,7 +8,6 @@ use dela_protocol::api::{HiddenEntry, HiddenList};
 use dela_protocol::dcat::Resource;
 use dela_protocol::limits::{HIDDEN_MAX, REASON_BYTES_MAX};
 use dela_protocol::time::Timestamp;
-use tokio::sync::oneshot;
 
 use super::{Council, CouncilError};
 use crate::control::command::Command;
@@ -61,7 +60,7 @@ impl Council {
     pub async fn hide(&self, entry: HiddenEntry) -> Result<HiddenEntry, CouncilError> {
         let council = self.clone();
         // The task runs to completion even if the client disconnects.
-        let hidden = tokio::spawn(async move {
+        tokio::spawn(async move {
             let _turn = council.changing.lock().await;
             let mut list = council.index.hidden().list();
             list.hidden.retain(|one| one.id != entry.id);
@@ -73,8 +72,8 @@ impl Council {
             council.index.hidden().replace(&list);
             council.reindex(&entry).await?;
             Ok(entry)
-        });
-        hidden.await.map_err(|_| CouncilError::Stopped)?
+        })
+        .await?
     }
 
     /// Unhides an entry, and returns its record from the list.
@@ -85,7 +84,7 @@ impl Council {
     pub async fn show_again(&self, name: &DatasetName) -> Result<HiddenEntry, CouncilError> {
         let entry = self.index.hidden_as(name)?;
         let council = self.clone();
-        let shown = tokio::spawn(async move {
+        tokio::spawn(async move {
             let _turn = council.changing.lock().await;
             let before = council.index.hidden().list();
             let mut list = before.clone();
@@ -98,23 +97,20 @@ impl Council {
                 return Err(error);
             }
             Ok(entry)
-        });
-        shown.await.map_err(|_| CouncilError::Stopped)?
+        })
+        .await?
     }
 
     async fn save_hidden(&self, list: HiddenList) -> Result<(), CouncilError> {
         let folder = self.keys().folder.clone();
-        let kept = tokio::task::spawn_blocking(move || Hidden::write(&folder, &list)).await;
-        Ok(kept.map_err(|_| CouncilError::Stopped)??)
+        Ok(tokio::task::spawn_blocking(move || Hidden::write(&folder, &list)).await??)
     }
 
     /// Adds an entry to the change log, so that the search index and other followers process it
     /// again.
     async fn reindex(&self, entry: &HiddenEntry) -> Result<(), CouncilError> {
-        let (reply, answer) = oneshot::channel();
-        let command = Command::Shown { agency: entry.agency, entity: entry.id, reply };
-        self.commands.send(command).await.map_err(|_| CouncilError::Stopped)?;
-        Ok(answer.await.map_err(|_| CouncilError::Stopped)??)
+        let (agency, entity) = (entry.agency, entry.id);
+        Ok(self.request(|reply| Command::Shown { agency, entity, reply }).await??)
     }
 }
 

@@ -56,10 +56,7 @@ impl Council {
 
     fn foresee(&self, motion: Option<MotionId>, acts: &[Act]) -> Result<Voted, CouncilError> {
         let present = self.index.live_federation();
-        let mut federation = Federation::clone(&present);
-        let acts: Vec<Vec<u8>> = acts.iter().map(Act::encode).collect();
-        let taken = federation.take(&acts);
-        taken.map_err(|(_, error)| CommandRefused::Refused(error.to_string()))?;
+        let federation = preview(&present, acts)?;
         let voted = self.named(report::voted(&federation, motion));
         let foresight = Foresight {
             datasets: voted.motion.as_ref().and_then(|motion| self.datasets_of(motion.agency?)),
@@ -92,4 +89,12 @@ impl Council {
             _ => None,
         }
     }
+}
+
+/// Returns a copy of a federation's state with `acts` applied.
+pub(super) fn preview(present: &Federation, acts: &[Act]) -> Result<Federation, CommandRefused> {
+    let mut federation = present.clone();
+    let acts: Vec<Vec<u8>> = acts.iter().map(Act::encode).collect();
+    federation.take(&acts).map_err(|(_, error)| CommandRefused::Refused(error.to_string()))?;
+    Ok(federation)
 }

@@ -8,8 +8,8 @@ use dela_protocol::federation::Standing;
 use dela_protocol::federation::card::Card;
 use dela_protocol::record::Statement;
 use dela_protocol::time::Timestamp;
-use tokio::sync::oneshot;
 
+use super::resigning::seat_amendment;
 use super::{CardTexts, Council, CouncilError};
 use crate::control::command::Command;
 use crate::query::Index;
@@ -53,9 +53,8 @@ impl Council {
 
     /// Publishes the agency's profile, and returns whether the node was able to.
     pub(in crate::federation) async fn publish_profile(&self, profile: Statement) -> bool {
-        let (reply, answer) = oneshot::channel();
-        let command = Command::Publish { statements: vec![profile], reply };
-        self.commands.send(command).await.is_ok() && matches!(answer.await, Ok(Ok(_)))
+        let statements = vec![profile];
+        matches!(self.request(|reply| Command::Publish { statements, reply }).await, Ok(Ok(_)))
     }
 
     /// Updates the agency's entry in the member list and its seat, if it has the only seat. A
@@ -85,17 +84,8 @@ impl Council {
         }
         let name = self.own_name();
         if seat.name != name {
-            let amend = NewMotion::Amend {
-                seats: Some(vec![own.to_string()]),
-                name: (charter.name == seat.name).then_some(name),
-                purpose: None,
-                admit: None,
-                revoke: None,
-                amend: None,
-                anyway: false,
-                guests_read: None,
-                reason: REASON.to_owned(),
-            };
+            let name = (charter.name == seat.name).then_some(name);
+            let amend = seat_amendment(vec![own.to_string()], name, false, REASON);
             self.move_motion(amend, now).await?;
         }
         Ok(())

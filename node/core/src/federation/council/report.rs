@@ -45,6 +45,10 @@ impl Council {
             let domain = &member.card.statement().domain;
             self::member(&federation, id, member, self.domains.last(id, domain))
         };
+        let mut motions = motions(&federation, &federation.motions());
+        for motion in &mut motions {
+            self.name(motion);
+        }
         CouncilReport {
             federation: self.index.federation_status(),
             is_open: federation.is_open(),
@@ -58,13 +62,7 @@ impl Council {
                 refused: refused(&federation, &own),
             },
             members: federation.members().map(view).collect(),
-            motions: {
-                let mut motions = motions(&federation, &federation.motions());
-                for motion in &mut motions {
-                    self.name(motion);
-                }
-                motions
-            },
+            motions,
             applications: applications.iter().map(application).collect(),
             charters: federation
                 .charters()
@@ -73,9 +71,7 @@ impl Council {
             rivals: federation.rivals().iter().copied().collect(),
         }
     }
-}
 
-impl Council {
     /// Names a refused agency after its application, because the council has no card for it.
     fn name(&self, motion: &mut MotionView) {
         let applications = self.index.applications();
@@ -248,6 +244,7 @@ fn motion(federation: &Federation, state: &MotionState<'_>, ends: Vec<EndedView>
         Decision::Admit { .. } | Decision::Suspend { .. } => (None, None, None, None),
     };
     let count = |count: usize| u64::try_from(count).unwrap_or(u64::MAX);
+    let awaited = |seat: &&Seat| AwaitedView { agency: seat.agency, name: seat.name.clone() };
     MotionView {
         id: state.motion.id(),
         kind,
@@ -270,13 +267,9 @@ fn motion(federation: &Federation, state: &MotionState<'_>, ends: Vec<EndedView>
         votes_for: votes(&state.seats_for),
         votes_of_next: votes(&state.next_for),
         votes_against: votes(&state.seats_against),
-        awaited: state.awaited.iter().map(|seat| awaited(seat)).collect(),
+        awaited: state.awaited.iter().map(awaited).collect(),
         issued_at: statement.issued_at,
     }
-}
-
-fn awaited(seat: &Seat) -> AwaitedView {
-    AwaitedView { agency: seat.agency, name: seat.name.clone() }
 }
 
 fn votes(seats: &[(&Seat, Timestamp)]) -> Vec<VoteView> {

@@ -11,8 +11,8 @@ use dela_protocol::federation::{Act, Federation, Member, Standing};
 use dela_protocol::id::{AgencyId, MotionId};
 use dela_protocol::time::Timestamp;
 
+use super::impact::preview;
 use super::{Council, CouncilError, report};
-use crate::control::command::CommandRefused;
 
 impl Council {
     /// Previews the agency's resignation.
@@ -76,7 +76,7 @@ impl Council {
                 seats if seats.is_empty() => (None, Vec::new()),
                 seats => {
                     let (motion, acts) =
-                        self.sign_motion(amendment_with_seats(seats, new.anyway), now)?;
+                        self.sign_motion(seat_amendment(seats, None, new.anyway, ""), now)?;
                     (Some(motion), acts)
                 }
             },
@@ -92,10 +92,7 @@ impl Council {
         amendment: Option<MotionId>,
         acts: &[Act],
     ) -> Result<Resignation, CouncilError> {
-        let mut federation = Federation::clone(&self.index.live_federation());
-        let acts: Vec<Vec<u8>> = acts.iter().map(Act::encode).collect();
-        let taken = federation.take(&acts);
-        taken.map_err(|(_, error)| CommandRefused::Refused(error.to_string()))?;
+        let federation = preview(&self.index.live_federation(), acts)?;
         Ok(Resignation {
             agency: self.index.own(),
             name: self.own_name(),
@@ -115,17 +112,22 @@ fn remaining_seats(federation: &Federation, charter: &Charter, own: &AgencyId) -
     seats.filter(stays).map(|agency| agency.to_string()).collect()
 }
 
-/// Returns an amendment that leaves only these seats on the council.
-fn amendment_with_seats(seats: Vec<String>, anyway: bool) -> NewMotion {
+/// Returns an amendment that leaves only these seats on the council, and may rename the federation.
+pub(super) fn seat_amendment(
+    seats: Vec<String>,
+    name: Option<String>,
+    anyway: bool,
+    reason: &str,
+) -> NewMotion {
     NewMotion::Amend {
         seats: Some(seats),
-        name: None,
+        name,
         purpose: None,
         admit: None,
         revoke: None,
         amend: None,
         anyway,
         guests_read: None,
-        reason: String::new(),
+        reason: reason.to_owned(),
     }
 }
