@@ -1,0 +1,230 @@
+//! Tests that back up a data folder and restore it.
+
+use super::*;
+
+/// A machine with a data folder, and room for a backup beside it.
+struct Machine(tempfile::TempDir);
+
+impl Machine {
+    fn new() -> Self {
+        let machine = Self(tempfile::tempdir().unwrap());
+        Identity::open(&machine.path("data"), false, None, now()).unwrap();
+        for (name, text) in
+            [("sources/list", "källor"), ("files/one", "1;2"), ("files/two.draft", "half")]
+        {
+            let path = machine.path("data").join(name);
+            fs::create_dir_all(path.parent().unwrap()).unwrap();
+            fs::write(path, text).unwrap();
+        }
+        // A store and a high-water mark that cannot be read would leave the records out.
+        let is_read = |name: &&str| [data_folder::STORE, data_folder::HIGH_WATER].contains(name);
+        dela_store::SledStore::begin(&machine.path("data/high-water"), false).unwrap();
+        for left_out in LEFT_OUT.into_iter().filter(|name| !is_read(name)) {
+            fs::write(machine.path("data").join(left_out), "left out").unwrap();
+        }
+        machine
+    }
+
+    fn path(&self, name: &str) -> PathBuf {
+        self.0.path().join(name)
+    }
+
+    fn config(&self, data: &str) -> Config {
+        // Nothing listens on port 0.
+        let http = ([127, 0, 0, 1], 0).into();
+        Config { data: self.path(data), http, ..Config::default() }
+    }
+
+    fn back_up(&self, new_passphrase_file: Option<PathBuf>) -> Result<String, BackupError> {
+        let args = BackupArgs { file: self.path("backup.tar"), new_passphrase_file };
+        backup(None, &self.config("data"), None, &args)
+    }
+
+    fn restore(&self, data: &str) -> Result<String, BackupError> {
+        restore(&self.config(data), &RestoreArgs { file: self.path("backup.tar") })
+    }
+}
+
+#[test]
+fn a_restore_has_the_backed_up_files_and_no_others() {
+    let machine = Machine::new();
+    let before = Identity::open(&machine.path("data"), false, None, now()).unwrap();
+    let told = machine.back_up(None).unwrap();
+    assert!(told.contains("not encrypted"), "{told}");
+    // A backup replaces the one from before.
+    machine.back_up(None).unwrap();
+    machine.restore("new").unwrap();
+    let new = machine.path("new");
+    assert_eq!(fs::read_to_string(new.join("sources/list")).unwrap(), "källor");
+    assert_eq!(fs::read_to_string(new.join("files/one")).unwrap(), "1;2");
+    assert!(!new.join("files/two.draft").exists());
+    assert_ne!(fs::read_to_string(new.join(data_folder::BACKED_UP)).unwrap(), "left out");
+    for left_out in LEFT_OUT.into_iter().filter(|name| *name != data_folder::BACKED_UP) {
+        assert!(!new.join(left_out).exists(), "{left_out}");
+    }
+    let after = Identity::open(&new, false, None, now()).unwrap();
+    assert_eq!(after.agency, before.agency);
+    assert_eq!(after.node.public(), before.node.public());
+    assert_ne!(after.token, before.token);
+}
+
+#[test]
+fn replicas_are_left_out_but_their_rules_the_removals_and_the_details_are_kept() {
+    let machine = Machine::new();
+    let (data, new) = (machine.path("data"), machine.path("new"));
+    for folder in [data_folder::REPLICAS, data_folder::COPIES] {
+        fs::remove_file(data.join(folder)).unwrap();
+        fs::create_dir(data.join(folder)).unwrap();
+        fs::write(data.join(folder).join("file"), "of another agency").unwrap();
+    }
+    let kept = [
+        data_folder::REPLICA_RULES,
+        data_folder::REMOVALS,
+        data_folder::AGENCY_DETAILS,
+        data_folder::AGENCY_LOGO,
+    ];
+    for name in kept {
+        fs::write(data.join(name), name).unwrap();
+    }
+    machine.back_up(None).unwrap();
+    machine.restore("new").unwrap();
+    assert!(!new.join(data_folder::REPLICAS).exists());
+    assert!(!new.join(data_folder::COPIES).exists());
+    for name in kept {
+        assert_eq!(fs::read_to_string(new.join(name)).unwrap(), name);
+    }
+}
+
+#[test]
+fn keys_in_a_backup_are_encrypted_where_a_passphrase_is_given() {
+    let machine = Machine::new();
+    let file = machine.path("passphrase");
+    key_file::write(&file, b"hemlig\n", 0o600).unwrap();
+    let told = machine.back_up(Some(file.clone())).unwrap();
+    assert!(!told.contains("not encrypted"), "{told}");
+    assert!(!key_file::is_encrypted(&machine.path("data").join("agency.key")).unwrap());
+    machine.restore("new").unwrap();
+    for name in ["agency.key", "agency-next.key", "council.key"] {
+        assert!(key_file::is_encrypted(&machine.path("new").join(name)).unwrap(), "{name}");
+    }
+    Identity::open(&machine.path("new"), false, Some(&file), now()).unwrap();
+}
+
+#[test]
+fn nothing_is_overwritten() {
+    let machine = Machine::new();
+    fs::write(machine.path("backup.tar"), "an important letter to the council").unwrap();
+    assert!(matches!(machine.back_up(None), Err(BackupError::Taken(_))));
+    fs::remove_file(machine.path("backup.tar")).unwrap();
+    machine.back_up(None).unwrap();
+    assert!(matches!(machine.restore("data"), Err(BackupError::Occupied(_))));
+    fs::create_dir(machine.path("new")).unwrap();
+    fs::write(machine.path("new/sources"), "typed before").unwrap();
+    let told = machine.restore("new").unwrap();
+    assert!(told.contains("sources.restored"), "{told}");
+    assert_eq!(fs::read_to_string(machine.path("new/sources")).unwrap(), "typed before");
+}
+
+#[test]
+fn a_backup_of_another_agency_or_with_newer_keys_is_not_replaced() {
+    let (machine, other) = (Machine::new(), Machine::new());
+    machine.back_up(None).unwrap();
+    machine.restore("old").unwrap();
+    let rotation = identity::Rotation::state(&machine.path("data"), None, None, now());
+    rotation.unwrap().complete().unwrap();
+    machine.back_up(None).unwrap();
+    let args = BackupArgs { file: machine.path("backup.tar"), new_passphrase_file: None };
+    let mut good = fs::read(&args.file).unwrap();
+    let refusal = |config: Config| backup(None, &config, None, &args).unwrap_err();
+    assert!(matches!(refusal(other.config("data")), BackupError::OtherAgency { .. }));
+    assert!(matches!(refusal(machine.config("old")), BackupError::NewerKeys(_)));
+    assert!(fs::read(&args.file).unwrap() == good);
+
+    // Nor does the temporary file take the place of one.
+    let beside = BackupArgs { file: machine.path("b"), new_passphrase_file: None };
+    fs::write(machine.path("b.new"), &good).unwrap();
+    backup(None, &other.config("data"), None, &beside).unwrap();
+    assert!(fs::read(machine.path("b.new")).unwrap() == good);
+
+    good[512] = b'?';
+    fs::write(&args.file, good).unwrap();
+    assert!(matches!(refusal(other.config("data")), BackupError::UnknownOwner(_)));
+}
+
+#[test]
+fn a_backup_is_not_replaced_by_one_with_unusable_keys() {
+    let machine = Machine::new();
+    machine.back_up(None).unwrap();
+    let good = fs::read(machine.path("backup.tar")).unwrap();
+    let next = machine.path("data").join(identity::NEXT_KEY);
+    for content in [Some("ab".repeat(32)), Some("damaged".to_owned()), None] {
+        match content {
+            Some(content) => fs::write(&next, content).unwrap(),
+            None => fs::remove_file(&next).unwrap(),
+        }
+        assert!(matches!(machine.back_up(None), Err(BackupError::WouldLoseKeys { .. })));
+    }
+    assert!(fs::read(machine.path("backup.tar")).unwrap() == good);
+    fs::remove_file(machine.path("backup.tar")).unwrap();
+    assert!(matches!(machine.back_up(None), Err(BackupError::WithoutKeys(_))));
+}
+
+#[test]
+fn no_copy_of_a_key_is_unencrypted_in_a_backup_with_a_passphrase() {
+    let machine = Machine::new();
+    let key = fs::read_to_string(machine.path("data/agency.key")).unwrap();
+    for copy in ["agency.key.replaced", "agency.key.old", "agency.key.new", "recovery/agency.key"] {
+        key_file::write(&machine.path("data").join(copy), key.as_bytes(), 0o600).unwrap();
+    }
+    key_file::write(&machine.path("passphrase"), b"hemlig\n", 0o600).unwrap();
+    machine.back_up(Some(machine.path("passphrase"))).unwrap();
+    let archive = fs::read(machine.path("backup.tar")).unwrap();
+    assert!(!String::from_utf8_lossy(&archive).contains(key.trim()));
+    machine.restore("new").unwrap();
+    assert!(key_file::is_encrypted(&machine.path("new/recovery/agency.key")).unwrap());
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn a_full_data_disk_does_not_stop_a_backup() {
+    let machine = Machine::new();
+    // Every write to this device fails as on a full disk.
+    let draft = machine.path("data").join(format!("{}.new", receipts::RECEIPT));
+    std::os::unix::fs::symlink("/dev/full", draft).unwrap();
+    machine.back_up(None).unwrap();
+    machine.restore("new").unwrap();
+
+    let (folders, mut is_full) = (["data", "new"].map(|name| machine.path(name)), true);
+    let spooled = receipts::spool(&folders, |file| {
+        file.write_all(b"records")?;
+        if core::mem::take(&mut is_full) { Err(io::ErrorKind::StorageFull.into()) } else { Ok(()) }
+    });
+    assert_eq!(spooled.unwrap().metadata().unwrap().len(), 7);
+}
+
+#[test]
+fn an_invalid_backup_restores_nothing() {
+    let machine = Machine::new();
+    machine.back_up(None).unwrap();
+    let whole = fs::read(machine.path("backup.tar")).unwrap();
+    let mut climbing = Builder::new(Vec::new());
+    let mut header = Header::new_gnu();
+    header.set_size(0);
+    header.set_mode(0o644);
+    header.as_gnu_mut().unwrap().name[..9].copy_from_slice(b"../escape");
+    header.set_cksum();
+    climbing.append(&header, io::empty()).unwrap();
+    let climbing = [&whole[..512 * 2], &climbing.into_inner().unwrap()].concat();
+    for (what, bytes) in [
+        ("nothing", &b""[..]),
+        ("a letter", b"Hej!"),
+        ("a half", &whole[..whole.len() / 2]),
+        ("a climber", &climbing),
+    ] {
+        fs::write(machine.path("backup.tar"), bytes).unwrap();
+        let error = machine.restore("new").unwrap_err();
+        assert!(matches!(error, BackupError::Unreadable { .. }), "{what}: {error}");
+        assert_eq!(names(&machine.path("new")).unwrap(), Vec::<String>::new(), "{what}");
+        assert!(!machine.path("escape").exists());
+    }
+}
