@@ -35,11 +35,12 @@ pub(crate) struct Cli {
     pub(crate) command: Command,
 }
 
-/// Flags of every verb.
+/// The flags that every subcommand accepts.
 #[derive(Debug, Args)]
 #[command(next_help_heading = "Global options")]
 pub(crate) struct Global {
-    // `help` where an environment variable is named: it takes no backticks there.
+    // Flags that name an environment variable use `help`, because a doc comment would need
+    // backticks around it.
     #[arg(
         help = "Connect to the node at this URL [env: DELA_NODE]",
         long,
@@ -79,7 +80,7 @@ fn read_ca_file(path: &str) -> Result<Roots, CaFileError> {
     if path.is_empty() { Ok(Roots::default()) } else { Roots::with_file(Path::new(path)) }
 }
 
-/// When to colour.
+/// The values of `--color`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Color {
     /// On a terminal, unless `NO_COLOR` is set
@@ -91,10 +92,10 @@ pub(crate) enum Color {
     Never,
 }
 
-/// Where the token for writing is; flags of the verbs that write.
+/// The flags that select the API token, for subcommands that need one.
 ///
-/// Without any of them, the environment is asked (`DELA_TOKEN`,
-/// `DELA_TOKEN_FILE`, `DELA_DATA`), and then a node on this machine itself.
+/// Without any of them, the token comes from the environment (`DELA_TOKEN`, `DELA_TOKEN_FILE`,
+/// `DELA_DATA`), or else from the token file of a node on this machine.
 #[derive(Debug, Args)]
 #[command(
     next_help_heading = "API token (found automatically if you run the node on this machine)"
@@ -121,7 +122,7 @@ pub(crate) struct TokenArgs {
 }
 
 impl TokenArgs {
-    /// Returns what was named: by a flag, else by the environment.
+    /// Returns the token source from the flags, or from the environment if no flag is set.
     fn source(&self) -> TokenSource {
         let flags = TokenSource {
             token: self.token.clone(),
@@ -133,14 +134,15 @@ impl TokenArgs {
 }
 
 impl Global {
-    /// Returns a client to read with.
+    /// Returns a client for requests that need no token.
     pub(crate) fn client(&self) -> Client {
         Client::with_roots(self.node.clone(), self.ca_file.clone().unwrap_or_default())
             .with_unknown_value_log(self.unknown.clone())
             .with_waiting(if self.quiet { Waiting::Silently } else { Waiting::WithMessage })
     }
 
-    /// Returns a client to write with.
+    /// Returns a client that sends the API token, and warns if the token would leave this machine
+    /// unencrypted.
     pub(crate) fn writing_client(
         &self,
         token: &TokenArgs,
@@ -154,15 +156,15 @@ impl Global {
     }
 }
 
-/// What a command line asks for.
+/// The result of parsing the command line.
 pub(crate) enum Invocation {
-    /// Run this.
+    /// A valid command to run.
     Run(Box<Cli>),
-    /// All is said already.
+    /// The help, the version or a usage error has been printed; exit with this code.
     Exit(ExitCode),
 }
 
-/// Reads a command line; help and mistakes are told here.
+/// Parses the command line, and prints the help, the version or a usage error if there is one.
 pub(crate) fn parse(arguments: impl IntoIterator<Item = OsString>) -> Invocation {
     let arguments: Vec<OsString> = arguments.into_iter().collect();
     let error = match Cli::try_parse_from(&arguments) {
@@ -171,7 +173,7 @@ pub(crate) fn parse(arguments: impl IntoIterator<Item = OsString>) -> Invocation
     };
     let is_help = matches!(error.kind(), ErrorKind::DisplayHelp | ErrorKind::DisplayVersion);
     if is_help || error.kind() == ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand {
-        // That nobody reads the help is no failure.
+        // A closed stdout is not an error.
         drop(error.print());
         return Invocation::Exit(ExitCode::from(if is_help { 0 } else { 2 }));
     }
@@ -184,7 +186,8 @@ pub(crate) fn parse(arguments: impl IntoIterator<Item = OsString>) -> Invocation
     Invocation::Exit(ExitCode::from(2))
 }
 
-/// Returns the command that was meant, as far as it is one: `dela search`.
+/// Returns the command for the usage hint, such as `dela search`, or `dela` if no argument is a
+/// subcommand.
 fn verb(arguments: &[OsString]) -> String {
     let command = Cli::command();
     let mut words = arguments.iter().skip(1);

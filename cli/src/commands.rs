@@ -45,7 +45,7 @@ use crate::args::Cli;
 use crate::error::Error;
 use crate::output::Output;
 
-/// What to do.
+/// The subcommands.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
     Status(status::StatusArgs),
@@ -86,7 +86,7 @@ pub(crate) enum Command {
     Reference(reference::ReferenceArgs),
 }
 
-/// Runs a verb.
+/// Runs the selected subcommand.
 pub(crate) fn run(cli: Cli, output: &mut Output) -> Result<(), Error> {
     let global = &cli.global;
     match cli.command {

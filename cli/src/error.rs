@@ -11,21 +11,20 @@ use dela_protocol::api::{Finding, Problem};
 use crate::client::{ClientError, TokenError};
 use crate::output::Output;
 
-/// What kind of failure it is, by which scripts tell them apart.
+/// The class of a failure, which determines the exit code.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ErrorKind {
-    /// The node refused, or nothing was found where something was asked for.
+    /// The node refused the request, or nothing was found.
     Refused,
-    /// The command line or the configuration is wrong.
+    /// The command line or the configuration is invalid.
     Usage,
     /// No node can be reached.
     Unreachable,
-    /// Who reads our output has read enough: success, and nothing to say.
+    /// The reader of stdout closed the pipe. This counts as success, and nothing is printed.
     ClosedPipe,
 }
 
 impl ErrorKind {
-    /// Returns the exit code.
     pub(crate) const fn exit_code(self) -> u8 {
         match self {
             Self::ClosedPipe => 0,
@@ -36,16 +35,17 @@ impl ErrorKind {
     }
 }
 
-/// A failure, for the person at the keyboard.
+/// A failure to report to the user, with its location, findings and hints.
 #[derive(Debug)]
 pub(crate) struct Error {
     pub(crate) kind: ErrorKind,
-    /// Whether the node has nothing by the given name.
+    /// Whether the node has no entry with the given name.
     pub(crate) is_not_found: bool,
     message: String,
-    /// The place in a file: `catalogue.ttl:12`.
+    /// The location in a file: `catalogue.ttl:12`, or only the line until [`Self::in_file`] is
+    /// called.
     place: Option<String>,
-    /// What should be mended, and in which file.
+    /// The validation findings, which refer to `file`.
     findings: Box<[Finding]>,
     file: Option<String>,
     hints: Vec<String>,
@@ -64,22 +64,22 @@ impl Error {
         }
     }
 
-    /// Makes an error of what was asked for and is not there, or is not done.
+    /// Creates an error for a request that was refused or found nothing (exit code 1).
     pub(crate) fn refused(message: impl Into<String>) -> Self {
         Self::new(ErrorKind::Refused, message)
     }
 
-    /// Makes the error for a name that the node does not know.
+    /// Creates an error for a name that the node does not know (exit code 1).
     pub(crate) fn not_found(message: impl Into<String>) -> Self {
         Self { is_not_found: true, ..Self::refused(message) }
     }
 
-    /// Makes an error of a wrong command line.
+    /// Creates an error for an invalid command line (exit code 2).
     pub(crate) fn usage(message: impl Into<String>) -> Self {
         Self::new(ErrorKind::Usage, message)
     }
 
-    /// Adds what to do.
+    /// Adds a hint on how to proceed.
     #[must_use]
     pub(crate) fn hint(mut self, hint: impl Into<String>) -> Self {
         self.hints.push(hint.into());
@@ -93,14 +93,15 @@ impl Error {
         self
     }
 
-    /// Adds what should be mended.
+    /// Attaches validation findings.
     #[must_use]
     pub(crate) fn findings(mut self, findings: Vec<Finding>) -> Self {
         self.findings = findings.into_boxed_slice();
         self
     }
 
-    /// Says in which file it happened; the line is known already if it is.
+    /// Names the file that the error concerns, and prefixes the line number with it, if there is
+    /// one.
     #[must_use]
     pub(crate) fn in_file(mut self, name: &str) -> Self {
         self.file = Some(name.to_owned());
@@ -108,7 +109,7 @@ impl Error {
         self
     }
 
-    /// Writes the error on stderr.
+    /// Prints the error to stderr.
     pub(crate) fn report(&self, output: &mut Output) {
         if self.kind == ErrorKind::ClosedPipe {
             return;
@@ -213,15 +214,15 @@ const NAME_NODE: &str = "select the node with `--node URL` or DELA_NODE; by defa
                          at http://127.0.0.1:4800";
 
 impl Error {
-    /// Tells why a file is no catalogue that can be read.
+    /// Converts a catalogue parsing error.
     pub(crate) fn unreadable(error: Unreadable) -> Self {
         let mut told = Self::refused(error.message);
         told.place = error.line.map(|line| line.to_string());
         if error.hint.is_empty() { told } else { told.hint(error.hint) }
     }
 
-    /// Tells what the node refused. The node speaks of HTTP; where there is a
-    /// flag for what it asks, we speak of the flag.
+    /// Converts the node's error response. The node's hints refer to HTTP parameters, so they are
+    /// replaced with hints about flags where there is one.
     fn of_problem(problem: Problem, token_from: Option<String>) -> Self {
         let Problem { problem_type, detail, hint, line, findings, .. } = problem;
         let mut error = Self::refused(detail).findings(findings);
@@ -255,8 +256,8 @@ impl Error {
     }
 }
 
-/// A failure to copy data to stdout: of the node that sends it, or of who
-/// should take it.
+/// Converts a failure to copy data to stdout. It is either the node's, wrapped in the I/O error, or
+/// a write error.
 impl From<io::Error> for Error {
     fn from(error: io::Error) -> Self {
         if error.kind() == io::ErrorKind::BrokenPipe {

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use clap::ValueEnum;
 
-/// A form of a catalogue that a node reads.
+/// A catalogue format that a node can import.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum InputFormat {
     /// Turtle
@@ -30,7 +30,7 @@ pub enum InputFormat {
 }
 
 impl InputFormat {
-    /// Returns the name the API knows it by.
+    /// Returns the format's name in the API.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Turtle => "turtle",
@@ -45,8 +45,8 @@ impl InputFormat {
         }
     }
 
-    /// Returns its media type; one that says nothing for the forms that are known
-    /// by their content or their name alone.
+    /// Returns the format's media type. It is `application/octet-stream` for formats that are
+    /// identified only by their content or by name.
     pub const fn media_type(self) -> &'static str {
         match self {
             Self::Turtle => "text/turtle",
@@ -59,12 +59,12 @@ impl InputFormat {
         }
     }
 
-    /// Whether its media type is its own.
+    /// Returns whether the format has a media type of its own.
     const fn has_media_type(self) -> bool {
         !matches!(self, Self::DcatUs | Self::Ckan | Self::DcatApFeed)
     }
 
-    /// Returns the form that files of that name usually have.
+    /// Guesses the format from a file name's extension.
     pub fn of_file_name(name: &str) -> Option<Self> {
         let extension = Path::new(name).extension()?.to_str()?.to_ascii_lowercase();
         match extension.as_str() {
@@ -78,7 +78,7 @@ impl InputFormat {
         }
     }
 
-    /// Returns the form with that media type; parameters are passed over.
+    /// Returns the format with this media type, ignoring any parameters.
     pub fn of_media_type(media_type: &str) -> Option<Self> {
         let essence = media_type.split(';').next()?.trim().to_ascii_lowercase();
         let all = Self::value_variants();
@@ -87,7 +87,7 @@ impl InputFormat {
     }
 }
 
-/// A profile of DCAT: in which words a node writes it, or by whose rules it judges.
+/// A DCAT profile, which selects the vocabulary of an export or the rules of a validation.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, ValueEnum)]
 pub enum Profile {
     /// DCAT-AP-SE, the Swedish profile; an export keeps the metadata as it was published
@@ -98,8 +98,7 @@ pub enum Profile {
 }
 
 impl Profile {
-    /// Returns what asks a node for it: nothing, where it is what nodes write
-    /// unless asked.
+    /// Returns the query parameters that select the profile. The node's default needs none.
     pub const fn query(self) -> &'static [(&'static str, &'static str)] {
         match self {
             Self::DcatApSe => &[],
@@ -108,7 +107,7 @@ impl Profile {
     }
 }
 
-/// A form of RDF that a node writes.
+/// An RDF format that a node can export.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, ValueEnum)]
 pub enum OutputFormat {
     /// Turtle
@@ -123,7 +122,7 @@ pub enum OutputFormat {
 }
 
 impl OutputFormat {
-    /// Returns the name the API knows it by.
+    /// Returns the format's name in the API.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Turtle => "turtle",
@@ -133,7 +132,7 @@ impl OutputFormat {
         }
     }
 
-    /// Returns the extension of files in it.
+    /// Returns the format's file extension.
     pub const fn extension(self) -> &'static str {
         match self {
             Self::Turtle => "ttl",

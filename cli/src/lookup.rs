@@ -13,18 +13,18 @@ use crate::client::Client;
 use crate::error::Error;
 use crate::output::{clean, title};
 
-/// The fewest digits of an id that name something: what tables show.
+/// The minimum length of an id prefix, which is the length that tables show.
 const ID_DIGITS_MIN: usize = 8;
 
-/// How many meanings of an ambiguous name are listed: they fit a screen.
+/// The most candidates listed for an ambiguous name, which fit on one screen.
 const MEANINGS_SHOWN_MAX: usize = 10;
 
-/// A dataset, as named on the command line.
+/// A dataset argument on the command line.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum DatasetName {
-    /// By its id, or the beginning of it.
+    /// An id or an id prefix.
     Id(String),
-    /// By the IRI its agency gave it.
+    /// The IRI that its agency gave it.
     Iri(String),
 }
 
@@ -46,7 +46,7 @@ impl FromStr for DatasetName {
 }
 
 impl DatasetName {
-    /// Returns what to ask the node for: an id, or the beginning of one.
+    /// Returns the id or id prefix to send to the node. An IRI is looked up first.
     pub(crate) fn resolve(&self, client: &Client) -> Result<String, Error> {
         let iri = match self {
             Self::Id(id) => return Ok(id.clone()),
@@ -61,7 +61,7 @@ impl DatasetName {
         }
     }
 
-    /// Returns the whole id, which some paths need.
+    /// Returns the full id, for endpoints that do not accept a prefix.
     pub(crate) fn resolve_whole(&self, client: &Client) -> Result<String, Error> {
         let id = self.resolve(client)?;
         if id.len() == EntityId::BYTES * 2 {
@@ -79,7 +79,7 @@ fn ambiguous_iri(iri: &str, datasets: &[DatasetSummary]) -> Error {
     })
 }
 
-/// Returns the agency that is named by its id, the beginning of it, or its name.
+/// Resolves an agency's id, id prefix, name or organisation number.
 pub(crate) fn agency(client: &Client, name: &str) -> Result<AgencyId, Error> {
     let name = name.trim();
     if let Ok(id) = name.parse() {
@@ -109,8 +109,8 @@ pub(crate) fn agency(client: &Client, name: &str) -> Result<AgencyId, Error> {
     }
 }
 
-/// Returns those of some agencies that are named by the id, the beginning of it, or
-/// the name; where there are none, those with it in their names.
+/// Returns the agencies that match an id, an id prefix or a whole name. If there are none, returns
+/// those whose names contain `name`.
 pub(crate) fn named(
     name: &str,
     agencies: impl IntoIterator<Item = (AgencyId, String)>,
@@ -130,7 +130,7 @@ pub(crate) fn named(
     if exact.is_empty() { partial } else { exact }
 }
 
-/// Says which agencies could be meant.
+/// Returns the error for an ambiguous agency name, with the candidates as hints.
 pub(crate) fn ambiguous_agency(name: &str, agencies: &[(AgencyId, String)]) -> Error {
     let message = format!("\"{name}\" matches {} agencies", agencies.len());
     agencies.iter().take(MEANINGS_SHOWN_MAX).fold(Error::refused(message), |error, (id, name)| {
@@ -138,7 +138,7 @@ pub(crate) fn ambiguous_agency(name: &str, agencies: &[(AgencyId, String)]) -> E
     })
 }
 
-/// Returns whether the text is an id of so many bytes, or the beginning of one.
+/// Returns whether the text is a hexadecimal id of `bytes` bytes, or a long enough prefix of one.
 fn is_id(text: &str, bytes: usize) -> bool {
     (ID_DIGITS_MIN..=bytes * 2).contains(&text.len())
         && text.bytes().all(|byte| byte.is_ascii_hexdigit())

@@ -10,26 +10,24 @@ mod table;
 mod terminal;
 mod text;
 
-use std::env;
-use std::fs;
 use std::io::{self, BufRead as _, BufReader, IsTerminal as _, Read, Write as _};
 use std::path::Path;
 use std::time::Duration;
+use std::{env, fs};
 
 use anstream::{AutoStream, ColorChoice};
 use anstyle::{AnsiColor, Style};
+pub(crate) use findings::DescribedBy;
 use indicatif::{ProgressBar, ProgressStyle};
 use serde::Serialize;
-
-use crate::args::{Color, Global};
-use crate::client::UnknownValueLog;
-
-pub(crate) use findings::DescribedBy;
 pub(crate) use table::{Column, Table};
 pub(crate) use terminal::Terminal;
 pub(crate) use text::{bytes, clean, count, moment, number, quota, shorten, title, width, wrap};
 
-/// The widest we write for people to read: longer lines are hard to follow.
+use crate::args::{Color, Global};
+use crate::client::UnknownValueLog;
+
+/// The maximum width of wrapped prose, because longer lines are hard to read.
 const PROSE_COLUMNS_MAX: usize = 100;
 
 const BOLD: Style = Style::new().bold();
@@ -39,7 +37,7 @@ const YELLOW: Style = AnsiColor::Yellow.on_default().bold();
 const RED: Style = AnsiColor::Red.on_default().bold();
 const CYAN: Style = AnsiColor::Cyan.on_default().bold();
 
-/// Where output goes, and how.
+/// The output streams, and the settings for formatting their content.
 pub(crate) struct Output {
     stdout: AutoStream<io::Stdout>,
     stderr: AutoStream<io::Stderr>,
@@ -73,27 +71,27 @@ impl Output {
         }
     }
 
-    /// Returns whether JSON is asked for.
+    /// Returns whether `--json` is set.
     pub(crate) const fn is_json(&self) -> bool {
         self.json
     }
 
-    /// Returns whether a person looks at stdout.
+    /// Returns whether stdout is a terminal.
     pub(crate) const fn is_terminal(&self) -> bool {
         self.stdout_is_terminal
     }
 
-    /// Returns the language texts are asked for in: `sv` or `en`.
+    /// Returns the user's preferred language: `sv` or `en`.
     pub(crate) fn language(&self) -> &'static str {
         self.languages.first().copied().unwrap_or("en")
     }
 
-    /// Returns the language to ask a node for, where it is not the node's own.
+    /// Returns the `language` parameter for requests, or `None` for English, the node's default.
     pub(crate) fn asked_language(&self) -> Option<&'static str> {
         Some(self.language()).filter(|language| *language != "en")
     }
 
-    /// Returns in which languages texts are shown, the best first.
+    /// Returns the languages for titles and other texts, in order of preference.
     pub(crate) const fn languages(&self) -> &[&'static str] {
         &self.languages
     }
@@ -110,8 +108,8 @@ impl Output {
         self.unknown(object, field).unwrap_or_else(|| known.to_owned())
     }
 
-    /// Warns once about the unknown enum values in the responses so far. JSON output has them
-    /// as they came, and needs no warning.
+    /// Warns once about the unknown enum values in the responses so far. JSON output contains them
+    /// unchanged, and needs no warning.
     pub(crate) fn warn_of_unknown_values(&mut self) {
         let unknown = self.unknown.take();
         let Some((field, value)) = unknown.first().filter(|_| !self.json) else { return };
@@ -126,7 +124,7 @@ impl Output {
         self.suggest("upgrade dela, or use `--json` to see the response as it is");
     }
 
-    /// Writes JSON as the node wrote it; laid out where a person reads it.
+    /// Prints the node's JSON, indented on a terminal and otherwise in its original layout.
     pub(crate) fn json(&mut self, json: &str) -> io::Result<()> {
         if self.stdout_is_terminal {
             writeln!(self.stdout, "{}", json::lay_out(json))
@@ -135,14 +133,14 @@ impl Output {
         }
     }
 
-    /// Writes one line of JSON, as streams have it.
+    /// Prints JSON on one line and flushes it, for JSON Lines output.
     pub(crate) fn json_line(&mut self, json: &str) -> io::Result<()> {
-        // A line break between two members is white space to JSON.
+        // JSON has raw line breaks only as white space, so replacing them keeps its value.
         writeln!(self.stdout, "{}", json::escape(&json.replace(['\n', '\r'], " ")))?;
         self.stdout.flush()
     }
 
-    /// Writes JSON lines as they arrive.
+    /// Prints JSON Lines as they arrive.
     pub(crate) fn json_lines(&mut self, body: impl Read) -> io::Result<()> {
         let mut stdout = io::BufWriter::new(&mut self.stdout);
         for line in BufReader::new(body).lines() {
@@ -151,22 +149,22 @@ impl Output {
         stdout.flush()
     }
 
-    /// Writes a line of data.
+    /// Prints a line of data.
     pub(crate) fn line(&mut self, line: &str) -> io::Result<()> {
         writeln!(self.stdout, "{line}")
     }
 
-    /// Writes a line that names what follows.
+    /// Prints a bold heading.
     pub(crate) fn heading(&mut self, text: &str) -> io::Result<()> {
         writeln!(self.stdout, "{BOLD}{text}{BOLD:#}")
     }
 
-    /// Writes that something is done.
+    /// Prints a success message with a tick.
     pub(crate) fn done(&mut self, text: &str) -> io::Result<()> {
         writeln!(self.stdout, "{GREEN}✓{GREEN:#} {text}")
     }
 
-    /// Writes a name and its value, unless the value is empty.
+    /// Prints a labelled value, unless the value is empty.
     pub(crate) fn field(&mut self, name: &str, value: &str) -> io::Result<()> {
         if value.is_empty() {
             return Ok(());
@@ -174,7 +172,7 @@ impl Output {
         writeln!(self.stdout, "  {DIM}{name:<13}{DIM:#} {}", text::clean(value))
     }
 
-    /// Writes a text for people in lines that fit.
+    /// Prints indented text, wrapped to the terminal's width.
     pub(crate) fn prose(&mut self, text: &str) -> io::Result<()> {
         let columns = self.columns.map_or(usize::MAX, |columns| columns.min(PROSE_COLUMNS_MAX));
         for line in wrap(text, columns.saturating_sub(2)) {
@@ -183,7 +181,7 @@ impl Output {
         Ok(())
     }
 
-    /// Writes a table.
+    /// Prints a table, truncated to the terminal's width.
     pub(crate) fn table(&mut self, table: &Table<'_>) -> io::Result<()> {
         for line in table.lines(self.columns, BOLD) {
             writeln!(self.stdout, "{line}")?;
@@ -191,16 +189,16 @@ impl Output {
         Ok(())
     }
 
-    /// Writes a table of a stranger, with as many of its columns as fit; returns how many
-    /// are left out.
+    /// Prints a publisher's table, which may have any number of columns, with as many as fit.
+    /// Returns the number of columns omitted.
     pub(crate) fn wide_table(&mut self, mut table: Table<'_>) -> io::Result<usize> {
         let left_out = self.columns.map_or(0, |columns| table.narrow(columns));
         self.table(&table)?;
         Ok(left_out)
     }
 
-    /// Writes bytes as they are: a record, RDF, a completion script. On a
-    /// terminal, whatever it would act on is taken out.
+    /// Copies bytes to stdout unchanged, such as a record, RDF or a completion script. On a
+    /// terminal, control characters are replaced.
     pub(crate) fn stream(&mut self, mut body: impl Read) -> io::Result<()> {
         if !self.stdout_is_terminal {
             let mut stdout = io::stdout().lock();
@@ -218,21 +216,21 @@ impl Output {
         Ok(())
     }
 
-    /// Says something beside the data.
+    /// Prints a status message to stderr, unless `--quiet` is set.
     pub(crate) fn say(&mut self, text: &str) {
         if !self.quiet {
             self.talk(format_args!("{text}"));
         }
     }
 
-    /// Says what could be done next.
+    /// Prints a hint about the next step to stderr, unless `--quiet` or `--json` is set.
     pub(crate) fn suggest(&mut self, text: &str) {
         if !self.quiet && !self.json {
             self.hint(text);
         }
     }
 
-    /// Warns.
+    /// Prints a warning to stderr, even with `--quiet`.
     pub(crate) fn warning(&mut self, text: &str) {
         self.talk(format_args!("{YELLOW}warning:{YELLOW:#} {}", text::clean(text)));
     }
@@ -249,13 +247,13 @@ impl Output {
         self.talk(format_args!("{CYAN}hint:{CYAN:#} {}", text::clean(text)));
     }
 
-    /// Writes to stderr. That nobody listens there is no reason to fail.
+    /// Prints a line to stderr. A closed stderr is not an error.
     fn talk(&mut self, text: core::fmt::Arguments<'_>) {
         let said = writeln!(self.stderr, "{text}");
         drop(said);
     }
 
-    /// Shows how much is done of so many; only where a person looks on.
+    /// Returns a progress bar, which is visible only on a terminal and without `--quiet`.
     pub(crate) fn progress(&self, total: u64, what: &str, of_bytes: bool) -> ProgressBar {
         let bar = self.hidden_or(ProgressBar::new(total));
         let counter = if of_bytes { "{bytes}/{total_bytes}" } else { "{human_pos}/{human_len}" };
@@ -267,7 +265,7 @@ impl Output {
         bar
     }
 
-    /// Shows that something goes on whose end is not known.
+    /// Returns a spinner for work of unknown length.
     pub(crate) fn spinner(&self, what: &str) -> ProgressBar {
         let bar = self.hidden_or(ProgressBar::new_spinner());
         bar.set_message(what.to_owned());
@@ -281,7 +279,7 @@ impl Output {
         if self.quiet { ProgressBar::hidden() } else { bar }
     }
 
-    /// Sees to it that all data has been written.
+    /// Flushes stdout.
     pub(crate) fn finish(&mut self) -> io::Result<()> {
         self.stdout.flush()
     }
@@ -302,14 +300,13 @@ pub(crate) fn write_file(path: &Path, mut body: impl Read) -> io::Result<u64> {
         .and_then(|mut file| io::copy(&mut body, &mut file))
         .and_then(|bytes| fs::rename(&part, path).map(|()| bytes));
     if written.is_err() {
-        // What is left of it is of no use, and its absence no further error.
+        // Remove the partial file. It may not exist, so a failure is ignored.
         drop(fs::remove_file(&part));
     }
     written
 }
 
-/// Returns the languages the person reads, by the locale: Swedish first, or
-/// English first.
+/// Returns Swedish and English in order of preference, according to the locale.
 fn languages() -> [&'static str; 2] {
     let locale = ["LC_ALL", "LC_MESSAGES", "LANG"]
         .into_iter()

@@ -7,11 +7,9 @@ use std::fs::File;
 use std::io::{self, IsTerminal as _, Read};
 use std::path::Path;
 
-use dela_catalogue::check;
-use dela_catalogue::export;
 use dela_catalogue::import::Form;
 use dela_catalogue::language::Language;
-use dela_catalogue::reading;
+use dela_catalogue::{check, export, reading};
 use dela_protocol::api::CheckReport;
 use dela_protocol::limits::FILE_BYTES_MAX;
 
@@ -20,7 +18,7 @@ use crate::error::Error;
 use crate::format::{InputFormat, Profile};
 use crate::output::{Output, count};
 
-/// Returns the address that a name is, if it is one of the web.
+/// Returns the argument if it is an http or https URL.
 pub(crate) fn address(name: &str) -> Option<&str> {
     let is_url = |scheme: &str| {
         name.get(..scheme.len()).is_some_and(|start| start.eq_ignore_ascii_case(scheme))
@@ -28,8 +26,8 @@ pub(crate) fn address(name: &str) -> Option<&str> {
     Some(name).filter(|_| is_url("http://") || is_url("https://"))
 }
 
-/// Refuses flags that tell how to read a file, for an address: its server says
-/// what it is, and it is its own base.
+/// Rejects `--format` and `--base` for a URL, because its server states the format and the URL is
+/// the base IRI.
 pub(crate) fn refuse_for_address(
     format: Option<InputFormat>,
     base: Option<&str>,
@@ -45,17 +43,17 @@ pub(crate) fn refuse_for_address(
     ))
 }
 
-/// What was read, and from where.
+/// The contents of an input file or stdin.
 #[derive(Debug)]
 pub(crate) struct Source {
-    /// The name for people: the path, the URL, or `stdin`.
+    /// The name for messages: the path, or `stdin`.
     pub(crate) name: String,
     bytes: Vec<u8>,
     media_type: &'static str,
 }
 
 impl Source {
-    /// Reads a file, or stdin where the name is `-`.
+    /// Reads a file, or stdin if the name is `-`.
     pub(crate) fn read(name: &str) -> Result<Self, Error> {
         let source = if name == "-" {
             of_stdin()?
@@ -80,12 +78,11 @@ impl Source {
         Ok(source)
     }
 
-    /// Returns the bytes.
     pub(crate) fn bytes(&self) -> &[u8] {
         &self.bytes
     }
 
-    /// Says what should be mended in it.
+    /// Validates the catalogue locally.
     pub(crate) fn check(
         &self,
         format: Option<InputFormat>,
@@ -105,7 +102,7 @@ impl Source {
         read.map_err(|error| Error::unreadable(error).in_file(&self.name))
     }
 
-    /// Sends it with progress: calls `send` with what a client takes.
+    /// Calls `send` with the contents as an [`Upload`], and shows a spinner meanwhile.
     pub(crate) fn send<T>(
         &self,
         output: &Output,
@@ -127,7 +124,7 @@ impl Source {
     }
 }
 
-/// Where the form is not known, the node looks at the bytes.
+/// The media type for an unknown format, which the node then detects from the content.
 const UNKNOWN: &str = "application/octet-stream";
 
 fn of_file(name: &str) -> Result<Source, Error> {
@@ -187,7 +184,7 @@ fn too_long(name: &str) -> Error {
     )
 }
 
-/// Shows what should be mended, the first of them in full.
+/// Prints the first `shown_max` findings in full, and the number of the rest.
 pub(crate) fn findings(
     output: &mut Output,
     name: &str,

@@ -1,4 +1,4 @@
-//! Destructive commands ask at the terminal, wherever the standard streams are redirected to.
+//! Destructive commands prompt at the terminal, wherever the standard streams are redirected to.
 //!
 //! `script` provides the pseudo-terminal and `setsid` takes it away; both are in util-linux.
 

@@ -1,15 +1,13 @@
 //! Invalid input to each command produces an exit code, an error message and a hint.
 
-use std::fs;
 use std::io::Write as _;
 use std::net::TcpListener;
 use std::path::Path;
-use std::thread;
+use std::{fs, thread};
 
 use crate::node::{self, Canned, Ended, FakeNode, ID, TOKEN, dela};
 
-/// Asserts how it ended, that the error says `message`, and that there is a
-/// hint.
+/// Asserts the exit code, that the error contains `message`, and that there is a hint.
 fn expect(ended: &Ended, code: i32, message: &str) {
     assert_eq!(ended.code, code, "{ended:?}");
     assert!(ended.stderr.contains("error: "), "{}", ended.stderr);
@@ -206,7 +204,7 @@ fn an_answer_that_breaks_off_is_no_success_and_leaves_no_file() {
     assert_eq!(fs::read_dir(folder.path()).unwrap().count(), 0);
 }
 
-/// Returns an address where nobody listens.
+/// Returns the URL of a closed port.
 fn unused_address() -> String {
     let address = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
     format!("http://{address}")

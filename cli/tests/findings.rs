@@ -11,7 +11,7 @@ use serde_json::json;
 
 use crate::node::{Canned, FakeNode, ID, TOKEN, dela};
 
-/// Returns the findings about the barest dataset of an agency that has entered no details.
+/// Returns the findings about a minimal dataset of an agency that has entered no details.
 fn findings(language: Language) -> Vec<Finding> {
     let text = vec![Text { text: "Prover".to_owned(), language: None }];
     let new =

@@ -11,7 +11,8 @@ use crate::uploads::report;
 
 const FILE: &[u8] = b"Badplats;Halt\nEkudden;12\n";
 
-/// Starts a node that lists files of these names, and answers the nth request for one by `serve`.
+/// Starts a node that lists files with these names, and responds to the nth download with
+/// `serve(n)`.
 fn sharing(names: &[&str], serve: fn(usize) -> Canned) -> FakeNode {
     let file = FileId::from_bytes(*blake3::hash(FILE).as_bytes());
     let edition = Edition { file, bytes: FILE.len() as u64, ..report().edition };

@@ -10,7 +10,7 @@ use crate::node::{Canned, Ended, FakeNode, Received, TOKEN, answer};
 
 const RESIGNATION: &str = "POST /api/v1/federation/resignation";
 
-/// A node whose agency is one of two members.
+/// Responds as a node whose agency is one of two members.
 pub(crate) fn member(request: &Received) -> Canned {
     let (own, other) = ("01".repeat(32), "02".repeat(32));
     let member = |agency: &str| {
@@ -47,7 +47,7 @@ fn leave(node: &FakeNode) -> Ended {
     node.dela(&["leave", "--yes", "--token", TOKEN])
 }
 
-/// Returns what a node was told to change.
+/// Returns the mutating requests that a node has received, without dry runs.
 pub(crate) fn changes(node: &FakeNode) -> Vec<String> {
     let lines = node.received().into_iter().map(|request| request.line);
     lines.filter(|line| !line.starts_with("GET") && !line.contains("dry_run")).collect()

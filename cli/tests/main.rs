@@ -1,6 +1,6 @@
 //! Integration tests of the output and exit codes of `dela`, against a mock node.
 
-#![expect(clippy::unwrap_used, reason = "a test that cannot be set up should end")]
+#![expect(clippy::unwrap_used, reason = "a test should fail if its setup does")]
 
 mod aliases;
 #[cfg(target_os = "linux")]

@@ -27,20 +27,20 @@ use dela_protocol::record::Position;
 use dela_protocol::time::Timestamp;
 use serde::Serialize;
 
-/// The token the node wants.
+/// The token that the mock node accepts.
 pub(crate) const TOKEN: &str = "5f3a90b1c2d3";
 
-/// The id of the dataset the node has, in full.
+/// The full id of the mock node's dataset.
 pub(crate) const ID: &str = "3fa4b21c3fa4b21c3fa4b21c3fa4b21c";
 
-/// The bytes of its record; some would act on a terminal.
+/// The dataset's signed record, which includes terminal control characters.
 pub(crate) const RECORD: &[u8] = &[0xd2, 0x84, 0x1b, 0x5b, 0x33, 0x31, 0x6d, 0x00, 0xff];
 
-/// Its RDF.
+/// The dataset as RDF.
 pub(crate) const TURTLE: &str =
     "<https://data.example.org/d/1> a <http://www.w3.org/ns/dcat#Dataset> .\n";
 
-/// A request as it came.
+/// A request that the mock node has received.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Received {
     /// Method and path with query: `GET /api/v1/status`.
@@ -49,14 +49,14 @@ pub(crate) struct Received {
     pub(crate) body: Vec<u8>,
 }
 
-/// An answer.
+/// A canned response.
 pub(crate) struct Canned {
     status: u16,
     media_type: &'static str,
     pub(crate) body: Vec<u8>,
-    /// How many bytes it promises and then does not send.
+    /// The number of bytes that `Content-Length` includes but that are never sent.
     missing: usize,
-    /// Further headers, each with its line end.
+    /// Extra headers, each with its line ending.
     headers: String,
 }
 
@@ -65,7 +65,7 @@ impl Canned {
         Self { status, media_type, body: body.into(), missing: 0, headers: String::new() }
     }
 
-    /// Returns an answer that breaks off.
+    /// Makes the response end before its declared length.
     pub(crate) fn broken_off(self) -> Self {
         Self { missing: 1_000, ..self }
     }
@@ -95,7 +95,7 @@ impl Canned {
 }
 
 impl Canned {
-    /// Returns the refusal of what has an error and should have none.
+    /// Returns the error response to invalid input in strict mode.
     fn faulty() -> Self {
         let mut answer = Self::problem(422, "faulty", "the check finds 1 error", "mend it");
         let mut problem: Problem = serde_json::from_slice(&answer.body).unwrap();
@@ -105,7 +105,7 @@ impl Canned {
     }
 }
 
-/// A listening node.
+/// A mock node that listens on a loopback port.
 pub(crate) struct FakeNode {
     pub(crate) url: String,
     received: Arc<Mutex<Vec<Received>>>,
@@ -117,7 +117,7 @@ impl FakeNode {
         Self::answering(answer)
     }
 
-    /// Starts one that answers so; it ends with the test.
+    /// Starts a node that responds with this function. It runs until the test process ends.
     pub(crate) fn answering(answer: impl Fn(&Received) -> Canned + Send + Sync + 'static) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
@@ -177,7 +177,7 @@ fn serve(stream: &TcpStream, log: &Mutex<Vec<Received>>, answer: &impl Fn(&Recei
     drop(writer.write_all(&[head.as_bytes(), &body].concat()));
 }
 
-/// How a run of `dela` ended.
+/// The exit code and output of a run of `dela`.
 #[derive(Debug)]
 pub(crate) struct Ended {
     pub(crate) code: i32,
@@ -187,14 +187,14 @@ pub(crate) struct Ended {
 }
 
 impl Ended {
-    /// Asserts success and returns what was written.
+    /// Asserts success and returns stdout.
     pub(crate) fn done(self) -> String {
         assert_eq!(self.code, 0, "{self:?}");
         self.stdout
     }
 }
 
-/// Runs `dela` with no environment but this.
+/// Runs `dela` with only these environment variables.
 pub(crate) fn dela(arguments: &[&str], environment: &[(&str, &Path)]) -> Ended {
     let ended = Command::new(env!("CARGO_BIN_EXE_dela"))
         .args(arguments)
@@ -211,7 +211,7 @@ pub(crate) fn dela(arguments: &[&str], environment: &[(&str, &Path)]) -> Ended {
     }
 }
 
-/// Answers as a node does.
+/// Returns the mock node's default response to a request.
 pub(crate) fn answer(request: &Received) -> Canned {
     let (path, query) = request.line.split_once('?').unwrap_or((&request.line, ""));
     let short = "/api/v1/datasets/3fa4b21c";
@@ -282,7 +282,7 @@ pub(crate) fn answer(request: &Received) -> Canned {
     }
 }
 
-/// Returns rows of a table, in the form that is asked for.
+/// Returns a table's rows in the requested format.
 fn rows(query: &str) -> Canned {
     let row = r#"{"Kommun":"Umeå","Badplats":"Bettnesand","E. coli":1200.50,"Antal":null}"#;
     if query.contains("komun") {
@@ -308,7 +308,7 @@ fn is_authorised(request: &Received) -> bool {
     request.headers.get("authorization").is_some_and(|sent| *sent == format!("Bearer {TOKEN}"))
 }
 
-/// A source that is in step, and one that lost half of what it had.
+/// Returns source 1, which is in sync, or source 2, which has lost many of its datasets.
 fn source(number: u8) -> Source {
     let is_well = number == 1;
     let run = SourceRun {
@@ -524,7 +524,7 @@ fn second() -> DatasetSummary {
     }
 }
 
-/// Two hits in all, on two pages when asked for one.
+/// Returns search results: two in all, on two pages if the limit is one.
 fn page(query: &str) -> SearchPage {
     let is_single = query.contains("limit=1") && !query.contains("limit=100");
     let (datasets, next) = match (query.contains("after="), is_single || query.contains("paged")) {
@@ -780,7 +780,7 @@ fn published(change: ChangeKind) -> PublishReport {
     }
 }
 
-/// The answer of a node that tells where its token lies.
+/// Returns the response that reports the path of the token file.
 pub(crate) fn token_file(path: &Path) -> Canned {
     Canned::json(&TokenFile { path: path.to_str().unwrap().to_owned() })
 }

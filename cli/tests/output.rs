@@ -243,7 +243,7 @@ fn a_source_is_made_strict_and_lenient_again() {
     let node = FakeNode::start();
     let with_token = |arguments: &[&str]| {
         node.dela(&[arguments, &["--token", TOKEN]].concat()).done();
-        // What is asked after it has no body.
+        // Later requests have no body.
         let mut received = node.received().into_iter().map(|request| request.body);
         String::from_utf8(received.rfind(|body| !body.is_empty()).unwrap()).unwrap()
     };

@@ -8,7 +8,7 @@ use serde_json::json;
 
 use crate::node::{self, Canned, Ended, FakeNode, TOKEN, dela};
 
-/// Imports a file, with this environment.
+/// Imports a file with these flags and environment variables.
 fn import(node: &FakeNode, flags: &[&str], environment: &[(&str, &Path)]) -> Ended {
     let file =
         Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/stories/publishing.in/catalogue.ttl");
@@ -16,7 +16,7 @@ fn import(node: &FakeNode, flags: &[&str], environment: &[(&str, &Path)]) -> End
     dela(&[&fixed, flags].concat(), environment)
 }
 
-/// A folder with a file `token` that holds this.
+/// Creates a folder whose file `token` contains this token.
 fn folder(token: &str) -> (tempfile::TempDir, PathBuf) {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("token");
@@ -24,7 +24,7 @@ fn folder(token: &str) -> (tempfile::TempDir, PathBuf) {
     (folder, file)
 }
 
-/// A node that says its token lies there.
+/// Starts a node that reports this path as its token file.
 fn telling(path: PathBuf) -> FakeNode {
     let path = Mutex::new(path);
     FakeNode::answering(move |request| {
@@ -55,7 +55,7 @@ fn a_node_on_this_machine_tells_where_its_token_lies() {
     let (_folder, file) = folder(TOKEN);
     let node = telling(file);
     import(&node, &[], &[]).done();
-    // Also where another node of this person keeps its own.
+    // The reported path wins over the default data folder, which may belong to another node.
     let home = tempfile::tempdir().unwrap();
     fs::create_dir_all(home.path().join("dela")).unwrap();
     fs::write(home.path().join("dela/token"), "other").unwrap();

@@ -1,4 +1,4 @@
-//! An interrupted upload is resumed, and an oversized one is not begun.
+//! An interrupted upload is resumed, and an oversized one is not started.
 
 use std::fs;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -13,7 +13,7 @@ use crate::node::{Canned, FakeNode, ID, Received, TOKEN};
 
 const FILE: &str = "Badplats;Halt\nÅviken;12\n";
 
-/// How many bytes come before the line breaks.
+/// The number of bytes that arrive before the connection breaks.
 const ARRIVED: usize = 9;
 
 pub(crate) fn report() -> EditionReport {

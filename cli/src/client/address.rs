@@ -102,7 +102,7 @@ impl FromStr for NodeAddress {
         }
         let mut base = format!("{scheme}://{host}");
         if let Some(port) = port {
-            write!(base, ":{port}").expect("a String takes all that is written");
+            write!(base, ":{port}").expect("writing to a String cannot fail");
         }
         if !path.is_empty() {
             base.push('/');

@@ -15,8 +15,8 @@ use serde_json::{Error, Value};
 /// passes; the largest response type has a dozen enum fields.
 const REPAIRS_MAX: usize = 64;
 
-/// An enum's placeholder is the first of these values that it has, or else its first value.
-/// They are the cautious choices: none says that something is healthy, confirmed or decided.
+/// An enum's placeholder is the first of these values that it has, or else its first value. They
+/// are the cautious choices: none implies that something is healthy, confirmed or decided.
 const PLACEHOLDERS: [&str; 12] = [
     "unknown",
     "unchecked",
@@ -42,7 +42,7 @@ pub struct UnknownValue {
     pub value: String,
 }
 
-/// Decodes `json`, and returns the unknown enum values that placeholders stand for.
+/// Decodes `json`, and also returns the unknown enum values that were replaced by placeholders.
 pub(super) fn decode<T: DeserializeOwned>(json: &str) -> Result<(T, Vec<UnknownValue>), Error> {
     let mut error = match serde_json::from_str(json) {
         Ok(value) => return Ok((value, Vec::new())),

@@ -101,7 +101,7 @@ impl Client {
         self.import_with(upload, options, Withdrawing::default())
     }
 
-    /// Like [`Self::import`], with a choice of what to withdraw.
+    /// Like [`Self::import`], with a choice of which missing entries to withdraw.
     pub fn import_with(
         &self,
         upload: Upload<'_>,
@@ -131,14 +131,15 @@ impl Client {
         self.publish_as(dataset, options, Vec::new())
     }
 
-    /// Like [`Self::publish`], for a dataset with later fields, and with more parameters.
+    /// Like [`Self::publish`], but accepts the fields that were added after [`NewDataset`] was
+    /// released, and extra query parameters.
     pub(crate) fn publish_as(
         &self,
         dataset: &impl serde::Serialize,
         options: PublishOptions,
         mut query: Vec<(&str, &str)>,
     ) -> Result<Answer<PublishReport>, ClientError> {
-        let json = serde_json::to_vec(dataset).expect("a new dataset has only texts");
+        let json = serde_json::to_vec(dataset).expect("a new dataset serialises without errors");
         let bytes = u64::try_from(json.len()).unwrap_or(u64::MAX);
         let media_type = "application/json";
         let body: &mut dyn Read = &mut json.as_slice();

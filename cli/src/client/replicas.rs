@@ -1,4 +1,4 @@
-//! Client methods for replicas. All but the first need a token.
+//! Client methods for replicas. All except [`Client::dataset_replicas`] need a token.
 
 use dela_protocol::api::{
     DatasetReplicas, NewReplicaRule, RemovalList, ReplicaCopyList, ReplicaOverview,

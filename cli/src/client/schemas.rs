@@ -9,7 +9,7 @@ use ureq::http::{Method, Request, header};
 
 use super::{Answer, Client, ClientError, PublishOptions, PutOptions, Upload};
 
-/// A completed upload, and how it is to be read and shared.
+/// A completed upload, with the options for reading and sharing it.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct SentFile<'a> {
     pub(crate) name: &'a str,
@@ -21,7 +21,7 @@ pub(crate) struct SentFile<'a> {
     /// The IRIs or ids of specifications that an existing dataset joins.
     pub(crate) conforms_to: &'a [String],
     pub(crate) options: PutOptions,
-    /// The flag that says how a sharp change is treated: `guard` or `ask`.
+    /// The query flag that selects how a sharp change is handled: `guard` or `ask`.
     pub(crate) on_change: Option<&'static str>,
 }
 
@@ -49,7 +49,7 @@ impl<'a> SentFile<'a> {
     }
 }
 
-/// The fields of a report that say how the tables of a file are read.
+/// The fields of a report that describe how a file's tables are parsed.
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct TableNotices {
@@ -58,7 +58,7 @@ pub(crate) struct TableNotices {
     pub(crate) conformance: Vec<FileConformance>,
 }
 
-/// How a file would be read.
+/// A preview of a file that has not been shared.
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct FilePreview {
     pub(crate) name: String,
@@ -68,7 +68,7 @@ pub(crate) struct FilePreview {
     pub(crate) warnings: Vec<Finding>,
 }
 
-/// What is known about the tables in a dataset's files.
+/// A dataset's files, with the status and warnings of their tables.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(crate) struct FileList {
     pub(crate) files: Vec<ListedFile>,
@@ -134,7 +134,7 @@ impl Client {
     }
 
     /// `GET /api/v1/datasets/{id}/files`: lists a dataset's files with their warnings. Release
-    /// 0.1.0 lacks the route, so a refusal gives an empty list.
+    /// 0.1.0 lacks the route, so a 401, 404 or 405 gives an empty list.
     pub(crate) fn file_list(&self, dataset: &str, language: &str) -> Result<FileList, ClientError> {
         match self.get(&["datasets", dataset, "files"], &[("language", language)]) {
             Err(error) if matches!(error.status(), Some(401 | 404 | 405)) => {

@@ -97,7 +97,7 @@ impl Client {
         self.import_from_with(address, options, Withdrawing::default())
     }
 
-    /// Like [`Self::import_from`], with a choice of what to withdraw.
+    /// Like [`Self::import_from`], with a choice of which missing entries to withdraw.
     pub fn import_from_with(
         &self,
         address: &str,
@@ -139,7 +139,8 @@ impl Client {
             None if needs_body => self.send(request, EMPTY_BODY, Some(&token))?,
             None => self.send(request, (), Some(&token))?,
             Some(body) => {
-                let json = serde_json::to_vec(body).expect("what is sent has only texts");
+                let json =
+                    serde_json::to_vec(body).expect("request bodies serialise without errors");
                 let request = request.header(header::CONTENT_TYPE, "application/json");
                 self.send(request, json, Some(&token))?
             }

@@ -16,7 +16,8 @@ impl Client {
         self.with_the_token(Method::GET, &["health"], &[("language", language)], None::<&()>)
     }
 
-    /// `GET /api/v1/problems`: lists everything that needs a person. It needs a token.
+    /// `GET /api/v1/problems`: lists the problems that need an operator's attention. It needs a
+    /// token.
     pub fn problems(&self, language: &str) -> Result<Answer<NodeProblemList>, ClientError> {
         self.with_the_token(Method::GET, &["problems"], &[("language", language)], None::<&()>)
     }

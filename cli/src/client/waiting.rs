@@ -30,7 +30,8 @@ impl Client {
         self
     }
 
-    /// Repeats a GET request for as long as the response is that its file is not ready.
+    /// Repeats a GET request while the node reports that its file is pending, for at most
+    /// [`WAIT_MAX`].
     pub(super) fn wait_for_file(
         &self,
         request: &Request<()>,
@@ -51,7 +52,7 @@ impl Client {
     }
 }
 
-/// Returns the pause before the next attempt, if the response is that a file is not ready.
+/// Returns the delay before the next attempt, or `None` unless the response reports a pending file.
 fn pause_of(response: &Response<Body>) -> Option<Duration> {
     let headers = response.headers();
     let is_pending = response.status() == StatusCode::SERVICE_UNAVAILABLE

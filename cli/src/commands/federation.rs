@@ -10,6 +10,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand, ValueEnum};
+use confirm::ConfirmArgs;
 use dela_protocol::api::{CouncilReport, NewKey, NewMotion, NewResignation, NewVote, Voted};
 use dela_protocol::federation::decision::Disposition;
 use dela_protocol::id::AgencyId;
@@ -19,7 +20,6 @@ use crate::client::{Answer, Client};
 use crate::error::Error;
 use crate::lookup;
 use crate::output::{Output, clean};
-use confirm::ConfirmArgs;
 
 /// Show and manage the federation's membership
 ///
@@ -186,7 +186,7 @@ struct ResignArgs {
     token: TokenArgs,
 }
 
-/// What becomes of the records of a member that is revoked.
+/// The values of `dela federation revoke --records`.
 #[derive(Debug, Clone, Copy, ValueEnum)]
 enum RecordDisposition {
     /// Keep the records as they are now
@@ -463,8 +463,7 @@ fn read(path: &Path) -> Result<String, Error> {
     fs::read_to_string(path).map_err(|error| Error::usage(format!("{}: {error}", path.display())))
 }
 
-/// Returns the id of the agency that is named by its id, the beginning of it, or
-/// its name or a part of that, among those that are members or apply.
+/// Resolves an id, an id prefix, a name or part of a name to the id of one member or applicant.
 fn whom(client: &Client, text: &str) -> Result<String, Error> {
     match fitting(client, text)?.as_slice() {
         [(id, _)] => Ok(id.to_string()),
@@ -474,7 +473,7 @@ fn whom(client: &Client, text: &str) -> Result<String, Error> {
     }
 }
 
-/// Returns the members and applicants that are named so.
+/// Returns the members and applicants that match an id, an id prefix, a name or part of a name.
 fn fitting(client: &Client, text: &str) -> Result<Vec<(AgencyId, String)>, Error> {
     let report = client.council()?.value;
     let members = report.members.into_iter().map(|member| (member.agency, member.name));

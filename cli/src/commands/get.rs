@@ -154,7 +154,8 @@ struct Download<'a> {
     edition: &'a Edition,
     body: Box<dyn Read>,
     hasher: blake3::Hasher,
-    /// The offset of the current response. A response that brought nothing is not retried.
+    /// The offset at which the current response began. A response that fails before its first byte
+    /// is not retried.
     resumed_at: u64,
 }
 

@@ -161,7 +161,7 @@ fn show(client: &Client, id: &str, output: &mut Output) -> Result<(), Error> {
     Ok(())
 }
 
-/// Reports a decision, in the words for a held edition or in those for a published one.
+/// Prints the result of a decision, with the message for a held edition or for a published one.
 fn decided(
     answer: &Answer<WaitingEdition>,
     [held, published]: [&str; 2],

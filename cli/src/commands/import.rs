@@ -11,11 +11,10 @@ use crate::lookup;
 use crate::output::{Output, clean, count, number};
 use crate::source::{self, Source};
 
-/// How many changes a dry run lists: what fits a screen or two; `--json` has
-/// more.
+/// The most changes that a dry run lists, about two screens. `--json` has more.
 const CHANGES_SHOWN_MAX: usize = 50;
 
-/// How many warnings and subjects are shown: the first tell the pattern.
+/// The most warnings and subjects shown. The first few reveal the pattern.
 const WARNINGS_SHOWN_MAX: usize = 5;
 
 /// Replace your agency's catalogue with the contents of a file or URL
@@ -30,7 +29,7 @@ const WARNINGS_SHOWN_MAX: usize = 5;
 ///
 /// A dataset that has uploaded files stays published even if the file lacks it, unless you pass
 /// --withdraw-files.
-#[expect(clippy::struct_excessive_bools, reason = "each is a flag of the command line")]
+#[expect(clippy::struct_excessive_bools, reason = "each is a command-line flag")]
 #[derive(Debug, Args)]
 pub(crate) struct ImportArgs {
     /// A file, an http or https URL, or - for stdin
@@ -61,7 +60,7 @@ pub(crate) struct ImportArgs {
     token: TokenArgs,
 }
 
-/// Reads a base IRI.
+/// Parses the argument of `--base`.
 pub(super) fn parse_base(text: &str) -> Result<String, String> {
     if lookup::is_iri(text) {
         return Ok(text.to_owned());
@@ -118,8 +117,8 @@ impl ImportArgs {
     }
 }
 
-/// Shows what an import did. `is_taken` says whether others take in what the agency
-/// publishes, and `is_equal` whether the import leaves nothing beside the file's entries.
+/// Prints an import report. `is_replicated` is whether other nodes accept the agency's records, and
+/// `is_equal` whether the catalogue has only the file's entries after the import.
 fn show(
     name: &str,
     report: &Extended<ImportReport, ImportFiles>,
@@ -234,7 +233,7 @@ fn show_changes(report: &ImportReport, output: &mut Output) -> Result<(), Error>
     Ok(())
 }
 
-/// Names a dataset and its files in one line.
+/// Formats a dataset and its file names as one line.
 fn with_files(dataset: &DatasetFiles) -> String {
     let (title, files) = (clean(&dataset.title), dataset.files.join(", "));
     format!("{}  {title}: {}", dataset.id.short(), clean(&files))

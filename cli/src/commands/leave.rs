@@ -33,7 +33,7 @@ pub(crate) struct LeaveArgs {
     token: TokenArgs,
 }
 
-/// What is left to be done; nothing where all of it was done before.
+/// The steps that remain. Steps that an interrupted run completed are absent.
 struct LeavePlan {
     agency: String,
     sources: Vec<Source>,
@@ -44,9 +44,9 @@ struct LeavePlan {
 }
 
 impl LeavePlan {
-    /// Asks the node, which changes nothing.
+    /// Builds the plan from dry runs, without changing anything.
     fn fetch(client: &Client, council: &CouncilReport, new: NewResignation) -> Result<Self, Error> {
-        // What would be refused is refused before anything is withdrawn.
+        // Preview the resignation first, so that a refusal comes before anything is withdrawn.
         let resignation = is_bound(council).then(|| client.foresee_resignation(new)).transpose()?;
         let sources = client.sources()?.value.sources;
         let kept = sources.iter().map(|source| source.records);
@@ -84,7 +84,8 @@ impl LeavePlan {
     }
 }
 
-/// Returns whether the agency belongs to others, who would go on taking what it says.
+/// Returns whether there is a membership to resign: the agency and at least one other are members,
+/// active or suspended.
 fn is_bound(council: &CouncilReport) -> bool {
     let is_in = |standing| matches!(standing, StandingView::Member | StandingView::Suspended);
     let (own, others): (Vec<_>, Vec<_>) = council
@@ -105,7 +106,7 @@ impl LeaveArgs {
         let told: Vec<&str> = told.iter().map(String::as_str).collect();
         self.confirm.ask(&told, Some(&plan.agency), output)?;
 
-        // A source would publish again what is withdrawn.
+        // Remove the sources first, or they would republish the withdrawn entries.
         for source in &plan.sources {
             client.remove_source(&source.id)?;
         }
@@ -129,7 +130,7 @@ impl LeaveArgs {
     }
 }
 
-/// Says what is still where, and what to do with the data folder.
+/// Prints which data remains where, and how to dispose of the data folder.
 fn what_stays(client: &Client, council: &CouncilReport, output: &mut Output) -> Result<(), Error> {
     let others = if council.is_open {
         "the fact that the entries existed, when and why they were withdrawn, and daily entry \

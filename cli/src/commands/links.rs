@@ -153,7 +153,7 @@ fn show_closed(links: &[ClosedLink], output: &mut Output) {
     }
 }
 
-/// Says of the first links that need somebody why.
+/// Prints the reasons for the first [`WARNINGS_MAX`] links that need attention, and hints.
 fn warn(links: &[Link], output: &mut Output) {
     let told = links.iter().filter_map(|link| Some((link, link.reason.as_ref()?)));
     for (link, reason) in told.take(WARNINGS_MAX) {
@@ -171,7 +171,7 @@ fn warn(links: &[Link], output: &mut Output) {
     }
 }
 
-/// Of how many links it is said why they are as they are; `--json` has all.
+/// The most links that get a warning. `--json` has all the reasons.
 const WARNINGS_MAX: usize = 10;
 
 const fn state(state: LinkState) -> &'static str {

@@ -37,7 +37,7 @@ enum NoteSubcommand {
     Withdraw(WithdrawArgs),
 }
 
-/// What a note that is written can be; answers have a command of their own.
+/// The kinds of note that `dela note write` accepts. Answers have their own subcommand.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum NoteKindArg {
     /// A use case: how data was used
@@ -64,7 +64,7 @@ impl NoteKindArg {
     }
 }
 
-/// What becomes of a request.
+/// The states of a data request, as command-line values.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum RequestStateArg {
     /// The request is being looked into
@@ -189,7 +189,7 @@ struct WithdrawArgs {
     token: TokenArgs,
 }
 
-/// Reads `1200 timmar`.
+/// Parses a number and a unit, such as `1200 timmar`.
 fn parse_benefit(text: &str) -> Result<Benefit, String> {
     let parts = text
         .trim()
@@ -319,7 +319,7 @@ fn show(view: &NoteView, output: &mut Output) -> Result<(), Error> {
     Ok(())
 }
 
-/// Shows who says something, and what.
+/// Prints a note's author, time and text.
 fn body(summary: &NoteSummary, output: &mut Output) -> Result<(), Error> {
     let through = match &summary.note.creator {
         Some(creator) => format!("{creator}, through {}", summary.agency_name),

@@ -86,7 +86,7 @@ impl PeersArgs {
     }
 }
 
-/// Lists the nodes that cannot connect any more.
+/// Lists the banned nodes, if there are any.
 fn list_cut_off(cut_off: &[CutOff], output: &mut Output) -> io::Result<()> {
     if cut_off.is_empty() {
         return Ok(());

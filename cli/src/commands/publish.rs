@@ -6,6 +6,7 @@ use dela_protocol::api::{
     ChangeKind, Extended, Finding, NewDataset, NewDatasetDetails, PublishReport,
 };
 use dela_protocol::dcat::Text;
+use distribution::{DistributionArgument, parse_distribution, parse_download, parse_url};
 
 use super::spec::joining::JoiningArgs;
 use crate::args::{Global, TokenArgs};
@@ -15,7 +16,6 @@ use crate::format::InputFormat;
 use crate::lookup;
 use crate::output::{DescribedBy, Output, clean};
 use crate::source::{self, Source};
-use distribution::{DistributionArgument, parse_distribution, parse_download, parse_url};
 
 mod distribution;
 
@@ -144,8 +144,8 @@ impl PublishArgs {
     }
 }
 
-/// Reads a dataset as `POST /api/v1/datasets` takes it. JSON-LD is JSON too: it
-/// is told by its members, all of which begin with `@` or hold a prefix.
+/// Parses the JSON body of `POST /api/v1/datasets`. Returns `None` if the input is not a JSON
+/// object, or is JSON-LD, which has a key that starts with `@` or contains a colon.
 fn new_dataset(
     name: &str,
     bytes: &[u8],
@@ -155,7 +155,7 @@ fn new_dataset(
     if members.keys().any(|name| name.starts_with('@') || name.contains(':')) {
         return None;
     }
-    // The released struct rejects unknown fields, so the later ones are decoded apart.
+    // The released struct rejects unknown fields, so the later ones are decoded separately.
     let mut released = members.clone();
     released.retain(|name, _| !NewDatasetDetails::FIELDS.contains(&name.as_str()));
     let dataset = serde_json::from_value(released.into())
@@ -170,11 +170,11 @@ fn new_dataset(
     }))
 }
 
-/// How many findings are shown: errors come first, and a short dataset lacks a
-/// dozen recommended things.
+/// The most findings shown. Errors come first, and a minimal dataset lacks a dozen recommended
+/// properties.
 const FINDINGS_SHOWN_MAX: usize = 3;
 
-/// Shows what publishing or withdrawing did.
+/// Prints the result of publishing or withdrawing an entry.
 pub(super) fn show(report: &PublishReport, output: &mut Output) -> Result<(), Error> {
     show_described(report, None, output)
 }
@@ -216,13 +216,13 @@ pub(super) fn show_described(
     Ok(())
 }
 
-/// Returns whether a finding is that the agency itself has no type, which no flag can fix.
+/// Returns whether a finding reports that the agency itself has no type, which no flag can fix.
 fn is_about_agency_type(finding: &Finding) -> bool {
     finding.rule == "publisher-type" && agency_of_profile(&finding.subject).is_some()
 }
 
-/// Reads `TEXT[@LANG]`. A text that itself ends like a language (`me@se`) is
-/// written with one more `@`.
+/// Parses `TEXT[@LANG]`. A text that itself ends like a language tag (`me@se`) needs a trailing
+/// `@`.
 pub(super) fn parse_text(argument: &str) -> Result<Text, String> {
     let (text, language) = match argument.rsplit_once('@') {
         Some((text, "")) => (text, None),

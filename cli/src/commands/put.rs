@@ -27,12 +27,12 @@ use crate::error::Error;
 use crate::lookup::DatasetName;
 use crate::output::{DescribedBy, Output, bytes, clean, number};
 
-/// What to do after a dry run.
+/// The hint after a dry run.
 const NOT_SHARED: &str = "nothing was shared; repeat the command without --dry-run to share the \
     file without uploading it again";
 
-/// How many seconds are waited after each time that a connection breaks before anything more
-/// has come: a node that is started again is there within the first, a line within some
+/// The backoff between attempts to resume an upload, in seconds. It starts over whenever the upload
+/// progresses. The first delays cover a node's restart, and the total a network outage of a few
 /// minutes.
 const PAUSES: [u64; 10] = [1, 2, 4, 8, 15, 30, 30, 30, 60, 60];
 
@@ -215,7 +215,8 @@ impl PutArgs {
         })
     }
 
-    /// Shares a file. At a terminal, asks about its findings first.
+    /// Shares an uploaded file. At a terminal, prompts for confirmation if the node reports
+    /// findings.
     fn share_or_ask(
         &self,
         client: &Client,
@@ -248,7 +249,7 @@ impl PutArgs {
         self.while_reading(output, || client.share_sent(dataset, file))
     }
 
-    /// Sends a request that has the node read the uploaded file, with a spinner meanwhile.
+    /// Shows a spinner during a request in which the node parses the uploaded file.
     fn while_reading<T>(
         &self,
         output: &Output,
@@ -260,7 +261,7 @@ impl PutArgs {
         answer.map_err(|error| Error::from(error).in_file(self.file.as_deref().unwrap_or_default()))
     }
 
-    /// Returns what a report says about the file's tables, and saves their schemas if asked to.
+    /// Saves the schemas of the file's tables if `--save-schema` is set, and returns `notices`.
     fn notices(&self, notices: TableNotices, output: &mut Output) -> Result<TableNotices, Error> {
         if let Some(path) = &self.save_schema {
             schema::save(path, &notices.schemas, output)?;
@@ -298,7 +299,8 @@ impl PutArgs {
         if output.is_json() {
             return Ok(output.json(&answer.json)?);
         }
-        // The list of findings about the description is cut short; these must all be seen.
+        // The list of findings about the description is truncated, so the findings about the file
+        // are printed separately, in full.
         let is_about_file = |one: &Finding| {
             [file.name, "schema"].contains(&one.subject.as_str())
                 || one.rule == "unknown-specification"
@@ -361,7 +363,7 @@ impl PutArgs {
         Ok(())
     }
 
-    /// Describes a dataset by what was said, and what its file says of itself.
+    /// Builds a new dataset from the flags. Without `--title`, the title comes from the file.
     fn new_dataset(
         &self,
         path: &str,
@@ -419,8 +421,8 @@ fn open(path: &str) -> Result<(File, u64), Error> {
     }
 }
 
-/// Sends a file to the node, or what it lacks of it, and returns by what name it waits there.
-/// Goes on where the connection breaks.
+/// Uploads a file, or the part that the node lacks, and returns the upload's id. Resumes with
+/// backoff if the connection breaks.
 fn send(client: &Client, path: &str, name: &str, output: &mut Output) -> Result<String, Error> {
     let (mut file, length) = open(path)?;
     let mut hasher = blake3::Hasher::new();
@@ -441,7 +443,7 @@ fn send(client: &Client, path: &str, name: &str, output: &mut Output) -> Result<
         file.seek(SeekFrom::Start(begun.offset)).map_err(|error| unreadable(path, &error))?;
         let sent = client.go_on(&begun, &mut bar.wrap_read(&file), length - begun.offset);
         let Err(mut error) = sent else { break };
-        // As long as nobody answers, or more comes with each try.
+        // Retry until the node responds or the delays run out. Progress resets the backoff.
         begun = loop {
             let pause = pauses.next().filter(|_| passes(&error));
             let Some(pause) = pause else { return Err(Error::from(error).in_file(path)) };
@@ -461,11 +463,12 @@ fn send(client: &Client, path: &str, name: &str, output: &mut Output) -> Result<
     Ok(begun.id)
 }
 
-/// Returns whether the same may be done in a while.
+/// Returns whether the error is temporary, so that a retry may succeed.
 fn passes(error: &ClientError) -> bool {
     match error {
         ClientError::Unreachable { .. } | ClientError::BrokenOff { .. } => true,
-        // It took longer than a node waits, somebody else sends it too, or the node is starting.
+        // The request timed out, another client is uploading the same file, or the node is
+        // starting.
         other => matches!(other.status(), Some(408 | 409 | 503)),
     }
 }

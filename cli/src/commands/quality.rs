@@ -10,7 +10,7 @@ use crate::error::Error;
 use crate::lookup::{self, DatasetName};
 use crate::output::{Column, Output, Table, count, number};
 
-/// How many indicators are named as the best to mend first.
+/// The number of indicators shown without `--all`: those with the most points to gain.
 const BEST_SHOWN: usize = 5;
 
 /// Show metadata quality scores and the improvements that would gain the most points
@@ -147,7 +147,7 @@ fn of_dataset(quality: &DatasetQuality, output: &mut Output) -> Result<(), Error
     Ok(())
 }
 
-/// Writes points with one decimal, if there is one.
+/// Formats points with one decimal, omitting `.0`.
 fn decimal(points: f64) -> String {
     let text = format!("{points:.1}");
     text.strip_suffix(".0").map_or(text.clone(), str::to_owned)

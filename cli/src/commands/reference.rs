@@ -43,14 +43,14 @@ fn page() -> String {
     page.push_str("## Global options\n\n");
     arguments(&mut page, command.get_arguments().filter(|arg| !arg.is_positional()));
     for verb in command.get_subcommands().filter(|verb| !verb.is_hide_set()) {
-        write!(page, "## dela {}\n\n", verb.get_name()).expect("a String takes all");
+        write!(page, "## dela {}\n\n", verb.get_name()).expect("writing to a String cannot fail");
         describe(&mut page, verb);
         let usage = verb.clone().render_usage().to_string();
         let usage = usage.trim_start_matches("Usage:").trim();
-        write!(page, "```\n{usage}\n```\n\n").expect("a String takes all");
+        write!(page, "```\n{usage}\n```\n\n").expect("writing to a String cannot fail");
         arguments(&mut page, verb.get_arguments().filter(|argument| !argument.is_global_set()));
         if let Some(after) = verb.get_after_help() {
-            write!(page, "```text\n{after}\n```\n\n").expect("a String takes all");
+            write!(page, "```text\n{after}\n```\n\n").expect("writing to a String cannot fail");
         }
         further(&mut page, verb);
     }
@@ -59,15 +59,15 @@ fn page() -> String {
     page
 }
 
-/// Describes the further words of a verb: `dela sources add`.
+/// Appends the sections for a command's subcommands, such as `dela sources add`.
 fn further(page: &mut String, verb: &Command) {
     for word in verb.get_subcommands().filter(|word| word.get_name() != "help") {
         write!(page, "### dela {} {}\n\n", verb.get_name(), word.get_name())
-            .expect("a String takes all");
+            .expect("writing to a String cannot fail");
         describe(page, word);
         let usage = word.clone().render_usage().to_string();
         let usage = usage.trim_start_matches("Usage:").trim();
-        write!(page, "```\n{usage}\n```\n\n").expect("a String takes all");
+        write!(page, "```\n{usage}\n```\n\n").expect("writing to a String cannot fail");
         arguments(page, word.get_arguments().filter(|argument| !argument.is_global_set()));
     }
 }
@@ -77,7 +77,7 @@ fn describe(page: &mut String, command: &Command) {
     let about = about.map(ToString::to_string).unwrap_or_default();
     for paragraph in about.split("\n\n") {
         let end = if paragraph.ends_with('.') { "" } else { "." };
-        write!(page, "{paragraph}{end}\n\n").expect("a String takes all");
+        write!(page, "{paragraph}{end}\n\n").expect("writing to a String cannot fail");
     }
 }
 
@@ -100,10 +100,10 @@ fn arguments<'a>(page: &mut String, arguments: impl Iterator<Item = &'a Arg>) {
 fn row(argument: &Arg) -> String {
     let mut name = String::new();
     if let Some(short) = argument.get_short() {
-        write!(name, "-{short}, ").expect("a String takes all");
+        write!(name, "-{short}, ").expect("writing to a String cannot fail");
     }
     if let Some(long) = argument.get_long() {
-        write!(name, "--{long}").expect("a String takes all");
+        write!(name, "--{long}").expect("writing to a String cannot fail");
     }
     if argument.get_action().takes_values() {
         let values = argument.get_value_names().unwrap_or_default();
@@ -122,7 +122,7 @@ fn row(argument: &Arg) -> String {
         .map(|value| format!("`{}`", value.get_name()))
         .collect();
     if argument.get_action().takes_values() && !possible.is_empty() {
-        write!(meaning, ": {}", possible.join(", ")).expect("a String takes all");
+        write!(meaning, ": {}", possible.join(", ")).expect("writing to a String cannot fail");
     }
     let defaults: Vec<String> = argument
         .get_default_values()
@@ -131,7 +131,8 @@ fn row(argument: &Arg) -> String {
         .map(|value| format!("`{}`", value.to_string_lossy()))
         .collect();
     if argument.get_action().takes_values() && !defaults.is_empty() {
-        write!(meaning, "; default {}", defaults.join(", ")).expect("a String takes all");
+        write!(meaning, "; default {}", defaults.join(", "))
+            .expect("writing to a String cannot fail");
     }
     format!("| `{}` | {} |\n", name.replace('|', "\\|"), meaning.replace('|', "\\|"))
 }

@@ -75,7 +75,7 @@ impl RemovalArgs {
     }
 }
 
-/// Describes how far a removal has reached a federation that the agency has left.
+/// Describes whether a removal has reached a federation that the agency has left.
 pub(super) fn former_federation(former: &FormerFederation) -> String {
     let state = if former.is_delivered {
         "has received the removal, but its nodes do not confirm it"

@@ -19,13 +19,13 @@ use crate::error::Error;
 use crate::lookup::DatasetName;
 use crate::output::{Column, Output, Table, clean, count, number, shorten, width};
 
-/// How many rows are shown unless told otherwise: they fit a screen.
+/// The default number of rows, which fits on one screen.
 const SHOWN: u64 = 20;
 
-/// The widest that a value is shown; as CSV and JSON it is whole.
+/// The maximum width of a cell. CSV and JSON output is never truncated.
 const CELL_COLUMNS_MAX: usize = 60;
 
-/// The widest that the name of a column of short numbers is shown.
+/// The maximum width of a heading whose cells are narrower than this.
 const HEADING_COLUMNS_MAX: usize = 16;
 
 /// Query a dataset's table: filter, sort and sum its rows, or download them
@@ -98,7 +98,7 @@ struct CombinedArgs {
     table_version: Option<String>,
 }
 
-/// The reasons to doubt a page of rows.
+/// The warnings and other caveats that accompany a page of rows.
 #[derive(Debug, Default, serde::Deserialize)]
 #[serde(default)]
 struct Doubts {
@@ -138,15 +138,16 @@ impl Doubts {
     }
 }
 
-/// A condition on a column, as a person writes it.
+/// A parsed `--where` condition.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Condition {
-    /// What the API calls it: the column and how it is compared.
+    /// The API's query parameter, which combines the column and the operator.
     parameter: String,
     value: String,
 }
 
-/// How values are compared, in signs and in the API's words.
+/// The operators and their names in the API. Two-character operators come first, so that they match
+/// before their prefixes.
 const SIGNS: [(&str, &str); 8] = [
     ("!=", "differs"),
     (">=", "greater"),
@@ -163,7 +164,7 @@ impl FromStr for Condition {
 
     fn from_str(text: &str) -> Result<Self, String> {
         let text = text.trim();
-        // A name with a sign in it stands in quotes.
+        // A column name that contains an operator must be quoted.
         let quoted = text.strip_prefix('"').and_then(|rest| rest.split_once('"'));
         let (begins, rest) = quoted.unwrap_or(("", text));
         let mut places = rest.char_indices().map(|(place, _)| rest.split_at(place));
@@ -244,7 +245,7 @@ impl RowsArgs {
         self.demand_rows(table, if doubts.has_no_rows() { 0 } else { answer.value.total })
     }
 
-    /// Returns the parameters by which the node is asked.
+    /// Returns the query parameters for the node.
     fn question(&self, limit: Option<u64>, after: Option<u64>) -> Vec<(&str, String)> {
         let mut question: Vec<(&str, String)> = Vec::new();
         if !self.words.is_empty() {
@@ -270,8 +271,8 @@ impl RowsArgs {
         question
     }
 
-    /// Returns the doubts about a download. Its format has no place for them, so this requests one
-    /// row as JSON.
+    /// Fetches the caveats of a download. Its format cannot carry them, so this requests one row as
+    /// JSON.
     fn doubts(&self, client: &Client, table: TableName<'_>) -> Result<Doubts, Error> {
         let row = ask(&self.question(Some(1), None), |it| client.row_page(table, it))?;
         Ok(Doubts::of(&row, table))
@@ -349,12 +350,12 @@ impl RowsArgs {
     }
 }
 
-/// Returns whether a name is that of a specification, also of a withdrawn one or of several.
+/// Returns whether a name refers to a specification, even a withdrawn or ambiguous one.
 fn is_specification(client: &Client, name: &str) -> bool {
     client.specification(name).err().is_none_or(|error| matches!(error.status(), Some(409 | 410)))
 }
 
-/// Asks with parameters that borrow from those who made them.
+/// Calls `request` with the parameters as the string slices that [`Client`] takes.
 fn ask<T>(
     question: &[(&str, String)],
     asked: impl FnOnce(&[(&str, &str)]) -> Result<T, ClientError>,
@@ -363,7 +364,7 @@ fn ask<T>(
     asked(&question)
 }
 
-/// Returns a value of JSON as it is shown, its digits as they came.
+/// Formats a JSON value as a table cell. Numbers keep their digits exactly.
 fn shown(json: &str) -> String {
     let text = match json {
         "null" => String::new(),

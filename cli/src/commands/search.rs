@@ -11,7 +11,7 @@ use crate::error::Error;
 use crate::lookup;
 use crate::output::{Column, Output, Table, clean, number, pages, title};
 
-/// The most hits a node gives on one page.
+/// The API's maximum page size.
 const PAGE_HITS_MAX: usize = 100;
 
 /// Search the datasets of all agencies
@@ -24,7 +24,7 @@ const PAGE_HITS_MAX: usize = 100;
 /// A name in a table, such as a supplier or a school, also finds its dataset. Such values are listed
 /// after the results, each with the command that shows its rows.
 #[derive(Debug, Args)]
-#[expect(clippy::struct_excessive_bools, reason = "each is a flag of the command line")]
+#[expect(clippy::struct_excessive_bools, reason = "each is a command-line flag")]
 pub(crate) struct SearchArgs {
     /// The words to search for
     words: Vec<String>,
@@ -99,7 +99,7 @@ fn parse_limit(text: &str) -> Result<usize, String> {
     }
 }
 
-/// Kinds of entry, as a person writes them.
+/// The values of `--kind`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum EntryKind {
     /// A dataset
@@ -126,7 +126,7 @@ impl EntryKind {
     }
 }
 
-/// How well something is described, as the EU's portal calls it.
+/// The values of `--quality`: the metadata quality ratings of the EU's data portal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum Rating {
     /// 351 to 405 points
@@ -150,7 +150,7 @@ impl Rating {
     }
 }
 
-/// In which order hits come, as a person writes it.
+/// The values of `--sort`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum SortOrder {
     /// Best match first
@@ -247,7 +247,7 @@ impl SearchArgs {
         // A node of an earlier release sends no notices.
         let notices: FilterNotices = serde_json::from_str(&json).unwrap_or_default();
         let unmatched = notices.unmatched_filters.iter().map(UnmatchedFilter::message);
-        // The search may still know of what was withdrawn a moment ago.
+        // The total can still count datasets that were withdrawn a moment ago.
         if page.total == 0 || (page.datasets.is_empty() && !self.facets) {
             return Err(unmatched.fold(self.nothing_found(), Error::hint));
         }
@@ -281,7 +281,7 @@ impl SearchArgs {
         })
     }
 
-    /// Returns the filters whose values are taken as they are written.
+    /// Returns the filters whose values are sent unchanged.
     fn named(&self) -> [(&'static str, &[String]); 10] {
         [
             ("publisher", &self.publisher),
@@ -354,8 +354,8 @@ impl SearchArgs {
     }
 }
 
-/// Fetches pages until there are as many hits as wanted. A single page is kept
-/// as the node wrote it; several become one.
+/// Fetches pages until there are `wanted` results, and returns them with their JSON. A single page
+/// keeps the node's JSON; several are joined.
 fn fetch(
     client: &Client,
     mut query: SearchQuery,
@@ -382,7 +382,7 @@ fn fetch(
         let more = client.search(&query)?;
         json.push(more.json);
         let more = more.value;
-        // A node that goes on giving empty pages is not followed for ever.
+        // Stop at an empty page, so that a faulty node cannot cause an endless loop.
         page.next = more.next.filter(|_| !more.datasets.is_empty());
         page.datasets.extend(more.datasets);
         bar.set_position(u64::try_from(page.datasets.len()).unwrap_or(u64::MAX));

@@ -131,7 +131,7 @@ fn show(
     Ok(())
 }
 
-/// Shows what belongs to it, each with the id that opens it.
+/// Prints the related entries, such as series and services, with their ids.
 fn show_related(related: &[Related], languages: &[&str], output: &mut Output) -> Result<(), Error> {
     for one in related {
         let Related { relation, id, title: titles, .. } = one;

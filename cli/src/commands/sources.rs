@@ -120,7 +120,7 @@ struct AcceptArgs {
 }
 
 /// Change the settings of a source
-#[expect(clippy::struct_excessive_bools, reason = "each is a flag of the command line")]
+#[expect(clippy::struct_excessive_bools, reason = "each is a command-line flag")]
 #[derive(Debug, Args)]
 struct SetArgs {
     /// The source: its id or URL
@@ -177,7 +177,7 @@ struct RemoveArgs {
     token: TokenArgs,
 }
 
-/// The kinds of source, by the names that the API has for them.
+/// The kinds of source, with their names in the API.
 const KINDS: [(&str, SourceKind); 5] = [
     ("auto", SourceKind::Auto),
     ("rdf", SourceKind::Rdf),
@@ -186,7 +186,7 @@ const KINDS: [(&str, SourceKind); 5] = [
     ("dcat-ap-feed", SourceKind::DcatApFeed),
 ];
 
-/// Reads a kind of source.
+/// Returns the parser for `--kind`.
 fn kinds() -> impl TypedValueParser<Value = SourceKind> {
     PossibleValuesParser::new(KINDS.map(|(name, _)| name)).map(|given| {
         let kind = KINDS.iter().find(|(name, _)| *name == given);
@@ -202,7 +202,7 @@ fn parse_owner(text: &str) -> Result<String, String> {
     Ok(text.to_owned())
 }
 
-/// Reads a time into minutes.
+/// Parses a duration such as `6h` into minutes.
 fn parse_minutes(text: &str) -> Result<u32, String> {
     let wrong = || "expected a duration such as 30m, 6h or 7d".to_owned();
     let unit_at = text.len().checked_sub(1).ok_or_else(wrong)?;
@@ -217,7 +217,7 @@ fn parse_minutes(text: &str) -> Result<u32, String> {
     number.checked_mul(minutes).ok_or_else(wrong)
 }
 
-/// Reads a time into hours.
+/// Parses a duration such as `14d` into whole hours.
 fn parse_hours(text: &str) -> Result<u32, String> {
     match parse_minutes(text) {
         Ok(minutes) if minutes % 60 == 0 => Ok(minutes / 60),
@@ -374,15 +374,14 @@ impl AddArgs {
     }
 }
 
-/// How long to wait for what a new source answers: most do within seconds, and whoever mistyped
-/// an address learns it here.
+/// How long `dela sources add` waits for the first harvest. Most finish within seconds, so a
+/// mistyped URL is reported immediately.
 const FIRST_READING_WITHIN: Duration = Duration::from_secs(10);
 
-/// How often to ask the node whether it has answered.
+/// The polling interval during that wait.
 const FIRST_READING_POLL: Duration = Duration::from_millis(200);
 
-/// Returns a source as it is after it was asked for the first time; `None` where that takes
-/// longer.
+/// Waits for a source's first harvest and returns the source, or `None` on timeout.
 fn first_reading(client: &Client, id: &str) -> Result<Option<Source>, Error> {
     let begun = Instant::now();
     loop {
@@ -428,7 +427,7 @@ impl SetArgs {
     }
 }
 
-/// Shows how a run went. One that failed is an error.
+/// Prints the report of a harvest, and returns an error if the harvest failed.
 fn report(
     answer: &crate::client::Answer<SourceReport>,
     dry_run: bool,

@@ -88,7 +88,7 @@ impl ListArgs {
             list.next = page.next.filter(|_| (list.specifications.len() as u64) < list.total);
         }
         if output.is_json() {
-            let json = serde_json::to_string(&list).expect("a list has only texts and numbers");
+            let json = serde_json::to_string(&list).expect("a list has only strings and numbers");
             return Ok(output.json(&json)?);
         }
         if list.specifications.is_empty() {

@@ -137,9 +137,10 @@ fn why_not_ready(status: &Status) -> Option<&str> {
     }
 }
 
-/// Warns after a change of what keeps it from others, where the node knows of that.
+/// After a publication, prints the node's clock and identity alerts, which can stop the change from
+/// reaching other nodes.
 pub(super) fn warn_of_troubles(global: &Global, output: &mut Output) {
-    // Whether it was published does not hang on this.
+    // The publication has already succeeded, so a failure here is ignored.
     let Ok(answer) = global.client().status() else { return };
     let keeps = |kind| matches!(kind, TroubleKind::Clock | TroubleKind::Identity);
     for trouble in answer.value.troubles.iter().filter(|trouble| keeps(trouble.kind)) {
@@ -148,7 +149,7 @@ pub(super) fn warn_of_troubles(global: &Global, output: &mut Output) {
     }
 }
 
-/// Returns the word for what a node is doing, and what there is to say about it.
+/// Returns the label of a node state, and a hint if there is one.
 fn described(state: NodeState) -> (&'static str, Option<&'static str>) {
     match state {
         NodeState::Ready => ("ready", None),
@@ -174,7 +175,7 @@ fn described(state: NodeState) -> (&'static str, Option<&'static str>) {
     }
 }
 
-/// Says how many sources there are, and whether somebody should look at them.
+/// Formats the number of sources, and how many of them need attention.
 fn sources(sources: SourcesStatus) -> String {
     let mut parts = vec![number(sources.total)];
     if sources.failing > 0 {
@@ -190,7 +191,7 @@ fn sources(sources: SourcesStatus) -> String {
     format!("{}{advice}", parts.join(", "))
 }
 
-/// Says how far the way back to the agency's own catalogue is.
+/// Formats the progress of recovering the agency's own catalogue.
 fn progress(recovery: &RecoveryStatus) -> String {
     format!(
         "{} of {} records; epoch {}, number {} of {}; {}",

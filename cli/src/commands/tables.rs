@@ -1,4 +1,4 @@
-//! Prints what a node says about the tables in a file: outlines, schemas, changes and warnings.
+//! Terminal output for the tables in a file: outlines, schemas, changes and warnings.
 
 use std::io;
 
@@ -77,7 +77,7 @@ pub(super) fn difference(difference: &Difference, output: &mut Output) -> io::Re
     Ok(())
 }
 
-/// Prints Table Schemas in words.
+/// Prints Table Schemas in a readable form.
 pub(super) fn schemas(schemas: &[Value], output: &mut Output) -> io::Result<()> {
     for exported in schemas {
         let Ok(imported) = exchange::import(exported.to_string().as_bytes()) else { continue };

@@ -11,8 +11,8 @@ use crate::client::{Client, ClientError, Events, ServerEvent};
 use crate::error::Error;
 use crate::output::{Output, clean, moment};
 
-/// How long to wait before each new try when the node has gone: together half a
-/// minute, in which a node restarts.
+/// The delays before each attempt to reconnect, in seconds. They total half a minute, which is
+/// enough for a node to restart.
 const PAUSES_S: [u64; 5] = [1, 2, 4, 8, 16];
 
 /// Print publications and withdrawals as they happen
@@ -41,7 +41,8 @@ impl WatchArgs {
             while let Some(Ok((event, unknown))) = events.next_of_any_kind() {
                 global.unknown.record(&event.event, unknown);
                 show(&event, output)?;
-                // The stream has no end, so the log must not grow. The line has the value.
+                // The stream is endless, so the log must not grow. The printed line already shows
+                // the value.
                 drop(global.unknown.take());
                 left -= 1;
                 if left == 0 {
@@ -55,7 +56,7 @@ impl WatchArgs {
     }
 }
 
-/// Opens the stream again, for as long as a restart of the node takes.
+/// Reopens the event stream, retrying with backoff for as long as a node's restart takes.
 fn again(client: &Client, last: Option<u64>) -> Result<Events, ClientError> {
     for pause in PAUSES_S {
         thread::sleep(Duration::from_secs(pause));

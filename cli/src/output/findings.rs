@@ -1,4 +1,5 @@
-//! Prints the findings about a dataset that was described with flags, in a clerk's words.
+//! Prints the findings about a dataset that was described with flags, in plain words without RDF
+//! terms.
 
 use std::io;
 

@@ -20,7 +20,8 @@ pub(crate) fn escape(json: &str) -> Cow<'_, str> {
     let mut text = String::with_capacity(json.len());
     for character in json.chars() {
         if needs_escape(character) {
-            write!(text, "\\u{:04x}", u32::from(character)).expect("a String takes all");
+            write!(text, "\\u{:04x}", u32::from(character))
+                .expect("writing to a String cannot fail");
         } else {
             text.push(character);
         }
@@ -42,7 +43,8 @@ pub(crate) fn lay_out(json: &str) -> String {
                     text.extend(characters.next());
                 }
                 c if is_active(c) => {
-                    write!(text, "\\u{:04x}", u32::from(c)).expect("a String takes all");
+                    write!(text, "\\u{:04x}", u32::from(c))
+                        .expect("writing to a String cannot fail");
                 }
                 c => {
                     in_text = c != '"';

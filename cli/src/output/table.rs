@@ -4,18 +4,17 @@ use anstyle::Style;
 
 use super::text;
 
-/// The narrowest a column is cut to: a word of a title stays legible.
+/// The minimum width of a truncated column, which keeps one word of a title legible.
 const CUT_COLUMNS_MIN: usize = 12;
 
 /// How a column is laid out.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Column<'n> {
-    /// Words, never cut.
+    /// Left-aligned text that is never truncated.
     Left(&'n str),
-    /// Numbers, never cut.
+    /// Right-aligned numbers that are never truncated.
     Right(&'n str),
-    /// Words that may be cut when the line is too long; the first such column
-    /// the least.
+    /// Text that is truncated if the line is too long. The first such column is truncated least.
     Cut(&'n str),
 }
 
@@ -27,7 +26,7 @@ impl<'n> Column<'n> {
     }
 }
 
-/// Rows below named columns.
+/// A table of text with a heading for each column.
 #[derive(Debug)]
 pub(crate) struct Table<'n> {
     columns: Vec<Column<'n>>,
@@ -39,7 +38,7 @@ impl<'n> Table<'n> {
         Self { columns: columns.into(), rows: Vec::new() }
     }
 
-    /// Adds a row: one cell per column, cleaned here.
+    /// Adds a row with one cell per column, and sanitises the cells.
     pub(crate) fn row(&mut self, cells: impl IntoIterator<Item = String>) {
         let cells = cells.into_iter().map(|cell| text::clean(&cell).into_owned());
         self.rows.push(cells.collect());
@@ -47,8 +46,7 @@ impl<'n> Table<'n> {
         debug_assert_eq!(cells, self.columns.len(), "a row has a cell for each column");
     }
 
-    /// Leaves out the last columns that have no room even when they are cut; returns how
-    /// many these are.
+    /// Drops the trailing columns that do not fit even when truncated, and returns their number.
     pub(crate) fn narrow(&mut self, columns_max: usize) -> usize {
         let mut room = columns_max + 2;
         let fit = self.widths(None).into_iter().zip(&self.columns).take_while(|(width, column)| {
@@ -63,7 +61,7 @@ impl<'n> Table<'n> {
         all.saturating_sub(fit)
     }
 
-    /// Returns the lines, the head first, in at most so many columns.
+    /// Renders the heading and the rows, truncated to `columns_max` if it is set.
     pub(crate) fn lines(&self, columns_max: Option<usize>, head: Style) -> Vec<String> {
         let widths = self.widths(columns_max);
         let names: Vec<String> = self.columns.iter().map(|c| c.name().to_owned()).collect();
@@ -90,7 +88,7 @@ impl<'n> Table<'n> {
                 .zip(&self.columns)
                 .enumerate()
                 .filter(|(_, (width, column))| is_cut(column) && **width > CUT_COLUMNS_MIN)
-                // The first words of a row are its name: worth twice the room.
+                // The first truncatable column identifies the row, so it gets twice the width.
                 .max_by_key(
                     |(index, (width, _))| {
                         if Some(*index) == first { **width } else { 2 * **width }

@@ -8,10 +8,10 @@ use std::io::{self, BufRead as _, BufReader, IsTerminal as _, Read, Write};
 
 use super::text::clean;
 
-/// The longest reply that is read: the longest name of an agency, many times over.
+/// The maximum length of a reply, many times the longest agency name.
 const REPLY_BYTES_MAX: u64 = 4 * 1024;
 
-/// Both directions of a terminal.
+/// The input and output of a terminal.
 pub(crate) struct Terminal {
     input: Box<dyn Read>,
     output: Box<dyn Write>,

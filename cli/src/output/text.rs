@@ -15,7 +15,8 @@ pub(crate) fn is_active(character: char) -> bool {
     character.is_control() || is_bidi_control(character)
 }
 
-/// Returns the text on one line, without what a terminal would act on.
+/// Sanitises text for the terminal: collapses white space onto one line, and replaces control
+/// characters with U+FFFD.
 pub(crate) fn clean(text: &str) -> Cow<'_, str> {
     let needs = |c: char| is_active(c) || c == '\u{2028}' || c == '\u{2029}';
     if !text.contains(needs) && !text.contains("  ") && text.trim().len() == text.len() {
@@ -33,12 +34,12 @@ pub(crate) fn clean(text: &str) -> Cow<'_, str> {
     Cow::Owned(shown.split_whitespace().collect::<Vec<_>>().join(" "))
 }
 
-/// Returns how many columns the text takes.
+/// Returns the display width of the text, in terminal columns.
 pub(crate) fn width(text: &str) -> usize {
     text.width()
 }
 
-/// Returns as much of the text as fits, with an ellipsis if that is not all.
+/// Truncates the text to a display width, ending it with an ellipsis if it was too long.
 pub(crate) fn shorten(text: &str, columns: usize) -> Cow<'_, str> {
     if width(text) <= columns {
         return Cow::Borrowed(text);
@@ -58,7 +59,7 @@ pub(crate) fn shorten(text: &str, columns: usize) -> Cow<'_, str> {
     Cow::Owned(short)
 }
 
-/// Returns the text in lines that fit, its paragraphs kept.
+/// Wraps the text to a display width. Line breaks are kept, and blank lines are dropped.
 pub(crate) fn wrap(text: &str, columns: usize) -> Vec<String> {
     let mut lines = Vec::new();
     for paragraph in text.lines() {
@@ -79,7 +80,7 @@ pub(crate) fn wrap(text: &str, columns: usize) -> Vec<String> {
     lines
 }
 
-/// Returns the number with its thousands set apart: `1,159`.
+/// Formats a number with thousands separators: `1,159`.
 pub(crate) fn number(number: u64) -> String {
     let digits = number.to_string();
     let mut text = String::new();
@@ -92,7 +93,7 @@ pub(crate) fn number(number: u64) -> String {
     text
 }
 
-/// Returns the number of things: `1 dataset`, `1,159 datasets`.
+/// Formats a number with the singular or plural noun: `1 dataset`, `1,159 datasets`.
 pub(crate) fn count(n: u64, one: &str, many: &str) -> String {
     format!("{} {}", number(n), if n == 1 { one } else { many })
 }
@@ -111,7 +112,7 @@ pub(crate) fn quota(limit: u64) -> String {
     }
 }
 
-/// Returns a number of bytes in the unit that suits it: `61 kB`, `2.4 MB`.
+/// Formats a size in decimal units: `61 kB`, `2.4 MB`.
 pub(crate) fn bytes(bytes: u64) -> String {
     let mut unit = 1;
     let mut name = "B";
@@ -131,7 +132,7 @@ pub(crate) fn bytes(bytes: u64) -> String {
     }
 }
 
-/// Returns the moment to the second.
+/// Formats a timestamp in RFC 3339, without fractional seconds.
 pub(crate) fn moment(at: Timestamp) -> String {
     let text = at.to_string();
     match text.split_once('.') {
@@ -140,7 +141,7 @@ pub(crate) fn moment(at: Timestamp) -> String {
     }
 }
 
-/// Returns the title to show, or the IRI's end where there is none.
+/// Returns the title in the preferred language, or the IRI if there is no title.
 pub(crate) fn title(texts: &[Text], languages: &[&str], iri: &str) -> String {
     match Text::in_languages(texts, languages) {
         Some(title) => clean(title).into_owned(),

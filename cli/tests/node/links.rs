@@ -4,7 +4,7 @@ use dela_protocol::api::{Link, LinkList, LinkState};
 
 use super::{at, second, summary};
 
-/// The links of two datasets; one of them is gone.
+/// Returns the links of two datasets, one of them broken.
 pub(super) fn links(query: &str) -> LinkList {
     let shared = Link {
         address: "https://data.example.org/d/1.csv".to_owned(),

@@ -16,7 +16,7 @@ pub(super) fn answer(path: &str, body: &[u8]) -> Canned {
     }
 }
 
-/// A request for data, and the answer to it.
+/// Returns a data request with one answer.
 fn wish() -> NoteView {
     let request = Note {
         title: vec![text("Cykelplatser på tågen", "sv")],
@@ -45,7 +45,7 @@ fn wish() -> NoteView {
     NoteView { summary, answers, joined: Vec::new() }
 }
 
-/// What becomes of a note, with one that resembles it.
+/// Returns the report on a new note, which lists one similar note.
 fn said(body: &[u8]) -> NoteReport {
     let new: NewNote = serde_json::from_slice(body).unwrap();
     NoteReport {

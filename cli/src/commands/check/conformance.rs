@@ -27,7 +27,8 @@ pub(super) struct Conformance<'a> {
 struct Checked<'t> {
     table: &'t Table,
     report: Report,
-    /// Whether it is of the specification's kind, unlike a sheet of notes.
+    /// Whether enough of its columns match the specification. A sheet of notes, for example, does
+    /// not.
     is_usable: bool,
 }
 

@@ -41,7 +41,7 @@ const CATALOGUE_MARKS: [&str; 9] = [
 /// How much of a file is searched for those strings. Namespaces are declared at the top.
 const HEAD_BYTES: usize = 64 * 1024;
 
-/// How many rows are shown: enough to see what stands where.
+/// The number of sample rows shown, enough to recognise each column's content.
 const ROWS_SHOWN: usize = 3;
 
 /// A local file that could be shared.

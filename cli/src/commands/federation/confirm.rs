@@ -20,7 +20,7 @@ pub(in crate::commands) struct ConfirmArgs {
 }
 
 impl ConfirmArgs {
-    /// Asks before something is moved.
+    /// Previews a motion and prompts for confirmation before it is proposed.
     pub(super) fn before_motion(
         &self,
         client: &Client,
@@ -33,7 +33,7 @@ impl ConfirmArgs {
         self.before(&client.foresee_motion(motion)?.value, output)
     }
 
-    /// Asks before a vote for something.
+    /// Previews a vote in favour and prompts for confirmation. A vote against needs none.
     pub(super) fn before_vote(
         &self,
         client: &Client,
@@ -78,8 +78,8 @@ impl ConfirmArgs {
         self.ask(&told, foresight.and_then(|known| known.loses.as_deref()), output)
     }
 
-    /// Tells what would follow, and asks for a yes; where it cannot be undone, for the
-    /// name of the agency that it is done to.
+    /// Shows the consequences and prompts for a yes. For an irreversible action, pass
+    /// `name_to_type`: the user must then type that agency name instead.
     pub(in crate::commands) fn ask(
         &self,
         told: &[&str],
@@ -99,7 +99,7 @@ impl ConfirmArgs {
         if is_sure { Ok(()) } else { Err(Error::refused("cancelled; nothing was changed")) }
     }
 
-    /// Asks for a yes at a terminal. If there is no prompt, prints the consequences as warnings.
+    /// Prompts for a yes at a terminal. If there is no prompt, prints the consequences as warnings.
     pub(in crate::commands) fn ask_or_warn(
         &self,
         consequences: &[&str],
@@ -114,7 +114,7 @@ impl ConfirmArgs {
         Ok(())
     }
 
-    /// Offers an optional step. Returns whether somebody at a terminal accepted it.
+    /// Offers an optional step. Returns whether the user accepted it at a terminal.
     pub(in crate::commands) fn offer(
         &self,
         told: &[&str],
@@ -126,7 +126,7 @@ impl ConfirmArgs {
         Ok(is_yes(&terminal.ask(told, &format!("{question} [y/N]"))?))
     }
 
-    /// Returns whether someone can be asked.
+    /// Returns whether a prompt would be shown.
     pub(in crate::commands) fn can_ask(&self) -> bool {
         self.terminal().is_some()
     }
@@ -136,7 +136,7 @@ impl ConfirmArgs {
         self.yes || self.terminal().is_some()
     }
 
-    /// Returns the terminal at which to ask, unless nothing is to be asked.
+    /// Returns the terminal to prompt on, or `None` with `--yes` or without a terminal.
     fn terminal(&self) -> Option<Terminal> {
         if self.yes { None } else { Terminal::open() }
     }

@@ -55,7 +55,7 @@ fn said(answer: &DomainAnswer) -> &str {
     }
 }
 
-/// Prints what a domain has to say for the node's own agency.
+/// Prints the proof that this node's agency must publish on its domain.
 fn own(global: &Global, output: &mut Output) -> Result<(), Error> {
     let answer = global.client().domain_proof()?;
     if output.is_json() {

@@ -111,7 +111,8 @@ impl InviteArgs {
     }
 }
 
-/// Whether an address is of the loopback, whose forms are few.
+/// Returns whether a multiaddress is a loopback address. A textual match is enough, since there are
+/// few forms.
 fn stays_here(peer: &str) -> bool {
     peer.starts_with("/ip4/127.") || peer.starts_with("/ip6/::1/") || peer.contains("/localhost/")
 }
@@ -119,7 +120,8 @@ fn stays_here(peer: &str) -> bool {
 fn qr_code(text: &str) -> Result<String, Error> {
     let code = QrCode::new(text)
         .map_err(|error| Error::refused(format!("cannot generate a QR code: {error}")))?;
-    // Light on dark, as terminals mostly are, with the margin that readers need.
+    // Most terminals are light on dark, so the colours are inverted. The default margin is kept,
+    // because scanners need it.
     let dark = Dense1x2::Light;
     Ok(code.render::<Dense1x2>().dark_color(dark).light_color(Dense1x2::Dark).build())
 }
@@ -165,24 +167,24 @@ impl FoundArgs {
     }
 }
 
-/// What follows from both.
+/// The consequence of both `join` and `found`, for the confirmation prompt.
 const MOVES: &str = "the node leaves its current federation, restarts in the new one, and takes \
                      your agency's published records with it";
 
-/// How long the node may take to be there again: it flushes its store, leaves its
-/// peers and starts.
+/// The timeout for the node's restart, in which it flushes its store, disconnects from its peers
+/// and starts again.
 const MOVED_WITHIN: Duration = Duration::from_secs(90);
 
-/// How often to look.
+/// The polling interval while the node restarts.
 const POLL: Duration = Duration::from_millis(100);
 
-/// Returns since when the node runs, where it answers.
+/// Returns the node's start time, or `None` if it does not respond.
 fn started_at(client: &Client) -> Option<Timestamp> {
     client.status().ok().map(|status| status.value.started_at)
 }
 
-/// Waits until the node has started anew where it moves to, and says how it stands
-/// there. `before` is when it had started before that.
+/// Waits until the node has restarted in the new federation, and prints its membership status
+/// there. `before` is its start time before the move.
 fn moved(
     moving: &Answer<Moving>,
     before: Option<Timestamp>,

@@ -101,14 +101,14 @@ impl AllowArgs {
     }
 }
 
-/// Returns the agency that is named: one that is held here, one the council knows,
-/// or any by its whole id.
+/// Resolves a full agency id, or the name or id prefix of an agency that the council or this node
+/// knows.
 fn named(client: &Client, name: &str) -> Result<AgencyId, Error> {
     if let Ok(id) = name.trim().parse() {
         return Ok(id);
     }
-    // First those that the council knows: two of them can have one name, and one of
-    // the two nothing published here.
+    // The council's list comes first: two agencies may share a name, and the name must be reported
+    // as ambiguous even if only one of them has records on this node.
     match fitting(client, name)?.as_slice() {
         [] => lookup::agency(client, name),
         [(id, _)] => Ok(*id),

@@ -9,7 +9,7 @@ use dela_protocol::time::Timestamp;
 use crate::error::Error;
 use crate::output::{Column, Output, Table, clean, count, moment, number};
 
-/// Shows the charter, the members, and who applies.
+/// Prints the charter, the members and the applicants.
 pub(super) fn overview(report: &CouncilReport, output: &mut Output) -> Result<(), Error> {
     let name = clean(&report.federation.name);
     if report.is_open {
@@ -47,8 +47,7 @@ pub(super) fn overview(report: &CouncilReport, output: &mut Output) -> Result<()
     Ok(())
 }
 
-/// Says how many motions wait for votes, and how many of them for that of this node's
-/// agency.
+/// Prints the number of open motions, and how many of them await the vote of this node's agency.
 fn waiting(report: &CouncilReport, output: &mut Output) {
     let many = |count: usize| u64::try_from(count).unwrap_or(u64::MAX);
     let is_known = |one: &&MotionView| output.unknown(one, "progress").is_none();
@@ -177,12 +176,12 @@ fn applicants(applications: &[ApplicationView], output: &mut Output) -> Result<(
     Ok(())
 }
 
-/// Why an application was refused, which may not have been said.
+/// Returns the cell for a refused application: the reason, or "yes" if none was given.
 fn refused(reason: &str) -> String {
     if reason.is_empty() { "yes".to_owned() } else { clean(reason).into_owned() }
 }
 
-/// A domain, with what it said when this node asked it.
+/// Formats a domain with the result and date of this node's last verification.
 fn domain(text: &str, check: Option<&DomainCheck>, output: &Output) -> String {
     let text = clean(text).into_owned();
     match check {
@@ -196,7 +195,7 @@ fn domain(text: &str, check: Option<&DomainCheck>, output: &Output) -> String {
     }
 }
 
-/// The day of a moment; the hour of a check is of no interest.
+/// Formats a timestamp as a date.
 fn day(at: Timestamp) -> String {
     at.to_string().chars().take(10).collect()
 }
@@ -216,13 +215,13 @@ fn standing(member: &MemberView, output: &Output) -> String {
     }
 }
 
-/// An organisation number, with a mark where it has not the form of one.
+/// Formats an organisation number, marking it if its format is invalid.
 fn sound(text: &str, is_sound: bool) -> String {
     let text = clean(text).into_owned();
     if text.is_empty() || is_sound { text } else { format!("{text} (invalid format)") }
 }
 
-/// Lists motions: those that wait, or all.
+/// Lists the open motions, or all motions.
 pub(super) fn motions(report: &CouncilReport, all: bool, output: &mut Output) -> Result<(), Error> {
     let is_shown = |one: &&MotionView| all || one.progress == MotionProgress::Open;
     let shown: Vec<&MotionView> = report.motions.iter().filter(is_shown).collect();
@@ -257,7 +256,7 @@ pub(super) fn motions(report: &CouncilReport, all: bool, output: &mut Output) ->
     Ok(())
 }
 
-/// Tells all about the motion whose id begins with `text`.
+/// Prints the details of the motion whose id starts with `text`.
 pub(super) fn one(report: &CouncilReport, text: &str, output: &mut Output) -> Result<(), Error> {
     let wanted = text.to_lowercase();
     let begins = |one: &&MotionView| one.id.to_string().starts_with(&wanted);
@@ -272,7 +271,7 @@ pub(super) fn one(report: &CouncilReport, text: &str, output: &mut Output) -> Re
     }
 }
 
-/// Tells all that was decided, and who signed it.
+/// Prints every charter and motion with its signers.
 pub(super) fn audit(report: &CouncilReport, output: &mut Output) -> Result<(), Error> {
     if report.is_open {
         return overview(report, output);
@@ -295,7 +294,7 @@ pub(super) fn audit(report: &CouncilReport, output: &mut Output) -> Result<(), E
     Ok(())
 }
 
-/// Shows one motion and who voted how.
+/// Prints one motion with its votes.
 pub(super) fn motion(one: &MotionView, output: &mut Output) -> Result<(), Error> {
     output.heading(&format!("{}: {}", what(one, output), progress(one, output)))?;
     output.field("motion", &one.id.to_string())?;
@@ -330,7 +329,7 @@ pub(super) fn motion(one: &MotionView, output: &mut Output) -> Result<(), Error>
     Ok(())
 }
 
-/// Tells what follows when the agency leaves.
+/// Returns the consequences of a resignation, for the confirmation prompt.
 pub(in crate::commands) fn leaving(it: &Resignation) -> Vec<String> {
     let name = clean(&it.name);
     let datasets = it.datasets.map_or_else(
@@ -351,7 +350,7 @@ pub(in crate::commands) fn leaving(it: &Resignation) -> Vec<String> {
     told.into_iter().chain(seat).collect()
 }
 
-/// Tells what the others on the council have still to do for one that has left.
+/// If the agency had a seat, prints a hint that the rest of the council must vote to release it.
 pub(in crate::commands) fn amendment_left(it: &Resignation, output: &mut Output) {
     if let Some(motion) = &it.amendment {
         output.suggest(&format!(
@@ -362,18 +361,18 @@ pub(in crate::commands) fn amendment_left(it: &Resignation, output: &mut Output)
     }
 }
 
-/// Names the seats that have still to vote.
+/// Returns the names of the seats that have not voted yet.
 pub(super) fn awaited(one: &MotionView) -> String {
     let names: Vec<_> = one.awaited.iter().map(|seat| clean(&seat.name)).collect();
     names.join(", ")
 }
 
-/// Names a decision that an amendment would end.
+/// Describes an earlier decision that an amendment would cancel.
 pub(super) fn ended(ended: &EndedView, output: &Output) -> String {
     format!("{} {}", output.label(ended, "kind", &ended.kind.to_string()), clean(&ended.name))
 }
 
-/// Says what is moved.
+/// Describes a motion's proposal, such as `admit NAME`.
 pub(super) fn what(one: &MotionView, output: &Output) -> String {
     let name = clean(&one.name);
     if let Some(kind) = output.unknown(one, "kind") {

@@ -14,11 +14,11 @@ use crate::client::{Client, ClientError, RowDownload, TableName};
 use crate::error::Error;
 use crate::output::{Output, count, write_file};
 
-/// The rows of a page, for a node that refuses the whole result. It is an older node's limit for
-/// JSON Lines.
+/// The page size for an older node that refuses to return a whole result as JSON Lines. It is that
+/// node's limit.
 const PAGE_ROWS: u64 = 1_000;
 
-/// The same for CSV, of which an older node returns 64 MiB at a time.
+/// The page size for CSV, of which an older node returns at most 64 MiB at a time.
 const CSV_PAGE_ROWS: u64 = 20_000;
 
 /// The size of the reads from the node.
@@ -77,7 +77,7 @@ impl Format {
 }
 
 impl RowsArgs {
-    /// Returns the format of the download that the flags ask for, if they ask for one.
+    /// Returns the download format that the flags select, or `None` to show a table.
     pub(super) fn download_format(&self, output: &Output) -> Result<Option<Format>, Error> {
         let flags = [(self.csv, Format::Csv), (self.jsonl, Format::Jsonl)];
         let flagged = flags.into_iter().find_map(|(is_set, format)| is_set.then_some(format));
@@ -138,7 +138,7 @@ impl RowsArgs {
         Ok(())
     }
 
-    /// Prints the doubts about a download that has begun, and returns them.
+    /// Prints the caveats of a download that has started, and returns them.
     fn print_doubts(
         &self,
         client: &Client,
@@ -179,7 +179,7 @@ impl RowsArgs {
     }
 }
 
-/// Requests the pages of a result. A current node returns all rows as the first.
+/// Requests the pages of a result. A current node returns all rows in the first page.
 struct Pages<'a> {
     args: &'a RowsArgs,
     client: &'a Client,
@@ -220,15 +220,15 @@ impl Pages<'_> {
 /// How the progress of a download is measured.
 #[derive(Debug, Clone, Copy)]
 enum Meter {
-    /// In lines, which are nearly the rows.
+    /// In lines, which approximate the rows.
     Lines,
-    /// In bytes, of a known number.
+    /// In bytes, with a known total.
     Bytes,
-    /// In bytes, of an unknown number.
+    /// In bytes, with an unknown total.
     Unbounded,
 }
 
-/// The bodies of all pages, as one.
+/// A reader that concatenates the bodies of all pages.
 struct AllPages<'a> {
     pages: Pages<'a>,
     body: Box<dyn Read>,

@@ -22,10 +22,10 @@ const SHOWN_RULES: [&str; 8] = [
     "geodata-unused-owner",
 ];
 
-/// How many runs of a source are shown: what fits a screen; `--json` has all.
+/// The most runs shown, which fit on one screen. `--json` has all.
 const RUNS_SHOWN_MAX: usize = 10;
 
-/// Shows all sources.
+/// Prints a table of sources, and their warnings.
 pub(super) fn list(sources: &[Source], output: &mut Output) -> io::Result<()> {
     let mut table = Table::new([
         Column::Left("SOURCE"),
@@ -52,7 +52,7 @@ pub(super) fn list(sources: &[Source], output: &mut Output) -> io::Result<()> {
     Ok(())
 }
 
-/// Shows one source.
+/// Prints one source with its recent runs.
 pub(super) fn source(source: &Source, output: &mut Output) -> io::Result<()> {
     output.heading(&format!("{} is {}", source.id, state(source, output)))?;
     output.field("url", &source.address)?;
@@ -124,7 +124,7 @@ pub(super) fn kept(id: &str, kept: &[DatasetFiles], output: &mut Output) -> io::
     Ok(())
 }
 
-/// Shows what a run that went well did.
+/// Prints the result of a successful harvest.
 pub(super) fn run(report: &SourceReport, dry_run: bool, output: &mut Output) -> io::Result<()> {
     let run = &report.run;
     let changes = run.created + run.changed + run.withdrawn;
@@ -159,8 +159,7 @@ pub(super) fn run(report: &SourceReport, dry_run: bool, output: &mut Output) -> 
     Ok(())
 }
 
-/// Says on stderr what somebody should do.
-/// Shows how the first reading of a source went.
+/// Prints the result of a source's first harvest.
 pub(super) fn first_reading(source: &Source, output: &mut Output) -> io::Result<()> {
     if source.succeeded_at.is_some() {
         output.field("provides", &count(source.records, "record", "records"))?;
@@ -202,7 +201,7 @@ fn warn(source: &Source, output: &mut Output) {
     }
 }
 
-/// Says what waits, and until when.
+/// Describes the pending withdrawals and when they take effect.
 fn waiting(waiting: &Waiting) -> String {
     let records = if waiting.datasets == waiting.records {
         count(waiting.datasets, "dataset", "datasets")
@@ -253,7 +252,7 @@ fn outcome(run: &SourceRun) -> &'static str {
     }
 }
 
-/// Returns a time in the largest unit in which it is whole.
+/// Formats a duration in the largest unit that divides it exactly.
 pub(super) fn minutes(minutes: u32) -> String {
     if minutes > 0 && minutes.is_multiple_of(24 * 60) {
         count(u64::from(minutes / (24 * 60)), "day", "days")
@@ -264,7 +263,7 @@ pub(super) fn minutes(minutes: u32) -> String {
     }
 }
 
-/// Returns a time of grace.
+/// Formats a grace period.
 pub(super) fn hours(hours: u32) -> String {
     match hours {
         0 => "none".to_owned(),
