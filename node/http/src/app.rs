@@ -93,7 +93,7 @@ pub struct AppState {
 }
 
 impl App {
-    /// Joins what the handlers share; when `stop` is cancelled, streams end.
+    /// Creates the shared state. Event streams and downloads end when `stop` is cancelled.
     pub fn new(
         index: Index,
         publisher: Publisher,

@@ -23,27 +23,27 @@ use tokio_util::sync::{CancellationToken, WaitForCancellationFutureOwned};
 
 use crate::limits::Client;
 
-/// How many connections are open at a time: half of the 2,048 files a service may
-/// commonly have open, less the store's.
+/// The maximum number of open connections: half of the 2,048 file descriptors that a service
+/// commonly gets, which leaves the rest for the store.
 const CONNECTIONS_MAX: usize = 1_024;
 
-/// How many of them one client may have: browsers open six, and many people may sit
-/// behind one address.
+/// The maximum number of connections of one client. A browser opens six, and many people may share
+/// one IP address.
 const CONNECTIONS_PER_CLIENT_MAX: usize = 512;
 
-/// How long a connection waits for its client: for a request to come whole, or for
-/// the next piece of an answer to be taken.
+/// The idle timeout: how long a client may take to send a whole request, or to accept the next part
+/// of a response.
 const WAIT_MAX: Duration = Duration::from_secs(60);
 
 /// The lowest average rate at which a client must read a [`Paced`] response: 260 kbit/s. It may
 /// fall behind by [`WAIT_MAX`].
 const PACE_BYTES_PER_SECOND: u32 = 32 * 1024;
 
-/// How long requests under way may go on when the node stops.
+/// The time that requests in progress get to finish at shutdown.
 const STOP_WITHIN: Duration = Duration::from_secs(10);
 
-/// Serves `app` at `listener` until `stop` is cancelled; requests under way are
-/// then finished, for ten seconds at most.
+/// Serves `app` on `listener` until `stop` is cancelled. Requests in progress then have ten seconds
+/// to finish.
 pub async fn serve(listener: TcpListener, app: Router, stop: CancellationToken) -> io::Result<()> {
     let listener = Bounded { listener, open: Arc::default(), stop: stop.clone() };
     let service = app.into_make_service_with_connect_info::<Peer>();
@@ -63,7 +63,7 @@ pub async fn serve(listener: TcpListener, app: Router, stop: CancellationToken) 
     }
 }
 
-/// Who is at the other end of a connection, and what happens on it.
+/// The remote address and the activity of a connection.
 #[derive(Debug, Clone)]
 pub(crate) struct Peer {
     pub(crate) address: SocketAddr,
@@ -96,24 +96,24 @@ impl Lag {
     }
 }
 
-/// What happens on a connection.
+/// The activity on a connection, which determines whether it is idle.
 #[derive(Debug)]
 pub(crate) struct Activity {
     client: Client,
     begun: Instant,
-    /// How many requests are worked on.
+    /// The number of requests in progress.
     working: AtomicUsize,
-    /// Of those, how many wait for more from the client.
+    /// The number of those requests that are waiting for more of their body.
     waiting: AtomicUsize,
-    /// How many [`Paced`] responses are being sent.
+    /// The number of [`Paced`] responses that are being sent.
     paced: AtomicUsize,
-    /// When the client was last served something, in milliseconds after the beginning.
+    /// The time of the last progress, in milliseconds after `begun`.
     served_at: AtomicU64,
-    /// Ends the connection.
+    /// Closes the connection when it is cancelled.
     end: CancellationToken,
 }
 
-/// Something that goes on until it is dropped.
+/// Keeps one of a connection's counters incremented until it is dropped.
 pub(crate) struct ActivityGuard {
     doing: Arc<Activity>,
     what: fn(&Activity) -> &AtomicUsize,
@@ -139,17 +139,17 @@ impl Activity {
         }
     }
 
-    /// Notes that a request is worked on.
+    /// Marks a request as in progress.
     pub(crate) fn work(self: &Arc<Self>) -> ActivityGuard {
         self.go_on(|doing| &doing.working)
     }
 
-    /// Notes that the work waits for the client.
+    /// Marks a request as waiting for the client.
     pub(crate) fn wait(self: &Arc<Self>) -> ActivityGuard {
         self.go_on(|doing| &doing.waiting)
     }
 
-    /// Notes that a [`Paced`] response is being sent.
+    /// Marks a [`Paced`] response as being sent.
     pub(crate) fn pace(self: &Arc<Self>) -> ActivityGuard {
         self.go_on(|doing| &doing.paced)
     }
@@ -159,13 +159,14 @@ impl Activity {
         ActivityGuard { doing: Arc::clone(self), what }
     }
 
-    /// Notes that the client was served something.
+    /// Records progress, which restarts the idle timeout.
     fn serve(&self) {
         let at = u64::try_from(self.begun.elapsed().as_millis()).unwrap_or(u64::MAX);
         self.served_at.store(at, Ordering::Relaxed);
     }
 
-    /// Returns since when the node waits for the client; `None` while it works.
+    /// Returns the time since which the connection has been idle, or `None` while the node is
+    /// working on a request.
     fn waits_since(&self) -> Option<Instant> {
         let (working, waiting) =
             (self.working.load(Ordering::Relaxed), self.waiting.load(Ordering::Relaxed));
@@ -174,7 +175,7 @@ impl Activity {
     }
 }
 
-/// The connections that are open.
+/// The open connections.
 #[derive(Debug, Default)]
 struct Open {
     next: u64,
@@ -188,8 +189,8 @@ fn locked(open: &Shared) -> MutexGuard<'_, Open> {
 }
 
 impl Open {
-    /// Takes in a connection, if there is room, or one that can give way; returns its
-    /// number.
+    /// Registers a connection and returns its number. At a limit, an idle connection is closed
+    /// first; if there is none, this returns `None`.
     fn add(&mut self, doing: &Arc<Activity>) -> Option<u64> {
         let client = doing.client;
         let own = self.connections.values().filter(|open| open.client == client).count();
@@ -204,8 +205,7 @@ impl Open {
         Some(number)
     }
 
-    /// Ends the connection that has waited longest for its client, of those that `may`
-    /// give way.
+    /// Closes the connection that has been idle longest, among those that `may` selects.
     fn make_room(&mut self, may: impl Fn(&Activity) -> bool) -> Option<()> {
         let waiting = self.connections.iter().filter(|(_, open)| may(open));
         let waiting = waiting.filter_map(|(number, open)| Some((open.waits_since()?, *number)));
@@ -215,7 +215,7 @@ impl Open {
     }
 }
 
-/// A listener that takes no more connections than there may be.
+/// A listener that enforces the connection limits.
 struct Bounded {
     listener: TcpListener,
     open: Shared,
@@ -261,7 +261,7 @@ impl Connected<IncomingStream<'_, Bounded>> for Peer {
     }
 }
 
-/// A connection that ends when it waits too long for its client, or has to give way.
+/// A connection that closes when it has been idle too long, or is evicted for a new one.
 struct Connection {
     stream: TcpStream,
     doing: Arc<Activity>,
@@ -279,7 +279,7 @@ impl Drop for Connection {
 }
 
 impl Connection {
-    /// Looks whether the connection is to end.
+    /// Fails if the connection has been evicted or has timed out.
     fn may_go_on(&mut self, context: &mut Context<'_>) -> io::Result<()> {
         if self.ended.as_mut().poll(context).is_ready() {
             return Err(io::ErrorKind::ConnectionAborted.into());
@@ -297,7 +297,7 @@ impl Connection {
         Ok(())
     }
 
-    /// Returns how writing went, and notes it.
+    /// Records the outcome of a write, and fails if the client is too slow.
     fn written(
         &mut self,
         context: &mut Context<'_>,
@@ -324,8 +324,8 @@ impl AsyncRead for Connection {
         context: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        // Also where something came: a request is to come whole in time, and not a
-        // letter at a time for ever.
+        // The timeout also applies when data has arrived, so that a client cannot hold the
+        // connection by sending one byte at a time.
         if let Err(error) = self.may_go_on(context) {
             return Poll::Ready(Err(error));
         }
@@ -389,7 +389,7 @@ mod tests {
         assert!(!busy.end.is_cancelled());
         let ended = idle.iter().take_while(|one| one.end.is_cancelled()).count();
         assert_eq!(ended, 11, "the oldest gave way");
-        // Others are not harmed, and are let in however many there are.
+        // Other clients are unaffected, and are admitted however many there are.
         let other = doing("192.0.2.2");
         open.add(&other).unwrap();
         for number in 0..2_000_u32 {
@@ -416,7 +416,7 @@ mod tests {
 
     #[test]
     fn a_client_below_the_minimum_rate_falls_behind_even_after_a_fast_start() {
-        // The client takes `bytes` every 30 seconds, and the node needs 50 to make more.
+        // The client reads `bytes` every 30 seconds, and the node needs 50 seconds to produce more.
         let rounds_until_closed = |bytes: usize| {
             let (mut lag, mut now) = (Lag::default(), Instant::now());
             lag.advance(1 << 30, now);

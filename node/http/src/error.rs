@@ -32,19 +32,20 @@ pub(crate) use self::tables::refused;
 /// The media type of a [`Problem`].
 const PROBLEM_JSON: HeaderValue = HeaderValue::from_static("application/problem+json");
 
-/// How long a client should wait before it asks a busy node again: the node
-/// takes in thousands of changes a second, so seconds are enough.
+/// The `Retry-After` value of a busy node. It processes thousands of changes a second, so a few
+/// seconds are enough.
 pub(crate) const RETRY_AFTER_SECONDS: HeaderValue = HeaderValue::from_static("5");
 
-/// Marks a 503 response as one that only needs patience: work on the requested file is under way.
+/// Marks a 503 response for a file that is still being fetched or read, so that clients keep
+/// retrying.
 const FILE_PENDING: HeaderName = HeaderName::from_static("x-file-pending");
 
-/// Marks an answer that says itself what went wrong, in words its clients
-/// understand: it is not turned into a [`Problem`].
+/// Marks an error response that is already in its protocol's own format, and must not be converted
+/// to a [`Problem`].
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct SelfExplained;
 
-/// What kinds of problem there are; their names are part of the API.
+/// The problem types. Their names are part of the API.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[expect(missing_docs, reason = "`Kind::name` has the title of each")]
 pub enum Kind {
@@ -133,7 +134,7 @@ impl Kind {
         }
     }
 
-    /// Returns what to say where a layer refused without a word.
+    /// Returns the error for a bare status code, as returned by axum or a middleware layer.
     pub fn of_status(status: StatusCode) -> ApiError {
         let (kind, detail, hint) = match status {
             StatusCode::UNAUTHORIZED => (Self::Unauthorized, "no token was sent", HINT_TOKEN),
@@ -169,7 +170,7 @@ impl Kind {
     }
 }
 
-/// Where all paths are described.
+/// The hint that points to the API's description.
 pub(crate) const HINT_API: &str = "GET /api/v1/openapi.json describes every path and parameter";
 /// The hint for an unknown path.
 pub const HINT_PATHS: &str = "the API starts at /api/v1/status and the web UI at /; \
@@ -193,7 +194,7 @@ const HINT_WITHDRAWN: &str = "this node knows of no replacement, so contact the 
 const HINT_HIDDEN: &str = "the operator has hidden it on this node only; contact the operator, or \
     try another node in the federation";
 
-/// An error on its way to the client.
+/// An error response: a problem with its headers.
 #[derive(Debug, Clone)]
 pub struct ApiError {
     /// The body of the response.
@@ -206,7 +207,7 @@ pub struct ApiError {
 }
 
 impl ApiError {
-    /// Says what happened and what to do.
+    /// Creates an error. `detail` describes the failure, and `hint` the remedy.
     pub fn new(kind: Kind, detail: impl Into<String>, hint: impl Into<String>) -> Self {
         let (problem_type, title) = kind.name();
         let problem = Problem {
@@ -243,25 +244,26 @@ impl ApiError {
             .because(Situation::FilePending)
     }
 
-    /// Adds a header to the answer.
+    /// Adds a header to the response.
     #[must_use]
     pub fn with(mut self, name: HeaderName, value: HeaderValue) -> Self {
         self.headers.insert(name, value);
         self
     }
 
-    /// Says in which line of the sent file it happened.
+    /// Sets the line of the submitted file at which the error occurred.
     pub(crate) fn at_line(mut self, line: Option<u64>) -> Self {
         self.problem.line = line;
         self
     }
 
-    /// Returns the status of the answer.
+    /// Returns the response's status code.
     pub fn status(&self) -> StatusCode {
         StatusCode::from_u16(self.problem.status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR)
     }
 
-    /// As [`Self::internal`], to who runs the node: it may know what is on the disk.
+    /// Like [`Self::internal`], but includes the error's causes. Use it only for the node's
+    /// operator, because they may reveal file paths.
     pub fn internal_for_operator(error: &dyn std::error::Error) -> Self {
         let refusal = Self::internal(error);
         Self::new(
@@ -271,14 +273,15 @@ impl ApiError {
         )
     }
 
-    /// Logs what went wrong inside, and tells the client that something did.
+    /// Logs an internal error, and returns a response without its details.
     pub fn internal(error: &dyn std::error::Error) -> Self {
         tracing::error!(error = %Causes(error), "a request failed with an internal error");
         Self::new(Kind::Internal, "an internal error occurred", HINT_LOG)
     }
 }
 
-/// Shortens what a stranger wrote to what fits a message.
+/// Truncates untrusted text to 80 characters and removes its control characters, for use in a
+/// message.
 pub fn shown(text: &str) -> String {
     text.chars().filter(|c| !c.is_control()).take(80).collect()
 }
@@ -472,7 +475,7 @@ impl From<CommitError> for ApiError {
     }
 }
 
-/// Says why a file is not shared, or not taken back.
+/// Converts an error in sharing or removing a file.
 fn no_file(error: &PublishError) -> ApiError {
     let (kind, hint) = match error {
         PublishError::FileName(_) => {
@@ -528,7 +531,7 @@ impl From<UploadError> for ApiError {
     }
 }
 
-/// Returns what was found in a file, as findings are told.
+/// Converts a privacy finding in a file to an API finding.
 fn sensitive(found: &dela_tables::Finding, language: Language) -> Finding {
     Finding {
         severity: Severity::Error,
@@ -589,13 +592,13 @@ impl From<PublishRefused> for ApiError {
     }
 }
 
-/// Answers for a handler that panicked. What it said is in the log, by the
-/// panic hook, and not for strangers.
+/// Returns the response for a handler that panicked. The panic hook logs the message, which is not
+/// sent to the client.
 pub(crate) fn panicked() -> Response {
     StatusCode::INTERNAL_SERVER_ERROR.into_response()
 }
 
-/// Turns whatever a layer or the framework refused into a [`Problem`].
+/// Middleware that converts the bare error responses of axum and other layers to [`Problem`]s.
 pub(crate) async fn explain(request: Request, next: Next) -> Response {
     let path = request.uri().path().to_owned();
     let method = request.method().clone();
@@ -628,7 +631,7 @@ fn is_told(response: &Response) -> bool {
         .is_some_and(|found| *found == PROBLEM_JSON || found.as_bytes().starts_with(b"text/html"))
 }
 
-/// How every endpoint of the API answers what it refuses.
+/// The error response of every API operation, for the OpenAPI document.
 pub(crate) struct Problems;
 
 impl utoipa::IntoResponses for Problems {

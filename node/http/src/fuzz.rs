@@ -14,7 +14,7 @@ use crate::request::{Parameters, Segment, json, lists, media_type, shown};
 use crate::response::conditional;
 use crate::{rdf, request};
 
-/// The query of a URL, and a segment of its path.
+/// Parses arbitrary bytes as a query string, a path segment and a JSON body.
 pub fn http_query(data: &[u8]) {
     let Ok(text) = core::str::from_utf8(data) else { return };
     assert!(shown(text).chars().count() <= 80);
@@ -23,7 +23,7 @@ pub fn http_query(data: &[u8]) {
         let mut asked = parameters.clone();
         if let Ok(request) = search_request(&mut asked) {
             assert!((1..=lists::LIMIT_MAX).contains(&request.limit));
-            // What is not known is refused, not skipped.
+            // An unknown parameter is rejected and never ignored.
             let known = form_urlencoded::parse(data).all(|(name, value)| {
                 let names = ["q", "sort", "limit", "after"];
                 let lists = ["agency", "theme", "licence", "format", "kind"];
@@ -53,7 +53,7 @@ pub fn http_query(data: &[u8]) {
     drop(json::<dela_protocol::api::NewDataset>(data));
 }
 
-/// The value of each header that is read.
+/// Parses arbitrary bytes as the value of each header that the server reads.
 pub fn http_headers(data: &[u8]) {
     let Ok(value) = HeaderValue::from_bytes(data) else { return };
     let mut headers = HeaderMap::new();
@@ -72,7 +72,7 @@ pub fn http_headers(data: &[u8]) {
     access.is_known(text);
 }
 
-/// Whether an `Authorization` header carries the token, by the letter of it.
+/// An independent check of whether an `Authorization` header carries the token.
 fn carries(text: &str, token: &str) -> bool {
     let scheme = text.get(..6).is_some_and(|scheme| scheme.eq_ignore_ascii_case("bearer"));
     scheme && text.get(6..).is_some_and(|rest| rest.starts_with(' ') && rest.trim() == token)

@@ -17,18 +17,18 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use crate::error::{ApiError, Kind};
 
-/// Who asks, as far as shares go.
+/// A client, as the limits identify it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Client {
-    /// Whoever has the node's token.
+    /// Any request with a valid token or session.
     Agency,
-    /// An address; of version 6 the network, in which a machine has as many as it
-    /// likes.
+    /// An IPv4 address, or an IPv6 /64 network, within which one machine can use any number of
+    /// addresses.
     Network(IpAddr),
 }
 
 impl Client {
-    /// Returns the client at an address.
+    /// Returns the client that an IP address belongs to.
     pub fn at(address: IpAddr) -> Self {
         Self::Network(match address.to_canonical() {
             IpAddr::V6(address) => {
@@ -40,7 +40,7 @@ impl Client {
     }
 }
 
-/// Something of which there is so much.
+/// A resource with a global limit and a limit per client.
 #[derive(Debug)]
 pub(crate) struct ConcurrencyLimit {
     all: Arc<Semaphore>,
@@ -48,7 +48,7 @@ pub(crate) struct ConcurrencyLimit {
     clients: Arc<Shares>,
 }
 
-/// What is left of the share of each client that holds or waits for something.
+/// The semaphore of each client that holds a permit or is waiting for one.
 type Shares = Mutex<HashMap<Client, Weak<Semaphore>>>;
 
 /// Forgets a client's address once nothing uses its share, as the privacy notice promises. It must
@@ -68,17 +68,17 @@ impl Drop for Registration {
     }
 }
 
-/// What was taken of it, until this is dropped.
+/// An amount of a limited resource, which is released when this is dropped.
 #[derive(Debug)]
 pub(crate) struct Permit {
     own: OwnedSemaphorePermit,
-    /// Of what all strangers share.
+    /// The permit of the global limit, which applies only to anonymous clients.
     all: Option<OwnedSemaphorePermit>,
     _registration: Registration,
 }
 
 impl Permit {
-    /// Joins two things taken by one client.
+    /// Merges another permit of the same client into this one.
     pub(crate) fn merge(&mut self, other: Self) {
         self.own.merge(other.own);
         if let (Some(all), Some(other)) = (&mut self.all, other.all) {
@@ -88,13 +88,13 @@ impl Permit {
 }
 
 impl ConcurrencyLimit {
-    /// Allows so much in all, and so much of it to each.
+    /// Creates a limit of `all` units in total, and `each` units per client.
     pub(crate) fn new(all: u32, each: u32) -> Self {
         let all = Arc::new(Semaphore::new(usize::try_from(all).unwrap_or(usize::MAX)));
         Self { all, each, clients: Arc::default() }
     }
 
-    /// Returns what is left of a client's share.
+    /// Returns a client's semaphore, and creates it if necessary.
     fn share(&self, client: Client) -> (Registration, Arc<Semaphore>) {
         let registration = Registration { clients: Arc::clone(&self.clients), client };
         let mut clients = self.clients.lock().unwrap_or_else(PoisonError::into_inner);
@@ -106,9 +106,9 @@ impl ConcurrencyLimit {
         (registration, share)
     }
 
-    /// Waits for one; clients that wait are served in turn.
+    /// Waits for one unit. Waiting clients are served in order.
     pub(crate) async fn wait(&self, client: Client) -> Option<Permit> {
-        // First of its own share, so that one client waits for the others only once.
+        // The client's own permit comes first, so that one client cannot fill the global queue.
         let (registration, share) = self.share(client);
         let own = share.acquire_owned().await.ok()?;
         if client == Client::Agency {
@@ -118,7 +118,8 @@ impl ConcurrencyLimit {
         Some(Permit { own, all: Some(all), _registration: registration })
     }
 
-    /// Takes so much, if it is there; who wants more than a share gets all of one.
+    /// Takes `amount` units if they are available now. A request for more than a client's limit
+    /// takes the whole limit.
     pub(crate) fn take(&self, client: Client, amount: usize) -> Option<Permit> {
         let amount = u32::try_from(amount).unwrap_or(u32::MAX).min(self.each);
         let (registration, share) = self.share(client);
@@ -131,36 +132,35 @@ impl ConcurrencyLimit {
     }
 }
 
-/// What the unit of memory is in which bodies are counted.
+/// The unit in which the memory of bodies is counted.
 const KIBIBYTE: usize = 1_024;
 
-/// Returns how many units so many bytes are.
+/// Converts bytes to kibibytes, rounding up.
 pub(crate) fn kibibytes(bytes: usize) -> usize {
     bytes.div_ceil(KIBIBYTE)
 }
 
-/// All that clients share.
+/// The limits on the resources that clients share.
 #[derive(Debug)]
 pub struct Limits {
-    /// Threads that read the disk or search: more than there are processors, since
-    /// some of them wait, and few enough that each goes on.
+    /// Threads that read the disk or search. There are more than processors because some of them
+    /// wait, but few enough that each makes progress.
     pub(crate) work: ConcurrencyLimit,
-    /// Answers that may be as long as a whole catalogue, while they are made: with
-    /// its graph, one of the largest Swedish publisher takes a hundred megabytes.
+    /// Responses up to the size of a whole catalogue, while they are built. The catalogue of the
+    /// largest Swedish publisher takes 100 MB with its graph.
     pub(crate) large: ConcurrencyLimit,
-    /// Table queries and small downloads. Most take a few megabytes, and the largest grouping
-    /// 50. They use the processor throughout, so more at once would not be faster.
+    /// Table queries and small downloads. Most take a few megabytes, and the largest grouping takes
+    /// 50 MB. They are CPU-bound, so running more at once would not be faster.
     pub(crate) queries: ConcurrencyLimit,
-    /// Files of strangers that are checked: each may take a reader's gigabyte.
+    /// Validations of untrusted files. Each may use a gigabyte in the sandboxed parser.
     pub(crate) checks: ConcurrencyLimit,
-    /// Kibibytes of what clients send, from its first byte until it has been dealt
-    /// with: one of the longest files, and half of another.
+    /// Kibibytes of request bodies, from the first byte until the request is handled. The limit is
+    /// one and a half files of the maximum size.
     pub(crate) sent: ConcurrencyLimit,
-    /// Kibibytes of long answers that are on their way; what several clients read
+    /// Kibibytes of large responses that are being sent. A response that several clients share
     /// counts once.
     pub(crate) answered: ConcurrencyLimit,
-    /// Clients that follow events: each costs a connection and a look at the log of
-    /// changes per change.
+    /// Event streams. Each costs a connection, and one read of the change log for each change.
     pub(crate) followers: ConcurrencyLimit,
     /// Large table downloads, from their start to their last byte. Each holds a cursor and a batch
     /// or a row group: about 50 MB for a ledger, and 90 MB if it is sorted and written as Parquet.
@@ -183,11 +183,10 @@ impl Default for Limits {
     }
 }
 
-/// How long a request waits for its turn: whoever waits longer is told, and can come
-/// back.
+/// How long a request waits for a permit. After that it gets status 503, and can be retried.
 const TURN_WITHIN: Duration = Duration::from_secs(20);
 
-/// Whose request a task works on.
+/// The client of the request that a task is handling.
 #[derive(Debug, Clone)]
 pub struct RequestContext {
     /// The client that sent the request.
@@ -197,24 +196,24 @@ pub struct RequestContext {
 }
 
 tokio::task_local! {
-    /// Known to all that is done for a request, so that no handler has to hand it on.
+    /// Task-local, so that handlers need not pass it on.
     static CONTEXT: RequestContext;
 }
 
 impl RequestContext {
-    /// Works on a request for it.
+    /// Runs `work` with this as the current context.
     pub async fn serve<T>(self, work: impl Future<Output = T>) -> T {
         CONTEXT.scope(self, work).await
     }
 
-    /// Returns whose request this task works on, if it does.
+    /// Returns the current task's context, if it is handling a request.
     pub fn here() -> Option<Self> {
         CONTEXT.try_with(Clone::clone).ok()
     }
 }
 
-/// Waits for this task's turn at something; there is none to wait for where no
-/// client asked.
+/// Waits for a permit of the limit that `of` selects. Returns `None` outside a request, where no
+/// limit applies.
 pub(crate) async fn turn(
     of: impl Fn(&Limits) -> &ConcurrencyLimit,
 ) -> Result<Option<Permit>, ApiError> {
@@ -234,16 +233,16 @@ pub(crate) async fn wait_for_download() -> Result<Option<Permit>, ApiError> {
     })
 }
 
-/// Says that there is no room now.
+/// Returns the 503 error for an exhausted limit.
 pub fn busy(detail: &str) -> ApiError {
     ApiError::new(Kind::Unavailable, detail, "retry in a few seconds, and request less at a time")
 }
 
-/// How long an import of what a client sends may take: a million records are
-/// parsed and signed in some minutes.
+/// The timeout for importing a request body. Parsing and signing a million records takes a few
+/// minutes.
 pub(crate) const IMPORT_TIMEOUT: Duration = Duration::from_secs(10 * 60);
 
-/// The longest JSON body: a dataset with a thousand distributions.
+/// The maximum size of a JSON body: a dataset with a thousand distributions.
 pub(crate) const JSON_BYTES_MAX: usize = 1024 * 1024;
 
 #[cfg(test)]
@@ -268,7 +267,8 @@ mod tests {
         let (greedy, other) = (client("192.0.2.1"), client("192.0.2.2"));
         let held = [allowance.take(greedy, 1).unwrap(), allowance.take(greedy, 1).unwrap()];
         assert!(allowance.take(greedy, 1).is_none());
-        // More than a share is all of one, or a long answer could never be given.
+        // A request above the client's limit takes the whole limit. Otherwise a very large response
+        // could never be sent.
         let all = allowance.take(other, 100).unwrap();
         assert!(allowance.take(client("192.0.2.3"), 1).is_none(), "there is no more");
         assert!(allowance.take(Client::Agency, 1).is_some(), "the agency has its own");

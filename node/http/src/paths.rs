@@ -7,12 +7,12 @@ use dela_protocol::api::Role;
 /// The path of the MCP endpoint, which only reads although it takes POST.
 pub const MCP: &str = "/mcp";
 
-/// Returns whether a path belongs to what people sign in for.
+/// Returns whether a path belongs to the admin pages, which need a session.
 pub fn is_behind_sign_in(path: &str) -> bool {
     path == "/share" || path.starts_with("/share/")
 }
 
-/// Returns whether the form of a path changes more than what lies on somebody's desk.
+/// Returns whether an admin form changes more than the session's own drafts.
 pub(crate) fn changes_something(path: &str) -> bool {
     const ON_THE_DESK: [&str; 11] = [
         "/share/held/review",
@@ -30,8 +30,8 @@ pub(crate) fn changes_something(path: &str) -> bool {
     is_behind_sign_in(path) && !ON_THE_DESK.contains(&path)
 }
 
-/// Returns what role it takes to see a page behind the sign-in, or to send its form. What is
-/// not named here takes the most.
+/// Returns the role that is needed to view an admin page or submit its form. An unlisted path needs
+/// the highest role.
 pub fn required_role(method: &Method, path: &str) -> Role {
     const SEEN: [&str; 9] = [
         "/share",
@@ -72,13 +72,13 @@ pub fn required_role(method: &Method, path: &str) -> Role {
     }
 }
 
-/// Returns whether a path is a CKAN action: what other sites may ask with POST,
-/// because nothing is changed by it.
+/// Returns whether a path is a CKAN action. These change nothing, so other sites may call them with
+/// POST.
 pub(crate) fn is_ckan_action(path: &str) -> bool {
     path.starts_with("/api/3/action/") || path.starts_with("/api/action/")
 }
 
-/// Returns whether this is where files are sent, which are written to the disk as they come.
+/// Returns whether a path receives file uploads, which are streamed to the disk.
 pub(crate) fn takes_files(path: &str) -> bool {
     path.starts_with("/api/v1/datasets/") && path.ends_with("/files")
         || path.starts_with("/api/v1/uploads/")

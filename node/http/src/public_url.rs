@@ -14,27 +14,25 @@ use axum::http::uri::Authority;
 use crate::app::App;
 use crate::error::ApiError;
 
-/// The scheme and authority of this node's addresses, and the path they begin
-/// with, without a slash at the end: `https://data.example.org`.
+/// This node's base URL, without a trailing slash: `https://data.example.org`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PublicAddress(String);
 
 impl PublicAddress {
-    /// Returns the absolute address of a path of this node, which begins with a
-    /// slash.
+    /// Returns the absolute URL of a path, which must begin with a slash.
     pub fn of(&self, path: &str) -> String {
         format!("{}{path}", self.0)
     }
 
-    /// Returns the address at which a request found this node.
+    /// Returns the configured public URL, or else the one that a request was sent to.
     pub fn called(parts: &Parts, app: &App) -> Self {
         if let Some(configured) = app.access.public_url() {
             return Self(configured.trim_end_matches('/').to_owned());
         }
         let header = || parts.headers.get(HOST)?.to_str().ok();
         let called = parts.uri.authority().map(Authority::as_str).or_else(header);
-        // Only a client of HTTP/1.0 names no host, and it is on this machine or
-        // knows where it called.
+        // Only HTTP/1.0 clients omit the host. Such a client is local, or knows which host it
+        // called.
         Self(format!("http://{}", called.unwrap_or("localhost")))
     }
 }

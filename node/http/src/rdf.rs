@@ -16,11 +16,10 @@ use crate::limits::RequestContext;
 use crate::request::{Parameters, blocking, blocking_large, shown};
 use crate::response::conditional::{Preconditions, Version};
 
-/// Finds the form in which `accept` wants the answer most: one of RDF, or
-/// `None` for a page.
+/// Chooses a format from the `Accept` header: an RDF format, or `None` for HTML.
 ///
-/// A client that names RDF and HTML alike is a program, so RDF wins; one that
-/// takes anything gets `anything`.
+/// Of types with equal quality, the first is chosen. A client that accepts any type gets
+/// `anything`.
 pub fn negotiate(
     headers: &HeaderMap,
     anything: Option<Format>,
@@ -28,7 +27,7 @@ pub fn negotiate(
     negotiate_among(headers, anything, &Format::ALL)
 }
 
-/// The same, where not all forms are offered.
+/// Like [`negotiate`], but chooses only among `offered`.
 pub(crate) fn negotiate_among(
     headers: &HeaderMap,
     anything: Option<Format>,
@@ -47,7 +46,7 @@ pub(crate) fn negotiate_among(
             "text/*" => Some(Format::Turtle),
             "application/*" => anything.or(Some(Format::RdfXml)),
             other => match Format::from_media_type(other) {
-                // Browsers list XML among the things they can show.
+                // Browsers accept generic XML too, which must not select RDF/XML.
                 Some(Format::RdfXml) if other != "application/rdf+xml" && anything.is_none() => {
                     continue;
                 }
@@ -79,7 +78,7 @@ fn media_types(formats: &[Format]) -> String {
     formats.iter().map(|format| format.media_type()).collect::<Vec<_>>().join(", ")
 }
 
-/// Reads a quality between 0 and 1 as thousandths; nonsense counts as 0.
+/// Parses a quality value between 0 and 1 as thousandths. An invalid value counts as 0.
 fn thousandths(text: &str) -> u16 {
     let quality: f32 = text.trim().parse().unwrap_or(0.0);
     #[expect(
@@ -91,7 +90,7 @@ fn thousandths(text: &str) -> u16 {
     thousandths
 }
 
-/// Finds the format of that name, media type or file extension.
+/// Finds a format by its name, media type or file extension.
 pub(crate) fn format_named(name: &str) -> Result<Format, ApiError> {
     Format::from_name(name)
         .or_else(|| Format::from_media_type(name))
@@ -105,7 +104,7 @@ pub(crate) fn format_named(name: &str) -> Result<Format, ApiError> {
         })
 }
 
-/// Returns what a form is called in `Content-Type`.
+/// Returns the `Content-Type` of a format.
 pub fn media_type(format: Format) -> &'static str {
     match format {
         Format::Turtle => "text/turtle; charset=utf-8",
@@ -113,12 +112,12 @@ pub fn media_type(format: Format) -> &'static str {
     }
 }
 
-/// Reads in the words of which profile the answer is wanted.
+/// Parses the `profile` parameter, which selects the DCAT application profile.
 pub fn profile(parameters: &mut Parameters) -> Result<Profile, ApiError> {
     Ok(parameters.word("profile", &Profile::NAMES)?.unwrap_or_default())
 }
 
-/// Answers with an agency's catalogue as RDF, as it was published.
+/// Responds with an agency's catalogue as RDF, as it was published.
 pub async fn catalogue(
     app: App,
     agency: AgencyId,
@@ -137,7 +136,7 @@ pub async fn catalogue(
     .await
 }
 
-/// Returns the version of an agency's catalogue in some form.
+/// Returns the version of an agency's catalogue in a format and a profile.
 pub(crate) fn version_in(
     app: &App,
     agency: &AgencyId,
@@ -147,7 +146,8 @@ pub(crate) fn version_in(
     Ok(version_of(app, agency, kind)?.with(format.name()).with(profile.name()))
 }
 
-/// Returns the version of an answer of this kind that is made of an agency's catalogue.
+/// Returns the version of a response that is derived from an agency's catalogue. `kind` names the
+/// response.
 pub(crate) fn version_of(app: &App, agency: &AgencyId, kind: &str) -> Result<Version, ApiError> {
     let state = app.index.now()?;
     let catalogue = app.index.whole_catalogue(agency)?;
@@ -161,7 +161,7 @@ pub(crate) fn version_of(app: &App, agency: &AgencyId, kind: &str) -> Result<Ver
         .modified_at(state.changed_at))
 }
 
-/// Answers with one dataset as RDF.
+/// Responds with one dataset as RDF.
 pub async fn dataset(
     app: App,
     name: DatasetName,
@@ -170,7 +170,7 @@ pub async fn dataset(
 ) -> Result<Response, ApiError> {
     let mut parameters = Parameters::read(&asked.query)?;
     let profile = profile(&mut parameters)?;
-    // The language is that of the page, which has links to here.
+    // Links from the web UI carry the page's language, which is ignored here.
     parameters.one("lang")?;
     parameters.finish()?;
     blocking(move || {
@@ -189,8 +189,8 @@ pub async fn dataset(
     .await
 }
 
-/// Returns the form asked for by parameter or header and the profile, and checks
-/// that nothing else was asked.
+/// Returns the requested format and profile, and rejects any other parameter. `format` takes
+/// precedence over `Accept`.
 pub fn chosen(
     parameters: &mut Parameters,
     headers: &HeaderMap,

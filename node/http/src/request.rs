@@ -27,11 +27,11 @@ pub use crate::error::shown;
 use crate::error::{ApiError, Cause, HINT_API, HINT_SPLIT, Kind, ParameterFault, Situation};
 use crate::limits::{JSON_BYTES_MAX, Permit, busy, turn};
 
-/// The most parameters one query may have: a facet with every value chosen has
-/// some hundred.
+/// The maximum number of query parameters. Selecting every value of a facet takes about a hundred.
 const PARAMETERS_MAX: usize = 256;
 
-/// The query of a request, decoded, before it is known what it may contain.
+/// The decoded query parameters of a request. A handler takes those that it knows, and then calls
+/// [`Self::finish`] to reject the rest.
 #[derive(Debug, Clone, Default)]
 pub struct Parameters {
     given: Vec<(String, String)>,
@@ -47,7 +47,7 @@ impl<S: Sync> FromRequestParts<S> for Parameters {
 }
 
 impl Parameters {
-    /// Decodes a query.
+    /// Decodes a query string.
     pub fn read(query: &str) -> Result<Self, ApiError> {
         let pairs = form_urlencoded::parse(query.as_bytes());
         let given: Vec<_> =
@@ -70,7 +70,7 @@ impl Parameters {
         found.into_iter().map(|(_, value): (_, String)| value).filter(|v| !v.is_empty()).collect()
     }
 
-    /// Returns the value of a parameter that may occur once; empty is none.
+    /// Returns the value of a parameter that may occur once. An empty value counts as absent.
     pub fn one(&mut self, name: &'static str) -> Result<Option<String>, ApiError> {
         let mut values = self.many(name);
         if values.len() > 1 {
@@ -80,7 +80,7 @@ impl Parameters {
         Ok(values.pop())
     }
 
-    /// Returns the value of a parameter, read as `T`.
+    /// Parses the value of a parameter. `expected` describes a valid value, for the error's hint.
     pub fn parsed<T>(&mut self, name: &'static str, expected: &str) -> Result<Option<T>, ApiError>
     where
         T: FromStr<Err: Display>,
@@ -102,7 +102,7 @@ impl Parameters {
         word(name, &text, words).map(Some)
     }
 
-    /// Returns a number between two bounds.
+    /// Returns the `limit` parameter, which must be between 1 and `most`.
     pub fn limit(&mut self, default: usize, most: usize) -> Result<usize, ApiError> {
         let expected = format!("a number from 1 to {most}");
         let cause = || parameter("limit", ParameterFault::OutOfRange(most));
@@ -118,7 +118,7 @@ impl Parameters {
         Ok(limit)
     }
 
-    /// Returns a flag: absent is no; present without a value is yes.
+    /// Returns a Boolean parameter. It is false if it is absent, and true if it has no value.
     pub(crate) fn flag(&mut self, name: &'static str) -> Result<bool, ApiError> {
         if self.given.iter().any(|(key, value)| key == name && value.is_empty()) {
             self.many(name);
@@ -127,9 +127,9 @@ impl Parameters {
         Ok(self.parsed(name, "true or false")?.unwrap_or(false))
     }
 
-    /// Refuses what was given and not asked for.
+    /// Rejects any parameter that the handler has not taken.
     pub fn finish(self) -> Result<(), ApiError> {
-        // An empty value means the same as none, as HTML forms send it.
+        // HTML forms submit empty fields, which count as absent.
         let Some((name, _)) = self.given.iter().find(|(_, value)| !value.is_empty()) else {
             return Ok(());
         };
@@ -143,7 +143,7 @@ impl Parameters {
     }
 }
 
-/// Finds a word among those possible.
+/// Looks up a parameter's value among the allowed words.
 pub fn word<T: Copy>(name: &str, text: &str, words: &[(&str, T)]) -> Result<T, ApiError> {
     words.iter().find(|(word, _)| *word == text).map(|(_, value)| *value).ok_or_else(|| {
         let words: Vec<_> = words.iter().map(|(word, _)| (*word).to_owned()).collect();
@@ -155,11 +155,11 @@ pub fn word<T: Copy>(name: &str, text: &str, words: &[(&str, T)]) -> Result<T, A
     })
 }
 
-/// Reads a moment as harvesters write it: a date, or a date and time, of UTC
-/// unless it says otherwise.
+/// Parses a date, or a date and time, in the forms that harvesters send. The default time zone is
+/// UTC.
 pub fn moment(name: &str, text: &str) -> Result<Timestamp, ApiError> {
     let text = text.trim();
-    // A plus sign that was not percent-encoded is a space by now.
+    // A plus sign that was not percent-encoded has been decoded as a space.
     let ways = [
         text.to_owned(),
         format!("{text}Z"),
@@ -176,8 +176,8 @@ pub fn moment(name: &str, text: &str) -> Result<Timestamp, ApiError> {
     })
 }
 
-/// Reads in which language to tell what is for people: as asked, else by what
-/// the client prefers, else English.
+/// Returns the language for messages: the `language` parameter, or else `Accept-Language`, or else
+/// English.
 pub(crate) fn language_of(
     parameters: &mut Parameters,
     headers: &HeaderMap,
@@ -224,13 +224,13 @@ impl<S: Send + Sync> FromRequestParts<S> for Segments {
     }
 }
 
-/// Whether the client declares a JSON body.
+/// Returns the media type in `Content-Type`, without its parameters.
 pub fn media_type(headers: &HeaderMap) -> Option<&str> {
     let value = headers.get(axum::http::header::CONTENT_TYPE)?.to_str().ok()?;
     Some(value.split(';').next().unwrap_or(value).trim()).filter(|found| !found.is_empty())
 }
 
-/// Reads a body of at most `bytes_max`.
+/// Reads a non-empty body of at most `bytes_max` bytes.
 pub async fn body(headers: &HeaderMap, body: Body, bytes_max: usize) -> Result<Bytes, ApiError> {
     let read = body_if_any(headers, body, bytes_max).await?;
     if read.is_empty() {
@@ -272,11 +272,11 @@ async fn body_if_any(headers: &HeaderMap, body: Body, bytes_max: usize) -> Resul
     Ok(bytes.into())
 }
 
-/// After so much has come, the rest is believed to come as well, and room is made for
-/// all of it at once.
+/// After this many bytes have arrived, `Content-Length` is trusted and the whole buffer is
+/// allocated at once.
 const BELIEVED_BYTES: usize = 4 * 1024 * 1024;
 
-/// Says why what a client sends was not taken to its end.
+/// Returns the error for a request body that could not be read to its end.
 pub(crate) fn not_taken(error: &(dyn std::error::Error + 'static)) -> ApiError {
     let mut cause = Some(error);
     while let Some(error) = cause {
@@ -291,7 +291,7 @@ pub(crate) fn not_taken(error: &(dyn std::error::Error + 'static)) -> ApiError {
     bad("the request body is incomplete", "send it again").because(Situation::Interrupted)
 }
 
-/// Reads what is sent as JSON, in a request without parameters.
+/// Rejects any remaining parameter, and parses the body as JSON.
 pub async fn sent<T: serde::de::DeserializeOwned>(
     parameters: Parameters,
     headers: &HeaderMap,
@@ -301,8 +301,7 @@ pub async fn sent<T: serde::de::DeserializeOwned>(
     json(&body(headers, stream, JSON_BYTES_MAX).await?)
 }
 
-/// Reads what is sent as JSON, or takes what holds where nothing is sent, in a request
-/// without parameters.
+/// Like [`sent`], but returns the default value for an empty body.
 pub(crate) async fn sent_or_default<T: serde::de::DeserializeOwned + Default>(
     parameters: Parameters,
     headers: &HeaderMap,
@@ -313,8 +312,7 @@ pub(crate) async fn sent_or_default<T: serde::de::DeserializeOwned + Default>(
     if bytes.is_empty() { Ok(T::default()) } else { json(&bytes) }
 }
 
-/// Runs what may touch the disk or take long away from the event loop, when it is this
-/// client's turn.
+/// Runs disk access or slow work on a blocking thread, within the client's `work` limit.
 pub async fn blocking<T, E>(
     work: impl FnOnce() -> Result<T, E> + Send + 'static,
 ) -> Result<T, ApiError>
@@ -325,7 +323,7 @@ where
     in_turn(turn(|all| &all.work).await?, work).await
 }
 
-/// The same for what may have a whole catalogue in memory.
+/// Like [`blocking`], for work that may hold a whole catalogue in memory.
 pub async fn blocking_large<T, E>(
     work: impl FnOnce() -> Result<T, E> + Send + 'static,
 ) -> Result<T, ApiError>
@@ -336,7 +334,7 @@ where
     in_turn(turn(|all| &all.large).await?, work).await
 }
 
-/// The same for a query of a stored table.
+/// Like [`blocking`], for a query of a stored table.
 pub async fn blocking_query<T, E>(
     work: impl FnOnce() -> Result<T, E> + Send + 'static,
 ) -> Result<T, ApiError>
@@ -357,7 +355,8 @@ where
 {
     let done = tokio::task::spawn_blocking(move || {
         let done = work();
-        // Here, and not where the client is waited for: it may have gone.
+        // The permit is released on this thread, because the request's future is dropped if the
+        // client disconnects.
         drop(turn);
         done
     });
@@ -367,7 +366,7 @@ where
     }
 }
 
-/// Does what goes on to its end even if the client goes away.
+/// Runs work on its own task, so that it completes even if the client disconnects.
 pub async fn to_the_end<T, E>(
     work: impl Future<Output = Result<T, E>> + Send + 'static,
 ) -> Result<T, ApiError>
@@ -381,7 +380,7 @@ where
     }
 }
 
-/// Gives up on what takes longer than it may.
+/// Runs work with a timeout, and returns status 408 if it expires.
 pub(crate) async fn in_time<T>(
     limit: Duration,
     work: impl Future<Output = Result<T, ApiError>>,
@@ -390,17 +389,16 @@ pub(crate) async fn in_time<T>(
     ended.unwrap_or_else(|_| Err(Kind::of_status(StatusCode::REQUEST_TIMEOUT)))
 }
 
-/// An answer that cannot fail to be made.
+/// Lets work that cannot fail be passed to [`blocking`].
 impl From<Infallible> for ApiError {
     fn from(never: Infallible) -> Self {
         match never {}
     }
 }
 
-/// The status a JSON error deserves: 400 where it is not JSON at all, 422
-/// where it is JSON of another shape.
+/// Parses a JSON object. Invalid syntax gets status 400, and JSON of the wrong shape gets 422.
 pub fn json<T: serde::de::DeserializeOwned>(bytes: &[u8]) -> Result<T, ApiError> {
-    // A list would be read as an object whose members are left out.
+    // serde would also accept an array for a struct, and give its missing fields their defaults.
     let first = bytes.iter().find(|byte| !byte.is_ascii_whitespace());
     if first.is_some_and(|first| b"[\"0123456789-tfn".contains(first)) {
         return Err(ApiError::new(
@@ -416,16 +414,16 @@ pub fn json<T: serde::de::DeserializeOwned>(bytes: &[u8]) -> Result<T, ApiError>
     })
 }
 
-/// How long a client may take for the next piece of what it sends.
+/// The timeout for each chunk of a request body.
 pub(crate) const PIECE_WITHIN: Duration = Duration::from_secs(30);
 
-/// Why what a client sends was not taken to its end.
+/// The reason that a request body could not be read to its end.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum SendError {
     /// The client was too slow.
     #[error("the request body stalled for {} seconds", PIECE_WITHIN.as_secs())]
     Slow,
-    /// There is no room for it.
+    /// The memory limit for request bodies is reached.
     #[error("the node has reached its memory limit for request bodies")]
     NoRoom,
     /// The connection broke.

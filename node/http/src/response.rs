@@ -8,6 +8,7 @@ pub mod download;
 pub mod range;
 pub(crate) mod workbook;
 
-/// A mark on an answer whose bytes are counted already, because others read them too.
+/// Marks a response that needs no memory permit, because it is streamed from the disk or already
+/// counted in the response cache.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Accounted;

@@ -137,7 +137,7 @@ fn shared_files() -> OpenApiRouter<App> {
         .routes(routes!(schemas::preview))
 }
 
-/// Returns the routes of what is counted.
+/// Returns the routes of statistics and usage counts.
 fn figures() -> OpenApiRouter<App> {
     OpenApiRouter::new()
         .routes(routes!(statistics::insight))

@@ -22,37 +22,36 @@ use dela_core::identity::tokens::TokenHolder;
 use dela_protocol::api::Role;
 use dela_protocol::time::Timestamp;
 
-/// The most sessions at a time: the people who share an agency's data are a handful, some of them
-/// with two browsers. One more ends the longest idle session of the user who has the most, among
-/// the readers with single sign-on if there are any.
+/// The maximum number of sessions. An agency has a handful of publishers, some with two browsers.
+/// At the limit, a new session evicts the longest idle session of the user who has the most, and
+/// readers with single sign-on are evicted first.
 pub(crate) const SESSIONS_MAX: usize = 32;
 
-/// How long a session may be idle: a morning with a lunch in it. Whoever leaves
-/// for the day is signed out before the next.
+/// The idle timeout of a session. It outlasts a lunch break, but not a night.
 pub(crate) const IDLE_MAX: Duration = Duration::from_secs(4 * 60 * 60);
 
-/// How many wrong tokens one client may send in [`TRIES_WITHIN`]: a person who
-/// copies the wrong line does so a few times. The token has 256 bits, so this
-/// keeps the log and the processor quiet rather than the token safe.
+/// The maximum number of failed sign-ins of one client within [`TRIES_WITHIN`], which allows for a
+/// few copying mistakes. A token has 256 bits, so the limit protects the log and the processor and
+/// not the token.
 pub(crate) const TRIES_MAX: u32 = 10;
 
-/// In how long they count.
+/// The window in which failed sign-ins are counted.
 pub(crate) const TRIES_WITHIN: Duration = Duration::from_secs(10 * 60);
 
-/// How many clients with wrong tries are remembered; beyond it the one whose
-/// tries began first is forgotten.
+/// The maximum number of clients whose failed sign-ins are tracked. At the limit, the oldest window
+/// is evicted.
 pub(crate) const CLIENTS_MAX: usize = 1_024;
 
-/// How many bytes a secret has.
+/// The length of a secret in bytes.
 const SECRET_BYTES: usize = 32;
 
-/// The grounds on which a session has access.
+/// The credential that a session was started with.
 #[derive(Debug, Clone)]
 #[expect(missing_docs, reason = "each variant describes its fields")]
 pub enum Credential {
     /// The hash of a token, which is looked up for every request.
     Token(blake3::Hash),
-    /// A one-time link or single sign-on. Neither can be checked again, so the access has an end.
+    /// A one-time link or single sign-on. Neither can be checked again, so the access expires.
     Grant { holder: TokenHolder, ends_at: Timestamp },
 }
 
@@ -92,7 +91,7 @@ pub enum Attempt {
     Denied,
 }
 
-/// Names a session inside the process: the hash of its secret.
+/// The key of a session within the process: the hash of its secret.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct SessionKey([u8; SECRET_BYTES]);
 
@@ -102,7 +101,7 @@ impl SessionKey {
     }
 }
 
-/// A secret for a browser. It is not shown where it is debugged.
+/// A secret that is sent to a browser. Its `Debug` output is redacted.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Secret(String);
 
@@ -114,12 +113,12 @@ impl Secret {
         Ok(Self(HEXLOWER.encode(&bytes)))
     }
 
-    /// Keeps a secret that was made elsewhere.
+    /// Wraps an existing secret.
     pub fn of(text: String) -> Self {
         Self(text)
     }
 
-    /// Returns it for the one answer that carries it.
+    /// Returns the secret's text, for the response that carries it.
     pub fn reveal(&self) -> &str {
         &self.0
     }
@@ -149,8 +148,7 @@ impl AnyWorkspace {
     }
 }
 
-/// The sessions, each with a desk on which the page keeps what is being worked
-/// on. Cloning shares them.
+/// The open sessions, each with a workspace for the user's drafts. Clones share the same sessions.
 #[derive(Debug)]
 pub struct Sessions<Workspace> {
     state: Arc<Mutex<State<Workspace>>>,
@@ -193,7 +191,7 @@ pub struct OpenSession {
     pub(crate) used_at: Timestamp,
 }
 
-/// The wrong tries of one client.
+/// The failed sign-ins of one client in the current window.
 #[derive(Debug, Clone, Copy)]
 struct Wrong {
     since: Timestamp,
@@ -205,7 +203,7 @@ impl<Workspace: Default> Sessions<Workspace> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Begins a session, and returns the secret for its cookie.
+    /// Starts a session, and returns the secret for its cookie.
     pub fn begin(
         &self,
         credential: Credential,
@@ -235,8 +233,8 @@ impl<Workspace: Default> Sessions<Workspace> {
         Ok(secret)
     }
 
-    /// Finds the session of a secret, which is now in use, with the secret its
-    /// forms carry and its credential.
+    /// Finds a session by its cookie's secret, and restarts its idle timeout. Returns its key, its
+    /// CSRF token and its credential.
     pub fn find(&self, secret: &str, now: Timestamp) -> Option<(SessionKey, Secret, Credential)> {
         let key = SessionKey::of(secret);
         let mut state = self.state();
@@ -278,7 +276,7 @@ impl<Workspace: Default> Sessions<Workspace> {
         self.state().open.remove(key);
     }
 
-    /// Looks at what lies on the desk of a session; `None` where it has ended.
+    /// Calls `look` with a session's workspace. Returns `None` if the session has ended.
     pub fn with_workspace<T>(
         &self,
         key: &SessionKey,
@@ -287,14 +285,15 @@ impl<Workspace: Default> Sessions<Workspace> {
         self.state().open.get_mut(key).map(|session| look(&mut session.workspace))
     }
 
-    /// Looks at every desk, for what all together may not be too much of.
+    /// Calls `look` with every workspace, for example to enforce a limit on their total size.
     pub fn for_each_workspace(&self, mut look: impl FnMut(&mut Workspace)) {
         for session in self.state().open.values_mut() {
             look(&mut session.workspace);
         }
     }
 
-    /// Returns whether a client may try to sign in; else how long it has to wait.
+    /// Checks the rate limit on failed sign-ins. The error is the time until the client may try
+    /// again.
     pub fn may_try(
         &self,
         attempt: Attempt,
@@ -331,8 +330,8 @@ impl<Workspace> State<Workspace> {
     }
 }
 
-/// Returns what counts as one client: an address, or the network of one of
-/// version 6, in which every client has as many addresses as it likes.
+/// Returns the address that identifies a client, as [`Client::at`](crate::limits::Client::at) does.
+/// All clients with an unknown address count as one.
 fn network(client: Option<IpAddr>) -> IpAddr {
     const NETWORK: u128 = !0 << 64;
     match client.map(|address| address.to_canonical()) {
@@ -348,7 +347,7 @@ mod tests {
 
     const TOKEN: Credential = Credential::Token(blake3::Hash::from_bytes([7; 32]));
 
-    /// Some seconds after a beginning that does not matter.
+    /// Returns a time that is `seconds` after an arbitrary start.
     fn at(seconds: u64) -> Timestamp {
         Timestamp::from_millis(1_700_000_000_000).after(Duration::from_secs(seconds))
     }
@@ -377,7 +376,7 @@ mod tests {
         assert!(sessions.find(used.reveal(), at(hours - 1)).is_some());
         assert!(sessions.find(idle.reveal(), at(hours)).is_none());
         assert!(sessions.find(used.reveal(), at(hours)).is_some());
-        // A clock that is set back ends nothing.
+        // Setting the clock back ends no session.
         assert!(sessions.find(used.reveal(), at(5)).is_some());
     }
 
@@ -420,7 +419,7 @@ mod tests {
             Err(TRIES_WITHIN.saturating_sub(Duration::from_secs(60)))
         );
         assert!(sessions.may_try(Attempt::SignOn, client("2001:db8::1"), at(60)).is_ok());
-        // Another address of the same network is no other client.
+        // Another address in the same network is the same client.
         assert!(sessions.may_try(Attempt::Token, client("2001:db8::2"), at(60)).is_err());
         assert!(sessions.may_try(Attempt::Token, client("2001:db8:0:1::1"), at(60)).is_ok());
         assert!(sessions.may_try(Attempt::Token, client("192.0.2.1"), at(60)).is_ok());

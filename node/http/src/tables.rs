@@ -96,7 +96,7 @@ impl App {
         blocking(move || index.specification(&name)).await
     }
 
-    /// Loads the main table of an edition if it is small, and here or quickly fetched.
+    /// Loads the main table of an edition if it is small, and is either local or quickly fetched.
     pub async fn small_table(&self, shared: SharedEdition) -> Option<Arc<Table>> {
         let (app, wanted) = (self.clone(), shared.clone());
         let bytes = blocking(move || {

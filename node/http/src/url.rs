@@ -19,18 +19,18 @@ pub fn segment(text: &str) -> String {
     percent_encoding::utf8_percent_encode(text, ESCAPED).to_string()
 }
 
-/// Returns what follows the question mark of an address.
+/// Encodes pairs as a query string, without the question mark.
 pub fn query<'a>(pairs: impl IntoIterator<Item = (&'a str, &'a str)>) -> String {
     form_urlencoded::Serializer::new(String::new()).extend_pairs(pairs).finish()
 }
 
-/// Returns an address of this site with a query.
+/// Appends a query string to a path, unless there are no pairs.
 pub fn with_query<'a>(path: &str, pairs: impl IntoIterator<Item = (&'a str, &'a str)>) -> String {
     let query = query(pairs);
     if query.is_empty() { path.to_owned() } else { format!("{path}?{query}") }
 }
 
-/// Returns `here` in another language.
+/// Returns the URL `here` with its `lang` parameter set to `tag`.
 pub fn in_language(here: &str, tag: &str) -> String {
     let (path, query) = here.split_once('?').unwrap_or((here, ""));
     let kept: Vec<_> =
@@ -39,7 +39,8 @@ pub fn in_language(here: &str, tag: &str) -> String {
     with_query(path, pairs.chain([("lang", tag)]))
 }
 
-/// Returns the query of another page of the same list.
+/// Returns the query string of another page of the same list, with its question mark unless it is
+/// empty.
 pub(crate) fn query_of(query: &str, page: u64, after: Option<EntityId>) -> String {
     let kept = form_urlencoded::parse(query.as_bytes())
         .filter(|(name, value)| !matches!(&**name, "page" | "after") && !value.is_empty());

@@ -1,5 +1,5 @@
-//! Describes an entry of the audit log as a sentence: who did what to which target, and with what
-//! result. A sentence contains no route and no status code.
+//! Describes an entry of the audit log as a sentence, with its user, action, target and result. A
+//! sentence contains no route and no status code.
 
 use dela_catalogue::language::{Language, Words, words};
 use dela_core::identity::actor::Actor;
@@ -156,7 +156,8 @@ fn revoked_tokens(entry: &AuditEntry, language: Language) -> String {
     format!(" {label}: {}.", names.join(", "))
 }
 
-/// Returns whether a form was sent back. Some show that also in the entries of release 0.1.0.
+/// Returns whether a form was rejected without effect. For some forms, this can also be inferred
+/// from the entries of release 0.1.0.
 fn changed_nothing(entry: &AuditEntry) -> bool {
     match entry.path.as_str() {
         "/share/dataset/publish" | "/share/sources" if entry.about.is_none() => true,

@@ -2,7 +2,7 @@
 //!
 //! Invariants:
 //! - A work account is identified by its subject, so a change of name hides nothing.
-//! - A name that fits several users selects none of them.
+//! - A name that matches several users selects none of them.
 
 use std::collections::BTreeMap;
 
@@ -34,7 +34,7 @@ impl Users<'_> {
         users
     }
 
-    /// Finds a user by id, or by a name or subject that fits only one.
+    /// Finds a user by id, or by a name or subject that matches only one.
     pub fn find(&self, name: &str) -> Result<UserAccess, ApiError> {
         let mut users = self.all();
         let is_id = users.iter().any(|user| user.id == name);

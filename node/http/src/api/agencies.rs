@@ -12,10 +12,10 @@ use crate::request::lists::agency_request;
 use crate::request::{Parameters, Segment, blocking};
 use crate::response::conditional::Preconditions;
 
-/// The most agencies in one page: as many as a country has.
+/// The maximum number of agencies on a page. All agencies of a country fit.
 pub(crate) const LIMIT_MAX: usize = 1_000;
 
-/// How many agencies a page has unless asked otherwise.
+/// The default number of agencies on a page.
 const LIMIT: usize = 100;
 
 /// List the agencies in the index

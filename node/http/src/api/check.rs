@@ -51,7 +51,7 @@ pub(crate) async fn check(
     let options = check_options(&mut parameters, &headers)?;
     if let Some(address) = parameters.one("address")? {
         parameters.finish()?;
-        // Or anybody could have the node ask whatever it can reach.
+        // Without a token, anyone could make the node fetch any URL that it can reach (SSRF).
         app.access.demand(&headers, Role::Publish)?;
         let read = app.scheduler()?.read_once(&address, Some(options)).await??;
         return Ok(Json(read.account.check.unwrap_or_default()));
@@ -60,7 +60,8 @@ pub(crate) async fn check(
     parameters.finish()?;
     let sent = async {
         let bytes = body(&headers, stream, FILE_BYTES_MAX).await?;
-        // Only now: who is slow keeps no reader from others.
+        // The permit is taken after the upload, so that a slow client does not block others'
+        // checks.
         let _turn = turn(|all| &all.checks).await?;
         let place = Place::File { form, base, is_whole: true };
         Ok(app.publisher.check(place, bytes, options).await?)
@@ -68,7 +69,7 @@ pub(crate) async fn check(
     in_time(IMPORT_TIMEOUT, sent).await.map(Json)
 }
 
-/// Reads by whose rules to check, and in which language to say what is found.
+/// Parses the profile to validate against, and the language of the findings.
 pub(crate) fn check_options(
     parameters: &mut Parameters,
     headers: &HeaderMap,

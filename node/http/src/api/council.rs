@@ -306,8 +306,8 @@ pub(crate) async fn set_policy(
     Ok(Json(app.council()?.set_policy(new).await?))
 }
 
-/// `GET /.well-known/dela.json`: says that this node's agency belongs to the domain
-/// where it is asked.
+/// Serves `/.well-known/dela.json`, which shows that this node's agency controls the requested
+/// domain.
 pub(crate) async fn well_known(State(app): State<App>) -> Json<DomainProof> {
     Json(domain::proof(app.index.own()))
 }

@@ -28,17 +28,18 @@ use crate::response::csv;
 use crate::response::csv::Table;
 use crate::url::{followable, query_of};
 
-/// The most rows of one table: Sweden's datasets fit, and take a node some seconds.
+/// The maximum number of rows in a response. All of Sweden's datasets fit, and take a few seconds
+/// to write.
 const ROWS_MAX: usize = 10_000;
 
-/// How many are read from the index at a time.
+/// The number of rows that are read from the index in one batch.
 const ROWS_AT_A_TIME: usize = 500;
 
-/// After so much a table ends: ten thousand usual rows have 8 MiB.
+/// The size after which a page ends. Ten thousand typical rows take 8 MiB.
 const BYTES_MAX: usize = 32 * 1024 * 1024;
 
-/// How long a cell with addresses may be: spreadsheets hold 32,767 characters, and break a
-/// longer one over the rows below.
+/// The maximum length of a cell of URLs. Spreadsheets hold 32,767 characters, and spill a longer
+/// cell into the rows below.
 const CELL_CHARS_MAX: usize = 32_000;
 
 const COLUMNS: [&str; 18] = [
@@ -125,7 +126,7 @@ pub(crate) async fn table(
     .await
 }
 
-/// The rows of a table in the making.
+/// Writes datasets as CSV rows.
 struct Rows<'a> {
     app: &'a App,
     here: &'a PublicAddress,
@@ -139,7 +140,8 @@ impl<'a> Rows<'a> {
         Self { app, here, table: Table::new(&COLUMNS), names: BTreeMap::new() }
     }
 
-    /// Writes what is found after an id, and returns after which the next table begins.
+    /// Writes the matching datasets whose ids follow `after`, and returns the cursor of the next
+    /// page.
     fn read(
         &mut self,
         search: SearchRequest,
@@ -206,8 +208,8 @@ fn joined<'a>(values: impl IntoIterator<Item = &'a str>) -> String {
     values.into_iter().collect::<Vec<_>>().join("; ")
 }
 
-/// Returns where the data are, each address once, with a space between them: as many as a
-/// cell holds.
+/// Returns a dataset's distinct data URLs, separated by spaces. Those that do not fit in a cell are
+/// left out.
 fn files(resource: &Resource) -> String {
     let of_forms = resource.distribution.iter().flat_map(|form| {
         if form.download_url.is_empty() { &form.access_url } else { &form.download_url }

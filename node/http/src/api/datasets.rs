@@ -89,7 +89,7 @@ pub(crate) async fn search(
 ) -> Result<Json<Extended<SearchPage, SearchDetails>>, ApiError> {
     let iri = parameters.one("iri")?;
     if let Some(iri) = iri {
-        // There is nothing to search for, so nothing else may be asked.
+        // A lookup by IRI takes no search parameters.
         parameters.finish()?;
         let base = blocking(move || app.index.about_iri(&iri)).await?;
         return Ok(Json(Extended { base, more: SearchDetails::default() }));

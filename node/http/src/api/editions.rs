@@ -125,7 +125,8 @@ pub(crate) async fn list(
         Ok::<_, ApiError>((view, files))
     })
     .await?;
-    // Release 0.1.0 signed no warnings. They are found by reading, which is done for one file.
+    // Release 0.1.0 signed no warnings. Finding them means reading the table, so only one file is
+    // read.
     let named = DatasetRef { agency: view.summary.agency, dataset: view.summary.id };
     let mut pairs = files.iter_mut().zip(view.files);
     if let Some((listed, file)) =

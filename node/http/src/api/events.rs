@@ -22,11 +22,11 @@ use crate::error::{ApiError, Kind, Problems};
 use crate::limits::{Permit, RequestContext};
 use crate::request::{Parameters, blocking, shown};
 
-/// How many changes are looked at in one go: some 100 KB of events.
+/// The number of changes that are read in one batch: about 100 KB of events.
 const BATCH: usize = 100;
 
-/// How often a silent stream says that it is alive: within the minute after
-/// which proxies drop what is silent.
+/// The interval of keep-alive messages. Proxies commonly close a connection that is idle for a
+/// minute.
 const KEEP_ALIVE: Duration = Duration::from_secs(15);
 
 /// Stream changes as server-sent events
@@ -70,13 +70,13 @@ pub(crate) async fn events(
         })
     });
     let place = place.transpose()?;
-    // Subscribed before looking, so that nothing falls in between.
+    // Subscribing before the first read ensures that no change is missed.
     let live = app.index.live();
     let index = app.index.clone();
     let (first, through, more) = blocking(move || {
         let Events { events, through, more } = match after {
             None => Events { events: Vec::new(), through: index.last_change()?, more: false },
-            // The beginning, however much of it is kept.
+            // Start at the oldest retained change.
             Some(0) => index.events_after(index.first_change()?.saturating_sub(1), BATCH)?,
             Some(after) => index.events_after(after, BATCH)?,
         };
@@ -98,8 +98,7 @@ pub(crate) struct FullEventList {
     through: u64,
 }
 
-/// How many of the latest events are given unless asked otherwise, and at most:
-/// each is read from the store.
+/// The default and the maximum number of latest events. Each takes a read from the store.
 const LATEST: usize = 20;
 const LATEST_MAX: usize = 100;
 
@@ -148,7 +147,7 @@ fn last_event_id(headers: &HeaderMap) -> Result<Option<u64>, ApiError> {
     })
 }
 
-/// One client that follows.
+/// The state of one client's event stream.
 struct Follower {
     app: App,
     live: watch::Receiver<DriverStatus>,
@@ -158,8 +157,8 @@ struct Follower {
 }
 
 impl Follower {
-    /// Returns the next events, waiting until there are some; `None` when the
-    /// stream ends: the node stops, or the log is no longer kept that far back.
+    /// Waits for the next events. Returns `None` if the node stops, or if the change log no longer
+    /// reaches back to the client's position.
     async fn next(&mut self) -> Option<Vec<FullEvent>> {
         loop {
             if !self.more {

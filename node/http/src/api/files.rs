@@ -143,7 +143,7 @@ pub(crate) async fn receive(
     write(app.publisher.files(), body.into_data_stream(), declared).await
 }
 
-/// Returns the name of a file, which has to be given.
+/// Returns the required `name` parameter.
 pub(crate) fn named(parameters: &mut Parameters) -> Result<String, ApiError> {
     parameters.one("name")?.ok_or_else(|| {
         let hint = "add a name such as ?name=prover.csv; it stays the same across editions";
@@ -184,7 +184,7 @@ pub(crate) async fn file(
 ) -> Result<Response, ApiError> {
     let [id, name] = <[String; 2]>::try_from(segments).unwrap_or_default();
     let wanted: Option<FileId> = parameters.parsed("edition", "the hash of an edition")?;
-    // The language is that of the page, which has links to here.
+    // Links from the web UI carry the page's language, which is ignored here.
     parameters.one("lang")?;
     parameters.finish()?;
     let (finder, dataset) = (app.clone(), id.parse()?);
@@ -222,7 +222,7 @@ pub(crate) async fn file(
     set(ETAG, &tag);
     // An edition never changes, but it can be taken back: caches must revalidate.
     set(CACHE_CONTROL, "no-cache");
-    // It is read from the disk as it is sent, and takes no memory.
+    // It is streamed from the disk, so it does not count against the client's memory.
     response.extensions_mut().insert(Accounted);
     UsageRecorder::here().put(Use::Of(shared.named.dataset, UsageKind::File));
     Ok(response)

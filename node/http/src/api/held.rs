@@ -67,7 +67,7 @@ struct WaitingEdition {
 }
 
 impl WaitingEdition {
-    /// Reads the disk.
+    /// Describes a pending edition. This reads the disk.
     fn new(publisher: &Publisher, pending: &PendingEdition, language: Language) -> Self {
         let (dataset, name) = pending.file();
         let finding = |concern: &Concern| concern.finding(name, language);

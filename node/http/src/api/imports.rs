@@ -112,7 +112,7 @@ pub(crate) async fn import(
     Ok(Json(app.without_read_links(in_time(IMPORT_TIMEOUT, sent).await?)))
 }
 
-/// Imports what the node finds at an address.
+/// Fetches a catalogue from a URL and imports it.
 async fn import_from(
     app: &App,
     address: String,
@@ -130,7 +130,7 @@ async fn import_from(
     .await
 }
 
-/// Reads in which format a file comes and what its relative IRIs mean.
+/// Returns a file's format, if the request states one, and the base for its relative IRIs.
 pub(crate) fn format_and_base(
     parameters: &mut Parameters,
     headers: &HeaderMap,
@@ -152,7 +152,7 @@ pub(crate) fn format_and_base(
         return Ok((Some(form_named(&name)?), base));
     }
     match media_type(headers) {
-        // What clients send when they do not know.
+        // Clients send these media types by default, so the format is detected from the content.
         None | Some("application/octet-stream" | "application/x-www-form-urlencoded") => {
             Ok((None, base))
         }
@@ -171,7 +171,7 @@ pub(crate) fn format_and_base(
     }
 }
 
-/// Finds the form of that name, media type or file extension.
+/// Finds a format by its name, media type or file extension.
 fn form_named(name: &str) -> Result<Form, ApiError> {
     let rdf =
         || Format::from_media_type(name).or_else(|| Format::from_file_name(&format!("x.{name}")));

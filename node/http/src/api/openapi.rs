@@ -23,7 +23,7 @@ use utoipa::openapi::{
 
 mod extensions;
 
-/// Returns the description without its paths.
+/// Returns the document without its paths.
 pub(crate) fn frame() -> OpenApi {
     let licence =
         LicenseBuilder::new().name("MIT OR Apache-2.0").identifier(Some("MIT OR Apache-2.0"));
@@ -46,7 +46,8 @@ pub(crate) fn frame() -> OpenApi {
              its path. POST /api/v1/tokens creates other tokens.",
         ))
         .build();
-    // Only parameters refer to the sort orders, and parameters are not looked through for schemas.
+    // Only parameters refer to the sort orders, and utoipa does not collect the schemas of
+    // parameters.
     let components = ComponentsBuilder::new()
         .schema_from::<Sort>()
         .schema_from::<AgencySort>()
@@ -57,7 +58,7 @@ pub(crate) fn frame() -> OpenApi {
     OpenApiBuilder::new().info(info.build()).components(Some(components)).build()
 }
 
-/// Says of every parameter what it can be.
+/// Narrows the schema of each parameter to the values that the server accepts.
 pub(crate) fn narrow(mut api: OpenApi) -> OpenApi {
     api.components.iter_mut().for_each(extensions::apply);
     for (path, item) in &mut api.paths.paths {
@@ -73,7 +74,7 @@ pub(crate) fn narrow(mut api: OpenApi) -> OpenApi {
                     schema.build().into()
                 });
             }
-            // As HTML forms send what was not filled in. A flag is set by its name alone.
+            // HTML forms submit blank fields as empty values. A flag is set by its name alone.
             if parameter.parameter_in == ParameterIn::Query && !is_flag(parameter) {
                 parameter.extensions = Some([("allowEmptyValue", true)].into_iter().collect());
             }
@@ -87,7 +88,7 @@ fn is_flag(parameter: &Parameter) -> bool {
     object.schema_type == Type::Boolean.into() && object.enum_values.is_none()
 }
 
-/// Returns what a parameter takes that is neither free text nor a number.
+/// Returns the schema of a parameter that is restricted to certain words or to a pattern.
 fn taken(path: &str, name: &str, is_list: bool) -> Option<ObjectBuilder> {
     let text = || ObjectBuilder::new().schema_type(Type::String);
     let words = |words: Vec<&'static str>| Some(text().enum_values(Some(words)));

@@ -23,7 +23,7 @@ use crate::limits::JSON_BYTES_MAX;
 use crate::middleware::auth::About;
 use crate::request::{Parameters, Segment, body, json, language_of, media_type, to_the_end};
 
-/// The longest reason for a withdrawal: a few sentences, kept by every node.
+/// The maximum length of the reason for a withdrawal: a few sentences, which every node stores.
 const REASON_CHARS_MAX: usize = 1_000;
 
 /// Publish a dataset

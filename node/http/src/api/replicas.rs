@@ -117,7 +117,7 @@ async fn replica_overview(
 /// The parameters that all lists accept.
 #[derive(utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
-#[expect(dead_code, reason = "the fields are there to be described")]
+#[expect(dead_code, reason = "the fields exist only for the OpenAPI document")]
 struct ListParameters {
     /// The number of items on a page (default: 50)
     #[param(required = false, minimum = 1, maximum = 100)]
@@ -130,7 +130,7 @@ struct ListParameters {
     language: String,
 }
 
-/// Reads the [`ListParameters`], and rejects any parameter that is left.
+/// Parses the [`ListParameters`], and rejects any remaining parameter.
 fn list_request(
     mut parameters: Parameters,
     headers: &HeaderMap,

@@ -105,7 +105,8 @@ impl Supplied {
             .parsed("schema", "the last segment of the URL that POST /api/v1/uploads returned")
     }
 
-    /// Reads the schemas in a completed upload. It stays for a repeated request.
+    /// Reads the schemas in a completed upload. The upload is kept, so that the request can be
+    /// repeated.
     pub(crate) async fn uploaded(
         app: &App,
         upload: Option<UploadId>,
@@ -230,7 +231,7 @@ pub(crate) async fn set(
     to_the_end(Box::pin(work)).await.map(Json)
 }
 
-/// Puts supplied schemas among the current ones of a file: at `place`, or else first.
+/// Inserts supplied schemas among a file's current ones: at `place`, or else first.
 fn merge(
     mut current: Vec<TableSchema>,
     mut supplied: Vec<TableSchema>,

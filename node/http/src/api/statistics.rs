@@ -25,10 +25,10 @@ use crate::request::{Parameters, Segment, blocking, language_of, shown};
 use crate::response::csv;
 use crate::response::csv::Table;
 
-/// The most agencies in one page: as many as a country has.
+/// The maximum number of agencies on a page.
 const LIMIT_MAX: usize = super::agencies::LIMIT_MAX;
 
-/// How many agencies a page has unless asked otherwise.
+/// The default number of agencies on a page.
 const LIMIT: usize = 100;
 
 /// Get statistics
@@ -97,7 +97,7 @@ pub(crate) async fn agencies(
     blocking(move || app.index.insight_of_agencies(sort, limit, after.as_ref())).await.map(Json)
 }
 
-/// What there are tables of, by the names of their files.
+/// The subject of a CSV table of statistics.
 #[derive(Debug, Clone, Copy)]
 enum Subject {
     Agencies,
@@ -127,8 +127,8 @@ const SUBJECTS: [(&str, Subject); 11] = [
     ("sought.csv", Subject::Sought),
 ];
 
-/// A table, as a file to download. Parameters it does not know are refused, as
-/// in the API: these are files for programs, too.
+/// Serves a table of statistics as a CSV download. Programs fetch these files too, so unknown
+/// parameters are rejected as in the API.
 pub(crate) async fn table(
     State(app): State<App>,
     Segment(name): Segment,
@@ -145,7 +145,7 @@ pub(crate) async fn table(
         Subject::Agencies | Subject::Sought => None,
         _ => parameters.one("agency")?,
     };
-    // The link of a page says its language as pages do.
+    // Links from the web UI give the language as `lang`.
     let asked = parameters.one("lang")?;
     let language = match asked.as_deref().and_then(Language::of_tag) {
         Some(language) => language,
@@ -237,7 +237,7 @@ fn today() -> Day {
     Day::of(now())
 }
 
-/// Adds a cell for each way in which data are used.
+/// Adds a cell for each kind of use, and one for the number of agencies that counted.
 fn add_uses(table: &mut Table, uses: Uses, counted_by: u64) {
     for count in [uses.opened, uses.files, uses.tables, counted_by] {
         table.number(count);

@@ -25,10 +25,10 @@ use crate::middleware::auth::{About, is_local};
 use crate::middleware::signed_in::{end_access, users};
 use crate::request::{Parameters, Segment, blocking, sent};
 
-/// How many deeds an answer has, where no number is asked for.
+/// The default number of audit entries on a page.
 const DEEDS: usize = 100;
 
-/// The most deeds in an answer, as in every list.
+/// The maximum number of audit entries on a page, as in other lists.
 const DEEDS_MAX: usize = 100;
 
 /// The fields that were added to an audit log entry after its release.

@@ -30,10 +30,11 @@ const OVERRIDE: HeaderName = HeaderName::from_static("x-http-method-override");
 /// proxies commonly reject longer headers.
 const METADATA_BYTES_MAX: usize = 8 * 1024;
 
-/// What the bytes of an upload are sent as.
+/// The media type of upload data.
 const MEDIA_TYPE: &str = "application/offset+octet-stream";
 
-/// Says in every answer which version is spoken, and refuses others.
+/// Middleware that adds the tus version to every response, and rejects requests for another
+/// version.
 pub(crate) async fn speak_tus(request: Request, next: Next) -> Response {
     let wanted = request.headers().get(TUS);
     let mut response = if wanted.is_some_and(|wanted| wanted != VERSION) {
@@ -280,12 +281,12 @@ pub(crate) async fn tus_options() -> Response {
     (StatusCode::NO_CONTENT, said).into_response()
 }
 
-/// Returns the upload that is named in place of a file.
+/// Returns the `upload` parameter, which names a completed upload in place of a request body.
 pub(crate) fn named(parameters: &mut Parameters) -> Result<Option<UploadId>, ApiError> {
     parameters.parsed("upload", "the last segment of the URL that POST /api/v1/uploads returned")
 }
 
-/// Takes up an upload that has come whole.
+/// Returns the file of a completed upload.
 pub(crate) async fn whole(app: &App, id: UploadId) -> Result<Received, ApiError> {
     let uploads = app.publisher.uploads().clone();
     blocking(move || -> Result<_, UploadError> { uploads.whole(&id) }).await

@@ -11,7 +11,7 @@ use crate::app::App;
 use crate::error::{ApiError, Problems};
 use crate::request::{Parameters, blocking};
 
-/// The most datasets that are named, and how many unless asked otherwise.
+/// The maximum and the default number of listed datasets.
 pub(crate) const LIMIT_MAX: usize = 1_000;
 const LIMIT: usize = 20;
 

@@ -23,7 +23,7 @@ use crate::response::attachment::send_private;
 
 #[doc(hidden)]
 impl App {
-    /// Returns who asks the sources.
+    /// Returns the harvest scheduler.
     pub fn scheduler(&self) -> Result<&Scheduler, ApiError> {
         self.scheduler.as_ref().ok_or_else(|| {
             ApiError::new(
@@ -86,14 +86,14 @@ impl App {
         to_the_end(async move { plan.apply(&replicas).await }).await
     }
 
-    /// Returns who tells of the council.
+    /// Returns the council service.
     pub fn council(&self) -> Result<Council, ApiError> {
         self.council.clone().ok_or_else(|| {
             ApiError::new(Kind::Unavailable, "this node is not part of a federation", HINT_API)
         })
     }
 
-    /// Returns what is known of the links.
+    /// Returns the link checker.
     pub fn links(&self) -> Result<&Links, ApiError> {
         self.links.as_ref().ok_or_else(|| {
             let hint = "upload the files instead: POST /api/v1/datasets/{id}/files";
@@ -101,8 +101,8 @@ impl App {
         })
     }
 
-    /// Turns link checking off, or on. That checks all links now, also those that an ordinary
-    /// removal has paused.
+    /// Turns link checking on or off. Turning it on checks all links now, including those that an
+    /// ordinary removal has paused.
     pub async fn turn_links(&self, is_on: bool) -> Result<(), ApiError> {
         let links = self.links()?.clone();
         if is_on {
@@ -111,7 +111,8 @@ impl App {
         blocking(move || links.turn(is_on, now()).map_err(|error| ApiError::internal(&error))).await
     }
 
-    /// Leaves out of a report what the node does already, or cannot do.
+    /// Clears a report's count of unread links, unless the node has a link checker that could be
+    /// turned on.
     pub fn without_read_links(&self, mut report: ImportOutcome) -> ImportOutcome {
         let is_possible = self.links.as_ref().is_some_and(|links| !links.is_on());
         if !is_possible {

@@ -12,33 +12,33 @@ use serde_json::{Value, json};
 use super::lucene::LuceneError;
 use crate::error::{ApiError, SelfExplained};
 
-/// The media type of what is no JSONP.
+/// The media type of responses other than JSONP.
 pub(crate) const JSON: &str = "application/json;charset=utf-8";
 
-/// Why an action failed.
+/// The reason that an action failed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Failure {
-    /// The request itself; CKAN answers with nothing but a text.
+    /// The request is malformed. CKAN responds with a bare string.
     BadRequest(String),
-    /// Not allowed.
+    /// The action is not allowed.
     Denied(String),
-    /// Not there.
+    /// The requested object does not exist.
     NotFound(String),
-    /// A parameter that cannot be used, and why.
+    /// The name of an invalid parameter, and the reason.
     Validation(&'static str, String),
-    /// A query that is not understood.
+    /// The search query is invalid.
     Query(String),
-    /// The node cannot answer now: what it said, and with which status.
+    /// The node cannot serve the request: the status and the message.
     Unready(u16, String),
 }
 
 impl Failure {
-    /// Says that a parameter is needed.
+    /// Returns the error for a missing parameter.
     pub(crate) fn missing(name: &'static str) -> Self {
         Self::Validation(name, "Missing value".to_owned())
     }
 
-    /// Returns the answer; `help` is the address that explains the action.
+    /// Converts it to a response. `help` is the URL of the action's help.
     pub(crate) fn respond(self, help: &str) -> Response {
         let (status, error) = match self {
             Self::BadRequest(message) => {
@@ -75,7 +75,7 @@ fn typed(kind: &str, message: &str) -> Value {
     json!({ "__type": kind, "message": message })
 }
 
-/// Answers, and says that there is nothing to explain any more.
+/// Returns a JSON response that the middleware does not convert to a problem.
 fn told(status: StatusCode, body: &Value) -> Response {
     let mut response = (status, [(CONTENT_TYPE, JSON)], body.to_string()).into_response();
     response.extensions_mut().insert(SelfExplained);
@@ -96,7 +96,7 @@ impl From<ApiError> for Failure {
 impl From<IndexError> for Failure {
     fn from(error: IndexError) -> Self {
         match &error {
-            // Nobody here has such a name, so it is not there.
+            // No object has such a name, which CKAN reports as not found.
             IndexError::BadName(_) | IndexError::Ambiguous { .. } => {
                 Self::NotFound(error.to_string())
             }

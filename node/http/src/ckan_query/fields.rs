@@ -17,11 +17,10 @@ use super::lucene::{End, Expression, Value};
 use super::{date_math, lucene};
 use crate::request::shown;
 
-/// The order of hits unless asked otherwise, as CKAN has it.
+/// CKAN's default sort order.
 pub(crate) const SORT_DEFAULT: &str = "score desc, metadata_modified desc";
 
-/// What CKAN calls the kinds of entries that are packages: datasets, and series
-/// of them. Services and catalogues are none.
+/// The kinds of entries that are CKAN packages. Data services and catalogues are not.
 const PACKAGE_KINDS: [&str; 2] = ["dataset", "dataset_series"];
 
 /// A field of CKAN's index.
@@ -67,16 +66,14 @@ const CREATED: &str = "metadata_created";
 /// A range of time.
 type Period = (Bound<Timestamp>, Bound<Timestamp>);
 
-/// Finds nothing.
+/// The condition that matches nothing.
 const NOTHING: Condition = Condition::Any(Vec::new());
 
-/// How many terms `q` and all filters may have together: as many as one long
-/// filter.
+/// The maximum number of terms in `q` and all filters together: enough for one long filter.
 const TERMS_MAX: usize = 1_024;
 
-/// How many of them may be searched for as words or beginnings: each of these
-/// looks through the dictionary a dozen times, and keeps what it found until
-/// all are answered.
+/// The maximum number of those terms that are words or prefixes. Each scans the term dictionary a
+/// dozen times, and holds its matches in memory until the search ends.
 const SEARCHED_MAX: usize = 64;
 
 /// Translates the queries of one search.
@@ -85,13 +82,13 @@ pub(crate) struct Fields<'a> {
     now: Timestamp,
     terms: Cell<usize>,
     searched: Cell<usize>,
-    /// All agencies, looked up once and only if they are asked for.
+    /// All agencies, loaded on first use.
     ids: OnceCell<Vec<AgencyId>>,
     agencies: OnceCell<Vec<Agency>>,
 }
 
 impl<'a> Fields<'a> {
-    /// Looks names up in `index`; `NOW` is that moment.
+    /// Creates a translator that looks names up in `index`, and evaluates `NOW` as `now`.
     pub(crate) const fn new(index: &'a Index, now: Timestamp) -> Self {
         Self {
             index,
@@ -103,7 +100,7 @@ impl<'a> Fields<'a> {
         }
     }
 
-    /// Counts terms against their bound.
+    /// Adds to a count of terms, and fails if it exceeds its limit.
     fn count(counter: &Cell<usize>, more: usize, most: usize) -> Result<(), Failure> {
         counter.set(counter.get().saturating_add(more));
         if counter.get() > most {
@@ -124,7 +121,7 @@ impl<'a> Fields<'a> {
         is_only.then_some(*first)
     }
 
-    /// Returns the agencies whose name in CKAN begins so.
+    /// Returns the condition for the agencies whose CKAN name has this prefix.
     fn agencies(&self, beginning: &str) -> Result<Condition, Failure> {
         let all = if let Some(all) = self.agencies.get() {
             all
@@ -137,8 +134,7 @@ impl<'a> Fields<'a> {
         }))
     }
 
-    /// Returns the condition for `q` and all of `fq`: what they ask for, among
-    /// packages.
+    /// Returns the condition for the packages that match `q` and all of `fq`.
     pub(crate) fn condition(&self, q: &str, fq: &[String]) -> Result<Condition, Failure> {
         self.translate(q, fq, Ok)
     }
@@ -183,8 +179,8 @@ impl<'a> Fields<'a> {
         match lucene::parse(q) {
             Ok(None) => {}
             Ok(Some(expression)) => all.push(self.of(&prepare(expression)?)?),
-            // Without a field it is what people type, and whatever they type is
-            // words; CKAN reads it with more patience, too.
+            // A query without a field was probably typed by a person, so invalid syntax is searched
+            // for as plain words. CKAN is also lenient here.
             Err(_) if !q.contains(':') && q.len() <= lucene::QUERY_BYTES_MAX => {
                 all.push(self.words(q.to_owned())?);
             }
@@ -211,8 +207,8 @@ impl<'a> Fields<'a> {
         })
     }
 
-    /// Joins words that stand side by side: only together is it seen which of
-    /// them are `och` and `the`.
+    /// Translates a conjunction. Its plain words are searched for together, because stop words such
+    /// as `och` and `the` can only be dropped from the whole.
     fn all(&self, all: &[Expression]) -> Result<Condition, Failure> {
         let mut words: Vec<&str> = Vec::new();
         let mut conditions = Vec::with_capacity(all.len());
@@ -318,7 +314,7 @@ impl<'a> Fields<'a> {
         })
     }
 
-    /// Returns the condition for words as they are typed.
+    /// Returns the condition for free text.
     fn words(&self, text: String) -> Result<Condition, Failure> {
         Self::count(&self.searched, text.split_whitespace().count(), SEARCHED_MAX)?;
         Ok(Condition::Words(text))
@@ -359,7 +355,7 @@ impl<'a> Fields<'a> {
     }
 }
 
-/// Returns what all packages fulfil, and nothing else does.
+/// Returns the condition that matches exactly the packages.
 pub(crate) fn packages() -> Condition {
     Condition::Any(
         PACKAGE_KINDS.iter().map(|kind| Condition::Is(Term::Kind, (*kind).to_owned())).collect(),

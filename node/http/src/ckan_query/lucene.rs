@@ -10,17 +10,17 @@
 use core::iter::Peekable;
 use core::str::Chars;
 
-/// The longest query: as long as an address may be.
+/// The maximum length of a query, which is the usual limit for a URL.
 pub(crate) const QUERY_BYTES_MAX: usize = 8 * 1024;
 
-/// How deep parentheses go: people write two, programs four.
+/// The maximum nesting of parentheses. People write about two levels, and programs four.
 const DEPTH_MAX: usize = 12;
 
-/// How many terms one query has: a filter on every agency of a country fits,
-/// and each costs a few lookups.
+/// The maximum number of terms in a query. A filter on every agency of a country fits, and each
+/// term costs a few lookups.
 const TERMS_MAX: usize = 512;
 
-/// Why a query is not understood.
+/// A syntax error in a query.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum LuceneError {
     #[error("the query is longer than {QUERY_BYTES_MAX} bytes")]
@@ -52,7 +52,7 @@ pub(crate) enum LuceneError {
 pub(crate) enum Expression {
     /// `*:*`.
     Everything,
-    /// A value, in a field or anywhere.
+    /// A value in the given field, or in any field.
     Term(Option<String>, Value),
     /// All of these.
     All(Vec<Self>),
@@ -62,31 +62,31 @@ pub(crate) enum Expression {
     Not(Box<Self>),
 }
 
-/// What is asked of a field.
+/// The value that a field must have.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Value {
-    /// A word as it stands.
+    /// A literal word.
     Word(String),
-    /// What stood in quotation marks.
+    /// A quoted phrase.
     Phrase(String),
-    /// The beginning of a word.
+    /// A prefix of a word.
     Beginning(String),
     /// Any value.
     Anything,
-    /// Between two ends.
+    /// A range.
     Range(End, End),
 }
 
-/// An end of a range.
+/// A bound of a range.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct End {
-    /// The value; `None` where the range is open.
+    /// The value, or `None` if the range is unbounded on this side.
     pub(crate) value: Option<String>,
     /// Whether the value itself belongs to the range.
     pub(crate) inclusive: bool,
 }
 
-/// Reads a query; `None` if there is nothing in it.
+/// Parses a query. Returns `None` if it is blank.
 pub(crate) fn parse(text: &str) -> Result<Option<Expression>, LuceneError> {
     if text.len() > QUERY_BYTES_MAX {
         return Err(LuceneError::TooLong);
@@ -110,7 +110,7 @@ pub(crate) fn parse(text: &str) -> Result<Option<Expression>, LuceneError> {
     }
 }
 
-/// What a query is made of.
+/// A token of a query.
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Token {
     Open,
@@ -121,7 +121,7 @@ enum Token {
     Must,
     Field(String),
     Value(Value),
-    /// `*`: anything in a field, and before a colon any field.
+    /// `*`, which matches any value.
     Star,
 }
 
@@ -188,7 +188,7 @@ impl Lexer<'_> {
         token
     }
 
-    /// Reads `&&` or `||`; one of them alone is a letter like any other.
+    /// Reads `&&` or `||`. A single `&` or `|` cannot start a token.
     fn doubled(&mut self, c: char) -> Result<Token, LuceneError> {
         self.chars.next();
         if self.chars.next_if_eq(&c).is_none() {
@@ -209,8 +209,7 @@ impl Lexer<'_> {
         }
     }
 
-    /// Reads how much a term counts. That changes only the order, and not
-    /// which hits there are.
+    /// Skips a boost such as `^4`, which affects only the ranking and not which entries match.
     fn boost(&mut self) -> Result<(), LuceneError> {
         self.chars.next();
         let mut digits = 0;
@@ -257,7 +256,7 @@ impl Lexer<'_> {
         Ok(Some(text).filter(|text| !text.is_empty()))
     }
 
-    /// Reads a word, which a colon makes the name of a field.
+    /// Reads a word, or a field name if a colon follows.
     fn word(&mut self) -> Result<Token, LuceneError> {
         let mut text = String::new();
         let mut stars = 0;
@@ -308,7 +307,7 @@ struct Parser<I: Iterator<Item = Token>> {
 }
 
 impl<I: Iterator<Item = Token>> Parser<I> {
-    /// Reads what stands between ORs.
+    /// Parses operands that are joined by OR.
     fn alternatives(&mut self, field: Option<&str>) -> Result<Expression, LuceneError> {
         self.depth += 1;
         if self.depth > DEPTH_MAX {
@@ -322,7 +321,7 @@ impl<I: Iterator<Item = Token>> Parser<I> {
         Ok(one_or(any, Expression::Any))
     }
 
-    /// Reads what stands side by side or between ANDs.
+    /// Parses operands that are adjacent or joined by AND.
     fn together(&mut self, field: Option<&str>) -> Result<Expression, LuceneError> {
         let mut all = vec![self.signed(field)?];
         loop {
@@ -337,7 +336,7 @@ impl<I: Iterator<Item = Token>> Parser<I> {
         }
     }
 
-    /// Reads a term with its signs.
+    /// Parses a term with its prefix operators (`+`, `-` and NOT).
     fn signed(&mut self, field: Option<&str>) -> Result<Expression, LuceneError> {
         let mut negative = false;
         while let Some(sign) =
@@ -367,7 +366,7 @@ impl<I: Iterator<Item = Token>> Parser<I> {
         }
     }
 
-    /// Reads what a field is to have.
+    /// Parses the value after `field:`.
     fn term_in(&mut self, field: &str) -> Result<Expression, LuceneError> {
         if field != "*" {
             return self.signed(Some(field));
@@ -380,7 +379,7 @@ impl<I: Iterator<Item = Token>> Parser<I> {
     }
 }
 
-/// Returns the one expression there is, or all of them joined.
+/// Returns a single expression unchanged, and combines several with `join`.
 fn one_or(mut found: Vec<Expression>, join: fn(Vec<Expression>) -> Expression) -> Expression {
     match (found.pop(), found.is_empty()) {
         (Some(only), true) => only,
@@ -395,7 +394,7 @@ fn one_or(mut found: Vec<Expression>, join: fn(Vec<Expression>) -> Expression) -
 mod tests {
     use super::*;
 
-    /// Writes an expression so that its structure shows.
+    /// Formats an expression as an S-expression.
     fn shown(expression: &Expression) -> String {
         let list = |list: &[Expression]| list.iter().map(shown).collect::<Vec<_>>().join(" ");
         match expression {

@@ -43,19 +43,19 @@ use arguments::Arguments;
 
 use crate::ckan_query::failure::{Failure, JSON};
 
-/// The version of CKAN whose API this is; clients choose their parameters by it.
+/// The CKAN version that this API reports. Clients choose their parameters by it.
 const CKAN_VERSION: &str = "2.11.5";
 
-/// The longest body: as long as the longest query and a list of filters.
+/// The maximum size of a request body: enough for the longest query and a list of filters.
 const ARGUMENTS_BYTES_MAX: usize = 256 * 1024;
 
-/// More rows than this make a large page: harvesters ask for a hundred.
+/// A page with more rows counts as a large response. Harvesters request a hundred.
 const LARGE_ROWS: usize = 100;
 
-/// The longest name of a JSONP callback: those of jQuery have forty letters.
+/// The maximum length of a JSONP callback name. jQuery's names have about 40 characters.
 const CALLBACK_CHARS_MAX: usize = 100;
 
-/// How to ask, as OpenAPI.
+/// The OpenAPI document of this API.
 const DESCRIPTION: &str = include_str!("ckan/openapi.json");
 
 /// Returns the routes.
@@ -78,7 +78,7 @@ async fn description() -> Response {
     ([(CONTENT_TYPE, "application/json")], DESCRIPTION).into_response()
 }
 
-/// Answers an action.
+/// Handles a request for an action.
 async fn act(
     State(app): State<App>,
     address: PublicAddress,
@@ -93,15 +93,14 @@ async fn act(
     }
 }
 
-/// Returns the address that explains an action.
+/// Returns the URL of an action's help.
 fn help(address: &PublicAddress, name: &str) -> String {
     let mut query = form_urlencoded::Serializer::new(String::new());
     query.append_pair("name", &shown(name));
     address.of(&format!("/api/3/action/help_show?{}", query.finish()))
 }
 
-/// Returns the result of an action as JSON, and the callback it is to be wrapped
-/// in.
+/// Runs an action. Returns its result as JSON, and the JSONP callback if there is one.
 async fn answer(
     app: App,
     address: PublicAddress,
@@ -149,7 +148,7 @@ async fn answer(
     Ok((done??, callback))
 }
 
-/// Returns whether so much is asked that few may ask it at a time.
+/// Returns whether a request is costly enough to run under the limit for large responses.
 fn is_large(action: Action, arguments: &Arguments) -> Result<bool, Failure> {
     let rows = match action {
         Action::ResourceSearch => return Ok(true),
@@ -157,15 +156,15 @@ fn is_large(action: Action, arguments: &Arguments) -> Result<bool, Failure> {
         Action::CurrentPackages | Action::GroupPackageShow => {
             arguments.natural("limit")?.unwrap_or(LIMIT_MAX)
         }
-        // A row is short beside a package.
+        // A row is much smaller than a package.
         Action::DatastoreSearch => arguments.natural("limit")?.unwrap_or(0) / 10,
         _ => arguments.natural("rows")?.unwrap_or(0),
     };
     Ok(rows > LARGE_ROWS || arguments.flag("include_datasets", false)?)
 }
 
-/// Returns whether the name of a callback is nothing but a name: what is put in front of the
-/// answer is run as a program by whoever asked.
+/// Returns whether a JSONP callback is a plain function name. The browser runs the response as a
+/// script, so anything else would allow script injection.
 pub(crate) fn is_callback(name: &str) -> bool {
     let is_part = |part: &str| {
         let letter = |c: char| c.is_ascii_alphabetic() || matches!(c, '_' | '$');
@@ -174,15 +173,15 @@ pub(crate) fn is_callback(name: &str) -> bool {
     name.len() <= CALLBACK_CHARS_MAX && name.split('.').all(is_part)
 }
 
-/// Answers with a call of a function with some JSON (JSONP).
+/// Returns a JSONP response.
 pub(crate) fn called_back(callback: &str, mut json: Vec<u8>) -> Response {
-    // The comment keeps the answer from being taken for another file.
+    // The leading comment prevents the response from being sniffed as another file type.
     json.splice(0..0, format!("/**/{callback}(").into_bytes());
     json.extend_from_slice(b");");
     ([(CONTENT_TYPE, "application/javascript;charset=utf-8")], json).into_response()
 }
 
-/// Puts the envelope around a result.
+/// Wraps a result in CKAN's success envelope.
 fn succeed(help: &str, result: &[u8], callback: Option<&str>) -> Response {
     let mut body = Vec::with_capacity(result.len() + help.len() + 100);
     body.extend_from_slice(b"{\"help\": ");
@@ -196,7 +195,7 @@ fn succeed(help: &str, result: &[u8], callback: Option<&str>) -> Response {
     }
 }
 
-/// What must hold for whatever stands in a query. See the `fuzz` module.
+/// Checks the parsers of arguments and queries on arbitrary text. See the `fuzz` module.
 #[cfg(feature = "fuzz")]
 pub(crate) fn fuzz(text: &str) {
     let body = axum::body::Bytes::copy_from_slice(text.as_bytes());

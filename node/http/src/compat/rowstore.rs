@@ -34,13 +34,14 @@ use crate::url;
 
 mod export;
 
-/// How many rows are answered unless asked otherwise, as by the original.
+/// The default number of rows, as in RowStore.
 const ROWS: usize = 100;
 
-/// What makes the original take a value for a regular expression; `~` before it does so too.
+/// The characters that make RowStore treat a value as a regular expression, as a leading `~` also
+/// does.
 const EXPRESSION_SIGNS: [char; 10] = ['^', '$', '(', '|', '[', '*', '+', '{', '?', '/'];
 
-/// What is asked of a RowStore.
+/// The parameters of a RowStore request.
 #[derive(Debug, Default, PartialEq, Eq)]
 struct Asking {
     limit: Option<usize>,
@@ -49,7 +50,7 @@ struct Asking {
     file: Option<String>,
     /// A column in lower case, and whether it descends.
     sort: Option<(String, bool)>,
-    /// Columns in lower case, with the values that are asked for.
+    /// The filters: lower-case column names with their values.
     columns: Vec<(String, String)>,
 }
 
@@ -60,7 +61,7 @@ impl Asking {
             let (name, value) = (name.trim(), value.trim());
             match name {
                 "" => {}
-                // As forms send what nobody filled in.
+                // HTML forms also submit their empty fields.
                 "_limit" | "_offset" | "_callback" | "_file" | "_sort" if value.is_empty() => {}
                 "_limit" => asking.limit = number(name, value)?.filter(|limit| *limit > 0),
                 "_offset" => asking.offset = number(name, value)?.unwrap_or_default(),
@@ -86,7 +87,7 @@ impl Asking {
         Ok(asking)
     }
 
-    /// Returns the question to a table.
+    /// Converts the parameters to a table query.
     fn query(&self, names: &[String], table: &Table) -> Result<Query, ApiError> {
         let key_of = |name: &str| {
             let column = names.iter().position(|one| one == name);
@@ -115,10 +116,10 @@ impl Asking {
     }
 }
 
-/// How much of the names of columns a refusal lists.
+/// The maximum length of the list of column names in an error.
 const COLUMNS_CHARS_MAX: usize = 400;
 
-/// Reads a number; what is less than nothing is none, as the original has it.
+/// Parses a number. As in RowStore, a negative number counts as absent.
 fn number(name: &str, value: &str) -> Result<Option<usize>, ApiError> {
     let number: i64 = value.parse().map_err(|_| {
         let detail = format!("{name}={} is not a number", shown(value));
@@ -127,11 +128,11 @@ fn number(name: &str, value: &str) -> Result<Option<usize>, ApiError> {
     Ok(usize::try_from(number).ok())
 }
 
-/// Returns what a RowStore calls the columns: each by its name in lower case.
+/// Returns RowStore's names for the columns, which are in lower case.
 fn names(table: &Table) -> Vec<String> {
     let mut taken = BTreeSet::new();
-    // Names that nothing but capitals tells apart get a number. Where that has led is remembered:
-    // a file can have thousands of them.
+    // Names that differ only in case get a numeric suffix. The last suffix of each name is
+    // remembered, because a file can have thousands of such names.
     let mut numbers: HashMap<String, usize> = HashMap::new();
     let names = table.columns().iter().map(|column| {
         let plain = column.key().to_lowercase();
@@ -293,7 +294,7 @@ fn aliases(id: &str) -> Vec<&str> {
     if id.parse::<DatasetName>().is_ok() { Vec::new() } else { vec![id] }
 }
 
-/// Answers with rows.
+/// Responds with a page of rows.
 fn json(asking: &Asking, table: &TableFile, path: &str, query: &str) -> Result<Response, ApiError> {
     let names = names(table.outline());
     let request = Request::from(asking.query(&names, table.outline())?);
@@ -364,9 +365,9 @@ fn write_object(
     out.write_all(b"}")
 }
 
-/// Tells of a table.
+/// Returns a table's metadata.
 fn info(id: &str, shared: &SharedEdition, table: &TableFile, address: &str) -> Value {
-    /// What the original calls a table that can be asked.
+    /// RowStore's status code for a table that can be queried.
     const AVAILABLE: u8 = 3;
     json!({
         "@context": "https://entrystore.org/rowstore/",
@@ -380,7 +381,7 @@ fn info(id: &str, shared: &SharedEdition, table: &TableFile, address: &str) -> V
     })
 }
 
-/// Describes how a table is asked, for portals that show it.
+/// Returns a Swagger 2.0 description of a table's API, which portals display.
 fn swagger(id: &str, table: &Table, base: &str) -> Value {
     let (scheme, place) = base.split_once("://").unwrap_or(("http", base));
     let (host, path) = place.split_once('/').unwrap_or((place, ""));

@@ -114,7 +114,7 @@ impl From<SourceFault> for ApiError {
 
 impl From<Unreadable> for ApiError {
     fn from(error: Unreadable) -> Self {
-        // The address itself may be at fault, and not who is there.
+        // A refused URL is the client's error, and not the remote server's.
         let kind = if error.is_refused { Kind::BadContent } else { Kind::BadSource };
         Self::new(kind, error.message, error.hint).at_line(error.line)
     }

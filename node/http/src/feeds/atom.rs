@@ -41,7 +41,7 @@ mod document;
 
 use document::{ATOM, Feed, Item, Link};
 
-/// How many entries a page has: a day's changes of most agencies.
+/// The number of entries on a page: a day's changes of most agencies.
 const ENTRIES: usize = 50;
 
 /// An edition that is this much older than the description still belongs to the same change,
@@ -63,13 +63,13 @@ pub(crate) fn routes() -> Router<App> {
         .route("/feeds/group/{name}", get(group))
 }
 
-/// What a feed is about.
+/// The subject of a feed.
 struct Topic {
     title: String,
     condition: Condition,
-    /// What identifies it among the feeds of this node.
+    /// A key that is unique among this node's feeds.
     key: String,
-    /// The path and query of the page for people.
+    /// The path and query of the corresponding web page.
     page: String,
 }
 
@@ -91,7 +91,7 @@ async fn custom(State(app): State<App>, address: PublicAddress, asked: Precondit
         let mut filters = Vec::new();
         for (name, value) in form_urlencoded::parse(query.as_bytes()) {
             match &*name {
-                // The order of a feed is always the same.
+                // The sort order of a feed is fixed, and the other two are read elsewhere.
                 "page" | "sort" | "lang" => {}
                 "q" => q = value.into_owned(),
                 "fq" => filters.push(value.into_owned()),
@@ -183,13 +183,13 @@ async fn group(
     .await
 }
 
-/// What waits for the council: votes and applications.
+/// Serves the feed of the votes and applications that await the council.
 async fn council(State(app): State<App>, address: PublicAddress, asked: Preconditions) -> Answer {
     blocking(move || {
         let language = language(&asked.query);
         let notices = app.reporter().waiting_for_council(language);
         let own = app.index.profile(&app.index.own())?.name;
-        // What is decided leaves, so the time of the last change is not known.
+        // Decided matters disappear from the feed, so there is no time for `Last-Modified`.
         let mut version = Version::of("council").with(address.of(&asked.path)).with(&own);
         for notice in &notices {
             version = version.with(&notice.id).with(&notice.title).with(&notice.text);
@@ -273,7 +273,7 @@ impl Update {
     }
 }
 
-/// Answers with a page of the feed about what `topic` finds out of the query.
+/// Responds with a page of a feed. `topic` derives the feed's subject from the query string.
 async fn feed(
     app: App,
     address: PublicAddress,
@@ -313,7 +313,7 @@ async fn feed(
     .await
 }
 
-/// Who asked for which page.
+/// The request for one page of a feed.
 struct Reader<'a> {
     app: &'a App,
     address: &'a PublicAddress,
@@ -351,7 +351,7 @@ impl Reader<'_> {
         feed.write().map_err(|error| ApiError::internal(&error))
     }
 
-    /// Returns the address of a page of the same feed.
+    /// Returns the URL of another page of the same feed.
     fn address_of(&self, page: usize) -> String {
         let kept = form_urlencoded::parse(self.asked.query.as_bytes());
         let kept: Vec<_> = kept.filter(|(name, _)| name != "page").collect();
@@ -406,7 +406,7 @@ impl Reader<'_> {
     }
 }
 
-/// Returns what identifies a feed of this node's agency for ever.
+/// Returns the permanent id of one of this agency's feeds.
 fn feed_id(app: &App, key: &str) -> String {
     let mut hasher = blake3::Hasher::new();
     hasher.update(app.index.own().as_bytes());
@@ -414,7 +414,7 @@ fn feed_id(app: &App, key: &str) -> String {
     format!("urn:uuid:{}", ckan::uuid(hasher.finalize().as_bytes()))
 }
 
-/// Returns the parameters that make a search, without its order and page.
+/// Returns the parameters that identify a search, without its sort order and page.
 fn pairs(request: &SearchRequest) -> Vec<(&'static str, String)> {
     let mut pairs = Vec::new();
     if !request.words.is_empty() {
@@ -426,8 +426,7 @@ fn pairs(request: &SearchRequest) -> Vec<(&'static str, String)> {
     pairs
 }
 
-/// Returns what a search is called: its words, then the agencies, then the other
-/// filters.
+/// Returns the title of a search: its words, then the agencies, then the other filters.
 fn title(index: &Index, request: &SearchRequest) -> Result<String, ApiError> {
     let mut parts = Vec::new();
     if !request.words.is_empty() {
@@ -442,7 +441,7 @@ fn title(index: &Index, request: &SearchRequest) -> Result<String, ApiError> {
     Ok(parts.join(", "))
 }
 
-/// Returns which page is asked for, from 1.
+/// Returns the requested page number, starting at 1.
 fn page_number(query: &str) -> Result<usize, ApiError> {
     let page = form_urlencoded::parse(query.as_bytes()).find(|(name, _)| name == "page");
     let Some((_, page)) = page.filter(|(_, value)| !value.is_empty()) else { return Ok(1) };

@@ -31,17 +31,17 @@ use crate::request::{Parameters, blocking_large, moment};
 use crate::response::conditional::{Preconditions, Version};
 use crate::url::query_of;
 
-/// How many entries a page has unless asked otherwise: as many as CKAN's.
+/// The default number of entries on a page, as in CKAN.
 const LIMIT: usize = 100;
 
-/// The most entries a page may have: half a megabyte of ordinary descriptions.
+/// The maximum number of entries on a page: half a megabyte of typical descriptions.
 const LIMIT_MAX: usize = 500;
 
-/// The extensions by which a form can be chosen in the path.
+/// The file extensions that select a format in the path.
 pub(crate) const EXTENSIONS: [&str; 9] =
     ["rdf", "xml", "ttl", "n3", "jsonld", "json", "nt", "nq", "trig"];
 
-/// A place in the pages: in the vocabulary of today, and in that of before.
+/// The predicates of the paging links, in the current Hydra vocabulary and in the older one.
 const PLACES: [[&str; 2]; 4] = [
     ["http://www.w3.org/ns/hydra/core#first", "http://www.w3.org/ns/hydra/core#firstPage"],
     ["http://www.w3.org/ns/hydra/core#previous", "http://www.w3.org/ns/hydra/core#previousPage"],
@@ -121,7 +121,7 @@ pub(crate) async fn pages(
     .await
 }
 
-/// Which page is wanted.
+/// The requested page.
 #[derive(Debug)]
 struct Page {
     request: ListRequest,
@@ -146,7 +146,7 @@ impl Page {
         Ok(Self { request: ListRequest { search, since, after, skip }, number, profile })
     }
 
-    /// Makes the page.
+    /// Builds the page's RDF document.
     fn document<'a>(
         &self,
         app: &App,
@@ -168,7 +168,7 @@ impl Page {
                 DatasetKind::Dataset | DatasetKind::DatasetSeries => term::DCAT_DATASET,
                 DatasetKind::DataService => term::DCAT_SERVICE,
                 DatasetKind::Catalogue => term::DCAT_CATALOG,
-                // Only where notes were asked for.
+                // Notes are listed only if the filters select them.
                 DatasetKind::Note => term::DCTERMS_HAS_PART,
             };
             let iri = entry.description.iri().to_owned();
@@ -178,7 +178,7 @@ impl Page {
         Ok(document)
     }
 
-    /// Says where the page stands among the others.
+    /// Adds the page's size and its links to the other pages.
     fn paginate(
         &self,
         document: &mut Document<'_>,
@@ -216,8 +216,8 @@ impl Page {
     }
 }
 
-/// Describes the catalogue of all that this node holds. It has no licence: each
-/// agency gives its own.
+/// Describes the catalogue that contains the whole index. It has no licence, because each agency
+/// states its own.
 fn introduce(
     document: &mut Document<'_>,
     app: &App,
@@ -243,17 +243,17 @@ fn introduce(
     Ok(())
 }
 
-/// Reads which page is wanted and names another, whatever the query. See
-/// the `fuzz` module.
+/// Parses an arbitrary query, and checks that its link to another page is valid. See the `fuzz`
+/// module.
 #[cfg(feature = "fuzz")]
 pub(crate) fn fuzz(query: &str) {
     let Ok(mut parameters) = Parameters::read(query) else { return };
     if Page::read(&mut parameters).is_ok() {
         let other = query_of(query, 2, Some(EntityId::from_bytes([1; 16])));
         let other = other.trim_start_matches('?');
-        // As many parameters as are allowed, and two more.
+        // The link adds two parameters, which may exceed the limit.
         let Ok(mut parameters) = Parameters::read(other) else { return };
-        let page = Page::read(&mut parameters).expect("another page can be asked for");
+        let page = Page::read(&mut parameters).expect("the link to another page is valid");
         assert_eq!((page.number, page.request.skip), (2, 0));
     }
 }

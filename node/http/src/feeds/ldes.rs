@@ -30,14 +30,14 @@ use crate::rdf::{media_type, negotiate_among};
 use crate::request::{Parameters, Segment, blocking_large, shown};
 use crate::response::conditional::{Preconditions, Version};
 
-/// How many changes a page is about: some 300 KB of ordinary descriptions.
+/// The number of changes on a page: about 300 KB of typical descriptions.
 const PAGE_CHANGES: u64 = 100;
 
-/// How many changes a stretch is about: a stretch names a hundred pages, and the
-/// root a hundred stretches when the log is full.
+/// The number of changes in a range. A range links to a hundred pages, and the root links to a
+/// hundred ranges when the log is full.
 const STRETCH_CHANGES: u64 = 100 * PAGE_CHANGES;
 
-/// The forms that have named graphs, without which there is no feed.
+/// The formats that support named graphs, which the feed needs.
 const FORMS: [Format; 3] = [Format::TriG, Format::JsonLd, Format::NQuads];
 
 const SHAPE: &str = "https://semiceu.github.io/LDES-DCAT-AP-feeds/shape.ttl#ActivityShape";
@@ -71,7 +71,7 @@ pub(crate) async fn root(
     answer(app, here, asked, None).await
 }
 
-/// A part of the feed, named by what leads to it.
+/// Serves a node of the feed's tree, other than the root.
 pub(crate) async fn part(
     State(app): State<App>,
     Segment(name): Segment,
@@ -114,21 +114,21 @@ async fn answer(
     .await
 }
 
-/// A part of the feed.
+/// A node of the feed's tree.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Part {
-    /// Where one begins.
+    /// The entry point, which links to ranges.
     Root,
-    /// Names pages.
+    /// A range of changes, which links to pages.
     Stretch(u64),
-    /// Has activities.
+    /// A page of activities.
     Page(u64),
-    /// Has what changed before the log begins, after an id.
+    /// A page of the entries that last changed before the start of the log, after the given id.
     Before(Option<EntityId>),
 }
 
 impl Part {
-    /// Reads the name of a part: that of the log, and which part of it.
+    /// Parses a node's name, which identifies the change log and a position in it.
     fn named(name: &str, reach: &Reach) -> Result<Self, ApiError> {
         let nothing = || {
             ApiError::new(
@@ -166,7 +166,7 @@ impl Part {
         Ok(part)
     }
 
-    /// Returns the numbers of the first and the last change it is about.
+    /// Returns the numbers of the first and the last change that it covers.
     const fn changes(self) -> (u64, u64) {
         let (number, changes) = match self {
             Self::Root | Self::Before(_) => return (1, u64::MAX),
@@ -177,7 +177,7 @@ impl Part {
         (first, first.saturating_add(changes - 1))
     }
 
-    /// Whether no change will be added to it.
+    /// Returns whether no more changes will be added to it.
     fn is_full(self, reach: &Reach) -> bool {
         self.changes().1 <= reach.last
     }
@@ -198,14 +198,14 @@ fn origin_of(reach: &Reach) -> String {
     format!("{:016x}", reach.origin)
 }
 
-/// A part of the feed, as it is written.
+/// Builds the RDF of one node of the feed.
 struct Feed {
     root: String,
     stream: String,
     reach: Reach,
-    /// What is said about the feed and its activities.
+    /// The triples of the default graph, which describe the feed and its activities.
     outside: Vec<Triple>,
-    /// What is said in each activity, by its name.
+    /// The named graph of each activity.
     inside: Vec<(String, Vec<Triple>)>,
     blanks: u32,
 }
@@ -214,13 +214,14 @@ impl Feed {
     fn new(here: &PublicAddress, reach: Reach, part: &Part) -> Self {
         let root = here.of("/feed");
         let stream = format!("{root}#stream");
-        // Elsewhere on each page, as `Document::with_blanks_of` explains.
+        // Blank nodes are numbered from a different offset on each page; see
+        // `Document::with_blanks_of`.
         let hash = blake3::hash(part.name(&reach).as_bytes());
         let blanks = hash.as_bytes().first_chunk().map_or(0, |bytes| u32::from_be_bytes(*bytes));
         Self { root, stream, reach, outside: Vec::new(), inside: Vec::new(), blanks }
     }
 
-    /// Writes a part: what the feed is, and what the part has.
+    /// Adds the feed's description, and the node's relations or activities.
     fn write(&mut self, index: &Index, part: &Part) -> Result<(), ApiError> {
         self.introduce();
         let page = self.address(*part);
@@ -258,7 +259,7 @@ impl Feed {
         Ok(())
     }
 
-    /// Says what the feed is, which every part must.
+    /// Adds the feed's description, which every node must have.
     fn introduce(&mut self) {
         let (root, stream) = (self.root.clone(), self.stream.clone());
         let iri = |namespace: &str, name: &str| Object::Iri(format!("{namespace}{name}"));
@@ -277,7 +278,7 @@ impl Feed {
         self.say_of(policy, &format!("{LDES}amount"), one);
     }
 
-    /// Names the branches of a part that are about changes in the log.
+    /// Adds a relation to each child node that covers retained changes.
     fn branches(
         &mut self,
         index: &Index,
@@ -300,8 +301,7 @@ impl Feed {
         Ok(())
     }
 
-    /// Says that a part is reached from a page, and from when to when it tells,
-    /// both included.
+    /// Adds the relations from a page to a node whose activities lie between two times, inclusive.
     fn relation(
         &mut self,
         page: &str,
@@ -310,7 +310,7 @@ impl Feed {
         until: Option<Timestamp>,
     ) {
         let node = self.address(part);
-        // Times have milliseconds, so this is the first moment too late.
+        // Times are in milliseconds, so adding one gives the exclusive bound.
         let until = until.map(|until| Timestamp::from_millis(until.as_millis().saturating_add(1)));
         let bounds = [("GreaterThanOrEqualToRelation", from), ("LessThanRelation", until)];
         for (class, value) in bounds {
@@ -347,8 +347,7 @@ impl Feed {
         let entity = Node::Iri(iri.clone());
         let types = description.objects(&entity, term::RDF_TYPE);
         if types.iter().any(|class| class.text() == Some(term::DCAT_DATASET_SERIES)) {
-            // A series is a dataset (DCAT 3), and those who check the feed are
-            // not expected to know.
+            // In DCAT 3 a series is a dataset, but validators of the feed need not infer that.
             let class = Object::Iri(term::DCAT_CLASS_DATASET.to_owned());
             document.say(&iri, term::RDF_TYPE, class);
         }
@@ -397,8 +396,7 @@ fn moment(at: Timestamp) -> Object {
     Object::typed(at.to_string(), format!("{}dateTime", term::XSD))
 }
 
-/// Reads the name of a part, whatever it is; one that is read is written the
-/// same. See the `fuzz` module.
+/// Parses an arbitrary node name, and checks that a valid one round-trips. See the `fuzz` module.
 #[cfg(feature = "fuzz")]
 pub(crate) fn fuzz(name: &str) {
     let reach = Reach { origin: 0xab, first: 20_050, last: 1_000_000 };

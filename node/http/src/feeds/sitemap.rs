@@ -17,15 +17,14 @@ use crate::request::{Parameters, Segment, blocking};
 use crate::response::conditional::{Preconditions, Version};
 use crate::url::entry_page;
 
-/// How many pages a part names: a fifth of what is allowed, because each is read
-/// from the store, and 10,000 of them take a fraction of a second.
+/// The number of URLs in a part: a fifth of the protocol's limit. Each takes a read from the store,
+/// and 10,000 take a fraction of a second.
 const PART_PAGES: usize = 10_000;
 
 const XML: &str = "application/xml; charset=utf-8";
 const NAMESPACE: &str = "http://www.sitemaps.org/schemas/sitemap/0.9";
 
-/// Says what robots should leave alone: searches, of which there is no end, and
-/// the API.
+/// Serves `robots.txt`, which excludes the API and the endless number of search pages.
 pub(crate) async fn robots(
     here: PublicAddress,
     asked: Preconditions,
@@ -33,7 +32,8 @@ pub(crate) async fn robots(
 ) -> Result<Response, ApiError> {
     parameters.finish()?;
     let sitemap = here.of("/sitemap.xml");
-    // Searches once stood at the start page, which has a language in its address.
+    // Searches used to be served at `/?…`. The start page is still allowed with a language
+    // parameter.
     let text = format!(
         "User-agent: *\nDisallow: /search\nDisallow: /?\nAllow: /?lang=sv$\nAllow: /?lang=en$\n\
          Disallow: /api/\n\nSitemap: {sitemap}\n"
@@ -42,7 +42,7 @@ pub(crate) async fn robots(
     version.answer(&asked, "text/plain; charset=utf-8", || Ok(text.into_bytes()))
 }
 
-/// Names the parts of the sitemap.
+/// Serves the sitemap index.
 pub(crate) async fn index(
     State(app): State<App>,
     here: PublicAddress,
@@ -67,7 +67,7 @@ pub(crate) async fn index(
     .await
 }
 
-/// Names the pages of one part.
+/// Serves one part of the sitemap.
 pub(crate) async fn part(
     State(app): State<App>,
     Segment(name): Segment,
@@ -128,5 +128,5 @@ fn entry(text: &mut String, element: &str, address: &str, at: Option<Timestamp>)
     let address = address.replace('&', "&amp;").replace('<', "&lt;");
     let at = at.map(|at| format!("<lastmod>{at}</lastmod>")).unwrap_or_default();
     writeln!(text, "<{element}><loc>{address}</loc>{at}</{element}>")
-        .expect("writing to a string has no way to fail");
+        .expect("writing to a string cannot fail");
 }

@@ -30,7 +30,7 @@ const TABLE_WAIT: Duration = Duration::from_secs(15);
 /// one table.
 const FILES_BYTES_MAX: usize = 8 * 1024;
 
-/// Up to so many files are listed with their editions. More would not fit in the list.
+/// The maximum number of files that are listed with their editions. More would not fit in the list.
 const DETAILED_FILES_MAX: usize = 3;
 
 /// The maximum size of a file's tables, or of the distributions: about 40 tables or 10 links.

@@ -4,7 +4,7 @@
 //! - Publishers' text occurs only in JSON strings inside `untrusted_data`, and never in a key. It
 //!   therefore cannot end that field or add another.
 //! - Outside that field there are only numbers, cursors, fixed sentences and the caller's words.
-//! - Whatever is shortened or left out is marked as such.
+//! - Anything that is shortened or left out is marked as such.
 
 use core::fmt::Write as _;
 
@@ -219,7 +219,7 @@ fn tidy(value: &mut Value, chars_max: usize) -> bool {
     }
 }
 
-/// Takes the first items that fit in so many bytes, and at least one, so that paging advances.
+/// Takes the first items that fit in `bytes_max`, and at least one, so that paging advances.
 pub(super) fn fit(items: impl IntoIterator<Item = Value>, bytes_max: usize) -> Vec<Value> {
     let (mut taken, mut bytes) = (Vec::new(), 0);
     for mut item in items {
@@ -233,7 +233,7 @@ pub(super) fn fit(items: impl IntoIterator<Item = Value>, bytes_max: usize) -> V
     taken
 }
 
-/// Returns the first items that fit in so many bytes, followed by the number of the others.
+/// Returns the first items that fit in `bytes_max`, followed by the number of the others.
 pub(super) fn excerpt<T: Into<Value>>(
     items: impl IntoIterator<Item = T, IntoIter: ExactSizeIterator>,
     bytes_max: usize,

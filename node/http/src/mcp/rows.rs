@@ -32,7 +32,7 @@ pub(super) const NOTE_WARNINGS: &str =
 /// The default number of rows.
 const LIMIT: usize = 50;
 
-/// The maximum number of rows. About so many short rows fit in a result.
+/// The maximum number of rows. About this many short rows fit in a result.
 const LIMIT_MAX: usize = 1_000;
 
 /// The maximum number of groupings, and of aggregates. It is more than a question needs, and keeps
@@ -219,7 +219,7 @@ impl Condition {
         let (op, value) = match (op, self.value.as_str(), self.values.as_slice()) {
             ("is_null" | "is_not_null", "", []) => (op, String::new()),
             ("is_null" | "is_not_null", ..) => return invalid("no value", "omit value and values"),
-            // One value could not be told from a list if it has a comma.
+            // A single value that contains a comma would be read as a list.
             ("in", "", [only]) if !only.is_empty() => ("eq", only.clone()),
             ("not_in", "", [only]) if !only.is_empty() => ("ne", only.clone()),
             ("in" | "not_in", "", values @ [_, _, ..]) => (op, join(values)),

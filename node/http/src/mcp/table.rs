@@ -19,7 +19,8 @@ use crate::request::blocking;
 /// for a list.
 pub(super) const COLUMNS_MAX: usize = 60;
 
-/// A column with at most so many distinct values has them listed: counties, months or departments.
+/// A column with at most this many distinct values has them listed: counties, months or
+/// departments.
 const VALUES_MAX: usize = 40;
 
 /// The maximum size of the values, totals or units of one column.
@@ -203,7 +204,7 @@ pub(super) fn describe(
     Ok(Description { facts, status: outline.status(), is_outline: false, next_column })
 }
 
-/// Describes a table by what its publisher has signed, without its file.
+/// Describes a table from its signed outline, without reading the file.
 pub(super) fn outline(
     app: &App,
     shared: &SharedEdition,

@@ -36,7 +36,7 @@ const NOT_DONE: [&str; 10] = [
 const NEEDS_DONE: [&str; 3] =
     ["/share/files/mapping", "/share/sources/remove", "/share/specifications/publish"];
 
-/// The audit entry of the current request, to which a handler adds what the route does not show.
+/// The audit entry of the current request. A handler adds the details that the route does not show.
 #[derive(Debug, Clone, Default)]
 pub struct About(Arc<Mutex<Draft>>);
 
@@ -49,7 +49,7 @@ struct Draft {
 }
 
 impl About {
-    /// Names the target. The first name counts.
+    /// Sets the target. Only the first call has an effect.
     pub fn is(&self, name: impl Display) {
         self.draft().name.get_or_insert_with(|| name.to_string());
     }
@@ -64,7 +64,7 @@ impl About {
         self.draft().details.revoked = tokens.to_vec();
     }
 
-    /// Records that a form was sent back without taking effect.
+    /// Records that a form was rejected without taking effect.
     pub fn changed_nothing(&self) {
         self.draft().details.changed = Some(false);
     }

@@ -4,7 +4,7 @@
 //! - A page on another site can read open data and do nothing else. Unknown host names are
 //!   rejected, so that a site cannot point its own name at this node and pass for its web UI (DNS
 //!   rebinding). To prevent CSRF, an API write needs a token, which browsers never send by
-//!   themselves, and a write in the web UI needs a session (`session`, `ui/admin`) and a secret
+//!   themselves, and a write in the web UI needs a session (`session`, `dela-web`) and a secret
 //!   in every form.
 //! - The role that an API request needs is declared only in the endpoint's OpenAPI annotation.
 //!   [`authorise`] enforces that published description.
@@ -30,12 +30,12 @@ use crate::paths;
 use crate::public_url::PublicAddress;
 use crate::request::{Parameters, shown};
 
-/// Refuses requests under a name that is not the node's. A request without
-/// `Host` passes: browsers always send one.
+/// Middleware that rejects requests for an unknown host name. A request without `Host` is allowed,
+/// because browsers always send one.
 pub(crate) async fn check_host(State(app): State<App>, request: Request, next: Next) -> Response {
     let named = request.uri().host().or_else(|| {
         let host = request.headers().get(HOST)?;
-        // What is not text is no name of ours.
+        // A header that is not ASCII matches no configured name.
         Some(host.to_str().unwrap_or("?"))
     });
     if let Some(host) = named
@@ -52,8 +52,8 @@ pub(crate) async fn check_host(State(app): State<App>, request: Request, next: N
     next.run(request).await
 }
 
-/// Returns whether a request comes from a page of this site, as far as its
-/// browser says: every browser of today says where a form was sent from.
+/// Returns whether a request is same-origin, judging by `Sec-Fetch-Site` and `Origin`. Every
+/// current browser sends one of them with a form.
 pub async fn is_same_origin(parts: &mut Parts, app: &App) -> bool {
     let header = |name: &str| parts.headers.get(name).map(|value| value.to_str().unwrap_or("?"));
     if header("sec-fetch-site").is_some_and(|site| !matches!(site, "same-origin" | "none")) {
@@ -67,16 +67,16 @@ pub async fn is_same_origin(parts: &mut Parts, app: &App) -> bool {
     }
     let Ok(public) = PublicAddress::from_request_parts(parts, app).await else { return false };
     let public = public.of("");
-    // The public address may have a path; an origin has none.
+    // The public URL may have a path, but an origin has none.
     public == origin || public.strip_prefix(&origin).is_some_and(|rest| rest.starts_with('/'))
 }
 
-/// What a request takes that is not for everybody.
+/// The requirements of an API route that needs a token.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct RouteRequirement {
-    /// The role of who asks.
+    /// The minimum role.
     pub role: Role,
-    /// Whether it can be asked what would follow.
+    /// Whether the route has a `dry_run` parameter.
     pub(crate) has_dry_run: bool,
 }
 
@@ -84,7 +84,8 @@ pub(crate) struct RouteRequirement {
 /// because only the router knows all routes.
 pub(crate) type RoleLookup = fn(&Method, &str) -> Option<RouteRequirement>;
 
-/// Lets a request of the API do what its token may, and notes what is done with any.
+/// Middleware that enforces the role of an API route, and records authenticated changes in the
+/// audit log.
 pub(crate) async fn authorise(
     State((app, roles)): State<(App, RoleLookup)>,
     mut request: Request,

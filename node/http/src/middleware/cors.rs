@@ -21,14 +21,14 @@ use axum::response::{IntoResponse as _, Response};
 
 use crate::paths;
 
-/// How a path is read.
+/// The cross-origin policy of a path.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Reading {
-    /// As everything on the web.
+    /// Allows GET and HEAD.
     Plain,
-    /// As CKAN, whose clients also ask with POST and send a key if they have one.
+    /// Also allows POST and an API key header, which CKAN clients use.
     Ckan,
-    /// By nobody elsewhere: it is for those who are signed in or on this machine.
+    /// Allows no cross-origin access. The path is for signed-in users or local clients.
     HereOnly,
 }
 
@@ -54,7 +54,7 @@ impl Reading {
     }
 }
 
-/// Lets scripts of other sites read what is open.
+/// Middleware that responds to preflight requests, and adds CORS headers to public data.
 pub(crate) async fn allow_public_reads(request: Request, next: Next) -> Response {
     let reading = Reading::of(request.uri().path());
     let asks_first = request.method() == Method::OPTIONS
@@ -68,7 +68,7 @@ pub(crate) async fn allow_public_reads(request: Request, next: Next) -> Response
         .headers()
         .get(CONTENT_TYPE)
         .is_some_and(|found| found.as_bytes().starts_with(b"text/html"));
-    // Pages are for people.
+    // Scripts on other sites have no need for HTML pages.
     if is_allowed && !is_page {
         let headers = response.headers_mut();
         headers.insert(ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue::from_static("*"));
@@ -80,7 +80,7 @@ pub(crate) async fn allow_public_reads(request: Request, next: Next) -> Response
     response
 }
 
-/// Answers a browser that asks what a script may send.
+/// Returns the response to a preflight request.
 fn may(reading: Reading) -> Response {
     let (methods, headers) = match reading {
         Reading::Ckan => ("GET, HEAD, POST", "content-type, x-ckan-api-key, authorization"),

@@ -32,11 +32,12 @@ use crate::paths;
 use crate::request::{PIECE_WITHIN, SendError};
 use crate::response::Accounted;
 
-/// The shortest answer that is counted: shorter ones are bounded by the connections
-/// there can be.
+/// Smaller responses do not count against the memory limit, because the connection limit bounds
+/// their total.
 const LONG_ANSWER_BYTES: u64 = 64 * 1024;
 
-/// Serves a request within its client's share.
+/// Middleware that identifies a request's client, and serves the request within that client's
+/// limits.
 pub(crate) async fn limit_per_client(
     State(app): State<App>,
     mut request: Request,
@@ -72,7 +73,7 @@ pub(crate) async fn limit_per_client(
     }
     let request = Request::from_parts(parts, body);
     let Some(ClientAddress(address)) = request.extensions().get::<ClientAddress>().copied() else {
-        // Asked from within, as tests do.
+        // There is no connection when the router is called directly, as in tests.
         return next.run(request).await;
     };
     let client = if is_of_agency {
@@ -82,14 +83,15 @@ pub(crate) async fn limit_per_client(
     };
     let context = RequestContext { client, limits: Arc::clone(&app.limits) };
     let doing = peer.map(|peer| peer.doing);
-    // Held until the answer begins: by then what was sent has been dealt with.
+    // The body's memory is reserved until the response starts, by which time the body has been
+    // processed.
     let held = Arc::new(Mutex::new(None));
     let is_file = is_of_agency && paths::takes_files(request.uri().path());
     let request = if request.body().is_end_stream() {
         request
     } else {
         let (context, doing) = (context.clone(), doing.clone());
-        // A file takes none of the memory: it is written as it comes.
+        // An uploaded file is streamed to the disk, so it reserves no memory.
         let held = (!is_file).then(|| Arc::clone(&held));
         request.map(|body| received(body, context, held, doing))
     };
@@ -103,8 +105,8 @@ pub(crate) async fn limit_per_client(
     }
 }
 
-/// Returns whether a request may change something, or have a file read. The web UI's forms and
-/// the MCP endpoint check the origin themselves.
+/// Returns whether a request needs the CSRF check, because it may change data or make the node read
+/// a file. The web UI's forms and the MCP endpoint check the origin themselves.
 fn changes(request: &Parts) -> bool {
     let path = request.uri.path();
     let is_exempt =
@@ -112,8 +114,8 @@ fn changes(request: &Parts) -> bool {
     !request.method.is_safe() && !is_exempt
 }
 
-/// Returns the address of who asks: where proxies that are trusted hand requests on,
-/// the last one that they name and that is none of them.
+/// Returns the client's IP address. Behind trusted reverse proxies, that is the last address in
+/// `X-Forwarded-For` that is not one of them.
 pub fn behind_proxies(peer: IpAddr, headers: &HeaderMap, proxies: &Networks) -> IpAddr {
     let is_proxy = |address: &IpAddr| proxies.contains(address.to_canonical());
     if !is_proxy(&peer) {
@@ -130,11 +132,11 @@ pub fn behind_proxies(peer: IpAddr, headers: &HeaderMap, proxies: &Networks) -> 
     peer
 }
 
-/// What a client has sent so far takes this much.
+/// The memory permit for the part of a request body that has arrived.
 type Held = Arc<Mutex<Option<Permit>>>;
 
-/// Takes what a client sends, as it comes: within its share of the memory, and no
-/// slower than it may be.
+/// Wraps a request body, so that its chunks count against the client's memory limit and each must
+/// arrive in time.
 fn received(
     body: Body,
     context: RequestContext,
@@ -168,8 +170,8 @@ fn received(
     Body::from_stream(taken)
 }
 
-/// Counts a long answer until it has been read, or refuses it where clients have not
-/// read others.
+/// Counts a large response against the memory limit until it is sent, or replaces it with status
+/// 503 if the limit is reached.
 fn within_room(response: Response, context: &RequestContext) -> Response {
     let length = response.body().size_hint().lower();
     if length < LONG_ANSWER_BYTES || response.extensions().get::<Accounted>().is_some() {
@@ -182,7 +184,7 @@ fn within_room(response: Response, context: &RequestContext) -> Response {
     }
 }
 
-/// A body that holds what it takes until it has been read or given up.
+/// A body that holds a guard until it is sent or dropped.
 struct Holding<T> {
     body: Body,
     _taken: T,
@@ -229,7 +231,7 @@ mod tests {
         let name = "x-forwarded-for";
         assert_eq!(client("127.0.0.1", &[]), "127.0.0.1");
         assert_eq!(client("127.0.0.1", &[(name, "192.0.2.1")]), "192.0.2.1");
-        // What the client itself wrote in front does not matter.
+        // Earlier addresses may be forged by the client, and are ignored.
         assert_eq!(client("127.0.0.1", &[(name, "1.1.1.1, 192.0.2.1, 10.1.1.1")]), "192.0.2.1");
         assert_eq!(client("127.0.0.1", &[(name, "1.1.1.1"), (name, "192.0.2.1")]), "192.0.2.1");
         assert_eq!(client("127.0.0.1", &[(name, "1.1.1.1, nonsense")]), "127.0.0.1");

@@ -11,15 +11,15 @@ use tracing::Instrument as _;
 
 use crate::app::App;
 
-/// Names a request in the log and in the answer.
+/// The header with the request id, which also appears in the log.
 const X_REQUEST_ID: HeaderName = HeaderName::from_static("x-request-id");
 
-/// Logs and counts a request, and gives it an id that the answer carries.
+/// Middleware that logs a request, records its metrics and adds its id to the response.
 pub(crate) async fn trace(State(app): State<App>, mut request: Request, next: Next) -> Response {
     static NUMBER: AtomicU64 = AtomicU64::new(1);
     let number = NUMBER.fetch_add(1, Ordering::Relaxed);
-    // The path as the router knows it: a bounded number of them, and nothing
-    // of what was searched for.
+    // The route's pattern is used because there are few of them, and because it reveals no search
+    // terms.
     let path = request
         .extensions()
         .get::<MatchedPath>()

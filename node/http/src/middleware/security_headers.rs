@@ -13,7 +13,7 @@ use crate::paths;
 const CONTENT_SECURITY_POLICY: &str = "default-src 'none'; script-src 'self'; \
      style-src 'self'; img-src 'self'; connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
 
-/// A mark on a page that shows something to one who is signed in, and nobody else.
+/// Marks a page that has content for a signed-in user only.
 #[derive(Debug, Clone, Copy)]
 pub struct PrivatePage;
 
@@ -28,7 +28,7 @@ pub async fn set(State(app): State<App>, request: Request, next: Next) -> Respon
         .headers()
         .get(header::CONTENT_TYPE)
         .is_some_and(|found| found.as_bytes().starts_with(b"text/html"));
-    // A shared HTML file is no page of this site, and keeps its stricter policy.
+    // A shared HTML file is not a page of this site, and keeps its stricter policy.
     let is_page = is_page && !response.headers().contains_key(header::CONTENT_SECURITY_POLICY);
     let headers = response.headers_mut();
     let mut set = |name: HeaderName, value: &'static str| {
@@ -37,7 +37,7 @@ pub async fn set(State(app): State<App>, request: Request, next: Next) -> Respon
     set(header::X_CONTENT_TYPE_OPTIONS, "nosniff");
     set(header::REFERRER_POLICY, "no-referrer");
     if is_shared {
-        // Kept by no cache, and its forms name where they come from: under
+        // Private pages must not be cached. Their forms need an `Origin` header, and under
         // `no-referrer` a browser sends `Origin: null`.
         set(header::REFERRER_POLICY, if has_code { "strict-origin" } else { "same-origin" });
         set(header::CACHE_CONTROL, "no-store");

@@ -13,9 +13,8 @@ use crate::app::App;
 use crate::error::ApiError;
 use crate::session::{Secret, SessionKey};
 
-/// Returns the name of the cookie. It has the agency's id in it, because
-/// browsers do not tell the ports of a machine apart: two nodes on one would
-/// sign each other's people out.
+/// Returns the name of the session cookie. It includes the agency's id because cookies ignore
+/// ports, so two nodes on one host would otherwise overwrite each other's cookies.
 pub fn cookie_name(app: &App) -> String {
     format!("dela-session-{}", app.index.own().short())
 }
@@ -27,7 +26,7 @@ pub fn session_of(app: &App, headers: &HeaderMap) -> Option<(SessionKey, Secret,
     Some((key, secret, app.access.user_of(credential)?))
 }
 
-/// Returns who asks, if they are signed in.
+/// Returns the signed-in user of a request, if there is one.
 pub(crate) fn who_is_signed_in(app: &App, headers: &HeaderMap) -> Option<TokenHolder> {
     session_of(app, headers).map(|(.., holder)| holder)
 }

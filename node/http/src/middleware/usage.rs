@@ -5,7 +5,8 @@
 //! other nodes, browser prefetches, the agency's own staff, `HEAD` requests and 304 responses are
 //! not counted. Feeds and exports do not count as use.
 //!
-//! Invariant: handlers only report what they served, and do not know which clients are counted.
+//! Invariant: handlers only report the data that they served, and do not know which clients are
+//! counted.
 
 use std::sync::{Arc, OnceLock};
 
@@ -21,8 +22,8 @@ use dela_protocol::id::EntityId;
 use crate::app::App;
 use crate::limits::{Client, RequestContext};
 
-/// What stands in the names of programs that go through everything, in lower case. Most have an
-/// address in their name at which they explain themselves.
+/// Lower-case substrings of the user agents of crawlers. Most crawlers also include a URL
+/// (`+http`).
 const ROBOTS: [&str; 14] = [
     "bot",
     "crawl",
@@ -40,54 +41,54 @@ const ROBOTS: [&str; 14] = [
     "+http",
 ];
 
-/// What this software calls itself where one node asks another.
+/// The prefix of the user agent of other nodes.
 const NODE: &str = "Dela/";
 
-/// What all browsers begin their names with.
+/// The prefix of the user agent of all browsers.
 const BROWSER: &str = "Mozilla/";
 
-/// The header of a question that somebody is still typing.
+/// The header that marks a search-as-you-type request.
 const TYPING: &str = "x-typing";
 
-/// What a request has used.
+/// A use of data by one request.
 #[derive(Debug)]
 pub enum Use {
-    /// A dataset.
+    /// A view, download or query of a dataset.
     Of(EntityId, UsageKind),
-    /// Words that find nothing.
+    /// A search without results, with its terms.
     InVain(String),
 }
 
-/// Where a handler notes what it has answered.
+/// The slot in which a handler records the use that it served.
 #[derive(Debug, Clone, Default)]
 pub struct UsageRecorder(Arc<OnceLock<Use>>);
 
 tokio::task_local! {
-    /// Known to all that is done for a request, so that no handler has to hand it on.
+    /// Task-local, so that handlers need not pass it on.
     static RECORDER: UsageRecorder;
 }
 
 impl UsageRecorder {
-    /// Returns the note of the request that this task works on.
+    /// Returns the recorder of the current request.
     pub fn here() -> Self {
         RECORDER.try_with(Clone::clone).unwrap_or_default()
     }
 
-    /// Says what was used; the first word counts.
+    /// Records a use. Only the first call has an effect.
     pub fn put(&self, used: Use) {
         drop(self.0.set(used));
     }
 }
 
-/// Who asks, as far as that matters.
+/// The kind of client, which determines the uses that are counted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Reader {
     Person,
-    /// Somebody who is in the middle of a word.
+    /// A person who is still typing a search.
     Typing,
-    /// A program of somebody's own.
+    /// A script or another program that is not a crawler.
     Program,
-    /// One that goes through everything, or nobody who reads.
+    /// A crawler, another node, a prefetch or a `HEAD` request.
     Nobody,
 }
 
@@ -110,7 +111,7 @@ impl Reader {
     }
 }
 
-/// Counts what a request has used.
+/// Middleware that counts the use that a handler has recorded.
 pub async fn count(State(app): State<App>, request: Request, next: Next) -> Response {
     let reader = Reader::of(request.method(), request.headers());
     let (Some(counting), true) = (app.usage_counter.clone(), reader != Reader::Nobody) else {

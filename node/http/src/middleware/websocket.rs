@@ -22,10 +22,11 @@ use crate::app::App;
 use crate::connection::Peer;
 use crate::error::{ApiError, Kind};
 
-/// What was read on one side and not yet taken on the other.
+/// The size of the buffer between the WebSocket and the peer network.
 const PIPE_BYTES: usize = 64 * 1024;
 
-/// Passes peers on to the network, and everybody else to the page.
+/// Middleware that hands WebSocket connections from peers to the network, and passes other requests
+/// on.
 pub(crate) async fn take_calls(
     State(app): State<App>,
     mut request: Request,
@@ -51,7 +52,7 @@ pub(crate) async fn take_calls(
     let from = Some(from.to_canonical()).filter(|from| !proxies.contains(*from));
     tokio::spawn(async move {
         let _working = peer.doing.work();
-        // Where the client has gone meanwhile there is nobody to pass on.
+        // The upgrade fails if the client has disconnected.
         let Ok(upgraded) = upgrade.await else { return };
         let (stream, pipe) = tokio::io::duplex(PIPE_BYTES);
         if calls.send(Call { from, stream }).await.is_ok()
@@ -63,7 +64,7 @@ pub(crate) async fn take_calls(
     answer.map(|()| Body::empty())
 }
 
-/// Carries bytes between a WebSocket and a pipe until one of them ends.
+/// Copies bytes in both directions between a WebSocket and a pipe, until either closes.
 async fn carry(handshake: Server, socket: Upgraded, pipe: DuplexStream) -> Result<(), Error> {
     let mut socket = handshake.into_builder(TokioIo::new(socket).compat());
     socket.set_max_message_size(MESSAGE_BYTES_MAX);

@@ -15,7 +15,7 @@ use crate::url;
 /// The prefix of the IRIs of media types.
 const MEDIA_TYPES: &str = "https://www.iana.org/assignments/media-types/";
 
-/// Returns the files that an agency shares with an entry, and its id.
+/// Returns an entry's id and its shared files.
 pub(crate) fn shared_with(
     index: &Index,
     agency: &AgencyId,
@@ -26,7 +26,7 @@ pub(crate) fn shared_with(
     Ok((dataset, editions.map(|editions| editions.files).unwrap_or_default()))
 }
 
-/// Returns the address of a file at this node, which stays when its bytes change.
+/// Returns the URL of a file at this node, which is the same for all its editions.
 pub fn address(here: &PublicAddress, dataset: &EntityId, file: &DataFile) -> String {
     here.of(&format!("/dataset/{dataset}/file/{}", url::segment(&file.name)))
 }
@@ -53,8 +53,8 @@ fn format_object(format: String) -> Object {
     }
 }
 
-/// Returns what an agency offers, for portals of data, with the files that it shares. They
-/// would take a note for a service.
+/// Returns an agency's descriptions with their shared files, for data portals. Notes are left out,
+/// because a portal would treat them as data services.
 pub(crate) fn descriptions(
     index: &Index,
     here: &PublicAddress,
@@ -66,8 +66,8 @@ pub(crate) fn descriptions(
     Ok(all)
 }
 
-/// Adds to a description the files that its agency shares, as distributions, if there are any
-/// and there is room for them.
+/// Adds an entry's shared files to its description as distributions, unless that makes the
+/// description too large.
 pub(crate) fn add_files(
     index: &Index,
     here: &PublicAddress,
@@ -75,7 +75,7 @@ pub(crate) fn add_files(
     description: &mut Description,
 ) -> Result<(), IndexError> {
     let (dataset, files) = shared_with(index, agency, description.iri())?;
-    // Most have none, and are not looked into for that.
+    // Most entries have no files, so their descriptions are not parsed.
     if files.is_empty() {
         return Ok(());
     }

@@ -9,13 +9,13 @@ use dela_search::{Filter, Filters, Matching, Term};
 use crate::error::ApiError;
 use crate::request::{Parameters, word};
 
-/// How many hits a page has unless asked otherwise.
+/// The default number of results on a page.
 pub(crate) const LIMIT: usize = 20;
 
-/// The most hits a page may have: each is read from the store.
+/// The maximum number of results on a page. Each takes a read from the store.
 pub(crate) const LIMIT_MAX: usize = 100;
 
-/// Which words must occur.
+/// The values of `match`.
 const MATCHINGS: [(&str, Matching); 2] = [("all", Matching::All), ("most", Matching::Most)];
 
 /// The sort orders of datasets.
@@ -30,7 +30,7 @@ pub(crate) const KINDS: [(&str, DatasetKind); 5] = [
     ("note", DatasetKind::Note),
 ];
 
-/// The orders there are.
+/// The sort orders of agencies.
 pub const AGENCY_SORTS: [(&str, AgencySort); 4] = [
     ("name", AgencySort::Name),
     ("datasets", AgencySort::Datasets),
@@ -38,7 +38,7 @@ pub const AGENCY_SORTS: [(&str, AgencySort); 4] = [
     ("state", AgencySort::State),
 ];
 
-/// The states there are, what is well first.
+/// The states of agencies, the healthy one first.
 pub const AGENCY_STATES: [(&str, AgencyState); 5] = [
     ("complete", AgencyState::Complete),
     ("catching_up", AgencyState::CatchingUp),
@@ -47,7 +47,7 @@ pub const AGENCY_STATES: [(&str, AgencyState); 5] = [
     ("conflicting", AgencyState::Conflicting),
 ];
 
-/// The orders there are.
+/// The sort orders of the statistics per agency.
 pub const INSIGHT_SORTS: [(&str, InsightSort); 5] = [
     ("datasets", InsightSort::Datasets),
     ("name", InsightSort::Name),
@@ -56,7 +56,7 @@ pub const INSIGHT_SORTS: [(&str, InsightSort); 5] = [
     ("changes", InsightSort::Changes),
 ];
 
-/// Reads what is searched for from a query.
+/// Parses a search: its terms, filters, sort order and paging.
 pub fn search_request(parameters: &mut Parameters) -> Result<SearchRequest, ApiError> {
     let filters = filters(parameters)?;
     Ok(SearchRequest {
@@ -68,8 +68,7 @@ pub fn search_request(parameters: &mut Parameters) -> Result<SearchRequest, ApiE
     })
 }
 
-/// Reads words and filters from a query, and not how to page through what they
-/// find.
+/// Parses the terms and filters of a search, without its paging.
 pub fn filters(parameters: &mut Parameters) -> Result<SearchRequest, ApiError> {
     let mut filters = Filters::default();
     for term in Term::FACETS.into_iter().chain(Term::BESIDE) {
@@ -78,7 +77,7 @@ pub fn filters(parameters: &mut Parameters) -> Result<SearchRequest, ApiError> {
             values = values.iter().map(|word| word.to_lowercase()).collect();
         }
         for value in &values {
-            // Of these there is a closed list, so that another word is a mistake.
+            // These filters have a fixed set of values, so any other value is an error.
             match term {
                 Term::Kind => word("kind", value, &KINDS).map(|_| ())?,
                 Term::Quality => {
@@ -98,11 +97,10 @@ pub fn filters(parameters: &mut Parameters) -> Result<SearchRequest, ApiError> {
     Ok(SearchRequest { words, filters, ..SearchRequest::default() })
 }
 
-/// What narrows searches, the whole index and tables, as
-/// [`filters`] reads it.
+/// The parameters that [`filters`] parses, for the OpenAPI document.
 #[derive(utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
-#[expect(dead_code, reason = "the fields are there to be described")]
+#[expect(dead_code, reason = "the fields exist only for the OpenAPI document")]
 pub(crate) struct FilterParameters {
     /// The search terms
     #[param(required = false)]
@@ -145,7 +143,7 @@ pub(crate) struct FilterParameters {
     quality: Vec<String>,
 }
 
-/// Reads which agencies are asked for.
+/// Parses the filter, sort order and cursor of a list of agencies.
 pub fn agency_request(
     parameters: &mut Parameters,
     limit: usize,
@@ -160,16 +158,16 @@ pub fn agency_request(
     })
 }
 
-/// Which notes somebody asks for, before what they are about was looked up.
+/// A search for notes whose subjects have not been resolved yet.
 #[derive(Debug, Clone, Default)]
 pub struct NotesQuery {
     notes: NotesRequest,
-    /// What they are about, as it was named.
+    /// The subjects, as the client named them.
     pub about: Vec<String>,
 }
 
 impl NotesQuery {
-    /// Reads what is asked for from a query.
+    /// Parses the search from query parameters.
     pub fn read(parameters: &mut Parameters) -> Result<Self, ApiError> {
         let kinds = parameters.many("kind");
         for kind in &kinds {
@@ -192,7 +190,7 @@ impl NotesQuery {
         Ok(Self { notes, about: parameters.many("about") })
     }
 
-    /// Looks up what the notes are to be about.
+    /// Resolves the subjects, and returns the request for the index.
     pub fn request(self, index: &Index) -> Result<NotesRequest, IndexError> {
         let about = self.about.iter().map(|name| index.subject_named(name));
         Ok(self.notes.about(about.collect::<Result<Vec<_>, _>>()?))

@@ -17,7 +17,7 @@ pub fn number(headers: &HeaderMap, name: impl AsHeaderName) -> Option<u64> {
     headers.get(name)?.to_str().ok()?.parse().ok()
 }
 
-/// Writes a file as it comes; `declared` is how long it is said to be, if that is known.
+/// Streams an upload to a draft file. `declared` is its stated length, or 0 if that is unknown.
 pub async fn write<E: std::error::Error + 'static>(
     files: &Files,
     pieces: impl Stream<Item = Result<Bytes, E>>,
@@ -33,8 +33,8 @@ pub async fn write<E: std::error::Error + 'static>(
     blocking(move || Files::received(draft).map_err(UploadError::Disk)).await
 }
 
-/// Writes pieces as they come, as far as there are no more bytes than may be; returns how many
-/// there were.
+/// Streams chunks to a file, and returns the number of bytes. Fails with `too_many` if they exceed
+/// `bytes_max`.
 pub(crate) async fn pour<E: std::error::Error + 'static>(
     pieces: impl Stream<Item = Result<Bytes, E>>,
     mut file: tokio::fs::File,

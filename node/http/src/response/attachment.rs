@@ -11,7 +11,8 @@ use crate::error::ApiError;
 use crate::response::Accounted;
 use crate::url;
 
-/// Says under which name a browser saves a file (RFC 6266).
+/// Returns the `Content-Disposition` value that makes a browser save a file under this name (RFC
+/// 6266).
 pub fn saved_as(name: &str) -> String {
     let name = name.replace(is_bidi_control, "_");
     format!("attachment; filename*=UTF-8''{}", url::segment(&name))

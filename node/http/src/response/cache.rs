@@ -12,14 +12,14 @@ use tokio::time::Instant;
 use crate::error::ApiError;
 use crate::limits::{Permit, RequestContext, busy, kibibytes};
 
-/// How long an answer is kept that nobody asks for again: harvesters that follow the
-/// same clock come within a minute.
+/// How long an unused response stays cached. Harvesters on the same schedule arrive within a minute
+/// of each other.
 const KEPT_FOR: Duration = Duration::from_secs(60);
 
-/// How many are kept: the catalogue in the forms that portals ask for.
+/// The maximum number of cached responses: the catalogue in the formats that portals request.
 const KEPT_MAX: usize = 4;
 
-/// The answers that are kept. Cloning shares them.
+/// The cached responses. Clones share the same cache.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct ResponseCache {
     kept: Arc<Mutex<Vec<CachedResponse>>>,
@@ -32,7 +32,7 @@ struct CachedResponse {
     bytes: Bytes,
 }
 
-/// The bytes of an answer, with the room they take.
+/// A response body with the memory permit that it holds.
 struct Made {
     bytes: Vec<u8>,
     _taken: Option<Permit>,
@@ -45,7 +45,8 @@ impl AsRef<[u8]> for Made {
 }
 
 impl ResponseCache {
-    /// Returns the answer of that tag, which is made for `context` if it is not there.
+    /// Returns the cached body with this entity tag. On a miss, builds it and counts its memory
+    /// against the client in `context`.
     pub(crate) fn shared(
         &self,
         tag: &str,
@@ -77,14 +78,15 @@ impl ResponseCache {
         Ok(bytes)
     }
 
-    /// Returns those that are kept still.
+    /// Locks the cache, and evicts the expired responses.
     fn current(&self) -> MutexGuard<'_, Vec<CachedResponse>> {
         let mut kept = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
         kept.retain(|kept| kept.asked_at.elapsed() < KEPT_FOR);
         kept
     }
 
-    /// Gives the memory back, also where nobody asks for anything more.
+    /// Spawns a task that evicts expired responses, so that their memory is freed even if no more
+    /// requests arrive.
     fn forget_later(&self) {
         let Ok(runtime) = tokio::runtime::Handle::try_current() else { return };
         let answers = self.clone();
@@ -115,7 +117,8 @@ mod tests {
         let read = answers.shared("a", Some(&first), long).unwrap();
         let again = answers.shared("a", Some(&other), unwanted).unwrap();
         assert_eq!(read.as_ptr(), again.as_ptr());
-        // The first has no room for another; who only read has.
+        // The first client has reached its limit. The client that only read the cached body has
+        // not.
         assert_eq!(answers.shared("b", Some(&first), long).unwrap_err().problem.status, 503);
         let small = answers.shared("c", Some(&other), || Ok(vec![1; 1024])).unwrap();
         drop((read, again, small));

@@ -26,16 +26,16 @@ use crate::error::ApiError;
 use crate::limits::RequestContext;
 use crate::response::Accounted;
 
-/// How long ago something must have changed for the time to be told: dates in
-/// headers have no fractions of seconds.
+/// The minimum age of a change before it is sent as `Last-Modified`, because HTTP dates have whole
+/// seconds.
 const SETTLED: Duration = Duration::from_secs(2);
 
-/// What a request says about how it wants to be answered.
+/// The parts of a request that are needed to respond to it conditionally.
 #[derive(Debug, Clone)]
 pub struct Preconditions {
     /// The path.
     pub path: String,
-    /// What follows the question mark.
+    /// The query string, without the question mark.
     pub query: String,
     /// All headers.
     pub headers: HeaderMap,
@@ -55,26 +55,27 @@ impl<S: Sync> FromRequestParts<S> for Preconditions {
     }
 }
 
-/// The version of an answer.
+/// The validators of a response: an entity tag that is hashed from its inputs, and a modification
+/// time.
 #[derive(Debug, Clone)]
 pub struct Version {
     tag: blake3::Hasher,
     modified: Option<SystemTime>,
-    /// Whether times may go back, so that only the very same one counts.
+    /// Whether the time may go backwards, so that `If-Modified-Since` must match it exactly.
     is_exact: bool,
     cache: &'static str,
 }
 
 impl Version {
-    /// Begins the version of an answer of this kind.
+    /// Starts the version of a response. `kind` names the kind of response.
     pub fn of(kind: &str) -> Self {
         let mut tag = blake3::Hasher::new();
-        // Another version of this software may write the same otherwise.
+        // Another release may render the same data differently.
         tag.update(dela_os::VERSION.as_bytes());
         Self { tag, modified: None, is_exact: false, cache: "no-cache" }.with(kind)
     }
 
-    /// Adds something that the answer depends on.
+    /// Adds an input of the response to the entity tag.
     #[must_use]
     pub fn with(mut self, part: impl AsRef<[u8]>) -> Self {
         let part = part.as_ref();
@@ -83,7 +84,7 @@ impl Version {
         self
     }
 
-    /// Says when what it is made of last changed.
+    /// Sets the time at which the response's inputs last changed.
     #[must_use]
     pub(crate) fn modified_at(mut self, at: Option<Timestamp>) -> Self {
         let at = at.map(|at| UNIX_EPOCH + Duration::from_secs(at.as_millis() / 1_000));
@@ -92,22 +93,22 @@ impl Version {
         self
     }
 
-    /// Says when what it is made of was signed. An agency's clock may go back, and
-    /// this time with it.
+    /// Sets the modification time to the time of a signature. An agency's clock may go backwards,
+    /// so only an exact match gives status 304.
     #[must_use]
     pub fn signed_at(self, at: Timestamp) -> Self {
         Self { is_exact: true, ..self.modified_at(Some(at)) }
     }
 
-    /// Says that this answer will not change any more.
+    /// Marks the response as immutable.
     #[must_use]
     pub(crate) fn for_ever(mut self) -> Self {
         self.cache = "public, max-age=604800, immutable";
         self
     }
 
-    /// Answers: with what `make` makes, if the client wants it and has not got
-    /// it.
+    /// Responds with the body that `make` builds. `make` is not called for `HEAD`, or if the
+    /// client's copy is current.
     pub fn answer(
         self,
         asked: &Preconditions,
@@ -117,7 +118,7 @@ impl Version {
         self.answer_with(asked, media_type, |_| Ok(make()?.into()))
     }
 
-    /// The same, with what is made once for all who want this version.
+    /// Like [`Self::answer`], but the body is built once and shared through the response cache.
     pub(crate) fn answer_shared(
         self,
         asked: &Preconditions,
@@ -161,8 +162,8 @@ impl Version {
         Ok(response)
     }
 
-    /// Whether the client has this version. Its tag decides, if it sends one
-    /// (RFC 9110, section 13.2.2).
+    /// Returns whether the client has this version. `If-None-Match` takes precedence over
+    /// `If-Modified-Since` (RFC 9110, section 13.2.2).
     fn is_held(&self, tag: &str, headers: &HeaderMap) -> bool {
         if headers.contains_key(IF_NONE_MATCH) {
             return lists_tag(headers, &IF_NONE_MATCH, tag);
@@ -182,13 +183,13 @@ pub(crate) fn lists_tag(headers: &HeaderMap, name: &HeaderName, tag: &str) -> bo
     listed.any(|held| held == "*" || held.strip_prefix("W/").unwrap_or(held) == tag)
 }
 
-/// Returns no body, and does not say that the one that was not made is empty: a
-/// length of 0 would be taken for that of the answer.
+/// Returns an empty body of unknown length, for `HEAD` and status 304. `Content-Length: 0` would be
+/// taken for the length of the real body.
 pub(crate) fn untold() -> Body {
     Body::from_stream(futures::stream::empty::<Result<&[u8], core::convert::Infallible>>())
 }
 
-/// Reads the conditions of a request, whatever they are. See the `fuzz` module.
+/// Evaluates arbitrary conditional headers. See the `fuzz` module.
 #[cfg(feature = "fuzz")]
 pub fn fuzz(headers: &HeaderMap) {
     let version = Version::of("fuzz").modified_at(Some(Timestamp::from_millis(1_000)));
@@ -232,7 +233,7 @@ mod tests {
         let signed = Version::of("x").signed_at(Timestamp::from_millis(1_000));
         assert_eq!(status(signed.clone(), std::slice::from_ref(&since)), 304);
         assert_eq!(status(signed, &[later]), 200);
-        // The tag decides, and it is another one.
+        // The entity tag takes precedence, and it differs.
         assert_eq!(status(version.with("b"), &[since, (IF_NONE_MATCH, &tag)]), 200);
     }
 

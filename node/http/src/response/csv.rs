@@ -5,19 +5,19 @@
 
 use dela_tables::spreadsheet_field;
 
-/// What tables are called in `Content-Type`.
+/// The media type of CSV with a header row.
 pub(crate) const MEDIA_TYPE: &str = "text/csv; charset=utf-8; header=present";
 
 /// A table that is being written.
 #[derive(Debug)]
 pub struct Table {
     text: String,
-    /// Whether the row has a cell already.
+    /// Whether the current row already has a cell.
     begun: bool,
 }
 
 impl Table {
-    /// Begins a table with the names of its columns.
+    /// Starts a table with its header row.
     pub fn new(columns: &[&str]) -> Self {
         let mut table = Self { text: String::new(), begun: false };
         for column in columns {
@@ -26,13 +26,13 @@ impl Table {
         table
     }
 
-    /// Begins a row.
+    /// Starts a row.
     pub fn row(&mut self) {
         self.text.push_str("\r\n");
         self.begun = false;
     }
 
-    /// Adds a cell with text of whatever origin.
+    /// Adds a text cell, which is escaped so that it cannot run as a formula.
     pub fn text(&mut self, text: &str) {
         self.separate();
         self.text.push_str(&spreadsheet_field(text, ','));
@@ -44,7 +44,7 @@ impl Table {
         self.text.push_str(&number.to_string());
     }
 
-    /// Adds a cell with a number, or an empty one where nobody counted.
+    /// Adds a cell with a number, or an empty cell for `None`.
     pub(crate) fn maybe(&mut self, number: Option<u64>) {
         match number {
             Some(number) => self.number(number),
@@ -52,14 +52,14 @@ impl Table {
         }
     }
 
-    /// Adds a cell with a number that has one decimal, after a point.
+    /// Adds a cell with a number, rounded to one decimal place.
     pub fn decimal(&mut self, number: f64) {
         self.separate();
         let text = format!("{number:.1}");
         self.text.push_str(&text);
     }
 
-    /// Returns how many bytes it has so far.
+    /// Returns the number of bytes written so far.
     pub(crate) const fn len(&self) -> usize {
         self.text.len()
     }
@@ -82,7 +82,7 @@ impl Table {
 mod tests {
     use super::*;
 
-    /// Reads a table as RFC 4180 has it.
+    /// Parses CSV according to RFC 4180.
     fn read(text: &str) -> Vec<Vec<String>> {
         let (mut rows, mut row, mut cell) = (Vec::new(), Vec::new(), String::new());
         let (mut quoted, mut chars) = (false, text.chars().peekable());
@@ -141,7 +141,7 @@ mod tests {
         ] {
             assert_eq!(cell(text), format!("'{text}"));
         }
-        // What only has such a sign inside stays as it is.
+        // A sign inside a text, or before a plain number, is not escaped.
         assert_eq!(cell("SE-2021"), "SE-2021");
         assert_eq!(cell("-1"), "-1");
     }

@@ -37,7 +37,8 @@ use crate::limits::Permit;
 /// The bytes that may be written to disk between two calls of [`Watchdog::check`].
 pub(crate) const CHECK_EVERY_BYTES: usize = 1024 * 1024;
 
-/// The disk must take this much at each check: what all downloads write until their next one.
+/// The free space that each check requires: as much as all downloads can write before their next
+/// check.
 const ROOM_BYTES: u64 = 16 * 1024 * 1024;
 
 /// The size of the reads from a file.
@@ -203,7 +204,7 @@ pub(crate) struct WriterLocks(Arc<Mutex<LocksByKey>>);
 type LocksByKey = HashMap<blake3::Hash, Weak<AsyncMutex<()>>>;
 
 impl WriterLocks {
-    /// Waits until nobody else writes the file with this key.
+    /// Waits until no other request is writing the file with this key.
     pub(crate) async fn lock(&self, key: blake3::Hash) -> OwnedMutexGuard<()> {
         let lock = {
             let mut locks = self.0.lock().unwrap_or_else(PoisonError::into_inner);

@@ -20,7 +20,7 @@ pub(crate) struct Selection {
 }
 
 impl Selection {
-    /// Reads the `Range` header of a request for content of so many bytes.
+    /// Parses the `Range` header of a request for content of length `bytes`.
     pub(crate) fn of(headers: &HeaderMap, bytes: u64) -> Self {
         let header = headers.get(RANGE).and_then(|value| value.to_str().ok());
         let range = header.map_or(Some(0..bytes), |header| parse(header, bytes));

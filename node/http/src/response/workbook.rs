@@ -151,7 +151,8 @@ impl<'w> WorkbookWriter<'w> {
         for row in 0..table.rows() {
             self.rows += 1;
             for ((column, field), text) in (0..COLUMNS_MAX).zip(&self.fields).zip(table.row(row)) {
-                // The library panics if it cannot write its temporary file, so room comes first.
+                // The library panics if it cannot write its temporary file, so the disk space is
+                // checked first.
                 if unchecked_bytes >= CHECK_EVERY_BYTES {
                     watchdog.map(Watchdog::check).transpose()?;
                     unchecked_bytes = 0;

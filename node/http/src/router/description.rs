@@ -14,11 +14,11 @@ use dela_protocol::api::Role;
 use super::api_description;
 use crate::middleware::auth::RouteRequirement;
 
-/// The description as JSON, made once.
+/// The document as JSON, rendered on first use.
 static TEXT: LazyLock<String> =
     LazyLock::new(|| api_description().to_pretty_json().unwrap_or_default() + "\n");
 
-/// What each request takes, by its path and method.
+/// The requirement of each operation that needs a token, by path and method.
 static REQUIREMENTS: LazyLock<BTreeMap<(String, String), RouteRequirement>> = LazyLock::new(|| {
     let description = serde_json::to_value(api_description()).unwrap_or_default();
     let mut demands = BTreeMap::new();
@@ -26,7 +26,7 @@ static REQUIREMENTS: LazyLock<BTreeMap<(String, String), RouteRequirement>> = La
         for (method, operation) in item.as_object().into_iter().flatten() {
             if let Some(demanded) = operation.get("security") {
                 let role = demanded[0]["token"][0].as_str().and_then(|role| role.parse().ok());
-                // What cannot be read takes the most.
+                // A role that cannot be parsed counts as the highest.
                 let role = role.unwrap_or(Role::Govern);
                 let parameters = operation["parameters"].as_array();
                 let has_dry_run =
@@ -39,7 +39,7 @@ static REQUIREMENTS: LazyLock<BTreeMap<(String, String), RouteRequirement>> = La
     demands
 });
 
-/// Returns what a request takes; nothing, where everybody may ask.
+/// Returns a route's requirement, or `None` if the route is public.
 pub(crate) fn requirement(method: &Method, path: &str) -> Option<RouteRequirement> {
     let of =
         |method: &str| REQUIREMENTS.get(&(path.to_owned(), method.to_ascii_lowercase())).copied();
@@ -62,11 +62,12 @@ pub(crate) async fn openapi() -> Response {
 mod tests {
     use super::*;
 
-    /// Requests with these methods that change nothing, or nothing of the agency's.
+    /// The operations with other methods than GET and HEAD that need no token, because they change
+    /// nothing.
     const OPEN: [(&str, &str); 2] = [
-        // Reads a file that is sent; where it has the node ask an address, it looks for itself.
+        // Validates the request body. The handler itself requires a token before it fetches a URL.
         ("/api/v1/check", "post"),
-        // Tells what can be sent.
+        // Lists the supported tus features.
         ("/api/v1/uploads", "options"),
     ];
 

@@ -96,7 +96,8 @@ impl Download {
     /// Sets the media type and the file name.
     pub(super) fn describe(&self, response: &mut Response) {
         let ((media_type, extension), stem) = (self.format.names(), self.table.download_stem());
-        // JSON Lines are otherwise shown in place, without a name that could say so.
+        // JSON Lines are normally shown in place. A partial table gets a file name, because the
+        // name marks it as partial.
         let extension = extension.or(Some("jsonl").filter(|_| self.table.is_partial()));
         let saved = extension.map(|extension| saved_as(&format!("{stem}.{extension}")));
         let saved = saved.and_then(|saved| HeaderValue::from_str(&saved).ok());

@@ -4,7 +4,7 @@
 /// The parameters that select a table of a dataset.
 #[derive(utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
-#[expect(dead_code, reason = "the fields are there to be described")]
+#[expect(dead_code, reason = "the fields exist only for the OpenAPI document")]
 pub(crate) struct TableParameters {
     /// The name of the file, if there are several
     #[param(rename = "_file", required = false)]
@@ -20,7 +20,7 @@ pub(crate) struct TableParameters {
 /// The parameters that search, sort, page and format the rows of any table.
 #[derive(utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
-#[expect(dead_code, reason = "the fields are there to be described")]
+#[expect(dead_code, reason = "the fields exist only for the OpenAPI document")]
 pub(crate) struct RowParameters {
     /// Words that a row must contain, in any column
     #[param(rename = "_search", required = false)]
@@ -51,7 +51,7 @@ pub(crate) struct RowParameters {
 /// The conditions that a request can set for a combined table.
 #[derive(utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
-#[expect(dead_code, reason = "the fields are there to be described")]
+#[expect(dead_code, reason = "the fields exist only for the OpenAPI document")]
 pub(crate) struct ConditionParameters {
     /// Return an error instead of a partial result
     #[param(rename = "_complete", required = false)]

@@ -61,7 +61,7 @@ async fn find_or_write(
     let (this, download) = (Arc::clone(download), Arc::clone(download));
     let small = blocking_query(move || this.write_if_small(this.table.run(&this.request)?)).await?;
     let permit = if small.is_some() { None } else { wait_for_download().await? };
-    // The work goes on if the client leaves, so that its next attempt finds the file.
+    // The work continues if the client disconnects, so that its next attempt finds the file.
     let written = tokio::task::spawn_blocking(move || {
         let _held = (lock, permit);
         let files = download.app.publisher.files().clone();
@@ -86,7 +86,7 @@ fn write(
         _ => watchdog.explain(&error),
     };
     if watchdog.check().is_err() {
-        // The other exports make room, since they can be written again.
+        // Other exports are evicted to make room, since they can be written again.
         watchdog.files.shrink_exports(0).map_err(failed)?;
     }
     let draft = exports.draft(key).map_err(failed)?;

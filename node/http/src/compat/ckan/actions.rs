@@ -23,12 +23,12 @@ use crate::public_url::PublicAddress;
 use crate::rdf::distributions;
 use crate::request::shown;
 
-/// The most organisations in one list, and the most in full, which cost a
-/// lookup each.
+/// The maximum number of organisations in a list of names, and in a list with all fields, where
+/// each costs a lookup.
 const ORGANIZATIONS_MAX: usize = 10_000;
 const ORGANIZATIONS_IN_FULL_MAX: usize = 1_000;
 
-/// An action that is answered.
+/// A supported action.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Action {
     CurrentPackages,
@@ -60,7 +60,7 @@ pub(super) enum Action {
     Nothing,
 }
 
-/// Every action that is answered, with what is said of it.
+/// Every supported action, with its name and help text.
 const ACTIONS: &[(&str, Action, &str)] = &[
     (
         "current_package_list_with_resources",
@@ -162,7 +162,7 @@ const ACTIONS: &[(&str, Action, &str)] = &[
     ("vocabulary_list", Action::Nothing, "Always empty: there are no tag vocabularies."),
 ];
 
-/// How the actions begin or end that change a CKAN site.
+/// The suffixes of the actions that change a CKAN site.
 const WRITES: [&str; 14] = [
     "_create",
     "_update",
@@ -180,11 +180,11 @@ const WRITES: [&str; 14] = [
     "_member",
 ];
 
-/// How the actions begin that only users of a site may do.
+/// The prefixes of the actions that need a user account.
 const USERS: [&str; 6] = ["follow_", "unfollow_", "user_", "config_option_", "job_", "api_token_"];
 
 impl Action {
-    /// Finds an action, or says as CKAN does why there is none.
+    /// Finds an action by name, or returns CKAN's error for it.
     pub(super) fn named(name: &str) -> Result<Self, Failure> {
         if let Some((_, action, _)) = ACTIONS.iter().find(|(known, ..)| *known == name) {
             return Ok(*action);
@@ -204,12 +204,12 @@ impl Action {
     }
 }
 
-/// What actions are answered from.
+/// The data that actions read.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Context<'a> {
     pub(super) index: &'a Index,
     pub(super) address: &'a PublicAddress,
-    /// The table that is asked, by actions that ask one.
+    /// The queried table, for the datastore actions.
     pub(super) table: Option<&'a TableFile>,
 }
 
@@ -217,7 +217,7 @@ pub(super) struct Context<'a> {
 pub(super) type Answer = Result<Vec<u8>, Failure>;
 
 impl Context<'_> {
-    /// Answers an action.
+    /// Runs an action.
     pub(super) fn answer(&self, action: Action, arguments: &Arguments) -> Answer {
         match action {
             Action::CurrentPackages => self.current_packages(arguments),
@@ -265,7 +265,7 @@ impl Context<'_> {
 
     /// Returns an entry as a package, with the files that its agency shares.
     pub(super) fn package(&self, entry: &Entry) -> Package {
-        // Where they cannot be read now, the rest is answered.
+        // If the files cannot be read, the package is returned without them.
         let files = self.files(entry).unwrap_or_default();
         if files.is_empty() {
             return Package::new(entry, self.address);
@@ -354,7 +354,7 @@ impl Context<'_> {
         self.newest(packages(), offset, limit)
     }
 
-    /// Returns the packages that fulfil a condition, the last changed first.
+    /// Returns the packages that match a condition, most recently changed first.
     fn newest(&self, condition: Condition, offset: usize, limit: usize) -> Answer {
         let order = vec![Order { key: Key::Signed, descending: true }];
         let selection = Selection { condition, order, offset, limit, counted: Vec::new() };
@@ -363,8 +363,7 @@ impl Context<'_> {
         Ok(list.finish())
     }
 
-    /// Adds to a group, written as an object, its packages where they are asked
-    /// for.
+    /// Adds `packages` to the JSON object of a group, if `include_datasets` is set.
     pub(super) fn with_packages(
         &self,
         arguments: &Arguments,
@@ -448,7 +447,7 @@ impl Context<'_> {
         written(&page.map(|organization| organization.name().to_owned()).collect::<Vec<_>>())
     }
 
-    /// Returns all agencies, each with how many datasets it has.
+    /// Returns all agencies, each with its number of datasets.
     fn organizations(&self) -> Result<Vec<Organization>, Failure> {
         let counts = self.index.values(packages(), Term::Agency)?;
         let counts: std::collections::BTreeMap<_, _> = counts.into_iter().collect();
@@ -600,7 +599,7 @@ fn sort<T>(
     Ok(())
 }
 
-/// Writes a result.
+/// Serialises a result as JSON.
 pub(super) fn written<T: Serialize + ?Sized>(result: &T) -> Answer {
     serde_json::to_vec(result)
         .map_err(|error| Failure::Unready(500, format!("could not serialise the result: {error}")))

@@ -10,7 +10,7 @@ use serde_json::{Map, Value};
 use crate::ckan_query::failure::Failure;
 use crate::request::{media_type, shown};
 
-/// The most arguments of one action: the longest list of CKAN's has twenty.
+/// The maximum number of arguments. No CKAN action has more than about twenty.
 const ARGUMENTS_MAX: usize = 256;
 
 /// The arguments of an action.
@@ -96,7 +96,7 @@ impl Arguments {
         }
     }
 
-    /// Returns a text; empty is none.
+    /// Returns a string argument. An empty string counts as absent.
     pub(super) fn text(&self, name: &'static str) -> Result<Option<String>, Failure> {
         match self.0.get(name) {
             None | Some(Value::Null) => Ok(None),
@@ -110,13 +110,13 @@ impl Arguments {
         }
     }
 
-    /// Returns a text that has to be there.
+    /// Returns a required string argument.
     pub(super) fn needed(&self, name: &'static str) -> Result<String, Failure> {
         self.text(name)?.ok_or_else(|| Failure::missing(name))
     }
 
-    /// Returns a list of texts: a list, a JSON list within a text, or a text of
-    /// words with commas between.
+    /// Returns a list argument, which may be a list, a JSON list in a string, or words separated by
+    /// commas or spaces.
     pub(super) fn list(&self, name: &'static str) -> Result<Vec<String>, Failure> {
         let refused = || Failure::Validation(name, "Must be a list of strings".to_owned());
         let values = match self.0.get(name) {
@@ -138,7 +138,7 @@ impl Arguments {
         texts.collect()
     }
 
-    /// Returns the texts of an argument that may be repeated, each as it stands.
+    /// Returns the values of a repeatable argument, without splitting them.
     pub(super) fn texts(&self, name: &'static str) -> Result<Vec<String>, Failure> {
         match self.0.get(name) {
             Some(Value::Array(_)) => self.list(name),
@@ -147,15 +147,15 @@ impl Arguments {
         }
     }
 
-    /// Returns names of columns, which may have spaces in them: a list, or a text with commas
-    /// between.
+    /// Returns column names, which may contain spaces, from a list or a comma-separated string.
     pub(super) fn columns(&self, name: &'static str) -> Result<Vec<String>, Failure> {
         let texts = self.texts(name)?;
         let names = texts.iter().flat_map(|text| text.split(',')).map(str::trim);
         Ok(names.filter(|name| !name.is_empty()).map(str::to_owned).collect())
     }
 
-    /// Returns an object, also where it is JSON within a text; `None` for any other text.
+    /// Returns an object, which may be encoded as JSON in a string. Returns `None` for any other
+    /// value.
     pub(super) fn object(&self, name: &str) -> Option<Map<String, Value>> {
         match self.0.get(name)? {
             Value::Object(object) => Some(object.clone()),
@@ -164,7 +164,7 @@ impl Arguments {
         }
     }
 
-    /// Returns these arguments as a query, with one of them changed.
+    /// Returns the arguments as a query string, with one of them replaced.
     pub(super) fn query_with(&self, changed: &str, value: &str) -> String {
         let mut query = form_urlencoded::Serializer::new(String::new());
         for (name, value) in self.given().filter(|(name, _)| *name != changed) {
@@ -187,7 +187,7 @@ impl Arguments {
         number.map(Some)
     }
 
-    /// Returns a flag, written in any of the ways CKAN knows.
+    /// Returns a Boolean argument, in any of the spellings that CKAN accepts.
     pub(super) fn flag(&self, name: &'static str, default: bool) -> Result<bool, Failure> {
         let Some(text) = self.text(name)? else { return Ok(default) };
         match text.trim().to_ascii_lowercase().as_str() {

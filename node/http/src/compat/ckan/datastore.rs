@@ -72,7 +72,7 @@ pub(super) async fn table(
 }
 
 impl Context<'_> {
-    /// Answers `datastore_info`.
+    /// Runs `datastore_info`.
     pub(super) fn datastore_info(&self, arguments: &Arguments) -> Answer {
         let table = self.table.ok_or_else(|| Failure::missing("id"))?;
         let fields = table.fields().iter().map(|field| Field::Column(field.column()).describe());
@@ -84,7 +84,7 @@ impl Context<'_> {
         written(&result)
     }
 
-    /// Answers `datastore_search`.
+    /// Runs `datastore_search`.
     pub(super) fn datastore_search(&self, arguments: &Arguments) -> Answer {
         search(self.table.ok_or_else(|| Failure::missing("resource_id"))?, arguments)
     }

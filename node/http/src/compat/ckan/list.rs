@@ -7,8 +7,8 @@ use serde::Serialize;
 
 use crate::ckan_query::failure::Failure;
 
-/// The longest page: a hundred of the largest records there are. A thousand
-/// usual packages have 5 MiB.
+/// The maximum size of a page: a hundred records of the largest size. A thousand typical packages
+/// take 5 MiB.
 const PAGE_BYTES_MAX: usize = 64 * 1024 * 1024;
 
 /// A JSON array of packages.
@@ -17,12 +17,12 @@ pub(super) struct PackageList {
 }
 
 impl PackageList {
-    /// Begins an empty list.
+    /// Creates an empty list.
     pub(super) fn new() -> Self {
         Self { json: vec![b'['] }
     }
 
-    /// Writes a package at the end.
+    /// Appends a package.
     pub(super) fn push<T: Serialize>(&mut self, package: &T) -> Result<(), Failure> {
         if self.json.len() > 1 {
             self.json.push(b',');
@@ -40,7 +40,7 @@ impl PackageList {
         Ok(())
     }
 
-    /// Returns the list, whole.
+    /// Closes the array and returns it.
     pub(super) fn finish(mut self) -> Vec<u8> {
         self.json.push(b']');
         self.json

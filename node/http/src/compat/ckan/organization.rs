@@ -7,9 +7,9 @@ use serde::Serialize;
 
 use super::package::moment;
 
-/// An organisation, as a package carries it.
+/// An organisation, as embedded in a package.
 ///
-/// udata's schema wants each of these fields.
+/// udata's schema requires each of these fields.
 #[derive(Debug, Clone, Serialize)]
 pub(super) struct OrganizationBrief {
     id: String,
@@ -28,7 +28,7 @@ pub(super) struct OrganizationBrief {
 }
 
 impl OrganizationBrief {
-    /// Makes the organisation of an agency.
+    /// Describes an agency as an organisation.
     pub(super) fn new(agency: &Agency) -> Self {
         let id = ckan::uuid(agency.id.as_bytes());
         Self {
@@ -52,7 +52,7 @@ impl OrganizationBrief {
     }
 }
 
-/// An organisation in full.
+/// An organisation with all its fields.
 #[derive(Debug, Clone, Serialize)]
 pub(super) struct Organization {
     #[serde(flatten)]
@@ -67,7 +67,7 @@ pub(super) struct Organization {
     extras: Vec<OrganizationExtra>,
 }
 
-/// What CKAN has no field for.
+/// A property for which CKAN has no field.
 #[derive(Debug, Clone, Serialize)]
 struct OrganizationExtra {
     key: &'static str,
@@ -76,7 +76,7 @@ struct OrganizationExtra {
 }
 
 impl Organization {
-    /// Makes the organisation of an agency with so many packages.
+    /// Describes an agency that has `package_count` packages.
     pub(super) fn new(agency: &Agency, package_count: u64) -> Self {
         let extra = |key, value: Option<String>| {
             value.map(|value| OrganizationExtra { key, value, state: "active" })
@@ -116,8 +116,8 @@ impl Organization {
     }
 }
 
-/// Returns the id of a theme's group: a UUID, without which no CKAN makes a group, and
-/// the same at every node, so that who harvests several has one group for a theme.
+/// Returns the id of a theme's group. CKAN requires a UUID to create a group. The id is the same on
+/// every node, so that a portal that harvests several nodes gets one group for each theme.
 fn group_id(theme: &Concept) -> String {
     let iri = vocabulary::theme_iri(theme.code).unwrap_or_default();
     ckan::uuid(blake3::hash(iri.as_bytes()).as_bytes())
@@ -141,7 +141,7 @@ pub(super) struct Group {
 }
 
 impl Group {
-    /// Makes the group of a theme.
+    /// Describes a theme as a group.
     pub(super) fn new(theme: &Concept) -> Self {
         Self {
             id: group_id(theme),
@@ -154,7 +154,7 @@ impl Group {
     }
 }
 
-/// A group in full.
+/// A group with all its fields.
 #[derive(Debug, Clone, Serialize)]
 pub(super) struct GroupInFull {
     #[serde(flatten)]
@@ -174,7 +174,7 @@ pub(super) struct GroupInFull {
 }
 
 impl GroupInFull {
-    /// Makes the group of a theme with so many packages.
+    /// Describes a theme that has `package_count` packages.
     pub(super) fn new(theme: &Concept, package_count: u64) -> Self {
         Self {
             group: Group::new(theme),
@@ -193,7 +193,7 @@ impl GroupInFull {
     }
 }
 
-/// A licence in CKAN's list. CKAN writes its flags as texts.
+/// An entry of CKAN's licence list, whose flags are strings.
 #[derive(Debug, Clone, Serialize)]
 pub(super) struct ListedLicenceBody {
     id: &'static str,

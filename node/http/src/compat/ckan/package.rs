@@ -23,11 +23,11 @@ use super::organization::{Group, OrganizationBrief};
 use crate::public_url::PublicAddress;
 use crate::url::{followable, segment};
 
-/// The most resources of one package: one dataset may have a file for each hour
-/// of a year, and 8,760 of them.
+/// The maximum number of resources in a package. A dataset may have a file for each of a year's
+/// 8,760 hours.
 const RESOURCES_MAX: usize = 10_000;
 
-/// Formats that are asked, not downloaded.
+/// The formats that are query services and not files.
 const SERVICES: [&str; 7] = ["API", "WMS", "WFS", "WMTS", "WCS", "SPARQL", "SOAP"];
 
 /// A package.
@@ -89,7 +89,7 @@ impl Tag {
     }
 }
 
-/// One form in which a package can be had.
+/// A resource, which is CKAN's name for a distribution.
 #[derive(Debug, Clone, Serialize)]
 pub(super) struct PackageResource {
     pub(super) id: String,
@@ -110,7 +110,7 @@ pub(super) struct PackageResource {
     pub(super) url: String,
     url_type: Option<String>,
     resource_type: &'static str,
-    /// Whether its table can be asked.
+    /// Whether the datastore API can query its table.
     pub(super) datastore_active: bool,
     state: &'static str,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -119,17 +119,17 @@ pub(super) struct PackageResource {
     license: Option<String>,
 }
 
-/// What CKAN has no field for.
+/// A property for which CKAN has no field.
 #[derive(Debug, Clone, Serialize)]
 struct Extra {
     key: &'static str,
     value: String,
 }
 
-/// Returns a moment as CKAN writes them: in UTC, without saying so, to the
-/// microsecond. What lies beyond the year 9999 is its end.
+/// Formats a time as CKAN does: in UTC, with microseconds and without an offset. Later times are
+/// clamped to the end of the year 9999.
 pub(super) fn moment(at: Timestamp) -> String {
-    /// The last moment of the year 9999, in milliseconds.
+    /// The last millisecond of the year 9999.
     const LAST: u64 = 253_402_300_799_999;
     let text = Timestamp::from_millis(at.as_millis().min(LAST)).to_string();
     let text = text.trim_end_matches('Z');
@@ -144,7 +144,7 @@ impl Package {
         metadata_modified owner_org organization creator_user_id private state type num_resources \
         num_tags tags groups resources extras relationships_as_subject relationships_as_object";
 
-    /// Makes the package of an entry.
+    /// Converts an entry to a package.
     pub(super) fn new(entry: &Entry, address: &PublicAddress) -> Self {
         let resource = &entry.resource;
         let licence = ckan::licence_of(resource);
@@ -229,7 +229,7 @@ impl PackageResource {
     }
 }
 
-/// Returns the resources: the distributions that can be followed.
+/// Returns a resource for each distribution that has a usable URL.
 fn resources(entry: &Entry) -> Vec<PackageResource> {
     let mut turns = BTreeMap::new();
     let mut found = Vec::new();
@@ -239,10 +239,11 @@ fn resources(entry: &Entry) -> Vec<PackageResource> {
             continue;
         };
         let name = form.iri.as_deref().unwrap_or(&url);
-        // A file that is shared has the address of the node that is asked, and one id at all.
+        // The URL of a shared file differs between nodes, so its id is derived from the file name
+        // alone.
         let shared = format!("/dataset/{}/file/", entry.id);
         let name = name.split_once(&shared).map_or(name, |(_, file)| file);
-        // Two that nothing tells apart are told apart by their place.
+        // Distributions with the same name are distinguished by their order.
         let turn: &mut u64 = turns.entry(name.to_owned()).or_default();
         let id = resource_id(&entry.id, name, *turn);
         *turn += 1;
@@ -251,8 +252,8 @@ fn resources(entry: &Entry) -> Vec<PackageResource> {
     found
 }
 
-/// Returns the id of a resource: half of it that of its package, so that it
-/// leads there.
+/// Returns a resource's id. Its first half is that of the package's id, so that the package can be
+/// found from it.
 fn resource_id(entity: &EntityId, name: &str, turn: u64) -> String {
     let mut hasher = blake3::Hasher::new();
     hasher.update(entity.as_bytes());
@@ -270,8 +271,7 @@ pub(super) fn file_resource_id(entity: &EntityId, name: &str) -> String {
     resource_id(entity, &segment(name), 0)
 }
 
-/// Returns the beginning of the id of the package that a resource with this id
-/// belongs to.
+/// Returns the id prefix of the package that a resource id belongs to.
 pub(super) fn package_of(resource_id: &str) -> Option<String> {
     let digits = ckan::digits_of(resource_id)?;
     digits.get(..ckan::NAME_DIGITS).map(str::to_owned)
@@ -286,8 +286,8 @@ fn publisher(resource: &Resource) -> Option<String> {
     resource.publisher.iter().find_map(|publisher| text(&publisher.name))
 }
 
-/// Returns an address for mail, if it has the form of one: clients refuse a
-/// whole package for one that has not.
+/// Returns a contact's first well-formed email address. Clients reject a whole package that has a
+/// malformed one.
 fn email(contact: &Contact) -> Option<String> {
     let is_address = |text: &&String| {
         text.split_once('@').is_some_and(|(name, host)| {
@@ -304,7 +304,7 @@ fn email(contact: &Contact) -> Option<String> {
     contact.email.iter().find(is_address).cloned()
 }
 
-/// Returns a media type, out of an IRI of IANA's or as it is written.
+/// Extracts a media type from an IANA IRI or from a literal.
 fn media_type(raw: &str) -> Option<String> {
     let name = raw.split_once("/assignments/media-types/").map_or(raw, |(_, name)| name).trim();
     let name = name.split(';').next().unwrap_or_default().trim().to_ascii_lowercase();
@@ -315,14 +315,14 @@ fn media_type(raw: &str) -> Option<String> {
     (kinds.contains(&kind) && !subtype.is_empty() && subtype.chars().all(is_name)).then_some(name)
 }
 
-/// Returns a size in bytes: some write it as a decimal number.
+/// Parses a size in bytes, which some publishers write as a decimal number.
 fn size(raw: &str) -> Option<u64> {
     let whole = raw.trim().split('.').next().unwrap_or_default();
     whole.parse().ok().filter(|size| i64::try_from(*size).is_ok())
 }
 
-/// Returns what CKAN has no field for, under the names that ckanext-dcat gives
-/// it, and who vouches for it.
+/// Returns the properties for which CKAN has no field, under ckanext-dcat's names, and the entry's
+/// provenance.
 fn extras(entry: &Entry, address: &PublicAddress) -> Vec<Extra> {
     let resource = &entry.resource;
     let mut extras = Vec::new();
@@ -374,7 +374,7 @@ fn extras(entry: &Entry, address: &PublicAddress) -> Vec<Extra> {
         ("alternate_identifier", &resource.identifier.get(1..).unwrap_or_default().to_vec()),
     ];
     for (key, values) in lists {
-        // Lists are JSON within the text, as ckanext-dcat has them.
+        // As in ckanext-dcat, a list is JSON in a string.
         if !values.is_empty() {
             extras.push(Extra { key, value: serde_json::json!(values).to_string() });
         }

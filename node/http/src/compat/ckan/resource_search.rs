@@ -18,10 +18,12 @@ use crate::ckan_query::failure::Failure;
 use crate::ckan_query::fields::packages;
 use crate::request::shown;
 
-/// The most packages that are read: about twice as many as Sweden's national catalogue has.
+/// The maximum number of packages that are read: about twice as many as Sweden's national catalogue
+/// has.
 const PACKAGES_MAX: u64 = 50_000;
 
-/// The longest search. It ends well before the request times out, however large the packages are.
+/// The time limit of a search. It ends well before the request times out, however large the
+/// packages are.
 const DURATION_MAX: Duration = Duration::from_secs(30);
 
 /// The most terms in a query: one for each field.
@@ -46,7 +48,7 @@ const TIMES: [&str; 4] = ["created", "last_modified", "metadata_modified", "cach
 
 /// A condition on the text of a field.
 enum Test {
-    /// In lower case, as is the next.
+    /// Ignores case, as does `StartsWith`. Both hold lower-case text.
     Contains(String),
     StartsWith(String),
     Equals(String),
@@ -187,7 +189,7 @@ impl ResourceSearch {
 }
 
 impl Context<'_> {
-    /// Answers `resource_search`.
+    /// Runs `resource_search`.
     pub(super) fn resource_search(&self, arguments: &Arguments) -> Answer {
         let mut search = ResourceSearch::read(arguments)?;
         let began = Instant::now();

@@ -18,15 +18,14 @@ use crate::ckan_query::fields;
 use crate::ckan_query::fields::{Fields, SORT_DEFAULT};
 use crate::request::shown;
 
-/// How many packages a page has unless asked otherwise, as in CKAN.
+/// The default number of packages on a page, as in CKAN.
 const ROWS: usize = 10;
 
-/// How many values of a facet are returned unless asked otherwise, as in CKAN,
-/// and the most.
+/// The default number of values of a facet, as in CKAN, and the maximum.
 const FACET_LIMIT: usize = 50;
 const FACET_LIMIT_MAX: usize = 10_000;
 
-/// The most fields that are counted in one search: there are fewer.
+/// The maximum number of facets in a request, which is more than the supported fields.
 const FACET_FIELDS_MAX: usize = 20;
 
 /// Returns whether an entry is a package: a dataset, or a series of them.
@@ -35,7 +34,7 @@ pub(super) fn is_package(kind: DatasetKind) -> bool {
 }
 
 impl Context<'_> {
-    /// Answers `package_search`.
+    /// Runs `package_search`.
     pub(super) fn package_search(&self, arguments: &Arguments) -> Answer {
         let facets = Facets::read(arguments)?;
         let sort = arguments.text("sort")?.filter(|sort| sort != "rank");
@@ -70,7 +69,7 @@ impl Context<'_> {
             "search_facets": counted.listed,
         });
         answer.push(b',');
-        // An object without the brace it begins with.
+        // Appends the object's members, without its opening brace.
         answer.extend(rest.to_string().bytes().skip(1));
         Ok(answer)
     }
@@ -92,20 +91,20 @@ fn field_list(arguments: &Arguments) -> Result<Vec<String>, Failure> {
     Ok(names.into_iter().map(str::to_owned).collect())
 }
 
-/// Returns those fields of a package that were asked for.
+/// Returns only the requested fields of a package.
 fn only(package: &Package, wanted: &[String]) -> Value {
     let Ok(Value::Object(mut fields)) = serde_json::to_value(package) else { return Value::Null };
     fields.retain(|name, _| wanted.iter().any(|one| one == name));
     Value::Object(fields)
 }
 
-/// The counts as CKAN has them: by name, and as a list with what to show people.
+/// Facet counts in CKAN's two forms: a map by name, and a list with display names.
 struct FacetCounts {
     plain: Map<String, Value>,
     listed: Map<String, Value>,
 }
 
-/// What hits are counted by.
+/// The requested facets.
 struct Facets {
     fields: Vec<(String, Term)>,
     limit: usize,
@@ -142,7 +141,7 @@ impl Facets {
                 found.push((name, term));
             }
         }
-        // A negative limit is none.
+        // A negative limit means no limit.
         let limit = match arguments.text("facet.limit")?.as_deref().map(str::trim) {
             Some(text) if text.starts_with('-') && text.parse::<i64>().is_ok() => FACET_LIMIT_MAX,
             _ => arguments.natural("facet.limit")?.unwrap_or(FACET_LIMIT).min(FACET_LIMIT_MAX),
@@ -151,7 +150,7 @@ impl Facets {
         Ok(Self { fields: found, limit, least: u64::try_from(least).unwrap_or(u64::MAX) })
     }
 
-    /// Returns the counts as CKAN has them.
+    /// Converts the counts to CKAN's forms.
     fn shown(
         self,
         desk: &Context<'_>,
@@ -183,7 +182,7 @@ impl Facets {
 }
 
 impl Context<'_> {
-    /// Returns what CKAN calls a value, and what people do.
+    /// Returns the CKAN name and the display name of a facet value.
     fn called(&self, term: Term, value: &str, by_id: bool) -> Result<(String, String), Failure> {
         Ok(match term {
             Term::Agency => {
@@ -200,7 +199,7 @@ impl Context<'_> {
                 let label = ckan::listed_licence(value).map_or(value, |licence| licence.title);
                 (value.to_owned(), label.to_owned())
             }
-            // CKAN has no names for the rest.
+            // Other values are displayed as they are.
             _ => (value.to_owned(), value.to_owned()),
         })
     }

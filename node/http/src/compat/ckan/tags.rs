@@ -35,7 +35,7 @@ impl Context<'_> {
         Ok((tags.len(), tags.into_iter().skip(offset).take(limit).collect()))
     }
 
-    /// Answers `tag_list`.
+    /// Runs `tag_list`.
     pub(super) fn tag_list(&self, arguments: &Arguments) -> Answer {
         reject_vocabulary(arguments)?;
         let (_, page) = self.tags(arguments, &terms(arguments)?, usize::MAX)?;
@@ -45,7 +45,7 @@ impl Context<'_> {
         written(&page)
     }
 
-    /// Answers `tag_autocomplete`.
+    /// Runs `tag_autocomplete`.
     pub(super) fn tag_autocomplete(&self, arguments: &Arguments) -> Answer {
         let terms = terms(arguments)?;
         if terms.is_empty() {
@@ -54,7 +54,7 @@ impl Context<'_> {
         written(&self.tags(arguments, &terms, 10)?.1)
     }
 
-    /// Answers `tag_search`. As in CKAN, a search without terms finds nothing.
+    /// Runs `tag_search`. As in CKAN, a search without terms finds nothing.
     pub(super) fn tag_search(&self, arguments: &Arguments) -> Answer {
         let mut terms = terms(arguments)?;
         terms.retain(|term| !term.is_empty());
@@ -67,7 +67,7 @@ impl Context<'_> {
         written(&json!({ "count": count, "results": results }))
     }
 
-    /// Answers `tag_show`.
+    /// Runs `tag_show`.
     pub(super) fn tag_show(&self, arguments: &Arguments) -> Answer {
         reject_vocabulary(arguments)?;
         let name = arguments.needed("id")?;

@@ -12,27 +12,25 @@ use quick_xml::events::{BytesDecl, BytesText, Event};
 /// The media type of a feed.
 pub(super) const ATOM: &str = "application/atom+xml; charset=utf-8";
 
-/// How much of a description an entry has: what a reader shows of it.
+/// The maximum length of a summary, which is about as much as a feed reader shows.
 const SUMMARY_CHARS_MAX: usize = 2_000;
 
 /// A page of a feed.
 #[derive(Debug)]
 pub(super) struct Feed {
-    /// What identifies the feed for ever.
+    /// The feed's permanent id.
     pub(super) id: String,
-    /// Its title.
     pub(super) title: String,
-    /// Who makes it.
+    /// The name of the agency that runs the node.
     pub(super) author: String,
-    /// When anything in it changed last.
+    /// The time of the latest change.
     pub(super) updated: Timestamp,
-    /// Addresses, with how they relate to it.
     pub(super) links: Vec<Link>,
-    /// Its entries, the last changed first.
+    /// The entries, most recently changed first.
     pub(super) entries: Vec<Item>,
 }
 
-/// An address, with how it relates to what it stands in.
+/// A `link` element.
 #[derive(Debug)]
 pub(super) struct Link {
     pub(super) rel: &'static str,
@@ -40,7 +38,7 @@ pub(super) struct Link {
     pub(super) href: String,
 }
 
-/// An entry.
+/// An `entry` element.
 #[derive(Debug)]
 pub(super) struct Item {
     pub(super) id: String,
@@ -83,7 +81,6 @@ impl Feed {
 }
 
 impl Link {
-    /// Makes a link.
     pub(super) const fn new(rel: &'static str, media_type: &'static str, href: String) -> Self {
         Self { rel, media_type, href }
     }
@@ -128,7 +125,7 @@ impl Item {
     }
 }
 
-/// Writes an element with nothing but text in it.
+/// Writes an element that contains only text.
 fn text(xml: &mut Xml, name: &str, content: &str) -> io::Result<()> {
     xml.create_element(name).write_text_content(BytesText::new(&allowed(content))).map(drop)
 }
@@ -141,7 +138,7 @@ fn author(xml: &mut Xml, name: &str, uri: Option<&str>) -> io::Result<()> {
     author.map(drop)
 }
 
-/// Takes out the characters that no XML document may have, in any writing.
+/// Removes the characters that XML forbids even when they are escaped.
 fn allowed(text: &str) -> String {
     let may_be = |c: &char| {
         matches!(c, '\t' | '\n' | '\r' | '\u{20}'..) && !matches!(c, '\u{fffe}' | '\u{ffff}')
@@ -156,8 +153,7 @@ fn shortened(text: &str) -> String {
     }
 }
 
-/// Returns a moment as RFC 3339 has it: what lies beyond the year 9999 is its
-/// end.
+/// Formats a time as RFC 3339. Later times are clamped to the end of the year 9999.
 fn moment(at: Timestamp) -> String {
     /// The last second of the year 9999, in milliseconds.
     const LAST: u64 = 253_402_300_799_000;
