@@ -7,9 +7,9 @@ pub(crate) mod keyed_limit;
 pub mod tables;
 pub mod uploads;
 
-/// Runs disk work on a blocking thread.
+/// Runs disk work on a blocking thread. It fixes the error type, so that closures need not name it.
 async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> std::io::Result<T> + Send + 'static,
 ) -> std::io::Result<T> {
-    tokio::task::spawn_blocking(work).await?
+    crate::tasks::blocking(work).await
 }

@@ -10,6 +10,7 @@
 //! - Validation errors block a publication only in strict mode.
 
 use std::collections::BTreeSet;
+use std::io;
 use std::sync::Arc;
 
 use dela_catalogue::check::{self, CheckOptions};
@@ -30,7 +31,9 @@ use dela_protocol::description::Description;
 use dela_protocol::id::EntityId;
 use dela_protocol::limits::FILES_PER_DATASET_MAX;
 use dela_protocol::record::{RecordKind, Statement};
+use dela_store::StoreError;
 use tokio::sync::{Mutex, mpsc};
+use tokio::task::JoinError;
 
 use crate::control::command::{Command, PublishRefused};
 use crate::erased::Erased;
@@ -39,10 +42,12 @@ use crate::files::uploads::{UploadError, Uploads};
 use crate::publish::own_files::OwnFiles;
 use crate::query::{DatasetName, Index, IndexError};
 use crate::sandbox::{ReadError, Sandbox};
+use crate::tasks::{self, Tasks};
 
 mod commit;
 mod concerns;
 pub(crate) mod content_kind;
+mod dataset_state;
 pub mod edition_files;
 mod editions;
 mod file_recovery;
@@ -188,7 +193,7 @@ pub enum PublishError {
     TooManyFiles,
     /// A file cannot be written or read.
     #[error("the node cannot store the file: {0}")]
-    Disk(std::io::Error),
+    Disk(io::Error),
     /// The resumable upload is missing or incomplete.
     #[error(transparent)]
     Upload(#[from] UploadError),
@@ -262,27 +267,37 @@ impl Publisher {
         files: Files,
         commands: mpsc::Sender<Command>,
     ) -> Self {
-        let uploads = Uploads::among(files.clone());
-        let (turn, shares) = (Arc::default(), Shares::default());
-        let own_files = OwnFiles::new(index.clone(), files.clone());
-        let tables = TableReader::new(readers.clone());
-        let commands = Erased::new(commands);
         let data = atomic_file::folder_of(files.folder());
-        let held = held::HeldFolder(data.join(data_folder::HELD));
-        let guards = guards::Guards(data.join(data_folder::GUARDS));
         Self {
+            tables: TableReader::new(readers.clone()),
+            own_files: OwnFiles::new(index.clone(), files.clone()),
+            uploads: Uploads::among(files.clone()),
+            commands: Erased::new(commands),
+            turn: Arc::default(),
+            shares: Shares::default(),
+            held: held::HeldFolder(data.join(data_folder::HELD)),
+            guards: guards::Guards(data.join(data_folder::GUARDS)),
             index,
             readers,
-            tables,
             files,
-            own_files,
-            uploads,
-            commands,
-            turn,
-            shares,
-            held,
-            guards,
         }
+    }
+
+    /// Makes `tasks` the owner of the parsing that continues after a request has given up.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_tasks(mut self, tasks: &Tasks) -> Self {
+        self.tables.tasks = tasks.clone();
+        self
+    }
+
+    /// Runs `work` with this publisher on a blocking thread.
+    pub(crate) async fn blocking<T: Send + 'static>(
+        &self,
+        work: impl FnOnce(&Self) -> Result<T, PublishError> + Send + 'static,
+    ) -> Result<T, PublishError> {
+        let this = self.clone();
+        tasks::blocking(move || work(&this)).await
     }
 
     /// Returns the parser sandbox.
@@ -377,7 +392,7 @@ impl Publisher {
         if planned.left > 0 {
             planned.report.warnings.insert(0, messages::left_to_sources(planned.left, language));
         }
-        match core::mem::replace(&mut planned.shrinks, Ok(())) {
+        match planned.refuse_shrink() {
             Err(_) if request.allow_shrink || request.adds_only => {}
             // A dry run reports the refusal as a warning.
             Err(shrink) if request.dry_run => {
@@ -399,9 +414,8 @@ impl Publisher {
         options: CheckOptions,
         strict: bool,
     ) -> Result<Description, PublishError> {
-        let index = self.index.clone();
-        let description = blocking(move || {
-            let description = other_publisher::compose(dataset, &details, &index)?;
+        let description = self.blocking(move |this| {
+            let description = other_publisher::compose(dataset, &details, &this.index)?;
             specifications::with_conforms_to(description, &details.conforms_to)
         });
         let description = description.await?;
@@ -438,7 +452,7 @@ impl Publisher {
             return Err(PublishError::NotOne { found: statements.len() });
         };
         let description = description_of(only);
-        self.publish_description(only.kind, description, options, None).await
+        Ok(Box::pin(self.publish_entry(only.kind, description, options, None)).await?)
     }
 
     /// Publishes one entry, together with a planned edition of a file.
@@ -453,9 +467,8 @@ impl Publisher {
         let turn = self.turn().await?;
         let statement = Statement::describe(kind, &description);
         let id = statement.entity(&self.index.own());
-        let index = self.index.clone();
         let compared = statement.clone();
-        let change = blocking(move || Ok(plan::change(&compared, &index)?)).await?;
+        let change = self.blocking(move |this| Ok(plan::change(&compared, &this.index)?)).await?;
         let entry = change.is_some().then_some(statement);
         let mut about_files =
             Vec::from_iter(plan.as_ref().and_then(|it| it.file.no_table_warning(options.language)));
@@ -498,8 +511,8 @@ impl Publisher {
         language: Language,
     ) -> Result<PublishReport, PublishError> {
         let turn = self.turn().await?;
-        let index = self.index.clone();
-        let described = blocking(move || Ok(index.described(&index.own_first(name)?)?)).await?;
+        let find = |Self { index, .. }: &Self| Ok(index.described(&index.own_first(name)?)?);
+        let described = self.blocking(find).await?;
         let id = described.record.entity();
         if described.record.agency() != self.index.own() {
             return Err(PublishError::NotOwn(id));
@@ -507,18 +520,13 @@ impl Publisher {
         let iri = described.description.iri();
         let trashed = self.trash_warning(id, &described.description, language).await?;
         let published = turn.send(vec![Statement::withdraw(iri, &reason)]).await?;
+        let kept = self.shares.keeper(&id).map(|source| messages::kept(&source, iri, language));
         Ok(PublishReport {
             id,
             iri: iri.to_owned(),
             title: title_of(&described.description),
             change: Some(ChangeKind::Withdrawn),
-            warnings: self
-                .shares
-                .keeper(&id)
-                .map(|source| messages::kept(&source, iri, language))
-                .into_iter()
-                .chain(trashed)
-                .collect(),
+            warnings: kept.into_iter().chain(trashed).collect(),
             position: published.position,
         })
     }
@@ -544,8 +552,7 @@ impl Publisher {
         description: &Description,
         language: Language,
     ) -> Result<Option<Finding>, PublishError> {
-        let own_files = self.own_files.clone();
-        let files = blocking(move || own_files.uploaded(&id)).await?;
+        let files = self.blocking(move |this| this.own_files.uploaded(&id)).await?;
         let named =
             (!files.is_empty()).then(|| DatasetFiles::new(id, title_of(description), files));
         Ok(named.map(|named| file_warnings::trashed(&named, false, language)))
@@ -592,6 +599,25 @@ fn refused_form(error: &ComposeError) -> PublishError {
     }
 }
 
+impl From<io::Error> for PublishError {
+    fn from(error: io::Error) -> Self {
+        Self::Disk(error)
+    }
+}
+
+impl From<StoreError> for PublishError {
+    fn from(error: StoreError) -> Self {
+        Self::Index(error.into())
+    }
+}
+
+/// A blocking task panicked or the runtime is shutting down. Either way, the node is stopping.
+impl From<JoinError> for PublishError {
+    fn from(_: JoinError) -> Self {
+        Self::Stopped
+    }
+}
+
 impl From<ReadError> for PublishError {
     fn from(error: ReadError) -> Self {
         match error {
@@ -599,7 +625,7 @@ impl From<ReadError> for PublishError {
                 Self::Import { message, line, hint: Some(hint).filter(|hint| !hint.is_empty()) }
             }
             ReadError::Stopped => Self::Stopped,
-            ReadError::NotStarted(error) if error.kind() == std::io::ErrorKind::StorageFull => {
+            ReadError::NotStarted(error) if error.kind() == io::ErrorKind::StorageFull => {
                 Self::Disk(error)
             }
             ReadError::NotStarted(_) => Self::Reader(error),
@@ -611,8 +637,7 @@ impl From<ReadError> for PublishError {
 pub async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, PublishError> + Send + 'static,
 ) -> Result<T, PublishError> {
-    // The task panicked or the runtime is shutting down. Either way, the node is stopping.
-    tokio::task::spawn_blocking(work).await.map_err(|_| PublishError::Stopped)?
+    tasks::blocking(work).await
 }
 
 /// Returns the API's kind for an entry in a plan.

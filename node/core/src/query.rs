@@ -9,12 +9,13 @@
 //! - This module uses no types from the HTTP server, the storage engine or the search engine.
 
 use core::time::Duration;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
+use dela_catalogue::calendar::Day;
 use dela_protocol::CodecError;
 use dela_protocol::api::{
-    HiddenEntry, KnownNode, NodeList, NodeState, PeerList, RecoveryStatus, SourcesStatus, Status,
-    Trouble, TroubleKind,
+    HiddenEntry, KnownNode, NodeList, NodeState, PeerList, RecoveryStatus, Sought, SourcesStatus,
+    Status, Trouble, TroubleKind,
 };
 use dela_protocol::head::Head;
 use dela_protocol::id::{AgencyId, EntityId};
@@ -24,6 +25,7 @@ use dela_protocol::time::Timestamp;
 use dela_search::indexer::Notifier;
 use dela_search::{Search, SearchError};
 use dela_store::{Reader, StoreError};
+use parking_lot::Mutex;
 use tokio::sync::watch;
 
 use crate::control::status::DriverStatus;
@@ -56,9 +58,11 @@ mod search_source;
 pub mod specifications;
 mod start_page;
 mod usage;
+mod versioned_cache;
 mod visible;
 
 pub use agencies::{AgencyRequest, Overview, Profile};
+pub(crate) use agencies::{decoded, description};
 pub(crate) use datasets::dataset_kind;
 pub use datasets::{DatasetName, Described, SearchRequest};
 pub use entries::{Agency, Entries, Entry, Visited};
@@ -69,6 +73,7 @@ pub use notes::NotesRequest;
 pub use search_source::SearchSource;
 pub use start_page::{AgencyNews, News, StartPage};
 pub use usage::UsageTotals;
+use versioned_cache::VersionedCache;
 pub use visible::VisibleReader;
 
 /// The components of an [`Index`].
@@ -102,14 +107,20 @@ pub struct IndexParts {
 #[derive(Debug, Clone)]
 pub struct Index {
     parts: Erased<IndexParts>,
-    progress: Erased<Mutex<IndexingProgress>>,
-    latest_changes: Erased<Mutex<feed::LatestChanges>>,
-    news: Erased<Mutex<Option<start_page::CachedNews>>>,
-    profiles: Erased<agencies::Profiles>,
-    usage_totals: Erased<Mutex<usage::CachedTotals>>,
-    failed_searches: Erased<Mutex<usage::CachedSearches>>,
-    unanswered: Erased<Mutex<notes::CachedUnanswered>>,
-    directory: Erased<specifications::Directory>,
+    caches: Erased<Caches>,
+}
+
+/// The state that an [`Index`] derives from its parts, and keeps between queries.
+#[derive(Debug, Default)]
+struct Caches {
+    progress: Mutex<IndexingProgress>,
+    latest_changes: Mutex<feed::LatestChanges>,
+    news: VersionedCache<State, Day, Arc<News>>,
+    profiles: agencies::Profiles,
+    usage_totals: Mutex<usage::CachedTotals>,
+    failed_searches: VersionedCache<State, Day, Arc<Vec<Sought>>>,
+    unanswered: VersionedCache<State, AgencyId, Vec<Timestamp>>,
+    directory: specifications::Directory,
 }
 
 /// The search indexer's progress at the last readiness check.
@@ -240,17 +251,7 @@ fn reason_after(reason: &str) -> String {
 impl Index {
     /// Creates an index with empty caches.
     pub fn new(parts: IndexParts) -> Self {
-        Self {
-            parts: Erased::new(parts),
-            progress: Erased::default(),
-            latest_changes: Erased::default(),
-            news: Erased::default(),
-            profiles: Erased::default(),
-            usage_totals: Erased::default(),
-            failed_searches: Erased::default(),
-            unanswered: Erased::default(),
-            directory: Erased::default(),
-        }
+        Self { parts: Erased::new(parts), caches: Erased::default() }
     }
 
     /// Returns the agency that this node publishes for.
@@ -330,7 +331,7 @@ impl Index {
     /// behind later changes does not count. If the index is rebuilt, this is `false` again until it
     /// has caught up with the store as it was at the start of the rebuild.
     pub fn is_ready(&self) -> Result<bool, IndexError> {
-        let mut seen = self.progress.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut seen = self.caches.progress.lock();
         let indexed = self.parts.indexer.indexed().change;
         let fell_back = indexed < seen.indexed;
         seen.indexed = indexed;
@@ -376,7 +377,6 @@ impl Index {
         let live = self.parts.live.borrow().clone();
         let catalogues = self.catalogues();
         let own = catalogues.iter().find(|catalogue| catalogue.id() == self.parts.own);
-        let count = |count: usize| u64::try_from(count).unwrap_or(u64::MAX);
         let search_behind = self.search_behind()?;
         let (state, reason) = self.state(&live, search_behind)?;
         Ok(Status {
@@ -384,7 +384,7 @@ impl Index {
             state,
             reason,
             recovery: live.recovery.map(|recovery| RecoveryStatus {
-                answers: count(recovery.answers),
+                answers: recovery.answers as u64,
                 held: recovery.held,
                 newest: recovery.newest,
                 records: recovery.records,
@@ -397,10 +397,10 @@ impl Index {
             agency: self.parts.own,
             agency_name: self.profile(&self.parts.own)?.name,
             root: live.root,
-            agencies: u64::try_from(catalogues.len()).unwrap_or(u64::MAX),
+            agencies: catalogues.len() as u64,
             datasets: self.dataset_count()?,
             records: catalogues.iter().map(|catalogue| catalogue.live_count).sum(),
-            peers: u64::try_from(live.peers.len()).unwrap_or(u64::MAX),
+            peers: live.peers.len() as u64,
             behind: live.behind,
             search_behind,
             position: own.and_then(|own| own.head.as_ref()).map(Head::position),
@@ -463,4 +463,27 @@ impl Index {
         let known = self.parts.known.borrow().clone();
         NodeList { nodes: known.to_vec() }
     }
+}
+
+/// Returns user input for an error message: at most `chars_max` characters, and no control
+/// characters.
+pub(crate) fn printable(text: &str, chars_max: usize) -> String {
+    text.chars().filter(|c| !c.is_control()).take(chars_max).collect()
+}
+
+/// Returns up to `limit` items that follow the agency `after`, and the cursor of the next page.
+fn page_of_agencies<T>(
+    mut all: Vec<T>,
+    id: impl Fn(&T) -> AgencyId,
+    after: Option<AgencyId>,
+    limit: usize,
+) -> Result<(Vec<T>, Option<String>), IndexError> {
+    if let Some(after) = after {
+        let last = all.iter().position(|one| id(one) == after).ok_or(IndexError::BadCursor)?;
+        all.drain(..=last);
+    }
+    let has_more = all.len() > limit;
+    all.truncate(limit);
+    let next = all.last().filter(|_| has_more).map(|one| id(one).to_string());
+    Ok((all, next))
 }

@@ -10,18 +10,19 @@
 //! - A downloaded file is deleted as soon as it is read. It never enters the cache.
 
 use std::path::Path;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::{fs, io};
 
 use dela_files::Files;
 use dela_os::data_folder;
+use parking_lot::{Mutex, MutexGuard};
 use serde::{Deserialize, Serialize};
 use tokio::sync::Notify;
-use tokio_util::sync::CancellationToken;
 
 use crate::files::cache::FileCache;
 use crate::query::Index;
 use crate::sandbox::Sandbox;
+use crate::tasks::{self, Tasks};
 
 mod follow;
 mod hits;
@@ -69,7 +70,7 @@ struct Shared {
 impl Shared {
     /// Locks the ledger, which another thread may hold while it writes to the disk.
     fn ledger(&self) -> MutexGuard<'_, Ledger> {
-        self.ledger.lock().unwrap_or_else(PoisonError::into_inner)
+        self.ledger.lock()
     }
 
     /// Runs work on a blocking thread.
@@ -78,7 +79,7 @@ impl Shared {
         work: impl FnOnce(&Self) -> io::Result<T> + Send + 'static,
     ) -> io::Result<T> {
         let shared = Arc::clone(self);
-        tokio::task::spawn_blocking(move || work(&shared)).await?
+        tasks::blocking(move || work(&shared)).await
     }
 }
 
@@ -89,7 +90,7 @@ pub fn start(
     settings: SearchSettings,
     (index, own, cache): (Index, Files, FileCache),
     sandbox: Sandbox,
-    stop: CancellationToken,
+    tasks: &Tasks,
 ) -> io::Result<()> {
     let folder = data.join(data_folder::VALUES);
     if settings.value_bytes == 0 {
@@ -102,9 +103,8 @@ pub fn start(
         Mutex::new(Ledger::new(folder, index.search_index().clone(), settings.value_bytes));
     let has_work = Notify::new();
     let shared = Arc::new(Shared { settings, index, own, cache, sandbox, ledger, has_work });
-    tokio::spawn(async move {
+    tasks.spawn_cancellable("searchable values", async move {
         tokio::select! {
-            () = stop.cancelled() => {}
             () = follow::run(&shared) => {}
             () = Box::pin(read::run(&shared)) => {}
         }

@@ -11,12 +11,13 @@
 use std::collections::BTreeSet;
 use std::io;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use dela_files::{Condition, Files};
 use dela_protocol::edition::Edition;
 use dela_protocol::id::{AgencyId, EntityId, FileId};
+use parking_lot::Mutex;
 use tokio::sync::{Semaphore, mpsc};
 use tokio::time::timeout;
 
@@ -25,6 +26,7 @@ use super::keyed_limit::KeyedLimit;
 use crate::control::command::Command;
 use crate::query::Index;
 use crate::sandbox::Sandbox;
+use crate::tasks::Tasks;
 
 mod arriving;
 mod fill;
@@ -35,6 +37,7 @@ mod withdrawal;
 
 pub use arriving::ArrivingFile;
 use jobs::Jobs;
+pub(crate) use withdrawal::Revision;
 use withdrawal::{WithdrawalWatch, is_shared};
 
 /// The maximum number of concurrent downloads. Each has a few pieces in memory.
@@ -104,6 +107,7 @@ pub struct FileCache {
     /// Jobs that wait for a download and then parse the file.
     parses: Jobs,
     limits: Arc<Limits>,
+    tasks: Tasks,
 }
 
 #[derive(Debug)]
@@ -130,14 +134,21 @@ impl FileCache {
             notes: Mutex::default(),
         });
         let downloader = Downloader::new(index.clone(), commands);
-        let (downloads, parses) = (Jobs::default(), Jobs::default());
-        Self { files, replicas: None, index, readers, downloader, downloads, parses, limits }
+        let (downloads, parses, tasks) = Default::default();
+        Self { files, replicas: None, index, readers, downloader, downloads, parses, limits, tasks }
     }
 
     /// Uses this node's replicas before the network.
     #[must_use]
     pub fn with_replicas(self, replicas: Files) -> Self {
         Self { replicas: Some(replicas), ..self }
+    }
+
+    /// Makes `tasks` the owner of downloads and parsing, which continue when a request gives up.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_tasks(self, tasks: &Tasks) -> Self {
+        Self { tasks: tasks.clone(), ..self }
     }
 
     /// Returns the cached files.
@@ -191,7 +202,7 @@ impl FileCache {
         edition: &Edition,
     ) -> Result<(), CacheError> {
         let (cache, name, wanted) = (self.clone(), name.to_owned(), edition.clone());
-        let job = self.parses.join_or_start(named, edition, |_| async move {
+        let job = self.parses.join_or_start(&self.tasks, named, edition, |_| async move {
             cache.store(named, &wanted).finished().await?;
             cache.parse(named, &name, &wanted).await
         });

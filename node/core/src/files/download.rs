@@ -9,13 +9,14 @@ use std::collections::BTreeSet;
 use std::fs::File;
 use std::io;
 use std::path::Path;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 
 use dela_protocol::file_replicas::transfer::IN_FLIGHT_MAX;
 use dela_protocol::file_replicas::{FileKey, Offers};
 use dela_protocol::id::NodeId;
 use dela_protocol::pieces::{Leaves, PieceQuestion};
+use parking_lot::Mutex;
 use tokio::sync::{broadcast, mpsc, oneshot};
 use tokio::time::{Duration, Instant, sleep, sleep_until};
 
@@ -117,7 +118,7 @@ impl Downloader {
 
     /// Sets the offers of room, from which later downloads take their sources.
     pub fn set_offers(&self, offers: Arc<Offers>) {
-        *self.0.offers.lock().unwrap_or_else(PoisonError::into_inner) = offers;
+        *self.0.offers.lock() = offers;
     }
 
     /// Subscribes to the nodes that send wrong bytes.
@@ -195,7 +196,7 @@ impl Downloader {
     }
 
     fn offers(&self) -> Arc<Offers> {
-        Arc::clone(&self.0.offers.lock().unwrap_or_else(PoisonError::into_inner))
+        Arc::clone(&self.0.offers.lock())
     }
 
     /// Sends a request, and repeats it while the peer's rate limit may be why it is not answered.

@@ -1,8 +1,9 @@
 //! A concurrency limit that applies to each key separately, such as each agency or each peer.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 /// One semaphore for each key that is in use.
@@ -24,7 +25,7 @@ impl<K: Ord> KeyedLimit<K> {
     }
 
     fn semaphore(&self, key: K) -> Arc<Semaphore> {
-        let mut all = self.semaphores.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = self.semaphores.lock();
         all.retain(|_, semaphore| Arc::strong_count(semaphore) > 1);
         Arc::clone(all.entry(key).or_insert_with(|| Arc::new(Semaphore::new(self.permits))))
     }
@@ -44,6 +45,6 @@ mod tests {
         assert!(limit.acquire(2).now_or_never().is_some());
         drop(held);
         assert!(limit.acquire(1).now_or_never().is_some());
-        assert_eq!(limit.semaphores.lock().unwrap().len(), 1);
+        assert_eq!(limit.semaphores.lock().len(), 1);
     }
 }

@@ -10,11 +10,12 @@ use dela_files::{EditionSchema, Files, Instructions, StoredTable};
 use dela_protocol::edition::Edition;
 use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::table_schema::FileSchemas;
-use tokio::sync::Mutex;
+use tokio::sync::{Mutex, oneshot};
 
 use super::cache::DatasetRef;
 use crate::query::{Index, IndexError};
 use crate::sandbox::Sandbox;
+use crate::tasks::{Tasks, blocking};
 
 /// Returns the schemas that an agency has signed for a file of a dataset.
 pub fn file_schemas(
@@ -55,11 +56,12 @@ pub fn instructions(
 pub struct TableReader {
     sandbox: Sandbox,
     turn: Arc<Mutex<()>>,
+    pub(crate) tasks: Tasks,
 }
 
 impl TableReader {
     pub(crate) fn new(sandbox: Sandbox) -> Self {
-        Self { sandbox, turn: Arc::default() }
+        Self { sandbox, turn: Arc::default(), tasks: Tasks::default() }
     }
 
     /// Parses a stored edition by `how` unless that was done meanwhile, and returns one table. The
@@ -77,16 +79,18 @@ impl TableReader {
         let work = async move {
             let (_turn, key) = (turn, how.key());
             let (stored, wanted) = (files.clone(), key.clone());
-            match tokio::task::spawn_blocking(move || stored.table(&file, &wanted, index)).await?? {
+            match blocking(move || stored.table(&file, &wanted, index)).await? {
                 StoredTable::Outdated => {}
                 current => return Ok(current),
             }
             let (path, tables) = (files.find(&file).ok_or(io::ErrorKind::NotFound)?, files.draft());
             let read = sandbox.contents_by(&path, (&name, &media_type), &how, tables.path()).await;
             read.map_err(|error| io::Error::other(error.to_string()))?;
-            tokio::task::spawn_blocking(move || files.replace_tables(&file, &tables, &key, index))
-                .await?
+            blocking(move || files.replace_tables(&file, &tables, &key, index)).await
         };
-        tokio::spawn(work).await?
+        let (reply, result) = oneshot::channel();
+        self.tasks
+            .spawn_cancellable("parsing a stored file", async { reply.send(work.await).ok() });
+        result.await.map_err(|_| io::Error::other("parsing the file was interrupted"))?
     }
 }

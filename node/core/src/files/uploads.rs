@@ -16,14 +16,17 @@ use std::fs::{self, File};
 use std::io;
 use std::path::PathBuf;
 use std::str::FromStr;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use data_encoding::HEXLOWER;
 use dela_files::{Draft, Files, Received};
 use dela_protocol::id::FileId;
 use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
+use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
+
+use crate::tasks;
 
 /// The limit on all pending uploads. It allows several for each of the people who share an agency's
 /// data.
@@ -163,7 +166,7 @@ impl Uploads {
         }
         let name = file.map_or_else(random_name, |file| Ok(file.to_string()))?;
         let id = UploadId { name, bytes };
-        let _alone = self.beginning.lock().unwrap_or_else(PoisonError::into_inner);
+        let _alone = self.beginning.lock();
         if self.arrived(&id).is_ok() {
             return Ok(id);
         }
@@ -280,14 +283,13 @@ impl Uploads {
 
     /// Deletes expired uploads periodically, until `stop` is cancelled.
     pub async fn tidy(self, stop: CancellationToken) {
-        let mut hours = tokio::time::interval(TIDIED_EVERY);
-        while stop.run_until_cancelled(hours.tick()).await.is_some() {
-            let uploads = self.clone();
-            let tidied = tokio::task::spawn_blocking(move || uploads.retain(KEPT_FOR)).await;
-            if let Ok(Err(error)) = tidied {
+        let step = move || {
+            if let Err(error) = self.retain(KEPT_FOR) {
                 tracing::debug!(%error, "could not remove expired uploads");
             }
-        }
+            TIDIED_EVERY
+        };
+        tasks::repeat(&stop, step).await;
     }
 }
 

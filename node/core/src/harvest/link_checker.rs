@@ -18,6 +18,7 @@ use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
 use dela_protocol::record::{Position, RecordKind};
 use dela_protocol::time::Timestamp;
 use tokio::sync::Mutex;
+use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
 use super::link_fetch::{LinkContent, LinkRequest};
@@ -27,7 +28,8 @@ use crate::links::Links;
 use crate::links::entry::{CheckOutcome, DeclaredLink, LinkEntry};
 use crate::links::paging::is_paged;
 use crate::publish::{HeldEdition, PublishError, Publisher, blocking};
-use crate::query::{Index, IndexError};
+use crate::query::Index;
+use crate::tasks::Tasks;
 
 /// The minimum time between listings of the links after a publication. New links are fetched within
 /// minutes of an import, and listing thousands takes a tenth of a second.
@@ -131,15 +133,18 @@ impl LinkChecker {
 
     /// Starts the task that checks links as they become due, until the node stops.
     pub fn start(&self) {
-        let reader = self.clone();
-        tokio::spawn(async move {
-            while !reader.stop.is_cancelled() {
-                let Some(wait) = reader.step(now()).await else { continue };
-                tokio::select! {
-                    () = reader.stop.cancelled() => {}
-                    () = reader.links.inner.changed.notified() => {}
-                    () = tokio::time::sleep(wait.min(SLEEP_MAX)) => {}
-                }
+        self.start_in(&self.stop.clone().into());
+    }
+
+    /// Like [`Self::start`], with an owner that waits for the task at shutdown.
+    #[doc(hidden)]
+    pub fn start_in(&self, tasks: &Tasks) {
+        let checker = self.clone();
+        tasks.spawn("link checker", async move {
+            while !checker.stop.is_cancelled() {
+                let Some(wait) = checker.step(now()).await else { continue };
+                let changed = timeout(wait.min(SLEEP_MAX), checker.links.inner.changed.notified());
+                checker.stop.run_until_cancelled(changed).await;
             }
         });
     }
@@ -320,7 +325,7 @@ impl LinkChecker {
 fn declared_links(index: &Index) -> Result<Vec<DeclaredLink>, PublishError> {
     let mut above = Vec::new();
     for record in index.reader().records(&index.own()) {
-        let record = record.map_err(IndexError::from)?;
+        let record = record?;
         if let RecordKind::Catalogue | RecordKind::DatasetSeries | RecordKind::DataService =
             record.kind()
         {
@@ -329,7 +334,7 @@ fn declared_links(index: &Index) -> Result<Vec<DeclaredLink>, PublishError> {
     }
     let (marks, mut all) = (Marks::new(above), Vec::new());
     for record in index.reader().records(&index.own()) {
-        let record = record.map_err(IndexError::from)?;
+        let record = record?;
         if record.kind() == RecordKind::Dataset
             && let Ok(description) = Description::decode(record.body())
         {

@@ -17,14 +17,16 @@
 use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use dela_os::state_file;
 use dela_protocol::api::{
     Extended, NewSource, Source, SourceChange, SourceFiles, SourceState, SourcesStatus,
 };
 use dela_protocol::time::Timestamp;
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::Notify;
+use tokio::task::JoinError;
 use tokio_util::sync::CancellationToken;
 
 use crate::fetch;
@@ -113,6 +115,13 @@ pub enum SourceFault {
     Stopped,
 }
 
+/// A blocking task panicked or the runtime is shutting down. Either way, the node is stopping.
+impl From<JoinError> for SourceFault {
+    fn from(_: JoinError) -> Self {
+        Self::Stopped
+    }
+}
+
 /// The sources of a node. Clones share their state.
 #[derive(Debug, Clone)]
 pub struct Sources {
@@ -185,7 +194,7 @@ impl Sources {
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
-        self.inner.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.inner.state.lock()
     }
 
     fn file(&self, id: &str) -> PathBuf {
@@ -236,13 +245,18 @@ impl Sources {
         let latest = state.entries.values().map(|entry| entry.added_at).max();
         let tick = core::time::Duration::from_millis(1);
         let added_at = latest.map_or(now, |latest| now.max(latest.after(tick)));
-        let mut entry = SourceEntry::new(id, new.address.clone(), now);
-        entry.added_at = added_at;
-        entry.kind = new.kind.unwrap_or_default();
-        entry.every_minutes = every(new.every_minutes.unwrap_or(EVERY_MINUTES))?;
-        entry.grace_hours = grace(new.grace_hours.unwrap_or(GRACE_HOURS))?;
-        entry.strict = new.strict.unwrap_or_default();
-        self.save(&mut state, entry).map(|entry| state.view(&entry))
+        let entry = SourceEntry {
+            id,
+            address: new.address.clone(),
+            kind: new.kind.unwrap_or_default(),
+            every_minutes: every(new.every_minutes.unwrap_or(EVERY_MINUTES))?,
+            grace_hours: grace(new.grace_hours.unwrap_or(GRACE_HOURS))?,
+            strict: new.strict.unwrap_or_default(),
+            added_at,
+            next_run_at: now,
+            ..SourceEntry::default()
+        };
+        self.save(&mut state, entry)
     }
 
     /// Changes the settings of a source.
@@ -272,7 +286,7 @@ impl Sources {
             entry.grace_hours = grace(hours)?;
         }
         entry.paused = change.paused.unwrap_or(entry.paused);
-        self.save(&mut state, entry).map(|entry| state.view(&entry))
+        self.save(&mut state, entry)
     }
 
     /// Adds to a source its setting for uploaded files, and the datasets that it keeps for them.
@@ -292,10 +306,7 @@ impl Sources {
 
     /// Sets whether a source withdraws vanished datasets that have uploaded files.
     pub fn set_withdraw_files(&self, name: &str, is_set: bool) -> Result<Source, SourceFault> {
-        let mut state = self.state();
-        let mut entry = state.find(name)?.clone();
-        entry.withdraw_files = is_set;
-        self.save(&mut state, entry).map(|entry| state.view(&entry))
+        self.update(name, |entry| entry.withdraw_files = is_set)
     }
 
     /// Accepts the pending withdrawals of a source. The entries that are still missing at the next
@@ -307,7 +318,7 @@ impl Sources {
             return Err(SourceFault::NothingWaits(entry.id));
         }
         entry.memory.agree();
-        self.save(&mut state, entry).map(|entry| state.view(&entry))
+        self.save(&mut state, entry)
     }
 
     /// Removes a source. Its entries stay published, and count as published manually.
@@ -334,12 +345,13 @@ impl Sources {
     }
 
     /// Saves a source to disk, and then updates the state in memory.
-    fn save(&self, state: &mut State, entry: SourceEntry) -> Result<SourceEntry, SourceFault> {
+    fn save(&self, state: &mut State, entry: SourceEntry) -> Result<Source, SourceFault> {
         state_file::write(&self.file(&entry.id), FORM, &entry)?;
         self.inner.shares.set(&entry.id, Arc::new(entry.share.clone()));
-        state.entries.insert(entry.id.clone(), entry.clone());
+        let view = state.view(&entry);
+        state.entries.insert(entry.id.clone(), entry);
         self.inner.changed.notify_one();
-        Ok(entry)
+        Ok(view)
     }
 
     /// Marks a source as running until the returned guard is dropped.
@@ -395,7 +407,7 @@ impl Sources {
         let mut state = self.state();
         let mut entry = state.find(id)?.clone();
         update(&mut entry);
-        self.save(&mut state, entry).map(|entry| state.view(&entry))
+        self.save(&mut state, entry)
     }
 
     /// Delays a source's next run in memory only, for when its file cannot be written.
@@ -408,28 +420,24 @@ impl Sources {
     /// Returns the ids of the sources that are due, the most overdue first.
     fn due(&self, now: Timestamp) -> Vec<String> {
         let state = self.state();
-        let mut due: Vec<&SourceEntry> = state
-            .entries
-            .values()
-            .filter(|entry| !entry.paused && !state.running.contains_key(&entry.id))
-            .filter(|entry| backoff::is_due(now, entry.next_run_at, entry.every()))
-            .collect();
+        let is_due = |entry: &&SourceEntry| backoff::is_due(now, entry.next_run_at, entry.every());
+        let mut due: Vec<&SourceEntry> = state.scheduled().filter(is_due).collect();
         due.sort_by_key(|entry| entry.next_run_at);
         due.into_iter().map(|entry| entry.id.clone()).collect()
     }
 
     /// Returns when the next source is due.
     fn next(&self) -> Option<Timestamp> {
-        let state = self.state();
-        let waiting = state
-            .entries
-            .values()
-            .filter(|entry| !entry.paused && !state.running.contains_key(&entry.id));
-        waiting.map(|entry| entry.next_run_at).min()
+        self.state().scheduled().map(|entry| entry.next_run_at).min()
     }
 }
 
 impl State {
+    /// Returns the sources that are neither paused nor running.
+    fn scheduled(&self) -> impl Iterator<Item = &SourceEntry> {
+        self.entries.values().filter(|it| !it.paused && !self.running.contains_key(&it.id))
+    }
+
     fn find(&self, name: &str) -> Result<&SourceEntry, SourceFault> {
         let found = self.entries.get(name);
         let found = found.or_else(|| self.entries.values().find(|entry| entry.address == name));

@@ -159,9 +159,8 @@ impl PublishGuard {
         mut plan: EditionPlan,
     ) -> Result<(UploadReport, Option<Position>), CommitError> {
         self.refuse_restricted(entry.as_ref(), dataset).await?;
-        let publisher = self.publisher.clone();
-        let plan = blocking(move || {
-            plan.comparison = publisher.compare_plan(&plan, Some(dataset))?;
+        let plan = self.blocking(move |this| {
+            plan.comparison = this.compare_plan(&plan, Some(dataset))?;
             Ok(plan)
         });
         let plan = plan.await?;
@@ -217,13 +216,13 @@ impl PublishGuard {
         let (file, language) = (&plan.file, plan.options.language);
         let mut editions = self.editions(dataset).await?;
         let is_new = file.enter(&mut editions)?;
-        let (files, hash) = (self.publisher.files.clone(), file.edition.file);
+        let hash = file.edition.file;
         let signed = editions.files.into_iter().find(|signed| signed.name == file.name);
-        let (was_intact, editions_with_findings) = blocking(move || {
-            let flagged = signed.map(|file| earlier_with_findings(&files, &file));
-            Ok((files.condition(&hash) == Condition::Intact, flagged.unwrap_or_default()))
-        })
-        .await?;
+        let checked = self.blocking(move |this| {
+            let flagged = signed.map(|file| earlier_with_findings(&this.files, &file));
+            Ok((this.files.condition(&hash) == Condition::Intact, flagged.unwrap_or_default()))
+        });
+        let (was_intact, editions_with_findings) = checked.await?;
         let mut more = UploadNotices::default();
         more.repaired = !(is_new || was_intact || plan.options.dry_run);
         more.warnings = plan.warnings();
@@ -258,9 +257,9 @@ impl PublishGuard {
             schemas: options.file.schemas,
             conforms_to: joining.iris,
         };
-        let (folder, upload) = (self.publisher.held.clone(), file.received.draft);
-        blocking(move || {
-            let held = folder.hold(held, upload.path()).map_err(PublishError::Disk)?;
+        let upload = file.received.draft;
+        self.blocking(move |this| {
+            let held = this.held.hold(held, upload.path())?;
             upload.forget();
             Ok(held)
         })
@@ -288,17 +287,17 @@ impl PublishGuard {
         let editions = (editions != signed).then(|| editions.statement());
         // The schemas come first, so that no node reads the new edition without them.
         let statements: Vec<_> = entry.into_iter().chain(schemas).chain(editions).collect();
-        let own_files = self.publisher.own_files.clone();
         let position = if statements.is_empty() {
-            let own_files = own_files.clone();
-            blocking(move || own_files.delete_unused(&own_files.update(&dataset, &intent)?))
-                .await?;
+            let tidy = move |Publisher { own_files, .. }: &Publisher| {
+                own_files.delete_unused(&own_files.update(&dataset, &intent)?)
+            };
+            self.blocking(tidy).await?;
             self.position().await?
         } else {
             Some(self.send_with(statements, intent).await?.position)
         };
         upload.forget();
-        blocking(move || own_files.drop_recovered(&dataset)).await?;
+        self.blocking(move |this| this.own_files.drop_recovered(&dataset)).await?;
         Ok(position)
     }
 }

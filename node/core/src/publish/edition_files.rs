@@ -15,6 +15,7 @@ use super::{PublishError, Publisher};
 use crate::files::cache::{CacheError, DatasetRef, FileCache, WAIT_MAX};
 use crate::files::tables::instructions;
 use crate::query::IndexError;
+use crate::tasks::blocking;
 
 /// An edition of a dataset's file.
 #[derive(Debug, Clone)]
@@ -133,8 +134,7 @@ impl EditionFiles {
         shared: &SharedEdition,
         index: usize,
     ) -> Result<TableFile, EditionError> {
-        let (this, wanted) = (self.clone(), shared.clone());
-        let how = blocking(move || this.instructions(&wanted)).await?;
+        let how = self.blocking(shared, Self::instructions).await?;
         let (_, table) = self.read(shared, how, index).await?;
         let outdated = || io::Error::other("the tables are outdated directly after they were read");
         found(shared, table)?.ok_or_else(|| outdated().into())
@@ -148,13 +148,12 @@ impl EditionFiles {
         index: usize,
     ) -> Result<(Files, StoredTable), EditionError> {
         let until = Instant::now() + WAIT_MAX;
-        let (this, wanted) = (self.clone(), shared.clone());
-        let files = match blocking(move || this.local_folder(&wanted)).await? {
+        let files = match self.blocking(shared, Self::local_folder).await? {
             Some(files) => files,
             None => Box::pin(self.obtain(shared)).await?,
         };
         let (stored, file, key) = (files.clone(), shared.edition.file, how.key());
-        let mut table = blocking(move || Ok(stored.table(&file, &key, index)?)).await?;
+        let mut table = blocking(move || stored.table(&file, &key, index)).await?;
         if matches!(table, StoredTable::Outdated) {
             let edition = (shared.name.as_str(), &shared.edition);
             let read = self.publisher.tables().read_again(&files, edition, how, index);
@@ -175,15 +174,14 @@ impl EditionFiles {
         };
         let SharedEdition { named, name, edition } = shared;
         let (file, bytes) = (edition.file, edition.bytes);
-        let (this, wanted) = (self.clone(), shared.clone());
-        let files = if let Some(files) = blocking(move || this.local_folder(&wanted)).await? {
+        let files = if let Some(files) = self.blocking(shared, Self::local_folder).await? {
             files
         } else {
             cache.open(*named, edition, u64::MAX).await?;
             cache.files().clone()
         };
         let (stored, copies, key) = (files.clone(), cache.files().clone(), how.key());
-        let unparsed = blocking(move || {
+        let unparsed = self.blocking(shared, move |_, _| {
             if !matches!(stored.peek_table(&file, &key, 0)?, StoredTable::Outdated) {
                 return Ok(None);
             }
@@ -199,10 +197,20 @@ impl EditionFiles {
         }
         blocking(move || {
             files.replace_tables(&file, &tables, &key, 0)?;
-            copies.shrink_to_budget(&file)?;
-            Ok(true)
+            copies.shrink_to_budget(&file)
         })
-        .await
+        .await?;
+        Ok(true)
+    }
+
+    /// Runs `work` for an edition on a blocking thread.
+    async fn blocking<T: Send + 'static>(
+        &self,
+        shared: &SharedEdition,
+        work: impl FnOnce(&Self, &SharedEdition) -> Result<T, EditionError> + Send + 'static,
+    ) -> Result<T, EditionError> {
+        let (this, shared) = (self.clone(), shared.clone());
+        blocking(move || Ok::<_, io::Error>(work(&this, &shared))).await?
     }
 
     fn instructions(&self, shared: &SharedEdition) -> Result<Instructions, EditionError> {
@@ -223,10 +231,4 @@ fn found(shared: &SharedEdition, table: StoredTable) -> Result<Option<TableFile>
         }
         StoredTable::Outdated => Ok(None),
     }
-}
-
-async fn blocking<T: Send + 'static>(
-    work: impl FnOnce() -> Result<T, EditionError> + Send + 'static,
-) -> Result<T, EditionError> {
-    tokio::task::spawn_blocking(work).await.map_err(io::Error::from)?
 }

@@ -8,10 +8,10 @@ use dela_protocol::api::{EditionReport, Extended, UploadNotices};
 use dela_protocol::edition::{DataFile, Edition, Editions};
 use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::limits::{EDITIONS_PER_FILE_MAX, FILES_PER_DATASET_MAX};
-use dela_protocol::record::{RecordKind, Statement};
+use dela_protocol::record::{Record, RecordKind, Statement};
 
 use super::own_files::{DatasetVisibility, hashes, restricts};
-use super::{PublishError, PublishGuard, Publisher, ReadFile, blocking};
+use super::{PublishError, PublishGuard, Publisher, ReadFile};
 use crate::files::uploads::Uploads;
 use crate::query::DatasetName;
 
@@ -31,9 +31,10 @@ impl Publisher {
 
     /// Returns whether access to one of the agency's datasets is restricted.
     pub async fn is_restricted(&self, dataset: EntityId) -> Result<bool, PublishError> {
-        let own_files = self.own_files.clone();
-        blocking(move || Ok(matches!(own_files.standing(&dataset)?, DatasetVisibility::Restricted)))
-            .await
+        self.blocking(move |this| {
+            Ok(matches!(this.own_files.standing(&dataset)?, DatasetVisibility::Restricted))
+        })
+        .await
     }
 
     pub(super) async fn refuse_restricted(&self, dataset: EntityId) -> Result<(), PublishError> {
@@ -42,8 +43,12 @@ impl Publisher {
 
     /// Resolves a name to the id of one of this agency's datasets. Fails for any other entry.
     pub async fn own_dataset(&self, name: DatasetName) -> Result<EntityId, PublishError> {
-        let index = self.index.clone();
-        let record = blocking(move || Ok(index.record(&index.own_first(name)?)?)).await?;
+        let find = |Self { index, .. }: &Self| Ok(index.record(&index.own_first(name)?)?);
+        self.own_dataset_id(&self.blocking(find).await?)
+    }
+
+    /// Returns the id of a record's entity. Fails unless it is one of this agency's datasets.
+    pub(super) fn own_dataset_id(&self, record: &Record) -> Result<EntityId, PublishError> {
         if record.agency() != self.index.own() {
             return Err(PublishError::NotOwn(record.entity()));
         }
@@ -70,9 +75,8 @@ impl PublishGuard {
 
     /// Stores a file among the agency's own, and returns the upload that it came from.
     pub(super) async fn store(&self, file: ReadFile) -> Result<Draft, PublishError> {
-        let files = self.publisher.files.clone();
-        blocking(move || {
-            files.keep(&file.received, &file.tables).map_err(PublishError::Disk)?;
+        self.blocking(move |this| {
+            this.files.keep(&file.received, &file.tables)?;
             Ok(file.received.draft)
         })
         .await
@@ -80,8 +84,8 @@ impl PublishGuard {
 
     /// Returns the published editions of a dataset's files.
     pub(super) async fn editions(&self, dataset: EntityId) -> Result<Editions, PublishError> {
-        let own_files = self.publisher.own_files.clone();
-        blocking(move || Ok(Editions { dataset, files: own_files.signed(&dataset)? })).await
+        self.blocking(move |this| Ok(Editions { dataset, files: this.own_files.signed(&dataset)? }))
+            .await
     }
 }
 

@@ -20,7 +20,7 @@ use tokio::time::sleep;
 
 use super::file_upkeep::is_whole;
 use super::own_files::{BadFile, Depth, FileCheck, RecoveryFailure};
-use super::{PublishError, Publisher, blocking};
+use super::{PublishError, Publisher};
 use crate::control::status::DriverStatus;
 use crate::files::cache::FileCache;
 
@@ -171,8 +171,7 @@ impl Publisher {
     async fn check_all(&self) -> Result<FileCheck, PublishError> {
         let mut left = usize::MAX;
         loop {
-            let own_files = self.own_files.clone();
-            let check = blocking(move || own_files.check(Depth::Step)).await?;
+            let check = self.blocking(move |this| this.own_files.check(Depth::Step)).await?;
             if check.unchecked == 0 || check.unchecked >= left {
                 return Ok(check);
             }
@@ -182,12 +181,12 @@ impl Publisher {
 
     /// Removes the cached copies that remain after a visitor's request has repaired a file.
     async fn remove_second_copies(&self, cache: &FileCache) -> Result<(), PublishError> {
-        let (files, copies) = (self.files.clone(), cache.files().clone());
+        let copies = cache.files().clone();
         let own = self.index.own().to_string();
-        blocking(move || {
-            let notes = copies.notes().map_err(PublishError::Disk)?.into_iter();
+        self.blocking(move |this| {
+            let notes = copies.notes()?.into_iter();
             let of_own = notes.filter(|(_, note)| note.starts_with(&own)).map(|(file, _)| file);
-            let repaired = of_own.filter(|file| files.condition(file) == Condition::Intact);
+            let repaired = of_own.filter(|file| this.files.condition(file) == Condition::Intact);
             copies.remove(&repaired.collect()).map_err(PublishError::Disk)
         })
         .await
@@ -204,9 +203,10 @@ impl Publisher {
             let summary = |live: &DriverStatus| (known.lacks_a_peer_of(live), live.last_change);
             let news = live.wait_for(is_news).await.map(|live| summary(&live));
             let Ok((false, last)) = news else { return };
-            let (index, since) = (self.index.clone(), known.last_change);
-            let has_offer = blocking(move || {
-                let changes = index.reader().changes_after(since, CHANGES_MAX).unwrap_or_default();
+            let since = known.last_change;
+            let has_offer = self.blocking(move |this| {
+                let changes =
+                    this.index.reader().changes_after(since, CHANGES_MAX).unwrap_or_default();
                 let has_offer = changes.iter().any(|it| it.entity == Offer::entity(&it.agency));
                 Ok(has_offer || changes.len() >= CHANGES_MAX)
             });

@@ -30,13 +30,13 @@ impl Publisher {
         name: &str,
         edition: &Edition,
     ) -> Result<bool, PublishError> {
-        let (own_files, files, hash) = (self.own_files.clone(), self.files.clone(), edition.file);
-        let found = blocking(move || {
-            if files.condition(&hash) == Condition::Intact {
+        let hash = edition.file;
+        let found = self.blocking(move |this| {
+            if this.files.condition(&hash) == Condition::Intact {
                 return Ok(None);
             }
-            let places = own_files.spare_copies(&hash).map_err(PublishError::Disk)?;
-            let mut copies = places.iter().filter_map(|path| files.receive_from(path).ok());
+            let places = this.own_files.spare_copies(&hash)?;
+            let mut copies = places.iter().filter_map(|path| this.files.receive_from(path).ok());
             Ok(copies.find(|copy| copy.file == hash))
         });
         // A concurrent repair may have taken the cached copy.
@@ -101,14 +101,13 @@ impl Publisher {
     ) -> Result<bool, PublishError> {
         // This takes the lock directly: a repair signs nothing, so it may run during a recovery.
         let lock = Arc::clone(&self.turn).lock_owned().await;
-        let (own_files, files) = (self.own_files.clone(), self.files.clone());
-        blocking(move || {
+        self.blocking(move |Self { own_files, files, .. }| {
             let _lock = lock;
             let is_public = matches!(own_files.standing(&dataset)?, DatasetVisibility::Public(_));
             if !(is_public && hashes(&own_files.signed(&dataset)?).contains(&received.file)) {
                 return Ok(false);
             }
-            files.keep(&received, &tables).map_err(PublishError::Disk)?;
+            files.keep(&received, &tables)?;
             own_files.drop_recovered(&dataset)?;
             // A disk that corrupts every write must cause a backoff, not a loop of repairs.
             if files.condition(&received.file) != Condition::Intact {
@@ -122,13 +121,12 @@ impl Publisher {
     }
 
     async fn is_intact(&self, hash: FileId) -> Result<bool, PublishError> {
-        let files = self.files.clone();
-        blocking(move || Ok(files.condition(&hash) == Condition::Intact)).await
+        self.blocking(move |this| Ok(this.files.condition(&hash) == Condition::Intact)).await
     }
 
     async fn is_signed(&self, dataset: EntityId, hash: FileId) -> Result<bool, PublishError> {
-        let own_files = self.own_files.clone();
-        blocking(move || Ok(hashes(&own_files.signed(&dataset)?).contains(&hash))).await
+        self.blocking(move |this| Ok(hashes(&this.own_files.signed(&dataset)?).contains(&hash)))
+            .await
     }
 }
 

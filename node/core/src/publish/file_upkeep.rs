@@ -52,13 +52,9 @@ impl Publisher {
                 },
                 |()| UPKEEP_EVERY,
             );
-            tokio::select! {
-                () = tokio::time::sleep(pause) => {}
-                changed = live.wait_for(|live| is_whole(live) != was_whole) => {
-                    if changed.is_err() {
-                        return;
-                    }
-                }
+            let changed = live.wait_for(|live| is_whole(live) != was_whole);
+            if matches!(tokio::time::timeout(pause, changed).await, Ok(Err(_))) {
+                return;
             }
         }
     }
@@ -76,8 +72,7 @@ impl Publisher {
             own_files.secure_restricted()
         });
         let withdrawals: Vec<_> = restricted.await?.iter().map(withdraw_editions).collect();
-        let publisher = self.clone();
-        blocking(move || publisher.purge_trash()).await?;
+        self.blocking(Self::purge_trash).await?;
         if !withdrawals.is_empty() {
             tracing::warn!(
                 datasets = withdrawals.len(),

@@ -6,7 +6,7 @@ use dela_protocol::id::{EntityId, FileId};
 use dela_tables::{PARTIAL_TABLE, Refusal, Sentence, Warning};
 
 use super::in_language;
-use super::messages::finding;
+use super::messages::{finding, localised};
 
 /// How many datasets get a warning of each kind. The report's own fields list them all.
 const WARNED_MAX: usize = 100;
@@ -24,16 +24,11 @@ fn kept(dataset: &DatasetFiles, language: Language) -> Finding {
     finding(
         "kept-for-files",
         &dataset.id.to_string(),
-        match language {
-            Language::Swedish => {
-                format!("”{title}” saknas i katalogen men behålls, eftersom den har filer: {files}")
-            }
-            Language::English => {
-                format!(
-                    "\"{title}\" is not in the input but is kept, because it has files: {files}"
-                )
-            }
-        },
+        localised(
+            language,
+            format!("”{title}” saknas i katalogen men behålls, eftersom den har filer: {files}"),
+            format!("\"{title}\" is not in the input but is kept, because it has files: {files}"),
+        ),
         words("en uppladdad fil kan vara den enda kopian", "an uploaded file may be the only copy"),
         words(
             "återkalla datamängden för sig, eller importera med --withdraw-files",
@@ -133,10 +128,11 @@ pub fn table_warning(name: &str, source: &str, warning: &Warning, language: Lang
 /// Returns the warning that a file has no table, with the reason.
 pub(super) fn no_table(name: &str, refusal: &Refusal, language: Language) -> Finding {
     let reason = in_language(&refusal.message, language);
-    let message = match language {
-        Language::Swedish => format!("{name} har ingen tabell: {reason}"),
-        Language::English => format!("{name} has no table: {reason}"),
-    };
+    let message = localised(
+        language,
+        format!("{name} har ingen tabell: {reason}"),
+        format!("{name} has no table: {reason}"),
+    );
     let remedy = words("filen kan hämtas som den är", "the file can still be downloaded");
     let finding = finding("no-table", name, message, words("", ""), remedy, language);
     let hint = refusal.hint.as_ref().map(|hint| in_language(hint, language));
@@ -153,14 +149,11 @@ pub(super) fn earlier_findings(
     let remedy = finding(
         "earlier-edition-has-findings",
         name,
-        match language {
-            Language::Swedish => {
-                format!("en tidigare utgåva av {name} hade anmärkningar och är fortfarande öppen")
-            }
-            Language::English => {
-                format!("an earlier edition of {name} had privacy findings and is still public")
-            }
-        },
+        localised(
+            language,
+            format!("en tidigare utgåva av {name} hade anmärkningar och är fortfarande öppen"),
+            format!("an earlier edition of {name} had privacy findings and is still public"),
+        ),
         words(
             "tidigare utgåvor går att ladda ner även efter att filen har ersatts",
             "earlier editions can be downloaded after a file is replaced",

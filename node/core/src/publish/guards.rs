@@ -6,10 +6,12 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::{fs, io};
 
-use dela_os::state_file::{self, StateFileError};
+use dela_os::state_file;
 use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::time::Timestamp;
 use serde::{Deserialize, Serialize};
+
+use super::dataset_state;
 
 const FORM: &str = "dela guard 1";
 
@@ -56,23 +58,14 @@ pub(super) struct Guards(pub(super) PathBuf);
 impl Guards {
     pub(super) fn read(&self, dataset: &EntityId) -> io::Result<Guard> {
         let path = self.0.join(dataset.to_string());
-        match state_file::read(&path, FORM) {
-            Ok(guard) => Ok(guard),
-            Err(StateFileError::System(error)) if error.kind() == io::ErrorKind::NotFound => {
-                Ok(Guard::default())
-            }
-            Err(StateFileError::System(error)) if error.kind() != io::ErrorKind::InvalidData => {
-                Err(error)
-            }
-            Err(error) => {
-                tracing::warn!(
-                    path = %path.display(), %error,
-                    "a dataset's guard is damaged; uploads with a sharp change will be held"
-                );
-                let settings = GuardSettings { holds_uploads: true, may_shrink: false };
-                Ok(Guard { settings, ..Guard::default() })
-            }
-        }
+        dataset_state::read(&path, FORM, |error| {
+            tracing::warn!(
+                path = %path.display(), %error,
+                "a dataset's guard is damaged; uploads with a sharp change will be held"
+            );
+            let settings = GuardSettings { holds_uploads: true, may_shrink: false };
+            Guard { settings, ..Guard::default() }
+        })
     }
 
     /// Changes the guard of a dataset. The caller holds the publishing lock.
@@ -92,18 +85,5 @@ impl Guards {
             fs::create_dir_all(&self.0)?;
             state_file::write(&path, FORM, &guard)
         }
-    }
-
-    /// Returns the datasets whose guard is not the default.
-    pub(super) fn datasets(&self) -> io::Result<Vec<EntityId>> {
-        let entries = match fs::read_dir(&self.0) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
-            entries => entries?,
-        };
-        let mut datasets = Vec::new();
-        for entry in entries {
-            datasets.extend(entry?.file_name().to_string_lossy().parse::<EntityId>().ok());
-        }
-        Ok(datasets)
     }
 }

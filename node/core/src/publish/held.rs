@@ -15,7 +15,7 @@ use super::concerns::{self, Intended, Shape};
 use super::guards::{Baseline, GuardSettings};
 use super::{
     CommitError, Concern, EditionOptions, EditionPlan, EditionSource, FileOptions, PublishError,
-    Publisher, Submitter, UploadReport, blocking, title_of,
+    Publisher, Submitter, UploadReport, blocking, dataset_state, title_of,
 };
 use crate::files::cache::DatasetRef;
 use crate::files::tables::edition_schema;
@@ -100,10 +100,10 @@ impl Publisher {
     /// Lists the held editions, and then the unreviewed changes. Reads the disk.
     #[doc(hidden)]
     pub fn pending_editions(&self) -> Result<Vec<PendingEdition>, PublishError> {
-        let held = self.held.all().map_err(PublishError::Disk)?;
+        let held = self.held.all()?;
         let mut all: Vec<_> = held.into_iter().map(PendingEdition::Held).collect();
-        for dataset in self.guards.datasets().map_err(PublishError::Disk)? {
-            let guard = self.guards.read(&dataset).map_err(PublishError::Disk)?;
+        for dataset in dataset_state::datasets(&self.guards.0)? {
+            let guard = self.guards.read(&dataset)?;
             for file in self.own_files.signed(&dataset)? {
                 let doubtful = guard.doubtful.get(&file.name);
                 if let Some(baseline) = doubtful.and_then(|it| it.baseline.as_ref()) {
@@ -184,8 +184,7 @@ impl Publisher {
     /// Finds a pending edition by its id.
     #[doc(hidden)]
     pub async fn pending_edition(&self, id: &str) -> Result<PendingEdition, CommitError> {
-        let publisher = self.clone();
-        let all = blocking(move || publisher.pending_editions()).await?;
+        let all = self.blocking(Self::pending_editions).await?;
         let found = all.into_iter().find(|pending| pending.id() == id);
         found.ok_or_else(|| CommitError::NotPending(id.to_owned()))
     }
@@ -316,7 +315,7 @@ impl Publisher {
     /// Returns how sharp changes in a dataset's files are treated. Reads the disk.
     #[doc(hidden)]
     pub fn guard_settings(&self, dataset: &EntityId) -> Result<GuardSettings, PublishError> {
-        Ok(self.guards.read(dataset).map_err(PublishError::Disk)?.settings)
+        Ok(self.guards.read(dataset)?.settings)
     }
 
     /// Changes the settings that are given, and returns all.
@@ -343,8 +342,8 @@ impl Publisher {
         &self,
         work: impl FnOnce(&Self) -> std::io::Result<T> + Send + 'static,
     ) -> Result<T, PublishError> {
-        let (_lock, publisher) = (self.lock().await, self.clone());
-        blocking(move || work(&publisher).map_err(PublishError::Disk)).await
+        let _lock = self.lock().await;
+        self.blocking(move |this| work(this).map_err(PublishError::Disk)).await
     }
 }
 

@@ -3,10 +3,12 @@
 //! Invariant: the result is a warning that never stops a publication and never repeats the number.
 
 use dela_catalogue::language::{Language, words};
-use dela_protocol::api::{Finding, Severity};
+use dela_protocol::api::Finding;
 use dela_protocol::description::{Description, LiteralKind, Object};
 use dela_protocol::record::Statement;
 use dela_tables::{has_identity_number, mask_identity_numbers};
+
+use super::messages;
 
 /// The name of the rule in API responses.
 pub const RULE: &str = "personal-identity-number";
@@ -24,26 +26,19 @@ pub fn warning(description: &Description, language: Language) -> Option<Finding>
 
 /// Returns the warning about an identity number in one property of an entry.
 pub(super) fn finding(subject: &str, property: &str, language: Language) -> Finding {
-    let text = |swedish, english| words(swedish, english).text(language).to_owned();
-    Finding {
-        severity: Severity::Warning,
-        rule: RULE.to_owned(),
-        subject: mask_identity_numbers(subject),
-        path: Some(mask_identity_numbers(property)),
-        line: None,
-        message: text(
-            "texten innehåller ett personnummer",
-            "the text contains a personal identity number",
-        ),
-        why: text(
-            "allt som publiceras är offentligt och kopieras till andra",
-            "everything that is published is public and is copied to other nodes",
-        ),
-        remedy: text(
-            "ta bort numret om det inte ska vara offentligt",
-            "remove the number unless it is meant to be public",
-        ),
-    }
+    let message =
+        words("texten innehåller ett personnummer", "the text contains a personal identity number");
+    let why = words(
+        "allt som publiceras är offentligt och kopieras till andra",
+        "everything that is published is public and is copied to other nodes",
+    );
+    let remedy = words(
+        "ta bort numret om det inte ska vara offentligt",
+        "remove the number unless it is meant to be public",
+    );
+    let (subject, message) = (mask_identity_numbers(subject), message.text(language).to_owned());
+    let finding = messages::finding(RULE, &subject, message, why, remedy, language);
+    Finding { path: Some(mask_identity_numbers(property)), ..finding }
 }
 
 /// Returns the warnings for the entries of an import.

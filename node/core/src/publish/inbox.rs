@@ -15,8 +15,8 @@ use core::net::IpAddr;
 use core::time::Duration;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::{fs, io};
 
 use data_encoding::HEXLOWER;
@@ -24,8 +24,11 @@ use dela_os::{atomic_file, clock};
 use dela_protocol::id::EntityId;
 use dela_protocol::note::NoteKind;
 use dela_protocol::time::Timestamp;
+use parking_lot::{Mutex, MutexGuard};
 use serde::{Deserialize, Serialize};
 use tokio_util::sync::CancellationToken;
+
+use crate::tasks;
 
 /// The maximum number of pending submissions: more than staff read in a week.
 const WAITING_MAX: usize = 200;
@@ -283,23 +286,15 @@ impl Inbox {
 
     /// Deletes expired submissions once a day, until `stop` is cancelled.
     pub async fn tidy(self, stop: CancellationToken) {
-        let mut days = tokio::time::interval(Duration::from_secs(DAY));
-        loop {
-            tokio::select! {
-                () = stop.cancelled() => return,
-                _ = days.tick() => {
-                    let inbox = self.clone();
-                    let tidied = move || inbox.delete_expired(&mut inbox.letters(), clock::now());
-                    if tokio::task::spawn_blocking(tidied).await.is_err() {
-                        return;
-                    }
-                }
-            }
-        }
+        let step = move || {
+            self.delete_expired(&mut self.letters(), clock::now());
+            Duration::from_secs(DAY)
+        };
+        tasks::repeat(&stop, step).await;
     }
 
     fn letters(&self) -> MutexGuard<'_, BTreeMap<LetterId, Received>> {
-        self.inner.letters.lock().unwrap_or_else(PoisonError::into_inner)
+        self.inner.letters.lock()
     }
 
     fn path(&self, id: &str) -> PathBuf {

@@ -13,8 +13,8 @@ use dela_catalogue::reading::Reading;
 use dela_protocol::api::DatasetKind;
 use dela_protocol::record::RecordKind;
 
-use super::{PublishError, Publisher, blocking, default_publisher, title_of};
-use crate::query::{Index, IndexError, dataset_kind};
+use super::{PublishError, Publisher, default_publisher, title_of};
+use crate::query::{Index, IndexError, dataset_kind, description};
 use crate::sandbox::ReadError;
 
 /// Returns the agency's datasets, services, series and catalogues, hidden ones included.
@@ -22,11 +22,9 @@ fn entries(index: &Index) -> Result<Vec<Entry>, IndexError> {
     let mut entries = Vec::new();
     for record in index.reader().records(&index.own()) {
         let record = record?;
-        let (kind, entity) = (record.kind(), record.entity());
+        let kind = record.kind();
         if dataset_kind(kind).is_some_and(|kind| kind != DatasetKind::Note) {
-            let description =
-                record.description().map_err(|source| IndexError::Unreadable { entity, source })?;
-            entries.extend(description.map(|description| Entry { kind, description }));
+            entries.extend(description(&record)?.map(|description| Entry { kind, description }));
         }
     }
     Ok(entries)
@@ -43,10 +41,8 @@ impl Publisher {
         if !inventory::has_rows(&reading) {
             return Ok(reading);
         }
-        let index = self.index.clone();
-        blocking(move || {
-            let published =
-                Published::new(index.own(), default_publisher(&index)?, entries(&index)?);
+        self.blocking(move |Self { index, .. }| {
+            let published = Published::new(index.own(), default_publisher(index)?, entries(index)?);
             let merged = inventory::merge(&reading, &published, options);
             Ok(Arc::new(merged.map_err(ReadError::Unreadable)?))
         })

@@ -10,7 +10,7 @@ use dela_protocol::id::{EntityId, FileId};
 
 use super::editions::without_files;
 use super::own_files::{FileIntent, hashes};
-use super::{CommitError, EditionPlan, PublishError, Publisher, blocking};
+use super::{CommitError, EditionPlan, PublishError, Publisher};
 
 /// A file that was fetched from a link.
 #[derive(Debug, Clone)]
@@ -33,8 +33,7 @@ pub(crate) enum Supplier {
 impl Publisher {
     /// Returns the origin of the newest edition under a link's file name.
     pub(crate) async fn supplier(&self, linked: LinkedFile) -> Result<Supplier, PublishError> {
-        let own_files = self.own_files.clone();
-        blocking(move || {
+        self.blocking(move |Self { own_files, .. }| {
             let file =
                 own_files.signed(&linked.dataset)?.into_iter().find(|it| it.name == linked.name);
             let Some(newest) = file.as_ref().and_then(DataFile::newest) else {
@@ -77,12 +76,12 @@ impl Publisher {
         dataset: EntityId,
         name: &str,
     ) -> Result<u64, PublishError> {
-        let (index, files, name) = (self.index.clone(), self.files.clone(), name.to_owned());
-        blocking(move || {
-            let editions = index.signed_editions(&index.own(), &dataset)?;
+        let name = name.to_owned();
+        self.blocking(move |this| {
+            let editions = this.index.signed_editions(&this.index.own(), &dataset)?;
             let shared = editions.into_iter().flat_map(|editions| editions.files);
             let editions = shared.filter(|file| file.name == name).flat_map(|file| file.editions);
-            Ok(editions.map(|edition| files.bytes_of(&edition.file)).sum())
+            Ok(editions.map(|edition| this.files.bytes_of(&edition.file)).sum())
         })
         .await
     }
@@ -105,8 +104,7 @@ impl Publisher {
             let retired: Vec<DataFile> =
                 editions.files.extract_if(.., |file| names.contains(&file.name)).collect();
             intent.released.extend(hashes(&retired));
-            let own_files = self.own_files.clone();
-            blocking(move || own_files.trash_unlinked(&dataset, retired)).await?;
+            self.blocking(move |this| this.own_files.trash_unlinked(&dataset, retired)).await?;
             statements.push(without_files(&editions));
         }
         if statements.is_empty() {

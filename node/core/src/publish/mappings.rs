@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use dela_protocol::id::EntityId;
 use dela_tables::schema::{ColumnSchema, Dialect, Status, TableSchema};
 
-use super::{PublishError, Publisher, ReadFile, blocking};
+use super::{PublishError, Publisher, ReadFile};
 use crate::files::cache::DatasetRef;
 use crate::files::tables::edition_schema;
 use crate::sandbox::MISFIT;
@@ -31,15 +31,14 @@ impl Publisher {
         let is_open =
             |main: &&TableSchema| main.status != Status::Confirmed && !tables.iter().any(is_misfit);
         let Some(main) = tables.first().filter(is_open).cloned() else { return Ok(None) };
-        let (index, own_files) = (self.index.clone(), self.own_files.clone());
-        blocking(move || {
-            let named = DatasetRef { agency: index.own(), dataset };
-            let mut files = own_files.signed(&dataset)?;
+        self.blocking(move |this| {
+            let named = DatasetRef { agency: this.index.own(), dataset };
+            let mut files = this.own_files.signed(&dataset)?;
             files.retain(|file| previous.as_ref().is_none_or(|name| *name == file.name));
             files.sort_by_key(|file| Reverse(file.newest().map(|edition| edition.issued_at)));
             for file in &files {
                 let Some(edition) = file.newest() else { continue };
-                let signed = edition_schema(&index, named, &file.name, &edition.file)?;
+                let signed = edition_schema(&this.index, named, &file.name, &edition.file)?;
                 let Some(old) = signed.and_then(|it| it.tables.into_iter().next()) else {
                     continue;
                 };

@@ -12,13 +12,14 @@ pub(super) fn shrink(shrink: &PublishError, language: Language) -> Option<Findin
     let warning = finding(
         "shrink",
         words("filen", "the file").text(language),
-        match language {
-            Language::Swedish => format!(
+        localised(
+            language,
+            format!(
                 "filen har {after} datamängder och {before} är publicerade: {withdrawn} skulle \
                  återkallas, och importen skulle avvisas"
             ),
-            Language::English => format!("{shrink}: the import would be refused"),
-        },
+            format!("{shrink}: the import would be refused"),
+        ),
         words(
             "en källa som bara svarar med hälften ska inte återkalla den andra hälften",
             "an incomplete export must not withdraw the datasets that it omits",
@@ -37,17 +38,14 @@ pub(super) fn kept(source: &str, iri: &str, language: Language) -> Finding {
     finding(
         "kept-by-source",
         iri,
-        match language {
-            Language::Swedish => {
-                format!("posten kommer från källan {source}, som kommer att skriva över ändringen")
-            }
-            Language::English => {
-                format!(
-                    "the entry is harvested from the source {source}, which will overwrite this \
-                     change"
-                )
-            }
-        },
+        localised(
+            language,
+            format!("posten kommer från källan {source}, som kommer att skriva över ändringen"),
+            format!(
+                "the entry is harvested from the source {source}, which will overwrite this \
+                 change"
+            ),
+        ),
         words(
             "det som ändras för hand gäller bara tills källan läses nästa gång",
             "manual changes last only until the source is next harvested",
@@ -65,16 +63,11 @@ pub(super) fn left_to_sources(entries: u64, language: Language) -> Finding {
     finding(
         "kept-by-source",
         words("filen", "the file").text(language),
-        match language {
-            Language::Swedish => {
-                format!("{entries} av dess poster kommer från en källa och förblir som de är där")
-            }
-            Language::English => {
-                format!(
-                    "{entries} of its entries are harvested from a source and are left unchanged"
-                )
-            }
-        },
+        localised(
+            language,
+            format!("{entries} av dess poster kommer från en källa och förblir som de är där"),
+            format!("{entries} of its entries are harvested from a source and are left unchanged"),
+        ),
         words(
             "bara en kan bestämma över en post, annars ändrar den ena vad den andra har gjort",
             "an entry is managed in one place only, so that updates do not overwrite each other",
@@ -106,4 +99,9 @@ pub(super) fn finding(
         why: why.text(language).to_owned(),
         remedy: remedy.text(language).to_owned(),
     }
+}
+
+/// Returns the message that is in `language`.
+pub(super) fn localised(language: Language, swedish: String, english: String) -> String {
+    if language == Language::Swedish { swedish } else { english }
 }

@@ -14,7 +14,7 @@ use dela_protocol::id::EntityId;
 use dela_protocol::note::Note;
 use dela_protocol::record::{RecordKind, Statement};
 
-use super::{PublishError, Publisher, blocking, identity_numbers, plan, refused_form};
+use super::{PublishError, Publisher, identity_numbers, plan, refused_form};
 use crate::query::Index;
 
 /// The report of a note, with its warnings.
@@ -28,15 +28,14 @@ impl Publisher {
         new: NewNote,
         dry_run: bool,
     ) -> Result<NoteOutcome, PublishError> {
-        let index = self.index.clone();
-        let (mut report, description) = blocking(move || plan_note(new, &index)).await?;
+        let (mut report, description) =
+            self.blocking(move |this| plan_note(new, &this.index)).await?;
         let mut more = NoteWarnings::default();
         more.warnings.extend(identity_numbers::warning(&description, Language::English));
         if !dry_run && report.change.is_some() {
             let options = CheckOptions::default();
-            let kind = RecordKind::Note;
-            let published = self.publish_description(kind, description, options, None).await?;
-            report.change = published.change;
+            let published = self.publish_entry(RecordKind::Note, description, options, None);
+            report.change = Box::pin(published).await?.change;
         }
         Ok(Extended { base: report, more })
     }
@@ -51,7 +50,7 @@ fn plan_note(mut new: NewNote, index: &Index) -> Result<(NoteReport, Description
     let own = index.own();
     let mut note = compose::note(&new, &own).map_err(|error| refused_form(&error))?;
     let id = EntityId::of(&own, &note.iri);
-    let held = index.reader().newest(&id).map_err(crate::query::IndexError::from)?;
+    let held = index.reader().newest(&id)?;
     let held = held.filter(|record| record.kind() != RecordKind::Withdrawal);
     if held.as_ref().is_some_and(|record| record.kind() != RecordKind::Note) {
         return Err(PublishError::Dataset {

@@ -11,7 +11,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use dela_catalogue::vocabulary::is_restricted;
 use dela_files::{Condition, Files};
@@ -20,9 +20,10 @@ use dela_protocol::description::Description;
 use dela_protocol::edition::{DataFile, Editions};
 use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::record::{Record, RecordKind};
+use parking_lot::Mutex;
 
-use super::PublishError;
-use crate::query::{Index, IndexError};
+use super::{PublishError, dataset_state};
+use crate::query::{Index, IndexError, decoded};
 
 mod check;
 mod damage;
@@ -116,8 +117,7 @@ impl OwnFiles {
         for record in self.index.reader().records(&self.index.own()) {
             let record = record?;
             if record.kind() == RecordKind::Editions {
-                let mut editions = Editions::decode(record.body())
-                    .map_err(|source| IndexError::Unreadable { entity: record.entity(), source })?;
+                let mut editions = decoded(&record, Editions::decode(record.body()))?;
                 if let Some(removals) = self.index.reader().removals().of(&record.agency()) {
                     removals.strip(&mut editions);
                 }
@@ -133,7 +133,7 @@ impl OwnFiles {
         if signed.is_empty() {
             return Ok(Vec::new());
         }
-        let before = self.manifests.read(dataset).map_err(PublishError::Disk)?;
+        let before = self.manifests.read(dataset)?;
         Ok(self.manifest_of(dataset, signed, &before).uploaded())
     }
 
@@ -143,7 +143,7 @@ impl OwnFiles {
         dataset: &EntityId,
         file: &FileId,
     ) -> Result<bool, PublishError> {
-        Ok(self.manifests.read(dataset).map_err(PublishError::Disk)?.linked.contains(file))
+        Ok(self.manifests.read(dataset)?.linked.contains(file))
     }
 
     /// Puts files whose links are gone into the trash, before their records are withdrawn.
@@ -189,7 +189,7 @@ impl OwnFiles {
         intent: &FileIntent,
     ) -> Result<BTreeSet<FileId>, PublishError> {
         self.forget_check();
-        let stored = self.manifests.read(dataset).map_err(PublishError::Disk)?;
+        let stored = self.manifests.read(dataset)?;
         let signed = self.manifest_of(dataset, self.signed(dataset)?, &stored);
         let mut before = stored.clone();
         let standing = self.standing(dataset)?;
@@ -210,20 +210,17 @@ impl OwnFiles {
             before.files.extend(signed.files);
             before.linked.extend(signed.linked);
             if reason == TrashReason::Restricted {
-                let record = self.index.reader().newest(dataset).map_err(IndexError::from)?;
+                let record = self.index.reader().newest(dataset)?;
                 before.description = record.map(|it| data_encoding::BASE64.encode(it.body()));
             }
             Manifest::default()
         };
-        let store = || {
-            self.trash_lost(dataset, &before, &after, &intent.released, reason)?;
-            if after != stored {
-                self.manifests.write(dataset, &after)?;
-                self.damage.track(hashes(&after.files));
-            }
-            Ok(&hashes(&before.files) - &hashes(&after.files))
-        };
-        store().map_err(PublishError::Disk)
+        self.trash_lost(dataset, &before, &after, &intent.released, reason)?;
+        if after != stored {
+            self.manifests.write(dataset, &after)?;
+            self.damage.track(hashes(&after.files));
+        }
+        Ok(&hashes(&before.files) - &hashes(&after.files))
     }
 
     fn trash_lost(
@@ -264,8 +261,8 @@ impl OwnFiles {
                 used.extend(hashes(&files));
             }
         }
-        for dataset in self.manifests.datasets().map_err(PublishError::Disk)? {
-            used.extend(hashes(&self.manifests.read(&dataset).map_err(PublishError::Disk)?.files));
+        for dataset in dataset_state::datasets(&self.manifests.0)? {
+            used.extend(hashes(&self.manifests.read(&dataset)?.files));
         }
         Ok(used)
     }
@@ -287,20 +284,17 @@ impl OwnFiles {
     /// Updates every manifest, and moves files that nothing names to the trash. The agency's
     /// catalogue must be complete.
     pub(crate) fn update_all(&self) -> Result<(), PublishError> {
-        let mut datasets = self.manifests.datasets().map_err(PublishError::Disk)?;
+        let mut datasets = dataset_state::datasets(&self.manifests.0)?;
         datasets.extend(self.all_signed()?.into_keys());
         let mut lost = BTreeSet::new();
         for dataset in &datasets {
             lost.extend(self.update(dataset, &FileIntent::default())?);
         }
-        let unused = &self.files.all().map_err(PublishError::Disk)? - &self.in_use()?;
-        let move_away = || {
-            for orphan in &unused - &lost {
-                self.trash.add(&self.files, &[orphan], None, TrashReason::Unlisted)?;
-            }
-            self.files.remove(&unused)
-        };
-        move_away().map_err(PublishError::Disk)
+        let unused = &self.files.all()? - &self.in_use()?;
+        for orphan in &unused - &lost {
+            self.trash.add(&self.files, &[orphan], None, TrashReason::Unlisted)?;
+        }
+        Ok(self.files.remove(&unused)?)
     }
 
     /// Deletes the trash entries that a dataset shares again, intact and with every edition.
@@ -308,10 +302,10 @@ impl OwnFiles {
         let shared = hashes(&self.signed(dataset)?);
         let is_back =
             |one: &FileId| shared.contains(one) && self.files.condition(one) == Condition::Intact;
-        for entry in self.trash.entries().map_err(PublishError::Disk)? {
+        for entry in self.trash.entries()? {
             let is_of_it = entry.origin().is_none_or(|origin| origin.dataset == *dataset);
             if is_of_it && entry.editions.iter().all(is_back) {
-                entry.delete().map_err(PublishError::Disk)?;
+                entry.delete()?;
             }
         }
         self.forget_check();

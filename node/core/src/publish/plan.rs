@@ -18,7 +18,7 @@ use dela_protocol::record::{RecordKind, Statement};
 use super::shares::SourceEntities;
 use super::transaction::ends_files;
 use super::{LISTED_MAX, PublishError, Publisher, description_of, kind_of};
-use crate::query::{Index, IndexError, dataset_kind};
+use crate::query::{Index, IndexError, dataset_kind, description};
 
 /// An import that keeps less than this percentage of the published datasets is probably truncated
 /// or the wrong file. Real catalogues lose a few percent at a time.
@@ -114,18 +114,16 @@ fn count(kinds: impl Iterator<Item = RecordKind>) -> u64 {
 
 /// The statements that turn the published entries into the desired ones, with their counts.
 #[derive(Debug, Default)]
-pub(super) struct ImportPlan {
+pub(crate) struct ImportPlan {
+    pub(super) statements: Vec<Statement>,
+    /// The report on the input and its changes.
+    pub(crate) report: ImportReport,
+    /// The effects on uploaded files.
+    pub(crate) files: ImportFiles,
     /// The number of entries that were skipped because a source owns them.
-    pub(super) left: u64,
+    pub(crate) left: u64,
     /// The number of new entries that are held back.
-    pub(super) held_back: u64,
-    statements: Vec<Statement>,
-    changes: Vec<Change>,
-    pub(super) files: ImportFiles,
-    unchanged: u64,
-    created: u64,
-    changed: u64,
-    withdrawn: u64,
+    pub(crate) held_back: u64,
     datasets_before: u64,
     datasets_after: u64,
     datasets_lost: u64,
@@ -140,11 +138,23 @@ impl ImportPlan {
         reading: &Reading,
         part: &ImportScope,
         publisher: &Publisher,
+        dry_run: bool,
     ) -> Result<Self, PublishError> {
         let own = publisher.index.own();
         let mut gone = held.0.clone();
         gone.retain(|id, _| !part.left.contains(id));
+        let (read, changes) = (reading.account.report.clone(), Vec::new());
+        let (created, changed, withdrawn, unchanged) = (0, 0, 0, 0);
         let mut plan = Self {
+            report: ImportReport {
+                dry_run,
+                created,
+                changed,
+                withdrawn,
+                unchanged,
+                changes,
+                ..read
+            },
             datasets_before: count(gone.values().map(|(kind, _)| *kind)),
             entries_before: gone.len(),
             ..Self::default()
@@ -163,7 +173,7 @@ impl ImportPlan {
             plan.entries_after += 1;
             plan.datasets_after += u64::from(entry.kind == RecordKind::Dataset);
             if known.is_some_and(|known| known == (entry.kind, blake3::hash(&entry.body))) {
-                plan.unchanged += 1;
+                plan.report.unchanged += 1;
                 continue;
             }
             let change = if known.is_some() { ChangeKind::Changed } else { ChangeKind::Created };
@@ -190,12 +200,8 @@ impl ImportPlan {
         publisher: &Publisher,
     ) -> Result<(), PublishError> {
         for (id, (kind, _)) in gone {
-            let record = publisher.index.reader().newest(&id).map_err(IndexError::from)?;
-            let Some(record) = record else { continue };
-            let description = record
-                .description()
-                .map_err(|source| IndexError::Unreadable { entity: id, source })?;
-            let Some(description) = description else { continue };
+            let Some(record) = publisher.index.reader().newest(&id)? else { continue };
+            let Some(description) = description(&record)? else { continue };
             let files = publisher.own_files.uploaded(&id)?;
             if !files.is_empty() {
                 let named = DatasetFiles::new(id, title_of(&description), files);
@@ -220,13 +226,13 @@ impl ImportPlan {
         about: impl FnOnce() -> (RecordKind, Description),
     ) {
         *match change {
-            ChangeKind::Created => &mut self.created,
-            ChangeKind::Changed => &mut self.changed,
-            ChangeKind::Withdrawn => &mut self.withdrawn,
+            ChangeKind::Created => &mut self.report.created,
+            ChangeKind::Changed => &mut self.report.changed,
+            ChangeKind::Withdrawn => &mut self.report.withdrawn,
         } += 1;
-        if self.changes.len() < LISTED_MAX {
+        if self.report.changes.len() < LISTED_MAX {
             let (kind, description) = about();
-            self.changes.push(Change {
+            self.report.changes.push(Change {
                 change,
                 kind: kind_of(kind),
                 id,
@@ -247,25 +253,6 @@ impl ImportPlan {
             return Err(PublishError::Shrink { before, after, withdrawn: self.datasets_lost });
         }
         Ok(())
-    }
-
-    /// Returns the statements to sign, and the parser's report `read` with the plan's changes
-    /// added.
-    pub(super) fn into_report(
-        self,
-        read: &ImportReport,
-        dry_run: bool,
-    ) -> (Vec<Statement>, ImportReport) {
-        let report = ImportReport {
-            dry_run,
-            created: self.created,
-            changed: self.changed,
-            withdrawn: self.withdrawn,
-            unchanged: self.unchanged,
-            changes: self.changes,
-            ..read.clone()
-        };
-        (self.statements, report)
     }
 }
 

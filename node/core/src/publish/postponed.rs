@@ -13,14 +13,16 @@ use core::time::Duration;
 use std::fs::File;
 use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use dela_catalogue::language::Language;
 use dela_os::atomic_file;
 use dela_protocol::id::EntityId;
 use dela_protocol::time::Timestamp;
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use tokio::sync::Notify;
+use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
 use super::{PublishError, Publisher};
@@ -117,13 +119,9 @@ impl Withdrawals {
         Self { inner: Arc::new(inner) }
     }
 
-    fn waiting(&self) -> MutexGuard<'_, Vec<Postponed>> {
-        self.inner.waiting.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Returns the pending withdrawals, in the order of their requests.
     pub fn list(&self) -> Vec<Postponed> {
-        self.waiting().clone()
+        self.inner.waiting.lock().clone()
     }
 
     /// Schedules the withdrawal of an entry for the end of the undo period. Writes to the disk.
@@ -202,7 +200,7 @@ impl Withdrawals {
 
     fn take_due(&self, now: Timestamp) -> Vec<Postponed> {
         let mut due = Vec::new();
-        for one in self.waiting().iter_mut() {
+        for one in self.inner.waiting.lock().iter_mut() {
             if matches!(one.state, PostponedState::Due(at) if at <= now) {
                 one.state = PostponedState::Signing;
                 due.push(one.clone());
@@ -217,7 +215,7 @@ impl Withdrawals {
         let withdrawals = self.clone();
         let written = tokio::task::spawn_blocking(move || {
             // The lock is held during the write, to exclude concurrent changes.
-            let mut waiting = withdrawals.waiting();
+            let mut waiting = withdrawals.inner.waiting.lock();
             match state {
                 None => waiting.retain(|one| one.id != id),
                 Some(state) => {
@@ -247,11 +245,7 @@ impl Withdrawals {
             });
             // The wait is capped, so that a change of the clock is noticed soon.
             let wait = next.min().map_or(UNDO_WITHIN, |at| at.since(clock()).min(UNDO_WITHIN));
-            tokio::select! {
-                () = stop.cancelled() => {}
-                () = self.inner.changed.notified() => {}
-                () = tokio::time::sleep(wait) => {}
-            }
+            stop.run_until_cancelled(timeout(wait, self.inner.changed.notified())).await;
         }
     }
 
@@ -260,7 +254,7 @@ impl Withdrawals {
         &self,
         change: impl FnOnce(&mut Vec<Postponed>) -> Result<(), PostponeError>,
     ) -> Result<(), PostponeError> {
-        let mut waiting = self.waiting();
+        let mut waiting = self.inner.waiting.lock();
         let mut changed = waiting.clone();
         change(&mut changed)?;
         write(&self.inner.file, &changed)?;

@@ -12,7 +12,7 @@ use super::concerns::{self, Intended, Shape};
 use super::content_kind::ContentKind;
 use super::guards::{Baseline, DoubtfulFile};
 use super::specifications::Joining;
-use super::{Concern, ConcernKind, FileOptions, PublishError, Publisher, ReadFile, blocking};
+use super::{Concern, ConcernKind, FileOptions, PublishError, Publisher, ReadFile};
 
 /// The bytes of an edition.
 #[derive(Debug)]
@@ -176,12 +176,11 @@ impl Publisher {
     ) -> Result<EditionPlan, PublishError> {
         let names = options.conforms_to.clone();
         let joining = self.plan_joining(options.dataset, names, options.language).await?;
-        let publisher = self.clone();
-        blocking(move || {
-            let content = ContentKind::of_file(file.received.draft.path());
-            let (content, hash) = (content.map_err(PublishError::Disk)?, file.edition.file);
+        self.blocking(move |this| {
+            let content = ContentKind::of_file(file.received.draft.path())?;
+            let hash = file.edition.file;
             let mut is_linked = options.submitter == Submitter::Link;
-            if is_submitted && publisher.is_removed_as_personal_data(&hash) {
+            if is_submitted && this.is_removed_as_personal_data(&hash) {
                 file.contents.findings.insert(0, concerns::removed_before());
                 // Holding such bytes would store them again.
                 if is_linked {
@@ -191,13 +190,13 @@ impl Publisher {
             }
             if let Some(dataset) = options.dataset {
                 // Held bytes keep their origin, however they are submitted again.
-                let held = publisher.held.find(&dataset, &file.name);
+                let held = this.held.find(&dataset, &file.name);
                 if let Some(held) = held.filter(|held| held.edition == hash) {
                     is_linked |= held.is_linked;
                     options.is_paged |= held.is_paged;
                 }
                 // A new reading of a page is still a page.
-                let signed = publisher.signed_schemas(dataset, &file.name, &hash)?;
+                let signed = this.signed_schemas(dataset, &file.name, &hash)?;
                 if let Some(message) = (Shape { outlines: &[], schemas: &signed }).partial() {
                     file.mark_partial(message.clone());
                 }
@@ -216,7 +215,7 @@ impl Publisher {
                 is_submitted,
                 is_linked,
             };
-            plan.comparison = publisher.compare_plan(&plan, dataset)?;
+            plan.comparison = this.compare_plan(&plan, dataset)?;
             Ok(plan)
         })
         .await
@@ -242,7 +241,7 @@ impl Publisher {
             return Ok(result);
         };
         result.is_same = newest.file == file.edition.file;
-        let guard = self.guards.read(&dataset).map_err(PublishError::Disk)?;
+        let guard = self.guards.read(&dataset)?;
         result.holds_uploads = guard.settings.holds_uploads;
         result.doubtful = guard.doubtful.get(name).cloned();
         if result.is_same || !plan.is_submitted {
@@ -287,15 +286,15 @@ impl Publisher {
         name: &str,
         hash: FileId,
     ) -> Result<ReadFile, PublishError> {
-        let (publisher, wanted) = (self.clone(), name.to_owned());
-        let (media_type, mut schemas) = blocking(move || {
-            let files = publisher.own_files.signed(&dataset)?.into_iter();
+        let wanted = name.to_owned();
+        let found = self.blocking(move |this| {
+            let files = this.own_files.signed(&dataset)?.into_iter();
             let mut editions = files.filter(|it| it.name == wanted).flat_map(|it| it.editions);
             let missing = || PublishError::NoFile(format!("{wanted}, edition {hash}"));
             let edition = editions.find(|edition| edition.file == hash).ok_or_else(missing)?;
-            Ok((edition.media_type, publisher.signed_schemas(dataset, &wanted, &hash)?))
-        })
-        .await?;
+            Ok((edition.media_type, this.signed_schemas(dataset, &wanted, &hash)?))
+        });
+        let (media_type, mut schemas) = found.await?;
         schemas.retain(|schema| schema.status == Status::Confirmed);
         let options = FileOptions { schemas: Some(schemas), replaces: None };
         let received = self.stored_bytes(name, hash).await?;

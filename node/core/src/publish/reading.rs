@@ -263,10 +263,9 @@ impl Publisher {
         name: &str,
         hash: FileId,
     ) -> Result<Received, PublishError> {
-        let files = self.files.clone();
-        let stored = blocking(move || {
-            let path = files.find(&hash);
-            path.map(|path| files.receive_from(&path)).transpose().map_err(PublishError::Disk)
+        let stored = self.blocking(move |this| {
+            let path = this.files.find(&hash);
+            path.map(|path| this.files.receive_from(&path)).transpose().map_err(PublishError::Disk)
         });
         stored.await?.filter(|received| received.file == hash).ok_or_else(|| {
             PublishError::Dataset {
@@ -335,17 +334,17 @@ impl Publisher {
         name: &str,
     ) -> Result<Option<PreviousEdition>, PublishError> {
         let Some(dataset) = dataset else { return Ok(None) };
-        let (index, own_files, name) =
-            (self.index.clone(), self.own_files.clone(), name.to_owned());
-        blocking(move || {
-            let named = DatasetRef { agency: index.own(), dataset };
-            let file = own_files.signed(&dataset)?.into_iter().find(|file| file.name == name);
+        let name = name.to_owned();
+        self.blocking(move |this| {
+            let named = DatasetRef { agency: this.index.own(), dataset };
+            let file = this.own_files.signed(&dataset)?.into_iter().find(|file| file.name == name);
             let Some(edition) = file.as_ref().and_then(DataFile::newest).cloned() else {
                 return Ok(None);
             };
-            let how = instructions(&index, named, &name, &edition)?;
+            let how = instructions(&this.index, named, &name, &edition)?;
             // An edition that did not fit is skipped, since the next one may fit again.
-            let signed = file_schemas(&index, named, &name)?.into_iter().flat_map(|it| it.editions);
+            let signed =
+                file_schemas(&this.index, named, &name)?.into_iter().flat_map(|it| it.editions);
             let signed = signed.filter_map(|(_, json)| EditionSchema::decode(&json));
             let confirmed = signed.map(EditionSchema::confirmed).find(|all| !all.is_empty());
             Ok(Some(PreviousEdition {

@@ -19,7 +19,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::{
     EditionOptions, EditionPlan, EditionSource, FileOptions, ImportRequest, PublishError,
-    Publisher, ReadFile, RemovalRequest, Submitter, UploadPolicy, UploadReport, blocking,
+    Publisher, ReadFile, RemovalRequest, Submitter, UploadPolicy, UploadReport,
 };
 use crate::files::uploads::UploadId;
 use crate::query::DatasetName;
@@ -110,8 +110,7 @@ impl Publisher {
         name: &str,
         media_type: Option<&str>,
     ) -> Result<ReadFile, PublishError> {
-        let uploads = self.uploads.clone();
-        let received = blocking(move || Ok(uploads.whole(&upload)?)).await?;
+        let received = self.blocking(move |this| Ok(this.uploads.whole(&upload)?)).await?;
         self.read(received, name, media_type).await
     }
 
@@ -121,8 +120,7 @@ impl Publisher {
         upload: UploadId,
         new: NewEdition,
     ) -> Result<EditionReport, PublishError> {
-        let uploads = self.uploads.clone();
-        self.put(blocking(move || Ok(uploads.whole(&upload)?)).await?, new).await
+        self.put(self.blocking(move |this| Ok(this.uploads.whole(&upload)?)).await?, new).await
     }
 
     /// Shares a file.

@@ -51,9 +51,9 @@ impl Publisher {
     /// Removes a file or one of its editions from every node.
     #[doc(hidden)]
     pub async fn remove(&self, request: RemovalRequest) -> Result<RemovalReport, PublishError> {
-        let (turn, publisher) = (self.lock().await, self.clone());
+        let turn = self.lock().await;
         let is_personal_data = request.is_personal_data;
-        let chosen = blocking(move || publisher.choose(&request)).await?;
+        let chosen = self.blocking(move |this| this.choose(&request)).await?;
         turn.remove(chosen, is_personal_data).await
     }
 
@@ -121,8 +121,7 @@ impl Publisher {
         let (state, links) = (self.index.links().clone(), links.to_vec());
         blocking(move || {
             for link in links {
-                let resumed = state.update_file(&link.dataset, &link.name, |it| it.resume(now()));
-                resumed.map_err(PublishError::Disk)?;
+                state.update_file(&link.dataset, &link.name, |it| it.resume(now()))?;
             }
             state.refresh();
             Ok(())
@@ -159,7 +158,7 @@ impl Publisher {
         for (dataset, files) in self.own_files.all_signed()? {
             shared.extend(files.iter().flat_map(|file| placed(dataset, file)));
         }
-        let entries = self.own_files.trash().entries().map_err(PublishError::Disk)?;
+        let entries = self.own_files.trash().entries()?;
         let trashed: Vec<Placed> = entries.iter().flat_map(trashed_editions).collect();
         let mut chosen: Vec<Placed> = shared.iter().filter(|it| is_named(it)).cloned().collect();
         if chosen.is_empty() || *is_personal_data {
@@ -181,9 +180,7 @@ impl Publisher {
     fn dataset_to_remove_from(&self, name: DatasetName) -> Result<EntityId, PublishError> {
         let own = self.index.own();
         match self.index.record(&self.index.own_first(name)?) {
-            Ok(record) if record.agency() != own => Err(PublishError::NotOwn(record.entity())),
-            Ok(record) if record.kind() == RecordKind::Dataset => Ok(record.entity()),
-            Ok(record) => Err(PublishError::NoDataset(record.entity())),
+            Ok(record) => self.own_dataset_id(&record),
             Err(IndexError::Withdrawn { iri, .. } | IndexError::Hidden { iri, .. }) => {
                 Ok(EntityId::of(&own, &iri))
             }
@@ -222,7 +219,7 @@ impl Publisher {
         }
         // While the catalogue is incomplete, a record that shares the bytes may be missing.
         if !self.is_incomplete() {
-            self.files.remove(&unused).map_err(PublishError::Disk)?;
+            self.files.remove(&unused)?;
         }
         for (.., edition) in chosen {
             if let Ok(upload) = format!("{}-{}", edition.file, edition.bytes).parse() {

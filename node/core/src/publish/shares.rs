@@ -7,9 +7,10 @@
 //!   has it.
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::Arc;
 
 use dela_protocol::id::EntityId;
+use parking_lot::RwLock;
 
 /// The entries that each source owns, in the order in which the sources were added. Clones share
 /// their state.
@@ -27,7 +28,7 @@ struct Share {
 impl Shares {
     /// Sets the entries that a source owns. An unknown source is added as the newest.
     pub fn set(&self, source: &str, entities: Arc<BTreeSet<EntityId>>) {
-        let mut of = self.of.write().unwrap_or_else(PoisonError::into_inner);
+        let mut of = self.of.write();
         match of.iter_mut().find(|share| share.source == source) {
             Some(share) => share.entities = entities,
             None => of.push(Share { source: source.to_owned(), entities }),
@@ -36,13 +37,13 @@ impl Shares {
 
     /// Removes a source. Its entries then count as published manually.
     pub fn remove(&self, source: &str) {
-        let mut of = self.of.write().unwrap_or_else(PoisonError::into_inner);
+        let mut of = self.of.write();
         of.retain(|share| share.source != source);
     }
 
     /// Returns the source that provides an entity's description: the oldest one that owns it.
     pub fn keeper(&self, entity: &EntityId) -> Option<String> {
-        let of = self.of.read().unwrap_or_else(PoisonError::into_inner);
+        let of = self.of.read();
         let share = of.iter().find(|share| share.entities.contains(entity))?;
         Some(share.source.clone())
     }
@@ -67,7 +68,7 @@ impl Shares {
     }
 
     fn matching(&self, mut wanted: impl FnMut(&Share) -> bool) -> Vec<Arc<BTreeSet<EntityId>>> {
-        let of = self.of.read().unwrap_or_else(PoisonError::into_inner);
+        let of = self.of.read();
         of.iter().filter(|share| wanted(share)).map(|share| Arc::clone(&share.entities)).collect()
     }
 }

@@ -22,9 +22,9 @@ use dela_tables::specification::{Definition, iri_key};
 use oxiri::Iri;
 
 use super::messages::finding;
-use super::{PublishError, Publisher, blocking, identity_numbers, plan};
+use super::{PublishError, Publisher, identity_numbers, plan};
 use crate::query::specifications::{Specification, SpecificationError};
-use crate::query::{Index, IndexError};
+use crate::query::{Index, IndexError, printable};
 
 mod joining;
 mod leaving;
@@ -69,8 +69,8 @@ impl Publisher {
         language: Language,
     ) -> Result<AddedSpecification, PublishError> {
         let turn = self.turn().await?;
-        let index = self.index.clone();
-        let (statement, added) = blocking(move || prepare(&draft, &index, language)).await?;
+        let (statement, added) =
+            self.blocking(move |this| prepare(&draft, &this.index, language)).await?;
         if added.change.is_some() {
             turn.send(vec![statement]).await?;
         }
@@ -104,9 +104,8 @@ impl Publisher {
         reason: &str,
     ) -> Result<PublishReport, PublishError> {
         let turn = self.turn().await?;
-        let (index, own) = (self.index.clone(), self.index.own());
-        let record =
-            blocking(move || Ok(index.reader().newest_of(&own, &id).map_err(IndexError::from)?));
+        let own = self.index.own();
+        let record = self.blocking(move |this| Ok(this.index.reader().newest_of(&own, &id)?));
         let body = record.await?.and_then(|record| record.specification());
         let body = body.ok_or(PublishError::NotOwn(id))?;
         let iri = body.iri(&own);
@@ -128,8 +127,8 @@ impl Publisher {
         report: &mut ImportReport,
     ) -> Result<(), PublishError> {
         let turn = self.turn().await?;
-        let (index, own) = (self.index.clone(), self.index.own());
-        let bodies = blocking(move || Ok(own_bodies(&index)?)).await?;
+        let own = self.index.own();
+        let bodies = self.blocking(move |this| Ok(own_bodies(&this.index)?)).await?;
         if !report.dry_run && !bodies.is_empty() {
             let reason = "the agency has withdrawn everything that it published";
             let all = bodies.iter().map(|body| Statement::withdraw(&body.iri(&own), reason));
@@ -222,7 +221,7 @@ fn body_of(draft: &SpecificationDraft, own: &AgencyId) -> Result<SpecificationBo
 /// Parses a typed IRI as an absolute one, adding `https://` if the user left it out.
 fn absolute_iri(typed: &str) -> Result<String, PublishError> {
     Iri::parse(address_meant(typed)).map(Iri::into_inner).map_err(|_| {
-        let shown: String = typed.chars().filter(|c| !c.is_control()).take(200).collect();
+        let shown = printable(typed, 200);
         refused(
             format!("`{shown}` is not an absolute IRI"),
             "give one IRI without spaces, such as https://example.org/specifications/beaches/1.0",

@@ -20,6 +20,6 @@ pub fn refuse_errors(findings: &[Finding], profile: Profile) -> Result<(), Publi
     if listed.is_empty() {
         return Ok(());
     }
-    let errors = u64::try_from(errors.count()).unwrap_or(u64::MAX);
+    let errors = errors.count() as u64;
     Err(PublishError::Faulty { errors, profile, findings: listed })
 }

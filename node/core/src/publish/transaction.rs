@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use dela_catalogue::reading::Reading;
-use dela_protocol::api::{Extended, ImportFiles, ImportReport};
+use dela_protocol::api::Extended;
 use dela_protocol::edition::Editions;
 use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::record::{Position, RecordKind, Statement};
@@ -15,7 +15,7 @@ use tokio::sync::{OwnedMutexGuard, oneshot};
 
 use super::own_files::{FileIntent, restricts};
 use super::plan::{Held, ImportPlan, ImportScope, Withdraw, is_marked};
-use super::{ImportOutcome, PublishError, Publisher, blocking, schemas};
+use super::{ImportOutcome, PublishError, Publisher, schemas};
 use crate::control::command::{Command, Published};
 
 /// Holds the publishing lock until it is dropped.
@@ -23,22 +23,6 @@ use crate::control::command::{Command, Published};
 pub(crate) struct PublishGuard {
     pub(super) publisher: Publisher,
     _turn: OwnedMutexGuard<()>,
-}
-
-/// The statements to sign, with their report.
-#[derive(Debug)]
-pub(crate) struct PlannedPublication {
-    pub(super) statements: Vec<Statement>,
-    /// The report on the input and its changes.
-    pub(crate) report: ImportReport,
-    /// Its effects on uploaded files.
-    pub(crate) files: ImportFiles,
-    /// The number of entries that were skipped because a source owns them.
-    pub(crate) left: u64,
-    /// How many new entries are held back.
-    pub(crate) held_back: u64,
-    /// An error if the publication shrinks the catalogue suspiciously.
-    pub(super) shrinks: Result<(), PublishError>,
 }
 
 impl Publisher {
@@ -56,10 +40,17 @@ impl Publisher {
 }
 
 impl PublishGuard {
+    /// Runs `work` with the publisher on a blocking thread.
+    pub(super) async fn blocking<T: Send + 'static>(
+        &self,
+        work: impl FnOnce(&Publisher) -> Result<T, PublishError> + Send + 'static,
+    ) -> Result<T, PublishError> {
+        self.publisher.blocking(work).await
+    }
+
     /// Reads the agency's published entries.
     pub(crate) async fn held(&self) -> Result<Held, PublishError> {
-        let index = self.publisher.index.clone();
-        blocking(move || Ok(Held::of(&index)?)).await
+        self.blocking(move |this| Ok(Held::of(&this.index)?)).await
     }
 
     /// Plans the changes that make a part of the catalogue match `reading`. An incomplete reading
@@ -70,28 +61,19 @@ impl PublishGuard {
         reading: Arc<Reading>,
         mut part: ImportScope,
         dry_run: bool,
-    ) -> Result<PlannedPublication, PublishError> {
-        let publisher = self.publisher.clone();
+    ) -> Result<ImportPlan, PublishError> {
         if reading.account.is_incomplete() {
             part.withdraw = Withdraw::These(BTreeSet::new());
         }
-        blocking(move || {
-            let plan = ImportPlan::new(&held, &reading, &part, &publisher)?;
-            let shrinks = plan.refuse_shrink();
-            let (left, held_back) = (plan.left, plan.held_back);
-            let files = plan.files.clone();
-            let (statements, report) = plan.into_report(&reading.account.report, dry_run);
-            Ok(PlannedPublication { statements, report, files, left, held_back, shrinks })
-        })
-        .await
+        self.blocking(move |this| ImportPlan::new(&held, &reading, &part, this, dry_run)).await
     }
 
     /// Signs a planned publication, unless it is a dry run, and returns its report.
     pub(crate) async fn carry_out(
         &self,
-        planned: PlannedPublication,
+        planned: ImportPlan,
     ) -> Result<ImportOutcome, PublishError> {
-        let PlannedPublication { statements, mut report, files, .. } = planned;
+        let ImportPlan { statements, mut report, files, .. } = planned;
         report.position = if report.dry_run || statements.is_empty() {
             self.position().await?
         } else {
@@ -111,9 +93,9 @@ impl PublishGuard {
         statements: Vec<Statement>,
         intent: FileIntent,
     ) -> Result<Published, PublishError> {
-        let publisher = self.publisher.clone();
         let before = FileIntent { released: intent.released.clone(), ..FileIntent::default() };
-        let prepared = blocking(move || PreparedPublication::new(&publisher, statements, &before));
+        let prepared =
+            self.blocking(move |this| PreparedPublication::new(this, statements, &before));
         let PreparedPublication { statements, datasets, mut lost, is_redescribed } =
             prepared.await?;
         let (reply, answer) = oneshot::channel();
@@ -124,12 +106,11 @@ impl PublishGuard {
             self.publisher.index.links().refresh();
         }
         if !datasets.is_empty() {
-            let own_files = self.publisher.own_files.clone();
-            blocking(move || {
+            self.blocking(move |this| {
                 for dataset in &datasets {
-                    lost.extend(own_files.update(dataset, &intent)?);
+                    lost.extend(this.own_files.update(dataset, &intent)?);
                 }
-                own_files.delete_unused(&lost)
+                this.own_files.delete_unused(&lost)
             })
             .await?;
         }
@@ -138,8 +119,7 @@ impl PublishGuard {
 
     /// Returns the position of the agency's head, or `None` if it has not published.
     pub(super) async fn position(&self) -> Result<Option<Position>, PublishError> {
-        let index = self.publisher.index.clone();
-        blocking(move || Ok(index.own_position()?)).await
+        self.blocking(move |this| Ok(this.index.own_position()?)).await
     }
 }
 

@@ -65,7 +65,7 @@ pub struct RecoverRequest {
 impl Publisher {
     /// Lists the trash. Reads the disk.
     pub fn trash(&self) -> Result<TrashList, PublishError> {
-        let entries = self.own_files.trash().entries().map_err(PublishError::Disk)?;
+        let entries = self.own_files.trash().entries()?;
         let mut views = Vec::new();
         for entry in &entries {
             let mut view = entry.view();
@@ -127,11 +127,10 @@ impl Publisher {
             Some(name) => Some(self.trashed(name).await?),
             None => None,
         };
-        let own_files = self.own_files.clone();
-        let (views, removed) = blocking(move || {
+        let deleted = self.blocking(move |Self { own_files, .. }| {
             let entries = only.map_or_else(|| own_files.trash().entries(), |one| Ok(vec![one]));
             let (mut views, mut removed) = (Vec::new(), Vec::new());
-            for entry in entries.map_err(PublishError::Disk)? {
+            for entry in entries? {
                 let view = entry.view();
                 if let ("withdrawn" | "restricted", Some(dataset)) = (&*view.reason, view.dataset) {
                     // Editions that are shared again must stay.
@@ -139,13 +138,13 @@ impl Publisher {
                     let editions = trashed_editions(&entry).into_iter();
                     removed.extend(editions.filter(|(.., one)| !shared.contains(&one.file)));
                 }
-                entry.delete().map_err(PublishError::Disk)?;
+                entry.delete()?;
                 views.push(view);
             }
             own_files.forget_check();
             Ok((views, removed))
-        })
-        .await?;
+        });
+        let (views, removed) = deleted.await?;
         // An incomplete catalogue does not show which editions are shared again.
         if self.refuse_while_recovering().is_ok() {
             turn.sign_removals(removed).await?;
@@ -161,8 +160,7 @@ impl Publisher {
         request: RecoverRequest,
     ) -> Result<UploadReport, TrashError> {
         let turn = self.turn().await?;
-        let publisher = self.clone();
-        blocking(move || publisher.purge_trash()).await?;
+        self.blocking(Self::purge_trash).await?;
         let entry = self.trashed(name).await?;
         if !request.anyway && entry.editions.iter().any(|it| self.is_removed_as_personal_data(it)) {
             return Err(TrashError::PersonalData);
@@ -199,10 +197,9 @@ impl Publisher {
         }
         let statements = description.into_iter().chain(schemas).chain([editions.statement()]);
         turn.send(statements.collect()).await?;
-        let own_files = self.own_files.clone();
-        blocking(move || {
-            entry.delete().map_err(PublishError::Disk)?;
-            own_files.forget_check();
+        self.blocking(move |this| {
+            entry.delete()?;
+            this.own_files.forget_check();
             Ok(())
         })
         .await?;
@@ -219,8 +216,7 @@ impl Publisher {
             return Ok((self.own_dataset(named).await?, None));
         }
         let dataset = entry.origin().ok_or(TrashError::UnknownOrigin)?.dataset;
-        let own_files = self.own_files.clone();
-        match blocking(move || Ok(own_files.standing(&dataset)?)).await? {
+        match self.blocking(move |this| Ok(this.own_files.standing(&dataset)?)).await? {
             DatasetVisibility::Public(_) | DatasetVisibility::Restricted => Ok((dataset, None)),
             DatasetVisibility::Withdrawn | DatasetVisibility::Unknown => {
                 let description = entry.origin().and_then(TrashOrigin::description);
@@ -239,9 +235,8 @@ impl Publisher {
     ) -> Result<Vec<ReadFile>, TrashError> {
         let mut all = Vec::new();
         for hash in &entry.editions {
-            let (files, path) = (self.files.clone(), entry.path(hash));
-            let received = blocking(move || files.receive_from(&path).map_err(PublishError::Disk));
-            let received = received.await?;
+            let path = entry.path(hash);
+            let received = self.blocking(move |this| Ok(this.files.receive_from(&path)?)).await?;
             if received.file != *hash {
                 return Err(TrashError::Damaged(entry.path(hash)));
             }

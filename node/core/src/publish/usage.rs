@@ -8,7 +8,7 @@ use dela_protocol::counts::{Counts, Uses};
 use dela_protocol::id::EntityId;
 use dela_protocol::record::{RecordKind, Statement};
 
-use super::{PublishError, Publisher, blocking};
+use super::{PublishError, Publisher};
 use crate::query::months::months_before;
 
 /// How many months stay published: one year, and the previous one for comparison.
@@ -27,12 +27,10 @@ impl Publisher {
             return Ok(());
         }
         let turn = self.turn().await?;
-        let index = self.index.clone();
-        let statements = blocking(move || {
+        let statements = self.blocking(move |this| {
             let is_published = |month: &str| {
-                let entity = EntityId::of(&index.own(), &Counts::iri(month));
-                let newest =
-                    index.reader().newest(&entity).map_err(crate::query::IndexError::from)?;
+                let entity = EntityId::of(&this.index.own(), &Counts::iri(month));
+                let newest = this.index.reader().newest(&entity)?;
                 Ok::<_, PublishError>(newest.is_some_and(|one| one.kind() == RecordKind::Counts))
             };
             if is_published(&counts.month)? {

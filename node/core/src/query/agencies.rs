@@ -3,10 +3,11 @@
 
 use core::cmp::Reverse;
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use data_encoding::HEXLOWER;
 use dela_os::clock::now;
+use dela_protocol::CodecError;
 use dela_protocol::agency::profile_iri;
 use dela_protocol::api::{
     AgencyKeys, AgencyList, AgencyProfile, AgencySort, AgencyState, AgencySummary, DatasetKind,
@@ -22,8 +23,9 @@ use dela_protocol::record::{Position, Record, RecordKind};
 use dela_protocol::time::Timestamp;
 use dela_search::{Filters, Term, kind_name};
 use dela_store::Reader;
+use parking_lot::Mutex;
 
-use super::{DatasetName, Described, Index, IndexError, SearchRequest};
+use super::{DatasetName, Described, Index, IndexError, SearchRequest, page_of_agencies};
 
 /// The name and other details from an agency's profile record.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -84,6 +86,12 @@ impl Index {
         profile_in(&self.parts.reader, agency)
     }
 
+    /// Returns an agency's name. Fails if the agency is unknown or not shown on this node.
+    pub(super) fn agency_name(&self, agency: &AgencyId) -> Result<String, IndexError> {
+        self.catalogue(agency)?;
+        Ok(self.profile(agency)?.name)
+    }
+
     /// Returns the ten digits of the organisation number in an agency's profile.
     pub(crate) fn profile_number(&self, agency: &AgencyId) -> Result<Option<String>, IndexError> {
         let iri = profile_iri(agency);
@@ -99,17 +107,13 @@ impl Index {
     pub(super) fn profile_of(&self, catalogue: &Catalogue) -> Result<Profile, IndexError> {
         let agency = catalogue.id();
         let at = (catalogue.cursor, catalogue.checked, catalogue.set.digest());
+        if let Some((version, profile)) = self.caches.profiles.lock().get(&agency)
+            && *version == at
         {
-            let kept = self.profiles.lock().unwrap_or_else(PoisonError::into_inner);
-            if let Some((of, profile)) = kept.get(&agency)
-                && *of == at
-            {
-                return Ok(profile.clone());
-            }
+            return Ok(profile.clone());
         }
         let profile = self.profile(&agency)?;
-        let mut kept = self.profiles.lock().unwrap_or_else(PoisonError::into_inner);
-        kept.insert(agency, (at, profile.clone()));
+        self.caches.profiles.lock().insert(agency, (at, profile.clone()));
         Ok(profile)
     }
 
@@ -120,45 +124,25 @@ impl Index {
         for catalogue in self.catalogues() {
             let state = self.state_of(&catalogue);
             if request.state.is_empty() || request.state.contains(&state) {
-                let profile = self.profile_of(&catalogue)?;
-                found.push((
-                    profile.name.to_lowercase(),
-                    catalogue.id(),
-                    profile,
-                    catalogue,
-                    state,
-                ));
+                found.push((catalogue.id(), self.profile_of(&catalogue)?, catalogue, state));
             }
         }
-        found.sort_by(|a, b| (&a.0, a.1).cmp(&(&b.0, b.1)));
+        found.sort_by_cached_key(|(id, profile, ..)| (profile.name.to_lowercase(), *id));
         let tallies = self.parts.search.tallies().map_err(IndexError::Search)?;
         let datasets = |id: &AgencyId| tallies.of(Some(id)).map_or(0, |tally| tally.datasets);
         let confirmed =
             |catalogue: &Catalogue| catalogue.head.as_ref().map(|head| head.commitment().issued_at);
         match request.sort {
             AgencySort::Name => {}
-            AgencySort::Datasets => found.sort_by_key(|(_, id, ..)| Reverse(datasets(id))),
-            AgencySort::Confirmed => found.sort_by_key(|found| Reverse(confirmed(&found.3))),
-            AgencySort::State => found.sort_by_key(|found| Reverse(found.4)),
+            AgencySort::Datasets => found.sort_by_key(|(id, ..)| Reverse(datasets(id))),
+            AgencySort::Confirmed => found.sort_by_key(|(_, _, it, _)| Reverse(confirmed(it))),
+            AgencySort::State => found.sort_by_key(|(.., state)| Reverse(*state)),
         }
-        let start = match request.after {
-            None => 0,
-            Some(after) => {
-                let place = found.iter().position(|(_, id, ..)| *id == after);
-                place.ok_or(IndexError::BadCursor)? + 1
-            }
-        };
-        let more = found.len() > start.saturating_add(request.limit);
-        let agencies: Vec<AgencySummary> = found
-            .into_iter()
-            .skip(start)
-            .take(request.limit)
-            .map(|(_, id, profile, catalogue, state)| {
-                self.summary_of(profile, &catalogue, state, datasets(&id))
-            })
-            .collect();
-        let next = agencies.last().filter(|_| more).map(|agency| agency.id.to_string());
-        Ok(AgencyList { agencies, next })
+        let (page, next) = page_of_agencies(found, |(id, ..)| *id, request.after, request.limit)?;
+        let agencies = page.into_iter().map(|(id, profile, catalogue, state)| {
+            self.summary_of(profile, &catalogue, state, datasets(&id))
+        });
+        Ok(AgencyList { agencies: agencies.collect(), next })
     }
 
     /// Returns the agencies that have or have had a fork, ordered by name.
@@ -220,8 +204,7 @@ impl Index {
 
     /// Returns an agency's catalogue. Fails if the agency is unknown or not shown on this node.
     pub(super) fn catalogue(&self, agency: &AgencyId) -> Result<Arc<Catalogue>, IndexError> {
-        let found = self.shown_catalogue(agency);
-        let Some(found) = found else {
+        let Some(found) = self.shown_catalogue(agency) else {
             self.ensure_recovered()?;
             return Err(IndexError::NoAgency(agency.to_string()));
         };
@@ -324,10 +307,13 @@ pub(super) fn profile_in(reader: &Reader, agency: &AgencyId) -> Result<Profile, 
 }
 
 /// Decodes the description in a stored record.
-pub(super) fn description(record: &Record) -> Result<Option<Description>, IndexError> {
-    record
-        .description()
-        .map_err(|source| IndexError::Unreadable { entity: record.entity(), source })
+pub(crate) fn description(record: &Record) -> Result<Option<Description>, IndexError> {
+    decoded(record, record.description())
+}
+
+/// Converts the result of decoding a stored record, so that an error names the record's entity.
+pub(crate) fn decoded<T>(record: &Record, result: Result<T, CodecError>) -> Result<T, IndexError> {
+    result.map_err(|source| IndexError::Unreadable { entity: record.entity(), source })
 }
 
 /// Returns how complete and current a catalogue is.

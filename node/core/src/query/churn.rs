@@ -82,7 +82,7 @@ impl Index {
             points.push((Some(id), with_churn(state, churn)));
         }
         let federation = HistoryPoint {
-            agencies: Some(u64::try_from(catalogues.len()).unwrap_or(u64::MAX)),
+            agencies: Some(catalogues.len() as u64),
             records: Some(catalogues.iter().map(|catalogue| catalogue.live_count).sum()),
             ..point(date, &self.tally(None)?)
         };

@@ -26,7 +26,7 @@ use dela_search::{
 use dela_store::{Reader, Version};
 
 use super::agencies::{description, is_stale};
-use super::{Index, IndexError};
+use super::{Index, IndexError, decoded, printable};
 
 /// The shortest accepted id prefix, which is the length shown in tables.
 const PREFIX_DIGITS_MIN: usize = 8;
@@ -66,7 +66,7 @@ impl FromStr for DatasetName {
         if is_hex && (PREFIX_DIGITS_MIN..EntityId::BYTES * 2).contains(&digits.len()) {
             return Ok(Self::Prefix(digits));
         }
-        Err(IndexError::BadName(text.chars().filter(|c| !c.is_control()).take(80).collect()))
+        Err(IndexError::BadName(printable(text, 80)))
     }
 }
 
@@ -207,7 +207,7 @@ impl Index {
         for record in self.records_about(iri)? {
             datasets.extend(self.hit(&record, &mut contexts)?);
         }
-        let total = u64::try_from(datasets.len()).unwrap_or(u64::MAX);
+        let total = datasets.len() as u64;
         Ok(SearchPage {
             total,
             with_all_words: None,
@@ -235,7 +235,7 @@ impl Index {
         let Some(summary) = summary(record, &resource, &context, editions.as_ref()) else {
             return Err(IndexError::NotFound(shown(name)));
         };
-        let triples = u64::try_from(description.triples().count()).unwrap_or(u64::MAX);
+        let triples = description.triples().count() as u64;
         let related = self.related(record, &resource)?;
         let earlier = self.parts.reader.versions(record)?.into_iter();
         let earlier = earlier.map(|Version { position, issued_at, record }| EarlierVersion {
@@ -300,8 +300,7 @@ impl Index {
             return Err(IndexError::NotFound(shown(name)));
         };
         if record.kind() == RecordKind::Withdrawal {
-            let Withdrawal { iri, reason } = Withdrawal::decode(record.body())
-                .map_err(|source| IndexError::Unreadable { entity: record.entity(), source })?;
+            let Withdrawal { iri, reason } = decoded(&record, Withdrawal::decode(record.body()))?;
             return Err(IndexError::Withdrawn { iri, at: record.issued_at(), reason });
         }
         // The signed editions of a restricted or hidden dataset have the first rows of its files.
@@ -524,8 +523,7 @@ fn editions_in(
     let Some(record) = record.filter(|record| record.kind() == RecordKind::Editions) else {
         return Ok(None);
     };
-    let editions = Editions::decode(record.body());
-    let mut editions = editions.map_err(|source| IndexError::Unreadable { entity, source })?;
+    let mut editions = decoded(&record, Editions::decode(record.body()))?;
     if let Some(removals) = reader.removals().of(agency) {
         removals.strip(&mut editions);
     }
@@ -594,11 +592,10 @@ pub(super) fn shorten(text: &mut Text) {
 }
 
 fn shown(name: &DatasetName) -> String {
-    let text = match name {
-        DatasetName::Id(id) => return id.to_string(),
-        DatasetName::Prefix(text) | DatasetName::Iri(text) => text,
-    };
-    text.chars().filter(|c| !c.is_control()).take(200).collect()
+    match name {
+        DatasetName::Id(id) => id.to_string(),
+        DatasetName::Prefix(text) | DatasetName::Iri(text) => printable(text, 200),
+    }
 }
 
 #[cfg(test)]

@@ -17,7 +17,7 @@ use dela_search::{Condition, Refinement, Selected, Selection, Term};
 
 use super::agencies::description;
 use super::datasets::{refused, with_harvested_kinds};
-use super::{DatasetName, Index, IndexError, Profile, SearchRequest, dataset_kind};
+use super::{DatasetName, Index, IndexError, Profile, SearchRequest, dataset_kind, printable};
 
 /// The maximum number of values returned for one term. It covers every keyword of a national
 /// catalogue.
@@ -152,7 +152,7 @@ impl Index {
     /// Returns an agency by its id, its UUID or its name in CKAN.
     pub fn agency_entry(&self, name: &str) -> Result<Agency, IndexError> {
         let digits = ckan::digits_of(name);
-        let digits = digits.ok_or_else(|| IndexError::NoAgency(shown(name)))?;
+        let digits = digits.ok_or_else(|| IndexError::NoAgency(printable(name, 80)))?;
         let id = self.agency_named(&digits)?;
         self.catalogue(&id)?;
         self.agency_of(&id)
@@ -206,8 +206,4 @@ impl Index {
             agency,
         }))
     }
-}
-
-fn shown(name: &str) -> String {
-    name.chars().filter(|c| !c.is_control()).take(80).collect()
 }

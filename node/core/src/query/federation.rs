@@ -67,16 +67,13 @@ impl Index {
 
     /// Returns the latest head of a visible agency for which this node holds all records.
     pub fn head_of(&self, agency: &AgencyId) -> Option<Head> {
-        let catalogues = self.catalogues();
-        let found = catalogues.iter().find(|catalogue| catalogue.id() == *agency);
-        found.and_then(|catalogue| catalogue.head.clone())
+        self.shown_catalogue(agency)?.head.clone()
     }
 
     /// Returns summary statistics for the federation.
     pub fn federation(&self) -> Result<FederationReport, IndexError> {
         self.demand_ready()?;
         let catalogues = self.catalogues();
-        let count = |count: usize| u64::try_from(count).unwrap_or(u64::MAX);
         let mut states = AgencyStates::default();
         for catalogue in &catalogues {
             *match self.state_of(catalogue) {
@@ -87,19 +84,19 @@ impl Index {
                 AgencyState::Conflicting => &mut states.conflicting,
             } += 1;
         }
-        let nodes = count(self.parts.known.borrow().len());
+        let nodes = self.parts.known.borrow().len() as u64;
         let live = self.parts.live.borrow().clone();
         let same_root = live.peers.iter().filter(|peer| peer.same_root == Some(true)).count();
         Ok(FederationReport {
             federation: self.federation_status(),
             root: live.root,
-            agencies: count(catalogues.len()),
+            agencies: catalogues.len() as u64,
             datasets: self.dataset_count()?,
             records: catalogues.iter().map(|catalogue| catalogue.live_count).sum(),
             states,
-            forks: count(catalogues.iter().filter(|catalogue| catalogue.fork.is_some()).count()),
-            peers: count(live.peers.len()),
-            peers_same_root: count(same_root),
+            forks: catalogues.iter().filter(|catalogue| catalogue.fork.is_some()).count() as u64,
+            peers: live.peers.len() as u64,
+            peers_same_root: same_root as u64,
             nodes,
             changed_at: self.parts.reader.changed_at()?,
         })

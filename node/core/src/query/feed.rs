@@ -20,7 +20,7 @@ use dela_store::{Change, Reader, StoreError};
 use super::agencies::description;
 use super::datasets::dataset_kind;
 use super::datasets::is_outside_catalogue;
-use super::{Index, IndexError};
+use super::{Index, IndexError, decoded};
 
 /// The batch size for reading the change log.
 const CHANGES_PER_STEP: usize = 10_000;
@@ -183,35 +183,23 @@ impl Index {
         &self,
         entities: impl Iterator<Item = EntityId>,
     ) -> Result<BTreeMap<EntityId, ChangeMark>, IndexError> {
-        let mut newest =
-            self.latest_changes.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
+        let mut newest = self.caches.latest_changes.lock();
         newest.follow(&self.parts.reader)?;
         let known = |entity: EntityId| Some((entity, *newest.changes.get(&entity)?));
         Ok(entities.filter_map(known).collect())
     }
 
     fn activity(&self, change: &Change, is_first: bool) -> Result<Option<Activity>, IndexError> {
-        // There is no record if the entry is hidden, its withdrawal was pruned, or its agency
-        // started a new epoch without it. Only a hidden entry still has a known IRI.
-        let Some(record) = self.parts.reader.newest(&change.entity)? else {
-            let hidden =
-                self.hidden().of(&change.entity).filter(|it| !is_outside_catalogue(&it.iri));
-            return Ok(hidden.map(|hidden| Activity {
-                number: Some(change.number),
-                at: change.at,
-                entity: change.entity,
-                iri: hidden.iri,
-                done: Done::Deleted,
-            }));
+        let effect = if let Some(record) = self.parts.reader.newest(&change.entity)? {
+            self.effect_of(&record, is_first)?
+        } else {
+            // There is no record if the entry is hidden, its withdrawal was pruned, or its agency
+            // started a new epoch without it. Only a hidden entry still has a known IRI.
+            let hidden = self.hidden().of(&change.entity).map(|hidden| hidden.iri);
+            hidden.filter(|iri| !is_outside_catalogue(iri)).map(|iri| (iri, Done::Deleted))
         };
-        let done = self.effect_of(&record, is_first)?;
-        Ok(done.map(|(iri, done)| Activity {
-            number: Some(change.number),
-            at: change.at,
-            entity: change.entity,
-            iri,
-            done,
-        }))
+        let Change { number, at, entity, .. } = *change;
+        Ok(effect.map(|(iri, done)| Activity { number: Some(number), at, entity, iri, done }))
     }
 
     /// Returns a record's IRI and effect, or `None` if it is not about a catalogue entry.
@@ -221,8 +209,7 @@ impl Index {
         is_first: bool,
     ) -> Result<Option<(String, Done)>, IndexError> {
         if record.kind() == RecordKind::Withdrawal {
-            let Withdrawal { iri, .. } = Withdrawal::decode(record.body())
-                .map_err(|source| IndexError::Unreadable { entity: record.entity(), source })?;
+            let Withdrawal { iri, .. } = decoded(record, Withdrawal::decode(record.body()))?;
             if is_outside_catalogue(&iri) {
                 return Ok(None);
             }

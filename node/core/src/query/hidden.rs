@@ -7,10 +7,11 @@
 
 use std::collections::BTreeMap;
 use std::path::Path;
-use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
+use std::sync::Arc;
 
 use dela_protocol::api::{HiddenEntry, HiddenList};
 use dela_protocol::id::{AgencyId, EntityId};
+use parking_lot::RwLock;
 
 use super::DatasetName;
 use crate::policy;
@@ -46,22 +47,22 @@ impl Hidden {
     /// Replaces the list in memory.
     pub(crate) fn replace(&self, list: &HiddenList) {
         let entries = list.hidden.iter().map(|entry| (entry.id, entry.clone())).collect();
-        *self.entries.write().unwrap_or_else(PoisonError::into_inner) = entries;
+        *self.entries.write() = entries;
     }
 
     /// Returns the list's item for an entry, if it is hidden.
     pub fn of(&self, id: &EntityId) -> Option<HiddenEntry> {
-        self.read().get(id).cloned()
+        self.entries.read().get(id).cloned()
     }
 
     /// Returns whether an entry is hidden.
     pub fn hides(&self, id: &EntityId) -> bool {
-        self.read().contains_key(id)
+        self.entries.read().contains_key(id)
     }
 
     /// Returns the hidden entries that match a name.
     pub fn named(&self, name: &DatasetName) -> Vec<HiddenEntry> {
-        let entries = self.read();
+        let entries = self.entries.read();
         let fits = |entry: &&HiddenEntry| match name {
             DatasetName::Id(id) => entry.id == *id,
             DatasetName::Prefix(digits) => entry.id.to_string().starts_with(digits),
@@ -72,17 +73,13 @@ impl Hidden {
 
     /// Returns the ids of an agency's hidden entries.
     pub fn among(&self, agency: &AgencyId) -> Vec<EntityId> {
-        let entries = self.read();
+        let entries = self.entries.read();
         entries.values().filter(|entry| entry.agency == *agency).map(|entry| entry.id).collect()
     }
 
     /// Returns all hidden entries.
     pub fn list(&self) -> HiddenList {
-        HiddenList { hidden: self.read().values().cloned().collect() }
-    }
-
-    fn read(&self) -> RwLockReadGuard<'_, BTreeMap<EntityId, HiddenEntry>> {
-        self.entries.read().unwrap_or_else(PoisonError::into_inner)
+        HiddenList { hidden: self.entries.read().values().cloned().collect() }
     }
 }
 

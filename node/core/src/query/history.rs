@@ -15,11 +15,12 @@ use std::collections::BTreeMap;
 use std::fs::{self, OpenOptions};
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use dela_os::atomic_file;
 use dela_protocol::api::HistoryPoint;
 use dela_protocol::id::AgencyId;
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
 /// The maximum number of daily rows for all agencies together: three years of a hundred agencies
@@ -147,14 +148,14 @@ impl History {
 
     /// Returns the days of an agency, or of the federation, the oldest first.
     pub fn of(&self, agency: Option<&AgencyId>) -> Vec<HistoryPoint> {
-        let stored = self.inner.stored.lock().unwrap_or_else(PoisonError::into_inner);
+        let stored = self.inner.stored.lock();
         stored.days.get(&agency.copied()).cloned().unwrap_or_default()
     }
 
     /// Returns the log position up to which changes were counted, and the number of records that
     /// each complete catalogue had then.
     pub fn counted(&self) -> (Option<LogPosition>, BTreeMap<AgencyId, u64>) {
-        let stored = self.inner.stored.lock().unwrap_or_else(PoisonError::into_inner);
+        let stored = self.inner.stored.lock();
         let held = stored.days.iter().filter_map(|(agency, own)| {
             let records = own.last().and_then(|last| last.records);
             Some(((*agency)?, records?))
@@ -164,7 +165,7 @@ impl History {
 
     /// Sums the changes on and after `date`, for each agency and for the federation.
     pub fn churn_since(&self, date: &str) -> BTreeMap<Option<AgencyId>, Churn> {
-        let stored = self.inner.stored.lock().unwrap_or_else(PoisonError::into_inner);
+        let stored = self.inner.stored.lock();
         let sum = |own: &Vec<HistoryPoint>| {
             let recent = own.iter().rev().take_while(|point| *point.date >= *date);
             recent.fold(Churn::default(), |sum, point| sum.and(churn_of(point)))
@@ -175,7 +176,7 @@ impl History {
     /// Returns the first day on which changes were counted, of an agency or of
     /// the federation.
     pub fn counted_since(&self, agency: Option<&AgencyId>) -> Option<String> {
-        let stored = self.inner.stored.lock().unwrap_or_else(PoisonError::into_inner);
+        let stored = self.inner.stored.lock();
         let own = stored.days.get(&agency.copied())?;
         own.iter().find(|point| point.records.is_some()).map(|point| point.date.clone())
     }
@@ -183,7 +184,7 @@ impl History {
     /// Saves today's statistics, adding their changes to those from earlier in the day. If
     /// appending to the file fails, nothing is saved.
     pub fn record(&self, today: Today) -> io::Result<()> {
-        let mut stored = self.inner.stored.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut stored = self.inner.stored.lock();
         let Today { counted, points } = today;
         let mut states: Vec<(Option<AgencyId>, HistoryPoint)> = Vec::new();
         for (agency, point) in points {

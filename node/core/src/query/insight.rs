@@ -16,7 +16,7 @@ use dela_search::{Tally, Values};
 
 use super::history::Churn;
 use super::quality::{confirmed_points, high_value, machine_readable};
-use super::{Index, IndexError};
+use super::{Index, IndexError, page_of_agencies};
 
 /// The number of days for which changes count as recent.
 const RECENT_DAYS: i32 = 30;
@@ -29,13 +29,10 @@ impl Index {
         language: Language,
     ) -> Result<InsightReport, IndexError> {
         self.demand_ready()?;
-        if let Some(agency) = agency {
-            self.catalogue(agency)?;
-        }
-        let agency_name = agency.map(|id| self.profile(id)).transpose()?.map(|known| known.name);
+        let agency_name = agency.map(|id| self.agency_name(id)).transpose()?;
         let agencies = match agency {
             Some(_) => 1,
-            None => u64::try_from(self.catalogues().len()).unwrap_or(u64::MAX),
+            None => self.catalogues().len() as u64,
         };
         let tally = self.tally(agency)?;
         let [licences, formats, themes] = self.breakdowns(agency, language)?;
@@ -82,17 +79,8 @@ impl Index {
             agencies.push(agency_insight(id, self.profile_of(&catalogue)?.name, &tally, churn));
         }
         order(&mut agencies, sort);
-        let total = u64::try_from(agencies.len()).unwrap_or(u64::MAX);
-        let start = match after {
-            None => 0,
-            Some(after) => {
-                let found = agencies.iter().position(|agency| agency.id == *after);
-                found.ok_or(IndexError::BadCursor)? + 1
-            }
-        };
-        let more = agencies.len() > start.saturating_add(limit);
-        let agencies: Vec<_> = agencies.into_iter().skip(start).take(limit).collect();
-        let next = agencies.last().filter(|_| more).map(|agency| agency.id.to_string());
+        let total = agencies.len() as u64;
+        let (agencies, next) = page_of_agencies(agencies, |it| it.id, after.copied(), limit)?;
         Ok(AgencyInsightList { total, agencies, next })
     }
 

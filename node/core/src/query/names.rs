@@ -9,7 +9,7 @@ use dela_protocol::id::AgencyId;
 use dela_search::{Condition, Filters, Term, Unmatched};
 
 use super::datasets::refused;
-use super::{Index, IndexError};
+use super::{Index, IndexError, printable};
 
 /// How much of a name an error message repeats.
 const SHOWN_CHARS_MAX: usize = 80;
@@ -58,11 +58,11 @@ impl Index {
             [only] => return Ok(*only),
             [] => names::similar(typed, known.iter().map(|(name, _)| (name.clone(), name)))
                 .first()
-                .map(|name| format!("; did you mean {}?", shown(name)))
+                .map(|name| format!("; did you mean {}?", printable(name, SHOWN_CHARS_MAX)))
                 .unwrap_or_default(),
             several => format!(" that is unique: {} agencies match, so use an id", several.len()),
         };
-        Err(IndexError::NoAgency(format!("{}{remark}", shown(typed))))
+        Err(IndexError::NoAgency(format!("{}{remark}", printable(typed, SHOWN_CHARS_MAX))))
     }
 
     /// Returns the agencies whose own catalogue is published under an organisation number.
@@ -78,8 +78,4 @@ impl Index {
         }
         Ok(found)
     }
-}
-
-fn shown(name: &str) -> String {
-    name.chars().filter(|c| !c.is_control()).take(SHOWN_CHARS_MAX).collect()
 }

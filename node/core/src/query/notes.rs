@@ -6,9 +6,6 @@
 //! - The cost of a listing depends only on its page size, whatever an agency signs. Replies to a
 //!   note are looked up, up to a limit, when the note is shown.
 
-use std::collections::BTreeMap;
-use std::sync::PoisonError;
-
 use dela_catalogue::vocabulary;
 use dela_protocol::agency::{agency_of_profile, profile_iri};
 use dela_protocol::api::{
@@ -23,7 +20,7 @@ use dela_search::{Filters, LIMIT_MAX, Matching, Query, Term, kind_name};
 
 use super::agencies::description;
 use super::datasets::{refused, shorten};
-use super::{DatasetName, Index, IndexError, SearchRequest, State, dataset_kind};
+use super::{DatasetName, Index, IndexError, SearchRequest, dataset_kind};
 
 /// How many of a note's subjects are resolved. A note with more is just a list.
 const SUBJECTS_MAX: usize = 10;
@@ -114,13 +111,6 @@ impl NotesRequest {
     }
 }
 
-/// The results of [`Index::unanswered_since`] for one state of the index.
-#[derive(Debug, Default)]
-pub(super) struct CachedUnanswered {
-    state: Option<State>,
-    by_agency: BTreeMap<AgencyId, Vec<Timestamp>>,
-}
-
 /// Returns whether a note is a request or question that still needs an answer.
 fn is_unanswered(summary: &NoteSummary) -> bool {
     match summary.note.kind {
@@ -184,18 +174,7 @@ impl Index {
     /// first.
     pub fn unanswered_since(&self, agency: &AgencyId) -> Result<Vec<Timestamp>, IndexError> {
         self.demand_ready()?;
-        let state = Some(self.now()?);
-        // The lock is held during the count, so that concurrent requests share its result.
-        let mut cache = self.unanswered.lock().unwrap_or_else(PoisonError::into_inner);
-        if cache.state != state {
-            *cache = CachedUnanswered { state, by_agency: BTreeMap::new() };
-        }
-        if let Some(times) = cache.by_agency.get(agency) {
-            return Ok(times.clone());
-        }
-        let times = self.find_unanswered(agency)?;
-        cache.by_agency.insert(*agency, times.clone());
-        Ok(times)
+        self.caches.unanswered.get(self.now()?, *agency, || self.find_unanswered(agency))
     }
 
     fn find_unanswered(&self, agency: &AgencyId) -> Result<Vec<Timestamp>, IndexError> {

@@ -28,10 +28,7 @@ impl Index {
         language: Language,
     ) -> Result<QualityReport, IndexError> {
         self.demand_ready()?;
-        if let Some(agency) = agency {
-            self.catalogue(agency)?;
-        }
-        let agency_name = agency.map(|id| self.profile(id)).transpose()?.map(|known| known.name);
+        let agency_name = agency.map(|id| self.agency_name(id)).transpose()?;
         let tally = self.tally(agency)?;
         let mut indicators = shares(&tally, language);
         if agency == Some(&self.own()) {

@@ -3,8 +3,7 @@
 //! It is here because only this module depends on both the store and the search index, which do not
 //! depend on each other.
 
-use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use dela_catalogue::quality::Marks;
 use dela_catalogue::shared_files::{changed_at, with_files};
@@ -18,25 +17,19 @@ use dela_search::Document;
 use dela_search::indexer::{Source, SourceError};
 use dela_tables::specification::iri_key;
 
-use super::IndexError;
 use super::agencies::{description, profile_in};
 use super::datasets::{dataset_kind, modified, public_editions};
 use super::specifications::conforms_to;
 use super::visible::VisibleReader;
+use super::{IndexError, VersionedCache};
 
 /// The search indexer's source of changes and documents.
 #[derive(Debug, Clone)]
 pub struct SearchSource {
     reader: VisibleReader,
-    names: Arc<Mutex<AgencyNameCache>>,
-}
-
-/// The names of agencies as of change `at`. They are cached because thousands of consecutive
-/// datasets belong to one agency.
-#[derive(Debug, Default)]
-struct AgencyNameCache {
-    at: u64,
-    known: BTreeMap<AgencyId, String>,
+    /// The names of agencies as of the last change. They are cached because thousands of
+    /// consecutive datasets belong to one agency.
+    names: Arc<VersionedCache<u64, AgencyId, String>>,
 }
 
 impl SearchSource {
@@ -47,16 +40,7 @@ impl SearchSource {
 
     fn agency_name(&self, agency: &AgencyId) -> Result<String, IndexError> {
         let last = self.reader.last_change()?;
-        let mut names = self.names.lock().unwrap_or_else(PoisonError::into_inner);
-        if names.at != last {
-            *names = AgencyNameCache { at: last, known: BTreeMap::new() };
-        }
-        if let Some(name) = names.known.get(agency) {
-            return Ok(name.clone());
-        }
-        let name = profile_in(&self.reader, agency)?.name;
-        names.known.insert(*agency, name.clone());
-        Ok(name)
+        self.names.get(last, *agency, || Ok(profile_in(&self.reader, agency)?.name))
     }
 
     /// Returns the record to index when an entity has changed. A change to a dataset's editions

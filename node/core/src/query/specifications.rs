@@ -4,6 +4,7 @@
 //! by [`iri_key`].
 
 use std::cmp::Reverse;
+use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -18,7 +19,7 @@ use dela_protocol::time::Timestamp;
 use dela_tables::specification::{Definition, iri_key};
 
 use super::agencies::description;
-use super::{DatasetName, Index, IndexError};
+use super::{DatasetName, Index, IndexError, printable};
 
 mod directory;
 
@@ -145,12 +146,12 @@ pub enum SpecificationError {
 impl Index {
     /// Returns all specifications, ordered by title.
     pub fn specifications(&self) -> Result<Vec<Arc<Specification>>, IndexError> {
-        self.directory.list(self)
+        self.caches.directory.list(self)
     }
 
     /// Returns the specification with this id, id prefix or IRI.
     pub fn specification(&self, name: &str) -> Result<Arc<Specification>, SpecificationError> {
-        let shown: String = name.chars().filter(|c| !c.is_control()).take(200).collect();
+        let shown = printable(name, 200);
         let Ok(parsed) = name.trim().parse::<DatasetName>() else {
             return Err(SpecificationError::Unknown(shown));
         };
@@ -239,12 +240,9 @@ impl Index {
             if !specification.is_among(&keys) {
                 continue;
             }
-            let agency_name = if let Some(name) = names.get(&agency) {
-                String::clone(name)
-            } else {
-                let name = self.profile(&agency)?.name;
-                names.insert(agency, name.clone());
-                name
+            let agency_name = match names.entry(agency) {
+                Entry::Occupied(known) => String::clone(known.get()),
+                Entry::Vacant(place) => place.insert(self.profile(&agency)?.name).clone(),
             };
             let named = DatasetKey { agency, dataset };
             participants.push(participant(named, agency_name, Resource::of(&description)));

@@ -6,7 +6,7 @@
 
 use core::cmp::Reverse;
 use std::collections::BTreeMap;
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 
 use dela_catalogue::calendar::Day;
 use dela_catalogue::shared_files::{last_change, with_files};
@@ -18,7 +18,7 @@ use dela_search::{Filters, Query, Term, kind_name};
 
 use super::agencies::description;
 use super::datasets::refused;
-use super::{Index, IndexError, SearchRequest, State};
+use super::{Index, IndexError, SearchRequest};
 
 /// The number of days for which a change counts as news.
 const NEWS_DAYS: i32 = 7;
@@ -77,13 +77,6 @@ pub struct AgencyNews {
     pub on: Day,
 }
 
-/// The cached news, with the version of the index and the day for which they are valid.
-#[derive(Debug)]
-pub(super) struct CachedNews {
-    of: (State, Day),
-    news: Arc<News>,
-}
-
 impl Index {
     /// Returns the contents of the start page for a day.
     pub fn front(&self, today: Day) -> Result<StartPage, IndexError> {
@@ -96,16 +89,18 @@ impl Index {
             |agency: Option<&AgencyId>| tallies.of(agency).map_or(0, |tally| tally.datasets);
         let catalogues = self.catalogues();
         let offering = catalogues.iter().filter(|catalogue| datasets(Some(&catalogue.id())) > 0);
+        let news =
+            self.caches.news.get(self.now()?, today, || self.find_news(today).map(Arc::new))?;
         Ok(StartPage {
             datasets: datasets(None),
-            agencies: u64::try_from(offering.count()).unwrap_or(u64::MAX),
+            agencies: offering.count() as u64,
             agency: self.parts.own,
             own: datasets(Some(&self.parts.own)),
             themes: themes
                 .into_iter()
                 .filter(|theme| vocabulary::theme(&theme.value).is_some())
                 .collect(),
-            news: self.news(today)?,
+            news,
         })
     }
 
@@ -119,19 +114,6 @@ impl Index {
         let Some(description) = description(&record)? else { return Ok(false) };
         let change = last_change(&Resource::of(&description), &files);
         Ok(change.is_some_and(|change| change.is_new_edition && Day::of(change.at) == news.on))
-    }
-
-    /// Returns the news for a day. They are cached until the index changes.
-    fn news(&self, today: Day) -> Result<Arc<News>, IndexError> {
-        let of = (self.now()?, today);
-        // The lock is held during the scan, so that concurrent requests share its result.
-        let mut cached = self.news.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(CachedNews { news, .. }) = cached.as_ref().filter(|cached| cached.of == of) {
-            return Ok(Arc::clone(news));
-        }
-        let news = Arc::new(self.find_news(today)?);
-        *cached = Some(CachedNews { of, news: Arc::clone(&news) });
-        Ok(news)
     }
 
     fn find_news(&self, today: Day) -> Result<News, IndexError> {
@@ -159,7 +141,14 @@ impl Index {
                 }
                 is_fresh |= on > begin;
                 let (agency, title) = (record.agency(), resource.title);
-                changes.push((agency, AgencyChanges { datasets: 1, latest, title, on }));
+                changes.push(AgencyNews {
+                    agency,
+                    name: String::new(),
+                    datasets: 1,
+                    latest,
+                    title,
+                    on,
+                });
             }
             query.after = hits.next;
             if query.after.is_none() {
@@ -167,11 +156,10 @@ impl Index {
                 break;
             }
         }
-        changes.retain(|(_, changed)| !is_fresh || changed.on > begin);
-        let mut agencies = Vec::new();
-        for (agency, AgencyChanges { datasets, latest, title, on }) in by_agency(changes) {
-            let name = self.profile(&agency)?.name;
-            agencies.push(AgencyNews { agency, name, datasets, latest, title, on });
+        changes.retain(|changed| !is_fresh || changed.on > begin);
+        let mut agencies: Vec<AgencyNews> = by_agency(changes).into_values().collect();
+        for news in &mut agencies {
+            news.name = self.profile(&news.agency)?.name;
         }
         agencies.sort_by_key(|news| Reverse((news.on, news.datasets)));
         Ok(News { is_fresh, agencies, is_cut: is_cut && is_fresh })
@@ -184,21 +172,12 @@ fn changed_on(resource: &Resource) -> Option<Day> {
     vocabulary::moment(date).map(Day::of)
 }
 
-/// The number of datasets that an agency changed, and the latest of them.
-#[derive(Debug)]
-struct AgencyChanges {
-    datasets: u64,
-    latest: EntityId,
-    title: Vec<Text>,
-    on: Day,
-}
-
 /// Groups changes by agency, counting those in the seven days up to each agency's latest change.
-fn by_agency(mut changes: Vec<(AgencyId, AgencyChanges)>) -> BTreeMap<AgencyId, AgencyChanges> {
-    changes.sort_by_key(|(_, changed)| Reverse(changed.on));
-    let mut agencies: BTreeMap<AgencyId, AgencyChanges> = BTreeMap::new();
-    for (agency, changed) in changes {
-        let last = agencies.entry(agency).or_insert(AgencyChanges { datasets: 0, ..changed });
+fn by_agency(mut changes: Vec<AgencyNews>) -> BTreeMap<AgencyId, AgencyNews> {
+    changes.sort_by_key(|changed| Reverse(changed.on));
+    let mut agencies = BTreeMap::new();
+    for changed in changes {
+        let last = agencies.entry(changed.agency).or_insert(AgencyNews { datasets: 0, ..changed });
         last.datasets += u64::from(changed.on > last.on.before(NEWS_DAYS));
     }
     agencies
@@ -213,7 +192,7 @@ mod tests {
         let (one, two) = (AgencyId::from_bytes([1; 32]), AgencyId::from_bytes([2; 32]));
         let changed = |agency, number, on| {
             let (latest, on) = (EntityId::from_bytes([number; 16]), Day::parse(on).unwrap());
-            (agency, AgencyChanges { datasets: 1, latest, title: Vec::new(), on })
+            AgencyNews { agency, name: String::new(), datasets: 1, latest, title: Vec::new(), on }
         };
         let found = by_agency(vec![
             changed(one, 1, "2026-11-20"),

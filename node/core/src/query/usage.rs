@@ -10,7 +10,7 @@
 
 use core::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 
 use dela_catalogue::calendar::Day;
 use dela_protocol::api::{CountReport, CountedUses, DatasetUses, MonthUses, Sought};
@@ -21,7 +21,7 @@ use dela_protocol::record::RecordKind;
 use dela_search::Matching;
 
 use super::months::months_before;
-use super::{DatasetName, Described, Index, IndexError, SearchRequest, State};
+use super::{DatasetName, Described, Index, IndexError, SearchRequest};
 
 /// The number of months that totals cover.
 const MONTHS: usize = 12;
@@ -99,9 +99,6 @@ impl MonthTotals {
         }
     }
 }
-
-/// The cached failed searches, with the version of the index and the day for which they are valid.
-pub(super) type CachedSearches = Option<((State, Day), Arc<Vec<Sought>>)>;
 
 impl Index {
     /// Returns the usage of one dataset, or of all datasets of an agency, in the last twelve
@@ -192,12 +189,10 @@ impl Index {
 
     /// Returns the searches that found nothing and still do, most frequent first.
     pub fn sought(&self, today: Day) -> Result<Arc<Vec<Sought>>, IndexError> {
-        let of = (self.now()?, today);
-        // The lock is held during the searches, so that concurrent requests share their result.
-        let mut kept = self.failed_searches.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some((_, sought)) = kept.as_ref().filter(|(known, _)| *known == of) {
-            return Ok(Arc::clone(sought));
-        }
+        self.caches.failed_searches.get(self.now()?, today, || self.find_failed_searches(today))
+    }
+
+    fn find_failed_searches(&self, today: Day) -> Result<Arc<Vec<Sought>>, IndexError> {
         let mut all: BTreeMap<String, Sought> = BTreeMap::new();
         for (name, month) in self.months(today)? {
             for (words, (days, counted_by)) in &month.searches {
@@ -222,9 +217,7 @@ impl Index {
             let found = self.search(&request)?;
             still.extend(Some(one).filter(|_| found.total == 0 || found.corrected.is_some()));
         }
-        let sought = Arc::new(still);
-        *kept = Some((of, Arc::clone(&sought)));
-        Ok(sought)
+        Ok(Arc::new(still))
     }
 
     fn named_uses(
@@ -258,17 +251,17 @@ impl Index {
         let mut names: Vec<String> = months_before(today).take(MONTHS).collect();
         names.reverse();
         // The lock is held while summing, so that concurrent requests share the result.
-        let mut usage_totals = self.usage_totals.lock().unwrap_or_else(PoisonError::into_inner);
-        let (through, changed) = self.changed_months(usage_totals.through, &names)?;
-        usage_totals.through = through;
-        usage_totals.months.retain(|name, _| names.contains(name) && !changed.contains(name));
+        let mut cached = self.caches.usage_totals.lock();
+        let (through, changed) = self.changed_months(cached.through, &names)?;
+        cached.through = through;
+        cached.months.retain(|name, _| names.contains(name) && !changed.contains(name));
         let (mut months, mut publishers) = (Vec::with_capacity(MONTHS), BTreeMap::new());
         for name in names {
-            let month = match usage_totals.months.get(&name) {
+            let month = match cached.months.get(&name) {
                 Some(month) => Arc::clone(month),
                 None => Arc::new(self.sum_month(&name, &mut publishers)?),
             };
-            usage_totals.months.insert(name.clone(), Arc::clone(&month));
+            cached.months.insert(name.clone(), Arc::clone(&month));
             months.push((name, month));
         }
         Ok(months)
@@ -315,10 +308,7 @@ impl Index {
             for one in counts.datasets {
                 all.add(one.uses);
                 let known = publishers.get(&one.dataset).copied();
-                let found = match known {
-                    Some(agency) => Some(agency),
-                    None => self.parts.reader.agency_of(&one.dataset),
-                };
+                let found = known.or_else(|| self.parts.reader.agency_of(&one.dataset));
                 let Some(agency) = found else { continue };
                 if known.is_none() && publishers.len() < DATASETS_MAX {
                     publishers.insert(one.dataset, agency);

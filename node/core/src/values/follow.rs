@@ -11,16 +11,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use dela_protocol::edition::Editions;
-use dela_protocol::federation::Federation;
 use dela_protocol::id::{AgencyId, EntityId};
-use dela_protocol::replica::Policy;
 use dela_protocol::table_schema::FileSchemas;
 
 use super::Shared;
 use super::ledger::Source;
-use crate::control::status::DriverStatus;
 use crate::files::availability::servable_editions;
-use crate::files::cache::DatasetRef;
+use crate::files::cache::{DatasetRef, Revision};
 use crate::files::tables::instructions;
 use crate::query::{Index, IndexError};
 
@@ -35,25 +32,6 @@ const CHANGES_MAX: usize = 20_000;
 
 /// The most datasets with tables that are followed: four times all of Sweden's datasets.
 const DATASETS_MAX: usize = 100_000;
-
-/// The parts of the driver's status that decide which files are served.
-#[derive(Debug)]
-struct Revision {
-    last_change: u64,
-    council: Arc<Federation>,
-    policy: Arc<Policy>,
-}
-
-impl Revision {
-    fn of(live: &DriverStatus) -> Self {
-        let (council, policy) = (Arc::clone(&live.council), Arc::clone(&live.policy));
-        Self { last_change: live.last_change, council, policy }
-    }
-
-    fn has_same_rules(&self, other: &Self) -> bool {
-        Arc::ptr_eq(&self.council, &other.council) && Arc::ptr_eq(&self.policy, &other.policy)
-    }
-}
 
 #[derive(Debug, Default)]
 struct Follower {
@@ -84,12 +62,7 @@ pub(super) async fn run(shared: &Arc<Shared>) {
             }
         };
         let Some(seen) = follower.seen.as_ref().filter(|_| is_current) else { continue };
-        let changed = async {
-            let is_newer = |live: &DriverStatus| {
-                live.last_change != seen.last_change || !seen.has_same_rules(&Revision::of(live))
-            };
-            live.wait_for(is_newer).await.is_ok()
-        };
+        let changed = async { live.wait_for(|live| !seen.is_current(live)).await.is_ok() };
         tokio::select! {
             is_running = changed => if !is_running { return },
             () = tokio::time::sleep(RETRY), if !follower.unknown.is_empty() => {}
@@ -105,10 +78,14 @@ impl Follower {
         if self.seen.is_none() && !index.is_ready()? {
             return Ok(false);
         }
-        let revision = Revision::of(&index.live().borrow());
+        let (revision, has_same_rules) = {
+            let live = index.live();
+            let live = live.borrow();
+            (Revision::of(&live), self.seen.as_ref().is_some_and(|seen| seen.has_same_rules(&live)))
+        };
         let is_current = index.search_behind()? == 0;
         let listed = index.datasets_with_tables(DATASETS_MAX)?;
-        let mut due = self.changed(index, &revision)?;
+        let mut due = self.changed(index, has_same_rules)?;
         due.append(&mut self.unknown);
         let is_listed = |dataset: &EntityId| listed.binary_search(dataset).is_ok();
         due.extend(self.datasets.keys().filter(|dataset| !is_listed(dataset)));
@@ -140,9 +117,13 @@ impl Follower {
     }
 
     /// Returns the known datasets whose files may have changed since the last pass.
-    fn changed(&self, index: &Index, now: &Revision) -> Result<BTreeSet<EntityId>, IndexError> {
+    fn changed(
+        &self,
+        index: &Index,
+        has_same_rules: bool,
+    ) -> Result<BTreeSet<EntityId>, IndexError> {
         let all = || self.datasets.keys().copied().collect();
-        let seen = self.seen.as_ref().filter(|seen| seen.has_same_rules(now));
+        let seen = self.seen.as_ref().filter(|_| has_same_rules);
         let Some(seen) = seen.filter(|_| !self.datasets.is_empty()) else { return Ok(all()) };
         let changes = index.reader().changes_after(seen.last_change, CHANGES_MAX)?;
         let has_gap = changes.first().is_some_and(|first| first.number > seen.last_change + 1);

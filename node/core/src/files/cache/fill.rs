@@ -24,7 +24,7 @@ impl FileCache {
     /// Returns the job that stores an edition's bytes, and starts it if there is none.
     pub(super) fn store(&self, named: DatasetRef, edition: &Edition) -> Job {
         let (cache, file, bytes) = (self.clone(), edition.file, edition.bytes);
-        self.downloads.join_or_start(named, edition, |state| async move {
+        self.downloads.join_or_start(&self.tasks, named, edition, |state| async move {
             if bytes > SHARED_FILE_BYTES_MAX {
                 return Err(CacheError::Disk(io::ErrorKind::FileTooLarge.into()));
             }

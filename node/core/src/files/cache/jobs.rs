@@ -3,13 +3,15 @@
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 use std::fs::File;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use dela_protocol::edition::Edition;
 use dela_protocol::id::{EntityId, FileId};
+use parking_lot::Mutex;
 use tokio::sync::watch;
 
 use super::{CacheError, DatasetRef};
+use crate::tasks::Tasks;
 
 /// Each dataset has its own job, even for the same bytes. Otherwise one agency's wrong size,
 /// missing sources or withdrawal would fail another's download.
@@ -38,7 +40,7 @@ struct Registration(Jobs, Key);
 
 impl Drop for Registration {
     fn drop(&mut self) {
-        self.0.0.lock().unwrap_or_else(PoisonError::into_inner).remove(&self.1);
+        self.0.0.lock().remove(&self.1);
     }
 }
 
@@ -46,6 +48,7 @@ impl Jobs {
     /// Returns the job for an edition, and starts `work` if there is none.
     pub(super) fn join_or_start<F>(
         &self,
+        tasks: &Tasks,
         named: DatasetRef,
         edition: &Edition,
         work: impl FnOnce(watch::Sender<JobState>) -> F,
@@ -55,12 +58,12 @@ impl Jobs {
     {
         let key = (named.dataset, edition.file, edition.bytes);
         let (state, job) = watch::channel(JobState::default());
-        let job = match self.0.lock().unwrap_or_else(PoisonError::into_inner).entry(key) {
+        let job = match self.0.lock().entry(key) {
             Entry::Occupied(running) => return running.get().clone(),
             Entry::Vacant(place) => place.insert(Job(job)).clone(),
         };
         let (registration, work) = (Registration(self.clone(), key), work(state.clone()));
-        tokio::spawn(async move {
+        tasks.spawn_cancellable("caching a file", async move {
             let outcome = work.await;
             // First, so that a visitor who tries again starts a new job.
             drop(registration);

@@ -2,7 +2,6 @@
 //! line. The file stays as long as one of them shares it.
 
 use std::io;
-use std::sync::PoisonError;
 
 use dela_protocol::id::FileId;
 
@@ -32,7 +31,7 @@ impl FileCache {
         if self.datasets_of(file).contains(&named) {
             return Ok(());
         }
-        let _alone = self.limits.notes.lock().unwrap_or_else(PoisonError::into_inner);
+        let _alone = self.limits.notes.lock();
         let others = self.datasets_of(file).into_iter().filter(|other| *other != named);
         let datasets = core::iter::once(named).chain(others).take(DATASETS_MAX);
         let lines: Vec<_> = datasets.map(|it| format!("{} {}", it.agency, it.dataset)).collect();

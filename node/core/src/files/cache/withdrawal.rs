@@ -18,23 +18,23 @@ const CHECKED_EVERY: Duration = Duration::from_millis(250);
 
 /// Identifies the records and rules that a node has at one moment.
 #[derive(Debug)]
-pub(super) struct Revision {
-    pub(super) last_change: u64,
+pub(crate) struct Revision {
+    pub(crate) last_change: u64,
     council: Arc<Federation>,
     policy: Arc<Policy>,
 }
 
 impl Revision {
-    pub(super) fn of(live: &DriverStatus) -> Self {
+    pub(crate) fn of(live: &DriverStatus) -> Self {
         let (council, policy) = (Arc::clone(&live.council), Arc::clone(&live.policy));
         Self { last_change: live.last_change, council, policy }
     }
 
-    pub(super) fn has_same_rules(&self, live: &DriverStatus) -> bool {
+    pub(crate) fn has_same_rules(&self, live: &DriverStatus) -> bool {
         Arc::ptr_eq(&live.council, &self.council) && Arc::ptr_eq(&live.policy, &self.policy)
     }
 
-    pub(super) fn is_current(&self, live: &DriverStatus) -> bool {
+    pub(crate) fn is_current(&self, live: &DriverStatus) -> bool {
         live.last_change == self.last_change && self.has_same_rules(live)
     }
 }

@@ -3,10 +3,10 @@
 //! gone.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use dela_protocol::id::NodeId;
+use parking_lot::Mutex;
 use tokio::time::Instant;
 
 /// The number of responses from which a peer may be at its limit. The lowest limit is that of
@@ -29,7 +29,7 @@ pub(super) struct PeerLoad(Mutex<BTreeMap<NodeId, VecDeque<Instant>>>);
 impl PeerLoad {
     /// Counts a response.
     pub(super) fn count(&self, node: NodeId, now: Instant) {
-        let mut peers = self.peers();
+        let mut peers = self.0.lock();
         peers.retain(|_, times| times.front().is_some_and(|last| now < *last + REMEMBERED_FOR));
         let times = peers.entry(node).or_default();
         times.push_front(now);
@@ -47,11 +47,7 @@ impl PeerLoad {
     }
 
     fn nth_newest(&self, node: &NodeId, nth: usize) -> Option<Instant> {
-        self.peers().get(node)?.get(nth.checked_sub(1)?).copied()
-    }
-
-    fn peers(&self) -> MutexGuard<'_, BTreeMap<NodeId, VecDeque<Instant>>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock().get(node)?.get(nth.checked_sub(1)?).copied()
     }
 }
 

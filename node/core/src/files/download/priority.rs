@@ -1,15 +1,14 @@
 //! Slows background downloads while visitors wait for files or the catalogue is catching up.
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
-
+use parking_lot::Mutex;
 use tokio::time::{Duration, Instant};
 
 /// The rate of all background downloads together while they yield: 2 Mbit/s. It is not zero, so
 /// that a node that is always busy still gets its replicas.
 const YIELDING_BYTES_PER_SECOND: u64 = 256 * 1024;
 
-/// Catch-up counts as under way for so long after a record was stored. A node can stay behind for
-/// good, if an agency announces records that nobody delivers.
+/// Catch-up counts as under way for so long after a record was stored. A node can stay behind
+/// permanently, if an agency announces records that nobody delivers.
 const CATCH_UP_IDLE_AFTER: Duration = Duration::from_secs(3);
 
 /// The priority of a download.
@@ -45,19 +44,19 @@ pub(super) struct Visit<'a>(&'a Throttle);
 
 impl Drop for Visit<'_> {
     fn drop(&mut self) {
-        self.0.state().visits -= 1;
+        self.0.0.lock().visits -= 1;
     }
 }
 
 impl Throttle {
     pub(super) fn visit(&self) -> Visit<'_> {
-        self.state().visits += 1;
+        self.0.lock().visits += 1;
         Visit(self)
     }
 
     /// Returns the allowance of a background download, given the driver's status.
     pub(super) fn allowance(&self, is_behind: bool, last_change: u64, now: Instant) -> Allowance {
-        let mut state = self.state();
+        let mut state = self.0.lock();
         let seen = state.last_change.filter(|(change, _)| *change == last_change);
         let changed_at = seen.map_or(now, |(_, at)| at);
         state.last_change = Some((last_change, changed_at));
@@ -74,11 +73,7 @@ impl Throttle {
     /// Accounts for a piece that was requested under [`Allowance::OnePiece`].
     pub(super) fn charge(&self, bytes: u64, now: Instant) {
         let pause = Duration::from_millis(bytes.saturating_mul(1_000) / YIELDING_BYTES_PER_SECOND);
-        self.state().paused_until = Some(now + pause);
-    }
-
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock().paused_until = Some(now + pause);
     }
 }
 

@@ -26,7 +26,7 @@ const FULL_HARVEST_EVERY: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// The stored state of one source.
 #[expect(clippy::struct_excessive_bools, reason = "independent fields of a stored record")]
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct SourceEntry {
     pub(crate) id: String,
     pub(super) address: String,
@@ -67,34 +67,6 @@ pub(super) struct SourceEntry {
 }
 
 impl SourceEntry {
-    /// Creates a source that is due at once.
-    pub(super) fn new(id: String, address: String, now: Timestamp) -> Self {
-        Self {
-            id,
-            address,
-            kind: SourceKind::Auto,
-            every_minutes: 0,
-            grace_hours: 0,
-            strict: false,
-            withdraw_files: false,
-            kept_for_files: Vec::new(),
-            incomplete: false,
-            paused: false,
-            added_at: now,
-            attempted_at: None,
-            succeeded_at: None,
-            next_run_at: now,
-            failures: 0,
-            unended: 0,
-            error: None,
-            validators: None,
-            share: BTreeSet::new(),
-            memory: GuardState::default(),
-            waiting: None,
-            runs: VecDeque::new(),
-        }
-    }
-
     pub(super) fn every(&self) -> Duration {
         Duration::from_secs(u64::from(self.every_minutes) * 60)
     }
@@ -164,7 +136,7 @@ impl SourceEntry {
             paused: self.paused,
             added_at: self.added_at,
             state: self.state(error.as_ref()),
-            records: u64::try_from(self.share.len()).unwrap_or(u64::MAX),
+            records: self.share.len() as u64,
             running_since,
             attempted_at: self.attempted_at,
             succeeded_at: self.succeeded_at,

@@ -18,7 +18,6 @@ use dela_protocol::api::{
 };
 use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::record::RecordKind;
-use dela_protocol::time::Timestamp;
 use tokio_util::sync::CancellationToken;
 
 use super::scheduler::SourceAccess;
@@ -33,6 +32,7 @@ use crate::publish::{
     Withdraw, identity_numbers, is_marked, refuse_errors,
 };
 use crate::sandbox::{NOT_STARTED_HINT, on_thread};
+use crate::tasks::blocking;
 
 /// The report of a run, with its effects on uploaded files.
 pub(super) type RunOutcome = Extended<SourceReport, ImportFiles>;
@@ -49,17 +49,11 @@ struct RunFailure {
 
 impl From<Unreadable> for RunFailure {
     fn from(error: Unreadable) -> Self {
-        Self {
-            error: SourceError {
-                reason: error.message,
-                hint: Some(error.hint).filter(|hint| !hint.is_empty()),
-                line: error.line,
-                findings: Vec::new(),
-            },
-            may_pass: error.may_pass,
-            retry_after: error.retry_after.map(Duration::from_secs),
-            is_stopping: false,
-        }
+        let Unreadable { message: reason, hint, line, may_pass, retry_after, .. } = error;
+        let hint = Some(hint).filter(|hint| !hint.is_empty());
+        let error = SourceError { reason, hint, line, findings: Vec::new() };
+        let retry_after = retry_after.map(Duration::from_secs);
+        Self { error, may_pass, retry_after, is_stopping: false }
     }
 }
 
@@ -108,18 +102,12 @@ impl From<SourceFault> for RunFailure {
             }
             _ => None,
         };
-        Self {
-            // A cancelled run must not be retried within minutes.
-            may_pass: !matches!(fault, SourceFault::Cancelled),
-            retry_after: None,
-            is_stopping: matches!(fault, SourceFault::Stopped),
-            error: SourceError {
-                reason: fault.to_string(),
-                hint,
-                line: None,
-                findings: Vec::new(),
-            },
-        }
+        let error =
+            SourceError { reason: fault.to_string(), hint, line: None, findings: Vec::new() };
+        // A cancelled run must not be retried within minutes.
+        let may_pass = !matches!(fault, SourceFault::Cancelled);
+        let is_stopping = matches!(fault, SourceFault::Stopped);
+        Self { error, may_pass, retry_after: None, is_stopping }
     }
 }
 
@@ -180,7 +168,7 @@ impl Attempt<'_> {
         }
         let (sources, id) = (self.begun.sources.clone(), self.begun.entry.id.clone());
         let (started_at, chance) = (self.begun.started_at, self.chance);
-        apart(move || sources.record_start(&id, started_at, chance)).await
+        blocking(move || sources.record_start(&id, started_at, chance)).await
     }
 
     /// Restores the source's schedule after shutdown has interrupted the run.
@@ -317,9 +305,8 @@ impl Attempt<'_> {
         }
         let mut planned =
             turn.plan(Arc::clone(&held), Arc::clone(&reading), part, self.dry_run).await?;
-        let language = options.language;
-        let private =
-            apart(move || Ok(identity_numbers::warnings(&reading.statements, language))).await?;
+        let warnings = move || identity_numbers::warnings(&reading.statements, options.language);
+        let private = self.publisher.blocking(move |_| Ok(warnings())).await?;
         for warning in
             private.iter().filter(|_| planned.report.created + planned.report.changed > 0)
         {
@@ -384,7 +371,7 @@ impl Attempt<'_> {
         let new = entries
             .iter()
             .filter(|(entity, kind)| **kind == RecordKind::Dataset && held.kind(entity).is_none());
-        let new_datasets = u64::try_from(new.count()).unwrap_or(u64::MAX);
+        let new_datasets = new.count() as u64;
         let answer = shrink_guard::HarvestedEntries { kept: &kept, entries, new_datasets };
         let mut verdict =
             shrink_guard::judge(&answer, &entry.memory, entry.grace(), self.begun.started_at);
@@ -400,7 +387,7 @@ impl Attempt<'_> {
         let more = share.clone();
         let id = self.begun.entry.id.clone();
         let sources = self.begun.sources.clone();
-        apart(move || sources.update(&id, |entry| entry.share.extend(more))).await?;
+        blocking(move || sources.update(&id, |entry| entry.share.extend(more))).await?;
         Ok(())
     }
 
@@ -441,7 +428,7 @@ impl Attempt<'_> {
         log(&id, &run, applied.waiting.as_ref());
         let chance = self.chance;
         let remembered = run.clone();
-        apart(move || save_result(&sources, &id, remembered, applied, failure, chance)).await?;
+        blocking(move || save_result(&sources, &id, remembered, applied, failure, chance)).await?;
         let sources = self.begun.sources.clone();
         let id = self.begun.entry.id.clone();
         // The run must have ended before the source's state is read for the report.
@@ -538,16 +525,4 @@ fn log(id: &str, run: &SourceRun, waiting: Option<&Waiting>) {
         ),
         None => tracing::debug!(source = id, "a source has not changed"),
     }
-}
-
-/// Does what waits for the disk away from the event loop.
-pub(super) async fn apart<T: Send + 'static>(
-    work: impl FnOnce() -> Result<T, SourceFault> + Send + 'static,
-) -> Result<T, SourceFault> {
-    tokio::task::spawn_blocking(work).await.map_err(|_| SourceFault::Stopped)?
-}
-
-/// Returns the moment, for who has no reason to ask the driver.
-pub(super) fn moment() -> Timestamp {
-    now()
 }

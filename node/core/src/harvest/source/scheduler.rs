@@ -13,17 +13,20 @@ use std::time::Instant;
 use dela_catalogue::check::CheckOptions;
 use dela_catalogue::fetch::FetchError;
 use dela_catalogue::reading::{Place, Reading, Task, Unreadable};
+use dela_os::clock::now;
 use dela_protocol::api::{SourceKind, SourceReport};
 use dela_protocol::id::AgencyId;
 use dela_protocol::time::Timestamp;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
-use super::run::{Attempt, RunOutcome, apart, moment};
+use super::run::{Attempt, RunOutcome};
 use super::{SourceFault, Sources};
 use crate::fetch::{Limits, Networks, Outbound, Web};
 use crate::publish::{Publisher, UploadPolicy};
 use crate::sandbox::{ReadError, Sandbox};
+use crate::tasks::{Tasks, blocking};
 
 /// The maximum number of concurrent harvests. Each may hold a catalogue of 64 MiB in memory, and a
 /// graph of ten times that size.
@@ -126,16 +129,8 @@ impl Scheduler {
         access: SourceAccess,
         stop: CancellationToken,
     ) -> Self {
-        let slots = Arc::new(Semaphore::new(RUNS_MAX));
-        Self {
-            sources,
-            publisher,
-            own,
-            access: Arc::new(access),
-            outbound: Outbound::default(),
-            slots,
-            stop,
-        }
+        let (access, slots) = (Arc::new(access), Arc::new(Semaphore::new(RUNS_MAX)));
+        Self { sources, publisher, own, access, outbound: Outbound::default(), slots, stop }
     }
 
     /// Uses the operator's proxy, certificate authorities and credentials.
@@ -151,24 +146,25 @@ impl Scheduler {
 
     /// Starts the task that harvests sources as they become due, until the node stops.
     pub fn start(&self) {
-        let scheduler = self.clone();
-        tokio::spawn(async move { scheduler.schedule().await });
+        self.start_in(&self.stop.clone().into());
     }
 
-    async fn schedule(&self) {
-        while !self.stop.is_cancelled() {
-            let wait = self.start_due_harvests(moment());
-            tokio::select! {
-                () = self.stop.cancelled() => {}
-                () = self.sources.inner.changed.notified() => {}
-                () = tokio::time::sleep(wait) => {}
+    /// Like [`Self::start`], with an owner that waits for the task and its harvests at shutdown.
+    #[doc(hidden)]
+    pub fn start_in(&self, tasks: &Tasks) {
+        let (scheduler, owner) = (self.clone(), tasks.clone());
+        tasks.spawn("harvest scheduler", async move {
+            while !scheduler.stop.is_cancelled() {
+                let wait = scheduler.start_due_harvests(&owner, now());
+                let changed = timeout(wait, scheduler.sources.inner.changed.notified());
+                scheduler.stop.run_until_cancelled(changed).await;
             }
-        }
+        });
     }
 
     /// Starts harvests of the sources that are due, up to the concurrency limit. Returns the time
     /// until the next check.
-    fn start_due_harvests(&self, now: Timestamp) -> Duration {
+    fn start_due_harvests(&self, tasks: &Tasks, now: Timestamp) -> Duration {
         // The node may be unable to publish, as just after startup. That must not count as a
         // failure of a source.
         if self.publisher.refuse_while_recovering().is_err() {
@@ -180,7 +176,7 @@ impl Scheduler {
                 return SLEEP_MAX;
             };
             let scheduler = self.clone();
-            tokio::spawn(async move { scheduler.run_scheduled(&id, slot).await });
+            tasks.spawn("harvest", async move { scheduler.run_scheduled(&id, slot).await });
         }
         let next = self.sources.next().map(|next| next.since(now));
         next.unwrap_or(SLEEP_MAX).clamp(SLEEP_MIN, SLEEP_MAX)
@@ -199,7 +195,7 @@ impl Scheduler {
                     "could not save the result of a harvest"
                 );
                 // Otherwise it would stay due, and be harvested in a loop while the disk is full.
-                self.sources.postpone(id, moment().after(SAVE_FAILURE_PAUSE));
+                self.sources.postpone(id, now().after(SAVE_FAILURE_PAUSE));
             }
         }
     }
@@ -238,7 +234,7 @@ impl Scheduler {
         let (sources, agreed) = (self.sources.clone(), name.to_owned());
         // This comes first, so that it applies to the entries that the user saw, and not to those
         // that a current run finds missing.
-        apart(move || sources.agree(&agreed)).await?;
+        blocking(move || sources.agree(&agreed)).await?;
         loop {
             self.sources.idle(name).await?;
             match self.run_with(name, false, uploads).await {
@@ -256,7 +252,7 @@ impl Scheduler {
         uploads: UploadPolicy,
         slot: OwnedSemaphorePermit,
     ) -> Result<RunOutcome, SourceFault> {
-        let begun = self.sources.begin(name, moment(), &self.stop)?;
+        let begun = self.sources.begin(name, now(), &self.stop)?;
         let attempt = Attempt {
             begun,
             publisher: &self.publisher,

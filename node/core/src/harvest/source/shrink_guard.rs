@@ -185,7 +185,7 @@ fn waiting(
 ) -> Option<Waiting> {
     let since = missing.values().map(|one| one.since).min()?;
     Some(Waiting {
-        records: count(missing.len()),
+        records: missing.len() as u64,
         datasets: datasets(missing.keys().filter_map(|id| answer.kept.get(id))),
         since,
         withdrawn_after: until,
@@ -196,10 +196,6 @@ fn waiting(
 
 fn datasets<'a>(kinds: impl Iterator<Item = &'a RecordKind>) -> u64 {
     kinds.map(|kind| u64::from(*kind == RecordKind::Dataset)).sum()
-}
-
-fn count(number: usize) -> u64 {
-    u64::try_from(number).unwrap_or(u64::MAX)
 }
 
 #[cfg(test)]
@@ -235,7 +231,7 @@ mod tests {
             let entries = entries(numbers);
             let new = entries.keys().filter(|id| !self.kept.contains_key(id)).count();
             let answer =
-                HarvestedEntries { kept: &self.kept, entries: &entries, new_datasets: count(new) };
+                HarvestedEntries { kept: &self.kept, entries: &entries, new_datasets: new as u64 };
             let verdict = judge(&answer, &self.memory, GRACE, self.now);
             self.memory = verdict.memory.clone();
             self.kept.retain(|id, _| !verdict.withdraw.contains(id));

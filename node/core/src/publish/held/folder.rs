@@ -13,8 +13,8 @@ use dela_protocol::time::Timestamp;
 use dela_tables::schema::TableSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::publish::Concern;
 use crate::publish::own_files::create_private;
+use crate::publish::{Concern, dataset_state};
 
 const FORM: &str = "dela held 1";
 const LABEL: &str = "label";
@@ -91,16 +91,9 @@ impl HeldFolder {
         state_file::read(&self.folder(dataset, name).join(LABEL), FORM).ok()
     }
 
-    fn folders(&self) -> io::Result<Vec<PathBuf>> {
-        match fs::read_dir(&self.0) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Vec::new()),
-            entries => entries?.map(|entry| Ok(entry?.path())).collect(),
-        }
-    }
-
     /// Returns all held editions, oldest first.
     pub(in crate::publish) fn all(&self) -> io::Result<Vec<HeldEdition>> {
-        let labels = self.folders()?.into_iter().map(|folder| folder.join(LABEL));
+        let labels = dataset_state::paths(&self.0)?.into_iter().map(|folder| folder.join(LABEL));
         let mut all: Vec<HeldEdition> =
             labels.filter_map(|label| state_file::read(&label, FORM).ok()).collect();
         all.sort_by(|a, b| (a.since, &a.name).cmp(&(b.since, &b.name)));

@@ -1,6 +1,5 @@
 //! Checks that every file the agency has signed is on the disk and intact.
 
-use std::sync::{MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use dela_files::Condition;
@@ -54,25 +53,21 @@ pub struct FileCheck {
 }
 
 impl OwnFiles {
-    fn last_check(&self) -> MutexGuard<'_, Option<FileCheck>> {
-        self.last_check.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Discards the cached check, after a change.
     pub(crate) fn forget_check(&self) {
-        *self.last_check() = None;
+        *self.last_check.lock() = None;
     }
 
     /// Checks the agency's files. Newly found damage starts a recovery.
     pub fn check(&self, depth: Depth) -> Result<FileCheck, PublishError> {
-        let recent = self.last_check().clone().filter(|last| last.at.elapsed() < REUSED_FOR);
+        let recent = self.last_check.lock().clone().filter(|last| last.at.elapsed() < REUSED_FOR);
         let hashing_max = match (depth, recent) {
             (Depth::Quick, Some(recent)) => return Ok(recent),
             (Depth::Quick, None) => Duration::from_millis(500),
             (Depth::Thorough, _) => Duration::from_secs(20),
             (Depth::Step, _) => Duration::from_secs(2),
         };
-        let trash = self.trash.entries().map_err(PublishError::Disk)?;
+        let trash = self.trash.entries()?;
         let mut check = FileCheck {
             at: Instant::now(),
             editions: 0,
@@ -118,7 +113,7 @@ impl OwnFiles {
             let signed = self.signed(&bad.dataset).map(|files| super::hashes(&files));
             signed.map_or(true, |signed| signed.contains(&bad.edition.file))
         });
-        *self.last_check() = Some(check.clone());
+        *self.last_check.lock() = Some(check.clone());
         Ok(check)
     }
 }

@@ -4,9 +4,9 @@
 //! was published. Requests for a lost or unknown file therefore cause no work.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use dela_protocol::id::FileId;
+use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 /// Why an edition was not recovered.
@@ -46,18 +46,14 @@ struct WatchState {
 }
 
 impl DamageWatch {
-    fn state(&self) -> MutexGuard<'_, WatchState> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Notes that these editions are signed, and should be intact.
     pub(crate) fn track(&self, files: impl IntoIterator<Item = FileId>) {
-        self.state().expected.extend(files);
+        self.state.lock().expected.extend(files);
     }
 
     /// Forgets editions that are no longer signed.
     pub(crate) fn untrack(&self, files: &BTreeSet<FileId>) {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         for file in files {
             state.expected.remove(file);
         }
@@ -65,7 +61,7 @@ impl DamageWatch {
 
     /// Reports that a file is not intact. Raises the alarm if it was expected to be.
     pub(crate) fn report(&self, file: &FileId) {
-        if self.state().expected.remove(file) {
+        if self.state.lock().expected.remove(file) {
             self.alarm.notify_one();
         }
     }
@@ -77,12 +73,12 @@ impl DamageWatch {
 
     /// Notes that files are fetched from other nodes, and forgets all earlier failures.
     pub(crate) fn start_recovery(&self) {
-        self.state().failures = Some(BTreeMap::new());
+        self.state.lock().failures = Some(BTreeMap::new());
     }
 
     /// Records the result of an attempt to recover a file.
     pub(crate) fn record(&self, file: FileId, failure: Option<RecoveryFailure>) {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         if failure.is_none() {
             state.expected.insert(file);
         }
@@ -95,7 +91,7 @@ impl DamageWatch {
 
     /// Returns the state of the recovery of a file that is not intact.
     pub(crate) fn recovery_of(&self, file: &FileId) -> RecoveryState {
-        match self.state().failures.as_ref().map(|failures| failures.get(file)) {
+        match self.state.lock().failures.as_ref().map(|failures| failures.get(file)) {
             None => RecoveryState::Off,
             Some(None) => RecoveryState::InProgress,
             Some(Some(failure)) => RecoveryState::Failed(failure.clone()),

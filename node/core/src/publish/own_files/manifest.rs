@@ -5,14 +5,15 @@
 //! record is gone. It also records which editions were read from links.
 
 use std::collections::BTreeSet;
+use std::io;
 use std::path::PathBuf;
-use std::{fs, io};
 
 use dela_os::state_file;
-use dela_os::state_file::StateFileError;
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::{EntityId, FileId};
 use serde::{Deserialize, Serialize};
+
+use crate::publish::dataset_state;
 
 const FORM: &str = "dela manifest 1";
 
@@ -44,20 +45,11 @@ impl Manifests {
     /// Returns the manifest of a dataset; an empty one if there is none or it is damaged.
     pub(super) fn read(&self, dataset: &EntityId) -> io::Result<Manifest> {
         let path = self.0.join(dataset.to_string());
-        match state_file::read(&path, FORM) {
-            Ok(manifest) => Ok(manifest),
-            Err(StateFileError::System(error)) if error.kind() == io::ErrorKind::NotFound => {
-                Ok(Manifest::default())
-            }
-            Err(StateFileError::System(error)) if error.kind() != io::ErrorKind::InvalidData => {
-                Err(error)
-            }
-            // It is rebuilt from the records. Files that it alone named go to the trash.
-            Err(error) => {
-                tracing::warn!(path = %path.display(), %error, "ignored a damaged manifest");
-                Ok(Manifest::default())
-            }
-        }
+        // A damaged one is rebuilt from the records. Files that it alone named go to the trash.
+        dataset_state::read(&path, FORM, |error| {
+            tracing::warn!(path = %path.display(), %error, "ignored a damaged manifest");
+            Manifest::default()
+        })
     }
 
     /// Stores the manifest of a dataset, or removes it if it has no files.
@@ -67,18 +59,5 @@ impl Manifests {
             return state_file::remove(&path);
         }
         state_file::write(&path, FORM, manifest)
-    }
-
-    /// Returns the datasets that have a manifest.
-    pub(super) fn datasets(&self) -> io::Result<BTreeSet<EntityId>> {
-        let entries = match fs::read_dir(&self.0) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(BTreeSet::new()),
-            entries => entries?,
-        };
-        let mut datasets = BTreeSet::new();
-        for entry in entries {
-            datasets.extend(entry?.file_name().to_string_lossy().parse::<EntityId>().ok());
-        }
-        Ok(datasets)
     }
 }

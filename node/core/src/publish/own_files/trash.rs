@@ -16,7 +16,7 @@ use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::time::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use crate::publish::title_of;
+use crate::publish::{dataset_state, title_of};
 
 const FORM: &str = "dela trash 1";
 const LABEL: &str = "label";
@@ -149,15 +149,10 @@ pub(crate) struct Trash(pub(super) PathBuf);
 impl Trash {
     /// Returns all entries, newest first.
     pub(crate) fn entries(&self) -> io::Result<Vec<TrashEntry>> {
-        let folders = match fs::read_dir(&self.0) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
-            folders => folders?,
-        };
         let mut entries = Vec::new();
-        for folder in folders {
-            let folder = folder?;
-            if folder.file_type()?.is_dir() {
-                match TrashEntry::read(folder.path()) {
+        for folder in dataset_state::paths(&self.0)? {
+            if folder.is_dir() && !folder.is_symlink() {
+                match TrashEntry::read(folder) {
                     Err(error) if error.kind() == io::ErrorKind::NotFound => {}
                     entry => entries.push(entry?),
                 }

@@ -15,8 +15,7 @@ use tokio::time::{Instant, sleep};
 use crate::publish::editions::without_files;
 use crate::publish::file_upkeep::is_whole;
 use crate::publish::own_files::{FileIntent, TrashEntry};
-use crate::publish::{HeldEdition, PublishError, PublishGuard, Publisher, blocking};
-use crate::query::IndexError;
+use crate::publish::{HeldEdition, PublishError, PublishGuard, Publisher};
 
 /// How often the node looks for removals that are not complete.
 const CHECK_EVERY: Duration = Duration::from_millis(500);
@@ -46,8 +45,8 @@ impl Publisher {
     }
 
     async fn settle(&self) -> Result<(), PublishError> {
-        let (turn, publisher) = (self.lock().await, self.clone());
-        let purged = blocking(move || publisher.purge()).await;
+        let turn = self.lock().await;
+        let purged = self.blocking(Self::purge).await;
         turn.publish_removals(FileIntent::default()).await.and(purged)
     }
 
@@ -102,17 +101,14 @@ impl Publisher {
 impl PublishGuard {
     /// Replaces the records that still list removed editions.
     pub(super) async fn publish_removals(&self, intent: FileIntent) -> Result<(), PublishError> {
-        let publisher = self.publisher.clone();
-        let statements = blocking(move || {
-            let Some(set) = publisher.own_removals() else { return Ok(Vec::new()) };
-            let mut all =
-                publisher.index.reader().covered_records(&set).map_err(IndexError::from)?;
+        let statements = self.blocking(move |this| {
+            let Some(set) = this.own_removals() else { return Ok(Vec::new()) };
+            let mut all = this.index.reader().covered_records(&set)?;
             // Only the newest edition is signed with its tables, and that may be another one now.
             let files = all.iter_mut().flat_map(|covered| &mut covered.remaining.files);
             for newest in files.filter_map(|file| file.editions.first_mut()) {
                 if newest.tables.is_empty() {
-                    newest.tables =
-                        publisher.files.contents(&newest.file).unwrap_or_default().tables;
+                    newest.tables = this.files.contents(&newest.file).unwrap_or_default().tables;
                 }
             }
             Ok(all.iter().map(|covered| without_files(&covered.remaining)).collect())

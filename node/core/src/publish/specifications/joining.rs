@@ -16,8 +16,8 @@ use dela_protocol::record::{RecordKind, Statement};
 use dela_tables::specification::iri_key;
 
 use super::{absolute_iri, refused};
-use crate::publish::messages::finding;
-use crate::publish::{PublishError, PublishGuard, Publisher, blocking, refused_form};
+use crate::publish::messages::{finding, localised};
+use crate::publish::{PublishError, PublishGuard, Publisher, refused_form};
 use crate::query::specifications::{Specification, SpecificationError, conforms_to};
 use crate::query::{DatasetName, Index};
 
@@ -52,9 +52,8 @@ impl Publisher {
             let message = format!("a dataset can join at most {JOINED_MAX} specifications at once");
             return Err(refused(message, "name only those that the file follows"));
         }
-        let publisher = self.clone();
-        blocking(move || {
-            let index = &publisher.index;
+        self.blocking(move |this| {
+            let index = &this.index;
             let held = dataset.map(|id| index.described(&DatasetName::Id(id))).transpose()?;
             let held = held.map(|described| described.description);
             let stated = held.as_ref().map(conforms_to).unwrap_or_default();
@@ -72,7 +71,7 @@ impl Publisher {
             }
             joining.follow(index.specifications_claiming(&stated)?);
             if let Some((id, held)) = dataset.zip(held).filter(|_| !joining.iris.is_empty()) {
-                publisher.refuse_harvested(&id)?;
+                this.refuse_harvested(&id)?;
                 if !held.iri().starts_with("urn:dela:") {
                     joining.warnings.push(may_be_imported(held.iri(), language));
                 }
@@ -95,8 +94,7 @@ impl Publisher {
 
     /// Waits briefly until the search index lists the datasets that have just joined.
     pub async fn wait_for_participants(&self) -> Result<(), PublishError> {
-        let index = self.index.clone();
-        blocking(move || Ok(index.wait_for_search(INDEXING_WAIT).map(drop)?)).await
+        self.blocking(move |this| Ok(this.index.wait_for_search(INDEXING_WAIT).map(drop)?)).await
     }
 
     pub(super) fn refuse_harvested(&self, dataset: &EntityId) -> Result<(), PublishError> {
@@ -122,8 +120,9 @@ impl PublishGuard {
             return Ok(None);
         }
         self.publisher.refuse_harvested(&dataset)?;
-        let index = self.publisher.index.clone();
-        let joined = blocking(move || with_conforms_to(index.described(&name)?.description, &iris));
+        let joined = self.blocking(move |this| {
+            with_conforms_to(this.index.described(&name)?.description, &iris)
+        });
         Ok(Some(Statement::describe(RecordKind::Dataset, &joined.await?)))
     }
 }
@@ -176,10 +175,11 @@ pub fn with_conforms_to(
 }
 
 fn unclaimed(iri: &str, language: Language) -> Finding {
-    let message = match language {
-        Language::Swedish => format!("ingen specifikation använder {iri} ännu"),
-        Language::English => format!("no specification claims {iri} yet"),
-    };
+    let message = localised(
+        language,
+        format!("ingen specifikation använder {iri} ännu"),
+        format!("no specification claims {iri} yet"),
+    );
     let why = words(
         "datamängden kommer med i en gemensam tabell först när någon publicerar specifikationen",
         "the dataset is in no combined table until someone publishes the specification",

@@ -10,7 +10,7 @@ use dela_protocol::description::{Description, DescriptionError, Node, Object};
 use dela_protocol::id::EntityId;
 use dela_protocol::record::{RecordKind, Statement};
 
-use crate::publish::{PublishError, Publisher, blocking, refused_form};
+use crate::publish::{PublishError, Publisher, refused_form};
 use crate::query::DatasetName;
 use crate::query::specifications::Specification;
 
@@ -24,9 +24,8 @@ impl Publisher {
         let turn = self.turn().await?;
         let name = DatasetName::Id(self.own_dataset(DatasetName::Id(dataset)).await?);
         self.refuse_harvested(&dataset)?;
-        let index = self.index.clone();
-        let edited = blocking(move || {
-            let held = index.described(&name)?.description;
+        let edited = self.blocking(move |this| {
+            let held = this.index.described(&name)?.description;
             let left = without(&held, |iri| specification.claims(iri));
             let left = left.map_err(|error| refused_form(&error.into()))?;
             Ok((left != held).then_some(left))

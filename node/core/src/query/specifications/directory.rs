@@ -8,7 +8,7 @@
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use dela_protocol::catalogue::Catalogue;
 use dela_protocol::id::{AgencyId, EntityId, RecordId};
@@ -19,6 +19,7 @@ use dela_protocol::record::Record;
 use dela_protocol::specification::SpecificationBody;
 use dela_store::Reader;
 use dela_tables::specification::{Definition, iri_key};
+use parking_lot::Mutex;
 
 use super::Specification;
 use crate::query::{Index, IndexError};
@@ -58,7 +59,7 @@ impl Label {
 impl Directory {
     /// Returns the visible specifications, ordered by title.
     pub(super) fn list(&self, index: &Index) -> Result<Vec<Arc<Specification>>, IndexError> {
-        let mut cached = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut cached = self.0.lock();
         cached.update(index.reader())?;
         let mut names = BTreeMap::new();
         for catalogue in cached.records.keys().filter_map(|agency| index.shown_catalogue(agency)) {

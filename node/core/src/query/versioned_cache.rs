@@ -1,0 +1,49 @@
+//! A cache for query results, which a change to the index invalidates all at once.
+
+use std::collections::BTreeMap;
+
+use parking_lot::Mutex;
+
+/// The values that were computed for the latest version. Callers must limit the number of keys.
+#[derive(Debug)]
+pub(super) struct VersionedCache<Version, K, V>(Mutex<(Option<Version>, BTreeMap<K, V>)>);
+
+impl<Version, K, V> Default for VersionedCache<Version, K, V> {
+    fn default() -> Self {
+        Self(Mutex::default())
+    }
+}
+
+impl<Version: PartialEq, K: Ord, V: Clone> VersionedCache<Version, K, V> {
+    /// Returns the value for `key`, computing it unless it is cached for `version`. The lock is
+    /// held meanwhile, so that concurrent requests share the result. Errors are not cached.
+    pub(super) fn get<E>(
+        &self,
+        version: Version,
+        key: K,
+        compute: impl FnOnce() -> Result<V, E>,
+    ) -> Result<V, E> {
+        let (known, values) = &mut *self.0.lock();
+        if known.as_ref() != Some(&version) {
+            (*known, *values) = (Some(version), BTreeMap::new());
+        }
+        if let Some(value) = values.get(&key) {
+            return Ok(value.clone());
+        }
+        Ok(values.entry(key).or_insert(compute()?).clone())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_value_lasts_until_the_version_changes_and_an_error_is_not_cached() {
+        let cache = VersionedCache::default();
+        assert_eq!(cache.get(1, "a", || Err("failed")), Err("failed"));
+        let get = |version, key, value| cache.get(version, key, || Ok::<_, ()>(value)).unwrap();
+        assert_eq!([get(1, "a", 10), get(1, "b", 11), get(1, "a", 12)], [10, 11, 10]);
+        assert_eq!([get(2, "a", 13), get(2, "b", 14)], [13, 14]);
+    }
+}
