@@ -383,8 +383,7 @@ async fn run_with_restarts(
     stop: &CancellationToken,
 ) -> Result<(), StartError> {
     let mut stopping = core::pin::pin!(stop_signal());
-    let supervisor = Supervisor::from_environment();
-    let mut reloads = Reloads::new();
+    let (supervisor, mut reloads) = (Supervisor::from_environment(), Reloads::new());
     supervisor.report_status("opening the store");
     dela_store::compact_grown(program, &config.base.data.join(data_folder::STORE));
     let mut node = Node::start_with(program, config.clone(), beginning)?;
