@@ -79,16 +79,14 @@ pub fn start_logging(filter: &str, format: LogFormat) -> Result<(), LogError> {
     } else {
         parsed.add_directive("rmcp=off".parse().expect("a valid directive"))
     };
+    // Colours would be noise in a file or a journal.
     let colours = io::stderr().is_terminal() && std::env::var_os("NO_COLOR").is_none();
     let log = tracing_subscriber::fmt()
         .with_env_filter(parsed)
         .with_ansi(colours)
         .with_writer(io::stderr);
     match format {
-        // Colours would be noise in a file or a journal.
-        LogFormat::Text => {
-            log.with_ansi(io::stderr().is_terminal()).with_target(false).finish().try_init()?;
-        }
+        LogFormat::Text => log.with_target(false).finish().try_init()?,
         LogFormat::Json => log.json().flatten_event(true).finish().try_init()?,
     }
     Ok(())
