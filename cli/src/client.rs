@@ -34,16 +34,11 @@ mod waiting;
 use std::io::{self, Read};
 use std::time::Duration;
 
-use dela_outbound::{ConnectError, Policy, Proxy, ProxyError, Roots};
-use dela_protocol::api::Problem;
-use serde::Serialize;
-use serde::de::DeserializeOwned;
-use ureq::http::{Method, Request, Response, header};
-use ureq::{Agent, AsSendBody, Body, RequestExt as _, SendBody};
-
 pub use address::NodeAddress;
 pub use datasets::{Rdf, SearchQuery};
 pub use decode::UnknownValue;
+use dela_outbound::{ConnectError, Policy, Proxy, ProxyError, Roots};
+use dela_protocol::api::Problem;
 pub use error::ClientError;
 pub use events::{Events, ServerEvent};
 pub(crate) use held::{GuardChange, WaitingEdition};
@@ -52,14 +47,29 @@ pub use replicas::RuleSubject;
 pub use rows::{RowColumn, RowFormat, RowPage, RowStream};
 pub(crate) use rows::{RowDownload, TableName};
 pub(crate) use schemas::{ListedFile, SentFile, TableNotices};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
 pub(crate) use specifications::{Coverage, NewSpecification, SourceTable};
+use token::Token;
 pub use token::{TokenError, TokenSource};
 pub use trash::RestoreOptions;
 pub(crate) use unknown::UnknownValueLog;
 pub use uploads::{Begun, PutOptions};
+use ureq::http::request::Builder;
+use ureq::http::{Method, Request, Response, StatusCode, header};
+use ureq::{Agent, AsSendBody, Body, RequestExt as _, SendBody};
 pub(crate) use waiting::Waiting;
 
 use crate::format::InputFormat;
+
+/// The result of a request whose response is JSON.
+#[doc(hidden)]
+pub type ApiResult<T> = Result<Answer<T>, ClientError>;
+
+/// A JSON response body. It is serialised again to locate its unknown enum values.
+trait ApiBody: DeserializeOwned + Serialize {}
+
+impl<T: DeserializeOwned + Serialize> ApiBody for T {}
 
 /// The connect timeout. Even an intercontinental connection takes only half a second.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -96,6 +106,8 @@ const EMPTY_BODY: &[u8] = &[];
 struct PreparedFirst;
 
 /// A client of one node.
+///
+/// A method that decodes JSON returns `ApiResult<T>`, short for `Result<Answer<T>, ClientError>`.
 #[derive(Debug, Clone)]
 pub struct Client {
     node: NodeAddress,
@@ -211,56 +223,119 @@ impl Client {
         &self.node
     }
 
-    fn get<T: DeserializeOwned + Serialize>(
-        &self,
-        path: &[&str],
-        query: &[(&str, &str)],
-    ) -> Result<Answer<T>, ClientError> {
-        let path: Vec<&str> = ["api", "v1"].iter().chain(path).copied().collect();
-        self.get_at(&path, query)
+    fn api_url(&self, path: &[&str], query: &[(&str, &str)]) -> String {
+        self.node.url(&[&["api", "v1"], path].concat(), query)
     }
 
-    fn get_at<T: DeserializeOwned + Serialize>(
-        &self,
-        path: &[&str],
-        query: &[(&str, &str)],
-    ) -> Result<Answer<T>, ClientError> {
-        let request = Request::get(self.node.url(path, query));
-        let response = self.send(request.header(header::ACCEPT, "application/json"), (), None)?;
-        self.read(response, None)
+    /// Sends a GET request to the API, without a token.
+    fn get<T: ApiBody>(&self, path: &[&str], query: &[(&str, &str)]) -> ApiResult<T> {
+        self.get_url(&self.api_url(path, query))
     }
 
-    fn post<'a, T: DeserializeOwned + Serialize>(
+    fn get_url<T: ApiBody>(&self, url: &str) -> ApiResult<T> {
+        let request = Request::get(url).header(header::ACCEPT, "application/json");
+        self.read(self.send(request, (), None)?, None)
+    }
+
+    /// Sends a request to the API with the token, and without a body.
+    fn call<T: ApiBody>(
+        &self,
+        method: Method,
+        path: &[&str],
+        query: &[(&str, &str)],
+    ) -> ApiResult<T> {
+        self.call_url(method, &self.api_url(path, query), None)
+    }
+
+    /// Sends a request to the API with the token and a JSON body.
+    fn call_with<T: ApiBody>(
+        &self,
+        method: Method,
+        path: &[&str],
+        query: &[(&str, &str)],
+        body: &impl Serialize,
+    ) -> ApiResult<T> {
+        let json = serde_json::to_vec(body).expect("request bodies serialise without errors");
+        self.call_url(method, &self.api_url(path, query), Some(&json))
+    }
+
+    fn call_url<T: ApiBody>(&self, method: Method, url: &str, json: Option<&[u8]>) -> ApiResult<T> {
+        let token = Some(&self.token.find(self)?);
+        let needs_body = method == Method::POST || method == Method::PUT;
+        let request = Request::builder().method(method).uri(url);
+        let request = request.header(header::ACCEPT, "application/json");
+        let response = match json {
+            Some(json) => {
+                self.send(request.header(header::CONTENT_TYPE, "application/json"), json, token)
+            }
+            None if needs_body => self.send(request, EMPTY_BODY, token),
+            None => self.send(request, (), token),
+        };
+        self.read(response?, token)
+    }
+
+    /// Starts a download, and returns an error unless the response has the status 200.
+    fn download(
+        &self,
+        request: Builder,
+        token: Option<&Token>,
+    ) -> Result<Response<Body>, ClientError> {
+        self.require_status(self.send(request, (), token)?, StatusCode::OK, token)
+    }
+
+    fn download_file(
+        &self,
+        url: &str,
+        token: Option<&Token>,
+    ) -> Result<Box<dyn Read>, ClientError> {
+        Ok(self.reader(self.download(Request::get(url), token)?))
+    }
+
+    fn reader(&self, response: Response<Body>) -> Box<dyn Read + Send> {
+        let body = response.into_body().into_reader();
+        Box::new(ResponseReader { body, node: self.node.to_string() })
+    }
+
+    fn require_status(
+        &self,
+        mut response: Response<Body>,
+        status: StatusCode,
+        token: Option<&Token>,
+    ) -> Result<Response<Body>, ClientError> {
+        if response.status() == status {
+            Ok(response)
+        } else {
+            Err(self.refusal(&mut response, token))
+        }
+    }
+
+    fn post<'a, T: ApiBody>(
         &self,
         path: &[&str],
         mut query: Vec<(&'a str, &'a str)>,
         upload: Upload<'a>,
         write: bool,
-    ) -> Result<Answer<T>, ClientError> {
+    ) -> ApiResult<T> {
         let Upload { body, bytes, media_type, format, base } = upload;
         let token = if write { Some(self.token.find(self)?) } else { None };
         query.extend(format.map(|format| ("format", format.name())));
         query.extend(base.map(|base| ("base", base)));
-        let path: Vec<&str> = ["api", "v1"].iter().chain(path).copied().collect();
-        let mut request = Request::builder()
-            .method(Method::POST)
-            .uri(self.node.url(&path, &query))
+        let mut request = Request::post(self.api_url(path, &query))
             .header(header::ACCEPT, "application/json")
             .header(header::CONTENT_TYPE, media_type)
             .header(header::CONTENT_LENGTH, bytes);
         if bytes >= ASK_FIRST_BYTES {
             request = request.header(header::EXPECT, "100-continue");
         }
-        let body = SendBody::from_reader(body);
-        let response = self.send(request, body, token.as_ref())?;
+        let response = self.send(request, SendBody::from_reader(body), token.as_ref())?;
         self.read(response, token.as_ref())
     }
 
     fn send(
         &self,
-        mut request: ureq::http::request::Builder,
+        mut request: Builder,
         body: impl AsSendBody,
-        token: Option<&token::Token>,
+        token: Option<&Token>,
     ) -> Result<Response<Body>, ClientError> {
         if let Some(token) = token {
             request = request.header(header::AUTHORIZATION, format!("Bearer {}", token.value));
@@ -314,11 +389,11 @@ impl Client {
         ClientError::BrokenOff { node: self.node.to_string(), reason: plain(error) }
     }
 
-    fn read<T: DeserializeOwned + Serialize>(
+    fn read<T: ApiBody>(
         &self,
         mut response: Response<Body>,
-        token: Option<&token::Token>,
-    ) -> Result<Answer<T>, ClientError> {
+        token: Option<&Token>,
+    ) -> ApiResult<T> {
         if !response.status().is_success() || media_type(&response) != "application/json" {
             return Err(self.refusal(&mut response, token));
         }
@@ -332,7 +407,7 @@ impl Client {
         }
     }
 
-    fn decode<T: DeserializeOwned + Serialize>(&self, json: &str) -> serde_json::Result<T> {
+    fn decode<T: ApiBody>(&self, json: &str) -> serde_json::Result<T> {
         let (value, unknown) = decode::decode(json)?;
         if let Some(log) = &self.unknown {
             log.record(&value, unknown);
@@ -340,15 +415,17 @@ impl Client {
         Ok(value)
     }
 
-    /// Returns an error unless the response is successful and has this media type.
-    fn expect(&self, response: &mut Response<Body>, expected: &str) -> Result<(), ClientError> {
-        if response.status().is_success() && media_type(response) == expected {
-            return Ok(());
+    /// Sends a GET request, and returns an error unless it succeeds with the `accepted` media type.
+    fn get_as(&self, url: &str, accepted: &str) -> Result<Response<Body>, ClientError> {
+        let mut response =
+            self.send(Request::get(url).header(header::ACCEPT, accepted), (), None)?;
+        if response.status().is_success() && media_type(&response) == accepted {
+            return Ok(response);
         }
-        Err(self.refusal(response, None))
+        Err(self.refusal(&mut response, None))
     }
 
-    fn refusal(&self, response: &mut Response<Body>, token: Option<&token::Token>) -> ClientError {
+    fn refusal(&self, response: &mut Response<Body>, token: Option<&Token>) -> ClientError {
         let media_type = media_type(response);
         if media_type == "application/problem+json" {
             let body = response.body_mut().with_config().limit(JSON_BYTES_MAX);
@@ -379,13 +456,23 @@ pub(crate) fn proxy_for(node: &NodeAddress) -> Result<Option<Proxy>, ProxyError>
     Proxy::from_environment(node.is_encrypted(), |name| std::env::var(name).ok())
 }
 
+/// Returns a boolean query parameter, which is omitted unless it is set.
+fn flag(name: &'static str, is_set: bool) -> Option<(&'static str, &'static str)> {
+    is_set.then_some((name, "true"))
+}
+
+/// Returns the query parameters that have a value.
+pub(crate) fn present<'a>(parameters: &[(&'a str, Option<&'a str>)]) -> Vec<(&'a str, &'a str)> {
+    parameters.iter().filter_map(|&(name, value)| Some((name, value?))).collect()
+}
+
 /// Returns the media type of a response, without parameters.
 fn media_type(response: &Response<Body>) -> String {
     response.body().mime_type().unwrap_or_default().to_ascii_lowercase()
 }
 
 const fn is_broken_off(kind: std::io::ErrorKind) -> bool {
-    use std::io::ErrorKind::{BrokenPipe, ConnectionAborted, ConnectionReset, UnexpectedEof};
+    use io::ErrorKind::{BrokenPipe, ConnectionAborted, ConnectionReset, UnexpectedEof};
     matches!(kind, BrokenPipe | ConnectionAborted | ConnectionReset | UnexpectedEof)
 }
 
@@ -393,10 +480,10 @@ const fn is_broken_off(kind: std::io::ErrorKind) -> bool {
 pub(crate) fn plain(error: &ureq::Error) -> String {
     match error {
         ureq::Error::Io(io) => match io.kind() {
-            std::io::ErrorKind::ConnectionRefused => "connection refused".to_owned(),
-            std::io::ErrorKind::ConnectionReset
-            | std::io::ErrorKind::BrokenPipe
-            | std::io::ErrorKind::UnexpectedEof => "the server closed the connection".to_owned(),
+            io::ErrorKind::ConnectionRefused => "connection refused".to_owned(),
+            io::ErrorKind::ConnectionReset
+            | io::ErrorKind::BrokenPipe
+            | io::ErrorKind::UnexpectedEof => "the server closed the connection".to_owned(),
             _ => io.to_string(),
         },
         ureq::Error::HostNotFound => "host not found".to_owned(),

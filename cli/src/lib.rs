@@ -26,16 +26,15 @@ mod lookup;
 mod output;
 mod source;
 
-pub use client::{
-    Answer, Begun, CheckOptions, Client, ClientError, Events, ImportOptions, NodeAddress,
-    PublishOptions, PutOptions, Rdf, RestoreOptions, RowColumn, RowFormat, RowPage, RowStream,
-    RuleSubject, SearchQuery, ServerEvent, TokenError, TokenSource, UnknownValue, Upload,
-    Withdrawing,
-};
-pub use format::{InputFormat, OutputFormat, Profile};
-
 use args::Invocation;
+pub use client::{
+    Answer, ApiResult, Begun, CheckOptions, Client, ClientError, Events, ImportOptions,
+    NodeAddress, PublishOptions, PutOptions, Rdf, RestoreOptions, RowColumn, RowFormat, RowPage,
+    RowStream, RuleSubject, SearchQuery, ServerEvent, TokenError, TokenSource, UnknownValue,
+    Upload, Withdrawing,
+};
 use error::Error;
+pub use format::{InputFormat, OutputFormat, Profile};
 use output::Output;
 
 /// Runs `dela` with these arguments, the first being the program's name, and

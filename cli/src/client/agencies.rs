@@ -2,18 +2,16 @@
 
 use dela_protocol::api::{AgencyList, AgencySummary};
 
-use super::{Answer, Client, ClientError};
+use super::{ApiResult, Client, present};
 
 impl Client {
     /// `GET /api/v1/agencies`: lists the agencies.
-    pub fn agencies(&self, after: Option<&str>) -> Result<Answer<AgencyList>, ClientError> {
-        let after = after.map(|after| ("after", after));
-        let parameters: Vec<_> = [("limit", "100")].into_iter().chain(after).collect();
-        self.get(&["agencies"], &parameters)
+    pub fn agencies(&self, after: Option<&str>) -> ApiResult<AgencyList> {
+        self.get(&["agencies"], &present(&[("limit", Some("100")), ("after", after)]))
     }
 
     /// `GET /api/v1/agencies/{id}`: returns one agency.
-    pub fn agency(&self, id: &str) -> Result<Answer<AgencySummary>, ClientError> {
+    pub fn agency(&self, id: &str) -> ApiResult<AgencySummary> {
         self.get(&["agencies", id], &[])
     }
 }

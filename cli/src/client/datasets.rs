@@ -3,9 +3,9 @@
 use std::io::Read;
 
 use dela_protocol::api::{DatasetView, Proof, SearchPage};
-use ureq::http::{Request, StatusCode, header};
+use ureq::http::Request;
 
-use super::{Answer, Client, ClientError, ResponseReader, media_type};
+use super::{ApiResult, Client, ClientError, Token, media_type};
 use crate::format::{OutputFormat, Profile};
 
 /// The maximum size of a downloaded signed record. It is twice the protocol's limit, so that an
@@ -44,7 +44,7 @@ impl core::fmt::Debug for Rdf {
 
 impl Client {
     /// `GET /api/v1/datasets`: searches the datasets.
-    pub fn search(&self, query: &SearchQuery) -> Result<Answer<SearchPage>, ClientError> {
+    pub fn search(&self, query: &SearchQuery) -> ApiResult<SearchPage> {
         let limit = query.limit.map(|limit| limit.to_string());
         let mut parameters = Vec::new();
         if !query.words.is_empty() {
@@ -58,26 +58,24 @@ impl Client {
     }
 
     /// `GET /api/v1/datasets?iri=`: returns the datasets with this IRI, usually only one.
-    pub fn datasets_with_iri(&self, iri: &str) -> Result<Answer<SearchPage>, ClientError> {
+    pub fn datasets_with_iri(&self, iri: &str) -> ApiResult<SearchPage> {
         self.get(&["datasets"], &[("iri", iri)])
     }
 
     /// `GET /api/v1/datasets/{id}`: returns one dataset, by its id or an id prefix.
-    pub fn dataset(&self, id: &str) -> Result<Answer<DatasetView>, ClientError> {
+    pub fn dataset(&self, id: &str) -> ApiResult<DatasetView> {
         self.get(&["datasets", id], &[])
     }
 
     /// `GET /api/v1/datasets/{id}/proof`: returns the proof of who published a dataset.
-    pub fn proof(&self, id: &str) -> Result<Answer<Proof>, ClientError> {
+    pub fn proof(&self, id: &str) -> ApiResult<Proof> {
         self.get(&["datasets", id, "proof"], &[])
     }
 
     /// `GET /api/v1/datasets/{id}/record`: returns the exact signed bytes of a dataset's record.
     pub fn record(&self, id: &str) -> Result<Vec<u8>, ClientError> {
-        let url = self.node.url(&["api", "v1", "datasets", id, "record"], &[]);
-        let request = Request::get(url).header(header::ACCEPT, "application/cose");
-        let mut response = self.send(request, (), None)?;
-        self.expect(&mut response, "application/cose")?;
+        let url = self.api_url(&["datasets", id, "record"], &[]);
+        let mut response = self.get_as(&url, "application/cose")?;
         let body = response.body_mut().with_config().limit(RECORD_BYTES_MAX);
         body.read_to_vec().map_err(|error| self.broken_off(&error))
     }
@@ -90,7 +88,7 @@ impl Client {
         profile: Profile,
     ) -> Result<Rdf, ClientError> {
         let file = format!("{id}.{}", format.extension());
-        self.rdf(&self.node.url(&["dataset", &file], profile.query()))
+        self.download_document(&self.node.url(&["dataset", &file], profile.query()), None)
     }
 
     /// `GET /api/v1/agencies/{id}/catalogue`: downloads an agency's catalogue as RDF.
@@ -100,10 +98,8 @@ impl Client {
         format: OutputFormat,
         profile: Profile,
     ) -> Result<Rdf, ClientError> {
-        let path = ["api", "v1", "agencies", agency, "catalogue"];
-        let mut query = vec![("format", format.name())];
-        query.extend(profile.query());
-        self.rdf(&self.node.url(&path, &query))
+        let query = [&[("format", format.name())], profile.query()].concat();
+        self.download_document(&self.api_url(&["agencies", agency, "catalogue"], &query), None)
     }
 
     /// `GET /api/v1/inventory`: downloads the agency's datasets as `xlsx` or `csv`, or only the
@@ -117,23 +113,15 @@ impl Client {
         let token = self.token.find(self)?;
         let template = if is_template { "true" } else { "false" };
         let query = [("format", format), ("language", language), ("template", template)];
-        let request = Request::get(self.node.url(&["api", "v1", "inventory"], &query));
-        let mut response = self.send(request, (), Some(&token))?;
-        if response.status() != StatusCode::OK || media_type(&response) == "text/html" {
-            return Err(self.refusal(&mut response, Some(&token)));
-        }
-        let body = response.into_body().into_reader();
-        Ok(Box::new(ResponseReader { body, node: self.node.to_string() }))
+        Ok(self.download_document(&self.api_url(&["inventory"], &query), Some(&token))?.body)
     }
 
-    fn rdf(&self, url: &str) -> Result<Rdf, ClientError> {
-        let mut response = self.send(Request::get(url), (), None)?;
-        if response.status() != StatusCode::OK || media_type(&response) == "text/html" {
-            return Err(self.refusal(&mut response, None));
+    /// Starts a download that is never HTML, so a web page means that the server is not a node.
+    fn download_document(&self, url: &str, token: Option<&Token>) -> Result<Rdf, ClientError> {
+        let mut response = self.download(Request::get(url), token)?;
+        if media_type(&response) == "text/html" {
+            return Err(self.refusal(&mut response, token));
         }
-        let body = response.into_body();
-        let bytes = body.content_length();
-        let body = ResponseReader { body: body.into_reader(), node: self.node.to_string() };
-        Ok(Rdf { body: Box::new(body), bytes })
+        Ok(Rdf { bytes: response.body().content_length(), body: self.reader(response) })
     }
 }

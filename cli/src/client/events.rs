@@ -5,10 +5,9 @@
 use std::io::{BufRead as _, BufReader, Read};
 
 use dela_protocol::api::{Event, EventList};
-use ureq::http::{Request, header};
 
 use super::decode::{UnknownValue, decode};
-use super::{Answer, Client, ClientError};
+use super::{ApiResult, Client, ClientError, present};
 
 /// The maximum length of a line in the stream. An event is about 500 bytes, and its title is
 /// limited by the maximum record size of 512 KiB.
@@ -113,21 +112,15 @@ impl Iterator for Events {
 
 impl Client {
     /// `GET /api/v1/events/latest`: returns the most recent events.
-    pub fn latest_events(&self, agency: Option<&str>) -> Result<Answer<EventList>, ClientError> {
-        let parameters: Vec<_> = agency.map(|id| ("agency", id)).into_iter().collect();
-        self.get(&["events", "latest"], &parameters)
+    pub fn latest_events(&self, agency: Option<&str>) -> ApiResult<EventList> {
+        self.get(&["events", "latest"], &present(&[("agency", agency)]))
     }
 
     /// `GET /api/v1/events`: streams events from now on, or from after an event number.
     pub fn events(&self, after: Option<u64>) -> Result<Events, ClientError> {
         let after = after.map(|after| after.to_string());
-        let parameters: Vec<_> =
-            after.as_deref().map(|after| ("after", after)).into_iter().collect();
-        let url = self.node.url(&["api", "v1", "events"], &parameters);
-        let request = Request::get(url).header(header::ACCEPT, "text/event-stream");
-        let mut response = self.send(request, (), None)?;
-        self.expect(&mut response, "text/event-stream")?;
-        Ok(Events::new(response.into_body().into_reader()))
+        let url = self.api_url(&["events"], &present(&[("after", after.as_deref())]));
+        Ok(Events::new(self.get_as(&url, "text/event-stream")?.into_body().into_reader()))
     }
 }
 

@@ -6,7 +6,7 @@ use dela_protocol::api::EditionReport;
 use dela_protocol::id::FileId;
 use ureq::http::{Request, StatusCode, header};
 
-use super::{Answer, Client, ClientError, ResponseReader, Upload};
+use super::{ApiResult, Client, ClientError, ResponseReader, Upload, flag};
 
 impl Client {
     /// `POST /api/v1/datasets/{id}/files`: shares a file as part of a dataset.
@@ -17,22 +17,16 @@ impl Client {
         anyway: bool,
         language: Option<&'static str>,
         upload: Upload<'a>,
-    ) -> Result<Answer<EditionReport>, ClientError> {
+    ) -> ApiResult<EditionReport> {
         let mut query = vec![("name", name)];
-        query.extend(anyway.then_some(("anyway", "true")));
+        query.extend(flag("anyway", anyway));
         query.extend(language.map(|language| ("language", language)));
         self.post(&["datasets", dataset, "files"], query, upload, true)
     }
 
     /// `GET /dataset/{id}/file/{name}`: downloads the newest edition of a file.
     pub fn file(&self, dataset: &str, name: &str) -> Result<Box<dyn Read>, ClientError> {
-        let url = self.node.url(&["dataset", dataset, "file", name], &[]);
-        let mut response = self.send(Request::get(url), (), None)?;
-        if response.status() != StatusCode::OK {
-            return Err(self.refusal(&mut response, None));
-        }
-        let body = response.into_body().into_reader();
-        Ok(Box::new(ResponseReader { body, node: self.node.to_string() }))
+        self.download_file(&self.node.url(&["dataset", dataset, "file", name], &[]), None)
     }
 
     /// `GET /dataset/{id}/file/{name}?edition=`: downloads an edition from `offset` on.
@@ -78,12 +72,9 @@ impl Client {
     }
 
     fn delete_files(&self, dataset: &str, query: &[(&str, &str)]) -> Result<(), ClientError> {
-        let url = self.node.url(&["api", "v1", "datasets", dataset, "files"], query);
-        let token = self.token.find(self)?;
-        let mut response = self.send(Request::delete(url), (), Some(&token))?;
-        if response.status() == StatusCode::NO_CONTENT {
-            return Ok(());
-        }
-        Err(self.refusal(&mut response, Some(&token)))
+        let url = self.api_url(&["datasets", dataset, "files"], query);
+        let token = Some(&self.token.find(self)?);
+        let response = self.send(Request::delete(url), (), token)?;
+        self.require_status(response, StatusCode::NO_CONTENT, token).map(drop)
     }
 }

@@ -9,9 +9,7 @@ use serde::{Deserialize, Serialize};
 use ureq::http::Method;
 
 use super::schemas::FilePreview;
-use super::{Answer, Client, ClientError};
-
-const NO_BODY: Option<&()> = None;
+use super::{ApiResult, Client, ClientError, flag};
 
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct WaitingEditions {
@@ -39,37 +37,28 @@ pub(crate) struct GuardChange {
 
 impl Client {
     /// `GET /api/v1/held`: lists the editions that wait for review.
-    pub(crate) fn held(&self, language: &str) -> Result<Answer<WaitingEditions>, ClientError> {
-        self.with_the_token(Method::GET, &["held"], &[("language", language)], NO_BODY)
+    pub(crate) fn held(&self, language: &str) -> ApiResult<WaitingEditions> {
+        self.call(Method::GET, &["held"], &[("language", language)])
     }
 
     /// `GET /api/v1/held/{id}`: compares a held edition with the public one.
-    pub(crate) fn compare_held(
-        &self,
-        id: &str,
-        language: &str,
-    ) -> Result<Answer<FilePreview>, ClientError> {
-        self.with_the_token(Method::GET, &["held", id], &[("language", language)], NO_BODY)
+    pub(crate) fn compare_held(&self, id: &str, language: &str) -> ApiResult<FilePreview> {
+        self.call(Method::GET, &["held", id], &[("language", language)])
     }
 
     /// `GET /api/v1/held/{id}/file`: downloads a held edition.
     pub(crate) fn held_file(&self, id: &str) -> Result<Box<dyn Read>, ClientError> {
-        self.private_file(&["api", "v1", "held", id, "file"])
+        self.download_file(&self.api_url(&["held", id, "file"], &[]), Some(&self.token.find(self)?))
     }
 
     /// `POST /api/v1/held/{id}/accept`: publishes or keeps an edition.
-    pub(crate) fn accept_held(
-        &self,
-        id: &str,
-        anyway: bool,
-    ) -> Result<Answer<WaitingEdition>, ClientError> {
-        let query = Vec::from_iter(anyway.then_some(("anyway", "true")));
-        self.with_the_token(Method::POST, &["held", id, "accept"], &query, NO_BODY)
+    pub(crate) fn accept_held(&self, id: &str, anyway: bool) -> ApiResult<WaitingEdition> {
+        self.call(Method::POST, &["held", id, "accept"], flag("anyway", anyway).as_slice())
     }
 
     /// `DELETE /api/v1/held/{id}`: deletes or undoes an edition.
-    pub(crate) fn discard_held(&self, id: &str) -> Result<Answer<WaitingEdition>, ClientError> {
-        self.with_the_token(Method::DELETE, &["held", id], &[], NO_BODY)
+    pub(crate) fn discard_held(&self, id: &str) -> ApiResult<WaitingEdition> {
+        self.call(Method::DELETE, &["held", id], &[])
     }
 
     /// `POST /api/v1/datasets/{id}/files/current`: makes an earlier edition current.
@@ -78,25 +67,18 @@ impl Client {
         dataset: &str,
         name: &str,
         edition: &FileId,
-    ) -> Result<Answer<EditionReport>, ClientError> {
+    ) -> ApiResult<EditionReport> {
         let edition = edition.to_string();
         let query = [("name", name), ("edition", edition.as_str())];
-        self.with_the_token(
-            Method::POST,
-            &["datasets", dataset, "files", "current"],
-            &query,
-            NO_BODY,
-        )
+        self.call(Method::POST, &["datasets", dataset, "files", "current"], &query)
     }
 
     /// `GET` or `PATCH /api/v1/datasets/{id}/guard`: returns a dataset's guard after any change.
-    pub(crate) fn guard(
-        &self,
-        dataset: &str,
-        change: &GuardChange,
-    ) -> Result<Answer<GuardChange>, ClientError> {
-        let change = Some(change).filter(|change| **change != GuardChange::default());
-        let method = if change.is_some() { Method::PATCH } else { Method::GET };
-        self.with_the_token(method, &["datasets", dataset, "guard"], &[], change)
+    pub(crate) fn guard(&self, dataset: &str, change: &GuardChange) -> ApiResult<GuardChange> {
+        let path = ["datasets", dataset, "guard"];
+        if *change == GuardChange::default() {
+            return self.call(Method::GET, &path, &[]);
+        }
+        self.call_with(Method::PATCH, &path, &[], change)
     }
 }

@@ -3,17 +3,16 @@
 use dela_protocol::api::{LinkList, LinksChange};
 use ureq::http::Method;
 
-use super::{Answer, Client, ClientError};
+use super::{ApiResult, Client, flag};
 
 impl Client {
     /// `GET /api/v1/links`: lists all links, or only the broken ones.
-    pub fn links(&self, gone: bool) -> Result<Answer<LinkList>, ClientError> {
-        let gone: &[_] = if gone { &[("gone", "true")] } else { &[] };
-        self.with_the_token(Method::GET, &["links"], gone, None::<&()>)
+    pub fn links(&self, gone: bool) -> ApiResult<LinkList> {
+        self.call(Method::GET, &["links"], flag("gone", gone).as_slice())
     }
 
     /// `PUT /api/v1/links`: turns link checking on or off.
-    pub fn turn_links(&self, is_on: bool) -> Result<Answer<LinkList>, ClientError> {
-        self.with_the_token(Method::PUT, &["links"], &[], Some(&LinksChange { is_on }))
+    pub fn turn_links(&self, is_on: bool) -> ApiResult<LinkList> {
+        self.call_with(Method::PUT, &["links"], &[], &LinksChange { is_on })
     }
 }

@@ -3,9 +3,9 @@
 use std::io::Read;
 
 use dela_protocol::api::{CheckReport, ImportReport, NewDataset, PublishReport};
-use ureq::http::{Method, Request, header};
+use ureq::http::Method;
 
-use super::{Answer, Client, ClientError, Upload};
+use super::{ApiResult, Client, Upload, flag, present};
 use crate::format::Profile;
 
 /// The options for validating a catalogue.
@@ -41,13 +41,10 @@ pub struct ImportOptions {
 
 impl ImportOptions {
     pub(super) fn parameters(self) -> Vec<(&'static str, &'static str)> {
-        let flags = [
-            ("dry_run", self.dry_run),
-            ("allow_shrink", self.allow_shrink),
-            ("strict", self.strict),
-        ];
-        let flags = flags.into_iter().filter(|(_, is_set)| *is_set).map(|(name, _)| (name, "true"));
-        flags.chain(self.language.map(|language| ("language", language))).collect()
+        let mut query = Vec::from_iter(flag("dry_run", self.dry_run));
+        query.extend(flag("allow_shrink", self.allow_shrink));
+        query.extend(PublishOptions { strict: self.strict, language: self.language }.parameters());
+        query
     }
 }
 
@@ -85,19 +82,13 @@ pub struct PublishOptions {
 
 impl PublishOptions {
     fn parameters(self) -> Vec<(&'static str, &'static str)> {
-        let strict = self.strict.then_some(("strict", "true"));
-        let language = self.language.map(|language| ("language", language));
-        strict.into_iter().chain(language).collect()
+        present(&[("strict", self.strict.then_some("true")), ("language", self.language)])
     }
 }
 
 impl Client {
     /// `POST /api/v1/imports`: updates the agency's catalogue to match a file.
-    pub fn import(
-        &self,
-        upload: Upload<'_>,
-        options: ImportOptions,
-    ) -> Result<Answer<ImportReport>, ClientError> {
+    pub fn import(&self, upload: Upload<'_>, options: ImportOptions) -> ApiResult<ImportReport> {
         self.import_with(upload, options, Withdrawing::default())
     }
 
@@ -107,18 +98,14 @@ impl Client {
         upload: Upload<'_>,
         options: ImportOptions,
         withdrawing: Withdrawing,
-    ) -> Result<Answer<ImportReport>, ClientError> {
+    ) -> ApiResult<ImportReport> {
         let mut query = options.parameters();
         query.extend(withdrawing.parameter());
         self.post(&["imports"], query, upload, true)
     }
 
     /// `POST /api/v1/check`: validates a file and returns the findings.
-    pub fn check(
-        &self,
-        upload: Upload<'_>,
-        options: CheckOptions,
-    ) -> Result<Answer<CheckReport>, ClientError> {
+    pub fn check(&self, upload: Upload<'_>, options: CheckOptions) -> ApiResult<CheckReport> {
         self.post(&["check"], options.query(), upload, false)
     }
 
@@ -127,7 +114,7 @@ impl Client {
         &self,
         dataset: &NewDataset,
         options: PublishOptions,
-    ) -> Result<Answer<PublishReport>, ClientError> {
+    ) -> ApiResult<PublishReport> {
         self.publish_as(dataset, options, Vec::new())
     }
 
@@ -138,9 +125,9 @@ impl Client {
         dataset: &impl serde::Serialize,
         options: PublishOptions,
         mut query: Vec<(&str, &str)>,
-    ) -> Result<Answer<PublishReport>, ClientError> {
+    ) -> ApiResult<PublishReport> {
         let json = serde_json::to_vec(dataset).expect("a new dataset serialises without errors");
-        let bytes = u64::try_from(json.len()).unwrap_or(u64::MAX);
+        let bytes = json.len() as u64;
         let media_type = "application/json";
         let body: &mut dyn Read = &mut json.as_slice();
         query.extend(options.parameters());
@@ -153,22 +140,17 @@ impl Client {
         &self,
         upload: Upload<'_>,
         options: PublishOptions,
-    ) -> Result<Answer<PublishReport>, ClientError> {
+    ) -> ApiResult<PublishReport> {
         self.post(&["datasets"], options.parameters(), upload, true)
     }
 
     /// `DELETE /api/v1/datasets/{id}`: withdraws one dataset.
-    pub fn withdraw(&self, id: &str, reason: &str) -> Result<Answer<PublishReport>, ClientError> {
-        let url = self.node.url(&["api", "v1", "datasets", id], &[("reason", reason)]);
-        let token = self.token.find(self)?;
-        let request = Request::delete(url).header(header::ACCEPT, "application/json");
-        let response = self.send(request, (), Some(&token))?;
-        self.read(response, Some(&token))
+    pub fn withdraw(&self, id: &str, reason: &str) -> ApiResult<PublishReport> {
+        self.call(Method::DELETE, &["datasets", id], &[("reason", reason)])
     }
 
     /// `POST /api/v1/withdrawals`: withdraws all entries except those that a source manages.
-    pub fn withdraw_all(&self, dry_run: bool) -> Result<Answer<ImportReport>, ClientError> {
-        let dry_run = dry_run.then_some(("dry_run", "true"));
-        self.with_the_token(Method::POST, &["withdrawals"], dry_run.as_slice(), None::<&()>)
+    pub fn withdraw_all(&self, dry_run: bool) -> ApiResult<ImportReport> {
+        self.call(Method::POST, &["withdrawals"], flag("dry_run", dry_run).as_slice())
     }
 }

@@ -4,7 +4,7 @@ use dela_protocol::api::{PausedLinkList, RemovalReport};
 use dela_protocol::id::FileId;
 use ureq::http::{Method, Request, StatusCode};
 
-use super::{Answer, Client, ClientError};
+use super::{ApiResult, Client, ClientError, flag, present};
 
 impl Client {
     /// `DELETE /api/v1/datasets/{id}/files`: removes a file or one edition. Nodes of release 0.2.0
@@ -18,8 +18,8 @@ impl Client {
     ) -> Result<RemovalReport, ClientError> {
         let (mut query, edition) = (vec![("name", name)], edition.map(|hash| hash.to_string()));
         query.extend(edition.as_deref().map(|hash| ("edition", hash)));
-        query.extend(is_personal_data.then_some(("personal_data", "true")));
-        let url = self.node.url(&["api", "v1", "datasets", dataset, "files"], &query);
+        query.extend(flag("personal_data", is_personal_data));
+        let url = self.api_url(&["datasets", dataset, "files"], &query);
         let token = self.token.find(self)?;
         let request = Request::delete(url).header("prefer", "return=representation");
         let response = self.send(request, (), Some(&token))?;
@@ -30,8 +30,8 @@ impl Client {
     }
 
     /// `GET /api/v1/links/paused`: lists the paused links.
-    pub(crate) fn paused_links(&self) -> Result<Answer<PausedLinkList>, ClientError> {
-        self.with_the_token(Method::GET, &["links", "paused"], &[], None::<&()>)
+    pub(crate) fn paused_links(&self) -> ApiResult<PausedLinkList> {
+        self.call(Method::GET, &["links", "paused"], &[])
     }
 
     /// `POST /api/v1/datasets/{id}/links/resume`: resumes a dataset's paused links.
@@ -39,9 +39,11 @@ impl Client {
         &self,
         dataset: &str,
         name: Option<&str>,
-    ) -> Result<Answer<PausedLinkList>, ClientError> {
-        let query = Vec::from_iter(name.map(|name| ("name", name)));
-        let path = ["datasets", dataset, "links", "resume"];
-        self.with_the_token(Method::POST, &path, &query, None::<&()>)
+    ) -> ApiResult<PausedLinkList> {
+        self.call(
+            Method::POST,
+            &["datasets", dataset, "links", "resume"],
+            &present(&[("name", name)]),
+        )
     }
 }

@@ -6,7 +6,7 @@ use dela_protocol::api::{
 };
 use ureq::http::Method;
 
-use super::{Answer, Client, ClientError};
+use super::{ApiResult, Client};
 
 /// The subject of a pin or an exclusion.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -29,37 +29,28 @@ impl RuleSubject {
 
 impl Client {
     /// `GET /api/v1/datasets/{id}/replicas`: lists the agencies that hold a dataset's files.
-    pub fn dataset_replicas(&self, dataset: &str) -> Result<Answer<DatasetReplicas>, ClientError> {
+    pub fn dataset_replicas(&self, dataset: &str) -> ApiResult<DatasetReplicas> {
         self.get(&["datasets", dataset, "replicas"], &[])
     }
 
     /// `GET /api/v1/replicas`: summarises the node's copies, its rules and its agency's files.
-    pub fn replicas(&self) -> Result<Answer<ReplicaOverview>, ClientError> {
-        self.with_the_token(Method::GET, &["replicas"], &[], None::<&()>)
+    pub fn replicas(&self) -> ApiResult<ReplicaOverview> {
+        self.call(Method::GET, &["replicas"], &[])
     }
 
     /// `GET /api/v1/replicas/copies`: returns a page of the copies that the node holds.
-    pub fn replica_copies(
-        &self,
-        query: &[(&str, &str)],
-    ) -> Result<Answer<ReplicaCopyList>, ClientError> {
-        self.with_the_token(Method::GET, &["replicas", "copies"], query, None::<&()>)
+    pub fn replica_copies(&self, query: &[(&str, &str)]) -> ApiResult<ReplicaCopyList> {
+        self.call(Method::GET, &["replicas", "copies"], query)
     }
 
     /// `GET /api/v1/replicas/shortfalls`: returns a page of the agency's files below the target.
-    pub fn replica_shortfalls(
-        &self,
-        query: &[(&str, &str)],
-    ) -> Result<Answer<ShortfallList>, ClientError> {
-        self.with_the_token(Method::GET, &["replicas", "shortfalls"], query, None::<&()>)
+    pub fn replica_shortfalls(&self, query: &[(&str, &str)]) -> ApiResult<ShortfallList> {
+        self.call(Method::GET, &["replicas", "shortfalls"], query)
     }
 
     /// `GET /api/v1/replicas/removals`: returns a page of the agency's removed files.
-    pub fn replica_removals(
-        &self,
-        query: &[(&str, &str)],
-    ) -> Result<Answer<RemovalList>, ClientError> {
-        self.with_the_token(Method::GET, &["replicas", "removals"], query, None::<&()>)
+    pub fn replica_removals(&self, query: &[(&str, &str)]) -> ApiResult<RemovalList> {
+        self.call(Method::GET, &["replicas", "removals"], query)
     }
 
     /// `PUT /api/v1/replicas/rules/…`: sets the rule `pin` or `exclude`.
@@ -67,8 +58,8 @@ impl Client {
         &self,
         subject: &RuleSubject,
         rule: &str,
-    ) -> Result<Answer<ReplicaRuleReport>, ClientError> {
-        self.with_the_token(Method::PUT, &subject.path(), &[], Some(&NewReplicaRule::new(rule)))
+    ) -> ApiResult<ReplicaRuleReport> {
+        self.call_with(Method::PUT, &subject.path(), &[], &NewReplicaRule::new(rule))
     }
 
     /// `DELETE /api/v1/replicas/rules/…`: removes the subject's rule, if it is `rule`.
@@ -76,7 +67,7 @@ impl Client {
         &self,
         subject: &RuleSubject,
         rule: &str,
-    ) -> Result<Answer<ReplicaRuleReport>, ClientError> {
-        self.with_the_token(Method::DELETE, &subject.path(), &[("rule", rule)], None::<&()>)
+    ) -> ApiResult<ReplicaRuleReport> {
+        self.call(Method::DELETE, &subject.path(), &[("rule", rule)])
     }
 }

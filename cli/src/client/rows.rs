@@ -5,9 +5,9 @@ use std::io::Read;
 
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
-use ureq::http::{HeaderMap, Request, StatusCode, header};
+use ureq::http::{HeaderMap, Request, header};
 
-use super::{Answer, Client, ClientError, PreparedFirst, ResponseReader};
+use super::{ApiResult, Client, ClientError, PreparedFirst};
 
 /// The output format of streamed rows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -97,11 +97,7 @@ impl core::fmt::Debug for RowStream {
 
 impl Client {
     /// `GET /api/v1/datasets/{id}/rows`: returns a page of rows.
-    pub fn rows(
-        &self,
-        dataset: &str,
-        question: &[(&str, &str)],
-    ) -> Result<Answer<RowPage>, ClientError> {
+    pub fn rows(&self, dataset: &str, question: &[(&str, &str)]) -> ApiResult<RowPage> {
         self.row_page(TableName::Dataset(dataset), question)
     }
 
@@ -110,7 +106,7 @@ impl Client {
         &self,
         table: TableName<'_>,
         question: &[(&str, &str)],
-    ) -> Result<Answer<RowPage>, ClientError> {
+    ) -> ApiResult<RowPage> {
         self.get(&table.segments(), question)
     }
 
@@ -132,16 +128,11 @@ impl Client {
         format: &str,
     ) -> Result<RowDownload, ClientError> {
         let query = [question, &[("_format", format)]].concat();
-        let [collection, id, rows] = table.segments();
-        let url = self.node.url(&["api", "v1", collection, id, rows], &query);
-        let mut request = Request::get(url);
+        let mut request = Request::get(self.api_url(&table.segments(), &query));
         if matches!(format, "parquet" | "xlsx") {
             request = request.extension(PreparedFirst);
         }
-        let mut response = self.send(request, (), None)?;
-        if response.status() != StatusCode::OK {
-            return Err(self.refusal(&mut response, None));
-        }
+        let response = self.download(request, None)?;
         let headers = response.headers();
         let total = text(headers, "x-total-count").and_then(|total| total.parse().ok());
         let next = text(headers, header::LINK.as_str()).and_then(after);
@@ -149,15 +140,8 @@ impl Client {
         let version = text(headers, "x-table-version").map(str::to_owned);
         let is_partial = text(headers, "x-table-partial") == Some("true");
         let bytes = response.body().content_length();
-        let body = response.into_body().into_reader();
-        let body = Box::new(ResponseReader { body, node: self.node.to_string() });
-        Ok(RowDownload {
-            stream: RowStream { body, total, next },
-            has_warnings,
-            version,
-            is_partial,
-            bytes,
-        })
+        let stream = RowStream { body: self.reader(response), total, next };
+        Ok(RowDownload { stream, has_warnings, version, is_partial, bytes })
     }
 }
 

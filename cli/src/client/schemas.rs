@@ -5,9 +5,9 @@ use dela_protocol::edition::Edition;
 use dela_tables::diff::Difference;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
-use ureq::http::{Method, Request, header};
+use ureq::http::Method;
 
-use super::{Answer, Client, ClientError, PublishOptions, PutOptions, Upload};
+use super::{ApiBody, ApiResult, Client, ClientError, PublishOptions, PutOptions, Upload};
 
 /// A completed upload, with the options for reading and sharing it.
 #[derive(Debug, Clone, Copy)]
@@ -93,11 +93,7 @@ pub(crate) struct ListedEdition {
 
 impl Client {
     /// `POST /api/v1/datasets/{id}/files?upload=`: shares an uploaded file.
-    pub(crate) fn share_sent(
-        &self,
-        dataset: &str,
-        file: SentFile<'_>,
-    ) -> Result<Answer<EditionReport>, ClientError> {
+    pub(crate) fn share_sent(&self, dataset: &str, file: SentFile<'_>) -> ApiResult<EditionReport> {
         self.post_nothing(&["datasets", dataset, "files"], file.query())
     }
 
@@ -106,31 +102,23 @@ impl Client {
         &self,
         dataset: &impl Serialize,
         file: SentFile<'_>,
-    ) -> Result<Answer<PublishReport>, ClientError> {
+    ) -> ApiResult<PublishReport> {
         // A new dataset names its specifications in the body.
         let query = SentFile { conforms_to: &[], on_change: None, ..file }.query();
         self.publish_as(dataset, PublishOptions::default(), query)
     }
 
     /// `POST /api/v1/previews`: reads an uploaded file without sharing it.
-    pub(crate) fn preview(&self, file: SentFile<'_>) -> Result<Answer<FilePreview>, ClientError> {
+    pub(crate) fn preview(&self, file: SentFile<'_>) -> ApiResult<FilePreview> {
         let options = PutOptions { dry_run: false, ..file.options };
         let file = SentFile { options, on_change: None, ..file };
         self.post_nothing(&["previews"], file.query())
     }
 
-    fn post_nothing<T: serde::de::DeserializeOwned + Serialize>(
-        &self,
-        path: &[&str],
-        query: Vec<(&str, &str)>,
-    ) -> Result<Answer<T>, ClientError> {
+    fn post_nothing<T: ApiBody>(&self, path: &[&str], query: Vec<(&str, &str)>) -> ApiResult<T> {
         let (body, media_type) = (&mut std::io::empty(), "application/octet-stream");
-        self.post(
-            path,
-            query,
-            Upload { body, bytes: 0, media_type, format: None, base: None },
-            true,
-        )
+        let upload = Upload { body, bytes: 0, media_type, format: None, base: None };
+        self.post(path, query, upload, true)
     }
 
     /// `GET /api/v1/datasets/{id}/files`: lists a dataset's files with their warnings. Release
@@ -145,11 +133,7 @@ impl Client {
     }
 
     /// `GET /api/v1/datasets/{id}/schema`: returns the Table Schema of a table.
-    pub(crate) fn schema(
-        &self,
-        dataset: &str,
-        query: &[(&str, &str)],
-    ) -> Result<Answer<Value>, ClientError> {
+    pub(crate) fn schema(&self, dataset: &str, query: &[(&str, &str)]) -> ApiResult<Value> {
         self.get(&["datasets", dataset, "schema"], query)
     }
 
@@ -159,13 +143,11 @@ impl Client {
         dataset: &str,
         query: &[(&str, &str)],
         schema: &[u8],
-    ) -> Result<Answer<EditionReport>, ClientError> {
-        let token = self.token.find(self)?;
-        let request = Request::builder()
-            .method(Method::PUT)
-            .uri(self.node.url(&["api", "v1", "datasets", dataset, "schema"], query))
-            .header(header::ACCEPT, "application/json")
-            .header(header::CONTENT_TYPE, "application/json");
-        self.read(self.send(request, schema, Some(&token))?, Some(&token))
+    ) -> ApiResult<EditionReport> {
+        self.call_url(
+            Method::PUT,
+            &self.api_url(&["datasets", dataset, "schema"], query),
+            Some(schema),
+        )
     }
 }

@@ -7,9 +7,9 @@ use dela_protocol::api::{
 };
 use dela_tables::Warning;
 use serde::{Deserialize, Serialize};
-use ureq::http::{Method, Request, StatusCode};
+use ureq::http::Method;
 
-use super::{Answer, Client, ClientError, ResponseReader};
+use super::{ApiResult, Client, ClientError};
 
 /// The body of `POST /api/v1/specifications`.
 #[derive(Debug, Default, Serialize)]
@@ -60,34 +60,22 @@ pub(crate) struct RowCounts {
 
 impl Client {
     /// `GET /api/v1/specifications`: returns a page of specifications.
-    pub(crate) fn specifications(
-        &self,
-        query: &[(&str, &str)],
-    ) -> Result<Answer<SpecificationList>, ClientError> {
+    pub(crate) fn specifications(&self, query: &[(&str, &str)]) -> ApiResult<SpecificationList> {
         self.get(&["specifications"], query)
     }
 
     /// `GET /api/v1/specifications/{id}`: returns a specification by its id or IRI.
-    pub(crate) fn specification(
-        &self,
-        name: &str,
-    ) -> Result<Answer<SpecificationView>, ClientError> {
+    pub(crate) fn specification(&self, name: &str) -> ApiResult<SpecificationView> {
         self.get(&["specifications", name], &[])
     }
 
     /// `GET /api/v1/specifications/{id}/schema.json`: returns a specification as a Table Schema.
-    pub(crate) fn specification_schema(
-        &self,
-        name: &str,
-    ) -> Result<Answer<serde_json::Value>, ClientError> {
+    pub(crate) fn specification_schema(&self, name: &str) -> ApiResult<serde_json::Value> {
         self.get(&["specifications", name, "schema.json"], &[])
     }
 
     /// `GET /api/v1/specifications/{id}/coverage`: returns the datasets that take part.
-    pub(crate) fn specification_coverage(
-        &self,
-        name: &str,
-    ) -> Result<Answer<Coverage>, ClientError> {
+    pub(crate) fn specification_coverage(&self, name: &str) -> ApiResult<Coverage> {
         self.get(&["specifications", name, "coverage"], &[])
     }
 
@@ -96,8 +84,8 @@ impl Client {
         &self,
         new: &NewSpecification,
         language: &str,
-    ) -> Result<Answer<SpecificationView>, ClientError> {
-        self.with_the_token(Method::POST, &["specifications"], &[("language", language)], Some(new))
+    ) -> ApiResult<SpecificationView> {
+        self.call_with(Method::POST, &["specifications"], &[("language", language)], new)
     }
 
     /// `DELETE /api/v1/specifications/{id}`: withdraws a specification.
@@ -105,9 +93,8 @@ impl Client {
         &self,
         name: &str,
         reason: &str,
-    ) -> Result<Answer<PublishReport>, ClientError> {
-        let query = [("reason", reason)];
-        self.with_the_token(Method::DELETE, &["specifications", name], &query, None::<&()>)
+    ) -> ApiResult<PublishReport> {
+        self.call(Method::DELETE, &["specifications", name], &[("reason", reason)])
     }
 
     /// `GET /api/v1/specifications/{id}/template.xlsx`: downloads the empty workbook.
@@ -116,13 +103,7 @@ impl Client {
         name: &str,
         language: &str,
     ) -> Result<Box<dyn Read>, ClientError> {
-        let path = ["api", "v1", "specifications", name, "template.xlsx"];
-        let request = Request::get(self.node.url(&path, &[("language", language)]));
-        let mut response = self.send(request, (), None)?;
-        if response.status() != StatusCode::OK {
-            return Err(self.refusal(&mut response, None));
-        }
-        let body = response.into_body().into_reader();
-        Ok(Box::new(ResponseReader { body, node: self.node.to_string() }))
+        let path = ["specifications", name, "template.xlsx"];
+        self.download_file(&self.api_url(&path, &[("language", language)]), None)
     }
 }

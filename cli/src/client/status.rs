@@ -3,37 +3,37 @@
 use dela_protocol::api::{HealthReport, NodeList, NodeProblemList, PeerList, Status, TokenFile};
 use ureq::http::Method;
 
-use super::{Answer, Client, ClientError};
+use super::{ApiResult, Client};
 
 impl Client {
     /// `GET /api/v1/status`: returns the node's status.
-    pub fn status(&self) -> Result<Answer<Status>, ClientError> {
+    pub fn status(&self) -> ApiResult<Status> {
         self.get(&["status"], &[])
     }
 
     /// `GET /api/v1/health`: returns the results of the health checks. It needs a token.
-    pub fn health(&self, language: &str) -> Result<Answer<HealthReport>, ClientError> {
-        self.with_the_token(Method::GET, &["health"], &[("language", language)], None::<&()>)
+    pub fn health(&self, language: &str) -> ApiResult<HealthReport> {
+        self.call(Method::GET, &["health"], &[("language", language)])
     }
 
     /// `GET /api/v1/problems`: lists the problems that need an operator's attention. It needs a
     /// token.
-    pub fn problems(&self, language: &str) -> Result<Answer<NodeProblemList>, ClientError> {
-        self.with_the_token(Method::GET, &["problems"], &[("language", language)], None::<&()>)
+    pub fn problems(&self, language: &str) -> ApiResult<NodeProblemList> {
+        self.call(Method::GET, &["problems"], &[("language", language)])
     }
 
     /// `GET /api/v1/peers`: lists the connected peers.
-    pub fn peers(&self) -> Result<Answer<PeerList>, ClientError> {
+    pub fn peers(&self) -> ApiResult<PeerList> {
         self.get(&["peers"], &[])
     }
 
     /// `GET /api/v1/nodes`: lists the known nodes.
-    pub fn nodes(&self) -> Result<Answer<NodeList>, ClientError> {
+    pub fn nodes(&self) -> ApiResult<NodeList> {
         self.get(&["nodes"], &[])
     }
 
     /// `GET /api/v1/token-file`: returns the path of the node's token file.
-    pub fn token_file(&self) -> Result<Answer<TokenFile>, ClientError> {
+    pub fn token_file(&self) -> ApiResult<TokenFile> {
         self.get(&["token-file"], &[])
     }
 }

@@ -5,9 +5,9 @@ use std::io::Read;
 use dela_protocol::api::{EditionReport, NewDataset, PublishReport};
 use dela_protocol::id::FileId;
 use ureq::SendBody;
-use ureq::http::{Method, Request, StatusCode, header};
+use ureq::http::{Request, StatusCode, header};
 
-use super::{Answer, Client, ClientError, EMPTY_BODY, SentFile};
+use super::{ApiResult, Client, ClientError, EMPTY_BODY, SentFile, flag};
 
 /// An upload in progress.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -31,16 +31,16 @@ pub struct PutOptions {
 
 impl PutOptions {
     pub(super) fn parameters(self) -> Vec<(&'static str, &'static str)> {
-        let flags = [("anyway", self.anyway), ("dry_run", self.dry_run)];
-        let flags = flags.into_iter().filter(|(_, is_set)| *is_set).map(|(name, _)| (name, "true"));
-        flags.chain(self.language.map(|language| ("language", language))).collect()
+        let language = self.language.map(|language| ("language", language));
+        let all = [flag("anyway", self.anyway), flag("dry_run", self.dry_run), language];
+        all.into_iter().flatten().collect()
     }
 }
 
 impl Client {
     /// `POST /api/v1/uploads`: starts an upload, or returns the offset of an interrupted one.
     pub fn begin_upload(&self, file: &FileId, bytes: u64) -> Result<Begun, ClientError> {
-        let url = self.node.url(&["api", "v1", "uploads"], &[("blake3", &file.to_string())]);
+        let url = self.api_url(&["uploads"], &[("blake3", &file.to_string())]);
         let token = self.token.find(self)?;
         let request = Request::post(url).header("upload-length", bytes);
         let mut response = self.send(request, EMPTY_BODY, Some(&token))?;
@@ -58,17 +58,12 @@ impl Client {
     /// `PATCH /api/v1/uploads/{upload}`: sends the remaining `bytes` bytes of a file.
     pub fn go_on(&self, begun: &Begun, rest: &mut dyn Read, bytes: u64) -> Result<(), ClientError> {
         let token = self.token.find(self)?;
-        let request = Request::builder()
-            .method(Method::PATCH)
-            .uri(self.node.url(&["api", "v1", "uploads", &begun.id], &[]))
+        let request = Request::patch(self.api_url(&["uploads", &begun.id], &[]))
             .header(header::CONTENT_TYPE, "application/offset+octet-stream")
             .header(header::CONTENT_LENGTH, bytes)
             .header("upload-offset", begun.offset);
-        let mut response = self.send(request, SendBody::from_reader(rest), Some(&token))?;
-        if response.status() == StatusCode::NO_CONTENT {
-            return Ok(());
-        }
-        Err(self.refusal(&mut response, Some(&token)))
+        let response = self.send(request, SendBody::from_reader(rest), Some(&token))?;
+        self.require_status(response, StatusCode::NO_CONTENT, Some(&token)).map(drop)
     }
 
     /// `POST /api/v1/datasets/{id}/files?upload=`: shares an uploaded file.
@@ -78,7 +73,7 @@ impl Client {
         name: &str,
         upload: &str,
         options: PutOptions,
-    ) -> Result<Answer<EditionReport>, ClientError> {
+    ) -> ApiResult<EditionReport> {
         self.share_sent(dataset, SentFile::new(name, upload, options))
     }
 
@@ -89,7 +84,7 @@ impl Client {
         name: &str,
         upload: &str,
         options: PutOptions,
-    ) -> Result<Answer<PublishReport>, ClientError> {
+    ) -> ApiResult<PublishReport> {
         self.publish_sent(dataset, SentFile::new(name, upload, options))
     }
 }
