@@ -2,12 +2,12 @@
 
 use axum::extract::State;
 use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE};
-use axum::http::{HeaderValue, StatusCode, header};
+use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse, Response};
 use dela_core::site::Accent;
 use dela_http::app::App;
 
-use crate::page::{PageRequest, nothing_there};
+use crate::page::{PageRequest, not_found};
 
 const SCRIPT: &str = include_str!("assets/script.js");
 
@@ -54,7 +54,7 @@ pub(crate) async fn icon(State(app): State<App>) -> Response {
 pub(crate) async fn logo(State(app): State<App>, visit: PageRequest) -> Response {
     let site = app.current_site();
     let Some(logo) = &site.logo else {
-        return nothing_there(&visit).unwrap_or_else(|| StatusCode::NOT_FOUND.into_response());
+        return not_found(&visit);
     };
     let mut response = still(logo.media_type, logo.bytes.clone());
     let policy = HeaderValue::from_static(LOGO_POLICY);

@@ -58,8 +58,9 @@ const PAGES: [&str; 18] = [
 ];
 
 /// Marks an error that a page's handler returned, which is rendered whatever the client accepts.
+/// Without a language, it is rendered in that of the request.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct AsPage(pub(super) Language);
+pub(super) struct AsPage(pub(super) Option<Language>);
 
 /// Replaces the JSON body of an error with a page, if the request was for one.
 pub(crate) async fn render(State(app): State<App>, request: Request, next: Next) -> Response {
@@ -72,7 +73,7 @@ pub(crate) async fn render(State(app): State<App>, request: Request, next: Next)
     }
     let Some(error) = response.extensions_mut().remove::<ApiError>() else { return response };
     let Ok(mut visit) = PageRequest::from_request_parts(&mut asked, &app).await;
-    visit.language = language.unwrap_or(visit.language);
+    visit.language = language.flatten().unwrap_or(visit.language);
     let request_id = asked.headers.get("x-request-id").and_then(|id| id.to_str().ok());
     let is_staff = admin::csrf_token_of(&app, &visit.headers).is_some();
     let failure = Failure {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::extract::FromRequestParts;
 use axum::http::header::{ACCEPT, CONTENT_TYPE, VARY};
 use axum::http::request::Parts;
-use axum::http::{HeaderMap, HeaderValue};
+use axum::http::{HeaderMap, HeaderValue, StatusCode};
 use axum::response::{IntoResponse, Response};
 use dela_core::query::Index;
 use dela_core::site::Site;
@@ -103,12 +103,48 @@ pub(crate) fn respond(shown: Result<Markup, ApiError>, masthead: impl Into<Masth
             mark_as_html(&mut response);
             response
         }
-        Err(refusal) => {
-            let mut response = refusal.into_response();
-            response.extensions_mut().insert(error_page::AsPage(masthead.into().language));
-            response
-        }
+        Err(error) => error_response(error, Some(masthead.into().language)),
     }
+}
+
+fn error_response(error: ApiError, language: Option<Language>) -> Response {
+    let mut response = error.into_response();
+    response.extensions_mut().insert(error_page::AsPage(language));
+    response
+}
+
+/// The result of a handler, or of one of its steps.
+pub(crate) type PageResult<T = Response> = Result<T, Rejection>;
+
+/// A response that ends a handler early. With `?`, any API error becomes an error page.
+#[derive(Debug)]
+pub(crate) struct Rejection(Box<Response>);
+
+impl Rejection {
+    /// Ends the handler with this response, such as a redirect back to a form.
+    pub(crate) fn with(response: impl IntoResponse) -> Self {
+        Self(Box::new(response.into_response()))
+    }
+}
+
+impl<E: Into<ApiError>> From<E> for Rejection {
+    fn from(error: E) -> Self {
+        Self::with(error_response(error.into(), None))
+    }
+}
+
+impl IntoResponse for Rejection {
+    fn into_response(self) -> Response {
+        *self.0
+    }
+}
+
+/// Sets the status of a rendered page. If rendering failed, the error keeps its own status.
+pub(crate) fn with_status(mut response: Response, status: StatusCode) -> Response {
+    if response.status().is_success() {
+        *response.status_mut() = status;
+    }
+    response
 }
 
 pub(crate) fn mark_as_html(response: &mut Response) {
@@ -128,10 +164,14 @@ pub(crate) fn visible(page: String) -> String {
 }
 
 /// Responds with 404: as a page if the client accepts HTML, and otherwise without a body.
-pub(crate) fn nothing_there(visit: &PageRequest) -> Option<Response> {
-    let reads_pages = visit.headers.get(ACCEPT)?.to_str().ok()?.contains("text/html");
-    reads_pages.then(|| {
-        let refusal = ApiError::new(Kind::NotFound, "page not found", HINT_PATHS);
-        respond(Err(refusal), visit)
-    })
+pub(crate) fn not_found(visit: &PageRequest) -> Response {
+    let accept = visit.headers.get(ACCEPT).and_then(|accept| accept.to_str().ok());
+    if accept.is_some_and(|accept| accept.contains("text/html")) {
+        return respond(Err(page_not_found()), visit);
+    }
+    StatusCode::NOT_FOUND.into_response()
+}
+
+pub(crate) fn page_not_found() -> ApiError {
+    ApiError::new(Kind::NotFound, "page not found", HINT_PATHS)
 }

@@ -1,12 +1,10 @@
 //! The routes of the web UI.
 
 use axum::Router;
-use axum::http::StatusCode;
-use axum::response::{IntoResponse as _, Response};
 use axum::routing::{any, get};
 use dela_http::{App, WebUi};
 
-use crate::page::{PageRequest, nothing_there};
+use crate::page::{PageRequest, not_found};
 use crate::public::handlers;
 use crate::{admin, assets, chart_download, error_page, specification_page, table_page};
 
@@ -15,7 +13,7 @@ pub fn router(app: App) -> Router {
     let web = WebUi {
         pages: pages(),
         slow_pages: admin::slow_routes(),
-        not_found: any(not_found),
+        not_found: any(async |visit: PageRequest| not_found(&visit)),
         error_pages: |app, request, next| Box::pin(error_page::render(app, request, next)),
     };
     dela_http::router(app, web)
@@ -63,8 +61,4 @@ fn specification_pages() -> Router<App> {
         .route("/specification/{id}/coverage", get(specification_page::coverage))
         .route("/specification/{id}/coverage/{dataset}", get(specification_page::participant))
         .route("/specification/{id}/columns", get(specification_page::columns))
-}
-
-async fn not_found(visit: PageRequest) -> Response {
-    nothing_there(&visit).unwrap_or_else(|| StatusCode::NOT_FOUND.into_response())
 }

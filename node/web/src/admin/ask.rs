@@ -28,14 +28,14 @@ use dela_protocol::api::{NoteView, Subject};
 use dela_protocol::note::NoteKind;
 use maud::{Markup, html};
 
-use super::auth::{Fields, apart, asked};
+use super::auth::{Fields, asked, run_blocking};
 use super::field::{Fields as Form, Line};
 use super::layout::go;
 use super::mark_private;
 use crate::components::layout::Frame;
 use crate::i18n::language::Language;
 use crate::i18n::notes::{HEADING_ANSWERS, ask as say};
-use crate::page::{PageRequest, respond};
+use crate::page::{PageRequest, PageResult, with_status};
 use crate::public::dataset::date;
 use crate::public::notes::{follow, reply, standing, subject};
 
@@ -67,37 +67,29 @@ async fn send(
     visit: PageRequest,
     headers: HeaderMap,
     stream: Body,
-) -> Response {
-    let fields = match Fields::read(&headers, stream, visit.language).await {
-        Ok(fields) => fields,
-        Err(response) => return response,
-    };
+) -> PageResult {
+    let fields = Fields::read(&headers, stream).await?;
     let letter = letter(&fields, visit.language);
     if let Some(fault) = fault(&letter) {
-        return show(app, visit, letter, Some(fault)).await;
+        return Ok(show(app, visit, letter, Some(fault)).await);
     }
     let (inbox, index, from) = (app.inbox.clone(), app.index.clone(), place());
     let (sent, form) = (letter.clone(), fields.one("form").to_owned());
-    let taken = apart(visit.language, move || {
+    let taken = run_blocking(move || {
         let inbox = inbox.ok_or_else(closed)?;
         // Subjects that are not in the index are dropped.
         let about = sent.about.iter().filter_map(|about| index.subject_named(about).ok());
         let sent = Submission { about: about.collect(), ..sent };
         Ok(inbox.receive(sent, &form, from, now()))
     });
-    match taken.await {
-        Err(response) => response,
-        Ok(Ok(id)) => go(visit.language, &format!("/ask/{id}"), [], ""),
-        Ok(Err(InboxError::Disk(error))) => respond(Err(ApiError::internal(&error)), &visit),
-        Ok(Err(error)) => {
-            let why = match error {
-                InboxError::TooMany => say::TOO_MANY,
-                InboxError::Full => say::FULL,
-                InboxError::Form | InboxError::Disk(_) => say::FORM,
-            };
-            show(app, visit, letter, Some(why)).await
-        }
-    }
+    let why = match taken.await? {
+        Ok(id) => return go(visit.language, &format!("/ask/{id}"), [], ""),
+        Err(InboxError::Disk(error)) => return Err(ApiError::internal(&error).into()),
+        Err(InboxError::TooMany) => say::TOO_MANY,
+        Err(InboxError::Full) => say::FULL,
+        Err(InboxError::Form) => say::FORM,
+    };
+    Ok(show(app, visit, letter, Some(why)).await)
 }
 
 /// Shows the status of a submission. Anyone who knows its URL can see it.
@@ -182,11 +174,8 @@ async fn show(app: App, visit: PageRequest, letter: Submission, why: Option<Word
         let about = about.map(|iri| index.subject_of(&iri)).transpose()?;
         Ok(page(frame, &letter, about.as_ref(), &proof, why))
     });
-    let mut response = mark_private(response.await);
-    if why.is_some() && response.status() == StatusCode::OK {
-        *response.status_mut() = StatusCode::UNPROCESSABLE_ENTITY;
-    }
-    response
+    let response = mark_private(response.await);
+    if why.is_some() { with_status(response, StatusCode::UNPROCESSABLE_ENTITY) } else { response }
 }
 
 fn page(

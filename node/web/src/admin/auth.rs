@@ -10,7 +10,7 @@ use axum::body::Body;
 use axum::extract::{FromRequest, FromRequestParts, Multipart, Request};
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, Method, StatusCode};
-use axum::response::{IntoResponse as _, Response};
+use axum::response::Response;
 use dela_core::identity::actor::Actor;
 use dela_core::identity::tokens::TokenHolder;
 use dela_core::query::Index;
@@ -29,7 +29,7 @@ use super::layout::{go, refuse};
 use crate::components::layout::Frame;
 use crate::i18n::language::Language;
 use crate::i18n::{admin as say, sign_in};
-use crate::page::{PageRequest, respond};
+use crate::page::{PageRequest, PageResult, Rejection};
 
 /// The size of the largest form: a dataset with long descriptions in two languages and forty
 /// distributions.
@@ -72,7 +72,7 @@ impl SignedIn {
     }
 
     /// Returns a 403 page if the user lacks the role that the route requires.
-    fn lacks_role(&self, parts: &Parts) -> Option<Response> {
+    fn lacks_role(&self, parts: &Parts) -> Option<Rejection> {
         let needed = required_role(&parts.method, parts.uri.path());
         if self.holder.role >= needed {
             return None;
@@ -114,28 +114,28 @@ pub(super) fn asked(visit: &PageRequest, name: &str) -> String {
 }
 
 impl FromRequestParts<App> for SignedIn {
-    type Rejection = Response;
+    type Rejection = Rejection;
 
     /// Without a session, redirects a GET or HEAD request to the sign-in page, which later returns
     /// to it. Other requests get a 403 page.
-    async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Response> {
+    async fn from_request_parts(parts: &mut Parts, app: &App) -> PageResult<Self> {
         let here = parts.uri.path_and_query().map(ToString::to_string).unwrap_or_default();
         match Self::find(parts, app).await {
             Ok(signed) => signed.lacks_role(parts).map_or(Ok(signed), Err),
             Err(visit) if parts.method == Method::GET || parts.method == Method::HEAD => {
-                Err(go(visit.language, "/share", [("to", here.as_str())], ""))
+                Err(Rejection::with(go(visit.language, "/share", [("to", here.as_str())], "")))
             }
             Err(visit) => Err(signed_out(visit.language)),
         }
     }
 }
 
-fn signed_out(language: Language) -> Response {
+fn signed_out(language: Language) -> Rejection {
     refuse(language, StatusCode::FORBIDDEN, say::SIGNED_OUT, say::SIGNED_OUT_TEXT)
 }
 
 /// Returns the 403 page for a form that fails the CSRF checks or is malformed.
-pub(super) fn foreign(language: Language) -> Response {
+pub(super) fn foreign(language: Language) -> Rejection {
     refuse(language, StatusCode::FORBIDDEN, say::FOREIGN, say::FOREIGN_TEXT)
 }
 
@@ -146,12 +146,12 @@ pub(super) struct Submitted {
 }
 
 impl FromRequest<App> for Submitted {
-    type Rejection = Response;
+    type Rejection = Rejection;
 
-    async fn from_request(request: Request, app: &App) -> Result<Self, Response> {
+    async fn from_request(request: Request, app: &App) -> PageResult<Self> {
         let (mut parts, stream) = request.into_parts();
         let signed = entitled(&mut parts, app).await?;
-        let fields = Fields::read(&parts.headers, stream, signed.language()).await?;
+        let fields = Fields::read(&parts.headers, stream).await?;
         if !signed.csrf_token.is(fields.one("secret")) {
             return Err(foreign(signed.language()));
         }
@@ -171,7 +171,7 @@ impl FromRequest<App> for Submitted {
 
 /// Checks the origin, the session and the role of a submitted form. The caller must still check its
 /// CSRF token.
-pub(super) async fn entitled(parts: &mut Parts, app: &App) -> Result<SignedIn, Response> {
+pub(super) async fn entitled(parts: &mut Parts, app: &App) -> PageResult<SignedIn> {
     let own = is_same_origin(parts, app).await;
     match SignedIn::find(parts, app).await {
         Ok(signed) if own => signed.lacks_role(parts).map_or(Ok(signed), Err),
@@ -183,10 +183,7 @@ pub(super) async fn entitled(parts: &mut Parts, app: &App) -> Result<SignedIn, R
 
 /// Authorises a multipart form. The CSRF token must be its first field, so that nothing is stored
 /// for an unauthorised client.
-pub(super) async fn begin_upload(
-    app: &App,
-    request: Request,
-) -> Result<(SignedIn, Multipart), Response> {
+pub(super) async fn begin_upload(app: &App, request: Request) -> PageResult<(SignedIn, Multipart)> {
     let (mut parts, stream) = request.into_parts();
     let signed = entitled(&mut parts, app).await?;
     let foreign = |_| foreign(signed.language());
@@ -219,14 +216,8 @@ impl Fields {
     }
 
     /// Reads a URL-encoded body. Fields beyond [`FIELDS_MAX`] are ignored.
-    pub(super) async fn read(
-        headers: &HeaderMap,
-        stream: Body,
-        language: Language,
-    ) -> Result<Self, Response> {
-        let bytes = body(headers, stream, FORM_BYTES_MAX)
-            .await
-            .map_err(|refusal| respond(Err(refusal), language))?;
+    pub(super) async fn read(headers: &HeaderMap, stream: Body) -> PageResult<Self> {
+        let bytes = body(headers, stream, FORM_BYTES_MAX).await?;
         Ok(Self::of_pairs(form_urlencoded::parse(&bytes)))
     }
 
@@ -238,6 +229,11 @@ impl Fields {
     /// Returns the value of a field, if it was sent.
     pub(super) fn sent(&self, name: &str) -> Option<&str> {
         self.0.iter().find(|(key, _)| key == name).map(|(_, value)| value.as_str())
+    }
+
+    /// Returns the value of a field, trimmed and cut to `chars_max` characters.
+    pub(super) fn trimmed(&self, name: &str, chars_max: usize) -> String {
+        self.one(name).trim().chars().take(chars_max).collect()
     }
 
     /// Returns all fields.
@@ -252,15 +248,9 @@ pub(crate) fn csrf_token_of(app: &App, headers: &HeaderMap) -> Option<Secret> {
     (holder.role >= Role::Publish).then_some(secret)
 }
 
-/// Runs `work` on the blocking thread pool, and turns its error into an error page.
-pub(super) async fn apart<T: Send + 'static>(
-    language: Language,
+/// Runs `work` on the blocking thread pool. The fixed error type lets the closure use `?`.
+pub(super) async fn run_blocking<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, ApiError> + Send + 'static,
-) -> Result<T, Response> {
-    blocking(work).await.map_err(|refusal| refused(refusal, language))
-}
-
-/// Returns the error page for an error.
-pub(super) fn refused(refusal: impl Into<ApiError>, language: Language) -> Response {
-    respond(Err(refusal.into()), language).into_response()
+) -> Result<T, ApiError> {
+    blocking(work).await
 }

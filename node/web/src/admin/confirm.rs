@@ -6,14 +6,13 @@
 //! - If the action causes an irreversible loss, the user must type the affected party's name.
 
 use axum::extract::State;
-use axum::response::Response;
 use dela_catalogue::language::Words;
 use dela_core::federation::council::{Council, CouncilError};
 use dela_core::membership::Invitation;
 use dela_core::query::{DatasetName, IndexError};
 use dela_core::reports::notices::motion_name;
 use dela_http::App;
-use dela_http::error::{ApiError, HINT_PATHS, Kind};
+use dela_http::error::ApiError;
 use dela_http::request::Segment;
 use dela_os::clock::now;
 use dela_protocol::api::{
@@ -23,12 +22,13 @@ use dela_protocol::api::{
 use dela_protocol::federation::decision::Disposition;
 use maud::{Markup, html};
 
-use super::auth::{Fields, SignedIn, Submitted, apart, refused};
-use super::govern::{PATH, invite, join, why};
+use super::auth::{Fields, SignedIn, Submitted, run_blocking};
+use super::govern::{PATH, invite, join};
 use super::layout::go;
-use super::{FormPage, Language};
+use super::{FormPage, Language, TYPED_CHARS_MAX};
 use crate::i18n::language::Localised as _;
 use crate::i18n::{admin, council as say};
+use crate::page::{PageResult, Rejection, page_not_found};
 use crate::public::council as shown;
 
 /// The options for an expelled agency's records, by their values in the form.
@@ -68,7 +68,8 @@ enum Unclear {
 impl Action {
     /// Parses the fields of the form called `name`.
     fn read(name: &str, fields: &Fields) -> Result<Self, Unclear> {
-        let (agency, reason) = (fields.one("agency").to_owned(), why(fields));
+        let agency = fields.one("agency").to_owned();
+        let reason = fields.trimmed("reason", TYPED_CHARS_MAX);
         Ok(match name {
             "admit" => Self::Motion(NewMotion::Admit { agency: Some(agency), card: None, reason }),
             "refuse" => Self::Motion(NewMotion::Refuse { agency, reason }),
@@ -178,17 +179,15 @@ fn begin(
     name: Result<Segment, ApiError>,
     fields: &Fields,
     language: Language,
-) -> Result<(String, Action, Council), Box<Response>> {
-    let refused = |refusal| Box::new(refused(refusal, language));
-    let Segment(name) = name.map_err(refused)?;
-    let council = app.council().map_err(refused)?;
+) -> PageResult<(String, Action, Council)> {
+    let Segment(name) = name?;
+    let council = app.council()?;
     match Action::read(&name, fields) {
         Ok(deed) => Ok((name, deed, council)),
-        Err(Unclear::Field(fault)) => Err(Box::new(go(language, PATH, [("fault", fault)], ""))),
-        Err(Unclear::Unknown) => {
-            let refusal = ApiError::new(Kind::NotFound, "page not found", HINT_PATHS);
-            Err(refused(refusal))
+        Err(Unclear::Field(fault)) => {
+            Err(Rejection::with(go(language, PATH, [("fault", fault)], "")))
         }
+        Err(Unclear::Unknown) => Err(page_not_found().into()),
     }
 }
 
@@ -197,17 +196,11 @@ pub(super) async fn ask(
     State(app): State<App>,
     name: Result<Segment, ApiError>,
     signed: SignedIn,
-) -> Response {
+) -> PageResult {
     let fields = Fields::of_address(&signed.visit.query);
-    let (name, deed, council) = match begin(&app, name, &fields, signed.language()) {
-        Ok(begun) => begun,
-        Err(response) => return *response,
-    };
+    let (name, deed, council) = begin(&app, name, &fields, signed.language())?;
     let signed = match &deed {
-        Action::Join(text) => match join::accept(&app, signed, text).await {
-            Ok((signed, _)) => signed,
-            Err(response) => return response,
-        },
+        Action::Join(text) => join::accept(&app, signed, text).await?.0,
         _ => signed,
     };
     let of = app.clone();
@@ -225,7 +218,7 @@ pub(super) async fn ask(
         };
         Ok(page(sheet, &name, &fields, &preview, &foreseen))
     };
-    signed.show(app, make).await
+    Ok(signed.show(app, make).await)
 }
 
 /// Executes a confirmed action.
@@ -233,44 +226,33 @@ pub(super) async fn execute(
     State(app): State<App>,
     name: Result<Segment, ApiError>,
     submitted: Submitted,
-) -> Response {
+) -> PageResult {
     let Submitted { signed, fields } = submitted;
     let language = signed.language();
-    let (name, deed, council) = match begin(&app, name, &fields, language) {
-        Ok(begun) => begun,
-        Err(response) => return *response,
-    };
+    let (name, deed, council) = begin(&app, name, &fields, language)?;
     if let Action::Join(text) = &deed {
         return join::execute(app, signed, text).await;
     }
     let (wanted, of) = (deed.clone(), council.clone());
-    let foreseen = match apart(language, move || Ok(wanted.foresee(&of)?)).await {
-        Ok(foreseen) => foreseen,
-        Err(response) => return response,
-    };
+    let foreseen = run_blocking(move || Ok(wanted.foresee(&of)?)).await?;
     if foreseen.typed().is_some_and(|name| !is_typed(name, fields.one("typed"))) {
         let asked = fields.pairs().filter(|(name, _)| !OF_THE_PAGE.contains(name));
         return go(language, &format!("{PATH}/{name}"), asked.chain([("fault", "typed")]), "");
     }
     if let Foreseen::Hidden(entry) = foreseen {
-        return match council.hide(entry).await {
-            Ok(_) => go(language, PATH, [("done", "hidden")], "hidden"),
-            Err(error) => refused(error, language),
-        };
+        council.hide(entry).await?;
+        return go(language, PATH, [("done", "hidden")], "hidden");
     }
     let done = match deed {
-        Action::Motion(new) => council.move_motion(new, now()).await.map(|voted| of_motion(&voted)),
-        Action::Vote(new) => council.vote(new, now()).await.map(|voted| of_motion(&voted)),
-        Action::Key => council.rotate(NewKey::default(), now()).await.map(|_| "key".to_owned()),
+        Action::Motion(new) => of_motion(&council.move_motion(new, now()).await?),
+        Action::Vote(new) => of_motion(&council.vote(new, now()).await?),
+        Action::Key => council.rotate(NewKey::default(), now()).await.map(|_| "key".to_owned())?,
         Action::Resign => {
-            council.resign(NewResignation::default(), now()).await.map(|_| "resigned".to_owned())
+            council.resign(NewResignation::default(), now()).await.map(|_| "resigned".to_owned())?
         }
         Action::Hide { .. } | Action::Join(_) => return go(language, PATH, [], ""),
     };
-    match done {
-        Ok(done) => go(language, PATH, [("done", done.as_str())], ""),
-        Err(error) => refused(error, language),
-    }
+    go(language, PATH, [("done", done.as_str())], "")
 }
 
 /// Returns the `done` parameter for a vote: the motion's id, or `charter` for a founding signature.

@@ -4,33 +4,37 @@ use core::time::Duration;
 
 use axum::extract::State;
 use axum::http::StatusCode;
-use axum::response::Response;
 use dela_catalogue::compose::draft::{
     DISTRIBUTIONS_MAX, Draft, DraftDistribution, PublisherFields,
 };
+use dela_catalogue::language::Language;
 use dela_catalogue::vocabulary::is_restricted;
 use dela_core::files::uploads::UploadError;
 use dela_core::publish::{EditionPlan, PublishError, title_of};
 use dela_core::query::Index;
 use dela_http::App;
 use dela_http::error::ApiError;
+use dela_http::request::to_the_end;
 use dela_protocol::api::DatasetFiles;
+use dela_protocol::description::Description;
 use dela_protocol::id::EntityId;
 use dela_protocol::record::RecordKind;
 use maud::{Markup, html};
 
-use super::auth::{Fields, SignedIn, Submitted, apart, refused};
+use super::auth::{Fields, SignedIn, Submitted, run_blocking};
 use super::dataset_form::FormView;
-use super::draft::{BaseRevision, Outcome, SavedDraft, own_dataset};
+use super::draft::{BaseRevision, Closed, Outcome, SavedDraft, own_dataset};
 use super::field::Fields as FormFields;
 use super::files::Chosen;
 use super::findings::Form;
 use super::joining::{self, Following};
 use super::layout::{fragment, go, refuse};
 use super::waiting::{Acceptance, WaitingFile};
-use super::{FormPage, dataset_form, findings, preview as shown_before, review};
+use super::{FormPage, dataset_form, findings, preview, review};
 use crate::admin::Workspaces as _;
+use crate::admin::draft::{find_draft, save_draft};
 use crate::i18n::admin::form as say;
+use crate::page::{PageResult, Rejection};
 
 impl SavedDraft {
     /// Parses a draft from the fields of its form.
@@ -47,69 +51,62 @@ impl SavedDraft {
 
 /// Shows the form: empty, of a published dataset (`of`), or as it was left (`draft`). `check` shows
 /// its faults, and `open` unfolds the section that has a field.
-pub(super) async fn form(State(app): State<App>, signed: SignedIn) -> Response {
+pub(super) async fn form(State(app): State<App>, signed: SignedIn) -> PageResult {
     let (draft, of) = (signed.asked("draft"), signed.asked("of"));
     let is_checked = !signed.asked("check").is_empty();
-    let kept = app.with_workspace(&signed.key, |workspace| workspace.drafts.find(&draft)).flatten();
+    let kept = find_draft(&app, &signed, &draft);
     if kept.is_none() && !draft.is_empty() {
-        return refuse(signed.language(), StatusCode::NOT_FOUND, say::GONE, say::GONE_TEXT);
+        return Err(gone(signed.language()));
     }
     let file = kept.as_ref().and_then(|kept| kept.file.as_ref());
-    let following = match Following::load(&app, &signed, Chosen::Draft(&draft), file).await {
-        Ok(following) => following,
-        Err(response) => return response,
-    };
+    let following = Following::load(&app, &signed, Chosen::Draft(&draft), file).await?;
     let shares = app.publisher.shares().clone();
     let uploads = app.publisher.uploads().clone();
     let linked = signed.asked("open");
-    signed
-        .show(app, move |index, sheet| {
-            let (sketch, existing) = match (kept, of.parse().ok()) {
-                (Some(sketch), _) => {
-                    let existing = sketch.of.map(|of| own_dataset(index, of.id)).transpose()?;
-                    (sketch, existing)
-                }
-                (None, Some(id)) => {
-                    let (described, existing) = own_dataset(index, id)?;
-                    let of = Some(BaseRevision { id, record: described.record.id() });
-                    let mut draft = existing.draft().clone();
-                    PublisherFields::of(&described.description)
-                        .unwrap_or_default()
-                        .fill(&mut draft);
-                    (SavedDraft { draft, of, ..SavedDraft::default() }, Some((described, existing)))
-                }
-                (None, None) => (SavedDraft::blank(index, sheet.frame.site())?, None),
-            };
-            let outcome =
-                is_checked.then(|| sketch.outcome(index, sheet.language())).transpose()?;
-            let faults = match outcome {
-                Some(Outcome::Faults(faults)) => faults,
-                _ => Vec::new(),
-            };
-            let existing = existing.as_ref();
-            let kept = existing.map(|(_, one)| one.kept(&sketch.draft)).unwrap_or_default();
-            let upload = sketch.file.as_ref().and_then(WaitingFile::upload);
-            Ok(dataset_form::page(
-                sheet,
-                &FormView {
-                    sketch: &sketch,
-                    faults: &faults,
-                    linked: &linked,
-                    files: &sketch.files(index)?,
-                    has_fixed_publisher: existing
-                        .is_some_and(|(one, _)| PublisherFields::of(&one.description).is_none()),
-                    kept: &kept,
-                    following: &following,
-                    is_kept: sketch.of.is_some_and(|of| shares.keeper(&of.id).is_some()),
-                    lacks_file: upload.is_some_and(|upload| uploads.arrived(upload).is_err()),
-                },
-            ))
-        })
-        .await
+    let make = move |index: &Index, sheet: &FormPage<'_>| {
+        let (sketch, existing) = match (kept, of.parse().ok()) {
+            (Some(sketch), _) => {
+                let existing = sketch.of.map(|of| own_dataset(index, of.id)).transpose()?;
+                (sketch, existing)
+            }
+            (None, Some(id)) => {
+                let (described, existing) = own_dataset(index, id)?;
+                let of = Some(BaseRevision { id, record: described.record.id() });
+                let mut draft = existing.draft().clone();
+                PublisherFields::of(&described.description).unwrap_or_default().fill(&mut draft);
+                (SavedDraft { draft, of, ..SavedDraft::default() }, Some((described, existing)))
+            }
+            (None, None) => (SavedDraft::blank(index, sheet.frame.site())?, None),
+        };
+        let outcome = is_checked.then(|| sketch.outcome(index, sheet.language())).transpose()?;
+        let faults = match outcome {
+            Some(Outcome::Faults(faults)) => faults,
+            _ => Vec::new(),
+        };
+        let existing = existing.as_ref();
+        let kept = existing.map(|(_, one)| one.kept(&sketch.draft)).unwrap_or_default();
+        let upload = sketch.file.as_ref().and_then(WaitingFile::upload);
+        Ok(dataset_form::page(
+            sheet,
+            &FormView {
+                sketch: &sketch,
+                faults: &faults,
+                linked: &linked,
+                files: &sketch.files(index)?,
+                has_fixed_publisher: existing
+                    .is_some_and(|(one, _)| PublisherFields::of(&one.description).is_none()),
+                kept: &kept,
+                following: &following,
+                is_kept: sketch.of.is_some_and(|of| shares.keeper(&of.id).is_some()),
+                lacks_file: upload.is_some_and(|upload| uploads.arrived(upload).is_err()),
+            },
+        ))
+    };
+    Ok(signed.show(app, make).await)
 }
 
 /// Saves the form as a draft, and redirects according to the button that was pressed.
-pub(super) async fn submit(State(app): State<App>, submitted: Submitted) -> Response {
+pub(super) async fn submit(State(app): State<App>, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
     let language = signed.language();
     let mut sketch = SavedDraft::from_fields(&fields);
@@ -126,18 +123,7 @@ pub(super) async fn submit(State(app): State<App>, submitted: Submitted) -> Resp
         let previous = format!("d{}", usize::saturating_sub(number, 1));
         place = Some(if parts.is_empty() { "where".to_owned() } else { previous });
     }
-    let kept = sketch.clone();
-    let kept = app.with_workspace(&signed.key, |workspace| workspace.drafts.keep(kept));
-    let id = match kept {
-        Some(Ok(id)) => id,
-        Some(Err(error)) => {
-            return refused(
-                ApiError::internal(&std::io::Error::other(error.to_string())),
-                language,
-            );
-        }
-        None => return refuse(language, StatusCode::NOT_FOUND, say::GONE, say::GONE_TEXT),
-    };
+    let id = save_draft(&app, &signed, sketch.clone())?.ok_or_else(|| gone(language))?;
     if wanted == "correct" {
         return go(language, review::PATH, [("draft", id.as_str())], "");
     }
@@ -149,140 +135,98 @@ pub(super) async fn submit(State(app): State<App>, submitted: Submitted) -> Resp
     if let Some(place) = place {
         return go(language, "/share/dataset", [("draft", id.as_str()), ("open", &place)], &place);
     }
-    let outcome = apart(language, move || sketch.outcome(&app.index, language)).await;
-    match outcome {
-        Err(response) => response,
-        Ok(Outcome::Made(..)) => {
-            go(language, "/share/dataset/preview", [("draft", id.as_str())], "")
+    validate(&app, sketch, &id, language).await?;
+    go(language, "/share/dataset/preview", [("draft", id.as_str())], "")
+}
+
+/// Returns a draft's description. An invalid draft redirects to the form with its errors.
+async fn validate(
+    app: &App,
+    sketch: SavedDraft,
+    id: &str,
+    language: Language,
+) -> PageResult<(Box<Description>, Closed)> {
+    let index = app.index.clone();
+    match run_blocking(move || sketch.outcome(&index, language)).await? {
+        Outcome::Made(description, closed) => Ok((description, closed)),
+        Outcome::Faults(_) => {
+            let pairs = [("draft", id), ("check", "1")];
+            Err(Rejection::with(go(language, "/share/dataset", pairs, "errors")))
         }
-        Ok(Outcome::Faults(_)) => {
-            go(language, "/share/dataset", [("draft", id.as_str()), ("check", "1")], "errors")
-        }
-        Ok(Outcome::Moved) => moved(language),
+        Outcome::Moved => Err(refuse(language, StatusCode::CONFLICT, say::MOVED, say::MOVED_TEXT)),
     }
 }
 
-fn moved(language: dela_catalogue::language::Language) -> Response {
-    refuse(language, StatusCode::CONFLICT, say::MOVED, say::MOVED_TEXT)
+fn gone(language: Language) -> Rejection {
+    refuse(language, StatusCode::NOT_FOUND, say::GONE, say::GONE_TEXT)
 }
 
 /// Validates the form while the user types, and responds with an HTML fragment.
-pub(super) async fn check(State(app): State<App>, submitted: Submitted) -> Response {
+pub(super) async fn check(State(app): State<App>, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
     let language = signed.language();
     let mut sketch = SavedDraft::from_fields(&fields);
-    let kept =
-        app.with_workspace(&signed.key, |workspace| workspace.drafts.find(&sketch.id)).flatten();
-    sketch.file = kept.and_then(|kept| kept.file);
+    sketch.file = find_draft(&app, &signed, &sketch.id).and_then(|kept| kept.file);
     let draft = sketch.draft.clone();
     let judge = move || Ok((sketch.outcome(&app.index, language)?, sketch.files(&app.index)?));
-    match apart(language, judge).await {
-        Err(response) => response,
-        Ok((Outcome::Made(description, closed), files)) => {
-            let form = Form { address: "", closed, files: &files };
-            fragment(findings::dataset(language, &description, &form))
+    let (outcome, files) = run_blocking(judge).await?;
+    Ok(fragment(match outcome {
+        Outcome::Made(description, closed) => {
+            findings::dataset(language, &description, &Form { address: "", closed, files: &files })
         }
-        Ok((Outcome::Faults(faults), _)) => {
-            let fields = FormFields { language, faults: &faults, kept: &[] };
-            fragment(html! {
-                h2 { (say::FAULTS.text(language)) }
-                (dataset_form::faults(&fields, &draft))
-            })
-        }
-        Ok((Outcome::Moved, _)) => fragment(html! {
+        Outcome::Faults(faults) => html! {
+            h2 { (say::FAULTS.text(language)) }
+            (dataset_form::faults(&FormFields { language, faults: &faults, kept: &[] }, &draft))
+        },
+        Outcome::Moved => html! {
             p.warning { (say::MOVED.text(language)) ". " (say::MOVED_TEXT.text(language)) }
-        }),
-    }
+        },
+    }))
 }
 
 /// Shows a draft as the public will see it.
-pub(super) async fn preview(State(app): State<App>, signed: SignedIn) -> Response {
+pub(super) async fn preview(State(app): State<App>, signed: SignedIn) -> PageResult {
     let language = signed.language();
     let (draft, fault) = (signed.asked("draft"), signed.asked("fault"));
-    let kept = app.with_workspace(&signed.key, |workspace| workspace.drafts.find(&draft)).flatten();
-    let Some(sketch) = kept else {
-        return refuse(language, StatusCode::NOT_FOUND, say::GONE, say::GONE_TEXT);
+    let sketch = find_draft(&app, &signed, &draft).ok_or_else(|| gone(language))?;
+    let (description, closed) = validate(&app, sketch.clone(), &draft, language).await?;
+    let following =
+        Following::load(&app, &signed, Chosen::Draft(&draft), sketch.file.as_ref()).await?;
+    let own_files = app.publisher.own_files().clone();
+    let make = move |index: &Index, sheet: &FormPage<'_>| -> Result<Markup, ApiError> {
+        let id = EntityId::of(&index.own(), description.iri());
+        let named = DatasetFiles::new(id, title_of(&description), own_files.uploaded(&id)?);
+        let trashed = Some(named).filter(|it| !it.files.is_empty() && is_restricted(&description));
+        let file = sketch.file.as_ref().map(|file| (file, fault.as_str(), &following));
+        // A restricted dataset is shown and scored without files.
+        let files = if is_restricted(&description) { Vec::new() } else { sketch.files(index)? };
+        let trashed = trashed.as_slice();
+        Ok(preview::page(sheet, &draft, &description, closed, file, &files, trashed))
     };
-    let (index, file) = (app.index.clone(), sketch.file.clone());
-    let listed = sketch.clone();
-    let outcome = apart(language, move || sketch.outcome(&index, language)).await;
-    match outcome {
-        Err(response) => response,
-        Ok(Outcome::Made(description, closed)) => {
-            let following = Following::load(&app, &signed, Chosen::Draft(&draft), file.as_ref());
-            let following = match following.await {
-                Ok(following) => following,
-                Err(response) => return response,
-            };
-            let own_files = app.publisher.own_files().clone();
-            let make = move |index: &Index, sheet: &FormPage<'_>| -> Result<Markup, ApiError> {
-                let id = EntityId::of(&index.own(), description.iri());
-                let named = DatasetFiles::new(id, title_of(&description), own_files.uploaded(&id)?);
-                let trashed =
-                    Some(named).filter(|it| !it.files.is_empty() && is_restricted(&description));
-                let file = file.as_ref().map(|file| (file, fault.as_str(), &following));
-                // A restricted dataset is shown and scored without files.
-                let files =
-                    if is_restricted(&description) { Vec::new() } else { listed.files(index)? };
-                Ok(shown_before::page(
-                    sheet,
-                    &draft,
-                    &description,
-                    closed,
-                    file,
-                    &files,
-                    trashed.as_slice(),
-                ))
-            };
-            Box::pin(signed.show(app, make)).await
-        }
-        Ok(Outcome::Faults(_)) => {
-            go(language, "/share/dataset", [("draft", draft.as_str()), ("check", "1")], "errors")
-        }
-        Ok(Outcome::Moved) => moved(language),
-    }
+    Ok(Box::pin(signed.show(app, make)).await)
 }
 
 /// Publishes the previewed draft.
-pub(super) async fn publish(State(app): State<App>, submitted: Submitted) -> Response {
+pub(super) async fn publish(State(app): State<App>, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
     let language = signed.language();
     let draft = fields.one("draft").to_owned();
-    let kept = app.with_workspace(&signed.key, |workspace| workspace.drafts.find(&draft)).flatten();
-    let Some(sketch) = kept else {
-        return refuse(language, StatusCode::NOT_FOUND, say::GONE, say::GONE_TEXT);
-    };
-    let (index, file) = (app.index.clone(), sketch.file.clone());
-    let description = match apart(language, move || sketch.outcome(&index, language)).await {
-        Err(response) => return response,
-        Ok(Outcome::Made(description, _)) => *description,
-        Ok(Outcome::Faults(_)) => {
-            let pairs = [("draft", draft.as_str()), ("check", "1")];
-            return go(language, "/share/dataset", pairs, "errors");
-        }
-        Ok(Outcome::Moved) => return moved(language),
-    };
-    let file = file.filter(|_| fields.one("without_file") != "yes");
+    let sketch = find_draft(&app, &signed, &draft).ok_or_else(|| gone(language))?;
+    let file = sketch.file.clone().filter(|_| fields.one("without_file") != "yes");
+    let (description, _) = validate(&app, sketch, &draft, language).await?;
     if file.is_some() && is_restricted(&description) {
-        return super::files::not_public(language);
+        return Err(super::files::not_public(language));
     }
     let file = match file {
-        Some(file) => match Box::pin(accept(&app, &signed, &fields, file)).await {
-            Ok(read) => Some(read),
-            Err(response) => return response,
-        },
+        Some(file) => Some(Box::pin(accept(&app, &signed, &fields, file)).await?),
         None => None,
     };
     // Publishing continues even if the client disconnects.
     let (publisher, options) = (app.publisher.clone(), findings::options(language));
-    let done = tokio::spawn(async move {
-        publisher.publish_entry(RecordKind::Dataset, description, options, file).await
-    });
-    let report = match done.await {
-        Ok(Ok(report)) => report,
-        Ok(Err(error)) => return refused(error, language),
-        Err(error) => return refused(ApiError::internal(&error), language),
-    };
+    let report = to_the_end(async move {
+        publisher.publish_entry(RecordKind::Dataset, *description, options, file).await
+    })
+    .await?;
     app.with_workspace(&signed.key, |workspace| workspace.drafts.forget(&draft));
     wait_until_searchable(&app).await;
     let done = if report.change.is_some() { "published" } else { "unchanged" };
@@ -297,10 +241,11 @@ async fn accept(
     signed: &SignedIn,
     fields: &Fields,
     file: WaitingFile,
-) -> Result<EditionPlan, Response> {
+) -> PageResult<EditionPlan> {
     let (language, draft) = (signed.language(), fields.one("draft"));
     let back = |fault, place| {
-        go(language, "/share/dataset/preview", [("draft", draft), ("fault", fault)], place)
+        let pairs = [("draft", draft), ("fault", fault)];
+        Rejection::with(go(language, "/share/dataset/preview", pairs, place))
     };
     if file.is_misfit() {
         return Err(back("misfit", "misfit"));
@@ -317,9 +262,9 @@ async fn accept(
         }
         // The form reports that the upload has expired, and offers to choose the file again.
         Err(PublishError::Upload(UploadError::NotFound)) => {
-            Err(go(language, "/share/dataset", [("draft", draft)], "file"))
+            Err(Rejection::with(go(language, "/share/dataset", [("draft", draft)], "file")))
         }
-        Err(error) => Err(refused(error, language)),
+        Err(error) => Err(error.into()),
     }
 }
 

@@ -18,13 +18,14 @@ use dela_search::{Filters, Matching, Term};
 use maud::{Markup, html};
 
 use super::FormPage;
-use super::auth::{SignedIn, Submitted, apart, refused};
+use super::auth::{SignedIn, Submitted, run_blocking};
 use super::findings::technical;
 use super::joining::combined_link;
 use super::layout::go;
 use super::preview::day;
 use crate::i18n::language::Localised as _;
 use crate::i18n::{admin as say, files};
+use crate::page::PageResult;
 
 /// How many datasets one page lists.
 const LISTED_MAX: usize = 50;
@@ -252,7 +253,7 @@ pub(super) async fn confirm(State(app): State<App>, signed: SignedIn) -> Respons
 
 /// Returns the id and the title of one of the agency's own entries.
 fn own_entry(index: &dela_core::query::Index, name: &str) -> Result<(EntityId, String), ApiError> {
-    let id: EntityId = name.parse().map_err(|_| IndexError::BadName(String::new()))?;
+    let id = id_of(name)?;
     let described = index.described(&DatasetName::Id(id))?;
     if described.record.agency() != index.own() {
         return Err(IndexError::NotFound(id.to_string()).into());
@@ -263,50 +264,34 @@ fn own_entry(index: &dela_core::query::Index, name: &str) -> Result<(EntityId, S
 }
 
 /// Schedules a withdrawal, after a delay in which it can be undone.
-pub(super) async fn withdraw(State(app): State<App>, submitted: Submitted) -> Response {
+pub(super) async fn withdraw(State(app): State<App>, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
-    let language = signed.language();
     let name = fields.one("id").to_owned();
-    let reason: String = fields.one("reason").trim().chars().take(REASON_CHARS_MAX).collect();
-    let postponed = apart(language, move || {
+    let reason = fields.trimmed("reason", REASON_CHARS_MAX);
+    let postpone = move || {
         let withdrawals = withdrawals(&app)?;
         let (id, title) = own_entry(&app.index, &name)?;
         Ok(withdrawals.postpone(id, &title, &reason, now())?)
-    });
-    match postponed.await {
-        Ok(()) => go(language, "/share/datasets", [], "pending"),
-        Err(response) => response,
-    }
+    };
+    run_blocking(postpone).await?;
+    go(signed.language(), "/share/datasets", [], "pending")
 }
 
 /// Cancels a pending withdrawal.
-pub(super) async fn undo(State(app): State<App>, submitted: Submitted) -> Response {
+pub(super) async fn undo(State(app): State<App>, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
-    let language = signed.language();
-    let id = match id_of(fields.one("id")) {
-        Ok(id) => id,
-        Err(refusal) => return refused(refusal, language),
-    };
-    let undone = apart(language, move || Ok(withdrawals(&app)?.undo(&id)?)).await;
-    match undone {
-        Ok(true) => go(language, "/share/datasets", [("done", "undone")], ""),
-        Ok(false) => go(language, "/share/datasets", [("done", "too-late")], ""),
-        Err(response) => response,
-    }
+    let id = id_of(fields.one("id"))?;
+    let is_undone = run_blocking(move || Ok(withdrawals(&app)?.undo(&id)?)).await?;
+    let done = if is_undone { "undone" } else { "too-late" };
+    go(signed.language(), "/share/datasets", [("done", done)], "")
 }
 
 /// Retries a withdrawal that was interrupted or failed.
-pub(super) async fn resume(State(app): State<App>, submitted: Submitted) -> Response {
+pub(super) async fn resume(State(app): State<App>, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
-    let language = signed.language();
-    let id = match id_of(fields.one("id")) {
-        Ok(id) => id,
-        Err(refusal) => return refused(refusal, language),
-    };
-    match apart(language, move || Ok(withdrawals(&app)?.resume(&id, now())?)).await {
-        Ok(()) => go(language, "/share/datasets", [], "pending"),
-        Err(response) => response,
-    }
+    let id = id_of(fields.one("id"))?;
+    run_blocking(move || Ok(withdrawals(&app)?.resume(&id, now())?)).await?;
+    go(signed.language(), "/share/datasets", [], "pending")
 }
 
 fn id_of(text: &str) -> Result<EntityId, ApiError> {

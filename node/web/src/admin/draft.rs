@@ -10,6 +10,7 @@ use dela_catalogue::language::Language;
 use dela_core::publish::specifications::with_conforms_to;
 use dela_core::query::{DatasetName, Described, Index, IndexError};
 use dela_core::site::Site;
+use dela_http::App;
 use dela_http::error::{ApiError, Kind};
 use dela_os::clock::now;
 use dela_protocol::agency::profile_iri;
@@ -19,6 +20,9 @@ use dela_protocol::edition::DataFile;
 use dela_protocol::id::{EntityId, RecordId};
 use dela_protocol::record::RecordKind;
 
+use super::Workspaces as _;
+use super::auth::SignedIn;
+use super::sign_in::no_randomness;
 use super::waiting::WaitingFile;
 
 mod defaults;
@@ -259,6 +263,21 @@ fn is_published(index: &Index, id: EntityId) -> Result<bool, ApiError> {
         Err(IndexError::NotFound(_) | IndexError::Withdrawn { .. }) => Ok(false),
         Err(error) => Err(error.into()),
     }
+}
+
+/// Returns a draft from the user's session.
+pub(super) fn find_draft(app: &App, signed: &SignedIn, id: &str) -> Option<SavedDraft> {
+    app.with_workspace(&signed.key, |workspace| workspace.drafts.find(id)).flatten()
+}
+
+/// Saves a draft in the user's session and returns its id, or `None` if the session has ended.
+pub(super) fn save_draft(
+    app: &App,
+    signed: &SignedIn,
+    draft: SavedDraft,
+) -> Result<Option<String>, ApiError> {
+    let id = app.with_workspace(&signed.key, |workspace| workspace.drafts.keep(draft));
+    id.transpose().map_err(no_randomness)
 }
 
 #[cfg(test)]

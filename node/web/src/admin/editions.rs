@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use axum::extract::State;
-use axum::response::Response;
 use dela_catalogue::language::{Words, words};
 use dela_http::request::to_the_end;
 use dela_http::{App, url};
@@ -13,9 +12,10 @@ use dela_protocol::id::FileId;
 use maud::{Markup, html};
 
 use super::FormPage;
-use super::auth::{Submitted, foreign, refused};
+use super::auth::{Submitted, foreign};
 use super::files::{PATH, own_dataset};
 use super::layout::go;
+use crate::page::PageResult;
 use crate::public::dataset::size;
 use crate::public::sources::moment;
 
@@ -54,18 +54,13 @@ pub(super) fn earlier(sheet: &FormPage<'_>, view: &DatasetView, file: &DataFile)
 }
 
 /// Makes an earlier edition current.
-pub(super) async fn make_current(State(app): State<App>, submitted: Submitted) -> Response {
+pub(super) async fn make_current(State(app): State<App>, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
     let (language, dataset) = (signed.language(), fields.one("dataset"));
-    let Ok(edition) = fields.one("edition").parse::<FileId>() else { return foreign(language) };
-    let id = match own_dataset(&app, dataset, language).await {
-        Ok(id) => id,
-        Err(refusal) => return refusal,
-    };
+    let edition = fields.one("edition").parse::<FileId>().map_err(|_| foreign(language))?;
+    let id = own_dataset(&app, dataset, language).await?;
     let name = fields.one("name").to_owned();
     let work = async move { app.publisher.make_current(id, &name, edition, language).await };
-    match to_the_end(Box::pin(work)).await {
-        Ok(_) => go(language, PATH, [("dataset", dataset), ("done", "current")], ""),
-        Err(refusal) => refused(refusal, language),
-    }
+    to_the_end(Box::pin(work)).await?;
+    go(language, PATH, [("dataset", dataset), ("done", "current")], "")
 }

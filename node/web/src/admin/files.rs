@@ -6,14 +6,12 @@
 use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::http::header::CONTENT_LENGTH;
-use axum::response::Response;
 use dela_catalogue::language::Words;
 use dela_core::files::uploads::UploadError;
 use dela_core::publish::{PublishError, Publisher, earlier_with_findings};
-use dela_core::query::DatasetName;
+use dela_core::query::{DatasetName, Index};
 use dela_http::App;
-use dela_http::error::ApiError;
-use dela_http::request::upload;
+use dela_http::request::{to_the_end, upload};
 use dela_http::session::Secret;
 use dela_protocol::api::{DatasetFiles, DatasetView};
 use dela_protocol::edition::DataFile;
@@ -21,7 +19,7 @@ use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
 use maud::{Markup, html};
 
-use super::auth::{SignedIn, Submitted, apart, begin_upload, foreign, refused};
+use super::auth::{SignedIn, Submitted, begin_upload, foreign, run_blocking};
 use super::draft::SavedDraft;
 use super::joining::membership::Membership;
 use super::joining::{Following, combined_link};
@@ -29,9 +27,11 @@ use super::layout::{csrf_field, go, refuse};
 use super::waiting::{Acceptance, Placement, WaitingFile};
 use super::{FormPage, held, placement, removal, review};
 use crate::admin::Workspaces as _;
+use crate::admin::draft::{find_draft, save_draft};
 use crate::components::layout::Frame;
 use crate::i18n::language::{Language, Localised as _};
 use crate::i18n::{admin, files as say, joining, replicas, review as correct};
+use crate::page::{PageResult, Rejection};
 use crate::public::dataset::files::{self, rows};
 
 pub(super) const PATH: &str = "/share/files";
@@ -102,25 +102,21 @@ pub(crate) fn offer(frame: &Frame, secret: &Secret, view: &DatasetView) -> Marku
 }
 
 /// Shows the page of a dataset's files.
-pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> Response {
+pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> PageResult {
     let (dataset, done) = (signed.asked("dataset"), signed.asked("done"));
     let waiting = review::find(&app, &signed, Chosen::Dataset(&dataset));
-    let following = Following::load(&app, &signed, Chosen::Dataset(&dataset), waiting.as_ref());
-    let following = match following.await {
-        Ok(following) => following,
-        Err(response) => return response,
-    };
+    let following =
+        Following::load(&app, &signed, Chosen::Dataset(&dataset), waiting.as_ref()).await?;
     let publisher = app.publisher.clone();
-    signed
-        .show(app, move |index, sheet| {
-            let view = index.dataset(&dataset.parse::<DatasetName>()?)?;
-            let is_kept = publisher.shares().keeper(&view.summary.id).is_some();
-            let membership = Membership::load(index, &view, is_kept)?;
-            let waiting = waiting.as_ref().map(|file| (file, &following));
-            let editions = held::of_dataset(sheet, &publisher, &view)?;
-            Ok(shown(sheet, (&view, &membership, &editions), &done, waiting, &publisher))
-        })
-        .await
+    let make = move |index: &Index, sheet: &FormPage<'_>| {
+        let view = index.dataset(&dataset.parse::<DatasetName>()?)?;
+        let is_kept = publisher.shares().keeper(&view.summary.id).is_some();
+        let membership = Membership::load(index, &view, is_kept)?;
+        let waiting = waiting.as_ref().map(|file| (file, &following));
+        let editions = held::of_dataset(sheet, &publisher, &view)?;
+        Ok(shown(sheet, (&view, &membership, &editions), &done, waiting, &publisher))
+    };
+    Ok(signed.show(app, make).await)
 }
 
 fn shown(
@@ -253,18 +249,13 @@ pub(super) async fn own_dataset(
     app: &App,
     dataset: &str,
     language: Language,
-) -> Result<EntityId, Response> {
-    let name = dataset.parse::<DatasetName>().map_err(|error| refused(error, language))?;
-    let id = app.publisher.own_dataset(name).await.map_err(|error| refused(error, language))?;
-    match app.publisher.is_restricted(id).await {
-        Ok(false) => Ok(id),
-        Ok(true) => Err(not_public(language)),
-        Err(error) => Err(refused(error, language)),
-    }
+) -> PageResult<EntityId> {
+    let id = app.publisher.own_dataset(dataset.parse::<DatasetName>()?).await?;
+    if app.publisher.is_restricted(id).await? { Err(not_public(language)) } else { Ok(id) }
 }
 
 /// Returns the page that explains why a restricted dataset cannot have files.
-pub(super) fn not_public(language: Language) -> Response {
+pub(super) fn not_public(language: Language) -> Rejection {
     refuse(language, StatusCode::UNPROCESSABLE_ENTITY, say::NOT_PUBLIC, say::NOT_PUBLIC_TEXT)
 }
 
@@ -306,20 +297,17 @@ fn decide(
 }
 
 /// Receives and parses an upload, and redirects to its review.
-pub(super) async fn send(State(app): State<App>, request: Request) -> Response {
+pub(super) async fn send(State(app): State<App>, request: Request) -> PageResult {
     let length = upload::number(request.headers(), CONTENT_LENGTH).unwrap_or_default();
-    let (signed, mut form) = match begin_upload(&app, request).await {
-        Ok(begun) => begun,
-        Err(response) => return response,
-    };
+    let (signed, mut form) = begin_upload(&app, request).await?;
     let language = signed.language();
     let (is_draft, id) = match form.next_field().await {
         Ok(Some(field)) if matches!(field.name(), Some("dataset" | "draft")) => {
             (field.name() == Some("draft"), field.text().await.unwrap_or_default())
         }
-        _ => return foreign(language),
+        _ => return Err(foreign(language)),
     };
-    let Ok(Some(field)) = form.next_field().await else { return foreign(language) };
+    let Ok(Some(field)) = form.next_field().await else { return Err(foreign(language)) };
     let name = field.file_name().unwrap_or_default().to_owned();
     if name.is_empty() {
         return match (is_draft, id.as_str()) {
@@ -333,21 +321,15 @@ pub(super) async fn send(State(app): State<App>, request: Request) -> Response {
     let received = match upload::write(app.publisher.files(), field, declared).await {
         Ok(received) => received,
         Err(refusal) if refusal.status() == StatusCode::PAYLOAD_TOO_LARGE => {
-            return refuse(language, refusal.status(), say::TOO_LARGE, say::TOO_LARGE_TEXT);
+            return Err(refuse(language, refusal.status(), say::TOO_LARGE, say::TOO_LARGE_TEXT));
         }
-        Err(refusal) => return refused(refusal, language),
+        Err(refusal) => return Err(refusal.into()),
     };
     let target = if is_draft { Chosen::Draft(&id) } else { Chosen::Dataset(&id) };
-    let (dataset, placement) = match destination(&app, target, &name, language).await {
-        Ok(destination) => destination,
-        Err(refusal) => return refusal,
-    };
+    let (dataset, placement) = destination(&app, target, &name, language).await?;
     let kind = (name.as_str(), media_type);
     let read = WaitingFile::from_upload(&app.publisher, received, kind, dataset, placement);
-    let file = match Box::pin(read).await {
-        Ok(file) => file,
-        Err(error) => return refused(error, language),
-    };
+    let file = Box::pin(read).await?;
     if is_draft {
         return begin_with(&app, &signed, &id, file).await;
     }
@@ -361,10 +343,10 @@ async fn destination(
     target: Chosen<'_>,
     name: &str,
     language: Language,
-) -> Result<(Option<EntityId>, Placement), Response> {
+) -> PageResult<(Option<EntityId>, Placement)> {
     let Chosen::Dataset(dataset) = target else { return Ok((None, Placement::Adds)) };
     let (id, index) = (own_dataset(app, dataset, language).await?, app.index.clone());
-    let files = apart(language, move || Ok(index.public_files(&index.own(), &id)?)).await?;
+    let files = run_blocking(move || Ok(index.public_files(&index.own(), &id)?)).await?;
     Ok((Some(id), Placement::of_upload(name, &files)))
 }
 
@@ -385,41 +367,30 @@ fn forget_other(app: &App, before: Option<&WaitingFile>, now: &WaitingFile) {
 
 /// Attaches a file to a draft, or to a new one that is pre-filled from the file, and redirects to
 /// its form.
-async fn begin_with(app: &App, signed: &SignedIn, id: &str, file: WaitingFile) -> Response {
+async fn begin_with(app: &App, signed: &SignedIn, id: &str, file: WaitingFile) -> PageResult {
     let language = signed.language();
-    let kept = app.with_workspace(&signed.key, |workspace| workspace.drafts.find(id)).flatten();
-    let sketch = if let Some(sketch) = kept {
+    let sketch = if let Some(sketch) = find_draft(app, signed, id) {
         forget_other(app, sketch.file.as_ref(), &file);
         SavedDraft { file: Some(file), ..sketch }
     } else {
         let (index, site) = (app.index.clone(), app.current_site());
-        let begin = move || SavedDraft::begun_with(&index, &site, file, language);
-        match apart(language, begin).await {
-            Ok(sketch) => sketch,
-            Err(response) => return response,
-        }
+        run_blocking(move || SavedDraft::begun_with(&index, &site, file, language)).await?
     };
-    let kept = app.with_workspace(&signed.key, |workspace| workspace.drafts.keep(sketch));
-    match kept {
-        Some(Ok(id)) => go(language, "/share/dataset", [("draft", id.as_str())], ""),
-        Some(Err(error)) => {
-            refused(ApiError::internal(&std::io::Error::other(error.to_string())), language)
-        }
-        None => gone(language),
-    }
+    let id = save_draft(app, signed, sketch)?.ok_or_else(|| gone(language))?;
+    go(language, "/share/dataset", [("draft", id.as_str())], "")
 }
 
 /// The page for a file that is no longer under review.
-pub(super) fn gone(language: Language) -> Response {
+pub(super) fn gone(language: Language) -> Rejection {
     refuse(language, StatusCode::NOT_FOUND, say::FILE_GONE, say::FILE_GONE_TEXT)
 }
 
 /// Accepts the file under review, or discards it.
-pub(super) async fn share(State(app): State<App>, submitted: Submitted) -> Response {
+pub(super) async fn share(State(app): State<App>, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
     let (language, dataset) = (signed.language(), fields.one("dataset"));
     let target = Chosen::Dataset(dataset);
-    let Some(file) = review::find(&app, &signed, target) else { return gone(language) };
+    let Some(file) = review::find(&app, &signed, target) else { return Err(gone(language)) };
     signed.about.file(file.name());
     let back = |done, place| go(language, PATH, [("dataset", dataset), ("done", done)], place);
     let finish = |done| {
@@ -431,9 +402,7 @@ pub(super) async fn share(State(app): State<App>, submitted: Submitted) -> Respo
         app.publisher.uploads().forget(upload);
         return finish("given-up");
     }
-    if let Err(refusal) = own_dataset(&app, dataset, language).await {
-        return refusal;
-    }
+    own_dataset(&app, dataset, language).await?;
     if file.placement == Placement::Undecided {
         return back("unanswered", "waiting");
     } else if file.is_misfit() {
@@ -442,14 +411,13 @@ pub(super) async fn share(State(app): State<App>, submitted: Submitted) -> Respo
         return back("look-again", "waiting");
     }
     let anyway = fields.one("anyway") == "yes";
-    let plan = match Box::pin(file.accept(&app.publisher, anyway, language)).await {
-        Ok(Acceptance::Ready(plan)) => plan,
-        Ok(Acceptance::Changed(changed)) => {
+    let accepted = Box::pin(file.accept(&app.publisher, anyway, language)).await;
+    let plan = match accepted.map_err(|error| review_failed(error, language))? {
+        Acceptance::Ready(plan) => plan,
+        Acceptance::Changed(changed) => {
             review::store(&app, &signed, target, *changed);
             return back("look-again", "waiting");
         }
-        Err(PublishError::Upload(UploadError::NotFound)) => return gone(language),
-        Err(error) => return refused(error, language),
     };
     if plan.verdict().is_err() {
         return back("unsaid", "anyway");
@@ -458,12 +426,18 @@ pub(super) async fn share(State(app): State<App>, submitted: Submitted) -> Respo
     let deletes_text = plan.file.difference.as_ref().is_some_and(removal::deletes_text);
     // Publishing continues even if the client disconnects.
     let publish = async move { publisher.commit(*plan).await };
-    match tokio::spawn(publish).await {
-        Ok(Ok(report)) if report.is_new && deletes_text => finish("corrected"),
-        Ok(Ok(report)) if report.is_new || report.more.repaired => finish("shared"),
-        Ok(Ok(_)) if file.schemas.is_empty() => finish("same"),
-        Ok(Ok(_)) => finish("accepted"),
-        Ok(Err(error)) => refused(error, language),
-        Err(error) => refused(ApiError::internal(&error), language),
+    match to_the_end(publish).await? {
+        report if report.is_new && deletes_text => finish("corrected"),
+        report if report.is_new || report.more.repaired => finish("shared"),
+        _ if file.schemas.is_empty() => finish("same"),
+        _ => finish("accepted"),
+    }
+}
+
+/// Returns the page for an error in reading the file under review, whose upload may have expired.
+pub(super) fn review_failed(error: PublishError, language: Language) -> Rejection {
+    match error {
+        PublishError::Upload(UploadError::NotFound) => gone(language),
+        error => error.into(),
     }
 }

@@ -2,13 +2,11 @@
 //! each action. Each form leads to a confirmation page in [`confirm`](super::confirm).
 
 use axum::extract::State;
-use axum::response::Response;
 use dela_catalogue::language::Words;
 use dela_core::federation::council::Council;
 use dela_core::query::{DatasetName, Index};
 use dela_core::reports::notices::motion_name;
 use dela_http::App;
-use dela_http::error::ApiError;
 use dela_os::clock::now;
 use dela_protocol::api::{
     ApplicationView, CharterView, CouncilReport, HiddenEntry, MemberView, MotionKind,
@@ -16,12 +14,13 @@ use dela_protocol::api::{
 };
 use maud::{Markup, html};
 
-use super::auth::{Fields, SignedIn, Submitted, apart, refused};
+use super::FormPage;
+use super::auth::{SignedIn, Submitted, run_blocking};
 use super::confirm::{DISPOSITIONS, named};
 use super::layout::go;
-use super::{FormPage, TYPED_CHARS_MAX};
 use crate::i18n::council as say;
 use crate::i18n::language::Localised as _;
+use crate::page::PageResult;
 use crate::public::council as shown;
 
 pub(super) mod invite;
@@ -30,11 +29,8 @@ pub(super) mod join;
 pub(super) const PATH: &str = "/share/federation";
 
 /// Shows the governance page.
-pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> Response {
-    let council = match app.council() {
-        Ok(council) => council,
-        Err(refusal) => return refused(refusal, signed.language()),
-    };
+pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> PageResult {
+    let council = app.council()?;
     let (done, fault) = (signed.asked("done"), signed.asked("fault"));
     if done == "moved" && app.stop.is_cancelled() {
         // The browser still had another connection to the node that is stopping.
@@ -44,7 +40,7 @@ pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> Response {
         let hidden = index.hidden().list().hidden;
         Ok(all(sheet, &council, &hidden, &done, &fault))
     };
-    signed.show(app, make).await
+    Ok(signed.show(app, make).await)
 }
 
 fn all(
@@ -485,33 +481,18 @@ fn leaving(sheet: &FormPage<'_>) -> Markup {
     }
 }
 
-/// Returns the reason given in a form.
-pub(super) fn why(fields: &Fields) -> String {
-    fields.one("reason").trim().chars().take(TYPED_CHARS_MAX).collect()
-}
-
 /// Unhides an entry on this node.
-pub(super) async fn unhide(State(app): State<App>, submitted: Submitted) -> Response {
+pub(super) async fn unhide(State(app): State<App>, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
-    let shown = async {
-        let name = fields.one("dataset").parse::<DatasetName>()?;
-        Ok::<_, ApiError>(app.council()?.show_again(&name).await?)
-    };
-    match shown.await {
-        Ok(_) => go(signed.language(), PATH, [("done", "shown")], ""),
-        Err(refusal) => refused(refusal, signed.language()),
-    }
+    let name = fields.one("dataset").parse::<DatasetName>()?;
+    app.council()?.show_again(&name).await?;
+    go(signed.language(), PATH, [("done", "shown")], "")
 }
 
 /// Verifies an agency's domain.
-pub(super) async fn domain(State(app): State<App>, submitted: Submitted) -> Response {
+pub(super) async fn domain(State(app): State<App>, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
     let agency = fields.one("agency").to_owned();
-    let asked =
-        apart(signed.language(), move || Ok(app.council()?.check_domain(&agency, now())?));
-    match asked.await {
-        Ok(check) if check.holds() => go(signed.language(), PATH, [("done", "domain")], ""),
-        Ok(_) => go(signed.language(), PATH, [("done", "no-domain")], ""),
-        Err(response) => response,
-    }
+    let check = run_blocking(move || Ok(app.council()?.check_domain(&agency, now())?)).await?;
+    go(signed.language(), PATH, [("done", if check.holds() { "domain" } else { "no-domain" })], "")
 }

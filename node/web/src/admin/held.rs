@@ -13,11 +13,12 @@ use dela_protocol::api::DatasetView;
 use maud::{Markup, html};
 
 use super::FormPage;
-use super::auth::{SignedIn, Submitted, refused};
+use super::auth::{SignedIn, Submitted};
 use super::files::{self, own_dataset, put_aside};
 use super::layout::go;
 use super::waiting::{Placement, WaitingFile};
 use crate::i18n::files as say;
+use crate::page::PageResult;
 use crate::public::sources::moment;
 
 pub(super) const PATH: &str = "/share/held";
@@ -206,27 +207,21 @@ pub(super) fn of_dataset(
     Ok(Sections { pending, guard })
 }
 
-async fn set_guard(State(app): State<App>, submitted: Submitted) -> Response {
+async fn set_guard(State(app): State<App>, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
     let (language, dataset) = (signed.language(), fields.one("dataset"));
-    let id = match own_dataset(&app, dataset, language).await {
-        Ok(id) => id,
-        Err(refusal) => return refusal,
-    };
+    let id = own_dataset(&app, dataset, language).await?;
     let [hold, shrink] = ["hold", "shrink"].map(|name| Some(fields.one(name) == "yes"));
-    match app.publisher.set_guard(id, hold, shrink).await {
-        Ok(_) => go(language, files::PATH, [("dataset", dataset), ("done", "guard")], ""),
-        Err(error) => refused(error, language),
-    }
+    app.publisher.set_guard(id, hold, shrink).await?;
+    go(language, files::PATH, [("dataset", dataset), ("done", "guard")], "")
 }
 
-async fn download(State(app): State<App>, signed: SignedIn, request: Request) -> Response {
-    let served = app.send_held(&signed.asked("id"), request).await;
-    served.unwrap_or_else(|refusal| refused(refusal, signed.language()))
+async fn download(State(app): State<App>, signed: SignedIn, request: Request) -> PageResult {
+    Ok(app.send_held(&signed.asked("id"), request).await?)
 }
 
 /// Opens a held edition in the review that uploads get.
-async fn review(State(app): State<App>, submitted: Submitted) -> Response {
+async fn review(State(app): State<App>, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
     let (language, publisher) = (signed.language(), &app.publisher);
     let open = async {
@@ -250,19 +245,19 @@ async fn review(State(app): State<App>, submitted: Submitted) -> Response {
     }
 }
 
-async fn accept(State(app): State<App>, submitted: Submitted) -> Response {
+async fn accept(State(app): State<App>, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
     let (id, language) = (fields.one("id").to_owned(), signed.language());
     let work =
         async move { Ok::<_, ApiError>(app.publisher.accept_edition(&id, false, language).await) };
-    decided(&signed, to_the_end(Box::pin(work)).await, |_| "kept")
+    decided(&signed, to_the_end(Box::pin(work)).await?, |_| "kept")
 }
 
-async fn discard(State(app): State<App>, submitted: Submitted) -> Response {
+async fn discard(State(app): State<App>, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
     let id = fields.one("id").to_owned();
     let work = async move { Ok::<_, ApiError>(app.publisher.discard_edition(&id).await) };
-    decided(&signed, to_the_end(Box::pin(work)).await, |pending| match pending {
+    decided(&signed, to_the_end(Box::pin(work)).await?, |pending| match pending {
         PendingEdition::Held(_) => "discarded",
         PendingEdition::Published(_) => "current",
     })
@@ -270,22 +265,21 @@ async fn discard(State(app): State<App>, submitted: Submitted) -> Response {
 
 fn decided(
     signed: &SignedIn,
-    outcome: Result<Result<PendingEdition, CommitError>, ApiError>,
+    outcome: Result<PendingEdition, CommitError>,
     done: fn(&PendingEdition) -> &'static str,
-) -> Response {
+) -> PageResult {
     match outcome {
-        Ok(Ok(pending)) => {
+        Ok(pending) => {
             signed.about.file(pending.file().1);
             go(signed.language(), PATH, [("done", done(&pending))], "")
         }
-        Ok(Err(error)) => failed(signed, error),
-        Err(refusal) => refused(refusal, signed.language()),
+        Err(error) => failed(signed, error),
     }
 }
 
-fn failed(signed: &SignedIn, error: CommitError) -> Response {
+fn failed(signed: &SignedIn, error: CommitError) -> PageResult {
     match error {
         CommitError::NotPending(_) => go(signed.language(), PATH, [("done", "too-late")], ""),
-        error => refused(error, signed.language()),
+        error => Err(error.into()),
     }
 }

@@ -20,12 +20,13 @@ use dela_core::publish::{ImportOutcome, ImportRequest, PublishError, UploadPolic
 use dela_http::App;
 use dela_http::error::ApiError;
 use dela_http::inventory::{Download, download};
+use dela_http::request::to_the_end;
 use dela_os::clock::now;
 use dela_protocol::api::{ChangeKind, Finding, ImportReport};
 use dela_protocol::time::Timestamp;
 use maud::{Markup, html};
 
-use super::auth::{SignedIn, Submitted, begin_upload, foreign, refused};
+use super::auth::{SignedIn, Submitted, begin_upload, foreign};
 use super::dataset::wait_until_searchable;
 use super::files::by_dataset;
 use super::findings::technical;
@@ -36,6 +37,7 @@ use crate::i18n::admin::{self as say, failures};
 use crate::i18n::files::{FILES_WILL_BE_TRASHED, KEPT_FOR_FILES, ROW};
 use crate::i18n::inventory;
 use crate::i18n::language::{Language, Localised as _};
+use crate::page::{PageResult, Rejection};
 
 /// How long a staged import is kept: long enough to review the changes and consult a colleague.
 const REMEMBERED_FOR: Duration = Duration::from_secs(15 * 60);
@@ -196,18 +198,15 @@ fn inventory_links(sheet: &FormPage<'_>) -> Markup {
 }
 
 /// Downloads the template, or the agency's datasets as a spreadsheet.
-pub(super) async fn download_inventory(State(app): State<App>, signed: SignedIn) -> Response {
+pub(super) async fn download_inventory(State(app): State<App>, signed: SignedIn) -> PageResult {
     let (file, language) = (signed.asked("file"), signed.language());
     let wanted = Download { is_csv: file == "csv", is_template: file == "template", language };
-    download(&app, wanted).await.unwrap_or_else(|refusal| refused(refusal, language))
+    Ok(download(&app, wanted).await?)
 }
 
 /// Parses an uploaded catalogue, and stages it.
-pub(super) async fn read_file(State(app): State<App>, request: Request) -> Response {
-    let (signed, mut form) = match begin_upload(&app, request).await {
-        Ok(begun) => begun,
-        Err(response) => return response,
-    };
+pub(super) async fn read_file(State(app): State<App>, request: Request) -> PageResult {
+    let (signed, mut form) = begin_upload(&app, request).await?;
     let language = signed.language();
     let (name, bytes) = match form.next_field().await {
         Ok(Some(field)) if field.name() == Some("file") => {
@@ -215,12 +214,13 @@ pub(super) async fn read_file(State(app): State<App>, request: Request) -> Respo
             match field.bytes().await {
                 Ok(bytes) => (name, bytes),
                 Err(error) if error.status() == StatusCode::PAYLOAD_TOO_LARGE => {
-                    return refuse(language, error.status(), say::TOO_LARGE, say::TOO_LARGE_TEXT);
+                    let status = error.status();
+                    return Err(refuse(language, status, say::TOO_LARGE, say::TOO_LARGE_TEXT));
                 }
-                Err(_) => return foreign(language),
+                Err(_) => return Err(foreign(language)),
             }
         }
-        _ => return foreign(language),
+        _ => return Err(foreign(language)),
     };
     if bytes.is_empty() {
         return go(language, "/share/import", [("fault", "file")], "file");
@@ -237,7 +237,7 @@ pub(super) async fn read_file(State(app): State<App>, request: Request) -> Respo
 }
 
 /// Fetches a catalogue from a URL, and stages it.
-pub(super) async fn read_address(State(app): State<App>, submitted: Submitted) -> Response {
+pub(super) async fn read_address(State(app): State<App>, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
     let language = signed.language();
     let address = address_meant(fields.one("address"));
@@ -247,19 +247,15 @@ pub(super) async fn read_address(State(app): State<App>, submitted: Submitted) -
         app.with_workspace(&signed.key, |workspace| workspace.typed = typed);
         return go(language, "/share/import", [("fault", "address")], "address");
     }
-    let keeper = match app.scheduler() {
-        Ok(keeper) => keeper.clone(),
-        Err(refusal) => return refused(refusal, language),
-    };
-    match keeper.read_once(&address, Some(findings::options(language))).await {
-        Err(fault) => refused(fault, language),
-        Ok(Err(error)) => unreadable(&app, &signed, address, &error.into()),
-        Ok(Ok(reading)) => lay(&app, &signed, address, reading.into()).await,
+    let keeper = app.scheduler()?.clone();
+    match keeper.read_once(&address, Some(findings::options(language))).await? {
+        Err(error) => unreadable(&app, &signed, address, &error.into()),
+        Ok(reading) => lay(&app, &signed, address, reading.into()).await,
     }
 }
 
 /// Stores the parse error in the session, and redirects to the form that shows it.
-fn unreadable(app: &App, signed: &SignedIn, name: String, refusal: &ApiError) -> Response {
+fn unreadable(app: &App, signed: &SignedIn, name: String, refusal: &ApiError) -> PageResult {
     let problem = &refusal.problem;
     let line = problem.line.map(|line| format!("line {line}: ")).unwrap_or_default();
     let message = format!("{line}{}", problem.detail);
@@ -276,7 +272,7 @@ fn unreadable(app: &App, signed: &SignedIn, name: String, refusal: &ApiError) ->
 }
 
 /// Computes the changes in a dry run, and stores them in the session with the catalogue.
-async fn lay(app: &App, signed: &SignedIn, name: String, reading: Arc<Reading>) -> Response {
+async fn lay(app: &App, signed: &SignedIn, name: String, reading: Arc<Reading>) -> PageResult {
     let language = signed.language();
     // The rows of an inventory are kept, and are merged again when they are published.
     let merged = app.publisher.merge_inventory(Arc::clone(&reading), findings::options(language));
@@ -284,25 +280,23 @@ async fn lay(app: &App, signed: &SignedIn, name: String, reading: Arc<Reading>) 
         Ok(merged) => Found::of(&merged.account),
         Err(error) => return unreadable(app, signed, name, &error.into()),
     };
-    let request = ImportRequest {
-        dry_run: true,
-        check: findings::options(language),
-        ..ImportRequest::default()
-    };
-    let report = match app
-        .publisher
-        .import_read_with(Arc::clone(&reading), &request, UploadPolicy::Keep)
-        .await
-    {
-        Ok(report) => report,
-        Err(error) => return refused(error, language),
-    };
+    let report = dry_run(app, &reading, language).await?;
     let laid =
         StagedImport { name, at: now(), reading: Some(reading), report, findings, fault: None };
     app.with_workspace(&signed.key, |workspace| workspace.import = None);
     make_room(app, now());
     app.with_workspace(&signed.key, |workspace| workspace.import = Some(laid));
     go(language, "/share/import/difference", [], "")
+}
+
+async fn dry_run(
+    app: &App,
+    reading: &Arc<Reading>,
+    language: Language,
+) -> PageResult<ImportOutcome> {
+    let check = findings::options(language);
+    let request = ImportRequest { dry_run: true, check, ..ImportRequest::default() };
+    Ok(app.publisher.import_read_with(Arc::clone(reading), &request, UploadPolicy::Keep).await?)
 }
 
 /// Evicts expired imports from all sessions, and then the oldest until there is room for one more.
@@ -342,19 +336,16 @@ fn laid(app: &App, signed: &SignedIn) -> Option<StagedImport> {
     found.flatten()
 }
 
-fn gone(language: Language) -> Response {
+fn gone(language: Language) -> Rejection {
     refuse(language, StatusCode::NOT_FOUND, say::IMPORT_GONE, say::IMPORT_GONE_TEXT)
 }
 
 /// Shows the changes that the staged import would make.
-pub(super) async fn difference(State(app): State<App>, signed: SignedIn) -> Response {
+pub(super) async fn difference(State(app): State<App>, signed: SignedIn) -> PageResult {
     let fault = signed.asked("fault");
-    match laid(&app, &signed) {
-        Some(laid) if laid.reading.is_some() => {
-            signed.show(app, move |_, sheet| Ok(difference_page(sheet, &laid, &fault))).await
-        }
-        _ => gone(signed.language()),
-    }
+    let laid = laid(&app, &signed).filter(|laid| laid.reading.is_some());
+    let laid = laid.ok_or_else(|| gone(signed.language()))?;
+    Ok(signed.show(app, move |_, sheet| Ok(difference_page(sheet, &laid, &fault))).await)
 }
 
 fn shrinks(report: &ImportReport) -> bool {
@@ -515,29 +506,17 @@ fn more(sheet: &FormPage<'_>, laid: &StagedImport) -> Markup {
 }
 
 /// Applies the staged import, if its changes are still those that were shown.
-pub(super) async fn execute(State(app): State<App>, submitted: Submitted) -> Response {
+pub(super) async fn execute(State(app): State<App>, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
     let language = signed.language();
     let allow_shrink = fields.one("allow_shrink") == "yes";
     let adds_only = fields.one("keep") == "yes";
-    let Some(shown) = laid(&app, &signed) else { return gone(language) };
-    let Some(reading) = shown.reading.clone() else { return gone(language) };
+    let Some(shown) = laid(&app, &signed) else { return Err(gone(language)) };
+    let Some(reading) = shown.reading.clone() else { return Err(gone(language)) };
     if shrinks(&shown.report) && !allow_shrink && !adds_only {
         return go(language, "/share/import/difference", [("fault", "shrink")], "");
     }
-    let dry = ImportRequest {
-        dry_run: true,
-        check: findings::options(language),
-        ..ImportRequest::default()
-    };
-    let again = match app
-        .publisher
-        .import_read_with(Arc::clone(&reading), &dry, UploadPolicy::Keep)
-        .await
-    {
-        Ok(report) => report,
-        Err(error) => return refused(error, language),
-    };
+    let again = dry_run(&app, &reading, language).await?;
     if fingerprint(&again) != fingerprint(&shown.report) {
         let moved = StagedImport { at: now(), report: again, ..shown };
         app.with_workspace(&signed.key, |workspace| workspace.import = Some(moved));
@@ -545,21 +524,11 @@ pub(super) async fn execute(State(app): State<App>, submitted: Submitted) -> Res
     }
     // The import continues even if the client disconnects.
     let publisher = app.publisher.clone();
-    let request = ImportRequest {
-        allow_shrink,
-        adds_only,
-        check: findings::options(language),
-        ..ImportRequest::default()
-    };
-    let done = tokio::spawn(async move {
-        publisher.import_read_with(reading, &request, UploadPolicy::Keep).await
-    });
-    let report = match done.await {
-        Ok(Ok(report)) => report,
-        Ok(Err(error)) => return refused(error, language),
-        Err(error) => return refused(ApiError::internal(&error), language),
-    };
-    let report = app.without_read_links(report);
+    let check = findings::options(language);
+    let request = ImportRequest { allow_shrink, adds_only, check, ..ImportRequest::default() };
+    let import =
+        async move { publisher.import_read_with(reading, &request, UploadPolicy::Keep).await };
+    let report = app.without_read_links(to_the_end(import).await?);
     let over = StagedImport { at: now(), reading: None, report, ..shown };
     wait_until_searchable(&app).await;
     app.with_workspace(&signed.key, |workspace| workspace.import = Some(over));
@@ -567,28 +536,22 @@ pub(super) async fn execute(State(app): State<App>, submitted: Submitted) -> Res
 }
 
 /// Shows the report of a completed import.
-pub(super) async fn report(State(app): State<App>, signed: SignedIn) -> Response {
-    match laid(&app, &signed) {
-        Some(laid) if laid.reading.is_none() => {
-            signed
-                .show(app, move |_, sheet| {
-                    let main = html! {
-                        h1 { (sheet.text(say::IMPORT)) }
-                        p.done role="status" { "✓ " (sheet.text(say::IMPORT_DONE)) }
-                        p { (sheet.text(say::READ_FROM)) " " code { (laid.name) } }
-                        (counts(sheet, &laid.report))
-                        (files(sheet, &laid.report))
-                        (changes(sheet, &laid.report))
-                        (more(sheet, &laid))
-                        (links::suggestion(sheet, &laid.report))
-                        p {
-                            a.button href=(sheet.path("/share/datasets")) { (sheet.text(say::OWN)) }
-                        }
-                    };
-                    Ok(sheet.around(sheet.text(say::IMPORT), "/share/import", &main))
-                })
-                .await
-        }
-        _ => gone(signed.language()),
-    }
+pub(super) async fn report(State(app): State<App>, signed: SignedIn) -> PageResult {
+    let laid = laid(&app, &signed).filter(|laid| laid.reading.is_none());
+    let laid = laid.ok_or_else(|| gone(signed.language()))?;
+    let make = move |_: &_, sheet: &FormPage<'_>| {
+        let main = html! {
+            h1 { (sheet.text(say::IMPORT)) }
+            p.done role="status" { "✓ " (sheet.text(say::IMPORT_DONE)) }
+            p { (sheet.text(say::READ_FROM)) " " code { (laid.name) } }
+            (counts(sheet, &laid.report))
+            (files(sheet, &laid.report))
+            (changes(sheet, &laid.report))
+            (more(sheet, &laid))
+            (links::suggestion(sheet, &laid.report))
+            p { a.button href=(sheet.path("/share/datasets")) { (sheet.text(say::OWN)) } }
+        };
+        Ok(sheet.around(sheet.text(say::IMPORT), "/share/import", &main))
+    };
+    Ok(signed.show(app, make).await)
 }

@@ -8,7 +8,6 @@
 use core::cmp::Reverse;
 use std::sync::Arc;
 
-use axum::response::Response;
 use dela_catalogue::language::Words;
 use dela_core::query::specifications::Specification;
 use dela_core::query::{DatasetName, Index};
@@ -18,12 +17,13 @@ use dela_tables::schema::TableSchema;
 use maud::{Markup, html};
 
 use super::FormPage;
-use super::auth::{SignedIn, apart};
+use super::auth::{SignedIn, run_blocking};
 use super::files::Chosen;
 use super::waiting::{Placement, WaitingFile};
-use crate::admin::Workspaces as _;
+use crate::admin::draft::find_draft;
 use crate::i18n::joining as say;
 use crate::i18n::language::Localised as _;
+use crate::page::PageResult;
 use crate::public::table::cut;
 
 pub(super) mod check;
@@ -138,7 +138,7 @@ impl Following {
         signed: &SignedIn,
         target: Chosen<'_>,
         file: Option<&WaitingFile>,
-    ) -> Result<Self, Response> {
+    ) -> PageResult<Self> {
         let file = file.filter(|file| file.placement != Placement::Undecided && !file.is_misfit());
         let Some((file, table)) = file.and_then(|file| Some((file, file.schemas.first()?.clone())))
         else {
@@ -159,7 +159,7 @@ impl Following {
             let candidates = may_join.then(|| Candidates::find(&index, &table, &specifications));
             Ok((candidates.transpose()?.unwrap_or_default(), specifications))
         };
-        let (candidates, specifications) = apart(signed.language(), find).await?;
+        let (candidates, specifications) = run_blocking(find).await?;
         let mut followed = Vec::new();
         for one in specifications.into_iter().take(CHECKED_MAX) {
             let check = check::run(app, file, &one).await;
@@ -236,21 +236,21 @@ async fn stated(
     app: &App,
     signed: &SignedIn,
     target: Chosen<'_>,
-) -> Result<Vec<Arc<Specification>>, Response> {
+) -> Result<Vec<Arc<Specification>>, ApiError> {
     let index = app.index.clone();
     match target {
         Chosen::Dataset(dataset) => {
             let dataset = dataset.to_owned();
-            apart(signed.language(), move || {
+            run_blocking(move || {
                 let id = index.record(&dataset.parse::<DatasetName>()?)?.entity();
                 Ok(index.specifications_of(&index.own(), &id)?)
             })
             .await
         }
         Chosen::Draft(id) => {
-            let saved = app.with_workspace(&signed.key, |workspace| workspace.drafts.find(id));
-            let typed = Vec::from_iter(saved.flatten().map(|saved| saved.draft.conforms_to));
-            apart(signed.language(), move || Ok(index.specifications_claiming(&typed)?)).await
+            let saved = find_draft(app, signed, id);
+            let typed = Vec::from_iter(saved.map(|saved| saved.draft.conforms_to));
+            run_blocking(move || Ok(index.specifications_claiming(&typed)?)).await
         }
     }
 }

@@ -16,7 +16,7 @@ use crate::components::layout::Frame;
 use crate::i18n::language::Language;
 use crate::i18n::notes::desk;
 use crate::i18n::{admin as say, council, links};
-use crate::page::respond;
+use crate::page::{PageResult, Rejection, respond};
 
 /// The context for rendering an admin page: the layout, the user and the CSRF token.
 pub(super) struct FormPage<'a> {
@@ -113,7 +113,7 @@ pub(super) fn refuse(
     status: StatusCode,
     title: Words,
     text: Words,
-) -> Response {
+) -> Rejection {
     let main = html! {
         div.wide.narrow {
             h1 { (title.text(language)) }
@@ -125,9 +125,8 @@ pub(super) fn refuse(
             }
         }
     };
-    let mut response = respond(Ok(layout::bare(language, title.text(language), &main)), language);
-    *response.status_mut() = status;
-    response
+    let page = layout::bare(language, title.text(language), &main);
+    Rejection::with((status, respond(Ok(page), language)))
 }
 
 /// Redirects to a path of this site with 303, and keeps the language.
@@ -136,13 +135,12 @@ pub(super) fn go<'a>(
     path: &str,
     pairs: impl IntoIterator<Item = (&'a str, &'a str)>,
     fragment: &str,
-) -> Response {
+) -> PageResult {
     let address = url::with_query(path, pairs.into_iter().chain([("lang", language.tag())]));
     let hash = if fragment.is_empty() { String::new() } else { format!("#{fragment}") };
-    let Ok(place) = HeaderValue::from_str(&format!("{address}{hash}")) else {
-        return StatusCode::INTERNAL_SERVER_ERROR.into_response();
-    };
-    (StatusCode::SEE_OTHER, [(LOCATION, place)]).into_response()
+    let place = HeaderValue::from_str(&format!("{address}{hash}"));
+    let place = place.map_err(|_| Rejection::with(StatusCode::INTERNAL_SERVER_ERROR))?;
+    Ok((StatusCode::SEE_OTHER, [(LOCATION, place)]).into_response())
 }
 
 /// Responds with an HTML fragment, for the script to insert.

@@ -10,13 +10,14 @@ use dela_http::App;
 use dela_protocol::api::{ImportReport, Link, LinkList, LinkState};
 use maud::{Markup, html};
 
-use super::auth::{SignedIn, Submitted, refused};
+use super::auth::{SignedIn, Submitted};
 use super::findings::technical;
 use super::layout::go;
 use super::{FormPage, held};
 use crate::components::external_link;
 use crate::i18n::language::Localised as _;
 use crate::i18n::links as say;
+use crate::page::PageResult;
 use crate::public::dataset::{date, size};
 
 pub(super) const PATH: &str = "/share/links";
@@ -32,13 +33,11 @@ pub(super) async fn list(State(app): State<App>, signed: SignedIn) -> Response {
 }
 
 /// Turns link checking on or off.
-pub(super) async fn set_link_checking(State(app): State<App>, submitted: Submitted) -> Response {
+pub(super) async fn set_link_checking(State(app): State<App>, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
     let is_on = fields.one("is_on") == "yes";
-    match app.turn_links(is_on).await {
-        Ok(()) => go(signed.language(), PATH, [], ""),
-        Err(refusal) => refused(refusal, signed.language()),
-    }
+    app.turn_links(is_on).await?;
+    go(signed.language(), PATH, [], "")
 }
 
 fn page(sheet: &FormPage<'_>, list: &LinkList, closed: &[ClosedLink]) -> Markup {

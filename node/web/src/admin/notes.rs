@@ -22,7 +22,7 @@ use dela_search::note_words;
 use dela_tables::has_identity_number;
 use maud::{Markup, html};
 
-use super::auth::{Fields, SignedIn, Submitted, refused};
+use super::auth::{Fields, SignedIn, Submitted};
 use super::dataset::wait_until_searchable;
 use super::field::{Fields as Form, Line};
 use super::findings::technical;
@@ -31,6 +31,7 @@ use super::{FormPage, findings};
 use crate::components::external_link;
 use crate::i18n::notes as words;
 use crate::i18n::notes::desk as say;
+use crate::page::PageResult;
 use crate::public::dataset::date;
 use crate::public::notes::{rows, subject};
 
@@ -164,20 +165,16 @@ fn row(
 }
 
 /// Publishes, declines or deletes a submission. A published one can be answered at the same time.
-pub(super) async fn settle(State(app): State<App>, submitted: Submitted) -> Response {
+pub(super) async fn settle(State(app): State<App>, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
     let language = signed.language();
     let (id, deed) = (fields.one("id").to_owned(), fields.one("deed").to_owned());
-    let reason = fields.one("reason").trim().chars().take(1_000).collect::<String>();
+    let reason = fields.trimmed("reason", 1_000);
     let services = app.clone();
     let done = to_the_end(async move {
-        let gone = || {
-            ApiError::new(
-                Kind::NotFound,
-                "the submission has already been handled",
-                "go back to the list of messages",
-            )
-        };
+        let (detail, hint) =
+            ("the submission has already been handled", "go back to the list of messages");
+        let gone = || ApiError::new(Kind::NotFound, detail, hint);
         let inbox = services.inbox.clone().ok_or_else(gone)?;
         let waits = |one: &Received| one.outcome.is_none();
         let received = inbox.find(&id).filter(waits).ok_or_else(gone)?;
@@ -205,17 +202,16 @@ pub(super) async fn settle(State(app): State<App>, submitted: Submitted) -> Resp
         settled.map(|()| published).map_err(|error| ApiError::internal(&error))
     });
     let answer = fields.one("answer").trim();
-    match done.await {
-        Ok(Some(note)) if !answer.is_empty() => {
+    match done.await? {
+        Some(note) if !answer.is_empty() => {
             let note = note.to_string();
             let query = dela_http::url::query([("answers", note.as_str()), ("text", answer)]);
             Box::pin(publish(app, signed, Fields::of_address(&query))).await
         }
-        Ok(_) => {
+        _ => {
             wait_until_searchable(&app).await;
             go(language, PATH, [("done", "yes")], "")
         }
-        Err(refusal) => refused(refusal, language),
     }
 }
 
@@ -240,18 +236,18 @@ pub(super) async fn form(State(app): State<App>, signed: SignedIn) -> Response {
 }
 
 /// Handles the form for a note. If the form is shown again, the audit log records no change.
-pub(super) async fn submit(State(app): State<App>, submitted: Submitted) -> Response {
+pub(super) async fn submit(State(app): State<App>, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
     let about = signed.about.clone();
     let response = Box::pin(publish(app, signed, fields)).await;
-    if !response.status().is_redirection() {
+    if !response.as_ref().is_ok_and(|response| response.status().is_redirection()) {
         about.changed_nothing();
     }
     response
 }
 
 /// Publishes a note, or shows its form again with the warnings or the reason that it was refused.
-async fn publish(app: App, signed: SignedIn, fields: Fields) -> Response {
+async fn publish(app: App, signed: SignedIn, fields: Fields) -> PageResult {
     let language = signed.language();
     let new = new_note(&fields, language);
     let is_meant = fields.one("anyway") == "yes" || new.kind == NoteKind::Answer;
@@ -265,28 +261,21 @@ async fn publish(app: App, signed: SignedIn, fields: Fields) -> Response {
         }
         Ok((publisher.note_with_warnings(new, false).await?, true))
     });
-    match done.await {
+    let (known, why) = match done.await {
         Ok((report, true)) => {
             wait_until_searchable(&app).await;
             // An answer is shown below its question.
             let shown: EntityId = fields.one("answers").parse().unwrap_or(report.id);
-            go(language, &format!("/note/{shown}"), [], "")
+            return go(language, &format!("/note/{shown}"), [], "");
         }
-        Ok((report, false)) => {
-            let shown = move |index: &Index, sheet: &FormPage<'_>| {
-                write(index, sheet, &fields, Some(&report), None)
-            };
-            signed.show(app, shown).await
-        }
-        Err(refusal) if refusal.status().is_client_error() => {
-            let why = Problem::clone(&refusal.problem);
-            let shown = move |index: &Index, sheet: &FormPage<'_>| {
-                write(index, sheet, &fields, None, Some(&why))
-            };
-            signed.show(app, shown).await
-        }
-        Err(refusal) => refused(refusal, language),
-    }
+        Ok((report, false)) => (Some(report), None),
+        Err(refusal) if refusal.status().is_client_error() => (None, Some(refusal.problem)),
+        Err(refusal) => return Err(refusal.into()),
+    };
+    let shown = signed.show(app, move |index, sheet| {
+        write(index, sheet, &fields, known.as_ref(), why.as_deref())
+    });
+    Ok(shown.await)
 }
 
 fn is_known(report: &NoteReport) -> bool {

@@ -19,14 +19,14 @@ use crate::i18n::{
     admin as say, council, files as words, links as linked, own_specifications as specified,
     replicas as copies, setup as steps, year,
 };
-use crate::page::PageRequest;
+use crate::page::{PageRequest, PageResult};
 
 mod first_steps;
 
 /// Shows the overview, or the sign-in page.
 pub(super) async fn page(
     State(app): State<App>,
-    signed: Result<SignedIn, Response>,
+    signed: PageResult<SignedIn>,
     place: sign_in::Place,
     visit: PageRequest,
 ) -> Response {

@@ -13,12 +13,13 @@ use dela_protocol::id::FileId;
 use dela_tables::diff::Difference;
 use maud::{Markup, html};
 
-use super::auth::{SignedIn, Submitted, foreign, refused};
+use super::auth::{SignedIn, Submitted, foreign};
 use super::layout::go;
 use super::{FormPage, files, replicas};
 use crate::admin::Workspaces as _;
 use crate::i18n::files as say;
 use crate::i18n::replicas::FOLLOW_REMOVAL;
+use crate::page::PageResult;
 use crate::public::dataset::size;
 use crate::public::sources::moment;
 
@@ -203,17 +204,12 @@ pub(super) async fn next_steps(State(app): State<App>, signed: SignedIn) -> Resp
 }
 
 /// Removes a file, or one of its editions.
-pub(super) async fn remove(State(app): State<App>, submitted: Submitted) -> Response {
+pub(super) async fn remove(State(app): State<App>, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
     let (language, dataset) = (signed.language(), fields.one("dataset"));
-    let id = match dataset.parse::<DatasetName>() {
-        Ok(id) => id,
-        Err(refusal) => return refused(refusal, language),
-    };
+    let id = dataset.parse::<DatasetName>()?;
     let edition = Some(fields.one("edition")).filter(|hash| !hash.is_empty());
-    let Ok(edition) = edition.map(str::parse::<FileId>).transpose() else {
-        return foreign(language);
-    };
+    let edition = edition.map(str::parse::<FileId>).transpose().map_err(|_| foreign(language))?;
     let (name, is_personal_data) = (fields.one("name"), fields.one("personal_data") == "yes");
     // A review of the shared file holds a copy of it.
     app.for_each_workspace(|workspace| {
@@ -222,26 +218,20 @@ pub(super) async fn remove(State(app): State<App>, submitted: Submitted) -> Resp
             .take_if(|(of, file)| of == dataset && file.name() == name && file.upload().is_none());
     });
     let request = RemovalRequest { dataset: id, name: name.to_owned(), edition, is_personal_data };
-    let done = match to_the_end(async move { app.publisher.remove(request).await }).await {
-        Ok(report) if report.is_pending => "removal-pending",
-        Ok(_) if edition.is_some() => "edition-deleted",
-        Ok(_) => "taken-back",
-        Err(refusal) => return refused(refusal, language),
+    let done = match to_the_end(async move { app.publisher.remove(request).await }).await? {
+        report if report.is_pending => "removal-pending",
+        _ if edition.is_some() => "edition-deleted",
+        _ => "taken-back",
     };
     let page = if is_personal_data { PATH } else { files::PATH };
     go(language, page, [("dataset", dataset), ("done", done)], "")
 }
 
 /// Resumes the link that delivered a removed file.
-pub(super) async fn resume(State(app): State<App>, submitted: Submitted) -> Response {
+pub(super) async fn resume(State(app): State<App>, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
     let (language, dataset) = (signed.language(), fields.one("dataset"));
-    let id = match dataset.parse::<DatasetName>() {
-        Ok(id) => id,
-        Err(refusal) => return refused(refusal, language),
-    };
-    match app.publisher.resume_links(id, Some(fields.one("name").to_owned())).await {
-        Ok(_) => go(language, files::PATH, [("dataset", dataset), ("done", "link-resumed")], ""),
-        Err(error) => refused(error, language),
-    }
+    let id = dataset.parse::<DatasetName>()?;
+    app.publisher.resume_links(id, Some(fields.one("name").to_owned())).await?;
+    go(language, files::PATH, [("dataset", dataset), ("done", "link-resumed")], "")
 }

@@ -5,22 +5,21 @@
 //! accepted.
 
 use axum::extract::State;
-use axum::response::Response;
 use dela_catalogue::shared_files;
-use dela_core::files::uploads::UploadError;
-use dela_core::publish::{PublishError, in_language};
+use dela_core::publish::in_language;
 use dela_http::App;
 use dela_tables::TableFile;
 use maud::{Markup, html};
 
 use super::FormPage;
-use super::auth::{SignedIn, Submitted, refused};
-use super::files::{Chosen, gone, own_dataset, put_aside};
+use super::auth::{SignedIn, Submitted};
+use super::files::{Chosen, gone, own_dataset, put_aside, review_failed};
 use super::layout::go;
 use super::waiting::{Placement, WaitingFile, is_misfit};
 use crate::admin::Workspaces as _;
 use crate::components::layout::Frame;
 use crate::i18n::{files as words, reading as changed, review as say};
+use crate::page::PageResult;
 use crate::public::dataset::files::{Glance, kind, rows};
 use crate::public::dataset::{changes, reading, size};
 
@@ -239,60 +238,48 @@ pub(super) fn store(app: &App, signed: &SignedIn, target: Chosen<'_>, file: Wait
 }
 
 /// The page with the corrections, or with the rows.
-pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> Response {
+pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> PageResult {
     let (dataset, draft) = (signed.asked("dataset"), signed.asked("draft"));
-    let Some(file) = find(&app, &signed, Chosen::from_fields(&dataset, &draft)) else {
-        return gone(signed.language());
-    };
+    let file = find(&app, &signed, Chosen::from_fields(&dataset, &draft));
+    let file = file.ok_or_else(|| gone(signed.language()))?;
     let (done, from) = (signed.asked("done"), signed.asked("from").parse().unwrap_or_default());
     let place = row_pages::Place::asked(&signed);
-    signed
-        .show(app, move |_, sheet| {
-            let target = Chosen::from_fields(&dataset, &draft);
-            if let Some(place) = place {
-                return Ok(row_pages::page(sheet, target, &file, place));
-            }
-            let table = file.table();
-            let forms = corrections::Forms { sheet, target, file: &file, table: table.as_ref() };
-            Ok(corrections::page(&forms, &done, from))
-        })
-        .await
+    let make = move |_: &_, sheet: &FormPage<'_>| {
+        let target = Chosen::from_fields(&dataset, &draft);
+        if let Some(place) = place {
+            return Ok(row_pages::page(sheet, target, &file, place));
+        }
+        let table = file.table();
+        let forms = corrections::Forms { sheet, target, file: &file, table: table.as_ref() };
+        Ok(corrections::page(&forms, &done, from))
+    };
+    Ok(signed.show(app, make).await)
 }
 
 /// Starts the review of a shared file, or reads the file under review in another way.
-pub(super) async fn change(State(app): State<App>, submitted: Submitted) -> Response {
+pub(super) async fn change(State(app): State<App>, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = &submitted;
     let target = Chosen::from_fields(fields.one("dataset"), fields.one("draft"));
-    let changed = match (fields.one("do"), find(&app, signed, target)) {
+    match (fields.one("do"), find(&app, signed, target)) {
         ("begin", _) => Box::pin(begin(&app, &submitted)).await,
-        (_, None) => return gone(signed.language()),
+        (_, None) => Err(gone(signed.language())),
         ("place" | "ask-again", Some(file)) => Box::pin(place(&app, &submitted, file)).await,
         (_, Some(file)) => Box::pin(corrections::submit(&app, &submitted, target, file)).await,
-    };
-    changed.unwrap_or_else(|error| match error {
-        PublishError::Upload(UploadError::NotFound) => gone(signed.language()),
-        error => refused(error, signed.language()),
-    })
+    }
 }
 
-async fn begin(app: &App, submitted: &Submitted) -> Result<Response, PublishError> {
+async fn begin(app: &App, submitted: &Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
     let (language, dataset) = (signed.language(), fields.one("dataset"));
-    let id = match own_dataset(app, dataset, language).await {
-        Ok(id) => id,
-        Err(refusal) => return Ok(refusal),
-    };
-    let file = WaitingFile::from_shared(&app.publisher, id, fields.one("name")).await?;
+    let id = own_dataset(app, dataset, language).await?;
+    let file = WaitingFile::from_shared(&app.publisher, id, fields.one("name")).await;
+    let file = file.map_err(|error| review_failed(error, language))?;
     put_aside(app, signed, dataset, &file);
-    Ok(go(language, super::files::PATH, [("dataset", dataset)], "waiting"))
+    go(language, super::files::PATH, [("dataset", dataset)], "waiting")
 }
 
 /// Records whether an upload replaces one of its dataset's files.
-async fn place(
-    app: &App,
-    submitted: &Submitted,
-    file: WaitingFile,
-) -> Result<Response, PublishError> {
+async fn place(app: &App, submitted: &Submitted, file: WaitingFile) -> PageResult {
     let Submitted { signed, fields } = submitted;
     let dataset = fields.one("dataset");
     let back = |done| {
@@ -303,8 +290,10 @@ async fn place(
         _ if fields.one("do") == "ask-again" => Placement::Undecided,
         Some(name) => Placement::Replaces(name.to_owned()),
         None if answer == "adds" => Placement::Adds,
-        None => return Ok(back("unanswered")),
+        None => return back("unanswered"),
     };
-    store(app, signed, Chosen::Dataset(dataset), file.placed(&app.publisher, placement).await?);
-    Ok(back("placed"))
+    let placed = file.placed(&app.publisher, placement).await;
+    let placed = placed.map_err(|error| review_failed(error, signed.language()))?;
+    store(app, signed, Chosen::Dataset(dataset), placed);
+    back("placed")
 }

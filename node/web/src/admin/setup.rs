@@ -11,15 +11,16 @@ use dela_core::federation::own_details::{LogoChange, OwnDetails, SaveError};
 use dela_core::site::LOGO_BYTES_MAX;
 use dela_core::site::details::{Details, Fault, Field};
 use dela_http::app::App;
-use dela_http::error::{ApiError, HINT_PATHS, Kind};
+use dela_http::error::ApiError;
 use dela_os::clock::now;
 use maud::{Markup, html};
 
 use self::form::DetailsForm;
 use super::FormPage;
-use super::auth::{SignedIn, Submitted, apart, begin_upload, refused};
+use super::auth::{SignedIn, Submitted, begin_upload, run_blocking};
 use super::layout::{go, refuse};
 use crate::i18n::setup as say;
+use crate::page::{PageResult, page_not_found, with_status};
 
 pub(super) mod form;
 
@@ -44,8 +45,7 @@ struct Submission {
 }
 
 fn own_details(app: &App) -> Result<OwnDetails, ApiError> {
-    let missing = || ApiError::new(Kind::NotFound, "page not found", HINT_PATHS);
-    app.own_details.clone().ok_or_else(missing)
+    app.own_details.clone().ok_or_else(page_not_found)
 }
 
 /// Confirms that the details were saved.
@@ -83,20 +83,14 @@ fn around(form: &DetailsForm<'_>, notices: &Markup) -> Markup {
 }
 
 /// Saves the details, or shows the form again with its errors.
-pub(super) async fn save(State(app): State<App>, request: Request) -> Response {
-    let (signed, parts) = match begin_upload(&app, request).await {
-        Ok(begun) => begun,
-        Err(response) => return response,
-    };
+pub(super) async fn save(State(app): State<App>, request: Request) -> PageResult {
+    let (signed, parts) = begin_upload(&app, request).await?;
     let language = signed.language();
-    let details = match own_details(&app) {
-        Ok(details) => details,
-        Err(refusal) => return refused(refusal, language),
-    };
+    let details = own_details(&app)?;
     let mut submission = Submission::default();
     // A file beyond the limit of a request ends the form early, and is reported as too large.
     if submission.read(parts).await.is_err() && !submission.has_oversized_logo() {
-        return refuse(language, StatusCode::BAD_REQUEST, say::NOT_SAVED, say::INCOMPLETE);
+        return Err(refuse(language, StatusCode::BAD_REQUEST, say::NOT_SAVED, say::INCOMPLETE));
     }
     let Submission { typed, logo, is_from_guide } = submission;
     let had_logo = matches!(logo, LogoChange::Replace(_));
@@ -106,7 +100,7 @@ pub(super) async fn save(State(app): State<App>, request: Request) -> Response {
             return go(language, path, [("done", DONE)], "");
         }
         Err(SaveError::Invalid(faults)) => faults,
-        Err(error) => return refused(ApiError::internal_for_operator(&error), language),
+        Err(error) => return Err(ApiError::internal_for_operator(&error).into()),
     };
     let make = move |_: &_, sheet: &FormPage<'_>| {
         let (details, values) = (&details, &typed.over(&details.current()));
@@ -115,11 +109,7 @@ pub(super) async fn save(State(app): State<App>, request: Request) -> Response {
         let is_logo_lost = had_logo && !faults.iter().any(|(field, _)| *field == Field::Logo);
         Ok(around(&form, &errors(sheet, &faults, is_logo_lost)))
     };
-    let mut response = signed.show(app, make).await;
-    if response.status().is_success() {
-        *response.status_mut() = StatusCode::UNPROCESSABLE_ENTITY;
-    }
-    response
+    Ok(with_status(signed.show(app, make).await, StatusCode::UNPROCESSABLE_ENTITY))
 }
 
 fn errors(sheet: &FormPage<'_>, faults: &[(Field, Fault)], is_logo_lost: bool) -> Markup {
@@ -190,14 +180,12 @@ async fn read_part(
 }
 
 /// Hides the first steps.
-pub(super) async fn dismiss(State(app): State<App>, submitted: Submitted) -> Response {
+pub(super) async fn dismiss(State(app): State<App>, submitted: Submitted) -> PageResult {
     let language = submitted.signed.language();
-    let dismissed = apart(language, move || {
+    let dismissed = run_blocking(move || {
         let dismissed = own_details(&app)?.dismiss_first_steps();
         dismissed.map_err(|error| ApiError::internal_for_operator(&error))
     });
-    match dismissed.await {
-        Ok(()) => go(language, "/share", [], ""),
-        Err(response) => response,
-    }
+    dismissed.await?;
+    go(language, "/share", [], "")
 }

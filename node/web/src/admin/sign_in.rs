@@ -4,7 +4,7 @@
 use core::net::IpAddr;
 
 use axum::Router;
-use axum::extract::{FromRequest as _, FromRequestParts, Request, State};
+use axum::extract::{FromRequestParts, Request, State};
 use axum::http::header::SET_COOKIE;
 use axum::http::request::Parts;
 use axum::http::{HeaderValue, Method, StatusCode};
@@ -25,12 +25,12 @@ use dela_os::clock::now;
 
 pub(super) use self::form::page;
 use self::form::{Notice, page_to};
-use super::auth::{Fields, Submitted, foreign, refused};
+use super::auth::{Fields, Submitted, foreign};
 use super::layout::go;
 use super::tokens;
 use crate::i18n::language::Language;
 use crate::i18n::sign_in as say;
-use crate::page::PageRequest;
+use crate::page::{PageRequest, PageResult};
 
 mod form;
 mod link;
@@ -74,12 +74,12 @@ impl FromRequestParts<App> for Place {
 }
 
 /// Reads a sign-in form, which has no session yet but must come from this site.
-async fn read_form(app: &App, language: Language, request: Request) -> Result<Fields, Response> {
+async fn read_form(app: &App, language: Language, request: Request) -> PageResult<Fields> {
     let (mut parts, stream) = request.into_parts();
     if !is_same_origin(&mut parts, app).await {
         return Err(foreign(language));
     }
-    Fields::read(&parts.headers, stream, language).await
+    Fields::read(&parts.headers, stream).await
 }
 
 /// Signs in with a token.
@@ -88,22 +88,21 @@ async fn sign_in(
     place: Place,
     visit: PageRequest,
     request: Request,
-) -> Result<Response, Response> {
+) -> PageResult {
     let language = visit.language;
     let fields = read_form(&app, language, request).await?;
     let to = fields.one("to").to_owned();
     if app.sessions.may_try(Attempt::Token, place.client, now()).is_err() {
-        return Err(page_to(app, visit, place, Some(Notice::too_many()), to).await);
+        return Ok(page_to(app, visit, place, Some(Notice::too_many()), to).await);
     }
     let token = hash(fields.one("token"));
     let Some(holder) = app.access.holder(&token) else {
         app.sessions.was_wrong(Attempt::Token, place.client, now());
         tracing::warn!("web UI sign-in failed: invalid token");
         let notice = Notice::new(StatusCode::FORBIDDEN, say::WRONG_TOKEN, say::WRONG_TOKEN_TEXT);
-        return Err(page_to(app, visit, place, Some(notice), to).await);
+        return Ok(page_to(app, visit, place, Some(notice), to).await);
     };
-    let session = begin_session(&app, &visit, place, Credential::Token(token))
-        .map_err(|error| refused(error, language))?;
+    let session = begin_session(&app, &visit, place, Credential::Token(token))?;
     app.access.note_sign_in(&holder.name, &Method::POST, PATH, StatusCode::SEE_OTHER);
     Ok(with_cookie(Redirect::to(&destination(&to, language)).into_response(), &session))
 }
@@ -123,7 +122,7 @@ fn begin_session(
     Ok(session_cookie(app, secret.reveal(), place))
 }
 
-fn no_randomness(error: getrandom::Error) -> ApiError {
+pub(super) fn no_randomness(error: getrandom::Error) -> ApiError {
     ApiError::internal(&std::io::Error::other(error.to_string()))
 }
 
@@ -162,14 +161,10 @@ fn with_cookie(mut response: Response, cookie: &str) -> Response {
 }
 
 /// Signs out.
-async fn sign_out(State(app): State<App>, place: Place, request: Request) -> Response {
-    let submitted = match Submitted::from_request(request, &app).await {
-        Ok(submitted) => submitted,
-        Err(response) => return response,
-    };
+async fn sign_out(State(app): State<App>, place: Place, submitted: Submitted) -> PageResult {
     app.sessions.end(&submitted.signed.key);
-    let response = go(submitted.signed.language(), "/share", [("done", "signed-out")], "");
-    with_cookie(response, &session_cookie(&app, "", place))
+    let response = go(submitted.signed.language(), "/share", [("done", "signed-out")], "")?;
+    Ok(with_cookie(response, &session_cookie(&app, "", place)))
 }
 
 #[cfg(test)]

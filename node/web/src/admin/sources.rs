@@ -10,7 +10,7 @@ use dela_os::clock::now;
 use dela_protocol::api::{Extended, NewSource, Source, SourceChange, SourceError, SourceFiles};
 use maud::{Markup, html};
 
-use super::auth::{Fields, SignedIn, Submitted, apart, refused};
+use super::auth::{Fields, SignedIn, Submitted, run_blocking};
 use super::files::by_dataset;
 use super::findings::technical;
 use super::layout::go;
@@ -19,6 +19,7 @@ use crate::admin::Workspaces as _;
 use crate::i18n::admin::{self as say, failures};
 use crate::i18n::files::KEPT_FOR_FILES;
 use crate::i18n::language::Localised as _;
+use crate::page::PageResult;
 use crate::public::sources as shown;
 
 const PATH: &str = "/share/sources";
@@ -242,7 +243,7 @@ fn number(fields: &Fields, name: &str) -> Option<u32> {
 }
 
 /// Adds a source.
-pub(super) async fn add(State(app): State<App>, submitted: Submitted) -> Response {
+pub(super) async fn add(State(app): State<App>, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
     let new = NewSource {
         address: with_owner(&address_meant(fields.one("address")), fields.one("owner")),
@@ -262,35 +263,27 @@ pub(super) async fn add(State(app): State<App>, submitted: Submitted) -> Respons
     if new.every_minutes.is_none() || new.grace_hours.is_none() {
         return go(signed.language(), PATH, [("fault", "number")], "");
     }
-    let added =
-        apart(signed.language(), move || Ok(app.scheduler()?.sources().clone().add(&new, now())));
-    answer(&signed, added.await, "added")
+    let added = run_blocking(move || Ok(app.scheduler()?.sources().add(&new, now())));
+    answer(&signed, added.await?, "added")
 }
 
 /// Redirects to the list, with the outcome of a change.
-fn answer(
-    signed: &SignedIn,
-    done: Result<Result<Source, SourceFault>, Response>,
-    told: &'static str,
-) -> Response {
+fn answer(signed: &SignedIn, done: Result<Source, SourceFault>, told: &'static str) -> PageResult {
     let language = signed.language();
     match done {
-        Err(response) => response,
-        Ok(Ok(source)) => {
+        Ok(source) => {
             signed.about.is(&source.id);
             let place = if told == "removed" { String::new() } else { format!("s-{}", source.id) };
             go(language, PATH, [("done", told)], &place)
         }
-        Ok(Err(SourceFault::BadAddress(_))) => {
-            go(language, PATH, [("fault", "address")], "address")
-        }
-        Ok(Err(SourceFault::OutOfRange { .. })) => go(language, PATH, [("fault", "number")], ""),
-        Ok(Err(fault)) => refused(fault, language),
+        Err(SourceFault::BadAddress(_)) => go(language, PATH, [("fault", "address")], "address"),
+        Err(SourceFault::OutOfRange { .. }) => go(language, PATH, [("fault", "number")], ""),
+        Err(fault) => Err(fault.into()),
     }
 }
 
 /// Changes a source's interval and grace period, and pauses or resumes it.
-pub(super) async fn change(State(app): State<App>, submitted: Submitted) -> Response {
+pub(super) async fn change(State(app): State<App>, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
     let (every, grace) = (number(&fields, "every"), number(&fields, "grace"));
     if every.is_none() || grace.is_none() {
@@ -303,47 +296,38 @@ pub(super) async fn change(State(app): State<App>, submitted: Submitted) -> Resp
         ..SourceChange::default()
     };
     let id = fields.one("id").to_owned();
-    let changed = apart(signed.language(), move || {
-        Ok(app.scheduler()?.sources().clone().change(&id, &change, now()))
-    });
-    answer(&signed, changed.await, "saved")
+    let changed = run_blocking(move || Ok(app.scheduler()?.sources().change(&id, &change, now())));
+    answer(&signed, changed.await?, "saved")
 }
 
 /// Removes a source.
-pub(super) async fn remove(State(app): State<App>, submitted: Submitted) -> Response {
+pub(super) async fn remove(State(app): State<App>, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
     if fields.one("sure") != "yes" {
         return go(signed.language(), PATH, [], "");
     }
     let id = fields.one("id").to_owned();
-    let removed =
-        apart(signed.language(), move || Ok(app.scheduler()?.sources().clone().remove(&id)));
-    answer(&signed, removed.await, "removed")
+    let removed = run_blocking(move || Ok(app.scheduler()?.sources().remove(&id)));
+    answer(&signed, removed.await?, "removed")
 }
 
 /// Starts a harvest in the background, because it may take half an hour. The list shows its state.
-pub(super) async fn run(State(app): State<App>, submitted: Submitted) -> Response {
+pub(super) async fn run(State(app): State<App>, submitted: Submitted) -> PageResult {
     begin(&app, &submitted, false)
 }
 
 /// Confirms that the records which vanished from a source should be withdrawn.
-pub(super) async fn accept(State(app): State<App>, submitted: Submitted) -> Response {
+pub(super) async fn accept(State(app): State<App>, submitted: Submitted) -> PageResult {
     begin(&app, &submitted, true)
 }
 
-fn begin(app: &App, submitted: &Submitted, accepts: bool) -> Response {
+fn begin(app: &App, submitted: &Submitted, accepts: bool) -> PageResult {
     let Submitted { signed, fields } = submitted;
-    let keeper = match app.scheduler() {
-        Ok(keeper) => keeper.clone(),
-        Err(refusal) => return refused(refusal, signed.language()),
-    };
-    let source = match keeper.sources().source(fields.one("id")) {
-        Ok(source) if accepts && source.waiting.is_none() => {
-            return refused(SourceFault::NothingWaits(source.id), signed.language());
-        }
-        Ok(source) => source,
-        Err(fault) => return refused(fault, signed.language()),
-    };
+    let keeper = app.scheduler()?.clone();
+    let source = keeper.sources().source(fields.one("id"))?;
+    if accepts && source.waiting.is_none() {
+        return Err(SourceFault::NothingWaits(source.id).into());
+    }
     let id = source.id.clone();
     tokio::spawn(async move {
         let ended = if accepts { keeper.accept(&id).await } else { keeper.run(&id, false).await };
@@ -352,5 +336,5 @@ fn begin(app: &App, submitted: &Submitted, accepts: bool) -> Response {
             tracing::warn!(source = id, error = %fault, "could not start harvesting a source");
         }
     });
-    answer(signed, Ok(Ok(source)), "runs")
+    answer(signed, Ok(source), "runs")
 }

@@ -17,13 +17,14 @@ use dela_protocol::id::EntityId;
 use dela_tables::specification::iri_key;
 use maud::{Markup, html};
 
-use super::auth::{SignedIn, Submitted, refused};
+use super::auth::{SignedIn, Submitted};
 use super::datasets::REASON_CHARS_MAX;
 use super::joining::{combined_link, template_link};
 use super::layout::go;
 use super::{FormPage, files};
-use crate::i18n::language::{Language, Localised as _};
+use crate::i18n::language::Localised as _;
 use crate::i18n::{admin, joining, own_specifications as say};
+use crate::page::PageResult;
 use crate::public::sources::moment;
 
 pub(super) mod draft;
@@ -51,26 +52,13 @@ pub(super) fn slow_routes() -> Router<App> {
     Router::new().route(draft::PATH, get(form::show).post(draft::submit))
 }
 
-/// Finds a specification, or returns the page that explains why there is none.
-pub(super) async fn find(
-    app: &App,
-    name: &str,
-    language: Language,
-) -> Result<Arc<Specification>, Response> {
-    app.specification(name).await.map_err(|error| refused(error, language))
-}
-
 /// Finds a specification of the agency's own.
-async fn find_own(
-    app: &App,
-    name: &str,
-    language: Language,
-) -> Result<Arc<Specification>, Response> {
-    let found = find(app, name, language).await?;
+async fn find_own(app: &App, name: &str) -> PageResult<Arc<Specification>> {
+    let found = app.specification(name).await?;
     if found.agency == app.index.own() {
         return Ok(found);
     }
-    Err(refused(PublishError::NotOwn(found.id), language))
+    Err(PublishError::NotOwn(found.id).into())
 }
 
 /// A specification in the list.
@@ -209,8 +197,8 @@ fn affected(sheet: &FormPage<'_>, participants: &[Participant]) -> Markup {
 }
 
 /// Explains the effect of a withdrawal, and asks for confirmation.
-async fn confirm(State(app): State<App>, signed: SignedIn) -> Result<Response, Response> {
-    let specification = find_own(&app, &signed.asked("id"), signed.language()).await?;
+async fn confirm(State(app): State<App>, signed: SignedIn) -> PageResult {
+    let specification = find_own(&app, &signed.asked("id")).await?;
     let make = move |index: &Index, sheet: &FormPage<'_>| {
         let main = html! {
             h1 { (sheet.text(say::WITHDRAW_TITLE)) }
@@ -237,12 +225,12 @@ async fn confirm(State(app): State<App>, signed: SignedIn) -> Result<Response, R
     Ok(signed.show(app, make).await)
 }
 
-async fn withdraw(State(app): State<App>, submitted: Submitted) -> Result<Response, Response> {
+async fn withdraw(State(app): State<App>, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
     let language = signed.language();
-    let id = find_own(&app, fields.one("id"), language).await?.id;
-    let reason: String = fields.one("reason").trim().chars().take(REASON_CHARS_MAX).collect();
+    let id = find_own(&app, fields.one("id")).await?.id;
+    let reason = fields.trimmed("reason", REASON_CHARS_MAX);
     let withdrawal = async move { app.publisher.withdraw_specification(id, &reason).await };
-    to_the_end(withdrawal).await.map_err(|error| refused(error, language))?;
-    Ok(go(language, PATH, [("done", "withdrawn")], ""))
+    to_the_end(withdrawal).await?;
+    go(language, PATH, [("done", "withdrawn")], "")
 }

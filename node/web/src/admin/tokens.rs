@@ -17,10 +17,11 @@ use dela_protocol::time::Timestamp;
 use maud::{Markup, html};
 
 use super::FormPage;
-use super::auth::{SignedIn, Submitted, apart};
+use super::auth::{SignedIn, Submitted, run_blocking};
 use super::layout::go;
 use crate::admin::Workspaces as _;
 use crate::i18n::sign_in as say;
+use crate::page::PageResult;
 use crate::public::dataset::date;
 
 mod audit_log;
@@ -86,7 +87,7 @@ pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> Response {
 }
 
 /// Creates a token, which the page then shows once.
-pub(super) async fn add(State(app): State<App>, submitted: Submitted) -> Response {
+pub(super) async fn add(State(app): State<App>, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
     let until = Some(fields.one("until").to_owned()).filter(|day| !day.is_empty());
     let role = fields.one("role").parse().unwrap_or(Role::Read);
@@ -95,9 +96,8 @@ pub(super) async fn add(State(app): State<App>, submitted: Submitted) -> Respons
     let is_own = fields.one("own") == "yes" && matches!(Actor::parse(&signed.who), Actor::Link(_));
     let (tokens, who) = (app.access.tokens().clone(), signed.who.clone());
     let create = move || Ok(tokens.add_by(new, Actor::parse(&who), now()));
-    let fault = match apart(signed.language(), create).await {
-        Err(response) => return response,
-        Ok(Ok(MadeToken { token, named })) => {
+    let fault = match run_blocking(create).await? {
+        Ok(MadeToken { token, named }) => {
             if is_own {
                 // From now on the audit log names the person, and not the link.
                 app.sessions.set_credential(&signed.key, Credential::Token(hash(&token)));
@@ -111,39 +111,33 @@ pub(super) async fn add(State(app): State<App>, submitted: Submitted) -> Respons
             app.with_workspace(&signed.key, |workspace| workspace.made = Some(made));
             return go(signed.language(), PATH, [], "made");
         }
-        Ok(Err(TokenFault::File(error))) => {
-            return super::auth::refused(ApiError::internal(&error), signed.language());
-        }
-        Ok(Err(TokenFault::BadEnd(_))) => "end",
-        Ok(Err(TokenFault::Known(_))) => "known",
-        Ok(Err(TokenFault::TooMany)) => "many",
-        Ok(Err(TokenFault::BadName | TokenFault::NotFound(_))) => "name",
+        Err(TokenFault::File(error)) => return Err(ApiError::internal(&error).into()),
+        Err(TokenFault::BadEnd(_)) => "end",
+        Err(TokenFault::Known(_)) => "known",
+        Err(TokenFault::TooMany) => "many",
+        Err(TokenFault::BadName | TokenFault::NotFound(_)) => "name",
     };
     go(signed.language(), PATH, [("fault", fault)], "fault")
 }
 
 /// Revokes all unused one-time links.
-pub(super) async fn revoke_links(State(app): State<App>, submitted: Submitted) -> Response {
+pub(super) async fn revoke_links(State(app): State<App>, submitted: Submitted) -> PageResult {
     let (language, links) = (submitted.signed.language(), app.access.tokens().sign_in_links());
     let revoke = move || {
         links.map_or(Ok(()), |links| links.revoke_all()).map_err(|error| ApiError::internal(&error))
     };
-    match apart(language, revoke).await {
-        Ok(()) => go(language, PATH, [], ""),
-        Err(response) => response,
-    }
+    run_blocking(revoke).await?;
+    go(language, PATH, [], "")
 }
 
 /// Revokes a token.
-pub(super) async fn revoke(State(app): State<App>, submitted: Submitted) -> Response {
+pub(super) async fn revoke(State(app): State<App>, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
     let name = fields.one("name").to_owned();
     signed.about.is(&name);
     let tokens = app.access.tokens().clone();
-    match apart(signed.language(), move || Ok(tokens.revoke(&name, now())?)).await {
-        Ok(_) => go(signed.language(), PATH, [], ""),
-        Err(response) => response,
-    }
+    run_blocking(move || Ok(tokens.revoke(&name, now())?)).await?;
+    go(signed.language(), PATH, [], "")
 }
 
 /// Reminds the user of a one-time link to create a token. It is empty for other users.

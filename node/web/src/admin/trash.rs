@@ -11,9 +11,10 @@ use dela_protocol::api::TrashedFile;
 use maud::{Markup, html};
 
 use super::FormPage;
-use super::auth::{SignedIn, Submitted, refused};
+use super::auth::{SignedIn, Submitted};
 use super::layout::go;
 use crate::i18n::files as say;
+use crate::page::PageResult;
 use crate::public::dataset::size;
 use crate::public::sources::moment;
 
@@ -161,13 +162,12 @@ pub(super) async fn download(
     State(app): State<App>,
     signed: SignedIn,
     request: Request,
-) -> Response {
-    let served = app.send_trashed(&signed.asked("id"), request).await;
-    served.unwrap_or_else(|refusal| refused(refusal, signed.language()))
+) -> PageResult {
+    Ok(app.send_trashed(&signed.asked("id"), request).await?)
 }
 
 /// Shares a file again.
-pub(super) async fn restore(State(app): State<App>, submitted: Submitted) -> Response {
+pub(super) async fn restore(State(app): State<App>, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
     let (language, id) = (signed.language(), fields.one("id").to_owned());
     let anyway = fields.one("anyway") == "yes";
@@ -184,18 +184,15 @@ pub(super) async fn restore(State(app): State<App>, submitted: Submitted) -> Res
             Err(error) => Err(ApiError::from(error)),
         }
     });
-    match outcome.await {
-        Ok("restored") => go(language, PATH, [("done", "restored")], ""),
-        Ok(done) => go(language, PATH, [("done", done), ("id", &id)], &format!("file-{id}")),
-        Err(refusal) => refused(refusal, language),
+    match outcome.await? {
+        "restored" => go(language, PATH, [("done", "restored")], ""),
+        done => go(language, PATH, [("done", done), ("id", &id)], &format!("file-{id}")),
     }
 }
 
 /// Deletes a file for good.
-pub(super) async fn delete(State(app): State<App>, submitted: Submitted) -> Response {
+pub(super) async fn delete(State(app): State<App>, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
-    match app.publisher.delete_trashed(Some(fields.one("id"))).await {
-        Ok(_) => go(signed.language(), PATH, [("done", "deleted")], ""),
-        Err(error) => refused(error, signed.language()),
-    }
+    app.publisher.delete_trashed(Some(fields.one("id"))).await?;
+    go(signed.language(), PATH, [("done", "deleted")], "")
 }

@@ -17,10 +17,11 @@ use dela_protocol::api::CouncilReport;
 use maud::{Markup, html};
 
 use crate::admin::FormPage;
-use crate::admin::auth::{SignedIn, Submitted, apart};
+use crate::admin::auth::{SignedIn, Submitted, run_blocking};
 use crate::admin::layout::{go, refuse};
 use crate::i18n::council as say;
 use crate::i18n::language::Language;
+use crate::page::{PageResult, Rejection, with_status};
 
 pub(in crate::admin) const PATH: &str = "/share/federation/invitation";
 
@@ -34,15 +35,11 @@ pub(in crate::admin) async fn page(State(app): State<App>, signed: SignedIn) -> 
 }
 
 /// Finds the invitation in a pasted text, and leads to the confirmation.
-pub(in crate::admin) async fn check(State(app): State<App>, submitted: Submitted) -> Response {
+pub(in crate::admin) async fn check(State(app): State<App>, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
-    match accept(&app, signed, fields.one("invitation")).await {
-        Ok((signed, invitation)) => {
-            let (path, text) = (format!("{}/join", super::PATH), invitation.to_string());
-            go(signed.language(), &path, [("invitation", text.as_str())], "")
-        }
-        Err(response) => response,
-    }
+    let (signed, invitation) = accept(&app, signed, fields.one("invitation")).await?;
+    let (path, text) = (format!("{}/join", super::PATH), invitation.to_string());
+    go(signed.language(), &path, [("invitation", text.as_str())], "")
 }
 
 /// Returns the invitation in a text if the node can accept it, or else the form with the error.
@@ -50,20 +47,16 @@ pub(in crate::admin) async fn accept(
     app: &App,
     signed: SignedIn,
     text: &str,
-) -> Result<(SignedIn, Invitation), Response> {
+) -> PageResult<(SignedIn, Invitation)> {
     let (of, pasted) = (app.clone(), text.to_owned());
-    let examined = apart(signed.language(), move || Ok(examine(&of.council()?, &pasted)?));
+    let examined = run_blocking(move || Ok(examine(&of.council()?, &pasted)?));
     match examined.await? {
         Ok(invitation) => Ok((signed, invitation)),
         Err(error) => {
             let text = text.to_owned();
             let shown =
                 signed.show(app.clone(), move |_, sheet| Ok(whole(sheet, &text, Some(error))));
-            let mut response = shown.await;
-            if response.status().is_success() {
-                *response.status_mut() = StatusCode::UNPROCESSABLE_ENTITY;
-            }
-            Err(response)
+            Err(Rejection::with(with_status(shown.await, StatusCode::UNPROCESSABLE_ENTITY)))
         }
     }
 }
@@ -129,28 +122,23 @@ pub(in crate::admin) fn reach_warning(sheet: &FormPage<'_>, invitation: &Invitat
 }
 
 /// Moves the node, and sends the browser to the federation page of the restarted node.
-pub(in crate::admin) async fn execute(app: App, signed: SignedIn, text: &str) -> Response {
+pub(in crate::admin) async fn execute(app: App, signed: SignedIn, text: &str) -> PageResult {
     let language = signed.language();
-    let invitation = match accept(&app, signed, text).await {
-        Ok((_, invitation)) => invitation.to_string(),
-        Err(response) => return response,
-    };
+    let invitation = accept(&app, signed, text).await?.1.to_string();
     let stop = app.stop.clone();
-    if let Err(response) = apart(language, move || Ok(app.council()?.join(&invitation)?)).await {
-        return response;
-    }
+    run_blocking(move || Ok(app.council()?.join(&invitation)?)).await?;
     if tokio::time::timeout(STOPS_WITHIN, stop.cancelled()).await.is_err() {
-        return refuse(language, StatusCode::ACCEPTED, say::MOVING, say::MOVING_TEXT);
+        return Err(refuse(language, StatusCode::ACCEPTED, say::MOVING, say::MOVING_TEXT));
     }
     redirect_to_restarted(language)
 }
 
 /// Redirects to the federation page, and closes the connection. The listening socket stays open,
 /// so the browser's next connection waits for the restart.
-pub(super) fn redirect_to_restarted(language: Language) -> Response {
-    let mut response = go(language, super::PATH, [("done", "moved")], "");
+pub(super) fn redirect_to_restarted(language: Language) -> PageResult {
+    let mut response = go(language, super::PATH, [("done", "moved")], "")?;
     response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
-    response
+    Ok(response)
 }
 
 /// Returns whether the agency applies to a federation of which it has never been a member.

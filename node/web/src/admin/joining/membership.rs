@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use axum::extract::State;
-use axum::response::Response;
 use dela_catalogue::language::Words;
 use dela_core::files::cache::DatasetRef;
 use dela_core::files::tables::edition_schema;
@@ -19,11 +18,11 @@ use dela_tables::schema::{ColumnSchema, TableSchema};
 use maud::{Markup, html};
 
 use super::{Candidates, combined_link, matched_columns, page, template_link};
-use crate::admin::auth::{Submitted, refused};
+use crate::admin::auth::Submitted;
 use crate::admin::layout::go;
-use crate::admin::specifications::find;
 use crate::admin::{FormPage, files};
 use crate::i18n::joining as say;
+use crate::page::PageResult;
 
 /// The target of the form that joins a dataset without a table.
 pub(in crate::admin) const JOIN_PATH: &str = "/share/files/join";
@@ -34,37 +33,29 @@ pub(in crate::admin) const LEAVE_PATH: &str = "/share/files/leave";
 /// Returns the id of the dataset that a form is about, and its specification.
 async fn subjects(
     app: &App,
-    Submitted { signed, fields }: &Submitted,
-) -> Result<(EntityId, Arc<Specification>), Response> {
-    let language = signed.language();
-    let name =
-        fields.one("dataset").parse::<DatasetName>().map_err(|error| refused(error, language))?;
-    let id = app.publisher.own_dataset(name).await.map_err(|error| refused(error, language))?;
-    Ok((id, find(app, fields.one("specification"), language).await?))
+    Submitted { fields, .. }: &Submitted,
+) -> PageResult<(EntityId, Arc<Specification>)> {
+    let name = fields.one("dataset").parse::<DatasetName>()?;
+    let id = app.publisher.own_dataset(name).await?;
+    Ok((id, app.specification(fields.one("specification")).await?))
 }
 
 /// Joins a dataset that has no table to map.
-pub(in crate::admin) async fn join(
-    State(app): State<App>,
-    submitted: Submitted,
-) -> Result<Response, Response> {
+pub(in crate::admin) async fn join(State(app): State<App>, submitted: Submitted) -> PageResult {
     let (id, specification) = subjects(&app, &submitted).await?;
     let (language, iris) = (submitted.signed.language(), vec![specification.iri().to_owned()]);
     let joining = async move { app.publisher.join(id, iris).await };
-    to_the_end(joining).await.map_err(|error| refused(error, language))?;
-    Ok(go(language, files::PATH, [("dataset", &*id.to_string()), ("done", "joined")], ""))
+    to_the_end(joining).await?;
+    go(language, files::PATH, [("dataset", &*id.to_string()), ("done", "joined")], "")
 }
 
 /// Removes a dataset from a specification's combined table.
-pub(in crate::admin) async fn leave(
-    State(app): State<App>,
-    submitted: Submitted,
-) -> Result<Response, Response> {
+pub(in crate::admin) async fn leave(State(app): State<App>, submitted: Submitted) -> PageResult {
     let (id, specification) = subjects(&app, &submitted).await?;
     let language = submitted.signed.language();
     let leaving = async move { app.publisher.leave(id, specification).await };
-    to_the_end(leaving).await.map_err(|error| refused(error, language))?;
-    Ok(go(language, files::PATH, [("dataset", &*id.to_string()), ("done", "left")], ""))
+    to_the_end(leaving).await?;
+    go(language, files::PATH, [("dataset", &*id.to_string()), ("done", "left")], "")
 }
 
 /// Returns the names of the columns in a file's main table.

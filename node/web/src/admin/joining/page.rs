@@ -6,12 +6,11 @@
 use std::sync::Arc;
 
 use axum::extract::State;
-use axum::response::Response;
-use dela_core::files::uploads::UploadError;
 use dela_core::publish::PublishError;
 use dela_core::query::DatasetName;
 use dela_core::query::specifications::Specification;
 use dela_http::App;
+use dela_http::error::ApiError;
 use dela_http::request::to_the_end;
 use dela_protocol::id::EntityId;
 use maud::{Markup, html};
@@ -19,14 +18,14 @@ use maud::{Markup, html};
 use super::check::{self, Check};
 use super::mapping::{self, Choices};
 use super::{membership, report, stated, template_link};
-use crate::admin::auth::{SignedIn, Submitted, apart, refused};
-use crate::admin::files::{self, Chosen, gone, own_dataset, put_aside};
+use crate::admin::auth::{SignedIn, Submitted, run_blocking};
+use crate::admin::files::{self, Chosen, gone, own_dataset, put_aside, review_failed};
 use crate::admin::layout::go;
-use crate::admin::specifications::find;
 use crate::admin::waiting::{Placement, WaitingFile};
 use crate::admin::{FormPage, Workspaces as _, review};
 use crate::i18n::language::Language;
 use crate::i18n::{admin, joining as say, review as correct};
+use crate::page::{PageResult, Rejection};
 
 /// The page, and the target of the forms that change only the session.
 pub(in crate::admin) const PATH: &str = "/share/files/specification";
@@ -46,23 +45,20 @@ struct MappingView {
 }
 
 /// Shows the mapping of the file under review.
-pub(in crate::admin) async fn show(
-    State(app): State<App>,
-    signed: SignedIn,
-) -> Result<Response, Response> {
+pub(in crate::admin) async fn show(State(app): State<App>, signed: SignedIn) -> PageResult {
     let (dataset, draft, language) =
         (signed.asked("dataset"), signed.asked("draft"), signed.language());
     let target = Chosen::from_fields(&dataset, &draft);
     let file = review::find(&app, &signed, target).ok_or_else(|| gone(language))?;
     if !is_mappable(&file) {
-        return Ok(back(language, target));
+        return back(language, target);
     }
-    let specification = find(&app, &signed.asked("specification"), language).await?;
+    let specification = app.specification(&signed.asked("specification")).await?;
     let stated = stated(&app, &signed, target).await?;
     let view = MappingView {
         check: check::run(&app, &file, &specification).await,
         is_stated: stated.iter().any(|one| one.id == specification.id),
-        similar: similar_files(&app, &dataset, &file, language).await?.len(),
+        similar: similar_files(&app, &dataset, &file).await?.len(),
         file,
         specification,
     };
@@ -141,16 +137,9 @@ fn buttons(sheet: &FormPage<'_>, view: &MappingView) -> Markup {
 }
 
 /// Redirects to the page on which the file is reviewed.
-fn back(language: Language, target: Chosen<'_>) -> Response {
+fn back(language: Language, target: Chosen<'_>) -> PageResult {
     let path = if matches!(target, Chosen::Dataset(_)) { files::PATH } else { "/share/dataset" };
     go(language, path, [target.pair()], "following")
-}
-
-fn failed(error: PublishError, language: Language) -> Response {
-    match error {
-        PublishError::Upload(UploadError::NotFound) => gone(language),
-        error => refused(error, language),
-    }
 }
 
 /// Returns the names of the dataset's other files with the same columns, if saving may change them.
@@ -158,13 +147,12 @@ async fn similar_files(
     app: &App,
     dataset: &str,
     file: &WaitingFile,
-    language: Language,
-) -> Result<Vec<String>, Response> {
+) -> Result<Vec<String>, ApiError> {
     if !file.is_shared_as_shown() {
         return Ok(Vec::new());
     }
     let (index, dataset, listed) = (app.index.clone(), dataset.to_owned(), file.listed());
-    apart(language, move || {
+    run_blocking(move || {
         let columns = membership::column_names(&listed);
         let files = index.dataset(&dataset.parse::<DatasetName>()?)?.files.into_iter();
         let files = files.filter(|it| it.name != listed.name);
@@ -183,13 +171,15 @@ struct Mapped {
 
 impl Mapped {
     /// Applies the form to the file under review, or returns the response that explains why not.
-    async fn read(app: &App, submitted: &Submitted, target: Chosen<'_>) -> Result<Self, Response> {
+    async fn read(app: &App, submitted: &Submitted, target: Chosen<'_>) -> PageResult<Self> {
         let Submitted { signed, fields } = submitted;
         let (language, name) = (signed.language(), fields.one("specification"));
         let file = review::find(app, signed, target).ok_or_else(|| gone(language))?;
-        let specification = find(app, name, language).await?;
-        let again =
-            |done| go(language, PATH, [target.pair(), ("specification", name), ("done", done)], "");
+        let specification = app.specification(name).await?;
+        let again = |done| {
+            let pairs = [target.pair(), ("specification", name), ("done", done)];
+            Rejection::with(go(language, PATH, pairs, ""))
+        };
         let digest = blake3::Hash::from(specification.digest).to_string();
         let is_current = is_mappable(&file)
             && review::is_current(&file, fields.one("shown"))
@@ -199,16 +189,13 @@ impl Mapped {
         let definition = &specification.definition;
         let choices = Choices::read(fields, definition, table).ok_or_else(|| again("twice"))?;
         let mapped = file.mapped(&app.publisher, |table| choices.apply(definition, table));
-        let file = Box::pin(mapped).await.map_err(|error| failed(error, language))?;
+        let file = Box::pin(mapped).await.map_err(|error| review_failed(error, language))?;
         Ok(Self { file, specification, choices })
     }
 }
 
 /// Opens a shared file for mapping, applies a mapping, or records the decision to follow.
-pub(in crate::admin) async fn change(
-    State(app): State<App>,
-    submitted: Submitted,
-) -> Result<Response, Response> {
+pub(in crate::admin) async fn change(State(app): State<App>, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = &submitted;
     let (language, dataset) = (signed.language(), fields.one("dataset"));
     let target = Chosen::from_fields(dataset, fields.one("draft"));
@@ -217,9 +204,9 @@ pub(in crate::admin) async fn change(
         "begin" => {
             let id = own_dataset(&app, dataset, language).await?;
             let file = WaitingFile::from_shared(&app.publisher, id, fields.one("name"));
-            let file = Box::pin(file).await.map_err(|error| failed(error, language))?;
+            let file = Box::pin(file).await.map_err(|error| review_failed(error, language))?;
             put_aside(&app, signed, dataset, &file);
-            Ok(go(language, PATH, pairs, ""))
+            go(language, PATH, pairs, "")
         }
         "decline" => Box::pin(decline(&app, signed, target)).await,
         action => {
@@ -227,11 +214,11 @@ pub(in crate::admin) async fn change(
                 Box::pin(Mapped::read(&app, &submitted, target)).await?;
             if action != "follow" {
                 review::store(&app, signed, target, file);
-                return Ok(go(language, PATH, pairs, "result"));
+                return go(language, PATH, pairs, "result");
             }
             file.joins = lacking_iri(&app, signed, target, &specification).await?.or(file.joins);
             review::store(&app, signed, target, file);
-            Ok(back(language, target))
+            back(language, target)
         }
     }
 }
@@ -242,42 +229,39 @@ async fn lacking_iri(
     signed: &SignedIn,
     target: Chosen<'_>,
     specification: &Specification,
-) -> Result<Option<String>, Response> {
+) -> PageResult<Option<String>> {
     let is_stated = stated(app, signed, target).await?.iter().any(|one| one.id == specification.id);
     Ok((!is_stated).then(|| specification.iri().to_owned()))
 }
 
 /// Takes back the decision to follow, and the mapping that was made for it.
-async fn decline(app: &App, signed: &SignedIn, target: Chosen<'_>) -> Result<Response, Response> {
+async fn decline(app: &App, signed: &SignedIn, target: Chosen<'_>) -> PageResult {
     let language = signed.language();
     let mut file = review::find(app, signed, target).ok_or_else(|| gone(language))?;
     if file.is_shared_as_shown() {
         app.with_workspace(&signed.key, |workspace| workspace.file = None);
-        return Ok(go(language, files::PATH, [target.pair()], "specifications"));
+        return go(language, files::PATH, [target.pair()], "specifications");
     }
     file.joins = None;
     if is_mappable(&file) && stated(app, signed, target).await?.is_empty() {
         let cleared = Box::pin(file.mapped(&app.publisher, mapping::clear)).await;
-        file = cleared.map_err(|error| failed(error, language))?;
+        file = cleared.map_err(|error| review_failed(error, language))?;
     }
     review::store(app, signed, target, file);
-    Ok(back(language, target))
+    back(language, target)
 }
 
 /// Signs the mapping of a shared file, and makes its dataset follow the specification.
-pub(in crate::admin) async fn save(
-    State(app): State<App>,
-    submitted: Submitted,
-) -> Result<Response, Response> {
+pub(in crate::admin) async fn save(State(app): State<App>, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = &submitted;
     let (language, dataset) = (signed.language(), fields.one("dataset"));
     let target = Chosen::Dataset(dataset);
     let id = own_dataset(&app, dataset, language).await?;
     let mapped = Box::pin(Mapped::read(&app, &submitted, target)).await?;
     if !mapped.file.is_shared_as_shown() {
-        return Ok(back(language, target));
+        return back(language, target);
     }
-    let mut others = similar_files(&app, dataset, &mapped.file, language).await?;
+    let mut others = similar_files(&app, dataset, &mapped.file).await?;
     others.retain(|_| fields.one("similar") == "yes");
     let iris = Vec::from_iter(lacking_iri(&app, signed, target, &mapped.specification).await?);
     let publishing = app.clone();
@@ -286,9 +270,9 @@ pub(in crate::admin) async fn save(
         Box::pin(sign(&publishing, id, mapped, others, language)).await?;
         publishing.publisher.join(id, iris).await
     };
-    to_the_end(work).await.map_err(|error| refused(error, language))?;
+    to_the_end(work).await?;
     app.with_workspace(&signed.key, |workspace| workspace.file = None);
-    Ok(go(language, files::PATH, [target.pair(), ("done", "joined")], ""))
+    go(language, files::PATH, [target.pair(), ("done", "joined")], "")
 }
 
 /// Signs the mapping of a file, and the same mapping of the files named in `others`.

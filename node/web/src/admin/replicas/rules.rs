@@ -2,7 +2,6 @@
 
 use axum::extract::State;
 use axum::http::{Method, StatusCode};
-use axum::response::Response;
 use dela_catalogue::language::Words;
 use dela_core::query::DatasetName;
 use dela_core::reports::replicas::rules::{RULES, RuleChange, SubjectName};
@@ -13,11 +12,12 @@ use dela_protocol::api::{ReplicaOverview, ReplicaRuleReport, ReplicaScope};
 use maud::{Markup, html};
 
 use super::{PATH, the_rest};
-use crate::admin::auth::{SignedIn, Submitted, refused};
+use crate::admin::auth::{SignedIn, Submitted};
 use crate::admin::field::Fields;
 use crate::admin::layout::go;
 use crate::admin::{FormPage, TYPED_CHARS_MAX, Workspaces as _};
 use crate::i18n::replicas as say;
+use crate::page::PageResult;
 
 pub(in crate::admin) const RULE_PATH: &str = "/share/replicas/rule";
 
@@ -177,26 +177,25 @@ fn without_page_url(text: &str) -> &str {
 }
 
 /// Sets or removes a rule.
-pub(in crate::admin) async fn change(State(app): State<App>, submitted: Submitted) -> Response {
+pub(in crate::admin) async fn change(State(app): State<App>, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
     let (language, scope, rule) = (signed.language(), fields.one("scope"), fields.one("rule"));
-    let subject: String = fields.one("subject").trim().chars().take(TYPED_CHARS_MAX).collect();
+    let subject = fields.trimmed("subject", TYPED_CHARS_MAX);
     let is_undo = fields.one("do") == "undo";
-    let (change, verb) = match word("rule", rule, &RULES) {
-        Ok(known) if is_undo => (RuleChange::Remove(Some(known)), "undo "),
-        Ok(known) => (RuleChange::Set(known), ""),
-        Err(refusal) => return refused(refusal, language),
+    let known = word("rule", rule, &RULES)?;
+    let (change, verb) = if is_undo {
+        (RuleChange::Remove(Some(known)), "undo ")
+    } else {
+        (RuleChange::Set(known), "")
     };
-    let names: Vec<SubjectName> =
-        match word("scope", scope, &[("agency", true), ("dataset", false)]) {
-            Ok(true) => vec![SubjectName::Agency(subject.clone())],
-            // A dataset's own IRI may look like the URL of a page, so it is tried first.
-            Ok(false) => [subject.as_str(), without_page_url(&subject)]
-                .into_iter()
-                .filter_map(|name| name.parse().ok().map(SubjectName::Dataset))
-                .collect(),
-            Err(refusal) => return refused(refusal, language),
-        };
+    let is_agency = word("scope", scope, &[("agency", true), ("dataset", false)])?;
+    let names: Vec<SubjectName> = if is_agency {
+        vec![SubjectName::Agency(subject.clone())]
+    } else {
+        // A dataset's own IRI may look like the URL of a page, so it is tried first.
+        let names = [subject.as_str(), without_page_url(&subject)].into_iter();
+        names.filter_map(|name| name.parse().ok().map(SubjectName::Dataset)).collect()
+    };
     signed.about.is(format_args!("{verb}{rule} {scope} {subject}"));
     let rejected = |error| Outcome::Rejected {
         error,
@@ -214,7 +213,7 @@ pub(in crate::admin) async fn change(State(app): State<App>, submitted: Submitte
             Err(error) if error.status() == StatusCode::UNPROCESSABLE_ENTITY => {
                 rejected(say::IS_OWN)
             }
-            Err(error) => return refused(error, language),
+            Err(error) => return Err(error.into()),
         };
         break;
     }

@@ -3,9 +3,8 @@
 //! Invariant: each form changes one part of the schema, and a form for an earlier reading changes
 //! nothing.
 
-use axum::response::Response;
 use dela_catalogue::language::Words;
-use dela_core::publish::{PublishError, blocking};
+use dela_core::publish::blocking;
 use dela_http::App;
 use dela_tables::TableFile;
 use dela_tables::schema::{ChartChoice, TableSchema};
@@ -19,6 +18,7 @@ use crate::admin::files::{self, Chosen};
 use crate::admin::layout::go;
 use crate::admin::waiting::{WaitingFile, is_misfit};
 use crate::i18n::review as say;
+use crate::page::PageResult;
 
 /// The context shared by the correction forms.
 pub(super) struct Forms<'a> {
@@ -103,7 +103,7 @@ pub(super) async fn submit(
     submitted: &Submitted,
     target: Chosen<'_>,
     file: WaitingFile,
-) -> Result<Response, PublishError> {
+) -> PageResult {
     let Submitted { signed, fields } = submitted;
     let (language, action) = (signed.language(), fields.one("do"));
     let from = Some(("from", fields.one("from"))).filter(|(_, from)| !from.is_empty());
@@ -112,7 +112,7 @@ pub(super) async fn submit(
     let current = file.schemas.first().zip(file.editable_schema());
     let Some((read, mut schema)) = current.filter(|_| is_current(&file, fields.one("shown")))
     else {
-        return Ok(show("look-again"));
+        return show("look-again");
     };
     let mut fault = None;
     if is_misfit(read) && file.chart.is_none() {
@@ -140,15 +140,16 @@ pub(super) async fn submit(
     }
     let schemas: Vec<TableSchema> =
         if action == "start-over" { Vec::new() } else { file.with_main(schema) };
-    let corrected = file.corrected(&app.publisher, schemas).await?;
+    let corrected = file.corrected(&app.publisher, schemas).await;
+    let corrected = corrected.map_err(|error| files::review_failed(error, language))?;
     if corrected.schemas.is_empty() {
-        return Ok(show("no-table"));
+        return show("no-table");
     }
     store(app, signed, target, corrected);
-    Ok(match target {
+    match target {
         Chosen::Dataset(_) if action == "reread" => {
             go(language, files::PATH, [target.pair()], "waiting")
         }
         _ => show(fault.unwrap_or("corrected")),
-    })
+    }
 }

@@ -14,7 +14,7 @@ use crate::admin::auth::asked;
 use crate::components::layout::Frame;
 use crate::i18n::admin::NAME;
 use crate::i18n::sign_in as say;
-use crate::page::PageRequest;
+use crate::page::{PageRequest, with_status};
 
 /// How long the page waits for the identity provider. People with a token must not wait longer.
 const PROVIDER_WAIT: Duration = Duration::from_secs(2);
@@ -74,7 +74,7 @@ pub(super) async fn page_to(
     notice: Option<Notice>,
     to: String,
 ) -> Response {
-    let status = notice.as_ref().map(|notice| notice.status);
+    let status = notice.as_ref().map_or(StatusCode::OK, |notice| notice.status);
     let sign_on = match &app.oidc {
         None => SignOn::Off,
         Some(provider) => {
@@ -93,15 +93,10 @@ pub(super) async fn page_to(
         sign_on,
         notice,
     };
-    let mut response = visit
-        .show(app, move |_, frame| {
-            Ok(frame.around(frame.text(NAME), &html! {}, &show(frame, &view)))
-        })
-        .await;
-    if let (Some(status), true) = (status, response.status().is_success()) {
-        *response.status_mut() = status;
-    }
-    response
+    let shown = visit.show(app, move |_, frame| {
+        Ok(frame.around(frame.text(NAME), &html! {}, &show(frame, &view)))
+    });
+    with_status(shown.await, status)
 }
 
 fn show(frame: &Frame, view: &SignInView) -> Markup {

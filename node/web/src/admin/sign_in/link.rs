@@ -7,7 +7,6 @@ use std::io;
 
 use axum::extract::{Request, State};
 use axum::http::{Method, StatusCode};
-use axum::response::Response;
 use dela_core::identity::actor::Actor;
 use dela_core::identity::sign_in_links::SignInLinks;
 use dela_core::identity::tokens::TokenHolder;
@@ -21,10 +20,10 @@ use maud::html;
 
 use super::form::{Notice, page};
 use super::{Place, begin_session, read_form, with_cookie};
-use crate::admin::auth::{apart, asked, refused};
+use crate::admin::auth::{asked, run_blocking};
 use crate::admin::layout::go;
 use crate::i18n::sign_in as say;
-use crate::page::PageRequest;
+use crate::page::{PageRequest, PageResult, Rejection};
 
 pub(super) const PATH: &str = "/share/sign-in/link";
 
@@ -32,30 +31,26 @@ pub(super) const PATH: &str = "/share/sign-in/link";
 const SESSION_LIFETIME: Duration = Duration::from_secs(12 * 60 * 60);
 
 /// Shows the button that redeems a link, or explains why the link no longer works.
-pub(super) async fn show(State(app): State<App>, place: Place, visit: PageRequest) -> Response {
+pub(super) async fn show(State(app): State<App>, place: Place, visit: PageRequest) -> PageResult {
     // Mail programs may include the punctuation that follows a link.
     let code = asked(&visit, "code").trim_matches(|c: char| !c.is_alphanumeric()).to_owned();
     let check = move |links: &SignInLinks| Ok(links.is_valid(&code, now())?.then_some(code));
-    let (visit, code) = match attempt(&app, visit, place, check).await {
-        Ok(valid) => valid,
-        Err(response) => return response,
-    };
-    visit
-        .show(app, move |_, frame| {
-            let main = html! {
-                div.wide.narrow.share {
-                    h1 { (frame.text(say::LINK_TITLE)) }
-                    p { (frame.text(say::LINK_TEXT)) }
-                    form method="post" action=(frame.path(PATH)) {
-                        input type="hidden" name="code" value=(code);
-                        p { button.button type="submit" { (frame.text(say::SIGN_IN)) } }
-                    }
+    let (visit, code) = attempt(&app, visit, place, check).await?;
+    let shown = visit.show(app, move |_, frame| {
+        let main = html! {
+            div.wide.narrow.share {
+                h1 { (frame.text(say::LINK_TITLE)) }
+                p { (frame.text(say::LINK_TEXT)) }
+                form method="post" action=(frame.path(PATH)) {
+                    input type="hidden" name="code" value=(code);
+                    p { button.button type="submit" { (frame.text(say::SIGN_IN)) } }
                 }
-            };
-            let head = html! { meta name="robots" content="noindex"; };
-            Ok(frame.around(frame.text(say::LINK_TITLE), &head, &main))
-        })
-        .await
+            }
+        };
+        let head = html! { meta name="robots" content="noindex"; };
+        Ok(frame.around(frame.text(say::LINK_TITLE), &head, &main))
+    });
+    Ok(shown.await)
 }
 
 /// Uses up a link, and signs in with the govern role.
@@ -64,7 +59,7 @@ pub(super) async fn redeem(
     place: Place,
     visit: PageRequest,
     request: Request,
-) -> Result<Response, Response> {
+) -> PageResult {
     let language = visit.language;
     let code = read_form(&app, language, request).await?.one("code").to_owned();
     let (visit, id) = attempt(&app, visit, place, move |links| links.redeem(&code, now())).await?;
@@ -72,9 +67,8 @@ pub(super) async fn redeem(
     app.access.note_sign_in(&who, &Method::POST, PATH, StatusCode::SEE_OTHER);
     let holder = TokenHolder { name: who, role: Role::Govern };
     let credential = Credential::Grant { holder, ends_at: now().after(SESSION_LIFETIME) };
-    let session =
-        begin_session(&app, &visit, place, credential).map_err(|error| refused(error, language))?;
-    Ok(with_cookie(go(language, "/share", [], ""), &session))
+    let session = begin_session(&app, &visit, place, credential)?;
+    Ok(with_cookie(go(language, "/share", [], "")?, &session))
 }
 
 /// Looks up a link within the rate limit. If `find` finds none, it returns the response to send.
@@ -83,22 +77,24 @@ async fn attempt(
     visit: PageRequest,
     place: Place,
     find: impl FnOnce(&SignInLinks) -> io::Result<Option<String>> + Send + 'static,
-) -> Result<(PageRequest, String), Response> {
+) -> PageResult<(PageRequest, String)> {
     if app.sessions.may_try(Attempt::Link, place.client, now()).is_err() {
-        return Err(page(app.clone(), visit, place, Some(Notice::too_many())).await);
+        return Err(Rejection::with(
+            page(app.clone(), visit, place, Some(Notice::too_many())).await,
+        ));
     }
     let links = app.access.tokens().sign_in_links();
     let find =
         move || links.as_ref().map_or(Ok(None), find).map_err(|error| ApiError::internal(&error));
-    if let Some(found) = apart(visit.language, find).await? {
+    if let Some(found) = run_blocking(find).await? {
         return Ok((visit, found));
     }
     // The person who has just used the link may well open it again.
     if session_of(app, &visit.headers).is_some() {
-        return Err(go(visit.language, "/share", [], ""));
+        return Err(Rejection::with(go(visit.language, "/share", [], "")));
     }
     app.sessions.was_wrong(Attempt::Link, place.client, now());
     tracing::warn!("web UI sign-in failed: the link is unknown, used or expired");
     let notice = Notice::new(StatusCode::GONE, say::LINK_GONE, say::LINK_GONE_TEXT);
-    Err(page(app.clone(), visit, place, Some(notice)).await)
+    Err(Rejection::with(page(app.clone(), visit, place, Some(notice)).await))
 }

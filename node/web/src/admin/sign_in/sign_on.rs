@@ -6,7 +6,7 @@
 
 use axum::extract::{Request, State};
 use axum::http::{Method, StatusCode};
-use axum::response::{IntoResponse as _, Redirect, Response};
+use axum::response::{IntoResponse as _, Redirect};
 use dela_core::oidc::{
     AuthorizationResponse, CALLBACK_PATH, STATE_LIFETIME, SignInError, return_to,
 };
@@ -19,11 +19,11 @@ use maud::html;
 
 use super::form::{Notice, page_to};
 use super::{Place, begin_session, destination, no_randomness, with_cookie};
-use crate::admin::auth::{Fields, asked, refused};
+use crate::admin::auth::{Fields, asked};
 use crate::admin::layout::go;
 use crate::i18n::language::Language;
 use crate::i18n::sign_in as say;
-use crate::page::PageRequest;
+use crate::page::{PageRequest, PageResult, Rejection, respond};
 
 pub(super) const PATH: &str = "/share/sign-in/oidc";
 
@@ -41,7 +41,7 @@ fn cookie_name(app: &App, place: Place) -> String {
 }
 
 /// Sends the browser to the identity provider.
-pub(super) async fn begin(State(app): State<App>, place: Place, visit: PageRequest) -> Response {
+pub(super) async fn begin(State(app): State<App>, place: Place, visit: PageRequest) -> PageResult {
     let language = visit.language;
     let Some(provider) = app.oidc.clone() else { return go(language, "/share", [], "") };
     let mut to = destination(&asked(&visit, "to"), language);
@@ -52,10 +52,8 @@ pub(super) async fn begin(State(app): State<App>, place: Place, visit: PageReque
     let name = cookie_name(&app, place);
     let known = cookie(&visit.headers, &name)
         .filter(|value| value.len() == 64 && value.bytes().all(|byte| byte.is_ascii_hexdigit()));
-    let browser = match known.map_or_else(Secret::new, |value| Ok(Secret::of(value))) {
-        Ok(secret) => secret,
-        Err(error) => return refused(no_randomness(error), language),
-    };
+    let browser =
+        known.map_or_else(Secret::new, |value| Ok(Secret::of(value))).map_err(no_randomness)?;
     match provider.begin(browser.reveal(), &to, now()).await {
         Ok(url) => {
             let (value, seconds) = (browser.reveal(), STATE_LIFETIME.as_secs());
@@ -63,16 +61,16 @@ pub(super) async fn begin(State(app): State<App>, place: Place, visit: PageReque
             let cookie = format!(
                 "{name}={value}; HttpOnly; SameSite=Lax; Path=/; Max-Age={seconds}{secure}"
             );
-            with_cookie(Redirect::to(&url).into_response(), &cookie)
+            Ok(with_cookie(Redirect::to(&url).into_response(), &cookie))
         }
-        Err(error) => page_to(app, visit, place, Some(notice(&error)), to).await,
+        Err(error) => Ok(page_to(app, visit, place, Some(notice(&error)), to).await),
     }
 }
 
 /// Turns a `form_post` response into a GET request, which carries the `Lax` cookie.
-pub(super) async fn resend(visit: PageRequest, request: Request) -> Result<Redirect, Response> {
+pub(super) async fn resend(request: Request) -> PageResult<Redirect> {
     let (parts, stream) = request.into_parts();
-    let fields = Fields::read(&parts.headers, stream, visit.language).await?;
+    let fields = Fields::read(&parts.headers, stream).await?;
     let pairs = RESPONSE_FIELDS.into_iter().filter_map(|name| Some((name, fields.sent(name)?)));
     Ok(Redirect::to(&url::with_query(CALLBACK_PATH, pairs)))
 }
@@ -82,7 +80,7 @@ pub(super) async fn finish(
     State(app): State<App>,
     place: Place,
     mut visit: PageRequest,
-) -> Response {
+) -> PageResult {
     let Some(provider) = app.oidc.clone() else { return go(visit.language, "/share", [], "") };
     let response = read_response(&Fields::of_address(&visit.query));
     let page = return_to(&response.state).unwrap_or_default();
@@ -90,23 +88,22 @@ pub(super) async fn finish(
     visit.language = tag.and_then(Language::of_tag).unwrap_or(visit.language);
     let to = destination(&page, visit.language);
     if app.sessions.may_try(Attempt::SignOn, place.client, now()).is_err() {
-        return page_to(app, visit, place, Some(Notice::too_many()), to).await;
+        return Ok(page_to(app, visit, place, Some(Notice::too_many()), to).await);
     }
     let browser = cookie(&visit.headers, &cookie_name(&app, place)).unwrap_or_default();
     let holder = match Box::pin(provider.finish(&browser, response, now())).await {
         Ok(holder) => holder,
         Err(error) => {
             record_failure(&app, place, &error);
-            return page_to(app, visit, place, Some(notice(&error)), to).await;
+            return Ok(page_to(app, visit, place, Some(notice(&error)), to).await);
         }
     };
     app.access.note_sign_in(&holder.name, &Method::GET, CALLBACK_PATH, StatusCode::OK);
     let credential =
         Credential::Grant { holder, ends_at: now().after(provider.session_lifetime()) };
-    let session = match begin_session(&app, &visit, place, credential) {
-        Ok(session) => session,
-        Err(error) => return refused(error, visit.language),
-    };
+    // The error page must be in the language that the state names.
+    let session = begin_session(&app, &visit, place, credential)
+        .map_err(|error| Rejection::with(respond(Err(error), &visit)))?;
     visit.here.clone_from(&to);
     let shown = visit.show(app, move |_, frame| {
         let head = html! { meta http-equiv="refresh" content={ "0; url=" (to) }; };
@@ -118,7 +115,7 @@ pub(super) async fn finish(
         };
         Ok(frame.around(frame.text(say::SIGNED_IN), &head, &main))
     });
-    with_cookie(shown.await, &session)
+    Ok(with_cookie(shown.await, &session))
 }
 
 fn read_response(fields: &Fields) -> AuthorizationResponse {

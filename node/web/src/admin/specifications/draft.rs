@@ -6,7 +6,6 @@ use std::sync::Arc;
 
 use axum::extract::{Multipart, Request, State};
 use axum::http::StatusCode;
-use axum::response::Response;
 use dela_catalogue::compose::address_meant;
 use dela_catalogue::language::{Language, Words};
 use dela_core::publish::in_language;
@@ -31,6 +30,7 @@ use crate::admin::auth::{begin_upload, foreign};
 use crate::admin::layout::go;
 use crate::i18n::admin::form;
 use crate::i18n::own_specifications as say;
+use crate::page::PageResult;
 
 /// The form, and its target.
 pub(super) const PATH: &str = "/share/specifications/draft";
@@ -231,12 +231,12 @@ impl Upload {
 }
 
 /// Reads the form, and redirects to the preview or back to the faults.
-pub(super) async fn submit(State(app): State<App>, request: Request) -> Result<Response, Response> {
+pub(super) async fn submit(State(app): State<App>, request: Request) -> PageResult {
     let (signed, mut form) = begin_upload(&app, request).await?;
     let language = signed.language();
     let mut upload = Upload::read(&mut form).await.ok_or_else(|| foreign(language))?;
     if !upload.of.is_empty() {
-        let of = find_own(&app, &upload.of, language).await?;
+        let of = find_own(&app, &upload.of).await?;
         (upload.staged.definition, upload.staged.of) = (Some(Arc::clone(&of.definition)), Some(of));
     }
     let before = app.with_workspace(&signed.key, |workspace| workspace.specification.clone());
@@ -249,9 +249,9 @@ pub(super) async fn submit(State(app): State<App>, request: Request) -> Result<R
     }
     let is_valid = upload.staged.faults.is_empty();
     app.with_workspace(&signed.key, |workspace| workspace.specification = Some(upload.staged));
-    Ok(if is_valid {
+    if is_valid {
         go(language, preview::PATH, [], "")
     } else {
         go(language, PATH, [("again", "1")], "errors")
-    })
+    }
 }

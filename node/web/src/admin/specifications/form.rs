@@ -1,7 +1,6 @@
 //! The form for a new specification, or for a new version of one.
 
 use axum::extract::State;
-use axum::response::Response;
 use dela_catalogue::language::Words;
 use dela_core::query::{Index, IndexError, SearchRequest};
 use dela_http::App;
@@ -18,6 +17,7 @@ use crate::admin::{FormPage, Workspaces as _};
 use crate::i18n::admin::form;
 use crate::i18n::language::Localised as _;
 use crate::i18n::{admin, own_specifications as say};
+use crate::page::PageResult;
 use crate::public::table::cut;
 
 /// How many of the agency's datasets with a table are offered, the latest changed first.
@@ -27,13 +27,13 @@ const DATASETS_OFFERED: usize = 100;
 const FILES_OFFERED: usize = 5;
 
 /// Shows the form: empty, for a new version (`of`), or as it was left (`again`).
-pub(super) async fn show(State(app): State<App>, signed: SignedIn) -> Result<Response, Response> {
+pub(super) async fn show(State(app): State<App>, signed: SignedIn) -> PageResult {
     let (of, is_again) = (signed.asked("of"), !signed.asked("again").is_empty());
     let staged = app.with_workspace(&signed.key, |workspace| workspace.specification.clone());
     let staged = match staged.flatten().filter(|_| is_again) {
         Some(staged) => staged,
         None if of.is_empty() => StagedSpecification::default(),
-        None => StagedSpecification::revising(find_own(&app, &of, signed.language()).await?),
+        None => StagedSpecification::revising(find_own(&app, &of).await?),
     };
     let make = move |index: &Index, sheet: &FormPage<'_>| {
         Ok(Form { sheet, staged: &staged }.page(&own_tables(index, sheet)?))

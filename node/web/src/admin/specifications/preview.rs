@@ -3,7 +3,6 @@
 //! Invariant: only the draft that the preview showed is signed.
 
 use axum::extract::State;
-use axum::response::Response;
 use dela_catalogue::compose::address_meant;
 use dela_catalogue::language::Words;
 use dela_core::query::Index;
@@ -16,12 +15,13 @@ use maud::{Markup, html};
 
 use super::affected;
 use super::draft::{self, StagedSpecification};
-use crate::admin::auth::{SignedIn, Submitted, refused};
+use crate::admin::auth::{SignedIn, Submitted};
 use crate::admin::joining::mapping::describe;
 use crate::admin::layout::go;
 use crate::admin::{FormPage, Workspaces as _, findings};
 use crate::i18n::admin::form;
 use crate::i18n::{joining, own_specifications as say};
+use crate::page::PageResult;
 use crate::public::dataset::reading;
 
 pub(super) const PATH: &str = "/share/specifications/preview";
@@ -35,7 +35,7 @@ fn staged(app: &App, signed: &SignedIn) -> Option<StagedSpecification> {
     app.with_workspace(&signed.key, |workspace| workspace.specification.clone()).flatten()
 }
 
-pub(super) async fn show(State(app): State<App>, signed: SignedIn) -> Response {
+pub(super) async fn show(State(app): State<App>, signed: SignedIn) -> PageResult {
     let (language, is_changed) = (signed.language(), signed.asked("done") == "look-again");
     let back = || go(language, draft::PATH, [("again", "1")], "errors");
     let Some((draft, mut staged)) = staged(&app, &signed).and_then(|it| Some((it.draft()?, it)))
@@ -52,7 +52,7 @@ pub(super) async fn show(State(app): State<App>, signed: SignedIn) -> Response {
             app.with_workspace(&signed.key, |workspace| workspace.specification = Some(staged));
             return back();
         }
-        Err(error) => return refused(error, language),
+        Err(error) => return Err(error.into()),
     };
     let make = move |index: &Index, sheet: &FormPage<'_>| {
         let replaced = index.specifications()?.into_iter().find(|one| one.id == planned.id);
@@ -87,7 +87,7 @@ pub(super) async fn show(State(app): State<App>, signed: SignedIn) -> Response {
         };
         Ok(sheet.around(sheet.text(say::PREVIEW_TITLE), super::PATH, &main))
     };
-    Box::pin(signed.show(app, make)).await
+    Ok(Box::pin(signed.show(app, make)).await)
 }
 
 fn content(sheet: &FormPage<'_>, staged: &StagedSpecification) -> Markup {
@@ -163,7 +163,7 @@ fn differences(sheet: &FormPage<'_>, old: &Specification, staged: &StagedSpecifi
 }
 
 /// Signs the draft that was previewed.
-pub(super) async fn publish(State(app): State<App>, submitted: Submitted) -> Response {
+pub(super) async fn publish(State(app): State<App>, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
     let language = signed.language();
     let Some(staged) = staged(&app, &signed) else { return go(language, super::PATH, [], "") };
@@ -171,14 +171,11 @@ pub(super) async fn publish(State(app): State<App>, submitted: Submitted) -> Res
         return go(language, PATH, [("done", "look-again")], "");
     };
     let publisher = app.publisher.clone();
-    match to_the_end(async move { publisher.add_specification(draft, language).await }).await {
-        Ok(added) => {
-            app.with_workspace(&signed.key, |workspace| workspace.specification = None);
-            let id = added.id.to_string();
-            signed.about.is(&id);
-            let done = if added.change.is_some() { "published" } else { "unchanged" };
-            go(language, super::PATH, [("done", done), ("id", id.as_str())], "")
-        }
-        Err(error) => refused(error, language),
-    }
+    let added =
+        to_the_end(async move { publisher.add_specification(draft, language).await }).await?;
+    app.with_workspace(&signed.key, |workspace| workspace.specification = None);
+    let id = added.id.to_string();
+    signed.about.is(&id);
+    let done = if added.change.is_some() { "published" } else { "unchanged" };
+    go(language, super::PATH, [("done", done), ("id", id.as_str())], "")
 }

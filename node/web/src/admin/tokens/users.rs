@@ -2,7 +2,6 @@
 
 use axum::extract::State;
 use axum::http::StatusCode;
-use axum::response::Response;
 use dela_core::identity::actor::Actor;
 use dela_http::access::audit_sentence;
 use dela_http::app::App;
@@ -12,29 +11,24 @@ use maud::{Markup, html};
 
 use super::{PATH, moment};
 use crate::admin::FormPage;
-use crate::admin::auth::{Submitted, apart};
+use crate::admin::auth::{Submitted, run_blocking};
 use crate::admin::layout::{go, refuse};
 use crate::i18n::audit::ACCOUNT;
 use crate::i18n::sign_in as say;
+use crate::page::PageResult;
 
 pub(in crate::admin) const END_PATH: &str = "/share/access/end";
 
 /// Ends a user's sessions and revokes their tokens.
-pub(in crate::admin) async fn end(State(app): State<App>, submitted: Submitted) -> Response {
+pub(in crate::admin) async fn end(State(app): State<App>, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
     let (language, user) = (signed.language(), fields.one("user").to_owned());
-    match apart(language, move || Ok(end_access(&app, &user, &signed.about))).await {
-        Ok(Ok(_)) => go(language, PATH, [("done", "ended")], "users"),
-        Ok(Err(error)) if error.problem.status == StatusCode::INTERNAL_SERVER_ERROR.as_u16() => {
-            refuse(
-                language,
-                StatusCode::INTERNAL_SERVER_ERROR,
-                say::NOT_REVOKED,
-                say::NOT_REVOKED_TEXT,
-            )
+    match run_blocking(move || Ok(end_access(&app, &user, &signed.about))).await? {
+        Ok(_) => go(language, PATH, [("done", "ended")], "users"),
+        Err(error) if error.status() == StatusCode::INTERNAL_SERVER_ERROR => {
+            Err(refuse(language, error.status(), say::NOT_REVOKED, say::NOT_REVOKED_TEXT))
         }
-        Ok(Err(_)) => go(language, PATH, [("fault", "user")], "fault"),
-        Err(response) => response,
+        Err(_) => go(language, PATH, [("fault", "user")], "fault"),
     }
 }
 
