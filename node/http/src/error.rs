@@ -8,8 +8,6 @@ mod cause;
 mod services;
 mod tables;
 
-use std::collections::BTreeMap;
-
 use axum::extract::Request;
 use axum::http::header::{CONTENT_TYPE, RETRY_AFTER};
 use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
@@ -24,7 +22,6 @@ use dela_core::query::IndexError;
 use dela_core::sandbox::NOT_STARTED_HINT;
 use dela_protocol::api::{Finding, Problem, Severity};
 use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
-use utoipa::openapi::RefOr;
 
 pub use self::cause::{Cause, ParameterFault, Situation};
 pub(crate) use self::tables::refused;
@@ -629,19 +626,4 @@ fn is_told(response: &Response) -> bool {
         .headers()
         .get(CONTENT_TYPE)
         .is_some_and(|found| *found == PROBLEM_JSON || found.as_bytes().starts_with(b"text/html"))
-}
-
-/// The error response of every API operation, for the OpenAPI document.
-pub(crate) struct Problems;
-
-impl utoipa::IntoResponses for Problems {
-    fn responses() -> BTreeMap<String, RefOr<utoipa::openapi::Response>> {
-        let schema = utoipa::openapi::Ref::from_schema_name("Problem");
-        let content = utoipa::openapi::ContentBuilder::new().schema(Some(schema)).build();
-        let response = utoipa::openapi::ResponseBuilder::new()
-            .description("An error, as an RFC 9457 problem with a hint")
-            .content("application/problem+json", content)
-            .build();
-        BTreeMap::from([("default".to_owned(), RefOr::T(response))])
-    }
 }

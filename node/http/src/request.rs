@@ -6,6 +6,7 @@
 //! would return a plausible result for a different query.
 
 pub mod lists;
+pub(crate) mod openapi;
 pub mod table;
 pub mod upload;
 

@@ -5,6 +5,7 @@ pub mod cache;
 pub mod conditional;
 pub mod csv;
 pub mod download;
+pub(crate) mod openapi;
 pub mod range;
 pub(crate) mod workbook;
 

@@ -201,5 +201,5 @@ pub fn router(app: App, web: WebUi) -> Router {
 
 /// Returns the description of the API.
 pub fn api_description() -> utoipa::openapi::OpenApi {
-    openapi::narrow(api_routes().into_openapi())
+    openapi::complete(api_routes().into_openapi())
 }

@@ -6,11 +6,13 @@ use axum::response::Response;
 use dela_protocol::api::{AgencyList, AgencySort, AgencyState, AgencySummary};
 
 use crate::app::App;
-use crate::error::{ApiError, Problems};
+use crate::error::ApiError;
 use crate::rdf;
 use crate::request::lists::agency_request;
+use crate::request::openapi::ProfileParameter;
 use crate::request::{Parameters, Segment, blocking};
 use crate::response::conditional::Preconditions;
+use crate::response::openapi::{NotModified, RdfCatalogue};
 
 /// The maximum number of agencies on a page. All agencies of a country fit.
 pub(crate) const LIMIT_MAX: usize = 1_000;
@@ -32,7 +34,7 @@ const LIMIT: usize = 100;
             description = "The maximum number of agencies to return (default: 100)"),
         ("after" = Option<String>, Query, description = "The `next` value of the previous page"),
     ),
-    responses((status = 200, body = AgencyList, description = "A page of agencies"), Problems)
+    responses((status = 200, body = AgencyList, description = "A page of agencies"))
 )]
 pub(crate) async fn agencies(
     State(app): State<App>,
@@ -51,7 +53,7 @@ pub(crate) async fn agencies(
     operation_id = "agency",
     tag = "agencies",
     params(("id" = String, Path, description = "The agency's id, or its first 8 or more digits")),
-    responses((status = 200, body = AgencySummary, description = "The agency"), Problems)
+    responses((status = 200, body = AgencySummary, description = "The agency"))
 )]
 pub(crate) async fn agency(
     State(app): State<App>,
@@ -75,20 +77,9 @@ pub(crate) async fn agency(
         ("format" = Option<String>, Query,
             description = "The RDF format: rdf-xml (the default), turtle, json-ld, n-triples, \
             n-quads or trig. The `Accept` header can also select it"),
-        ("profile" = Option<String>, Query,
-            description = "The application profile: dcat-ap-se (as published, the default) or \
-            dcat-ap"),
+        ProfileParameter,
     ),
-    responses(
-        (status = 200, description = "The catalogue", content(
-            (String = "application/rdf+xml"), (String = "text/turtle"),
-            (Object = "application/ld+json"), (String = "application/n-triples"),
-            (String = "application/n-quads"), (String = "application/trig")
-        )),
-        (status = 304,
-            description = "Not modified, according to `If-None-Match` or `If-Modified-Since`"),
-        Problems
-    )
+    responses(RdfCatalogue, NotModified)
 )]
 pub(crate) async fn catalogue(
     State(app): State<App>,

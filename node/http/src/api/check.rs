@@ -11,9 +11,10 @@ use dela_protocol::limits::FILE_BYTES_MAX;
 
 use super::imports::format_and_base;
 use crate::app::App;
-use crate::error::{ApiError, Problems};
+use crate::error::ApiError;
 use crate::limits::{IMPORT_TIMEOUT, turn};
 use crate::rdf;
+use crate::request::openapi::LanguageParameter;
 use crate::request::{Parameters, body, in_time, language_of};
 
 /// Validate a catalogue file
@@ -35,12 +36,10 @@ use crate::request::{Parameters, body, in_time, language_of};
         ("profile" = Option<String>, Query,
             description = "The rules to validate against: dcat-ap-se (the default, which includes \
             the law on high-value datasets and the national portal's rules) or dcat-ap"),
-        ("language" = Option<String>, Query,
-            description = "The language of findings: sv or en (default: from Accept-Language, \
-            otherwise English)"),
+        LanguageParameter,
     ),
     request_body(content = String, content_type = "text/turtle", description = "The file"),
-    responses((status = 200, body = CheckReport, description = "The findings"), Problems)
+    responses((status = 200, body = CheckReport, description = "The findings"))
 )]
 pub(crate) async fn check(
     State(app): State<App>,

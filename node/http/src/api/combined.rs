@@ -21,10 +21,12 @@ use utoipa_axum::routes;
 use super::rows;
 use super::rows::{ConditionParameters, Format, RowParameters, VERSION};
 use crate::app::App;
-use crate::error::{ApiError, Kind, Problems};
+use crate::error::{ApiError, Kind};
 use crate::public_url::PublicAddress;
+use crate::request::openapi::SpecificationPath;
 use crate::request::table::Question;
 use crate::request::{Segment, word};
+use crate::response::openapi::{MatchingRows, ParquetTable};
 use crate::tables::combined_path;
 use crate::url;
 
@@ -109,24 +111,8 @@ fn licence_list(licences: &[String]) -> String {
     path = "/api/v1/specifications/{id}/rows",
     operation_id = "combined_rows",
     tag = "specifications",
-    params(
-        ("id" = String, Path,
-            description = "The specification's id, the first 8 or more digits of its id, or its \
-            IRI"),
-        RowParameters,
-        ConditionParameters,
-    ),
-    responses(
-        (status = 200, content((Object = "application/json"), (String = "text/csv"),
-            (Object = "application/geo+json"),
-            (String = "application/x-ndjson"), (Vec<u8> = "application/vnd.apache.parquet"),
-            (Vec<u8> = "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet")),
-            description = "The matching rows"),
-        (status = 206, content((Vec<u8> = "application/vnd.apache.parquet")),
-            description = "The requested range of the whole table as Parquet"),
-        (status = 304, description = "The whole table as Parquet matches `If-None-Match`"),
-        Problems
-    )
+    params(SpecificationPath, RowParameters, ConditionParameters),
+    responses(MatchingRows)
 )]
 pub(crate) async fn combined_rows(
     State(app): State<App>,
@@ -149,20 +135,8 @@ pub(crate) async fn combined_rows(
     path = "/api/v1/specifications/{id}/rows.parquet",
     operation_id = "combined_rows_parquet",
     tag = "specifications",
-    params(
-        ("id" = String, Path,
-            description = "The specification's id, the first 8 or more digits of its id, or its \
-            IRI"),
-        ConditionParameters,
-    ),
-    responses(
-        (status = 200, content((Vec<u8> = "application/vnd.apache.parquet")),
-            description = "The table"),
-        (status = 206, content((Vec<u8> = "application/vnd.apache.parquet")),
-            description = "The requested range"),
-        (status = 304, description = "The table matches `If-None-Match`"),
-        Problems
-    )
+    params(SpecificationPath, ConditionParameters),
+    responses(ParquetTable)
 )]
 pub(crate) async fn combined_parquet(
     State(app): State<App>,

@@ -8,13 +8,14 @@ use dela_core::federation::domain;
 use dela_os::clock::now;
 use dela_protocol::api::{
     ActList, CardText, CouncilReport, DomainCheck, DomainProof, InvitationText, Join, KeyChange,
-    Moving, NewFederation, NewKey, NewMotion, NewResignation, NewVote, NodePolicy, Problem,
-    Resignation, Voted, WhoseDomain,
+    Moving, NewFederation, NewKey, NewMotion, NewResignation, NewVote, NodePolicy, Resignation,
+    Voted, WhoseDomain,
 };
 
 use crate::app::App;
-use crate::error::{ApiError, Problems};
+use crate::error::ApiError;
 use crate::middleware::auth::About;
+use crate::request::openapi::DryRunParameter;
 use crate::request::{Parameters, blocking, sent, sent_or_default};
 
 /// Get the charter, the members and the council's motions
@@ -25,10 +26,7 @@ use crate::request::{Parameters, blocking, sent, sent_or_default};
     path = "/api/v1/federation/council",
     operation_id = "council",
     tag = "agencies",
-    responses(
-        (status = 200, body = CouncilReport, description = "The state of the council"),
-        Problems
-    )
+    responses((status = 200, body = CouncilReport, description = "The state of the council"))
 )]
 pub(crate) async fn council(
     State(app): State<App>,
@@ -48,7 +46,7 @@ pub(crate) async fn council(
     path = "/api/v1/federation/acts",
     operation_id = "acts",
     tag = "agencies",
-    responses((status = 200, body = ActList, description = "The signed acts"), Problems)
+    responses((status = 200, body = ActList, description = "The signed acts"))
 )]
 pub(crate) async fn acts(
     State(app): State<App>,
@@ -72,7 +70,7 @@ pub(crate) async fn acts(
         ("to_found" = Option<bool>, Query,
             description = "Return the card for founding a federation"),
     ),
-    responses((status = 200, body = CardText, description = "The agency card"), Problems)
+    responses((status = 200, body = CardText, description = "The agency card"))
 )]
 pub(crate) async fn card(
     State(app): State<App>,
@@ -95,17 +93,12 @@ pub(crate) async fn card(
     operation_id = "motion",
     tag = "agencies",
     security(("token" = ["govern"])),
-    params(
-        ("dry_run" = Option<bool>, Query,
-            description = "Preview the outcome without changing anything"),
-    ),
+    params(DryRunParameter),
     request_body(content = NewMotion, description = "The motion"),
     responses(
         (status = 200, body = Voted, description = "The outcome of a dry run"),
         (status = 201, body = Voted, description = "The motion was proposed"),
-        (status = 409, body = Problem, content_type = "application/problem+json",
-            description = "The agency has no seat, or the federation has no council"),
-        Problems
+        (status = 409, description = "The agency has no seat, or the federation has no council"),
     )
 )]
 pub(crate) async fn motion(
@@ -137,17 +130,12 @@ pub(crate) async fn motion(
     operation_id = "vote",
     tag = "agencies",
     security(("token" = ["govern"])),
-    params(
-        ("dry_run" = Option<bool>, Query,
-            description = "Preview the outcome without changing anything"),
-    ),
+    params(DryRunParameter),
     request_body(content = NewVote, description = "The motion and the vote on it"),
     responses(
         (status = 200, body = Voted, description = "The outcome of a dry run"),
         (status = 201, body = Voted, description = "The vote was cast"),
-        (status = 409, body = Problem, content_type = "application/problem+json",
-            description = "The agency has no seat, or the federation has no council"),
-        Problems
+        (status = 409, description = "The agency has no seat, or the federation has no council"),
     )
 )]
 pub(crate) async fn vote(
@@ -181,18 +169,14 @@ pub(crate) async fn vote(
     operation_id = "resignation",
     tag = "agencies",
     security(("token" = ["govern"])),
-    params(
-        ("dry_run" = Option<bool>, Query,
-            description = "Preview the outcome without changing anything"),
-    ),
+    params(DryRunParameter),
     request_body = Option<NewResignation>,
     responses(
         (status = 200, body = Resignation, description = "The outcome of a dry run"),
         (status = 201, body = Resignation, description = "The agency has resigned"),
-        (status = 409, body = Problem, content_type = "application/problem+json",
+        (status = 409,
             description = "The agency is not a member, or the remaining council could not make \
             decisions"),
-        Problems
     )
 )]
 pub(crate) async fn resignation(
@@ -225,7 +209,7 @@ pub(crate) async fn resignation(
     tag = "agencies",
     security(("token" = ["govern"])),
     request_body = Option<NewKey>,
-    responses((status = 201, body = KeyChange, description = "The key was rotated"), Problems)
+    responses((status = 201, body = KeyChange, description = "The key was rotated"))
 )]
 pub(crate) async fn key(
     State(app): State<App>,
@@ -249,7 +233,7 @@ pub(crate) async fn key(
     tag = "agencies",
     security(("token" = ["govern"])),
     request_body(content = WhoseDomain, description = "The agency whose domain to verify"),
-    responses((status = 200, body = DomainCheck, description = "The result of the check"), Problems)
+    responses((status = 200, body = DomainCheck, description = "The result of the check"))
 )]
 pub(crate) async fn domain(
     State(app): State<App>,
@@ -272,7 +256,7 @@ pub(crate) async fn domain(
     path = "/api/v1/federation/policy",
     operation_id = "policy",
     tag = "agencies",
-    responses((status = 200, body = NodePolicy, description = "The policy"), Problems)
+    responses((status = 200, body = NodePolicy, description = "The policy"))
 )]
 pub(crate) async fn policy(
     State(app): State<App>,
@@ -294,7 +278,7 @@ pub(crate) async fn policy(
     tag = "agencies",
     security(("token" = ["govern"])),
     request_body(content = NodePolicy, description = "The complete policy"),
-    responses((status = 200, body = NodePolicy, description = "The new policy"), Problems)
+    responses((status = 200, body = NodePolicy, description = "The new policy"))
 )]
 pub(crate) async fn set_policy(
     State(app): State<App>,
@@ -321,7 +305,7 @@ pub(crate) async fn well_known(State(app): State<App>) -> Json<DomainProof> {
     path = "/api/v1/federation/invitation",
     operation_id = "invitation",
     tag = "agencies",
-    responses((status = 200, body = InvitationText, description = "The invitation"), Problems)
+    responses((status = 200, body = InvitationText, description = "The invitation"))
 )]
 pub(crate) async fn invitation(
     State(app): State<App>,
@@ -346,10 +330,9 @@ pub(crate) async fn invitation(
     request_body(content = Join, description = "The invitation"),
     responses(
         (status = 202, body = Moving, description = "The node is switching federation"),
-        (status = 409, body = Problem, content_type = "application/problem+json",
+        (status = 409,
             description = "The node is already in that federation, or cannot leave its current \
             one"),
-        Problems
     )
 )]
 pub(crate) async fn join(
@@ -377,9 +360,7 @@ pub(crate) async fn join(
     request_body(content = NewFederation, description = "The terms that the founders agree on"),
     responses(
         (status = 202, body = Moving, description = "The node is switching federation"),
-        (status = 409, body = Problem, content_type = "application/problem+json",
-            description = "The node cannot leave its current federation"),
-        Problems
+        (status = 409, description = "The node cannot leave its current federation"),
     )
 )]
 pub(crate) async fn found(

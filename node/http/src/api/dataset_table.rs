@@ -18,7 +18,7 @@ use dela_protocol::id::{AgencyId, EntityId};
 use dela_search::kind_name;
 
 use crate::app::App;
-use crate::error::{ApiError, Problems};
+use crate::error::ApiError;
 use crate::public_url::PublicAddress;
 use crate::rdf::distributions::address;
 use crate::request::lists::{FilterParameters, filters};
@@ -26,6 +26,7 @@ use crate::request::{Parameters, blocking_large};
 use crate::response::conditional::{Preconditions, Version};
 use crate::response::csv;
 use crate::response::csv::Table;
+use crate::response::openapi::NotModified;
 use crate::url::{followable, query_of};
 
 /// The maximum number of rows in a response. All of Sweden's datasets fit, and take a few seconds
@@ -80,9 +81,7 @@ const COLUMNS: [&str; 18] = [
     ),
     responses(
         (status = 200, body = String, content_type = "text/csv", description = "The datasets"),
-        (status = 304,
-            description = "Not modified, according to `If-None-Match` or `If-Modified-Since`"),
-        Problems
+        NotModified,
     )
 )]
 pub(crate) async fn table(

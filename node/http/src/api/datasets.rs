@@ -4,14 +4,13 @@ use axum::Json;
 use axum::extract::State;
 use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse as _, Response};
-use dela_protocol::api::{
-    DatasetKind, DatasetSpecifications, DatasetView, Extended, Problem, Proof, SearchPage, Sort,
-};
+use dela_protocol::api::{DatasetSpecifications, DatasetView, Extended, Proof, SearchPage, Sort};
 use dela_protocol::note::NoteKind;
 
 use crate::app::App;
-use crate::error::{ApiError, Problems};
-use crate::request::lists::LIMIT_MAX;
+use crate::error::ApiError;
+use crate::request::lists::{FilterParameters, LIMIT_MAX};
+use crate::request::openapi::DatasetPath;
 use crate::request::{Parameters, Segment, blocking};
 use crate::search::SearchDetails;
 
@@ -31,35 +30,9 @@ const COSE_SIGN1: &str = "application/cose; cose-type=\"cose-sign1\"";
     operation_id = "search",
     tag = "datasets",
     params(
-        ("q" = Option<String>, Query, description = "The search terms"),
+        FilterParameters,
         ("iri" = Option<String>, Query,
             description = "Instead of searching, return each agency's description of this IRI"),
-        ("agency" = Option<Vec<String>>, Query,
-            description = "Filter by agency id, id prefix, name or organisation number \
-            (repeatable)"),
-        ("theme" = Option<Vec<String>>, Query,
-            description = "Filter by EU theme code, such as ENVI (repeatable)"),
-        ("licence" = Option<Vec<String>>, Query,
-            description = "Filter by licence, such as CC-BY-4.0 (repeatable)"),
-        ("format" = Option<Vec<String>>, Query,
-            description = "Filter by data format, such as CSV (repeatable)"),
-        ("kind" = Option<Vec<DatasetKind>>, Query,
-            description = "Filter by kind of entry (repeatable)"),
-        ("api" = Option<bool>, Query,
-            description = "If true, only entries that are available through an API"),
-        ("has_table" = Option<bool>, Query,
-            description = "If true, only datasets that have a table in a shared file"),
-        ("access_rights" = Option<Vec<String>>, Query,
-            description = "Filter by EU access rights code, such as PUBLIC (repeatable)"),
-        ("frequency" = Option<Vec<String>>, Query,
-            description = "Filter by EU update frequency code, such as MONTHLY (repeatable)"),
-        ("high_value" = Option<Vec<String>>, Query,
-            description = "Filter by high-value dataset category code (repeatable)"),
-        ("language" = Option<Vec<String>>, Query,
-            description = "Filter by EU language code of the data, such as SWE (repeatable)"),
-        ("quality" = Option<Vec<String>>, Query,
-            description = "Filter by metadata quality: excellent, good, sufficient or bad \
-            (repeatable)"),
         ("publisher" = Option<Vec<String>>, Query,
             description = "Filter by publisher name, which differs from the agency if the agency \
             republishes others' data (repeatable)"),
@@ -81,7 +54,7 @@ const COSE_SIGN1: &str = "application/cose; cose-type=\"cose-sign1\"";
             description = "The maximum number of results to return (default: 20)"),
         ("after" = Option<String>, Query, description = "The `next` value of the previous page"),
     ),
-    responses((status = 200, body = SearchPage, description = "A page of results"), Problems)
+    responses((status = 200, body = SearchPage, description = "A page of results"))
 )]
 pub(crate) async fn search(
     State(app): State<App>,
@@ -106,16 +79,10 @@ pub(crate) async fn search(
     path = "/api/v1/datasets/{id}",
     operation_id = "dataset",
     tag = "datasets",
-    params(
-        ("id" = String, Path,
-            description = "The dataset's id, the first 8 or more digits of its id, or its IRI, \
-            percent-encoded"),
-    ),
+    params(DatasetPath),
     responses(
         (status = 200, body = DatasetView, description = "The dataset"),
-        (status = 410, body = Problem, content_type = "application/problem+json",
-            description = "The dataset was withdrawn"),
-        Problems
+        (status = 410, description = "The dataset was withdrawn"),
     )
 )]
 pub(crate) async fn dataset(
@@ -144,11 +111,8 @@ pub(crate) async fn dataset(
     path = "/api/v1/datasets/{id}/proof",
     operation_id = "proof",
     tag = "datasets",
-    params(
-        ("id" = String, Path,
-            description = "The dataset's id, the first 8 or more digits of its id, or its IRI"),
-    ),
-    responses((status = 200, body = Proof, description = "The proof"), Problems)
+    params(DatasetPath),
+    responses((status = 200, body = Proof, description = "The proof"))
 )]
 pub(crate) async fn proof(
     State(app): State<App>,
@@ -166,14 +130,10 @@ pub(crate) async fn proof(
     path = "/api/v1/datasets/{id}/record",
     operation_id = "record",
     tag = "datasets",
-    params(
-        ("id" = String, Path,
-            description = "The dataset's id, the first 8 or more digits of its id, or its IRI"),
-    ),
+    params(DatasetPath),
     responses(
         (status = 200, body = Vec<u8>, content_type = "application/cose",
             description = "The record, exactly as it was signed"),
-        Problems
     )
 )]
 pub(crate) async fn record(

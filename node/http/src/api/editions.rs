@@ -19,8 +19,9 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use crate::app::App;
-use crate::error::{ApiError, Problems};
+use crate::error::ApiError;
 use crate::public_url::PublicAddress;
+use crate::request::openapi::{DatasetPath, LanguageParameter};
 use crate::request::table::Question;
 use crate::request::{Parameters, Segment, blocking, language_of};
 use crate::response::conditional::Preconditions;
@@ -100,13 +101,8 @@ impl From<Changes> for RowCounts {
     path = "/api/v1/datasets/{id}/files",
     operation_id = "list_files",
     tag = "datasets",
-    params(
-        ("id" = String, Path,
-            description = "The dataset's id, the first 8 or more digits of its id, or its IRI"),
-        ("language" = Option<String>, Query,
-            description = "The language of warnings and citations: sv or en"),
-    ),
-    responses((status = 200, body = FileList, description = "The files"), Problems)
+    params(DatasetPath, LanguageParameter),
+    responses((status = 200, body = FileList, description = "The files"))
 )]
 pub(crate) async fn list(
     State(app): State<App>,
@@ -198,8 +194,7 @@ pub(crate) struct TableChanges {
     operation_id = "table_changes",
     tag = "datasets",
     params(
-        ("id" = String, Path,
-            description = "The dataset's id, the first 8 or more digits of its id, or its IRI"),
+        DatasetPath,
         ("_file" = Option<String>, Query,
             description = "The name of the file, if there are several"),
         ("_table" = Option<u64>, Query,
@@ -207,7 +202,7 @@ pub(crate) struct TableChanges {
         ("_edition" = Option<String>, Query, description = "The BLAKE3 hash of the later edition"),
         ("_since" = Option<String>, Query, description = "The BLAKE3 hash of the earlier edition"),
     ),
-    responses((status = 200, body = TableChanges, description = "The difference"), Problems)
+    responses((status = 200, body = TableChanges, description = "The difference"))
 )]
 pub(crate) async fn changes(
     State(app): State<App>,

@@ -13,13 +13,14 @@ use axum::response::sse::{Event as Message, KeepAlive, Sse};
 use axum::response::{IntoResponse as _, Response};
 use dela_core::control::status::DriverStatus;
 use dela_core::query::Events;
-use dela_protocol::api::{Event, EventDetails, EventList, Extended, Problem};
+use dela_protocol::api::{Event, EventDetails, EventList, Extended};
 use futures::stream::{self, Stream};
 use tokio::sync::watch;
 
 use crate::app::App;
-use crate::error::{ApiError, Kind, Problems};
+use crate::error::{ApiError, Kind};
 use crate::limits::{Permit, RequestContext};
+use crate::request::openapi::AgencyParameter;
 use crate::request::{Parameters, blocking, shown};
 
 /// The number of changes that are read in one batch: about 100 KB of events.
@@ -47,9 +48,7 @@ const KEEP_ALIVE: Duration = Duration::from_secs(15);
     responses(
         (status = 200, body = Event, content_type = "text/event-stream",
             description = "The event stream"),
-        (status = 410, body = Problem, content_type = "application/problem+json",
-            description = "The changes after that event are no longer retained"),
-        Problems
+        (status = 410, description = "The changes after that event are no longer retained"),
     )
 )]
 pub(crate) async fn events(
@@ -112,12 +111,11 @@ const LATEST_MAX: usize = 100;
     operation_id = "latest",
     tag = "datasets",
     params(
-        ("agency" = Option<String>, Query,
-            description = "Only this agency: its id, or the first 8 or more digits"),
+        AgencyParameter,
         ("limit" = Option<u64>, Query, minimum = 1, maximum = 100,
             description = "The maximum number of events to return (default: 20)"),
     ),
-    responses((status = 200, body = EventList, description = "The events"), Problems)
+    responses((status = 200, body = EventList, description = "The events"))
 )]
 pub(crate) async fn latest(
     State(app): State<App>,

@@ -5,7 +5,7 @@ use axum::extract::State;
 use dela_protocol::api::FederationReport;
 
 use crate::app::App;
-use crate::error::{ApiError, Problems};
+use crate::error::ApiError;
 use crate::request::{Parameters, blocking};
 
 /// Get the federation's status as seen from this node
@@ -17,10 +17,7 @@ use crate::request::{Parameters, blocking};
     path = "/api/v1/federation",
     operation_id = "federation",
     tag = "agencies",
-    responses(
-        (status = 200, body = FederationReport, description = "The federation's status"),
-        Problems
-    )
+    responses((status = 200, body = FederationReport, description = "The federation's status"))
 )]
 pub(crate) async fn federation(
     State(app): State<App>,

@@ -17,14 +17,15 @@ use dela_core::publish::{EditionOptions, Submitter};
 use dela_core::query::DatasetName;
 use dela_core::usage::UsageKind;
 use dela_files::Received;
-use dela_protocol::api::{EditionReport, Extended, Problem};
+use dela_protocol::api::{EditionReport, Extended};
 use dela_protocol::id::FileId;
 
 use super::schemas::{FileReport, Supplied};
 use super::uploads;
 use crate::app::App;
-use crate::error::{ApiError, Kind, Problems};
+use crate::error::{ApiError, Kind};
 use crate::middleware::usage::{UsageRecorder, Use};
+use crate::request::openapi::{DatasetPath, DryRunParameter, LanguageParameter};
 use crate::request::upload::{number, write};
 use crate::request::{
     Parameters, Segment, Segments, blocking, language_of, media_type, to_the_end,
@@ -63,8 +64,7 @@ mod content;
     tag = "publishing",
     security(("token" = ["publish"])),
     params(
-        ("id" = String, Path,
-            description = "The dataset's id, the first 8 or more digits of its id, or its IRI"),
+        DatasetPath,
         ("name" = String, Query, description = "The name of the file"),
         ("anyway" = Option<bool>, Query, 
             description = "Share the file despite privacy findings or a failed export"),
@@ -83,20 +83,15 @@ mod content;
             has another name"),
         ("conforms_to" = Option<Vec<String>>, Query,
             description = "A specification for the dataset to join, by its IRI or id (repeatable)"),
-        ("dry_run" = Option<bool>, Query,
-            description = "Preview the edition without sharing the file"),
-        ("language" = Option<String>, Query,
-            description = "The language of findings and warnings: sv or en"),
+        DryRunParameter,
+        LanguageParameter,
     ),
     request_body(content = Vec<u8>, content_type = "application/octet-stream",
         description = "The file"),
     responses(
         (status = 200, body = EditionReport, description = "The file's edition"),
-        (status = 409, body = Problem, content_type = "application/problem+json",
-            description = "The file is held for review, for the reasons in `findings`"),
-        (status = 422, body = Problem, content_type = "application/problem+json",
-            description = "The file was rejected for the reasons in `findings`"),
-        Problems
+        (status = 409, description = "The file is held for review, for the reasons in `findings`"),
+        (status = 422, description = "The file was rejected for the reasons in `findings`"),
     )
 )]
 pub(crate) async fn put(
@@ -162,8 +157,7 @@ pub(crate) fn named(parameters: &mut Parameters) -> Result<String, ApiError> {
     operation_id = "file",
     tag = "datasets",
     params(
-        ("id" = String, Path,
-            description = "The dataset's id, the first 8 or more digits of its id, or its IRI"),
+        DatasetPath,
         ("name" = String, Path, description = "The name of the file"),
         ("edition" = Option<String>, Query,
             description = "The BLAKE3 hash of the edition to download"),
@@ -173,7 +167,6 @@ pub(crate) fn named(parameters: &mut Parameters) -> Result<String, ApiError> {
             content((Vec<u8> = "application/octet-stream"), (Vec<u8> = "*/*"))),
         (status = 206, description = "The requested range", content((Vec<u8> = "*/*"))),
         (status = 304, description = "The edition matches `If-None-Match`"),
-        Problems
     )
 )]
 pub(crate) async fn file(

@@ -7,7 +7,8 @@ use dela_core::reports::health::FullHealth;
 use dela_protocol::api::{HealthReport, NodeProblemList};
 
 use crate::app::App;
-use crate::error::{ApiError, Problems};
+use crate::error::ApiError;
+use crate::request::openapi::LanguageParameter;
 use crate::request::{Parameters, blocking, language_of};
 
 /// Run the node's health checks
@@ -20,12 +21,8 @@ use crate::request::{Parameters, blocking, language_of};
     operation_id = "health",
     tag = "node",
     security(("token" = ["read"])),
-    params(
-        ("language" = Option<String>, Query,
-            description = "The language of messages: sv or en (default: from Accept-Language, \
-            otherwise English)"),
-    ),
-    responses((status = 200, body = HealthReport, description = "The health report"), Problems)
+    params(LanguageParameter),
+    responses((status = 200, body = HealthReport, description = "The health report"))
 )]
 pub(crate) async fn health(
     State(app): State<App>,
@@ -48,12 +45,8 @@ pub(crate) async fn health(
     operation_id = "problems",
     tag = "node",
     security(("token" = ["read"])),
-    params(
-        ("language" = Option<String>, Query,
-            description = "The language of messages: sv or en (default: from Accept-Language, \
-            otherwise English)"),
-    ),
-    responses((status = 200, body = NodeProblemList, description = "The problems"), Problems)
+    params(LanguageParameter),
+    responses((status = 200, body = NodeProblemList, description = "The problems"))
 )]
 pub(crate) async fn problems(
     State(app): State<App>,

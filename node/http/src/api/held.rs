@@ -11,7 +11,7 @@ use axum::response::Response;
 use dela_catalogue::language::Language;
 use dela_core::publish::{Concern, GuardSettings, PendingEdition, Publisher, UploadReport};
 use dela_core::query::DatasetName;
-use dela_protocol::api::{EditionReport, Finding, Problem};
+use dela_protocol::api::{EditionReport, Finding};
 use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::time::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -22,8 +22,9 @@ use utoipa_axum::routes;
 use super::schemas::FilePreview;
 use super::{files, schemas};
 use crate::app::App;
-use crate::error::{ApiError, Kind, Problems};
+use crate::error::{ApiError, Kind};
 use crate::middleware::auth::About;
+use crate::request::openapi::{DatasetPath, LanguageParameter};
 use crate::request::{Parameters, Segment, blocking, language_of, sent, to_the_end};
 
 pub(crate) fn routes() -> OpenApiRouter<App> {
@@ -108,8 +109,8 @@ async fn decided(
     operation_id = "list_held",
     tag = "publishing",
     security(("token" = ["publish"])),
-    params(("language" = Option<String>, Query, description = "The language of findings: sv or en")),
-    responses((status = 200, body = WaitingEditions, description = "The editions"), Problems)
+    params(LanguageParameter),
+    responses((status = 200, body = WaitingEditions, description = "The editions"))
 )]
 async fn list_held(
     State(app): State<App>,
@@ -135,11 +136,8 @@ async fn list_held(
     operation_id = "compare_held",
     tag = "publishing",
     security(("token" = ["publish"])),
-    params(
-        ("id" = String, Path, description = "The id of the held edition"),
-        ("language" = Option<String>, Query, description = "The language of warnings: sv or en"),
-    ),
-    responses((status = 200, body = FilePreview, description = "The comparison"), Problems)
+    params(("id" = String, Path, description = "The id of the held edition"), LanguageParameter),
+    responses((status = 200, body = FilePreview, description = "The comparison"))
 )]
 async fn compare_held(
     State(app): State<App>,
@@ -165,7 +163,6 @@ async fn compare_held(
     responses(
         (status = 200, body = Vec<u8>, content_type = "application/octet-stream",
             description = "The file"),
-        Problems
     )
 )]
 async fn download_held(
@@ -191,13 +188,11 @@ async fn download_held(
         ("id" = String, Path, description = "The id of the edition"),
         ("anyway" = Option<bool>, Query,
             description = "Publish it despite privacy findings or a failed export"),
-        ("language" = Option<String>, Query, description = "The language of findings: sv or en"),
+        LanguageParameter,
     ),
     responses(
         (status = 200, body = WaitingEdition, description = "The accepted edition"),
-        (status = 422, body = Problem, content_type = "application/problem+json",
-            description = "It has `findings` that need `anyway`"),
-        Problems
+        (status = 422, description = "It has `findings` that need `anyway`"),
     )
 )]
 async fn accept_held(
@@ -225,7 +220,7 @@ async fn accept_held(
     tag = "publishing",
     security(("token" = ["publish"])),
     params(("id" = String, Path, description = "The id of the edition")),
-    responses((status = 200, body = WaitingEdition, description = "The discarded edition"), Problems)
+    responses((status = 200, body = WaitingEdition, description = "The discarded edition"))
 )]
 async fn discard_held(
     State(app): State<App>,
@@ -249,13 +244,12 @@ async fn discard_held(
     tag = "publishing",
     security(("token" = ["publish"])),
     params(
-        ("id" = String, Path,
-            description = "The dataset's id, the first 8 or more digits of its id, or its IRI"),
+        DatasetPath,
         ("name" = String, Query, description = "The name of the file"),
         ("edition" = String, Query, description = "The BLAKE3 hash of the edition"),
-        ("language" = Option<String>, Query, description = "The language of warnings: sv or en"),
+        LanguageParameter,
     ),
-    responses((status = 200, body = EditionReport, description = "The edition"), Problems)
+    responses((status = 200, body = EditionReport, description = "The edition"))
 )]
 async fn make_current(
     State(app): State<App>,
@@ -308,11 +302,8 @@ impl From<GuardSettings> for DatasetGuard {
     operation_id = "get_guard",
     tag = "publishing",
     security(("token" = ["read"])),
-    params(
-        ("id" = String, Path,
-            description = "The dataset's id, the first 8 or more digits of its id, or its IRI"),
-    ),
-    responses((status = 200, body = DatasetGuard, description = "The guard"), Problems)
+    params(DatasetPath),
+    responses((status = 200, body = DatasetGuard, description = "The guard"))
 )]
 async fn get_guard(
     State(app): State<App>,
@@ -333,12 +324,9 @@ async fn get_guard(
     operation_id = "set_guard",
     tag = "publishing",
     security(("token" = ["publish"])),
-    params(
-        ("id" = String, Path,
-            description = "The dataset's id, the first 8 or more digits of its id, or its IRI"),
-    ),
+    params(DatasetPath),
     request_body(content = GuardChange, description = "The settings to change"),
-    responses((status = 200, body = DatasetGuard, description = "The guard"), Problems)
+    responses((status = 200, body = DatasetGuard, description = "The guard"))
 )]
 async fn set_guard(
     State(app): State<App>,

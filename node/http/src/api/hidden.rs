@@ -9,7 +9,7 @@ use dela_os::clock::now;
 use dela_protocol::api::{HiddenEntry, HiddenList, NewHidden};
 
 use crate::app::App;
-use crate::error::{ApiError, Problems};
+use crate::error::ApiError;
 use crate::request::{Parameters, Segment, blocking, sent};
 
 /// List the entries hidden on this node
@@ -20,7 +20,6 @@ use crate::request::{Parameters, Segment, blocking, sent};
     tag = "datasets",
     responses(
         (status = 200, body = HiddenList, description = "The hidden entries, each with its reason"),
-        Problems
     )
 )]
 pub(crate) async fn list(
@@ -46,7 +45,7 @@ pub(crate) async fn list(
             description = "The entry's id, the first 8 or more digits of its id, or its IRI"),
     ),
     request_body(content = NewHidden, description = "The reason for hiding the entry"),
-    responses((status = 200, body = HiddenEntry, description = "The hidden entry"), Problems)
+    responses((status = 200, body = HiddenEntry, description = "The hidden entry"))
 )]
 pub(crate) async fn hide(
     State(app): State<App>,
@@ -76,7 +75,6 @@ pub(crate) async fn hide(
     ),
     responses(
         (status = 200, body = HiddenEntry, description = "The entry and the reason it was hidden"),
-        Problems
     )
 )]
 pub(crate) async fn unhide(

@@ -7,14 +7,15 @@ use axum::http::HeaderMap;
 use dela_catalogue::import::Form;
 use dela_catalogue::rdf::Format;
 use dela_core::publish::{ImportOutcome, ImportRequest, UploadPolicy, refuse_errors};
-use dela_protocol::api::{ImportReport, Problem};
+use dela_protocol::api::ImportReport;
 use dela_protocol::limits::FILE_BYTES_MAX;
 
 use super::check::check_options;
 use crate::app::App;
-use crate::error::{ApiError, HINT_FORMATS, Kind, Problems};
+use crate::error::{ApiError, HINT_FORMATS, Kind};
 use crate::inventory;
 use crate::limits::IMPORT_TIMEOUT;
+use crate::request::openapi::{DryRunParameter, LanguageParameter, WithdrawFilesParameter};
 use crate::request::{Parameters, body, in_time, media_type, shown, to_the_end};
 
 /// Import a catalogue file
@@ -43,21 +44,17 @@ use crate::request::{Parameters, body, in_time, media_type, shown, to_the_end};
     params(
         ("address" = Option<String>, Query,
             description = "A URL to fetch the file from, instead of a request body"),
-        ("dry_run" = Option<bool>, Query, description = "Report the changes without making them"),
+        DryRunParameter,
         ("allow_shrink" = Option<bool>, Query,
             description = "Accept the file even if it removes many datasets"),
         ("add_only" = Option<bool>, Query,
             description = "Create and update entries, but withdraw none"),
-        ("withdraw_files" = Option<bool>, Query,
-            description = "Also withdraw missing datasets that have uploaded files; their files \
-            move to the trash"),
+        WithdrawFilesParameter,
         ("strict" = Option<bool>, Query,
             description = "Reject the file if it has validation errors"),
         ("profile" = Option<String>, Query,
             description = "The rules to validate against: dcat-ap-se or dcat-ap"),
-        ("language" = Option<String>, Query,
-            description = "The language of findings: sv or en (default: from Accept-Language, \
-            otherwise English)"),
+        LanguageParameter,
         ("format" = Option<String>, Query,
             description = "The format, if it cannot be detected from Content-Type or the content: \
             turtle, rdf-xml, json-ld, n-triples, n-quads, trig, dcat-us, ckan or dcat-ap-feed"),
@@ -66,14 +63,11 @@ use crate::request::{Parameters, body, in_time, media_type, shown, to_the_end};
     request_body(content = String, content_type = "text/turtle", description = "The file"),
     responses(
         (status = 200, body = ImportReport, description = "The changes"),
-        (status = 502, body = Problem, content_type = "application/problem+json",
-            description = "The URL could not be read"),
-        (status = 409, body = Problem, content_type = "application/problem+json",
-            description = "The catalogue would lose many datasets"),
-        (status = 422, body = Problem, content_type = "application/problem+json",
+        (status = 502, description = "The URL could not be read"),
+        (status = 409, description = "The catalogue would lose many datasets"),
+        (status = 422,
             description = "The file could not be parsed, or was rejected for the errors in \
             `findings`"),
-        Problems
     )
 )]
 pub(crate) async fn import(

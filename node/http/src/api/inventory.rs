@@ -5,8 +5,9 @@ use axum::http::HeaderMap;
 use axum::response::Response;
 
 use crate::app::App;
-use crate::error::{ApiError, Problems};
+use crate::error::ApiError;
 use crate::inventory::{Download, download};
+use crate::request::openapi::LanguageParameter;
 use crate::request::{Parameters, language_of};
 
 /// Export the datasets as a spreadsheet
@@ -22,9 +23,7 @@ use crate::request::{Parameters, language_of};
     params(
         ("format" = Option<String>, Query, description = "xlsx (the default) or csv"),
         ("template" = Option<bool>, Query, description = "Return the columns without any rows"),
-        ("language" = Option<String>, Query,
-            description = "The language of headers and labels: sv or en (default: from \
-            Accept-Language, otherwise English)"),
+        LanguageParameter,
     ),
     responses(
         (status = 200,
@@ -33,7 +32,6 @@ use crate::request::{Parameters, language_of};
                 (String = "text/csv"),
             ),
             description = "The workbook, or CSV in UTF-8"),
-        Problems
     )
 )]
 pub(crate) async fn export_inventory(

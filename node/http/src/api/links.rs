@@ -14,7 +14,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use crate::app::App;
-use crate::error::{ApiError, Problems};
+use crate::error::ApiError;
 use crate::request::{Parameters, sent};
 
 /// The fields that were added to the list of links after its release.
@@ -66,7 +66,7 @@ fn listed(links: &Links, only_gone: bool) -> Extended<LinkList, LinkAdvice> {
     tag = "publishing",
     security(("token" = ["read"])),
     params(("gone" = Option<bool>, Query, description = "Only broken links")),
-    responses((status = 200, body = LinkList, description = "The links"), Problems)
+    responses((status = 200, body = LinkList, description = "The links"))
 )]
 pub(crate) async fn links(
     State(app): State<App>,
@@ -88,7 +88,7 @@ pub(crate) async fn links(
     tag = "publishing",
     security(("token" = ["publish"])),
     request_body(content = LinksChange, description = "Whether link checking is on"),
-    responses((status = 200, body = LinkList, description = "The links"), Problems)
+    responses((status = 200, body = LinkList, description = "The links"))
 )]
 pub(crate) async fn set_link_checking(
     State(app): State<App>,

@@ -5,7 +5,7 @@ use axum::extract::State;
 use dela_protocol::api::NodeList;
 
 use crate::app::App;
-use crate::error::{ApiError, Problems};
+use crate::error::ApiError;
 use crate::request::Parameters;
 
 /// List known nodes, whether connected or not
@@ -14,7 +14,7 @@ use crate::request::Parameters;
     path = "/api/v1/nodes",
     operation_id = "nodes",
     tag = "node",
-    responses((status = 200, body = NodeList, description = "The nodes"), Problems)
+    responses((status = 200, body = NodeList, description = "The nodes"))
 )]
 pub(crate) async fn nodes(
     State(app): State<App>,

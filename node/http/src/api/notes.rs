@@ -5,16 +5,17 @@ use axum::extract::State;
 use axum::http::HeaderMap;
 use axum::{Extension, Json};
 use dela_core::publish::NoteOutcome;
-use dela_protocol::api::{NewNote, NoteList, NoteReport, NoteView, Problem};
+use dela_protocol::api::{NewNote, NoteList, NoteReport, NoteView};
 use dela_protocol::note::{NoteKind, RequestState};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use crate::app::App;
-use crate::error::{ApiError, Problems};
+use crate::error::ApiError;
 use crate::limits::JSON_BYTES_MAX;
 use crate::middleware::auth::About;
 use crate::request::lists::NotesQuery;
+use crate::request::openapi::DryRunParameter;
 use crate::request::{Parameters, Segment, blocking, body, json, to_the_end};
 
 /// Returns the routes.
@@ -50,7 +51,7 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
             description = "The maximum number of notes to return (default: 20)"),
         ("after" = Option<String>, Query, description = "The `next` value of the previous page"),
     ),
-    responses((status = 200, body = NoteList, description = "A page of notes"), Problems)
+    responses((status = 200, body = NoteList, description = "A page of notes"))
 )]
 pub(crate) async fn notes(
     State(app): State<App>,
@@ -74,9 +75,7 @@ pub(crate) async fn notes(
     ),
     responses(
         (status = 200, body = NoteView, description = "The note"),
-        (status = 410, body = Problem, content_type = "application/problem+json",
-            description = "The note was withdrawn"),
-        Problems
+        (status = 410, description = "The note was withdrawn"),
     )
 )]
 pub(crate) async fn note(
@@ -100,14 +99,12 @@ pub(crate) async fn note(
     operation_id = "write",
     tag = "publishing",
     security(("token" = ["publish"])),
-    params(("dry_run" = Option<bool>, Query, description = "Preview the note without signing it")),
+    params(DryRunParameter),
     request_body(content = NewNote, description = "The note"),
     responses(
         (status = 200, body = NoteReport,
             description = "The note's id, with similar notes and datasets"),
-        (status = 422, body = Problem, content_type = "application/problem+json",
-            description = "The note is invalid"),
-        Problems
+        (status = 422, description = "The note is invalid"),
     )
 )]
 pub(crate) async fn write(

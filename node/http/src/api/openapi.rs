@@ -3,6 +3,8 @@
 //! Invariants:
 //! - The document allows no more than the server accepts. The valid values of a parameter are
 //!   defined here once, for every operation that uses it ([`narrow`]).
+//! - Every error response is described as a problem. An annotation lists only the status and the
+//!   description of a specific error, and [`complete`] adds the rest.
 //! - Every operation sets its `operation_id` explicitly. Generated clients use the ids as method
 //!   names, so they must not change when a handler is renamed.
 
@@ -14,11 +16,12 @@ use dela_catalogue::rdf::Format;
 use dela_core::reports::replicas::rules::RULES;
 use dela_protocol::api::{AgencySort, InsightSort, Problem, Sort};
 use dela_protocol::id::{AgencyId, EntityId};
-use utoipa::openapi::path::{Parameter, ParameterIn, PathItem};
+use utoipa::openapi::path::{Operation, Parameter, ParameterIn, PathItem};
 use utoipa::openapi::schema::{ArrayBuilder, ObjectBuilder, Schema, SchemaFormat, Type};
 use utoipa::openapi::security::{HttpAuthScheme, HttpBuilder, SecurityScheme};
 use utoipa::openapi::{
-    ComponentsBuilder, InfoBuilder, LicenseBuilder, OpenApi, OpenApiBuilder, RefOr,
+    ComponentsBuilder, Content, InfoBuilder, LicenseBuilder, OpenApi, OpenApiBuilder, Ref, RefOr,
+    Response,
 };
 
 mod extensions;
@@ -58,29 +61,58 @@ pub(crate) fn frame() -> OpenApi {
     OpenApiBuilder::new().info(info.build()).components(Some(components)).build()
 }
 
-/// Narrows the schema of each parameter to the values that the server accepts.
-pub(crate) fn narrow(mut api: OpenApi) -> OpenApi {
+/// The operations that have no `default` error response: the probes, and those with a fixed body.
+const WITHOUT_DEFAULT_ERROR: [&str; 5] = ["ability", "healthz", "metrics", "openapi", "readyz"];
+
+/// Completes the document with the parts that the annotations leave out: the fields of extended
+/// bodies, the valid values of parameters, and the bodies of errors.
+pub(crate) fn complete(mut api: OpenApi) -> OpenApi {
     api.components.iter_mut().for_each(extensions::apply);
     for (path, item) in &mut api.paths.paths {
-        let PathItem { get, put, post, delete, patch, .. } = item;
-        let operations = [get, put, post, delete, patch].into_iter().flatten();
-        for parameter in operations.flat_map(|one| one.parameters.iter_mut().flatten()) {
-            let RefOr::T(parameter) = parameter else { continue };
-            let is_list = matches!(parameter.schema, Some(RefOr::T(Schema::Array(_))));
-            if let Some(schema) = taken(path, &parameter.name, is_list) {
-                parameter.schema = Some(if is_list {
-                    ArrayBuilder::new().items(schema).build().into()
-                } else {
-                    schema.build().into()
-                });
-            }
-            // HTML forms submit blank fields as empty values. A flag is set by its name alone.
-            if parameter.parameter_in == ParameterIn::Query && !is_flag(parameter) {
-                parameter.extensions = Some([("allowEmptyValue", true)].into_iter().collect());
+        let PathItem { get, put, post, delete, patch, head, options, .. } = item;
+        for operation in [get, put, post, delete, patch, head, options].into_iter().flatten() {
+            describe_errors(operation);
+            for parameter in operation.parameters.iter_mut().flatten() {
+                if let RefOr::T(parameter) = parameter {
+                    narrow(path, parameter);
+                }
             }
         }
     }
     api
+}
+
+/// Adds the `default` error response to an operation, and gives each of its errors a problem body.
+fn describe_errors(operation: &mut Operation) {
+    let responses = &mut operation.responses.responses;
+    if !WITHOUT_DEFAULT_ERROR.contains(&operation.operation_id.as_deref().unwrap_or_default()) {
+        let any_error = Response::new("An error, as an RFC 9457 problem with a hint");
+        responses.insert("default".to_owned(), any_error.into());
+    }
+    for (status, response) in responses {
+        if let RefOr::T(response) = response
+            && (status == "default" || status.starts_with(['4', '5']))
+        {
+            let problem = Content::new(Some(Ref::from_schema_name("Problem")));
+            response.content.insert("application/problem+json".to_owned(), problem.into());
+        }
+    }
+}
+
+/// Narrows the schema of a parameter to the values that the server accepts.
+fn narrow(path: &str, parameter: &mut Parameter) {
+    let is_list = matches!(parameter.schema, Some(RefOr::T(Schema::Array(_))));
+    if let Some(schema) = valid_values(path, &parameter.name, is_list) {
+        parameter.schema = Some(if is_list {
+            ArrayBuilder::new().items(schema).build().into()
+        } else {
+            schema.build().into()
+        });
+    }
+    // HTML forms submit blank fields as empty values. A flag is set by its name alone.
+    if parameter.parameter_in == ParameterIn::Query && !is_flag(parameter) {
+        parameter.extensions = Some([("allowEmptyValue", true)].into_iter().collect());
+    }
 }
 
 fn is_flag(parameter: &Parameter) -> bool {
@@ -89,7 +121,7 @@ fn is_flag(parameter: &Parameter) -> bool {
 }
 
 /// Returns the schema of a parameter that is restricted to certain words or to a pattern.
-fn taken(path: &str, name: &str, is_list: bool) -> Option<ObjectBuilder> {
+fn valid_values(path: &str, name: &str, is_list: bool) -> Option<ObjectBuilder> {
     let text = || ObjectBuilder::new().schema_type(Type::String);
     let words = |words: Vec<&'static str>| Some(text().enum_values(Some(words)));
     let pattern = |pattern: String| Some(text().pattern(Some(pattern)));

@@ -6,7 +6,6 @@ use axum::response::{IntoResponse as _, Response};
 use dela_catalogue::language::Language;
 use dela_core::ops::problems::KINDS;
 use dela_core::telemetry::METRICS_MEDIA_TYPE;
-use dela_protocol::api::Problem;
 
 use crate::app::App;
 use crate::error::ApiError;
@@ -39,8 +38,7 @@ pub(crate) async fn healthz() -> &'static str {
     responses(
         (status = 200, body = String, content_type = "text/plain",
             description = "The node is ready"),
-        (status = 503, body = Problem, content_type = "application/problem+json",
-            description = "The node is not ready")
+        (status = 503, description = "The node is not ready"),
     )
 )]
 pub(crate) async fn readyz(State(app): State<App>) -> Result<&'static str, ApiError> {

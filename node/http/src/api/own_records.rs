@@ -11,7 +11,7 @@ use dela_core::publish::own_records;
 use tokio_util::io::ReaderStream;
 
 use crate::app::App;
-use crate::error::{ApiError, Kind, Problems};
+use crate::error::{ApiError, Kind};
 use crate::request::{Parameters, blocking_large};
 use crate::response::Accounted;
 
@@ -28,7 +28,6 @@ use crate::response::Accounted;
     responses(
         (status = 200, body = Vec<u8>, content_type = "application/octet-stream",
             description = "The head and the records"),
-        Problems
     )
 )]
 pub(crate) async fn export_records(

@@ -5,7 +5,7 @@ use axum::extract::State;
 use dela_protocol::api::PeerList;
 
 use crate::app::App;
-use crate::error::{ApiError, Problems};
+use crate::error::ApiError;
 use crate::request::Parameters;
 
 /// List connected peers
@@ -14,7 +14,7 @@ use crate::request::Parameters;
     path = "/api/v1/peers",
     operation_id = "peers",
     tag = "node",
-    responses((status = 200, body = PeerList, description = "The peers"), Problems)
+    responses((status = 200, body = PeerList, description = "The peers"))
 )]
 pub(crate) async fn peers(
     State(app): State<App>,

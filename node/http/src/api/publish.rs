@@ -7,9 +7,7 @@ use axum::http::HeaderMap;
 use dela_catalogue::reading::Place;
 use dela_core::publish::{EditionOptions, ImportOutcome};
 use dela_core::query::DatasetName;
-use dela_protocol::api::{
-    Extended, ImportReport, NewDataset, NewDatasetDetails, Problem, PublishReport,
-};
+use dela_protocol::api::{Extended, ImportReport, NewDataset, NewDatasetDetails, PublishReport};
 use dela_protocol::record::RecordKind;
 use serde_json::{Map, Value};
 
@@ -18,9 +16,10 @@ use super::imports::format_and_base;
 use super::schemas::{PROGRAM, Supplied, TableNotices};
 use super::{files, uploads};
 use crate::app::App;
-use crate::error::{ApiError, Kind, Problems};
+use crate::error::{ApiError, Kind};
 use crate::limits::JSON_BYTES_MAX;
 use crate::middleware::auth::About;
+use crate::request::openapi::{DatasetPath, DryRunParameter, LanguageParameter};
 use crate::request::{Parameters, Segment, body, json, language_of, media_type, to_the_end};
 
 /// The maximum length of the reason for a withdrawal: a few sentences, which every node stores.
@@ -43,7 +42,7 @@ const REASON_CHARS_MAX: usize = 1_000;
             description = "Reject the dataset if it has validation errors"),
         ("profile" = Option<String>, Query,
             description = "The rules to validate against: dcat-ap-se or dcat-ap"),
-        ("language" = Option<String>, Query, description = "The language of warnings: sv or en"),
+        LanguageParameter,
         ("upload" = Option<String>, Query,
             description = "The id of a completed upload at `/api/v1/uploads`, to share with the \
             dataset"),
@@ -59,10 +58,9 @@ const REASON_CHARS_MAX: usize = 1_000;
     ),
     responses(
         (status = 200, body = PublishReport, description = "The dataset was published"),
-        (status = 422, body = Problem, content_type = "application/problem+json",
+        (status = 422,
             description = "The dataset could not be parsed, or was rejected for the errors in \
             `findings`"),
-        Problems
     )
 )]
 pub(crate) async fn publish(
@@ -156,17 +154,12 @@ pub(super) fn reason(parameters: &mut Parameters) -> Result<String, ApiError> {
     tag = "publishing",
     security(("token" = ["publish"])),
     params(
-        ("id" = String, Path,
-            description = "The dataset's id, the first 8 or more digits of its id, or its IRI, \
-            percent-encoded"),
+        DatasetPath,
         ("reason" = Option<String>, Query,
             description = "The reason, which is shown to anyone who requests the dataset"),
-        ("language" = Option<String>, Query, description = "The language of warnings: sv or en"),
+        LanguageParameter,
     ),
-    responses(
-        (status = 200, body = PublishReport, description = "The dataset was withdrawn"),
-        Problems
-    )
+    responses((status = 200, body = PublishReport, description = "The dataset was withdrawn"))
 )]
 pub(crate) async fn withdraw(
     State(app): State<App>,
@@ -194,10 +187,8 @@ pub(crate) async fn withdraw(
     operation_id = "withdraw_all",
     tag = "publishing",
     security(("token" = ["publish"])),
-    params(
-        ("dry_run" = Option<bool>, Query, description = "Report the changes without making them"),
-    ),
-    responses((status = 200, body = ImportReport, description = "The changes"), Problems)
+    params(DryRunParameter),
+    responses((status = 200, body = ImportReport, description = "The changes"))
 )]
 pub(crate) async fn withdraw_all(
     State(app): State<App>,

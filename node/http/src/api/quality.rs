@@ -7,7 +7,8 @@ use dela_core::query::DatasetName;
 use dela_protocol::api::{DatasetQuality, QualityReport};
 
 use crate::app::App;
-use crate::error::{ApiError, Problems};
+use crate::error::ApiError;
+use crate::request::openapi::{AgencyParameter, DatasetPath, LanguageParameter};
 use crate::request::{Parameters, Segment, blocking, language_of};
 
 /// Get metadata quality scores
@@ -20,15 +21,8 @@ use crate::request::{Parameters, Segment, blocking, language_of};
     path = "/api/v1/quality",
     operation_id = "quality",
     tag = "quality",
-    params(
-        ("agency" = Option<String>, Query,
-            description = "Only this agency: its id, or the first 8 or more digits (default: all \
-            agencies)"),
-        ("language" = Option<String>, Query,
-            description = "The language of labels and remedies: sv or en (default: from \
-            Accept-Language, otherwise English)"),
-    ),
-    responses((status = 200, body = QualityReport, description = "The scores"), Problems)
+    params(AgencyParameter, LanguageParameter),
+    responses((status = 200, body = QualityReport, description = "The scores"))
 )]
 pub(crate) async fn quality(
     State(app): State<App>,
@@ -52,13 +46,8 @@ pub(crate) async fn quality(
     path = "/api/v1/datasets/{id}/quality",
     operation_id = "dataset_quality",
     tag = "quality",
-    params(
-        ("id" = String, Path,
-            description = "The dataset's id, the first 8 or more digits of its id, or its IRI"),
-        ("language" = Option<String>, Query,
-            description = "The language of labels and remedies: sv or en"),
-    ),
-    responses((status = 200, body = DatasetQuality, description = "The score"), Problems)
+    params(DatasetPath, LanguageParameter),
+    responses((status = 200, body = DatasetQuality, description = "The score"))
 )]
 pub(crate) async fn dataset_quality(
     State(app): State<App>,

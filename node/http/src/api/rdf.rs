@@ -6,13 +6,15 @@ use dela_catalogue::export::portal;
 use dela_protocol::agency::profile_iri;
 
 use crate::app::App;
-use crate::error::{ApiError, Problems};
+use crate::error::ApiError;
 use crate::limits::RequestContext;
 use crate::public_url::PublicAddress;
 use crate::rdf::distributions::descriptions;
 use crate::rdf::{chosen, media_type, version_in};
+use crate::request::openapi::ProfileParameter;
 use crate::request::{Parameters, blocking_large};
 use crate::response::conditional::Preconditions;
+use crate::response::openapi::{NotModified, RdfCatalogue};
 
 /// Export this agency's catalogue for national portals
 ///
@@ -28,20 +30,9 @@ use crate::response::conditional::Preconditions;
         ("format" = Option<String>, Query,
             description = "The RDF format: rdf-xml (the default), turtle, json-ld, n-triples, \
             n-quads or trig"),
-        ("profile" = Option<String>, Query,
-            description = "The application profile: dcat-ap-se (as published, the default) or \
-            dcat-ap"),
+        ProfileParameter,
     ),
-    responses(
-        (status = 200, description = "The catalogue", content(
-            (String = "application/rdf+xml"), (String = "text/turtle"),
-            (Object = "application/ld+json"), (String = "application/n-triples"),
-            (String = "application/n-quads"), (String = "application/trig")
-        )),
-        (status = 304,
-            description = "Not modified, according to `If-None-Match` or `If-Modified-Since`"),
-        Problems
-    )
+    responses(RdfCatalogue, NotModified)
 )]
 pub(crate) async fn own_catalogue(
     State(app): State<App>,

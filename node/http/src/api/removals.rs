@@ -12,7 +12,8 @@ use utoipa_axum::routes;
 
 use super::files::named;
 use crate::app::App;
-use crate::error::{ApiError, Problems};
+use crate::error::ApiError;
+use crate::request::openapi::DatasetPath;
 use crate::request::{Parameters, Segment, to_the_end};
 
 pub(crate) fn routes() -> OpenApiRouter<App> {
@@ -32,8 +33,7 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
     tag = "publishing",
     security(("token" = ["publish"])),
     params(
-        ("id" = String, Path,
-            description = "The dataset's id, the first 8 or more digits of its id, or its IRI"),
+        DatasetPath,
         ("name" = String, Query, description = "The name of the file"),
         ("edition" = Option<String>, Query,
             description = "The BLAKE3 hash of the one edition to remove"),
@@ -46,7 +46,6 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
     responses(
         (status = 204, description = "The file or edition was removed"),
         (status = 200, body = RemovalReport, description = "The report, if it was asked for"),
-        Problems
     )
 )]
 pub(crate) async fn remove(
@@ -80,7 +79,7 @@ pub(crate) async fn remove(
     operation_id = "list_paused_links",
     tag = "publishing",
     security(("token" = ["publish"])),
-    responses((status = 200, body = PausedLinkList, description = "The paused links"), Problems)
+    responses((status = 200, body = PausedLinkList, description = "The paused links"))
 )]
 async fn list_paused_links(
     State(app): State<App>,
@@ -100,12 +99,11 @@ async fn list_paused_links(
     tag = "publishing",
     security(("token" = ["publish"])),
     params(
-        ("id" = String, Path,
-            description = "The dataset's id, the first 8 or more digits of its id, or its IRI"),
+        DatasetPath,
         ("name" = Option<String>, Query,
             description = "Resume only the link that delivers the file with this name"),
     ),
-    responses((status = 200, body = PausedLinkList, description = "The resumed links"), Problems)
+    responses((status = 200, body = PausedLinkList, description = "The resumed links"))
 )]
 async fn resume_links(
     State(app): State<App>,

@@ -24,8 +24,9 @@ use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use crate::app::App;
-use crate::error::{ApiError, Kind, Problems};
+use crate::error::{ApiError, Kind};
 use crate::middleware::auth::About;
+use crate::request::openapi::{DatasetPath, LanguageParameter};
 use crate::request::{Parameters, Segment, blocking, language_of, sent, shown};
 
 /// How long a request waits for the first check of a file. A reachable holder responds well within
@@ -64,13 +65,8 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
     path = "/api/v1/datasets/{id}/replicas",
     operation_id = "dataset_replicas",
     tag = "datasets",
-    params(
-        ("id" = String, Path,
-            description = "The dataset's id, the first 8 or more digits of its id, or its IRI"),
-        ("language" = Option<String>, Query,
-            description = "The language of names and reasons: sv or en"),
-    ),
-    responses((status = 200, body = DatasetReplicas, description = "The holders"), Problems)
+    params(DatasetPath, LanguageParameter),
+    responses((status = 200, body = DatasetReplicas, description = "The holders"))
 )]
 async fn dataset_replicas(
     State(app): State<App>,
@@ -99,8 +95,8 @@ async fn dataset_replicas(
     operation_id = "replica_overview",
     tag = "node",
     security(("token" = ["read"])),
-    params(("language" = Option<String>, Query, description = "The language of names: sv or en")),
-    responses((status = 200, body = ReplicaOverview, description = "The summary"), Problems)
+    params(LanguageParameter),
+    responses((status = 200, body = ReplicaOverview, description = "The summary"))
 )]
 async fn replica_overview(
     State(app): State<App>,
@@ -157,7 +153,7 @@ fn list_request(
             number"),
         ListParameters,
     ),
-    responses((status = 200, body = ReplicaCopyList, description = "A page of copies"), Problems)
+    responses((status = 200, body = ReplicaCopyList, description = "A page of copies"))
 )]
 async fn list_copies(
     State(app): State<App>,
@@ -183,7 +179,7 @@ async fn list_copies(
     tag = "publishing",
     security(("token" = ["read"])),
     params(ListParameters),
-    responses((status = 200, body = ShortfallList, description = "A page of files"), Problems)
+    responses((status = 200, body = ShortfallList, description = "A page of files"))
 )]
 async fn list_shortfalls(
     State(app): State<App>,
@@ -213,7 +209,7 @@ async fn list_shortfalls(
             description = "Only removals that some agency has not confirmed"),
         ListParameters,
     ),
-    responses((status = 200, body = RemovalList, description = "A page of removals"), Problems)
+    responses((status = 200, body = RemovalList, description = "A page of removals"))
 )]
 async fn list_removals(
     State(app): State<App>,
@@ -269,7 +265,7 @@ fn rule_to_remove(mut parameters: Parameters) -> Result<RuleChange, ApiError> {
             description = "The agency's id, id prefix, name or organisation number"),
     ),
     request_body(content = NewReplicaRule, description = "The rule"),
-    responses((status = 200, body = ReplicaRuleReport, description = "The result"), Problems)
+    responses((status = 200, body = ReplicaRuleReport, description = "The result"))
 )]
 async fn set_agency_rule(
     State(app): State<App>,
@@ -295,7 +291,7 @@ async fn set_agency_rule(
             description = "The agency's id, id prefix, name or organisation number"),
         ("rule" = Option<String>, Query, description = "Remove the rule only if it is this one"),
     ),
-    responses((status = 200, body = ReplicaRuleReport, description = "The result"), Problems)
+    responses((status = 200, body = ReplicaRuleReport, description = "The result"))
 )]
 async fn remove_agency_rule(
     State(app): State<App>,
@@ -317,12 +313,9 @@ async fn remove_agency_rule(
     operation_id = "set_dataset_replica_rule",
     tag = "node",
     security(("token" = ["govern"])),
-    params(
-        ("id" = String, Path,
-            description = "The dataset's id, the first 8 or more digits of its id, or its IRI"),
-    ),
+    params(DatasetPath),
     request_body(content = NewReplicaRule, description = "The rule"),
-    responses((status = 200, body = ReplicaRuleReport, description = "The result"), Problems)
+    responses((status = 200, body = ReplicaRuleReport, description = "The result"))
 )]
 async fn set_dataset_rule(
     State(app): State<App>,
@@ -347,11 +340,10 @@ async fn set_dataset_rule(
     tag = "node",
     security(("token" = ["govern"])),
     params(
-        ("id" = String, Path,
-            description = "The dataset's id, the first 8 or more digits of its id, or its IRI"),
+        DatasetPath,
         ("rule" = Option<String>, Query, description = "Remove the rule only if it is this one"),
     ),
-    responses((status = 200, body = ReplicaRuleReport, description = "The result"), Problems)
+    responses((status = 200, body = ReplicaRuleReport, description = "The result"))
 )]
 async fn remove_dataset_rule(
     State(app): State<App>,

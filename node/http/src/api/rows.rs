@@ -19,13 +19,14 @@ use serde_json::json;
 
 use self::download::Download;
 pub(crate) use self::download::Format;
-use self::parameters::TableParameters;
-pub(crate) use self::parameters::{ConditionParameters, RowParameters};
+pub(crate) use self::parameters::{ConditionParameters, RowParameters, TableParameters};
 use crate::app::App;
-use crate::error::{ApiError, Problems};
+use crate::error::ApiError;
 use crate::public_url::PublicAddress;
+use crate::request::openapi::DatasetPath;
 use crate::request::table::{EDITION, ESCAPE_FORMULAS, Question};
 use crate::request::{Parameters, Segment, blocking, blocking_query, language_of, word};
+use crate::response::openapi::{MatchingRows, ParquetTable};
 use crate::tables::combined_path;
 use crate::tables::response::{
     ANSWER_BYTES_MAX, Answer, TOTAL, WARNINGS, rows_max, too_long, warning_codes,
@@ -95,23 +96,8 @@ pub(crate) fn take_parquet(question: &mut Question) -> Result<Format, ApiError> 
     path = "/api/v1/datasets/{id}/rows",
     operation_id = "rows",
     tag = "datasets",
-    params(
-        ("id" = String, Path,
-            description = "The dataset's id, the first 8 or more digits of its id, or its IRI"),
-        TableParameters,
-        RowParameters,
-    ),
-    responses(
-        (status = 200, content((Object = "application/json"), (String = "text/csv"),
-            (Object = "application/geo+json"),
-            (String = "application/x-ndjson"), (Vec<u8> = "application/vnd.apache.parquet"),
-            (Vec<u8> = "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet")),
-            description = "The matching rows"),
-        (status = 206, content((Vec<u8> = "application/vnd.apache.parquet")),
-            description = "The requested range of the whole table as Parquet"),
-        (status = 304, description = "The whole table as Parquet matches `If-None-Match`"),
-        Problems
-    )
+    params(DatasetPath, TableParameters, RowParameters),
+    responses(MatchingRows)
 )]
 pub(crate) async fn rows(
     State(app): State<App>,
@@ -135,19 +121,8 @@ pub(crate) async fn rows(
     path = "/api/v1/datasets/{id}/rows.parquet",
     operation_id = "rows_parquet",
     tag = "datasets",
-    params(
-        ("id" = String, Path,
-            description = "The dataset's id, the first 8 or more digits of its id, or its IRI"),
-        TableParameters,
-    ),
-    responses(
-        (status = 200, content((Vec<u8> = "application/vnd.apache.parquet")),
-            description = "The table"),
-        (status = 206, content((Vec<u8> = "application/vnd.apache.parquet")),
-            description = "The requested range"),
-        (status = 304, description = "The table matches `If-None-Match`"),
-        Problems
-    )
+    params(DatasetPath, TableParameters),
+    responses(ParquetTable)
 )]
 pub(crate) async fn parquet(
     State(app): State<App>,

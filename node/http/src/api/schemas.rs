@@ -23,8 +23,10 @@ use utoipa::ToSchema;
 
 use super::specifications::conformance;
 use super::{files, uploads};
+use crate::api::rows::TableParameters;
 use crate::app::App;
-use crate::error::{ApiError, Kind, Problems, refused};
+use crate::error::{ApiError, Kind, refused};
+use crate::request::openapi::{DatasetPath, DryRunParameter, LanguageParameter};
 use crate::request::table::Question;
 use crate::request::{
     Parameters, Segment, blocking, blocking_large, blocking_query, body, language_of, to_the_end,
@@ -152,16 +154,8 @@ impl Supplied {
     path = "/api/v1/datasets/{id}/schema",
     operation_id = "table_schema",
     tag = "datasets",
-    params(
-        ("id" = String, Path,
-            description = "The dataset's id, the first 8 or more digits of its id, or its IRI"),
-        ("_file" = Option<String>, Query,
-            description = "The name of the file, if there are several"),
-        ("_table" = Option<u64>, Query,
-            description = "The index of the table in the file, starting at 0"),
-        ("_edition" = Option<String>, Query, description = "The BLAKE3 hash of an older edition"),
-    ),
-    responses((status = 200, body = Object, description = "The Table Schema"), Problems)
+    params(DatasetPath, TableParameters),
+    responses((status = 200, body = Object, description = "The Table Schema"))
 )]
 pub(crate) async fn get(
     State(app): State<App>,
@@ -187,17 +181,16 @@ pub(crate) async fn get(
     tag = "publishing",
     security(("token" = ["publish"])),
     params(
-        ("id" = String, Path,
-            description = "The dataset's id, the first 8 or more digits of its id, or its IRI"),
+        DatasetPath,
         ("_file" = Option<String>, Query,
             description = "The name of the file, if there are several"),
         ("_table" = Option<u64>, Query,
             description = "The index of the table that the schema is for, starting at 0"),
-        ("dry_run" = Option<bool>, Query, description = "Show the result without signing it"),
-        ("language" = Option<String>, Query, description = "The language of warnings: sv or en"),
+        DryRunParameter,
+        LanguageParameter,
     ),
     request_body(content = Object, description = "A Table Schema or CSVW document"),
-    responses((status = 200, body = EditionReport, description = "The edition"), Problems)
+    responses((status = 200, body = EditionReport, description = "The edition"))
 )]
 pub(crate) async fn set(
     State(app): State<App>,
@@ -296,11 +289,11 @@ impl FilePreview {
         ("conforms_to" = Option<Vec<String>>, Query,
             description = "A specification to check against, by its IRI or id (repeatable)"),
         ("anyway" = Option<bool>, Query, description = "Preview the file despite privacy findings"),
-        ("language" = Option<String>, Query, description = "The language of warnings: sv or en"),
+        LanguageParameter,
     ),
     request_body(content = Vec<u8>, content_type = "application/octet-stream",
         description = "The file"),
-    responses((status = 200, body = FilePreview, description = "The preview"), Problems)
+    responses((status = 200, body = FilePreview, description = "The preview"))
 )]
 pub(crate) async fn preview(
     State(app): State<App>,

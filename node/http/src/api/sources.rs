@@ -11,13 +11,13 @@ use dela_core::harvest::source::Sources;
 use dela_core::publish::UploadPolicy;
 use dela_os::clock::now;
 use dela_protocol::api::{
-    Extended, ImportFiles, NewSource, Problem, Source, SourceChange, SourceFiles, SourceList,
-    SourceReport,
+    Extended, ImportFiles, NewSource, Source, SourceChange, SourceFiles, SourceList, SourceReport,
 };
 
 use crate::app::App;
-use crate::error::{ApiError, Problems};
+use crate::error::ApiError;
 use crate::middleware::auth::About;
+use crate::request::openapi::{DryRunParameter, WithdrawFilesParameter};
 use crate::request::{Parameters, Segment, blocking, sent, to_the_end};
 
 /// The completeness of a source's last harvest.
@@ -51,7 +51,7 @@ pub(crate) struct FullSourceList {
     operation_id = "sources",
     tag = "publishing",
     security(("token" = ["read"])),
-    responses((status = 200, body = SourceList, description = "The sources"), Problems)
+    responses((status = 200, body = SourceList, description = "The sources"))
 )]
 pub(crate) async fn sources(
     State(app): State<App>,
@@ -73,17 +73,11 @@ pub(crate) async fn sources(
     operation_id = "add_source",
     tag = "publishing",
     security(("token" = ["publish"])),
-    params(
-        ("withdraw_files" = Option<bool>, Query,
-            description = "Also withdraw missing datasets that have uploaded files; their files \
-            move to the trash"),
-    ),
+    params(WithdrawFilesParameter),
     request_body(content = NewSource, description = "The source"),
     responses(
         (status = 201, body = Source, description = "The new source"),
-        (status = 409, body = Problem, content_type = "application/problem+json",
-            description = "The source already exists"),
-        Problems
+        (status = 409, description = "The source already exists"),
     )
 )]
 pub(crate) async fn add(
@@ -113,7 +107,7 @@ pub(crate) async fn add(
     tag = "publishing",
     security(("token" = ["read"])),
     params(("id" = String, Path, description = "The source's id, or its percent-encoded URL")),
-    responses((status = 200, body = Source, description = "The source"), Problems)
+    responses((status = 200, body = Source, description = "The source"))
 )]
 pub(crate) async fn source(
     State(app): State<App>,
@@ -134,12 +128,10 @@ pub(crate) async fn source(
     security(("token" = ["publish"])),
     params(
         ("id" = String, Path, description = "The source's id, or its percent-encoded URL"),
-        ("withdraw_files" = Option<bool>, Query,
-            description = "Also withdraw missing datasets that have uploaded files; their files \
-            move to the trash"),
+        WithdrawFilesParameter,
     ),
     request_body(content = SourceChange, description = "The settings to change"),
-    responses((status = 200, body = Source, description = "The updated source"), Problems)
+    responses((status = 200, body = Source, description = "The updated source"))
 )]
 pub(crate) async fn change(
     State(app): State<App>,
@@ -171,7 +163,7 @@ pub(crate) async fn change(
     tag = "publishing",
     security(("token" = ["publish"])),
     params(("id" = String, Path, description = "The source's id, or its percent-encoded URL")),
-    responses((status = 200, body = Source, description = "The removed source"), Problems)
+    responses((status = 200, body = Source, description = "The removed source"))
 )]
 pub(crate) async fn remove(
     State(app): State<App>,
@@ -195,12 +187,10 @@ pub(crate) async fn remove(
     security(("token" = ["publish"])),
     params(
         ("id" = String, Path, description = "The source's id, or its percent-encoded URL"),
-        ("dry_run" = Option<bool>, Query, description = "Report the changes without making them"),
-        ("withdraw_files" = Option<bool>, Query,
-            description = "Also withdraw missing datasets that have uploaded files; their files \
-            move to the trash"),
+        DryRunParameter,
+        WithdrawFilesParameter,
     ),
-    responses((status = 200, body = SourceReport, description = "The outcome of the run"), Problems)
+    responses((status = 200, body = SourceReport, description = "The outcome of the run"))
 )]
 pub(crate) async fn run(
     State(app): State<App>,
@@ -224,7 +214,7 @@ pub(crate) async fn run(
     tag = "publishing",
     security(("token" = ["publish"])),
     params(("id" = String, Path, description = "The source's id, or its percent-encoded URL")),
-    responses((status = 200, body = Source, description = "The source"), Problems)
+    responses((status = 200, body = Source, description = "The source"))
 )]
 pub(crate) async fn cancel(
     State(app): State<App>,
@@ -247,11 +237,9 @@ pub(crate) async fn cancel(
     security(("token" = ["publish"])),
     params(
         ("id" = String, Path, description = "The source's id, or its percent-encoded URL"),
-        ("withdraw_files" = Option<bool>, Query,
-            description = "Also withdraw missing datasets that have uploaded files; their files \
-            move to the trash"),
+        WithdrawFilesParameter,
     ),
-    responses((status = 200, body = SourceReport, description = "The outcome of the run"), Problems)
+    responses((status = 200, body = SourceReport, description = "The outcome of the run"))
 )]
 pub(crate) async fn accept(
     State(app): State<App>,

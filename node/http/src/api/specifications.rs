@@ -11,8 +11,7 @@ use dela_core::publish::in_language;
 use dela_core::publish::specifications::SpecificationDraft;
 use dela_core::query::{DatasetName, IndexError};
 use dela_protocol::api::{
-    Finding, Problem, PublishReport, Severity, SpecificationColumn, SpecificationList,
-    SpecificationView,
+    Finding, PublishReport, Severity, SpecificationColumn, SpecificationList, SpecificationView,
 };
 use dela_protocol::id::EntityId;
 use dela_tables::specification::{Definition, Term};
@@ -25,8 +24,9 @@ use utoipa_axum::routes;
 
 use super::publish;
 use crate::app::App;
-use crate::error::{ApiError, HINT_API, Kind, Problems};
+use crate::error::{ApiError, HINT_API, Kind};
 use crate::middleware::auth::About;
+use crate::request::openapi::{LanguageParameter, SpecificationPath};
 use crate::request::table::Question;
 use crate::request::{
     Parameters, Segment, blocking, blocking_large, language_of, sent, to_the_end,
@@ -199,7 +199,7 @@ fn finding(warning: &Warning, subject: &str, language: Language) -> Finding {
             description = "The maximum number of specifications to return (default: 100)"),
         ("after" = Option<String>, Query, description = "The `next` value of the previous page"),
     ),
-    responses((status = 200, body = SpecificationList, description = "A page"), Problems)
+    responses((status = 200, body = SpecificationList, description = "A page"))
 )]
 async fn list_specifications(
     State(app): State<App>,
@@ -241,15 +241,11 @@ async fn list_specifications(
     operation_id = "add_specification",
     tag = "specifications",
     security(("token" = ["publish"])),
-    params(
-        ("language" = Option<String>, Query, description = "The language of warnings: sv or en"),
-    ),
+    params(LanguageParameter),
     request_body(content = NewSpecification, description = "The specification"),
     responses(
         (status = 200, body = SpecificationView, description = "The specification was published"),
-        (status = 422, body = Problem, content_type = "application/problem+json",
-            description = "A field, the schema or an alias file is invalid"),
-        Problems
+        (status = 422, description = "A field, the schema or an alias file is invalid"),
     )
 )]
 async fn add_specification(
@@ -272,16 +268,10 @@ async fn add_specification(
     path = "/api/v1/specifications/{id}",
     operation_id = "specification",
     tag = "specifications",
-    params(
-        ("id" = String, Path,
-            description = "The specification's id, the first 8 or more digits of its id, or an IRI \
-            that only it claims, percent-encoded"),
-    ),
+    params(SpecificationPath),
     responses(
         (status = 200, body = SpecificationView, description = "The specification"),
-        (status = 410, body = Problem, content_type = "application/problem+json",
-            description = "The specification was withdrawn"),
-        Problems
+        (status = 410, description = "The specification was withdrawn"),
     )
 )]
 async fn get_specification(
@@ -303,15 +293,12 @@ async fn get_specification(
     tag = "specifications",
     security(("token" = ["publish"])),
     params(
-        ("id" = String, Path,
-            description = "The specification's id, the first 8 or more digits of its id, or an IRI \
-            that only it claims, percent-encoded"),
+        SpecificationPath,
         ("reason" = Option<String>, Query,
             description = "The reason, which is shown to anyone who requests the specification"),
     ),
     responses(
         (status = 200, body = PublishReport, description = "The specification was withdrawn"),
-        Problems
     )
 )]
 async fn withdraw_specification(
@@ -333,12 +320,8 @@ async fn withdraw_specification(
     path = "/api/v1/specifications/{id}/schema.json",
     operation_id = "specification_schema",
     tag = "specifications",
-    params(
-        ("id" = String, Path,
-            description = "The specification's id, the first 8 or more digits of its id, or an IRI \
-            that only it claims, percent-encoded"),
-    ),
-    responses((status = 200, body = Object, description = "The Table Schema"), Problems)
+    params(SpecificationPath),
+    responses((status = 200, body = Object, description = "The Table Schema"))
 )]
 async fn specification_schema(
     State(app): State<App>,
@@ -370,19 +353,11 @@ async fn specification_schema(
     path = "/api/v1/specifications/{id}/template.xlsx",
     operation_id = "specification_template",
     tag = "specifications",
-    params(
-        ("id" = String, Path,
-            description = "The specification's id, the first 8 or more digits of its id, or an IRI \
-            that only it claims, percent-encoded"),
-        ("language" = Option<String>, Query,
-            description = "The language of the explanations: sv or en (default: from \
-            Accept-Language, otherwise English)"),
-    ),
+    params(SpecificationPath, LanguageParameter),
     responses(
         (status = 200, body = Vec<u8>,
             content_type = "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet",
             description = "The workbook"),
-        Problems
     )
 )]
 async fn specification_template(

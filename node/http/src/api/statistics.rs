@@ -19,8 +19,9 @@ use dela_protocol::id::AgencyId;
 
 use super::usage;
 use crate::app::App;
-use crate::error::{ApiError, Kind, Problems};
+use crate::error::{ApiError, Kind};
 use crate::request::lists::INSIGHT_SORTS;
+use crate::request::openapi::{AgencyParameter, LanguageParameter};
 use crate::request::{Parameters, Segment, blocking, language_of, shown};
 use crate::response::csv;
 use crate::response::csv::Table;
@@ -40,15 +41,8 @@ const LIMIT: usize = 100;
     path = "/api/v1/insight",
     operation_id = "insight",
     tag = "insight",
-    params(
-        ("agency" = Option<String>, Query,
-            description = "Only this agency: its id, or the first 8 or more digits (default: all \
-            agencies)"),
-        ("language" = Option<String>, Query,
-            description = "The language of labels: sv or en (default: from Accept-Language, \
-            otherwise English)"),
-    ),
-    responses((status = 200, body = InsightReport, description = "The statistics"), Problems)
+    params(AgencyParameter, LanguageParameter),
+    responses((status = 200, body = InsightReport, description = "The statistics"))
 )]
 pub(crate) async fn insight(
     State(app): State<App>,
@@ -82,7 +76,6 @@ pub(crate) async fn insight(
     responses(
         (status = 200, body = AgencyInsightList,
             description = "A page of agencies with their statistics"),
-        Problems
     )
 )]
 pub(crate) async fn agencies(

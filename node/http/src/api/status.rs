@@ -5,7 +5,7 @@ use axum::extract::State;
 use dela_protocol::api::Status;
 
 use crate::app::App;
-use crate::error::{ApiError, Problems};
+use crate::error::ApiError;
 use crate::request::{Parameters, blocking};
 
 /// Get the node's status
@@ -17,7 +17,7 @@ use crate::request::{Parameters, blocking};
     path = "/api/v1/status",
     operation_id = "status",
     tag = "node",
-    responses((status = 200, body = Status, description = "The node's status"), Problems)
+    responses((status = 200, body = Status, description = "The node's status"))
 )]
 pub(crate) async fn status(
     State(app): State<App>,

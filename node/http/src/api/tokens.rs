@@ -8,8 +8,8 @@ use dela_catalogue::language::Language;
 use dela_core::identity::actor::Actor;
 use dela_os::clock::now;
 use dela_protocol::api::{
-    Deed, Extended, MadeToken, NamedToken, NewToken, Problem, SessionList, TokenFile, TokenList,
-    Trace, UserAccess,
+    Deed, Extended, MadeToken, NamedToken, NewToken, SessionList, TokenFile, TokenList, Trace,
+    UserAccess,
 };
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -19,7 +19,7 @@ use utoipa_axum::routes;
 use crate::access::ClientAddress;
 use crate::access::audit_sentence::sentence;
 use crate::app::App;
-use crate::error::{ApiError, Kind, Problems};
+use crate::error::{ApiError, Kind};
 use crate::middleware::audit::read_log;
 use crate::middleware::auth::{About, is_local};
 use crate::middleware::signed_in::{end_access, users};
@@ -80,7 +80,7 @@ pub(crate) fn api() -> OpenApiRouter<App> {
     path = "/api/v1/token-file",
     operation_id = "token_file",
     tag = "node",
-    responses((status = 200, body = TokenFile, description = "The path"), Problems)
+    responses((status = 200, body = TokenFile, description = "The path"))
 )]
 pub(crate) async fn token_file(
     State(app): State<App>,
@@ -108,7 +108,7 @@ pub(crate) async fn token_file(
     operation_id = "list_tokens",
     tag = "node",
     security(("token" = ["govern"])),
-    responses((status = 200, body = TokenList, description = "The tokens"), Problems)
+    responses((status = 200, body = TokenList, description = "The tokens"))
 )]
 pub(crate) async fn list(
     State(app): State<App>,
@@ -135,9 +135,7 @@ pub(crate) async fn list(
     request_body(content = NewToken, description = "The token's name, role and expiry date"),
     responses(
         (status = 201, body = MadeToken, description = "The new token, with its secret"),
-        (status = 409, body = Problem, content_type = "application/problem+json",
-            description = "A token with that name already exists"),
-        Problems
+        (status = 409, description = "A token with that name already exists"),
     )
 )]
 pub(crate) async fn add(
@@ -164,7 +162,7 @@ pub(crate) async fn add(
     tag = "node",
     security(("token" = ["govern"])),
     params(("name" = String, Path, description = "The name of the token")),
-    responses((status = 200, body = NamedToken, description = "The revoked token"), Problems)
+    responses((status = 200, body = NamedToken, description = "The revoked token"))
 )]
 pub(crate) async fn revoke(
     State(app): State<App>,
@@ -189,9 +187,7 @@ pub(crate) async fn revoke(
         description = "Return only this user: an id, or a name that fits only one user")),
     responses(
         (status = 200, body = SessionList, description = "The users"),
-        (status = 409, body = Problem, content_type = "application/problem+json",
-            description = "Several users have that name"),
-        Problems
+        (status = 409, description = "Several users have that name"),
     )
 )]
 pub(crate) async fn sessions(
@@ -222,9 +218,7 @@ pub(crate) async fn sessions(
     params(("user" = String, Query, description = "An id, or a name that fits only one user")),
     responses(
         (status = 200, body = UserAccess, description = "The ended sessions and revoked tokens"),
-        (status = 409, body = Problem, content_type = "application/problem+json",
-            description = "Several users have that name"),
-        Problems
+        (status = 409, description = "Several users have that name"),
     )
 )]
 pub(crate) async fn end_sessions(
@@ -256,7 +250,7 @@ pub(crate) async fn end_sessions(
             description = "The number of entries to return, at most 100"),
         ("after" = Option<u64>, Query, description = "The `next` value of the previous page"),
     ),
-    responses((status = 200, body = Trace, description = "A page of audit entries"), Problems)
+    responses((status = 200, body = Trace, description = "A page of audit entries"))
 )]
 pub(crate) async fn trace(
     State(app): State<App>,

@@ -8,12 +8,13 @@ use axum::http::HeaderMap;
 use axum::response::Response;
 use dela_core::publish::{RecoverRequest, UploadReport};
 use dela_core::query::DatasetName;
-use dela_protocol::api::{EditionReport, Problem, TrashList};
+use dela_protocol::api::{EditionReport, TrashList};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use crate::app::App;
-use crate::error::{ApiError, Problems};
+use crate::error::ApiError;
+use crate::request::openapi::LanguageParameter;
 use crate::request::{Parameters, Segment, blocking, language_of, to_the_end};
 
 pub(crate) fn routes() -> OpenApiRouter<App> {
@@ -33,7 +34,7 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
     operation_id = "list_trash",
     tag = "publishing",
     security(("token" = ["publish"])),
-    responses((status = 200, body = TrashList, description = "The files in the trash"), Problems)
+    responses((status = 200, body = TrashList, description = "The files in the trash"))
 )]
 async fn list_trash(
     State(app): State<App>,
@@ -52,7 +53,7 @@ async fn list_trash(
     operation_id = "empty_trash",
     tag = "publishing",
     security(("token" = ["publish"])),
-    responses((status = 200, body = TrashList, description = "The deleted files"), Problems)
+    responses((status = 200, body = TrashList, description = "The deleted files"))
 )]
 async fn empty_trash(
     State(app): State<App>,
@@ -78,7 +79,6 @@ async fn empty_trash(
     responses(
         (status = 200, body = Vec<u8>, content_type = "application/octet-stream",
             description = "The file"),
-        Problems
     )
 )]
 async fn download_trashed_file(
@@ -104,7 +104,7 @@ async fn download_trashed_file(
         ("id" = String, Path,
             description = "The file's id in the trash, its name, or the hash of an edition"),
     ),
-    responses((status = 200, body = TrashList, description = "The deleted file"), Problems)
+    responses((status = 200, body = TrashList, description = "The deleted file"))
 )]
 async fn delete_trashed_file(
     State(app): State<App>,
@@ -133,15 +133,13 @@ async fn delete_trashed_file(
         ("name" = Option<String>, Query,
             description = "Share the file under this name instead of its original one"),
         ("anyway" = Option<bool>, Query, description = "Share the file despite privacy findings"),
-        ("language" = Option<String>, Query,
-            description = "The language of findings and warnings: sv or en"),
+        LanguageParameter,
     ),
     responses(
         (status = 200, body = EditionReport, description = "The restored file's edition"),
-        (status = 422, body = Problem, content_type = "application/problem+json",
+        (status = 422,
             description = "The file has privacy findings, its dataset is not public, or its origin \
             is unknown"),
-        Problems
     )
 )]
 async fn restore_trashed_file(

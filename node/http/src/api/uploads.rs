@@ -15,7 +15,7 @@ use dela_protocol::id::FileId;
 use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
 
 use crate::app::App;
-use crate::error::{ApiError, Kind, Problems};
+use crate::error::{ApiError, Kind};
 use crate::request::upload::{number, pour};
 use crate::request::{Parameters, Segment, blocking, media_type};
 
@@ -79,7 +79,6 @@ fn has_misplaced_override(request: &Request) -> bool {
         (status = 201,
             description = "`Location` is the upload's URL, and `Upload-Offset` is the number of \
             bytes received"),
-        Problems
     )
 )]
 pub(crate) async fn begin(
@@ -127,7 +126,6 @@ pub(crate) async fn begin(
         (status = 200,
             description = "`Upload-Offset` is the number of bytes received, and `Upload-Metadata` \
             is the metadata that the upload was started with"),
-        Problems
     )
 )]
 pub(crate) async fn offset(
@@ -165,7 +163,6 @@ pub(crate) async fn offset(
         description = "The next bytes of the file"),
     responses(
         (status = 204, description = "`Upload-Offset` is the number of bytes received so far"),
-        Problems
     )
 )]
 pub(crate) async fn append_upload(
@@ -209,7 +206,7 @@ pub(crate) async fn append_upload(
     tag = "publishing",
     security(("token" = ["publish"])),
     params(("upload" = String, Path, description = "The upload's id, from the `Location` header")),
-    responses((status = 204, description = "The upload was deleted"), Problems)
+    responses((status = 204, description = "The upload was deleted"))
 )]
 pub(crate) async fn abort_upload(
     State(app): State<App>,
@@ -237,7 +234,6 @@ pub(crate) async fn abort_upload(
     responses(
         (status = 200, description = "The response to HEAD"),
         (status = 204, description = "The response to PATCH or DELETE"),
-        Problems
     )
 )]
 pub(crate) async fn override_method(

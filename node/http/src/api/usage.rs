@@ -8,7 +8,8 @@ use dela_os::clock::now;
 use dela_protocol::api::{CountReport, DayList, SoughtList};
 
 use crate::app::App;
-use crate::error::{ApiError, Problems};
+use crate::error::ApiError;
+use crate::request::openapi::AgencyParameter;
 use crate::request::{Parameters, blocking};
 
 /// The maximum and the default number of listed datasets.
@@ -27,16 +28,14 @@ const LIMIT: usize = 20;
     operation_id = "counts",
     tag = "insight",
     params(
-        ("agency" = Option<String>, Query,
-            description = "Only this agency: its id, or the first 8 or more digits (default: all \
-            agencies)"),
+        AgencyParameter,
         ("dataset" = Option<String>, Query,
             description = "Only this dataset: its id, the first 8 or more digits of its id, or its \
             IRI"),
         ("limit" = Option<u64>, Query, minimum = 1, maximum = 1000,
             description = "The maximum number of datasets to list (default: 20)"),
     ),
-    responses((status = 200, body = CountReport, description = "The usage counts"), Problems)
+    responses((status = 200, body = CountReport, description = "The usage counts"))
 )]
 pub(crate) async fn counts(
     State(app): State<App>,
@@ -68,7 +67,7 @@ pub(crate) async fn counts(
     path = "/api/v1/counts/searches",
     operation_id = "searches",
     tag = "insight",
-    responses((status = 200, body = SoughtList, description = "The search terms"), Problems)
+    responses((status = 200, body = SoughtList, description = "The search terms"))
 )]
 pub(crate) async fn searches(
     State(app): State<App>,
@@ -87,7 +86,7 @@ pub(crate) async fn searches(
     path = "/api/v1/counts/days",
     operation_id = "days",
     tag = "insight",
-    responses((status = 200, body = DayList, description = "The counts for each day"), Problems)
+    responses((status = 200, body = DayList, description = "The counts for each day"))
 )]
 pub(crate) async fn days(
     State(app): State<App>,

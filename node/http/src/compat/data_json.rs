@@ -5,12 +5,13 @@ use axum::response::Response;
 use dela_catalogue::export;
 
 use crate::app::App;
-use crate::error::{ApiError, Problems};
+use crate::error::ApiError;
 use crate::limits::RequestContext;
 use crate::public_url::PublicAddress;
 use crate::rdf::{distributions, version_of};
 use crate::request::{Parameters, blocking_large};
 use crate::response::conditional::Preconditions;
+use crate::response::openapi::NotModified;
 
 /// Export this agency's datasets as DCAT-US 1.1
 ///
@@ -24,9 +25,7 @@ use crate::response::conditional::Preconditions;
     responses(
         (status = 200, body = Object,
             description = "The catalogue, in the Project Open Data schema"),
-        (status = 304,
-            description = "Not modified, according to `If-None-Match` or `If-Modified-Since`"),
-        Problems
+        NotModified,
     )
 )]
 pub(crate) async fn data_json(

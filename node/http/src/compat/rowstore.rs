@@ -24,7 +24,7 @@ use serde_json::{Value, json};
 
 use super::ckan::{called_back, is_callback};
 use crate::app::App;
-use crate::error::{ApiError, Kind, Problems};
+use crate::error::{ApiError, Kind};
 use crate::public_url::PublicAddress;
 use crate::request::table::Question;
 use crate::request::{Segment, Segments, blocking, blocking_query, shown};
@@ -176,7 +176,6 @@ fn names(table: &Table) -> Vec<String> {
             description = "The rows in `results`, and the total number of matches in \
             `resultCount`"),
         (status = 303, description = "For browsers, a redirect to the table's page"),
-        Problems
     )
 )]
 pub(crate) async fn rows(
@@ -214,7 +213,6 @@ pub(crate) async fn rows(
         (status = 200, body = Object,
             description = "The rows, the columns, the aliases or the Swagger document"),
         (status = 303, description = "A redirect to the table's page"),
-        Problems
     )
 )]
 pub(crate) async fn form(

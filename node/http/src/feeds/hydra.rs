@@ -22,13 +22,15 @@ use dela_protocol::description::Object;
 use dela_protocol::id::EntityId;
 
 use crate::app::App;
-use crate::error::{ApiError, Problems};
+use crate::error::ApiError;
 use crate::public_url::PublicAddress;
 use crate::rdf;
 use crate::rdf::distributions::add_files;
 use crate::request::lists::{FilterParameters, filters};
+use crate::request::openapi::ProfileParameter;
 use crate::request::{Parameters, blocking_large, moment};
 use crate::response::conditional::{Preconditions, Version};
+use crate::response::openapi::{NotModified, RdfCatalogue};
 use crate::url::query_of;
 
 /// The default number of entries on a page, as in CKAN.
@@ -65,9 +67,7 @@ const PLACES: [[&str; 2]; 4] = [
         ("modified_since" = Option<String>, Query,
             description = "Only entries that changed on this node at or after this date or time \
             (UTC unless it has an offset)"),
-        ("profile" = Option<String>, Query,
-            description = "The application profile: dcat-ap-se (as published, the default) or \
-            dcat-ap"),
+        ProfileParameter,
         ("limit" = Option<u64>, Query, minimum = 1, maximum = 500,
             description = "The number of entries per page (default: 100)"),
         ("page" = Option<u64>, Query, minimum = 1, description = "The page number"),
@@ -75,16 +75,7 @@ const PLACES: [[&str; 2]; 4] = [
             description = "The cursor from the link to this page. If it is set, `page` is only a \
             label"),
     ),
-    responses(
-        (status = 200, description = "A page of the index", content(
-            (String = "application/rdf+xml"), (String = "text/turtle"),
-            (Object = "application/ld+json"), (String = "application/n-triples"),
-            (String = "application/n-quads"), (String = "application/trig")
-        )),
-        (status = 304,
-            description = "Not modified, according to `If-None-Match` or `If-Modified-Since`"),
-        Problems
-    )
+    responses(RdfCatalogue, NotModified)
 )]
 pub(crate) async fn pages(
     State(app): State<App>,

@@ -24,11 +24,12 @@ use dela_protocol::id::EntityId;
 use dela_protocol::time::Timestamp;
 
 use crate::app::App;
-use crate::error::{ApiError, Kind, Problems};
+use crate::error::{ApiError, Kind};
 use crate::public_url::PublicAddress;
 use crate::rdf::{media_type, negotiate_among};
 use crate::request::{Parameters, Segment, blocking_large, shown};
 use crate::response::conditional::{Preconditions, Version};
+use crate::response::openapi::NotModified;
 
 /// The number of changes on a page: about 300 KB of typical descriptions.
 const PAGE_CHANGES: u64 = 100;
@@ -56,9 +57,7 @@ const SHAPE: &str = "https://semiceu.github.io/LDES-DCAT-AP-feeds/shape.ttl#Acti
     responses(
         (status = 200, body = String, content_type = "application/trig",
             description = "The root of the feed"),
-        (status = 304,
-            description = "Not modified, according to `If-None-Match` or `If-Modified-Since`"),
-        Problems
+        NotModified,
     )
 )]
 pub(crate) async fn root(

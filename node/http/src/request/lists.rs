@@ -138,7 +138,7 @@ pub(crate) struct FilterParameters {
     /// Filter by EU language code of the data, such as SWE (repeatable)
     #[param(required = false)]
     language: Vec<String>,
-    /// Filter by metadata quality (repeatable)
+    /// Filter by metadata quality: excellent, good, sufficient or bad (repeatable)
     #[param(required = false)]
     quality: Vec<String>,
 }

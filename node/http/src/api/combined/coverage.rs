@@ -13,8 +13,9 @@ use utoipa::ToSchema;
 
 use super::describe;
 use crate::app::App;
-use crate::error::{ApiError, Problems};
+use crate::error::ApiError;
 use crate::public_url::PublicAddress;
+use crate::request::openapi::SpecificationPath;
 use crate::request::{Parameters, Segment, blocking_query};
 
 /// The sources of a combined table.
@@ -128,12 +129,8 @@ impl Coverage {
     path = "/api/v1/specifications/{id}/coverage",
     operation_id = "combined_coverage",
     tag = "specifications",
-    params(
-        ("id" = String, Path,
-            description = "The specification's id, the first 8 or more digits of its id, or its \
-            IRI"),
-    ),
-    responses((status = 200, body = Coverage, description = "The coverage"), Problems)
+    params(SpecificationPath),
+    responses((status = 200, body = Coverage, description = "The coverage"))
 )]
 pub(crate) async fn coverage(
     State(app): State<App>,
