@@ -10,12 +10,13 @@ use core::time::Duration;
 use std::collections::BTreeMap;
 use std::io;
 use std::net::SocketAddr;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use axum::Router;
 use axum::extract::connect_info::Connected;
 use axum::serve::{IncomingStream, Listener};
+use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::{Instant, Sleep};
@@ -184,10 +185,6 @@ struct Open {
 
 type Shared = Arc<Mutex<Open>>;
 
-fn locked(open: &Shared) -> MutexGuard<'_, Open> {
-    open.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 impl Open {
     /// Registers a connection and returns its number. At a limit, an idle connection is closed
     /// first; if there is none, this returns `None`.
@@ -236,7 +233,7 @@ impl Listener for Bounded {
                 accepted = Listener::accept(&mut self.listener) => accepted,
             };
             let doing = Arc::new(Activity::new(Client::at(address.ip())));
-            let Some(number) = locked(&self.open).add(&doing) else {
+            let Some(number) = self.open.lock().add(&doing) else {
                 tracing::debug!(%address, "rejected a connection: all open connections are busy");
                 continue;
             };
@@ -274,7 +271,7 @@ struct Connection {
 
 impl Drop for Connection {
     fn drop(&mut self) {
-        locked(&self.open).connections.remove(&self.number);
+        self.open.lock().connections.remove(&self.number);
     }
 }
 

@@ -22,6 +22,7 @@ use dela_core::query::IndexError;
 use dela_core::sandbox::NOT_STARTED_HINT;
 use dela_protocol::api::{Finding, Problem, Severity};
 use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
+use tokio::task::JoinError;
 
 pub use self::cause::{Cause, ParameterFault, Situation};
 pub(crate) use self::tables::refused;
@@ -161,9 +162,7 @@ impl Kind {
             }
             _ => (Self::Internal, "an internal error occurred", HINT_LOG),
         };
-        let mut refusal = ApiError::new(kind, detail, hint);
-        refusal.problem.status = status.as_u16();
-        refusal
+        ApiError::new(kind, detail, hint).with_status(status)
     }
 }
 
@@ -226,6 +225,32 @@ impl ApiError {
         }
     }
 
+    /// Creates an error with status 400.
+    pub(crate) fn bad_request(detail: impl Into<String>, hint: impl Into<String>) -> Self {
+        Self::new(Kind::BadRequest, detail, hint)
+    }
+
+    /// Creates an error with status 503, which tells the client when to retry.
+    pub(crate) fn unavailable(detail: impl Into<String>, hint: impl Into<String>) -> Self {
+        Self::new(Kind::Unavailable, detail, hint)
+    }
+
+    /// Returns the error for a file that was deleted between its lookup and its use.
+    pub(crate) fn file_removed() -> Self {
+        Self::unavailable("the file was just removed from this node", "retry the request")
+    }
+
+    /// Overrides the status code of the problem type.
+    pub(crate) fn with_status(mut self, status: StatusCode) -> Self {
+        self.problem.status = status.as_u16();
+        self
+    }
+
+    fn with_findings(mut self, findings: Vec<Finding>) -> Self {
+        self.problem.findings = findings;
+        self
+    }
+
     /// Adds the specific cause, which the error page explains.
     #[must_use]
     pub fn because(mut self, cause: impl Into<Cause>) -> Self {
@@ -262,12 +287,9 @@ impl ApiError {
     /// Like [`Self::internal`], but includes the error's causes. Use it only for the node's
     /// operator, because they may reveal file paths.
     pub fn internal_for_operator(error: &dyn std::error::Error) -> Self {
-        let refusal = Self::internal(error);
-        Self::new(
-            Kind::Internal,
-            Causes(error).to_string(),
-            refusal.problem.hint.unwrap_or_default(),
-        )
+        let mut logged = Self::internal(error);
+        logged.problem.detail = Causes(error).to_string();
+        logged
     }
 
     /// Logs an internal error, and returns a response without its details.
@@ -313,66 +335,63 @@ impl IntoResponse for ApiError {
 /// The hint for requests that arrive while the index is being rebuilt.
 const HINT_REBUILDING: &str = "retry in a few seconds; GET /readyz reports when the node is ready";
 
+/// A task panicked or was cancelled.
+impl From<JoinError> for ApiError {
+    fn from(error: JoinError) -> Self {
+        Self::internal(&error)
+    }
+}
+
 impl From<IndexError> for ApiError {
     fn from(error: IndexError) -> Self {
         let detail = error.to_string();
-        let refusal = match &error {
-            IndexError::Rebuilding { .. } => Self::new(Kind::Unavailable, detail, HINT_REBUILDING),
-            IndexError::OutOfStep(_) => Self::new(Kind::Unavailable, detail, HINT_CLOCK),
-            IndexError::Recovering { .. } => Self::new(Kind::Recovering, detail, HINT_RECOVERING),
-            IndexError::NotFound(_) => Self::new(
+        let (kind, hint) = match &error {
+            IndexError::Rebuilding { .. } => (Kind::Unavailable, HINT_REBUILDING),
+            IndexError::OutOfStep(_) => (Kind::Unavailable, HINT_CLOCK),
+            IndexError::Recovering { .. } => (Kind::Recovering, HINT_RECOVERING),
+            IndexError::NotFound(_) => (
                 Kind::NotFound,
-                detail,
                 "search with GET /api/v1/datasets?q=, or look up an IRI with ?iri=",
             ),
-            IndexError::NoNote(_) => {
-                Self::new(Kind::NotFound, detail, "GET /api/v1/notes lists the notes")
-            }
+            IndexError::NoNote(_) => (Kind::NotFound, "GET /api/v1/notes lists the notes"),
             IndexError::NotHidden => {
-                Self::new(Kind::NotFound, detail, "GET /api/v1/hidden lists the hidden entries")
+                (Kind::NotFound, "GET /api/v1/hidden lists the hidden entries")
             }
-            IndexError::NotScored(_) => Self::new(
+            IndexError::NotScored(_) => (
                 Kind::NotFound,
-                detail,
                 "search with kind=dataset, or use GET /api/v1/quality for an agency's score",
             ),
             IndexError::NoAgency(_) => {
-                Self::new(Kind::NotFound, detail, "GET /api/v1/agencies lists the known agencies")
+                (Kind::NotFound, "GET /api/v1/agencies lists the known agencies")
             }
-            IndexError::Withdrawn { .. } => Self::new(Kind::Gone, detail, HINT_WITHDRAWN),
-            IndexError::Hidden { .. } => Self::new(Kind::Gone, detail, HINT_HIDDEN),
-            IndexError::Ambiguous { .. } => {
-                Self::new(Kind::Ambiguous, detail, "give more digits of the id")
-            }
-            IndexError::BadName(_) => Self::new(
+            IndexError::Withdrawn { .. } => (Kind::Gone, HINT_WITHDRAWN),
+            IndexError::Hidden { .. } => (Kind::Gone, HINT_HIDDEN),
+            IndexError::Ambiguous { .. } => (Kind::Ambiguous, "give more digits of the id"),
+            IndexError::BadName(_) => (
                 Kind::BadRequest,
-                detail,
                 "identify a dataset by its id (32 hexadecimal digits), the first 8 or more digits \
                  of its id, or its percent-encoded IRI",
             ),
-            IndexError::BadSearch(_) => {
-                Self::new(Kind::BadRequest, detail, "use fewer search terms")
-            }
-            IndexError::BadCursor => Self::new(
+            IndexError::BadSearch(_) => (Kind::BadRequest, "use fewer search terms"),
+            IndexError::BadCursor => (
                 Kind::BadRequest,
-                detail,
                 "pass the `next` value of the previous page, and keep the other parameters \
                  unchanged",
             ),
-            IndexError::CursorTooOld { .. } | IndexError::CursorUnknown { .. } => Self::new(
+            IndexError::CursorTooOld { .. } | IndexError::CursorUnknown { .. } => (
                 Kind::Gone,
-                detail,
                 "fetch the current state with GET /api/v1/datasets, then subscribe again without \
                  `after`",
             ),
             IndexError::Unproven(_) | IndexError::Incomplete(_) => {
-                Self::new(Kind::Unavailable, detail, "retry in a few seconds")
+                (Kind::Unavailable, "retry in a few seconds")
             }
             IndexError::Storage(_) | IndexError::Search(_) | IndexError::Unreadable { .. } => {
-                Self::internal(&error)
+                return Self::internal(&error);
             }
         };
-        Self { cause: Cause::from_index_error(error).map(Box::new), ..refusal }
+        let cause = Cause::from_index_error(error).map(Box::new);
+        Self { cause, ..Self::new(kind, detail, hint) }
     }
 }
 
@@ -395,14 +414,9 @@ impl From<PublishError> for ApiError {
                  (?allow_shrink=true)",
             ),
             PublishError::Faulty { findings, .. } => {
-                let mut refusal = Self::new(
-                    Kind::Faulty,
-                    detail,
-                    "nothing was changed; fix the errors in `findings` (POST /api/v1/check lists \
-                     them all), or repeat without `strict`",
-                );
-                refusal.problem.findings = findings;
-                refusal
+                let hint = "nothing was changed; fix the errors in `findings` (POST /api/v1/check lists \
+                     them all), or repeat without `strict`";
+                Self::new(Kind::Faulty, detail, hint).with_findings(findings)
             }
             PublishError::NotOne { .. } => Self::new(
                 Kind::BadContent,
@@ -415,15 +429,10 @@ impl From<PublishError> for ApiError {
                 "only the agency that published it can withdraw it, on its own node",
             ),
             PublishError::Sensitive { findings, language, .. } => {
-                let mut refusal = Self::new(
-                    Kind::Faulty,
-                    detail,
-                    "nothing was shared; review `findings`, and repeat with --force (?anyway=true) \
-                     to share the file regardless",
-                );
-                refusal.problem.findings =
-                    findings.iter().map(|one| sensitive(one, language)).collect();
-                refusal
+                let hint = "nothing was shared; review `findings`, and repeat with --force (?anyway=true) \
+                     to share the file regardless";
+                let findings = findings.iter().map(|one| sensitive(one, language)).collect();
+                Self::new(Kind::Faulty, detail, hint).with_findings(findings)
             }
             error @ (PublishError::FileName(_)
             | PublishError::NoFile(_)
@@ -466,9 +475,7 @@ impl From<CommitError> for ApiError {
                 (Kind::NotFound, hint.to_owned(), Vec::new())
             }
         };
-        let mut refusal = Self::new(kind, detail, hint);
-        refusal.problem.findings = findings;
-        refusal
+        Self::new(kind, detail, hint).with_findings(findings)
     }
 }
 

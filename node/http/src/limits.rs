@@ -11,14 +11,15 @@
 use core::net::IpAddr;
 use core::time::Duration;
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 
+use parking_lot::Mutex;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-use crate::error::{ApiError, Kind};
+use crate::error::ApiError;
 
 /// A client, as the limits identify it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Client {
     /// Any request with a valid token or session.
     Agency,
@@ -61,7 +62,7 @@ struct Registration {
 
 impl Drop for Registration {
     fn drop(&mut self) {
-        let mut clients = self.clients.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut clients = self.clients.lock();
         if clients.get(&self.client).is_some_and(|share| share.strong_count() == 0) {
             clients.remove(&self.client);
         }
@@ -97,7 +98,7 @@ impl ConcurrencyLimit {
     /// Returns a client's semaphore, and creates it if necessary.
     fn share(&self, client: Client) -> (Registration, Arc<Semaphore>) {
         let registration = Registration { clients: Arc::clone(&self.clients), client };
-        let mut clients = self.clients.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut clients = self.clients.lock();
         if let Some(share) = clients.get(&client).and_then(Weak::upgrade) {
             return (registration, share);
         }
@@ -219,23 +220,21 @@ pub(crate) async fn turn(
 ) -> Result<Option<Permit>, ApiError> {
     let Some(context) = RequestContext::here() else { return Ok(None) };
     let waiting = of(&context.limits).wait(context.client);
-    match tokio::time::timeout(TURN_WITHIN, waiting).await {
-        Ok(taken) => Ok(taken),
-        Err(_) => Err(busy("the node is busy with other requests")),
-    }
+    let permit = tokio::time::timeout(TURN_WITHIN, waiting).await;
+    permit.map_err(|_| busy("the node is busy with other requests"))
 }
 
 /// Waits until this client may start a large download.
 pub(crate) async fn wait_for_download() -> Result<Option<Permit>, ApiError> {
     turn(|all| &all.downloads).await.map_err(|_| {
         let hint = "retry when one has finished, and run at most three at a time";
-        ApiError::new(Kind::Unavailable, "too many large downloads are in progress", hint)
+        ApiError::unavailable("too many large downloads are in progress", hint)
     })
 }
 
 /// Returns the 503 error for an exhausted limit.
 pub fn busy(detail: &str) -> ApiError {
-    ApiError::new(Kind::Unavailable, detail, "retry in a few seconds, and request less at a time")
+    ApiError::unavailable(detail, "retry in a few seconds, and request less at a time")
 }
 
 /// The timeout for importing a request body. Parsing and signing a million records takes a few
@@ -286,8 +285,8 @@ mod tests {
         }
         let all = allowance.take(client("198.51.100.2"), 2);
         assert!(allowance.take(client("198.51.100.3"), 2).is_none());
-        assert_eq!(allowance.clients.lock().unwrap().len(), 2);
+        assert_eq!(allowance.clients.lock().len(), 2);
         drop((held, all));
-        assert!(allowance.clients.lock().unwrap().is_empty());
+        assert!(allowance.clients.lock().is_empty());
     }
 }

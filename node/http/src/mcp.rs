@@ -99,7 +99,7 @@ async fn explain(mut response: Response) -> Result<Response, ApiError> {
         let text = text.unwrap_or_else(|_| Bytes::from_static(b"a header is invalid"));
         let text = String::from_utf8_lossy(&text);
         let detail = text.trim_start_matches("Bad Request: ");
-        return Err(ApiError::new(Kind::BadRequest, detail, HINT_PROTOCOL));
+        return Err(ApiError::bad_request(detail, HINT_PROTOCOL));
     }
     Ok(response)
 }

@@ -96,8 +96,7 @@ pub(crate) fn format_named(name: &str) -> Result<Format, ApiError> {
         .or_else(|| Format::from_media_type(name))
         .or_else(|| Format::from_file_name(&format!("x.{name}")))
         .ok_or_else(|| {
-            ApiError::new(
-                Kind::BadRequest,
+            ApiError::bad_request(
                 format!("unknown value in format={}", shown(name)),
                 "expected one of turtle, rdf-xml, json-ld, n-triples, n-quads, trig",
             )

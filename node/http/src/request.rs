@@ -16,17 +16,18 @@ use core::str::FromStr;
 use core::time::Duration;
 
 use axum::body::{Body, Bytes};
-use axum::extract::{FromRequestParts, RawPathParams};
+use axum::extract::{FromRequest, FromRequestParts, RawPathParams, Request};
 use axum::http::header::{ACCEPT_LANGUAGE, CONTENT_LENGTH};
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, StatusCode};
 use dela_catalogue::language::Language;
 use dela_protocol::time::Timestamp;
 use futures::StreamExt as _;
+use serde::de::DeserializeOwned;
 
 pub use crate::error::shown;
 use crate::error::{ApiError, Cause, HINT_API, HINT_SPLIT, Kind, ParameterFault, Situation};
-use crate::limits::{JSON_BYTES_MAX, Permit, busy, turn};
+use crate::limits::{ConcurrencyLimit, JSON_BYTES_MAX, Limits, busy, turn};
 
 /// The maximum number of query parameters. Selecting every value of a facet takes about a hundred.
 const PARAMETERS_MAX: usize = 256;
@@ -37,29 +38,61 @@ const PARAMETERS_MAX: usize = 256;
 pub struct Parameters {
     given: Vec<(String, String)>,
     known: Vec<&'static str>,
+    /// The language that `Accept-Language` prefers.
+    accepted_language: Option<Language>,
 }
 
 impl<S: Sync> FromRequestParts<S> for Parameters {
     type Rejection = ApiError;
 
     async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, ApiError> {
-        Self::read(parts.uri.query().unwrap_or_default())
+        Self::of(parts)
+    }
+}
+
+/// An extractor for a path without query parameters, which rejects a request that has any.
+#[derive(Debug)]
+pub(crate) struct NoParameters;
+
+impl<S: Sync> FromRequestParts<S> for NoParameters {
+    type Rejection = ApiError;
+
+    async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, ApiError> {
+        Parameters::of(parts)?.finish().map(|()| Self)
+    }
+}
+
+/// An extractor for the JSON body of a path without query parameters.
+#[derive(Debug)]
+pub(crate) struct JsonBody<T>(pub(crate) T);
+
+impl<S: Sync, T: DeserializeOwned> FromRequest<S> for JsonBody<T> {
+    type Rejection = ApiError;
+
+    async fn from_request(request: Request, _: &S) -> Result<Self, ApiError> {
+        let (parts, body) = request.into_parts();
+        sent(Parameters::of(&parts)?, &parts.headers, body).await.map(Self)
     }
 }
 
 impl Parameters {
+    fn of(parts: &Parts) -> Result<Self, ApiError> {
+        let parameters = Self::read(parts.uri.query().unwrap_or_default())?;
+        Ok(Self { accepted_language: accepted_language(&parts.headers), ..parameters })
+    }
+
     /// Decodes a query string.
     pub fn read(query: &str) -> Result<Self, ApiError> {
         let pairs = form_urlencoded::parse(query.as_bytes());
         let given: Vec<_> =
             pairs.take(PARAMETERS_MAX + 1).map(|(k, v)| (k.into_owned(), v.into_owned())).collect();
         if given.len() > PARAMETERS_MAX {
-            return Err(bad(
+            return Err(ApiError::bad_request(
                 format!("the query has more than {PARAMETERS_MAX} parameters"),
                 HINT_API,
             ));
         }
-        Ok(Self { given, known: Vec::new() })
+        Ok(Self { given, ..Self::default() })
     }
 
     /// Returns all values of a parameter that can be repeated.
@@ -75,7 +108,10 @@ impl Parameters {
     pub fn one(&mut self, name: &'static str) -> Result<Option<String>, ApiError> {
         let mut values = self.many(name);
         if values.len() > 1 {
-            let error = bad(format!("{name} is given {} times", values.len()), "give it once");
+            let error = ApiError::bad_request(
+                format!("{name} is given {} times", values.len()),
+                "give it once",
+            );
             return Err(error.because(parameter(name, ParameterFault::Repeated)));
         }
         Ok(values.pop())
@@ -88,8 +124,11 @@ impl Parameters {
     {
         let Some(text) = self.one(name)? else { return Ok(None) };
         text.parse().map(Some).map_err(|_| {
-            bad(format!("invalid value in {name}={}", shown(&text)), format!("expected {expected}"))
-                .because(parameter(name, ParameterFault::Invalid))
+            ApiError::bad_request(
+                format!("invalid value in {name}={}", shown(&text)),
+                format!("expected {expected}"),
+            )
+            .because(parameter(name, ParameterFault::Invalid))
         })
     }
 
@@ -110,7 +149,7 @@ impl Parameters {
         let limit = self.parsed("limit", &expected).map_err(|error| error.because(cause()))?;
         let limit: usize = limit.unwrap_or(default);
         if limit == 0 || limit > most {
-            return Err(bad(
+            return Err(ApiError::bad_request(
                 format!("limit={limit} is out of range"),
                 format!("expected {expected}"),
             )
@@ -128,6 +167,14 @@ impl Parameters {
         Ok(self.parsed(name, "true or false")?.unwrap_or(false))
     }
 
+    /// Returns the language for messages: the `language` parameter, or else `Accept-Language`, or
+    /// else English.
+    pub(crate) fn language(&mut self) -> Result<Language, ApiError> {
+        let languages = [Language::Swedish, Language::English].map(|known| (known.tag(), known));
+        let named = self.word("language", &languages)?;
+        Ok(named.or(self.accepted_language).unwrap_or(Language::English))
+    }
+
     /// Rejects any parameter that the handler has not taken.
     pub fn finish(self) -> Result<(), ApiError> {
         // HTML forms submit empty fields, which count as absent.
@@ -139,7 +186,7 @@ impl Parameters {
         } else {
             format!("this path accepts {}", self.known.join(", "))
         };
-        Err(bad(format!("{} is not a parameter of this path", shown(name)), hint)
+        Err(ApiError::bad_request(format!("{} is not a parameter of this path", shown(name)), hint)
             .because(parameter(name, ParameterFault::Unknown)))
     }
 }
@@ -148,7 +195,7 @@ impl Parameters {
 pub fn word<T: Copy>(name: &str, text: &str, words: &[(&str, T)]) -> Result<T, ApiError> {
     words.iter().find(|(word, _)| *word == text).map(|(_, value)| *value).ok_or_else(|| {
         let words: Vec<_> = words.iter().map(|(word, _)| (*word).to_owned()).collect();
-        bad(
+        ApiError::bad_request(
             format!("unknown value in {name}={}", shown(text)),
             format!("expected one of {}", words.join(", ")),
         )
@@ -169,7 +216,7 @@ pub fn moment(name: &str, text: &str) -> Result<Timestamp, ApiError> {
         format!("{}Z", text.replace(' ', "T")),
     ];
     ways.iter().find_map(|way| Timestamp::parse_rfc3339(way)).ok_or_else(|| {
-        bad(
+        ApiError::bad_request(
             format!("invalid value in {name}={}", shown(text)),
             "expected a date or time, such as 2026-01-31 or 2026-01-31T08:00:00Z",
         )
@@ -177,20 +224,9 @@ pub fn moment(name: &str, text: &str) -> Result<Timestamp, ApiError> {
     })
 }
 
-/// Returns the language for messages: the `language` parameter, or else `Accept-Language`, or else
-/// English.
-pub(crate) fn language_of(
-    parameters: &mut Parameters,
-    headers: &HeaderMap,
-) -> Result<Language, ApiError> {
-    let languages = [Language::Swedish, Language::English].map(|known| (known.tag(), known));
-    let asked = parameters.word("language", &languages)?;
-    let header = || headers.get(ACCEPT_LANGUAGE)?.to_str().ok();
-    Ok(asked.or_else(|| Language::accepted(header()?)).unwrap_or(Language::English))
-}
-
-fn bad(detail: impl Into<String>, hint: impl Into<String>) -> ApiError {
-    ApiError::new(Kind::BadRequest, detail, hint)
+/// Returns the language that `Accept-Language` prefers, if it is a supported one.
+pub(crate) fn accepted_language(headers: &HeaderMap) -> Option<Language> {
+    Language::accepted(headers.get(ACCEPT_LANGUAGE)?.to_str().ok()?)
 }
 
 fn parameter(name: &str, fault: ParameterFault) -> Cause {
@@ -218,9 +254,12 @@ impl<S: Send + Sync> FromRequestParts<S> for Segments {
     type Rejection = ApiError;
 
     async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<Self, ApiError> {
-        let segments = RawPathParams::from_request_parts(parts, state)
-            .await
-            .map_err(|_| bad("the path is not UTF-8 when percent-decoded", "encode it as UTF-8"))?;
+        let segments = RawPathParams::from_request_parts(parts, state).await.map_err(|_| {
+            ApiError::bad_request(
+                "the path is not UTF-8 when percent-decoded",
+                "encode it as UTF-8",
+            )
+        })?;
         Ok(Self(segments.iter().map(|(_, value)| value.to_owned()).collect()))
     }
 }
@@ -235,7 +274,7 @@ pub fn media_type(headers: &HeaderMap) -> Option<&str> {
 pub async fn body(headers: &HeaderMap, body: Body, bytes_max: usize) -> Result<Bytes, ApiError> {
     let read = body_if_any(headers, body, bytes_max).await?;
     if read.is_empty() {
-        return Err(bad("the request body is empty", HINT_API));
+        return Err(ApiError::bad_request("the request body is empty", HINT_API));
     }
     Ok(read)
 }
@@ -284,16 +323,18 @@ pub(crate) fn not_taken(error: &(dyn std::error::Error + 'static)) -> ApiError {
         match error.downcast_ref::<SendError>() {
             Some(error @ SendError::NoRoom) => return busy(&error.to_string()),
             Some(error @ SendError::Slow) => {
-                return bad(error.to_string(), "send it again").because(Situation::Interrupted);
+                return ApiError::bad_request(error.to_string(), "send it again")
+                    .because(Situation::Interrupted);
             }
             Some(SendError::Broken(_)) | None => cause = error.source(),
         }
     }
-    bad("the request body is incomplete", "send it again").because(Situation::Interrupted)
+    ApiError::bad_request("the request body is incomplete", "send it again")
+        .because(Situation::Interrupted)
 }
 
 /// Rejects any remaining parameter, and parses the body as JSON.
-pub async fn sent<T: serde::de::DeserializeOwned>(
+pub async fn sent<T: DeserializeOwned>(
     parameters: Parameters,
     headers: &HeaderMap,
     stream: Body,
@@ -303,7 +344,7 @@ pub async fn sent<T: serde::de::DeserializeOwned>(
 }
 
 /// Like [`sent`], but returns the default value for an empty body.
-pub(crate) async fn sent_or_default<T: serde::de::DeserializeOwned + Default>(
+pub(crate) async fn sent_or_default<T: DeserializeOwned + Default>(
     parameters: Parameters,
     headers: &HeaderMap,
     stream: Body,
@@ -314,71 +355,46 @@ pub(crate) async fn sent_or_default<T: serde::de::DeserializeOwned + Default>(
 }
 
 /// Runs disk access or slow work on a blocking thread, within the client's `work` limit.
-pub async fn blocking<T, E>(
+pub async fn blocking<T: Send + 'static, E: Into<ApiError> + Send + 'static>(
     work: impl FnOnce() -> Result<T, E> + Send + 'static,
-) -> Result<T, ApiError>
-where
-    T: Send + 'static,
-    E: Into<ApiError> + Send + 'static,
-{
-    in_turn(turn(|all| &all.work).await?, work).await
+) -> Result<T, ApiError> {
+    run_blocking(|all| &all.work, work).await
 }
 
 /// Like [`blocking`], for work that may hold a whole catalogue in memory.
-pub async fn blocking_large<T, E>(
+pub async fn blocking_large<T: Send + 'static, E: Into<ApiError> + Send + 'static>(
     work: impl FnOnce() -> Result<T, E> + Send + 'static,
-) -> Result<T, ApiError>
-where
-    T: Send + 'static,
-    E: Into<ApiError> + Send + 'static,
-{
-    in_turn(turn(|all| &all.large).await?, work).await
+) -> Result<T, ApiError> {
+    run_blocking(|all| &all.large, work).await
 }
 
 /// Like [`blocking`], for a query of a stored table.
-pub async fn blocking_query<T, E>(
+pub async fn blocking_query<T: Send + 'static, E: Into<ApiError> + Send + 'static>(
     work: impl FnOnce() -> Result<T, E> + Send + 'static,
-) -> Result<T, ApiError>
-where
-    T: Send + 'static,
-    E: Into<ApiError> + Send + 'static,
-{
-    in_turn(turn(|all| &all.queries).await?, work).await
+) -> Result<T, ApiError> {
+    run_blocking(|all| &all.queries, work).await
 }
 
-async fn in_turn<T, E>(
-    turn: Option<Permit>,
+async fn run_blocking<T: Send + 'static, E: Into<ApiError> + Send + 'static>(
+    limit: fn(&Limits) -> &ConcurrencyLimit,
     work: impl FnOnce() -> Result<T, E> + Send + 'static,
-) -> Result<T, ApiError>
-where
-    T: Send + 'static,
-    E: Into<ApiError> + Send + 'static,
-{
+) -> Result<T, ApiError> {
+    let permit = turn(limit).await?;
     let done = tokio::task::spawn_blocking(move || {
         let done = work();
         // The permit is released on this thread, because the request's future is dropped if the
         // client disconnects.
-        drop(turn);
+        drop(permit);
         done
     });
-    match done.await {
-        Ok(done) => done.map_err(Into::into),
-        Err(error) => Err(ApiError::internal(&error)),
-    }
+    done.await?.map_err(Into::into)
 }
 
 /// Runs work on its own task, so that it completes even if the client disconnects.
-pub async fn to_the_end<T, E>(
+pub async fn to_the_end<T: Send + 'static, E: Into<ApiError> + Send + 'static>(
     work: impl Future<Output = Result<T, E>> + Send + 'static,
-) -> Result<T, ApiError>
-where
-    T: Send + 'static,
-    E: Into<ApiError> + Send + 'static,
-{
-    match tokio::spawn(work).await {
-        Ok(done) => done.map_err(Into::into),
-        Err(error) => Err(ApiError::internal(&error)),
-    }
+) -> Result<T, ApiError> {
+    tokio::spawn(work).await?.map_err(Into::into)
 }
 
 /// Runs work with a timeout, and returns status 408 if it expires.
@@ -398,7 +414,7 @@ impl From<Infallible> for ApiError {
 }
 
 /// Parses a JSON object. Invalid syntax gets status 400, and JSON of the wrong shape gets 422.
-pub fn json<T: serde::de::DeserializeOwned>(bytes: &[u8]) -> Result<T, ApiError> {
+pub fn json<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, ApiError> {
     // serde would also accept an array for a struct, and give its missing fields their defaults.
     let first = bytes.iter().find(|byte| !byte.is_ascii_whitespace());
     if first.is_some_and(|first| b"[\"0123456789-tfn".contains(first)) {

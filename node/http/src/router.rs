@@ -39,6 +39,10 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
 /// file at 4 Mbit/s and reading it.
 const RUN_TIMEOUT: Duration = source::READ_MAX.saturating_add(IMPORT_TIMEOUT);
 
+fn timeout(limit: Duration) -> TimeoutLayer {
+    TimeoutLayer::with_status_code(StatusCode::REQUEST_TIMEOUT, limit)
+}
+
 /// Returns the routes of the API, with their description.
 fn api_routes() -> OpenApiRouter<App> {
     let slow = OpenApiRouter::new()
@@ -53,7 +57,7 @@ fn api_routes() -> OpenApiRouter<App> {
         .merge(crate::api::held::routes())
         .merge(crate::api::specifications::routes())
         .merge(resumable_uploads())
-        .layer(TimeoutLayer::with_status_code(StatusCode::REQUEST_TIMEOUT, RUN_TIMEOUT));
+        .layer(timeout(RUN_TIMEOUT));
     let quick = OpenApiRouter::new()
         .routes(routes!(status::status))
         .routes(routes!(health::health))
@@ -106,7 +110,7 @@ fn api_routes() -> OpenApiRouter<App> {
         .routes(routes!(operations::healthz))
         .routes(routes!(operations::readyz))
         .routes(routes!(operations::metrics))
-        .layer(TimeoutLayer::with_status_code(StatusCode::REQUEST_TIMEOUT, REQUEST_TIMEOUT));
+        .layer(timeout(REQUEST_TIMEOUT));
     OpenApiRouter::with_openapi(openapi::frame()).merge(slow).merge(quick)
 }
 
@@ -174,11 +178,8 @@ pub fn router(app: App, web: WebUi) -> Router {
         .route("/sitemap/{part}", get(sitemap::part))
         .route("/insight/{table}", get(statistics::table))
         .merge(web.pages)
-        .layer(TimeoutLayer::with_status_code(StatusCode::REQUEST_TIMEOUT, REQUEST_TIMEOUT))
-        .merge(
-            web.slow_pages
-                .layer(TimeoutLayer::with_status_code(StatusCode::REQUEST_TIMEOUT, RUN_TIMEOUT)),
-        );
+        .layer(timeout(REQUEST_TIMEOUT))
+        .merge(web.slow_pages.layer(timeout(RUN_TIMEOUT)));
     let roles: auth::RoleLookup = description::requirement;
     let outside = ServiceBuilder::new()
         .layer(from_fn_with_state(app.clone(), request_log::trace))
@@ -195,7 +196,7 @@ pub fn router(app: App, web: WebUi) -> Router {
     let others = ckan::routes()
         .merge(atom::routes())
         .route(paths::MCP, post(mcp::post))
-        .layer(TimeoutLayer::with_status_code(StatusCode::REQUEST_TIMEOUT, REQUEST_TIMEOUT));
+        .layer(timeout(REQUEST_TIMEOUT));
     api.merge(page).merge(others).fallback(web.not_found).layer(outside).with_state(app)
 }
 

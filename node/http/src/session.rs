@@ -15,12 +15,15 @@ use core::fmt;
 use core::net::{IpAddr, Ipv6Addr};
 use core::time::Duration;
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use data_encoding::HEXLOWER;
 use dela_core::identity::tokens::TokenHolder;
 use dela_protocol::api::Role;
 use dela_protocol::time::Timestamp;
+use parking_lot::Mutex;
+
+use crate::limits::Client;
 
 /// The maximum number of sessions. An agency has a handful of publishers, some with two browsers.
 /// At the limit, a new session evicts the longest idle session of the user who has the most, and
@@ -170,7 +173,7 @@ impl<Workspace> Default for Sessions<Workspace> {
 #[derive(Debug)]
 struct State<Workspace> {
     open: BTreeMap<SessionKey, Session<Workspace>>,
-    wrong: BTreeMap<(Attempt, IpAddr), Wrong>,
+    wrong: BTreeMap<(Attempt, Client), Wrong>,
 }
 
 #[derive(Debug)]
@@ -199,10 +202,6 @@ struct Wrong {
 }
 
 impl<Workspace: Default> Sessions<Workspace> {
-    fn state(&self) -> MutexGuard<'_, State<Workspace>> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Starts a session, and returns the secret for its cookie.
     pub fn begin(
         &self,
@@ -210,7 +209,7 @@ impl<Workspace: Default> Sessions<Workspace> {
         now: Timestamp,
     ) -> Result<Secret, getrandom::Error> {
         let (secret, csrf_token) = (Secret::new()?, Secret::new()?);
-        let mut state = self.state();
+        let mut state = self.state.lock();
         state.forget_ended(now);
         if state.open.len() >= SESSIONS_MAX {
             let idlest = state.open.iter().min_by_key(|(_, session)| {
@@ -237,7 +236,7 @@ impl<Workspace: Default> Sessions<Workspace> {
     /// CSRF token and its credential.
     pub fn find(&self, secret: &str, now: Timestamp) -> Option<(SessionKey, Secret, Credential)> {
         let key = SessionKey::of(secret);
-        let mut state = self.state();
+        let mut state = self.state.lock();
         state.forget_ended(now);
         let session = state.open.get_mut(&key)?;
         session.used_at = session.used_at.max(now);
@@ -246,7 +245,7 @@ impl<Workspace: Default> Sessions<Workspace> {
 
     /// Returns all sessions, oldest first. The token of one may no longer be valid.
     pub fn list(&self, now: Timestamp) -> Vec<OpenSession> {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         state.forget_ended(now);
         let open = state.open.iter().map(|(key, session)| OpenSession {
             key: *key,
@@ -261,19 +260,19 @@ impl<Workspace: Default> Sessions<Workspace> {
 
     /// Returns whether a session is still open.
     pub fn is_open(&self, key: &SessionKey) -> bool {
-        self.state().open.contains_key(key)
+        self.state.lock().open.contains_key(key)
     }
 
     /// Continues a session with another credential.
     pub fn set_credential(&self, key: &SessionKey, credential: Credential) {
-        if let Some(session) = self.state().open.get_mut(key) {
+        if let Some(session) = self.state.lock().open.get_mut(key) {
             session.credential = credential;
         }
     }
 
     /// Ends a session.
     pub fn end(&self, key: &SessionKey) {
-        self.state().open.remove(key);
+        self.state.lock().open.remove(key);
     }
 
     /// Calls `look` with a session's workspace. Returns `None` if the session has ended.
@@ -282,12 +281,12 @@ impl<Workspace: Default> Sessions<Workspace> {
         key: &SessionKey,
         look: impl FnOnce(&mut Workspace) -> T,
     ) -> Option<T> {
-        self.state().open.get_mut(key).map(|session| look(&mut session.workspace))
+        self.state.lock().open.get_mut(key).map(|session| look(&mut session.workspace))
     }
 
     /// Calls `look` with every workspace, for example to enforce a limit on their total size.
     pub fn for_each_workspace(&self, mut look: impl FnMut(&mut Workspace)) {
-        for session in self.state().open.values_mut() {
+        for session in self.state.lock().open.values_mut() {
             look(&mut session.workspace);
         }
     }
@@ -300,17 +299,17 @@ impl<Workspace: Default> Sessions<Workspace> {
         client: Option<IpAddr>,
         now: Timestamp,
     ) -> Result<(), Duration> {
-        let state = self.state();
-        let Some(wrong) = state.wrong.get(&(attempt, network(client))) else { return Ok(()) };
+        let state = self.state.lock();
+        let Some(wrong) = state.wrong.get(&(attempt, client_at(client))) else { return Ok(()) };
         let wait = TRIES_WITHIN.saturating_sub(now.since(wrong.since));
         if wrong.tries < TRIES_MAX || wait.is_zero() { Ok(()) } else { Err(wait) }
     }
 
     /// Counts a failed sign-in.
     pub fn was_wrong(&self, attempt: Attempt, client: Option<IpAddr>, now: Timestamp) {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         state.wrong.retain(|_, wrong| now.since(wrong.since) < TRIES_WITHIN);
-        let client = (attempt, network(client));
+        let client = (attempt, client_at(client));
         if !state.wrong.contains_key(&client) && state.wrong.len() >= CLIENTS_MAX {
             let first = state.wrong.iter().min_by_key(|(_, wrong)| wrong.since);
             if let Some(first) = first.map(|(client, _)| *client) {
@@ -330,15 +329,9 @@ impl<Workspace> State<Workspace> {
     }
 }
 
-/// Returns the address that identifies a client, as [`Client::at`](crate::limits::Client::at) does.
-/// All clients with an unknown address count as one.
-fn network(client: Option<IpAddr>) -> IpAddr {
-    const NETWORK: u128 = !0 << 64;
-    match client.map(|address| address.to_canonical()) {
-        Some(IpAddr::V6(address)) => Ipv6Addr::from_bits(address.to_bits() & NETWORK).into(),
-        Some(address) => address,
-        None => Ipv6Addr::UNSPECIFIED.into(),
-    }
+/// Returns the client at an address. All clients whose address is unknown count as one.
+fn client_at(address: Option<IpAddr>) -> Client {
+    Client::at(address.unwrap_or(Ipv6Addr::UNSPECIFIED.into()))
 }
 
 #[cfg(test)]
@@ -438,6 +431,6 @@ mod tests {
             let client = core::net::Ipv4Addr::from_bits(number).into();
             sessions.was_wrong(Attempt::Token, Some(client), at(u64::from(number) / 10));
         }
-        assert!(sessions.state().wrong.len() <= CLIENTS_MAX);
+        assert!(sessions.state.lock().wrong.len() <= CLIENTS_MAX);
     }
 }

@@ -10,7 +10,7 @@ use crate::error::ApiError;
 use crate::rdf;
 use crate::request::lists::agency_request;
 use crate::request::openapi::ProfileParameter;
-use crate::request::{Parameters, Segment, blocking};
+use crate::request::{NoParameters, Parameters, Segment, blocking};
 use crate::response::conditional::Preconditions;
 use crate::response::openapi::{NotModified, RdfCatalogue};
 
@@ -58,9 +58,8 @@ pub(crate) async fn agencies(
 pub(crate) async fn agency(
     State(app): State<App>,
     Segment(id): Segment,
-    parameters: Parameters,
+    _: NoParameters,
 ) -> Result<Json<AgencySummary>, ApiError> {
-    parameters.finish()?;
     blocking(move || app.index.agency(&app.index.agency_named(&id)?)).await.map(Json)
 }
 

@@ -15,7 +15,7 @@ use crate::error::ApiError;
 use crate::limits::{IMPORT_TIMEOUT, turn};
 use crate::rdf;
 use crate::request::openapi::LanguageParameter;
-use crate::request::{Parameters, body, in_time, language_of};
+use crate::request::{Parameters, body, in_time};
 
 /// Validate a catalogue file
 ///
@@ -47,7 +47,7 @@ pub(crate) async fn check(
     mut parameters: Parameters,
     stream: Body,
 ) -> Result<Json<CheckReport>, ApiError> {
-    let options = check_options(&mut parameters, &headers)?;
+    let options = check_options(&mut parameters)?;
     if let Some(address) = parameters.one("address")? {
         parameters.finish()?;
         // Without a token, anyone could make the node fetch any URL that it can reach (SSRF).
@@ -69,10 +69,7 @@ pub(crate) async fn check(
 }
 
 /// Parses the profile to validate against, and the language of the findings.
-pub(crate) fn check_options(
-    parameters: &mut Parameters,
-    headers: &HeaderMap,
-) -> Result<CheckOptions, ApiError> {
+pub(crate) fn check_options(parameters: &mut Parameters) -> Result<CheckOptions, ApiError> {
     let profile = rdf::profile(parameters)?;
-    Ok(CheckOptions { profile, language: language_of(parameters, headers)? })
+    Ok(CheckOptions { profile, language: parameters.language()? })
 }

@@ -21,7 +21,7 @@ use utoipa_axum::routes;
 use super::rows;
 use super::rows::{ConditionParameters, Format, RowParameters, VERSION};
 use crate::app::App;
-use crate::error::{ApiError, Kind};
+use crate::error::ApiError;
 use crate::public_url::PublicAddress;
 use crate::request::openapi::SpecificationPath;
 use crate::request::table::Question;
@@ -55,7 +55,7 @@ fn take_conditions(question: &mut Question) -> Result<Conditions, ApiError> {
     if question.file.is_some() || question.table > 0 || edition.is_some() {
         let detail = "_file, _table and _edition do not apply to a combined table";
         let hint = format!("filter by {} or {} instead", columns::FILE, columns::EDITION);
-        return Err(ApiError::new(Kind::BadRequest, detail, hint));
+        return Err(ApiError::bad_request(detail, hint));
     }
     let mut take = |name| question.take(name).filter(|value| !value.is_empty());
     let is_complete = match take(COMPLETE) {

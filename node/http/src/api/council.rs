@@ -16,7 +16,7 @@ use crate::app::App;
 use crate::error::ApiError;
 use crate::middleware::auth::About;
 use crate::request::openapi::DryRunParameter;
-use crate::request::{Parameters, blocking, sent, sent_or_default};
+use crate::request::{JsonBody, NoParameters, Parameters, blocking, sent, sent_or_default};
 
 /// Get the charter, the members and the council's motions
 ///
@@ -30,9 +30,8 @@ use crate::request::{Parameters, blocking, sent, sent_or_default};
 )]
 pub(crate) async fn council(
     State(app): State<App>,
-    parameters: Parameters,
+    _: NoParameters,
 ) -> Result<Json<CouncilReport>, ApiError> {
-    parameters.finish()?;
     let council = app.council()?;
     blocking(move || Ok::<_, ApiError>(council.report())).await.map(Json)
 }
@@ -50,9 +49,8 @@ pub(crate) async fn council(
 )]
 pub(crate) async fn acts(
     State(app): State<App>,
-    parameters: Parameters,
+    _: NoParameters,
 ) -> Result<Json<ActList>, ApiError> {
-    parameters.finish()?;
     let council = app.council()?;
     blocking(move || Ok::<_, ApiError>(council.acts())).await.map(Json)
 }
@@ -112,7 +110,7 @@ pub(crate) async fn motion(
     let new: NewMotion = sent(parameters, &headers, stream).await?;
     let council = app.council()?;
     if dry_run {
-        let foreseen = blocking(move || Ok::<_, ApiError>(council.foresee_motion(new, now())?));
+        let foreseen = blocking(move || council.foresee_motion(new, now()));
         return Ok((StatusCode::OK, Json(foreseen.await?)));
     }
     let voted = council.move_motion(new, now()).await?;
@@ -149,7 +147,7 @@ pub(crate) async fn vote(
     let new: NewVote = sent(parameters, &headers, stream).await?;
     let council = app.council()?;
     if dry_run {
-        let foreseen = blocking(move || Ok::<_, ApiError>(council.foresee_vote(&new, now())?));
+        let foreseen = blocking(move || council.foresee_vote(&new, now()));
         return Ok((StatusCode::OK, Json(foreseen.await?)));
     }
     let voted = council.vote(new, now()).await?;
@@ -189,8 +187,7 @@ pub(crate) async fn resignation(
     let new: NewResignation = sent_or_default(parameters, &headers, stream).await?;
     let council = app.council()?;
     if dry_run {
-        let foreseen =
-            blocking(move || Ok::<_, ApiError>(council.foresee_resignation(new, now())?));
+        let foreseen = blocking(move || council.foresee_resignation(new, now()));
         return Ok((StatusCode::OK, Json(foreseen.await?)));
     }
     Ok((StatusCode::CREATED, Json(council.resign(new, now()).await?)))
@@ -237,13 +234,10 @@ pub(crate) async fn key(
 )]
 pub(crate) async fn domain(
     State(app): State<App>,
-    headers: HeaderMap,
-    parameters: Parameters,
-    stream: Body,
+    JsonBody(whose): JsonBody<WhoseDomain>,
 ) -> Result<Json<DomainCheck>, ApiError> {
-    let whose: WhoseDomain = sent(parameters, &headers, stream).await?;
     let council = app.council()?;
-    let check = move || Ok::<_, ApiError>(council.check_domain(&whose.agency, now())?);
+    let check = move || council.check_domain(&whose.agency, now());
     blocking(check).await.map(Json)
 }
 
@@ -260,9 +254,8 @@ pub(crate) async fn domain(
 )]
 pub(crate) async fn policy(
     State(app): State<App>,
-    parameters: Parameters,
+    _: NoParameters,
 ) -> Result<Json<NodePolicy>, ApiError> {
-    parameters.finish()?;
     Ok(Json(app.council()?.policy()))
 }
 
@@ -282,11 +275,8 @@ pub(crate) async fn policy(
 )]
 pub(crate) async fn set_policy(
     State(app): State<App>,
-    headers: HeaderMap,
-    parameters: Parameters,
-    stream: Body,
+    JsonBody(new): JsonBody<NodePolicy>,
 ) -> Result<Json<NodePolicy>, ApiError> {
-    let new: NodePolicy = sent(parameters, &headers, stream).await?;
     Ok(Json(app.council()?.set_policy(new).await?))
 }
 
@@ -309,9 +299,8 @@ pub(crate) async fn well_known(State(app): State<App>) -> Json<DomainProof> {
 )]
 pub(crate) async fn invitation(
     State(app): State<App>,
-    parameters: Parameters,
+    _: NoParameters,
 ) -> Result<Json<InvitationText>, ApiError> {
-    parameters.finish()?;
     let council = app.council()?;
     blocking(move || Ok::<_, ApiError>(council.invitation())).await.map(Json)
 }
@@ -337,13 +326,10 @@ pub(crate) async fn invitation(
 )]
 pub(crate) async fn join(
     State(app): State<App>,
-    headers: HeaderMap,
-    parameters: Parameters,
-    stream: Body,
+    JsonBody(join): JsonBody<Join>,
 ) -> Result<(StatusCode, Json<Moving>), ApiError> {
-    let join: Join = sent(parameters, &headers, stream).await?;
     let council = app.council()?;
-    let moving = blocking(move || Ok::<_, ApiError>(council.join(&join.invitation)?)).await?;
+    let moving = blocking(move || council.join(&join.invitation)).await?;
     Ok((StatusCode::ACCEPTED, Json(moving)))
 }
 
@@ -365,12 +351,9 @@ pub(crate) async fn join(
 )]
 pub(crate) async fn found(
     State(app): State<App>,
-    headers: HeaderMap,
-    parameters: Parameters,
-    stream: Body,
+    JsonBody(new): JsonBody<NewFederation>,
 ) -> Result<(StatusCode, Json<Moving>), ApiError> {
-    let new: NewFederation = sent(parameters, &headers, stream).await?;
     let council = app.council()?;
-    let moving = blocking(move || Ok::<_, ApiError>(council.found(&new, now())?)).await?;
+    let moving = blocking(move || council.found(&new, now())).await?;
     Ok((StatusCode::ACCEPTED, Json(moving)))
 }

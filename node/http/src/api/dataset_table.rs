@@ -6,7 +6,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use axum::extract::State;
-use axum::http::HeaderValue;
 use axum::http::header::{CONTENT_DISPOSITION, LINK};
 use axum::response::Response;
 use dela_catalogue::shared_files::with_files_at;
@@ -24,9 +23,9 @@ use crate::rdf::distributions::address;
 use crate::request::lists::{FilterParameters, filters};
 use crate::request::{Parameters, blocking_large};
 use crate::response::conditional::{Preconditions, Version};
-use crate::response::csv;
 use crate::response::csv::Table;
 use crate::response::openapi::NotModified;
+use crate::response::{csv, set_header};
 use crate::url::{followable, query_of};
 
 /// The maximum number of rows in a response. All of Sweden's datasets fit, and take a few seconds
@@ -96,29 +95,18 @@ pub(crate) async fn table(
     parameters.finish()?;
     blocking_large(move || {
         app.index.demand_ready()?;
-        let state = app.index.now()?;
-        let version = Version::of("datasets.csv")
-            .with(here.of(&asked.query))
-            .with(state.origin.to_be_bytes())
-            .with(state.stored.to_be_bytes())
-            .with(state.searchable.to_be_bytes())
-            .modified_at(state.searchable_since());
+        let version =
+            Version::of("datasets.csv").with(here.of(&asked.query)).with_index_state(&app.index)?;
         let mut next = None;
         let mut response = version.answer(&asked, csv::MEDIA_TYPE, || {
             let mut rows = Rows::new(&app, &here);
             next = rows.read(search, rows_max, after)?;
             Ok(rows.table.into_string().into_bytes())
         })?;
-        let headers = response.headers_mut();
-        let name = HeaderValue::from_static("attachment; filename=\"datasets.csv\"");
-        headers.insert(CONTENT_DISPOSITION, name);
-        let link = next.map(|next| {
-            let query = query_of(&asked.query, 1, Some(next));
-            let address = here.of(&format!("{}{query}", asked.path));
-            HeaderValue::from_str(&format!("<{address}>; rel=\"next\""))
-        });
-        if let Some(Ok(link)) = link {
-            headers.insert(LINK, link);
+        set_header(&mut response, CONTENT_DISPOSITION, "attachment; filename=\"datasets.csv\"");
+        if next.is_some() {
+            let url = here.of(&format!("{}{}", asked.path, query_of(&asked.query, 1, next)));
+            set_header(&mut response, LINK, &format!("<{url}>; rel=\"next\""));
         }
         Ok::<_, ApiError>(response)
     })

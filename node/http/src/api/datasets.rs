@@ -11,7 +11,7 @@ use crate::app::App;
 use crate::error::ApiError;
 use crate::request::lists::{FilterParameters, LIMIT_MAX};
 use crate::request::openapi::DatasetPath;
-use crate::request::{Parameters, Segment, blocking};
+use crate::request::{NoParameters, Parameters, Segment, blocking};
 use crate::search::SearchDetails;
 
 /// The media type of a signed record (RFC 9052, section 2).
@@ -88,9 +88,8 @@ pub(crate) async fn search(
 pub(crate) async fn dataset(
     State(app): State<App>,
     Segment(id): Segment,
-    parameters: Parameters,
+    _: NoParameters,
 ) -> Result<Json<Extended<DatasetView, DatasetSpecifications>>, ApiError> {
-    parameters.finish()?;
     let name = id.parse()?;
     blocking(move || {
         let (base, mut more) = (app.index.dataset(&name)?, DatasetSpecifications::default());
@@ -117,9 +116,8 @@ pub(crate) async fn dataset(
 pub(crate) async fn proof(
     State(app): State<App>,
     Segment(id): Segment,
-    parameters: Parameters,
+    _: NoParameters,
 ) -> Result<Json<Proof>, ApiError> {
-    parameters.finish()?;
     let name = id.parse()?;
     blocking(move || app.index.proof(&name)).await.map(Json)
 }
@@ -139,9 +137,8 @@ pub(crate) async fn proof(
 pub(crate) async fn record(
     State(app): State<App>,
     Segment(id): Segment,
-    parameters: Parameters,
+    _: NoParameters,
 ) -> Result<Response, ApiError> {
-    parameters.finish()?;
     let name = id.parse()?;
     let record = blocking(move || app.index.record(&name)).await?;
     Ok(([(CONTENT_TYPE, COSE_SIGN1)], record.bytes().to_vec()).into_response())

@@ -2,7 +2,6 @@
 
 use axum::Json;
 use axum::extract::State;
-use axum::http::HeaderMap;
 use dela_catalogue::language::Language;
 use dela_core::files::cache::DatasetRef;
 use dela_core::publish::edition_files::SharedEdition;
@@ -23,7 +22,7 @@ use crate::error::ApiError;
 use crate::public_url::PublicAddress;
 use crate::request::openapi::{DatasetPath, LanguageParameter};
 use crate::request::table::Question;
-use crate::request::{Parameters, Segment, blocking, language_of};
+use crate::request::{Parameters, Segment, blocking};
 use crate::response::conditional::Preconditions;
 use crate::tables::{Compared, citation};
 
@@ -108,10 +107,9 @@ pub(crate) async fn list(
     State(app): State<App>,
     Segment(id): Segment,
     here: PublicAddress,
-    headers: HeaderMap,
     mut parameters: Parameters,
 ) -> Result<Json<FileList>, ApiError> {
-    let language = language_of(&mut parameters, &headers)?;
+    let language = parameters.language()?;
     parameters.finish()?;
     let (finder, dataset) = (app.clone(), id.parse::<DatasetName>()?);
     let (view, mut files) = blocking(move || {

@@ -18,7 +18,7 @@ use futures::stream::{self, Stream};
 use tokio::sync::watch;
 
 use crate::app::App;
-use crate::error::{ApiError, Kind};
+use crate::error::ApiError;
 use crate::limits::{Permit, RequestContext};
 use crate::request::openapi::AgencyParameter;
 use crate::request::{Parameters, blocking, shown};
@@ -61,8 +61,7 @@ pub(crate) async fn events(
     let after = last_event_id(&headers)?.or(asked);
     let place = RequestContext::here().map(|context| {
         context.limits.followers.take(context.client, 1).ok_or_else(|| {
-            ApiError::new(
-                Kind::Unavailable,
+            ApiError::unavailable(
                 "the node has reached its limit of event streams",
                 "subscribe on another node, or retry later",
             )
@@ -137,8 +136,7 @@ fn last_event_id(headers: &HeaderMap) -> Result<Option<u64>, ApiError> {
     let Some(value) = headers.get("last-event-id") else { return Ok(None) };
     let text = value.to_str().unwrap_or("?");
     text.parse().map(Some).map_err(|_| {
-        ApiError::new(
-            Kind::BadRequest,
+        ApiError::bad_request(
             format!("invalid Last-Event-ID {}", shown(text)),
             "expected an event number",
         )

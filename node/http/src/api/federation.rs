@@ -6,7 +6,7 @@ use dela_protocol::api::FederationReport;
 
 use crate::app::App;
 use crate::error::ApiError;
-use crate::request::{Parameters, blocking};
+use crate::request::{NoParameters, blocking};
 
 /// Get the federation's status as seen from this node
 ///
@@ -21,8 +21,7 @@ use crate::request::{Parameters, blocking};
 )]
 pub(crate) async fn federation(
     State(app): State<App>,
-    parameters: Parameters,
+    _: NoParameters,
 ) -> Result<Json<FederationReport>, ApiError> {
-    parameters.finish()?;
     blocking(move || app.index.federation()).await.map(Json)
 }

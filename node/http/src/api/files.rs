@@ -8,9 +8,9 @@ use axum::body::Body;
 use axum::extract::{Request, State};
 use axum::http::header::{
     CACHE_CONTROL, CONTENT_DISPOSITION, CONTENT_LENGTH, CONTENT_SECURITY_POLICY, ETAG, IF_MATCH,
-    IF_NONE_MATCH, IF_RANGE, IF_UNMODIFIED_SINCE, RANGE,
+    IF_UNMODIFIED_SINCE,
 };
-use axum::http::{HeaderMap, HeaderValue, StatusCode};
+use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use dela_core::files::uploads::UploadId;
 use dela_core::publish::{EditionOptions, Submitter};
@@ -23,16 +23,14 @@ use dela_protocol::id::FileId;
 use super::schemas::{FileReport, Supplied};
 use super::uploads;
 use crate::app::App;
-use crate::error::{ApiError, Kind};
+use crate::error::ApiError;
 use crate::middleware::usage::{UsageRecorder, Use};
 use crate::request::openapi::{DatasetPath, DryRunParameter, LanguageParameter};
 use crate::request::upload::{number, write};
-use crate::request::{
-    Parameters, Segment, Segments, blocking, language_of, media_type, to_the_end,
-};
-use crate::response::Accounted;
+use crate::request::{Parameters, Segment, Segments, blocking, media_type, to_the_end};
 use crate::response::attachment::saved_as;
-use crate::response::conditional::lists_tag;
+use crate::response::conditional::check_file_conditions;
+use crate::response::{Accounted, set_header};
 
 mod content;
 
@@ -106,7 +104,7 @@ pub(crate) async fn put(
         (false, true) => Submitter::Person,
         (is_guarded, _) => Submitter::Program { is_guarded },
     };
-    let language = language_of(&mut parameters, &headers)?;
+    let language = parameters.language()?;
     let mut options = EditionOptions::new(None, &name, submitter, language);
     options.media_type = media_type(&headers).map(str::to_owned);
     (options.anyway, options.dry_run) = (parameters.flag("anyway")?, parameters.flag("dry_run")?);
@@ -142,7 +140,7 @@ pub(crate) async fn receive(
 pub(crate) fn named(parameters: &mut Parameters) -> Result<String, ApiError> {
     parameters.one("name")?.ok_or_else(|| {
         let hint = "add a name such as ?name=prover.csv; it stays the same across editions";
-        ApiError::new(Kind::BadRequest, "the file has no name", hint)
+        ApiError::bad_request("the file has no name", hint)
     })
 }
 
@@ -185,31 +183,17 @@ pub(crate) async fn file(
     let shared = blocking(find).await?;
     let tag = format!("\"{}\"", shared.edition.file);
     let headers = request.headers_mut();
-    if headers.contains_key(IF_MATCH) {
-        if !lists_tag(headers, &IF_MATCH, &tag) {
-            let hint = "download it again from the start, or name an edition with ?edition=HASH";
-            let mut error = ApiError::new(Kind::BadRequest, "the file has changed", hint);
-            error.problem.status = StatusCode::PRECONDITION_FAILED.as_u16();
-            return Err(error);
-        }
-        // `ServeFile` would compare it with a tag of its own.
-        headers.remove(IF_MATCH);
-        headers.remove(IF_UNMODIFIED_SINCE);
-    }
-    if lists_tag(headers, &IF_NONE_MATCH, &tag) {
+    let hint = "download it again from the start, or name an edition with ?edition=HASH";
+    let changed = || ApiError::bad_request("the file has changed", hint);
+    if check_file_conditions(headers, &tag, changed)? {
         return Ok((StatusCode::NOT_MODIFIED, [(ETAG, tag)]).into_response());
     }
-    if headers.get(IF_RANGE).is_some_and(|held| held != tag.as_str()) {
-        // A range of another edition would corrupt the client's copy.
-        headers.remove(RANGE);
+    // `ServeFile` would compare `If-Match` with a tag of its own.
+    if headers.remove(IF_MATCH).is_some() {
+        headers.remove(IF_UNMODIFIED_SINCE);
     }
     let mut response = Box::pin(app.send_file(&shared, request)).await?;
-    let headers = response.headers_mut();
-    let mut set = |header, value: &str| {
-        if let Ok(value) = HeaderValue::from_str(value) {
-            headers.insert(header, value);
-        }
-    };
+    let mut set = |header, value: &str| set_header(&mut response, header, value);
     set(CONTENT_DISPOSITION, &saved_as(&shared.name));
     set(CONTENT_SECURITY_POLICY, "sandbox; default-src 'none'");
     set(ETAG, &tag);

@@ -9,7 +9,7 @@ use dela_protocol::api::{HealthReport, NodeProblemList};
 use crate::app::App;
 use crate::error::ApiError;
 use crate::request::openapi::LanguageParameter;
-use crate::request::{Parameters, blocking, language_of};
+use crate::request::{Parameters, blocking};
 
 /// Run the node's health checks
 ///
@@ -29,7 +29,7 @@ pub(crate) async fn health(
     headers: HeaderMap,
     mut parameters: Parameters,
 ) -> Result<Json<FullHealth>, ApiError> {
-    let language = language_of(&mut parameters, &headers)?;
+    let language = parameters.language()?;
     parameters.finish()?;
     let role = app.access.who(&headers)?.role;
     blocking(move || app.reporter().health_for(role, language)).await.map(Json)
@@ -50,10 +50,9 @@ pub(crate) async fn health(
 )]
 pub(crate) async fn problems(
     State(app): State<App>,
-    headers: HeaderMap,
     mut parameters: Parameters,
 ) -> Result<Json<NodeProblemList>, ApiError> {
-    let language = language_of(&mut parameters, &headers)?;
+    let language = parameters.language()?;
     parameters.finish()?;
     let current = blocking(move || app.reporter().problems(language)).await?;
     Ok(Json(current.list.into()))

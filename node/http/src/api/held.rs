@@ -4,9 +4,7 @@
 //! Every endpoint needs a token, because a held edition is not public.
 
 use axum::Json;
-use axum::body::Body;
 use axum::extract::{Extension, Request, State};
-use axum::http::HeaderMap;
 use axum::response::Response;
 use dela_catalogue::language::Language;
 use dela_core::publish::{Concern, GuardSettings, PendingEdition, Publisher, UploadReport};
@@ -22,10 +20,10 @@ use utoipa_axum::routes;
 use super::schemas::FilePreview;
 use super::{files, schemas};
 use crate::app::App;
-use crate::error::{ApiError, Kind};
+use crate::error::ApiError;
 use crate::middleware::auth::About;
 use crate::request::openapi::{DatasetPath, LanguageParameter};
-use crate::request::{Parameters, Segment, blocking, language_of, sent, to_the_end};
+use crate::request::{JsonBody, NoParameters, Parameters, Segment, blocking, to_the_end};
 
 pub(crate) fn routes() -> OpenApiRouter<App> {
     OpenApiRouter::new()
@@ -114,10 +112,9 @@ async fn decided(
 )]
 async fn list_held(
     State(app): State<App>,
-    headers: HeaderMap,
     mut parameters: Parameters,
 ) -> Result<Json<WaitingEditions>, ApiError> {
-    let language = language_of(&mut parameters, &headers)?;
+    let language = parameters.language()?;
     parameters.finish()?;
     blocking(move || {
         let pending = app.publisher.pending_editions()?;
@@ -142,10 +139,9 @@ async fn list_held(
 async fn compare_held(
     State(app): State<App>,
     Segment(id): Segment,
-    headers: HeaderMap,
     mut parameters: Parameters,
 ) -> Result<Json<FilePreview>, ApiError> {
-    let language = language_of(&mut parameters, &headers)?;
+    let language = parameters.language()?;
     parameters.finish()?;
     let plan = Box::pin(app.publisher.prepare_held(&id, false, language)).await?;
     let (plan, tables) = schemas::describe(plan).await?;
@@ -168,10 +164,9 @@ async fn compare_held(
 async fn download_held(
     State(app): State<App>,
     Segment(id): Segment,
-    parameters: Parameters,
+    _: NoParameters,
     request: Request,
 ) -> Result<Response, ApiError> {
-    parameters.finish()?;
     app.send_held(&id, request).await
 }
 
@@ -199,10 +194,9 @@ async fn accept_held(
     State(app): State<App>,
     Extension(about): Extension<About>,
     Segment(id): Segment,
-    headers: HeaderMap,
     mut parameters: Parameters,
 ) -> Result<Json<WaitingEdition>, ApiError> {
-    let (anyway, language) = (parameters.flag("anyway")?, language_of(&mut parameters, &headers)?);
+    let (anyway, language) = (parameters.flag("anyway")?, parameters.language()?);
     parameters.finish()?;
     let publisher = app.publisher.clone();
     let accept = async move { publisher.accept_edition(&id, anyway, language).await };
@@ -226,9 +220,8 @@ async fn discard_held(
     State(app): State<App>,
     Extension(about): Extension<About>,
     Segment(id): Segment,
-    parameters: Parameters,
+    _: NoParameters,
 ) -> Result<Json<WaitingEdition>, ApiError> {
-    parameters.finish()?;
     let publisher = app.publisher.clone();
     let discard = async move { publisher.discard_edition(&id).await };
     decided(app, &about, to_the_end(Box::pin(discard)).await?, Language::English).await
@@ -254,15 +247,13 @@ async fn discard_held(
 async fn make_current(
     State(app): State<App>,
     Segment(id): Segment,
-    headers: HeaderMap,
     mut parameters: Parameters,
 ) -> Result<Json<UploadReport>, ApiError> {
-    let (name, language) =
-        (files::named(&mut parameters)?, language_of(&mut parameters, &headers)?);
+    let (name, language) = (files::named(&mut parameters)?, parameters.language()?);
     let edition: FileId =
         parameters.parsed("edition", "the hash of an edition")?.ok_or_else(|| {
             let hint = "add ?edition=HASH; GET /api/v1/datasets/{id}/files lists the editions";
-            ApiError::new(Kind::BadRequest, "no edition is named", hint)
+            ApiError::bad_request("no edition is named", hint)
         })?;
     parameters.finish()?;
     let dataset = app.publisher.own_dataset(id.parse::<DatasetName>()?).await?;
@@ -308,9 +299,8 @@ impl From<GuardSettings> for DatasetGuard {
 async fn get_guard(
     State(app): State<App>,
     Segment(id): Segment,
-    parameters: Parameters,
+    _: NoParameters,
 ) -> Result<Json<DatasetGuard>, ApiError> {
-    parameters.finish()?;
     let dataset = app.publisher.own_dataset(id.parse::<DatasetName>()?).await?;
     Ok(Json(blocking(move || app.publisher.guard_settings(&dataset)).await?.into()))
 }
@@ -331,11 +321,8 @@ async fn get_guard(
 async fn set_guard(
     State(app): State<App>,
     Segment(id): Segment,
-    headers: HeaderMap,
-    parameters: Parameters,
-    stream: Body,
+    JsonBody(change): JsonBody<GuardChange>,
 ) -> Result<Json<DatasetGuard>, ApiError> {
-    let change: GuardChange = sent(parameters, &headers, stream).await?;
     let dataset = app.publisher.own_dataset(id.parse::<DatasetName>()?).await?;
     let settings = app.publisher.set_guard(dataset, change.hold_uploads, change.allow_shrink);
     Ok(Json(settings.await?.into()))

@@ -1,16 +1,14 @@
 //! API endpoints for moderation: hiding individual entries on this node, with a reason.
 
 use axum::Json;
-use axum::body::Body;
 use axum::extract::State;
-use axum::http::HeaderMap;
 use dela_core::query::DatasetName;
 use dela_os::clock::now;
 use dela_protocol::api::{HiddenEntry, HiddenList, NewHidden};
 
 use crate::app::App;
 use crate::error::ApiError;
-use crate::request::{Parameters, Segment, blocking, sent};
+use crate::request::{JsonBody, NoParameters, Segment, blocking};
 
 /// List the entries hidden on this node
 #[utoipa::path(
@@ -24,9 +22,8 @@ use crate::request::{Parameters, Segment, blocking, sent};
 )]
 pub(crate) async fn list(
     State(app): State<App>,
-    parameters: Parameters,
+    _: NoParameters,
 ) -> Result<Json<HiddenList>, ApiError> {
-    parameters.finish()?;
     Ok(Json(app.index.hidden().list()))
 }
 
@@ -50,14 +47,11 @@ pub(crate) async fn list(
 pub(crate) async fn hide(
     State(app): State<App>,
     Segment(id): Segment,
-    headers: HeaderMap,
-    parameters: Parameters,
-    stream: Body,
+    JsonBody(new): JsonBody<NewHidden>,
 ) -> Result<Json<HiddenEntry>, ApiError> {
-    let new: NewHidden = sent(parameters, &headers, stream).await?;
     let (name, council) = (id.parse::<DatasetName>()?, app.council()?);
     let finder = council.clone();
-    let find = move || Ok::<_, ApiError>(finder.to_hide(&name, &new.reason, now())?);
+    let find = move || finder.to_hide(&name, &new.reason, now());
     let entry = blocking(find).await?;
     Ok(Json(council.hide(entry).await?))
 }
@@ -80,8 +74,7 @@ pub(crate) async fn hide(
 pub(crate) async fn unhide(
     State(app): State<App>,
     Segment(id): Segment,
-    parameters: Parameters,
+    _: NoParameters,
 ) -> Result<Json<HiddenEntry>, ApiError> {
-    parameters.finish()?;
     Ok(Json(app.council()?.show_again(&id.parse::<DatasetName>()?).await?))
 }

@@ -79,7 +79,7 @@ pub(crate) async fn import(
     let dry_run = parameters.flag("dry_run")?;
     let allow_shrink = parameters.flag("allow_shrink")?;
     let strict = parameters.flag("strict")?;
-    let check = check_options(&mut parameters, &headers)?;
+    let check = check_options(&mut parameters)?;
     let adds_only = parameters.flag("add_only")?;
     let uploads = UploadPolicy::from_flag(parameters.flag("withdraw_files")?);
     let request = ImportRequest {
@@ -133,8 +133,7 @@ pub(crate) fn format_and_base(
     if let Some(base) = &base
         && oxiri::Iri::parse(base.as_str()).is_err()
     {
-        return Err(ApiError::new(
-            Kind::BadRequest,
+        return Err(ApiError::bad_request(
             format!("base={} is not an absolute IRI", shown(base)),
             "expected the URL that the file comes from, such as https://example.org/catalogue",
         ));
@@ -171,8 +170,7 @@ fn form_named(name: &str) -> Result<Form, ApiError> {
         || Format::from_media_type(name).or_else(|| Format::from_file_name(&format!("x.{name}")));
     Form::from_name(name).or_else(|| rdf().map(Form::Rdf)).ok_or_else(|| {
         let names = Form::ALL.map(Form::name).join(", ");
-        ApiError::new(
-            Kind::BadRequest,
+        ApiError::bad_request(
             format!("unknown value in format={}", shown(name)),
             format!("expected one of {names}"),
         )

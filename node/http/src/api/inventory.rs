@@ -1,14 +1,13 @@
 //! The API endpoint that exports the agency's datasets as a spreadsheet, or its empty template.
 
 use axum::extract::State;
-use axum::http::HeaderMap;
 use axum::response::Response;
 
 use crate::app::App;
 use crate::error::ApiError;
 use crate::inventory::{Download, download};
+use crate::request::Parameters;
 use crate::request::openapi::LanguageParameter;
-use crate::request::{Parameters, language_of};
 
 /// Export the datasets as a spreadsheet
 ///
@@ -36,12 +35,11 @@ use crate::request::{Parameters, language_of};
 )]
 pub(crate) async fn export_inventory(
     State(app): State<App>,
-    headers: HeaderMap,
     mut parameters: Parameters,
 ) -> Result<Response, ApiError> {
     let is_csv = parameters.word("format", &[("xlsx", false), ("csv", true)])?.unwrap_or(false);
     let is_template = parameters.flag("template")?;
-    let language = language_of(&mut parameters, &headers)?;
+    let language = parameters.language()?;
     parameters.finish()?;
     download(&app, Download { is_csv, is_template, language }).await
 }

@@ -3,9 +3,7 @@
 //! Reading also needs a token, because a broken link is first of all its publisher's concern.
 
 use axum::Json;
-use axum::body::Body;
 use axum::extract::State;
-use axum::http::HeaderMap;
 use dela_core::links::Links;
 use dela_core::links::closed::ClosedLink;
 use dela_protocol::api::{Extended, LinkList, LinkState, LinksChange};
@@ -15,7 +13,7 @@ use utoipa::ToSchema;
 
 use crate::app::App;
 use crate::error::ApiError;
-use crate::request::{Parameters, sent};
+use crate::request::{JsonBody, Parameters};
 
 /// The fields that were added to the list of links after its release.
 #[derive(Debug, Serialize, ToSchema)]
@@ -92,11 +90,8 @@ pub(crate) async fn links(
 )]
 pub(crate) async fn set_link_checking(
     State(app): State<App>,
-    headers: HeaderMap,
-    parameters: Parameters,
-    stream: Body,
+    JsonBody(change): JsonBody<LinksChange>,
 ) -> Result<Json<Extended<LinkList, LinkAdvice>>, ApiError> {
-    let change: LinksChange = sent(parameters, &headers, stream).await?;
     app.turn_links(change.is_on).await?;
     Ok(Json(listed(app.links()?, false)))
 }

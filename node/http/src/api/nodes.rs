@@ -6,7 +6,7 @@ use dela_protocol::api::NodeList;
 
 use crate::app::App;
 use crate::error::ApiError;
-use crate::request::Parameters;
+use crate::request::NoParameters;
 
 /// List known nodes, whether connected or not
 #[utoipa::path(
@@ -18,8 +18,7 @@ use crate::request::Parameters;
 )]
 pub(crate) async fn nodes(
     State(app): State<App>,
-    parameters: Parameters,
+    _: NoParameters,
 ) -> Result<Json<NodeList>, ApiError> {
-    parameters.finish()?;
     Ok(Json(app.index.nodes()))
 }

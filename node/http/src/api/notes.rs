@@ -12,11 +12,10 @@ use utoipa_axum::routes;
 
 use crate::app::App;
 use crate::error::ApiError;
-use crate::limits::JSON_BYTES_MAX;
 use crate::middleware::auth::About;
 use crate::request::lists::NotesQuery;
 use crate::request::openapi::DryRunParameter;
-use crate::request::{Parameters, Segment, blocking, body, json, to_the_end};
+use crate::request::{NoParameters, Parameters, Segment, blocking, sent, to_the_end};
 
 /// Returns the routes.
 pub(crate) fn routes() -> OpenApiRouter<App> {
@@ -81,9 +80,8 @@ pub(crate) async fn notes(
 pub(crate) async fn note(
     State(app): State<App>,
     Segment(id): Segment,
-    parameters: Parameters,
+    _: NoParameters,
 ) -> Result<Json<NoteView>, ApiError> {
-    parameters.finish()?;
     let name = id.parse()?;
     blocking(move || app.index.note(&name)).await.map(Json)
 }
@@ -115,8 +113,7 @@ pub(crate) async fn write(
     stream: Body,
 ) -> Result<Json<NoteOutcome>, ApiError> {
     let dry_run = parameters.flag("dry_run")?;
-    parameters.finish()?;
-    let new: NewNote = json(&body(&headers, stream, JSON_BYTES_MAX).await?)?;
+    let new: NewNote = sent(parameters, &headers, stream).await?;
     let publisher = app.publisher.clone();
     let done = to_the_end(async move { publisher.note_with_warnings(new, dry_run).await }).await;
     done.inspect(|report| about.is(report.id)).map(Json)

@@ -12,7 +12,7 @@ use tokio_util::io::ReaderStream;
 
 use crate::app::App;
 use crate::error::{ApiError, Kind};
-use crate::request::{Parameters, blocking_large};
+use crate::request::{NoParameters, blocking_large};
 use crate::response::Accounted;
 
 /// Export the agency's signed records
@@ -32,9 +32,8 @@ use crate::response::Accounted;
 )]
 pub(crate) async fn export_records(
     State(app): State<App>,
-    parameters: Parameters,
+    _: NoParameters,
 ) -> Result<Response, ApiError> {
-    parameters.finish()?;
     let live = app.index.live().borrow().clone();
     let lack = if live.is_recovering() { live.reason() } else { live.lacks_its_own() };
     if let Some(reason) = lack {

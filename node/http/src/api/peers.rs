@@ -6,7 +6,7 @@ use dela_protocol::api::PeerList;
 
 use crate::app::App;
 use crate::error::ApiError;
-use crate::request::Parameters;
+use crate::request::NoParameters;
 
 /// List connected peers
 #[utoipa::path(
@@ -18,8 +18,7 @@ use crate::request::Parameters;
 )]
 pub(crate) async fn peers(
     State(app): State<App>,
-    parameters: Parameters,
+    _: NoParameters,
 ) -> Result<Json<PeerList>, ApiError> {
-    parameters.finish()?;
     Ok(Json(app.index.peers()))
 }

@@ -16,11 +16,11 @@ use super::imports::format_and_base;
 use super::schemas::{PROGRAM, Supplied, TableNotices};
 use super::{files, uploads};
 use crate::app::App;
-use crate::error::{ApiError, Kind};
+use crate::error::ApiError;
 use crate::limits::JSON_BYTES_MAX;
 use crate::middleware::auth::About;
 use crate::request::openapi::{DatasetPath, DryRunParameter, LanguageParameter};
-use crate::request::{Parameters, Segment, body, json, language_of, media_type, to_the_end};
+use crate::request::{Parameters, Segment, body, json, media_type, to_the_end};
 
 /// The maximum length of the reason for a withdrawal: a few sentences, which every node stores.
 const REASON_CHARS_MAX: usize = 1_000;
@@ -72,7 +72,7 @@ pub(crate) async fn publish(
 ) -> Result<Json<Extended<PublishReport, TableNotices>>, ApiError> {
     let is_json =
         media_type(&headers).is_some_and(|found| found.eq_ignore_ascii_case("application/json"));
-    let options = check_options(&mut parameters, &headers)?;
+    let options = check_options(&mut parameters)?;
     let strict = parameters.flag("strict")?;
     let publisher = app.publisher.clone();
     let done = if is_json {
@@ -139,7 +139,7 @@ pub(super) fn reason(parameters: &mut Parameters) -> Result<String, ApiError> {
     let reason = parameters.one("reason")?.unwrap_or_default();
     if reason.chars().count() > REASON_CHARS_MAX {
         let hint = format!("use at most {REASON_CHARS_MAX} characters");
-        return Err(ApiError::new(Kind::BadRequest, "the reason is too long", hint));
+        return Err(ApiError::bad_request("the reason is too long", hint));
     }
     Ok(reason)
 }
@@ -164,11 +164,10 @@ pub(super) fn reason(parameters: &mut Parameters) -> Result<String, ApiError> {
 pub(crate) async fn withdraw(
     State(app): State<App>,
     Segment(id): Segment,
-    headers: HeaderMap,
     mut parameters: Parameters,
 ) -> Result<Json<PublishReport>, ApiError> {
     let reason = reason(&mut parameters)?;
-    let language = language_of(&mut parameters, &headers)?;
+    let language = parameters.language()?;
     parameters.finish()?;
     let name = id.parse::<DatasetName>()?;
     let publisher = app.publisher.clone();

@@ -2,14 +2,13 @@
 
 use axum::Json;
 use axum::extract::State;
-use axum::http::HeaderMap;
 use dela_core::query::DatasetName;
 use dela_protocol::api::{DatasetQuality, QualityReport};
 
 use crate::app::App;
 use crate::error::ApiError;
 use crate::request::openapi::{AgencyParameter, DatasetPath, LanguageParameter};
-use crate::request::{Parameters, Segment, blocking, language_of};
+use crate::request::{Parameters, Segment, blocking};
 
 /// Get metadata quality scores
 ///
@@ -26,11 +25,10 @@ use crate::request::{Parameters, Segment, blocking, language_of};
 )]
 pub(crate) async fn quality(
     State(app): State<App>,
-    headers: HeaderMap,
     mut parameters: Parameters,
 ) -> Result<Json<QualityReport>, ApiError> {
     let agency = parameters.one("agency")?;
-    let language = language_of(&mut parameters, &headers)?;
+    let language = parameters.language()?;
     parameters.finish()?;
     blocking(move || {
         let agency = agency.map(|name| app.index.agency_named(&name)).transpose()?;
@@ -52,10 +50,9 @@ pub(crate) async fn quality(
 pub(crate) async fn dataset_quality(
     State(app): State<App>,
     Segment(id): Segment,
-    headers: HeaderMap,
     mut parameters: Parameters,
 ) -> Result<Json<DatasetQuality>, ApiError> {
-    let language = language_of(&mut parameters, &headers)?;
+    let language = parameters.language()?;
     parameters.finish()?;
     let name = id.parse::<DatasetName>()?;
     blocking(move || app.index.dataset_quality(&name, language)).await.map(Json)

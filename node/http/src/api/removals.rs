@@ -14,7 +14,7 @@ use super::files::named;
 use crate::app::App;
 use crate::error::ApiError;
 use crate::request::openapi::DatasetPath;
-use crate::request::{Parameters, Segment, to_the_end};
+use crate::request::{NoParameters, Parameters, Segment, to_the_end};
 
 pub(crate) fn routes() -> OpenApiRouter<App> {
     OpenApiRouter::new().routes(routes!(list_paused_links)).routes(routes!(resume_links))
@@ -83,9 +83,8 @@ pub(crate) async fn remove(
 )]
 async fn list_paused_links(
     State(app): State<App>,
-    parameters: Parameters,
+    _: NoParameters,
 ) -> Result<Json<PausedLinkList>, ApiError> {
-    parameters.finish()?;
     Ok(Json(app.publisher.paused_links()))
 }
 

@@ -6,10 +6,9 @@
 
 use core::time::Duration;
 
-use axum::body::Body;
 use axum::extract::State;
+use axum::http::HeaderName;
 use axum::http::header::CACHE_CONTROL;
-use axum::http::{HeaderMap, HeaderName};
 use axum::{Extension, Json};
 use dela_catalogue::language::Language;
 use dela_core::query::DatasetName;
@@ -27,7 +26,7 @@ use crate::app::App;
 use crate::error::{ApiError, Kind};
 use crate::middleware::auth::About;
 use crate::request::openapi::{DatasetPath, LanguageParameter};
-use crate::request::{Parameters, Segment, blocking, language_of, sent, shown};
+use crate::request::{JsonBody, Parameters, Segment, blocking, shown};
 
 /// How long a request waits for the first check of a file. A reachable holder responds well within
 /// this, even if it has to be dialled first.
@@ -71,10 +70,9 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
 async fn dataset_replicas(
     State(app): State<App>,
     Segment(id): Segment,
-    headers: HeaderMap,
     mut parameters: Parameters,
 ) -> Result<Fresh<DatasetReplicas>, ApiError> {
-    let language = language_of(&mut parameters, &headers)?;
+    let language = parameters.language()?;
     parameters.finish()?;
     let name = id.parse::<DatasetName>()?;
     app.check_holders(name.clone(), Coverage::All, FIRST_CHECK_WAIT).await?;
@@ -100,14 +98,12 @@ async fn dataset_replicas(
 )]
 async fn replica_overview(
     State(app): State<App>,
-    headers: HeaderMap,
     mut parameters: Parameters,
 ) -> Result<Fresh<ReplicaOverview>, ApiError> {
-    let language = language_of(&mut parameters, &headers)?;
+    let language = parameters.language()?;
     parameters.finish()?;
-    let report =
-        blocking(move || Ok::<_, ApiError>(app.replica_reporter(language)?.overview(now())?));
-    report.await.map(fresh)
+    let report = move || Ok::<_, ApiError>(app.replica_reporter(language)?.overview(now())?);
+    blocking(report).await.map(fresh)
 }
 
 /// The parameters that all lists accept.
@@ -127,15 +123,12 @@ struct ListParameters {
 }
 
 /// Parses the [`ListParameters`], and rejects any remaining parameter.
-fn list_request(
-    mut parameters: Parameters,
-    headers: &HeaderMap,
-) -> Result<(PageRequest, Language), ApiError> {
+fn list_request(mut parameters: Parameters) -> Result<(PageRequest, Language), ApiError> {
     let request = PageRequest {
         limit: parameters.limit(LIMIT_DEFAULT, LIMIT_MAX)?,
         after: parameters.parsed("after", "the `next` value from the previous page")?,
     };
-    let language = language_of(&mut parameters, headers)?;
+    let language = parameters.language()?;
     parameters.finish()?;
     Ok((request, language))
 }
@@ -157,16 +150,15 @@ fn list_request(
 )]
 async fn list_copies(
     State(app): State<App>,
-    headers: HeaderMap,
     mut parameters: Parameters,
 ) -> Result<Fresh<ReplicaCopyList>, ApiError> {
     let agency = parameters.one("agency")?;
-    let (request, language) = list_request(parameters, &headers)?;
-    let list = blocking(move || {
+    let (request, language) = list_request(parameters)?;
+    let report = blocking(move || {
         let agency = agency.map(|name| app.index.agency_named(&name)).transpose()?;
         Ok::<_, ApiError>(app.replica_reporter(language)?.copies(agency, &request)?)
     });
-    list.await.map(fresh)
+    report.await.map(fresh)
 }
 
 /// List this agency's files that are below the target
@@ -183,13 +175,11 @@ async fn list_copies(
 )]
 async fn list_shortfalls(
     State(app): State<App>,
-    headers: HeaderMap,
     parameters: Parameters,
 ) -> Result<Fresh<ShortfallList>, ApiError> {
-    let (request, language) = list_request(parameters, &headers)?;
-    let list =
-        blocking(move || Ok::<_, ApiError>(app.replica_reporter(language)?.shortfalls(&request)?));
-    list.await.map(fresh)
+    let (request, language) = list_request(parameters)?;
+    let report = move || Ok::<_, ApiError>(app.replica_reporter(language)?.shortfalls(&request)?);
+    blocking(report).await.map(fresh)
 }
 
 /// List this agency's removed files and their confirmations
@@ -213,29 +203,22 @@ async fn list_shortfalls(
 )]
 async fn list_removals(
     State(app): State<App>,
-    headers: HeaderMap,
     mut parameters: Parameters,
 ) -> Result<Fresh<RemovalList>, ApiError> {
     let dataset = parameters.one("dataset")?.map(|name| name.parse::<DatasetName>()).transpose()?;
     let is_unconfirmed = parameters.flag("unconfirmed")?;
-    let (request, language) = list_request(parameters, &headers)?;
-    let list = blocking(move || {
+    let (request, language) = list_request(parameters)?;
+    let report = blocking(move || {
         let mut reporter = app.replica_reporter(language)?;
         let dataset = dataset.map(|name| reporter.find_dataset(&app.index.own_first(name)?, false));
         let filter = RemovalFilter { dataset: dataset.transpose()?, is_unconfirmed };
         Ok::<_, ApiError>(reporter.removals(filter, &request)?)
     });
-    list.await.map(fresh)
+    report.await.map(fresh)
 }
 
-/// Reads the rule in the body of a request, and records it in the audit log.
-async fn rule_to_set(
-    parameters: Parameters,
-    headers: &HeaderMap,
-    stream: Body,
-    about: &About,
-) -> Result<RuleChange, ApiError> {
-    let new: NewReplicaRule = sent(parameters, headers, stream).await?;
+/// Parses the rule in a request, and records it in the audit log.
+fn rule_to_set(new: &NewReplicaRule, about: &About) -> Result<RuleChange, ApiError> {
     let Some((word, rule)) = RULES.into_iter().find(|(word, _)| *word == new.rule) else {
         let detail = format!("\"{}\" is not a rule", shown(&new.rule));
         return Err(ApiError::new(Kind::BadContent, detail, "expected \"pin\" or \"exclude\""));
@@ -271,11 +254,9 @@ async fn set_agency_rule(
     State(app): State<App>,
     Segment(id): Segment,
     Extension(about): Extension<About>,
-    headers: HeaderMap,
-    parameters: Parameters,
-    stream: Body,
+    JsonBody(new): JsonBody<NewReplicaRule>,
 ) -> Result<Json<ReplicaRuleReport>, ApiError> {
-    let change = rule_to_set(parameters, &headers, stream, &about).await?;
+    let change = rule_to_set(&new, &about)?;
     app.change_replica_rule(SubjectName::Agency(id), change, Language::English).await.map(Json)
 }
 
@@ -321,11 +302,9 @@ async fn set_dataset_rule(
     State(app): State<App>,
     Segment(id): Segment,
     Extension(about): Extension<About>,
-    headers: HeaderMap,
-    parameters: Parameters,
-    stream: Body,
+    JsonBody(new): JsonBody<NewReplicaRule>,
 ) -> Result<Json<ReplicaRuleReport>, ApiError> {
-    let change = rule_to_set(parameters, &headers, stream, &about).await?;
+    let change = rule_to_set(&new, &about)?;
     let subject = SubjectName::Dataset(id.parse::<DatasetName>()?);
     app.change_replica_rule(subject, change, Language::English).await.map(Json)
 }

@@ -13,6 +13,7 @@ use axum::http::HeaderValue;
 use axum::http::header::{CONTENT_TYPE, LINK};
 use axum::http::request::Parts;
 use axum::response::{IntoResponse as _, Response};
+use dela_catalogue::language::Language;
 use dela_core::tables::{OpenTable, Origin, Rows};
 use dela_tables::{Csv, Cursor, ExportFormat, Request, TableFile, Warning, write_json};
 use serde_json::json;
@@ -25,7 +26,7 @@ use crate::error::ApiError;
 use crate::public_url::PublicAddress;
 use crate::request::openapi::DatasetPath;
 use crate::request::table::{EDITION, ESCAPE_FORMULAS, Question};
-use crate::request::{Parameters, Segment, blocking, blocking_query, language_of, word};
+use crate::request::{Segment, accepted_language, blocking, blocking_query, word};
 use crate::response::openapi::{MatchingRows, ParquetTable};
 use crate::tables::combined_path;
 use crate::tables::response::{
@@ -173,7 +174,7 @@ pub(crate) async fn respond(
         request.query.limit = usize::MAX;
     }
     let is_whole = question.asked().all(|(name, _)| name == EDITION);
-    let language = language_of(&mut Parameters::default(), &parts.headers)?;
+    let language = accepted_language(&parts.headers).unwrap_or(Language::English);
     let download = blocking(move || {
         let parameters = question.asked().filter(|(name, _)| *name != EDITION);
         let source = app.tables.provenance(&table, &request, parameters)?;

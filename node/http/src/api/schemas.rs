@@ -25,11 +25,11 @@ use super::specifications::conformance;
 use super::{files, uploads};
 use crate::api::rows::TableParameters;
 use crate::app::App;
-use crate::error::{ApiError, Kind, refused};
+use crate::error::{ApiError, refused};
 use crate::request::openapi::{DatasetPath, DryRunParameter, LanguageParameter};
 use crate::request::table::Question;
 use crate::request::{
-    Parameters, Segment, blocking, blocking_large, blocking_query, body, language_of, to_the_end,
+    Parameters, Segment, blocking, blocking_large, blocking_query, body, to_the_end,
 };
 use crate::response::conditional::Preconditions;
 
@@ -118,7 +118,7 @@ impl Supplied {
         let received = uploads::whole(app, upload).await?;
         if received.bytes > SCHEMA_BYTES_MAX as u64 {
             let detail = format!("the schema is larger than {} MiB", SCHEMA_BYTES_MAX >> 20);
-            return Err(ApiError::new(Kind::BadRequest, detail, "is it the data file?"));
+            return Err(ApiError::bad_request(detail, "is it the data file?"));
         }
         blocking(move || {
             Self::read(&std::fs::read(received.draft.path()).map_err(UploadError::Disk)?, language)
@@ -201,8 +201,7 @@ pub(crate) async fn set(
 ) -> Result<Json<FileReport>, ApiError> {
     let question = Question { file: parameters.one("_file")?, ..Question::default() };
     let place: Option<usize> = parameters.parsed("_table", "the index of a table, such as 0")?;
-    let (dry_run, language) =
-        (parameters.flag("dry_run")?, language_of(&mut parameters, &headers)?);
+    let (dry_run, language) = (parameters.flag("dry_run")?, parameters.language()?);
     parameters.finish()?;
     let bytes = body(&headers, stream, SCHEMA_BYTES_MAX).await?;
     let supplied = blocking(move || Supplied::read(&bytes, language)).await?;
@@ -233,7 +232,7 @@ fn merge(
     let (count, place) = (current.len(), place.unwrap_or_default());
     if place > 0 && place >= count {
         let hint = format!("the file has {count} tables, and the first is _table=0");
-        return Err(ApiError::new(Kind::BadRequest, "the file has no such table", hint));
+        return Err(ApiError::bad_request("the file has no such table", hint));
     }
     for (schema, table) in supplied.iter_mut().zip(current.iter().skip(place)) {
         if schema.source.is_empty() {
@@ -303,7 +302,7 @@ pub(crate) async fn preview(
 ) -> Result<Json<FilePreview>, ApiError> {
     let (name, upload) = (files::named(&mut parameters)?, uploads::named(&mut parameters)?);
     let (schema, anyway) = (Supplied::named(&mut parameters)?, parameters.flag("anyway")?);
-    let language = language_of(&mut parameters, &headers)?;
+    let language = parameters.language()?;
     let mut options = EditionOptions::new(None, &name, PROGRAM, language);
     (options.anyway, options.conforms_to) = (anyway, parameters.many("conforms_to"));
     parameters.finish()?;

@@ -18,7 +18,7 @@ use crate::app::App;
 use crate::error::ApiError;
 use crate::middleware::auth::About;
 use crate::request::openapi::{DryRunParameter, WithdrawFilesParameter};
-use crate::request::{Parameters, Segment, blocking, sent, to_the_end};
+use crate::request::{NoParameters, Parameters, Segment, blocking, sent, to_the_end};
 
 /// The completeness of a source's last harvest.
 #[derive(Debug, serde::Serialize, utoipa::ToSchema)]
@@ -55,9 +55,8 @@ pub(crate) struct FullSourceList {
 )]
 pub(crate) async fn sources(
     State(app): State<App>,
-    parameters: Parameters,
+    _: NoParameters,
 ) -> Result<Json<FullSourceList>, ApiError> {
-    parameters.finish()?;
     let all = app.sources()?;
     let sources = all.list().into_iter().map(|source| full(&all, source)).collect();
     Ok(Json(FullSourceList { sources }))
@@ -112,9 +111,8 @@ pub(crate) async fn add(
 pub(crate) async fn source(
     State(app): State<App>,
     Segment(id): Segment,
-    parameters: Parameters,
+    _: NoParameters,
 ) -> Result<Json<FullSource>, ApiError> {
-    parameters.finish()?;
     let sources = app.sources()?;
     Ok(Json(full(&sources, sources.source(&id)?)))
 }
@@ -168,9 +166,8 @@ pub(crate) async fn change(
 pub(crate) async fn remove(
     State(app): State<App>,
     Segment(id): Segment,
-    parameters: Parameters,
+    _: NoParameters,
 ) -> Result<Json<Source>, ApiError> {
-    parameters.finish()?;
     let sources = app.sources()?;
     blocking(move || sources.remove(&id)).await.map(Json)
 }
@@ -219,9 +216,8 @@ pub(crate) async fn run(
 pub(crate) async fn cancel(
     State(app): State<App>,
     Segment(id): Segment,
-    parameters: Parameters,
+    _: NoParameters,
 ) -> Result<Json<Source>, ApiError> {
-    parameters.finish()?;
     Ok(Json(app.sources()?.cancel(&id)?))
 }
 

@@ -29,7 +29,7 @@ use crate::middleware::auth::About;
 use crate::request::openapi::{LanguageParameter, SpecificationPath};
 use crate::request::table::Question;
 use crate::request::{
-    Parameters, Segment, blocking, blocking_large, language_of, sent, to_the_end,
+    NoParameters, Parameters, Segment, blocking, blocking_large, sent, to_the_end,
 };
 use crate::response::attachment::saved_as;
 use crate::response::workbook;
@@ -255,7 +255,7 @@ async fn add_specification(
     mut parameters: Parameters,
     stream: Body,
 ) -> Result<Json<SpecificationView>, ApiError> {
-    let language = language_of(&mut parameters, &headers)?;
+    let language = parameters.language()?;
     let new = sent(parameters, &headers, stream).await?;
     let view = add(&app, new, language).await?;
     about.is(view.id);
@@ -277,9 +277,8 @@ async fn add_specification(
 async fn get_specification(
     State(app): State<App>,
     Segment(id): Segment,
-    parameters: Parameters,
+    _: NoParameters,
 ) -> Result<Json<SpecificationView>, ApiError> {
-    parameters.finish()?;
     view(&app, &id).await.map(Json)
 }
 
@@ -326,9 +325,8 @@ async fn withdraw_specification(
 async fn specification_schema(
     State(app): State<App>,
     Segment(id): Segment,
-    parameters: Parameters,
+    _: NoParameters,
 ) -> Result<Json<Value>, ApiError> {
-    parameters.finish()?;
     let specification = app.specification(&id).await?;
     let mut schema = specification.definition.to_table_schema();
     if let Some(members) = schema.as_object_mut() {
@@ -363,10 +361,9 @@ async fn specification_schema(
 async fn specification_template(
     State(app): State<App>,
     Segment(id): Segment,
-    headers: HeaderMap,
     mut parameters: Parameters,
 ) -> Result<Response, ApiError> {
-    let language = language_of(&mut parameters, &headers)?;
+    let language = parameters.language()?;
     parameters.finish()?;
     let specification = app.specification(&id).await?;
     let name = specification.title.replace(['/', '\\'], "-");

@@ -2,8 +2,8 @@
 
 use axum::Json;
 use axum::extract::State;
+use axum::http::HeaderMap;
 use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
-use axum::http::{HeaderMap, HeaderValue};
 use axum::response::{IntoResponse as _, Response};
 use dela_catalogue::calendar::Day;
 use dela_catalogue::language::Language;
@@ -22,7 +22,7 @@ use crate::app::App;
 use crate::error::{ApiError, Kind};
 use crate::request::lists::INSIGHT_SORTS;
 use crate::request::openapi::{AgencyParameter, LanguageParameter};
-use crate::request::{Parameters, Segment, blocking, language_of, shown};
+use crate::request::{Parameters, Segment, blocking, shown};
 use crate::response::csv;
 use crate::response::csv::Table;
 
@@ -46,11 +46,10 @@ const LIMIT: usize = 100;
 )]
 pub(crate) async fn insight(
     State(app): State<App>,
-    headers: HeaderMap,
     mut parameters: Parameters,
 ) -> Result<Json<InsightReport>, ApiError> {
     let agency = parameters.one("agency")?;
-    let language = language_of(&mut parameters, &headers)?;
+    let language = parameters.language()?;
     parameters.finish()?;
     blocking(move || {
         let agency = agency.map(|name| app.index.agency_named(&name)).transpose()?;
@@ -125,7 +124,6 @@ const SUBJECTS: [(&str, Subject); 11] = [
 pub(crate) async fn table(
     State(app): State<App>,
     Segment(name): Segment,
-    headers: HeaderMap,
     mut parameters: Parameters,
 ) -> Result<Response, ApiError> {
     let known = SUBJECTS.iter().find(|(known, _)| *known == name);
@@ -142,22 +140,16 @@ pub(crate) async fn table(
     let asked = parameters.one("lang")?;
     let language = match asked.as_deref().and_then(Language::of_tag) {
         Some(language) => language,
-        None => language_of(&mut parameters, &headers)?,
+        None => parameters.language()?,
     };
     parameters.finish()?;
     let table = blocking(move || {
         let agency = agency.map(|name| app.index.agency_named(&name)).transpose()?;
         make(&app.index, subject, agency.as_ref(), language)
     });
-    let mut response = table.await?.into_string().into_response();
-    let headers = response.headers_mut();
-    headers.insert(CONTENT_TYPE, HeaderValue::from_static(csv::MEDIA_TYPE));
     let disposition = format!("attachment; filename=\"{name}\"");
-    headers.insert(
-        CONTENT_DISPOSITION,
-        HeaderValue::from_str(&disposition).unwrap_or(HeaderValue::from_static("attachment")),
-    );
-    Ok(response)
+    let headers = [(CONTENT_TYPE, csv::MEDIA_TYPE.to_owned()), (CONTENT_DISPOSITION, disposition)];
+    Ok((headers, table.await?.into_string()).into_response())
 }
 
 fn make(
@@ -204,24 +196,11 @@ fn of_agencies(index: &Index) -> Result<Table, IndexError> {
     ]);
     let all = index.insight_of_agencies(InsightSort::Name, usize::MAX, None)?;
     for one in all.agencies {
-        table.row();
-        table.text(&one.id.to_string());
-        table.text(&one.name);
-        for count in [
-            one.datasets,
-            one.distributions,
-            one.data_services,
-            one.open_licence,
-            one.without_licence,
-            one.machine_readable,
-            one.high_value,
-        ] {
-            table.number(count);
-        }
-        table.decimal(one.points);
-        for count in [one.created, one.changed, one.withdrawn] {
-            table.number(count);
-        }
+        table.row().text(&one.id.to_string()).text(&one.name);
+        table.number(one.datasets).number(one.distributions).number(one.data_services);
+        table.number(one.open_licence).number(one.without_licence).number(one.machine_readable);
+        table.number(one.high_value).decimal(one.points);
+        table.number(one.created).number(one.changed).number(one.withdrawn);
     }
     Ok(table)
 }
@@ -232,9 +211,7 @@ fn today() -> Day {
 
 /// Adds a cell for each kind of use, and one for the number of agencies that counted.
 fn add_uses(table: &mut Table, uses: Uses, counted_by: u64) {
-    for count in [uses.opened, uses.files, uses.tables, counted_by] {
-        table.number(count);
-    }
+    table.number(uses.opened).number(uses.files).number(uses.tables).number(counted_by);
 }
 
 fn of_uses(report: &CountReport) -> Table {
@@ -249,11 +226,9 @@ fn of_uses(report: &CountReport) -> Table {
         "counted_by",
     ]);
     for one in &report.datasets {
-        table.row();
-        table.text(&one.dataset.to_string());
+        table.row().text(&one.dataset.to_string());
         table.text(Text::in_languages(&one.title, &["sv", "en"]).unwrap_or_default());
-        table.text(&one.agency.to_string());
-        table.text(&one.agency_name);
+        table.text(&one.agency.to_string()).text(&one.agency_name);
         add_uses(&mut table, one.uses, one.counted_by);
     }
     table
@@ -262,8 +237,7 @@ fn of_uses(report: &CountReport) -> Table {
 fn of_months(report: &CountReport) -> Table {
     let mut table = Table::new(&["month", "opened", "files", "tables", "counted_by"]);
     for one in &report.months {
-        table.row();
-        table.text(&one.month);
+        table.row().text(&one.month);
         add_uses(&mut table, one.uses, one.counted_by);
     }
     table
@@ -272,10 +246,7 @@ fn of_months(report: &CountReport) -> Table {
 fn of_searches(sought: &[Sought]) -> Table {
     let mut table = Table::new(&["words", "days", "counted_by", "month"]);
     for one in sought {
-        table.row();
-        table.text(&one.words);
-        table.number(one.days);
-        table.number(one.counted_by);
+        table.row().text(&one.words).number(one.days).number(one.counted_by);
         table.text(&one.month);
     }
     table
@@ -284,10 +255,7 @@ fn of_searches(sought: &[Sought]) -> Table {
 fn of_breakdown(column: &str, breakdown: &Breakdown) -> Table {
     let mut table = Table::new(&[column, "label", "datasets"]);
     for one in &breakdown.values {
-        table.row();
-        table.text(&one.value);
-        table.text(&one.label);
-        table.number(one.datasets);
+        table.row().text(&one.value).text(&one.label).number(one.datasets);
     }
     table
 }
@@ -295,10 +263,7 @@ fn of_breakdown(column: &str, breakdown: &Breakdown) -> Table {
 fn of_high_value(report: &InsightReport) -> Table {
     let mut table = Table::new(&["category", "label", "datasets"]);
     for one in &report.high_value.categories {
-        table.row();
-        table.text(&one.iri);
-        table.text(&one.label);
-        table.number(one.datasets);
+        table.row().text(&one.iri).text(&one.label).number(one.datasets);
     }
     table
 }
@@ -306,9 +271,7 @@ fn of_high_value(report: &InsightReport) -> Table {
 fn of_years(report: &InsightReport) -> Table {
     let mut table = Table::new(&["year", "datasets"]);
     for one in &report.changed_in {
-        table.row();
-        table.number(one.year.into());
-        table.number(one.datasets);
+        table.row().number(one.year.into()).number(one.datasets);
     }
     table
 }
@@ -326,14 +289,9 @@ fn of_quality(report: &QualityReport) -> Table {
         "points_max",
     ]);
     for one in &report.indicators {
-        table.row();
-        for cell in [&one.name, &one.dimension, &one.label, &one.of] {
-            table.text(cell);
-        }
-        table.number(one.met);
-        table.number(one.total);
-        table.text(if one.checked { "true" } else { "false" });
-        table.decimal(one.points);
+        table.row().text(&one.name).text(&one.dimension).text(&one.label).text(&one.of);
+        table.number(one.met).number(one.total);
+        table.text(if one.checked { "true" } else { "false" }).decimal(one.points);
         table.number(one.points_max.into());
     }
     table
@@ -356,19 +314,10 @@ fn of_history(history: &[HistoryPoint]) -> Table {
         "withdrawn",
     ]);
     for day in history {
-        table.row();
-        table.text(&day.date);
-        table.maybe(day.agencies);
-        table.number(day.datasets);
-        table.number(day.distributions);
-        table.number(day.open_licence);
-        table.maybe(day.without_licence);
-        table.maybe(day.machine_readable);
-        table.number(day.high_value);
-        table.decimal(day.points);
-        for count in [day.records, day.created, day.changed, day.withdrawn] {
-            table.maybe(count);
-        }
+        table.row().text(&day.date).maybe(day.agencies).number(day.datasets);
+        table.number(day.distributions).number(day.open_licence).maybe(day.without_licence);
+        table.maybe(day.machine_readable).number(day.high_value).decimal(day.points);
+        table.maybe(day.records).maybe(day.created).maybe(day.changed).maybe(day.withdrawn);
     }
     table
 }

@@ -6,7 +6,7 @@ use dela_protocol::api::Status;
 
 use crate::app::App;
 use crate::error::ApiError;
-use crate::request::{Parameters, blocking};
+use crate::request::{NoParameters, blocking};
 
 /// Get the node's status
 ///
@@ -21,8 +21,7 @@ use crate::request::{Parameters, blocking};
 )]
 pub(crate) async fn status(
     State(app): State<App>,
-    parameters: Parameters,
+    _: NoParameters,
 ) -> Result<Json<Status>, ApiError> {
-    parameters.finish()?;
     blocking(move || app.reporter().status()).await.map(Json)
 }

@@ -1,7 +1,6 @@
 //! API endpoints for named tokens, sessions and the audit log.
 
 use axum::Json;
-use axum::body::Body;
 use axum::extract::{Extension, State};
 use axum::http::{HeaderMap, StatusCode};
 use dela_catalogue::language::Language;
@@ -23,7 +22,7 @@ use crate::error::{ApiError, Kind};
 use crate::middleware::audit::read_log;
 use crate::middleware::auth::{About, is_local};
 use crate::middleware::signed_in::{end_access, users};
-use crate::request::{Parameters, Segment, blocking, sent};
+use crate::request::{JsonBody, NoParameters, Parameters, Segment, blocking};
 
 /// The default number of audit entries on a page.
 const DEEDS: usize = 100;
@@ -86,9 +85,8 @@ pub(crate) async fn token_file(
     State(app): State<App>,
     client: Option<Extension<ClientAddress>>,
     headers: HeaderMap,
-    parameters: Parameters,
+    _: NoParameters,
 ) -> Result<Json<TokenFile>, ApiError> {
-    parameters.finish()?;
     if is_local(client.map(|Extension(address)| address), &headers) {
         return Ok(Json(TokenFile { path: app.access.token_file() }));
     }
@@ -112,9 +110,8 @@ pub(crate) async fn token_file(
 )]
 pub(crate) async fn list(
     State(app): State<App>,
-    parameters: Parameters,
+    _: NoParameters,
 ) -> Result<Json<TokensWithCreators>, ApiError> {
-    parameters.finish()?;
     let stored = app.access.tokens();
     let tokens = stored.list(now()).tokens.into_iter().map(|base| {
         let more = TokenCreator { made_by: stored.made_by(&base.name) };
@@ -142,10 +139,8 @@ pub(crate) async fn add(
     State(app): State<App>,
     Extension(about): Extension<About>,
     headers: HeaderMap,
-    parameters: Parameters,
-    stream: Body,
+    JsonBody(new): JsonBody<NewToken>,
 ) -> Result<(StatusCode, Json<MadeToken>), ApiError> {
-    let new: NewToken = sent(parameters, &headers, stream).await?;
     about.is(format_args!("{}: {}", new.name, new.role));
     let (tokens, creator) = (app.access.tokens().clone(), app.access.who(&headers)?);
     let made = blocking(move || tokens.add_by(new, Actor::parse(&creator.name), now())).await?;
@@ -167,9 +162,8 @@ pub(crate) async fn add(
 pub(crate) async fn revoke(
     State(app): State<App>,
     Segment(name): Segment,
-    parameters: Parameters,
+    _: NoParameters,
 ) -> Result<Json<NamedToken>, ApiError> {
-    parameters.finish()?;
     let tokens = app.access.tokens().clone();
     blocking(move || tokens.revoke(&name, now())).await.map(Json)
 }
@@ -230,7 +224,7 @@ pub(crate) async fn end_sessions(
     parameters.finish()?;
     let name = name.ok_or_else(|| {
         let hint = "pass an id from GET /api/v1/sessions, such as user=token:import";
-        ApiError::new(Kind::BadRequest, "the parameter `user` is missing", hint)
+        ApiError::bad_request("the parameter `user` is missing", hint)
     })?;
     blocking(move || end_access(&app, &name, &about)).await.map(Json)
 }

@@ -4,7 +4,6 @@
 
 use axum::Json;
 use axum::extract::{Request, State};
-use axum::http::HeaderMap;
 use axum::response::Response;
 use dela_core::publish::{RecoverRequest, UploadReport};
 use dela_core::query::DatasetName;
@@ -15,7 +14,7 @@ use utoipa_axum::routes;
 use crate::app::App;
 use crate::error::ApiError;
 use crate::request::openapi::LanguageParameter;
-use crate::request::{Parameters, Segment, blocking, language_of, to_the_end};
+use crate::request::{NoParameters, Parameters, Segment, blocking, to_the_end};
 
 pub(crate) fn routes() -> OpenApiRouter<App> {
     OpenApiRouter::new()
@@ -36,11 +35,7 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
     security(("token" = ["publish"])),
     responses((status = 200, body = TrashList, description = "The files in the trash"))
 )]
-async fn list_trash(
-    State(app): State<App>,
-    parameters: Parameters,
-) -> Result<Json<TrashList>, ApiError> {
-    parameters.finish()?;
+async fn list_trash(State(app): State<App>, _: NoParameters) -> Result<Json<TrashList>, ApiError> {
     blocking(move || app.publisher.trash()).await.map(Json)
 }
 
@@ -55,11 +50,7 @@ async fn list_trash(
     security(("token" = ["publish"])),
     responses((status = 200, body = TrashList, description = "The deleted files"))
 )]
-async fn empty_trash(
-    State(app): State<App>,
-    parameters: Parameters,
-) -> Result<Json<TrashList>, ApiError> {
-    parameters.finish()?;
+async fn empty_trash(State(app): State<App>, _: NoParameters) -> Result<Json<TrashList>, ApiError> {
     to_the_end(async move { app.publisher.delete_trashed(None).await }).await.map(Json)
 }
 
@@ -84,10 +75,9 @@ async fn empty_trash(
 async fn download_trashed_file(
     State(app): State<App>,
     Segment(id): Segment,
-    parameters: Parameters,
+    _: NoParameters,
     request: Request,
 ) -> Result<Response, ApiError> {
-    parameters.finish()?;
     app.send_trashed(&id, request).await
 }
 
@@ -109,9 +99,8 @@ async fn download_trashed_file(
 async fn delete_trashed_file(
     State(app): State<App>,
     Segment(id): Segment,
-    parameters: Parameters,
+    _: NoParameters,
 ) -> Result<Json<TrashList>, ApiError> {
-    parameters.finish()?;
     to_the_end(async move { app.publisher.delete_trashed(Some(&id)).await }).await.map(Json)
 }
 
@@ -145,14 +134,13 @@ async fn delete_trashed_file(
 async fn restore_trashed_file(
     State(app): State<App>,
     Segment(id): Segment,
-    headers: HeaderMap,
     mut parameters: Parameters,
 ) -> Result<Json<UploadReport>, ApiError> {
     let request = RecoverRequest {
         dataset: parameters.one("dataset")?.map(|name| name.parse::<DatasetName>()).transpose()?,
         name: parameters.one("name")?,
         anyway: parameters.flag("anyway")?,
-        language: language_of(&mut parameters, &headers)?,
+        language: parameters.language()?,
     };
     parameters.finish()?;
     to_the_end(async move { app.publisher.recover_trashed(&id, request).await }).await.map(Json)

@@ -42,7 +42,7 @@ pub(crate) async fn speak_tus(request: Request, next: Next) -> Response {
     } else if has_misplaced_override(&request) {
         let detail = "X-HTTP-Method-Override is not supported for this request";
         let hint = "send it with POST to the upload's URL, or use the method itself";
-        ApiError::new(Kind::BadRequest, detail, hint).into_response()
+        ApiError::bad_request(detail, hint).into_response()
     } else {
         next.run(request).await
     };
@@ -94,12 +94,12 @@ pub(crate) async fn begin(
     parameters.finish()?;
     let bytes = number(&headers, LENGTH).ok_or_else(|| {
         let hint = "send `Upload-Length`, so that the node can reserve space for the whole file";
-        ApiError::new(Kind::BadRequest, "the file size is missing", hint)
+        ApiError::bad_request("the file size is missing", hint)
     })?;
     let metadata = headers.get(METADATA).filter(|metadata| !metadata.is_empty()).cloned();
     if metadata.as_ref().is_some_and(|metadata| metadata.len() > METADATA_BYTES_MAX) {
         let detail = format!("Upload-Metadata is longer than {METADATA_BYTES_MAX} bytes");
-        return Err(ApiError::new(Kind::BadRequest, detail, "send less metadata"));
+        return Err(ApiError::bad_request(detail, "send less metadata"));
     }
     let uploads = app.publisher.uploads().clone();
     let begin = move || {
@@ -182,7 +182,7 @@ pub(crate) async fn append_upload(
     }
     let offset = number(&headers, OFFSET).ok_or_else(|| {
         let hint = "send `Upload-Offset`; a HEAD request returns the number of bytes received";
-        ApiError::new(Kind::BadRequest, "the upload offset is missing", hint)
+        ApiError::bad_request("the upload offset is missing", hint)
     })?;
     let missing = id.bytes.saturating_sub(offset);
     let too_many = || {

@@ -10,7 +10,7 @@ use dela_protocol::api::{CountReport, DayList, SoughtList};
 use crate::app::App;
 use crate::error::ApiError;
 use crate::request::openapi::AgencyParameter;
-use crate::request::{Parameters, blocking};
+use crate::request::{NoParameters, Parameters, blocking};
 
 /// The maximum and the default number of listed datasets.
 pub(crate) const LIMIT_MAX: usize = 1_000;
@@ -71,9 +71,8 @@ pub(crate) async fn counts(
 )]
 pub(crate) async fn searches(
     State(app): State<App>,
-    parameters: Parameters,
+    _: NoParameters,
 ) -> Result<Json<SoughtList>, ApiError> {
-    parameters.finish()?;
     let found = blocking(move || app.index.sought(Day::of(now())));
     Ok(Json(SoughtList { searches: found.await?.to_vec() }))
 }
@@ -90,9 +89,8 @@ pub(crate) async fn searches(
 )]
 pub(crate) async fn days(
     State(app): State<App>,
-    parameters: Parameters,
+    _: NoParameters,
 ) -> Result<Json<DayList>, ApiError> {
-    parameters.finish()?;
     let days = app.usage_counter.as_ref().map(dela_core::usage::UsageCounter::days);
     Ok(Json(DayList { days: days.unwrap_or_default() }))
 }

@@ -17,7 +17,7 @@ use dela_os::clock::now;
 use dela_protocol::api::ReplicaRuleReport;
 
 use crate::app::App;
-use crate::error::{ApiError, HINT_API, Kind};
+use crate::error::{ApiError, HINT_API};
 use crate::request::{blocking, to_the_end};
 use crate::response::attachment::send_private;
 
@@ -26,8 +26,7 @@ impl App {
     /// Returns the harvest scheduler.
     pub fn scheduler(&self) -> Result<&Scheduler, ApiError> {
         self.scheduler.as_ref().ok_or_else(|| {
-            ApiError::new(
-                Kind::Unavailable,
+            ApiError::unavailable(
                 "this node cannot fetch from URLs",
                 "send the file in the request body instead: POST /api/v1/imports",
             )
@@ -41,7 +40,7 @@ impl App {
     pub(crate) fn replica_service(&self) -> Result<&Replicas, ApiError> {
         self.replicas.as_ref().ok_or_else(|| {
             let hint = "this node was started without one; `delad` always has one";
-            ApiError::new(Kind::Unavailable, "this node has no replica service", hint)
+            ApiError::unavailable("this node has no replica service", hint)
         })
     }
 
@@ -88,16 +87,16 @@ impl App {
 
     /// Returns the council service.
     pub fn council(&self) -> Result<Council, ApiError> {
-        self.council.clone().ok_or_else(|| {
-            ApiError::new(Kind::Unavailable, "this node is not part of a federation", HINT_API)
-        })
+        self.council
+            .clone()
+            .ok_or_else(|| ApiError::unavailable("this node is not part of a federation", HINT_API))
     }
 
     /// Returns the link checker.
     pub fn links(&self) -> Result<&Links, ApiError> {
         self.links.as_ref().ok_or_else(|| {
             let hint = "upload the files instead: POST /api/v1/datasets/{id}/files";
-            ApiError::new(Kind::Unavailable, "this node has no link checker", hint)
+            ApiError::unavailable("this node has no link checker", hint)
         })
     }
 

@@ -130,12 +130,12 @@ async fn answer(
         Action::DatastoreInfo | Action::DatastoreSearch => {
             let id = arguments.either("resource_id", "id")?;
             let id = id.ok_or_else(|| Failure::missing("resource_id"))?;
-            Some(datastore::table(&app, &address, id).await?.1)
+            Some(datastore::table(&app, &address, id).await?)
         }
         _ => None,
     };
     let answer = move || {
-        let desk = Context { index: &app.index, address: &address, table: table.as_ref() };
+        let desk = Context { index: &app.index, address: &address, table: table.as_deref() };
         Ok::<_, IndexError>(desk.answer(action, &arguments))
     };
     let done = if is_large {

@@ -9,7 +9,7 @@ use crate::error::ApiError;
 use crate::limits::RequestContext;
 use crate::public_url::PublicAddress;
 use crate::rdf::{distributions, version_of};
-use crate::request::{Parameters, blocking_large};
+use crate::request::{NoParameters, blocking_large};
 use crate::response::conditional::Preconditions;
 use crate::response::openapi::NotModified;
 
@@ -32,9 +32,8 @@ pub(crate) async fn data_json(
     State(app): State<App>,
     here: PublicAddress,
     asked: Preconditions,
-    parameters: Parameters,
+    _: NoParameters,
 ) -> Result<Response, ApiError> {
-    parameters.finish()?;
     let context = RequestContext::here();
     blocking_large(move || {
         let own = app.index.own();

@@ -5,15 +5,6 @@
 use std::borrow::Cow;
 use std::io::{self, Write};
 
-/// Returns a cell in quotation marks if RFC 4180 requires them.
-pub(super) fn quoted(text: &str, delimiter: char) -> Cow<'_, str> {
-    if text.contains(['"', '\n', '\r', delimiter]) {
-        format!("\"{}\"", text.replace('"', "\"\"")).into()
-    } else {
-        text.into()
-    }
-}
-
 /// Writes one line, passing each cell through `quote`.
 pub(super) fn write_line(
     cells: impl Iterator<Item = impl AsRef<str>>,

@@ -10,7 +10,8 @@ use std::sync::Arc;
 use axum::body::Body;
 use axum::http::Version;
 use axum::response::Response;
-use dela_tables::{Batch, Cursor, TableFile, check_text_size};
+use dela_core::tables::OpenTable;
+use dela_tables::{Batch, Cursor, check_text_size};
 
 use crate::app::App;
 use crate::error::ApiError;
@@ -36,6 +37,20 @@ pub(super) struct Layout {
     /// The length of the column names that each row repeats.
     pub(super) name_bytes: usize,
     pub(super) row: Arc<RowWriter>,
+}
+
+impl Layout {
+    /// Returns the layout that has nothing around or between its rows.
+    pub(super) fn lines(
+        row: impl Fn(&Batch, usize, &mut Vec<u8>) -> io::Result<()> + Send + Sync + 'static,
+    ) -> Self {
+        Self { opening: Vec::new(), between: "", closing: "", name_bytes: 0, row: Arc::new(row) }
+    }
+
+    /// Puts the rows in a JSON array. Each row repeats `name_bytes` of column names.
+    pub(super) fn in_json_array(self, name_bytes: usize) -> Self {
+        Self { opening: b"[".to_vec(), between: ",\n", closing: "]", name_bytes, ..self }
+    }
 }
 
 /// Rows that are being written.
@@ -100,12 +115,11 @@ impl Export {
         Ok(Some(body))
     }
 
-    /// Responds with all rows, which come from `table` in a file of `file_bytes` bytes.
+    /// Responds with all rows, which come from `table`.
     pub(super) async fn respond(
         mut self,
         app: &App,
-        table: TableFile,
-        file_bytes: u64,
+        table: OpenTable,
         version: Version,
     ) -> Result<Response, ApiError> {
         let attempt = self.clone();
@@ -114,10 +128,10 @@ impl Export {
         }
         let (permit, rows) = (wait_for_download().await?, self.reader.clone());
         let name_bytes = self.layout.as_ref().map_or(0, |layout| layout.name_bytes);
+        let file_bytes = table.source_bytes();
         let check =
             move || check_text_size(rows, Some(&table), name_bytes, file_bytes).map(|()| permit);
-        let checked = tokio::task::spawn_blocking(check).await;
-        let permit = checked.map_err(|error| ApiError::internal(&error))??;
+        let permit = tokio::task::spawn_blocking(check).await??;
         // In HTTP/1.0, a stream that breaks off would look complete.
         if version < Version::HTTP_11 {
             let write = move |watchdog: &Watchdog, file: &File| {

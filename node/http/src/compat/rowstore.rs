@@ -9,7 +9,7 @@
 //! - Input that RowStore silently ignores, such as an unknown column, is rejected with a reason.
 
 use std::collections::{BTreeSet, HashMap};
-use std::io::{self, Write};
+use std::io::{self, Write as _};
 use std::time::Instant;
 
 use axum::extract::State;
@@ -19,10 +19,11 @@ use axum::response::{IntoResponse as _, Redirect, Response};
 use dela_core::publish::edition_files::SharedEdition;
 use dela_core::query::{DatasetName, IndexError};
 use dela_core::reports::rowstore::{ResolveError, resolve};
-use dela_tables::{Batch, Comparison, Cursor, Filter, Query, Request, Table, TableFile};
+use dela_tables::{Comparison, Filter, Query, Request, Table, TableFile};
 use serde_json::{Value, json};
 
 use super::ckan::{called_back, is_callback};
+use super::export::{Export, Layout};
 use crate::app::App;
 use crate::error::{ApiError, Kind};
 use crate::public_url::PublicAddress;
@@ -69,7 +70,7 @@ impl Asking {
                 "_callback" => {
                     let hint = "give the name of a function, such as callback";
                     let detail = "_callback is not a valid function name";
-                    return Err(ApiError::new(Kind::BadRequest, detail, hint));
+                    return Err(ApiError::bad_request(detail, hint));
                 }
                 "_file" => asking.file = Some(value.to_owned()),
                 "_sort" => {
@@ -95,7 +96,7 @@ impl Asking {
             column.map(|column| column.key().to_owned()).ok_or_else(|| {
                 let names: String = names.join(", ").chars().take(COLUMNS_CHARS_MAX).collect();
                 let hint = format!("the columns are: {names}");
-                ApiError::new(Kind::BadRequest, format!("there is no column {}", shown(name)), hint)
+                ApiError::bad_request(format!("there is no column {}", shown(name)), hint)
             })
         };
         let sort = match &self.sort {
@@ -123,7 +124,7 @@ const COLUMNS_CHARS_MAX: usize = 400;
 fn number(name: &str, value: &str) -> Result<Option<usize>, ApiError> {
     let number: i64 = value.parse().map_err(|_| {
         let detail = format!("{name}={} is not a number", shown(value));
-        ApiError::new(Kind::BadRequest, detail, format!("use a whole number, such as {name}=100"))
+        ApiError::bad_request(detail, format!("use a whole number, such as {name}=100"))
     })?;
     Ok(usize::try_from(number).ok())
 }
@@ -246,14 +247,7 @@ async fn answer(
     let (callback, warnings) = (asking.callback.clone(), warning_header(&table));
     let told = match form {
         "export" => {
-            let export = export::export(
-                &app,
-                &id,
-                (&shared, TableFile::clone(&table)),
-                &asking,
-                &asked.headers,
-                version,
-            );
+            let export = export::export(&app, &id, table, &asking, &asked.headers, version);
             return Ok((warnings, Box::pin(export).await?).into_response());
         }
         "aliases" => json!(aliases(&id)),
@@ -319,48 +313,30 @@ fn json(asking: &Asking, table: &TableFile, path: &str, query: &str) -> Result<R
     if let Some(next) = cursor.next_after() {
         head["next"] = at(next);
     }
-    let body = written(&head, cursor, &names)?;
+    let (mut body, head) = (Answer::default(), head.to_string());
+    let full = |_: io::Error| too_long("_limit");
+    write!(body, "{},\"results\":", head.strip_suffix('}').unwrap_or(&head)).map_err(full)?;
+    Export::new(cursor, json_objects(&names)).write_to(&mut body)?.map_err(full)?;
+    body.write_all(b"}").map_err(full)?;
     Ok(match &asking.callback {
         Some(name) => called_back(name, body.0),
         None => ([(CONTENT_TYPE, "application/json")], body.0).into_response(),
     })
 }
 
-/// Writes a response: the fields of `head`, and the rows as `results`.
-fn written(head: &Value, mut cursor: Cursor, names: &[String]) -> Result<Answer, ApiError> {
-    let (mut body, head, keys) = (Answer::default(), head.to_string(), keys(names));
-    let full = |_: io::Error| too_long("_limit");
-    write!(body, "{},\"results\":[", head.strip_suffix('}').unwrap_or(&head)).map_err(full)?;
-    let mut between = "";
-    while let Some(batch) = cursor.next_batch()? {
-        for row in 0..batch.places().len() {
-            body.write_all(between.as_bytes()).map_err(full)?;
-            write_object(&batch, row, &keys, &mut body).map_err(full)?;
-            between = ",\n";
+/// Returns the layout of a JSON array of objects, whose keys are `names` and values are strings.
+fn json_objects(names: &[String]) -> Layout {
+    let keys: Vec<String> = names.iter().map(|name| json!(name).to_string()).collect();
+    let name_bytes = keys.iter().map(String::len).sum();
+    let objects = Layout::lines(move |batch, row, out| {
+        out.write_all(b"{")?;
+        for (index, (value, key)) in batch.table().row(row).zip(&keys).enumerate() {
+            write!(out, "{}{key}:", if index > 0 { "," } else { "" })?;
+            serde_json::to_writer(&mut *out, value)?;
         }
-    }
-    body.write_all(b"]}").map_err(full)?;
-    Ok(body)
-}
-
-/// Returns the names of columns as JSON strings.
-fn keys(names: &[String]) -> Vec<String> {
-    names.iter().map(|name| json!(name).to_string()).collect()
-}
-
-/// Writes a row as a JSON object with these [`keys`].
-fn write_object(
-    batch: &Batch,
-    row: usize,
-    keys: &[String],
-    out: &mut impl Write,
-) -> io::Result<()> {
-    out.write_all(b"{")?;
-    for (index, (value, key)) in batch.table().row(row).zip(keys).enumerate() {
-        write!(out, "{}{key}:", if index > 0 { "," } else { "" })?;
-        serde_json::to_writer(&mut *out, value)?;
-    }
-    out.write_all(b"}")
+        out.write_all(b"}")
+    });
+    objects.in_json_array(name_bytes)
 }
 
 /// Returns a table's metadata.

@@ -66,49 +66,36 @@ impl From<TrashError> for ApiError {
 impl From<SourceFault> for ApiError {
     fn from(fault: SourceFault) -> Self {
         let detail = fault.to_string();
-        match fault {
-            SourceFault::NotFound(_) => Self::new(
-                Kind::NotFound,
-                detail,
-                "GET /api/v1/sources (`dela sources`) lists the sources",
-            ),
-            SourceFault::Known(id) => Self::new(
-                Kind::Exists,
-                detail,
-                format!("change it with PATCH /api/v1/sources/{id}, or remove it first"),
-            ),
-            SourceFault::BadAddress(_) => Self::new(
-                Kind::BadContent,
-                detail,
-                "use a URL such as https://data.example.org/catalogue.rdf",
-            ),
-            SourceFault::OutOfRange { .. } => {
-                Self::new(Kind::BadContent, detail, "choose a number in that range")
+        let (kind, hint) = match fault {
+            SourceFault::NotFound(_) => {
+                (Kind::NotFound, "GET /api/v1/sources (`dela sources`) lists the sources")
             }
-            SourceFault::TooMany => Self::new(
+            SourceFault::Known(id) => {
+                let hint = format!("change it with PATCH /api/v1/sources/{id}, or remove it first");
+                return Self::new(Kind::Exists, detail, hint);
+            }
+            SourceFault::BadAddress(_) => {
+                (Kind::BadContent, "use a URL such as https://data.example.org/catalogue.rdf")
+            }
+            SourceFault::OutOfRange { .. } => (Kind::BadContent, "choose a number in that range"),
+            SourceFault::TooMany => (
                 Kind::BadContent,
-                detail,
                 "remove a source that is no longer needed: DELETE /api/v1/sources/{id}",
             ),
-            SourceFault::Busy { .. } => Self::new(
+            SourceFault::Busy { .. } => (
                 Kind::Busy,
-                detail,
                 "wait for the run to finish, or cancel it: DELETE /api/v1/sources/{id}/run",
             ),
-            SourceFault::NothingWaits(_) => Self::new(
+            SourceFault::NothingWaits(_) => (
                 Kind::BadContent,
-                detail,
                 "there is nothing to accept; GET /api/v1/sources/{id} shows the source's state",
             ),
-            SourceFault::File(ref error) => Self::internal(error),
-            SourceFault::Reader(_) => Self::new(Kind::Unavailable, detail, NOT_STARTED_HINT),
-            SourceFault::Cancelled => {
-                Self::new(Kind::Busy, detail, "if that was not intended, start the run again")
-            }
-            SourceFault::Stopped => {
-                Self::new(Kind::Unavailable, detail, "retry when the node has started")
-            }
-        }
+            SourceFault::File(ref error) => return Self::internal(error),
+            SourceFault::Reader(_) => (Kind::Unavailable, NOT_STARTED_HINT),
+            SourceFault::Cancelled => (Kind::Busy, "if that was not intended, start the run again"),
+            SourceFault::Stopped => (Kind::Unavailable, "retry when the node has started"),
+        };
+        Self::new(kind, detail, hint)
     }
 }
 

@@ -15,7 +15,7 @@ use super::{ApiError, Cause, Kind, Situation, shown};
 /// Converts a rejected query to a 400 error.
 pub(crate) fn refused(refusal: &dela_tables::Refusal) -> ApiError {
     let hint = refusal.hint.as_ref().map(ToString::to_string).unwrap_or_default();
-    ApiError::new(Kind::BadRequest, refusal.message.to_string(), hint)
+    ApiError::bad_request(refusal.message.to_string(), hint)
 }
 
 impl From<QueryError> for ApiError {
@@ -43,8 +43,7 @@ impl From<EditionError> for ApiError {
             }
             EditionError::Reading => Self::file_pending(error.to_string()),
             EditionError::Disk(error) if error.kind() == io::ErrorKind::NotFound => {
-                let detail = "the file was just removed from this node";
-                Self::new(Kind::Unavailable, detail, "retry the request")
+                Self::file_removed()
             }
             EditionError::Disk(error) => Self::internal(&error),
             EditionError::NoTable(name, refusal) => no_table(&name, refusal.map(|it| *it)),

@@ -73,20 +73,16 @@ struct Topic {
     page: String,
 }
 
-async fn everything(
-    State(app): State<App>,
-    address: PublicAddress,
-    asked: Preconditions,
-) -> Answer {
-    feed(app, address, asked, |_, _| {
+async fn everything(request: FeedRequest) -> Answer {
+    feed(request, |_, _| {
         let page = with_query("/search", [("sort", "modified")]);
         Ok(Topic { title: String::new(), condition: packages(), key: "dataset".to_owned(), page })
     })
     .await
 }
 
-async fn custom(State(app): State<App>, address: PublicAddress, asked: Preconditions) -> Answer {
-    feed(app, address, asked, |index, query| {
+async fn custom(request: FeedRequest) -> Answer {
+    feed(request, |index, query| {
         let mut q = String::new();
         let mut filters = Vec::new();
         for (name, value) in form_urlencoded::parse(query.as_bytes()) {
@@ -110,8 +106,8 @@ async fn custom(State(app): State<App>, address: PublicAddress, asked: Precondit
     .await
 }
 
-async fn search(State(app): State<App>, address: PublicAddress, asked: Preconditions) -> Answer {
-    feed(app, address, asked, |index, query| {
+async fn search(request: FeedRequest) -> Answer {
+    feed(request, |index, query| {
         let mut parameters = Parameters::read(query)?;
         let request = search_request(&mut parameters)?;
         drop((parameters.many("page"), parameters.many("lang")));
@@ -125,14 +121,9 @@ async fn search(State(app): State<App>, address: PublicAddress, asked: Precondit
     .await
 }
 
-async fn tag(
-    State(app): State<App>,
-    address: PublicAddress,
-    Segment(name): Segment,
-    asked: Preconditions,
-) -> Answer {
+async fn tag(Segment(name): Segment, request: FeedRequest) -> Answer {
     let name = without_extension(&name)?.to_owned();
-    feed(app, address, asked, move |_, _| {
+    feed(request, move |_, _| {
         let tag = ckan::tag(&name).unwrap_or_default();
         let its = Condition::Is(Term::Tag, tag);
         let condition = Condition::All(vec![packages(), its]);
@@ -142,14 +133,9 @@ async fn tag(
     .await
 }
 
-async fn organization(
-    State(app): State<App>,
-    address: PublicAddress,
-    Segment(name): Segment,
-    asked: Preconditions,
-) -> Answer {
+async fn organization(Segment(name): Segment, request: FeedRequest) -> Answer {
     let name = without_extension(&name)?.to_owned();
-    feed(app, address, asked, move |index, _| {
+    feed(request, move |index, _| {
         let agency = index.agency_entry(&name)?;
         let id = agency.id.to_string();
         let its = Condition::Is(Term::Agency, id.clone());
@@ -163,14 +149,9 @@ async fn organization(
     .await
 }
 
-async fn group(
-    State(app): State<App>,
-    address: PublicAddress,
-    Segment(name): Segment,
-    asked: Preconditions,
-) -> Answer {
+async fn group(Segment(name): Segment, request: FeedRequest) -> Answer {
     let name = without_extension(&name)?.to_owned();
-    feed(app, address, asked, move |_, _| {
+    feed(request, move |_, _| {
         let theme = vocabulary::theme(&name).ok_or_else(|| nothing_there(&name))?;
         let its = Condition::Is(Term::Theme, theme.code.to_owned());
         Ok(Topic {
@@ -231,6 +212,9 @@ async fn council(State(app): State<App>, address: PublicAddress, asked: Precondi
 
 const COUNCIL: Words = words("Väntar på federationens råd", "Waiting for the federation's council");
 
+/// The extractors that every feed needs.
+type FeedRequest = (State<App>, PublicAddress, Preconditions);
+
 type Answer = Result<Response, ApiError>;
 
 /// Returns the language of the `lang` parameter, which is Swedish by default.
@@ -275,9 +259,7 @@ impl Update {
 
 /// Responds with a page of a feed. `topic` derives the feed's subject from the query string.
 async fn feed(
-    app: App,
-    address: PublicAddress,
-    asked: Preconditions,
+    (State(app), address, asked): FeedRequest,
     topic: impl FnOnce(&Index, &str) -> Result<Topic, ApiError> + Send + 'static,
 ) -> Answer {
     blocking(move || {
@@ -447,7 +429,7 @@ fn page_number(query: &str) -> Result<usize, ApiError> {
     let Some((_, page)) = page.filter(|(_, value)| !value.is_empty()) else { return Ok(1) };
     page.parse().ok().filter(|page| *page > 0).ok_or_else(|| {
         let detail = format!("invalid value in page={}", shown(&page));
-        ApiError::new(Kind::BadRequest, detail, "expected a page number, starting at 1")
+        ApiError::bad_request(detail, "expected a page number, starting at 1")
     })
 }
 

@@ -91,15 +91,11 @@ pub(crate) async fn pages(
     parameters.finish()?;
     blocking_large(move || {
         app.index.demand_ready()?;
-        let state = app.index.now()?;
         let version = Version::of("harvest")
             .with(here.of(&asked.path))
             .with(&asked.query)
             .with(format.name())
-            .with(state.origin.to_be_bytes())
-            .with(state.stored.to_be_bytes())
-            .with(state.searchable.to_be_bytes())
-            .modified_at(state.searchable_since());
+            .with_index_state(&app.index)?;
         version.answer(&asked, rdf::media_type(format), || {
             let mut listing = app.index.list(&page.request)?;
             for entry in &mut listing.entries {

@@ -27,7 +27,7 @@ use crate::app::App;
 use crate::error::{ApiError, Kind};
 use crate::public_url::PublicAddress;
 use crate::rdf::{media_type, negotiate_among};
-use crate::request::{Parameters, Segment, blocking_large, shown};
+use crate::request::{NoParameters, Segment, blocking_large, shown};
 use crate::response::conditional::{Preconditions, Version};
 use crate::response::openapi::NotModified;
 
@@ -64,9 +64,8 @@ pub(crate) async fn root(
     State(app): State<App>,
     here: PublicAddress,
     asked: Preconditions,
-    parameters: Parameters,
+    _: NoParameters,
 ) -> Result<Response, ApiError> {
-    parameters.finish()?;
     answer(app, here, asked, None).await
 }
 
@@ -76,9 +75,8 @@ pub(crate) async fn part(
     Segment(name): Segment,
     here: PublicAddress,
     asked: Preconditions,
-    parameters: Parameters,
+    _: NoParameters,
 ) -> Result<Response, ApiError> {
-    parameters.finish()?;
     answer(app, here, asked, Some(name)).await
 }
 

@@ -13,7 +13,7 @@ use dela_protocol::time::Timestamp;
 use crate::app::App;
 use crate::error::{ApiError, HINT_PATHS, Kind};
 use crate::public_url::PublicAddress;
-use crate::request::{Parameters, Segment, blocking};
+use crate::request::{NoParameters, Segment, blocking};
 use crate::response::conditional::{Preconditions, Version};
 use crate::url::entry_page;
 
@@ -28,9 +28,8 @@ const NAMESPACE: &str = "http://www.sitemaps.org/schemas/sitemap/0.9";
 pub(crate) async fn robots(
     here: PublicAddress,
     asked: Preconditions,
-    parameters: Parameters,
+    _: NoParameters,
 ) -> Result<Response, ApiError> {
-    parameters.finish()?;
     let sitemap = here.of("/sitemap.xml");
     // Searches used to be served at `/?…`. The start page is still allowed with a language
     // parameter.
@@ -47,11 +46,9 @@ pub(crate) async fn index(
     State(app): State<App>,
     here: PublicAddress,
     asked: Preconditions,
-    parameters: Parameters,
+    _: NoParameters,
 ) -> Result<Response, ApiError> {
-    parameters.finish()?;
     blocking(move || {
-        app.index.demand_ready()?;
         let version = version_of(&app, &here, &asked)?;
         version.answer(&asked, XML, || {
             let (total, _) = app.index.signed_at(0, 0)?;
@@ -73,14 +70,12 @@ pub(crate) async fn part(
     Segment(name): Segment,
     here: PublicAddress,
     asked: Preconditions,
-    parameters: Parameters,
+    _: NoParameters,
 ) -> Result<Response, ApiError> {
-    parameters.finish()?;
     let number = name.strip_suffix(".xml").and_then(|number| number.parse::<usize>().ok());
     let nothing = || ApiError::new(Kind::NotFound, "the sitemap has no such part", HINT_PATHS);
     let number = number.ok_or_else(nothing)?;
     blocking(move || {
-        app.index.demand_ready()?;
         let version = version_of(&app, &here, &asked)?;
         let skip = number.saturating_mul(PART_PAGES);
         let (total, _) = app.index.signed_at(0, 0)?;
@@ -91,11 +86,9 @@ pub(crate) async fn part(
             let (_, pages) = app.index.changed_at(skip, PART_PAGES)?;
             let mut text = begin("urlset");
             if number == 0 {
-                entry(&mut text, "url", &here.of("/"), None);
-                entry(&mut text, "url", &here.of("/agencies"), None);
-                entry(&mut text, "url", &here.of("/notes"), None);
-                entry(&mut text, "url", &here.of("/about"), None);
-                entry(&mut text, "url", &here.of("/specifications"), None);
+                for path in ["/", "/agencies", "/notes", "/about", "/specifications"] {
+                    entry(&mut text, "url", &here.of(path), None);
+                }
                 for one in app.index.specifications()?.iter().take(PART_PAGES) {
                     entry(&mut text, "url", &here.of(&format!("/specification/{}", one.id)), None);
                 }
@@ -111,13 +104,8 @@ pub(crate) async fn part(
 }
 
 fn version_of(app: &App, here: &PublicAddress, asked: &Preconditions) -> Result<Version, ApiError> {
-    let state = app.index.now()?;
-    Ok(Version::of("sitemap")
-        .with(here.of(&asked.path))
-        .with(state.origin.to_be_bytes())
-        .with(state.stored.to_be_bytes())
-        .with(state.searchable.to_be_bytes())
-        .modified_at(state.searchable_since()))
+    app.index.demand_ready()?;
+    Version::of("sitemap").with(here.of(&asked.path)).with_index_state(&app.index)
 }
 
 fn begin(element: &str) -> String {

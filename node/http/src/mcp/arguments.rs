@@ -25,6 +25,16 @@ pub(super) fn object_schema(required: &[&str], properties: Value) -> Value {
     schema
 }
 
+/// Returns the schema of a string.
+pub(super) fn string_schema(description: &str) -> Value {
+    json!({ "type": "string", "description": description })
+}
+
+/// Returns the schema of an index or an offset.
+pub(super) fn index_schema(description: &str) -> Value {
+    json!({ "type": "integer", "minimum": 0, "description": description })
+}
+
 /// Validates the arguments of a call, and converts them to the tool's own type.
 pub(super) fn parse<T: DeserializeOwned>(tool: &Tool, given: JsonObject) -> Result<T, ToolError> {
     let valid = conform_object(given, &tool.schema_as_json_value(), "")?;

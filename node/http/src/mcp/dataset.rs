@@ -11,7 +11,7 @@ use rmcp::model::Tool;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::arguments::object_schema;
+use super::arguments::{index_schema, object_schema};
 use super::reply::{Reply, ToolError, excerpt};
 use super::server::{Server, read_only_tool};
 use super::source::{self, merge};
@@ -45,10 +45,9 @@ pub(super) fn tool() -> Tool {
         and category values, whether each number may be summed, which values are totals, the first \
         rows, and any warnings. Call it before query_rows.";
     let more = json!({
-        "column_offset": {
-            "type": "integer", "minimum": 0,
-            "description": "For a very wide table: the number of columns to skip, from next.",
-        },
+        "column_offset": index_schema(
+            "For a very wide table: the number of columns to skip, from next.",
+        ),
     });
     let schema = object_schema(&["dataset"], merge(Location::properties(), more));
     read_only_tool(NAME, "Describe a dataset", description, schema)

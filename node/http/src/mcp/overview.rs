@@ -8,7 +8,7 @@ use rmcp::model::Tool;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::arguments::object_schema;
+use super::arguments::{object_schema, string_schema};
 use super::reply::{Reply, ToolError, excerpt};
 use super::server::{Server, read_only_tool};
 use crate::error::ApiError;
@@ -28,7 +28,7 @@ pub(super) fn tool() -> Tool {
         first), and the most common themes, formats, licences and languages. Use it for questions \
         about the catalogue itself, and to find filter values for search_datasets.";
     let properties = json!({
-        "after": { "type": "string", "description": "To list more agencies: the value in next." },
+        "after": string_schema("To list more agencies: the value in next."),
     });
     read_only_tool(NAME, "Overview of the catalogue", description, object_schema(&[], properties))
 }

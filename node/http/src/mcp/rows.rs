@@ -3,7 +3,6 @@
 //! Invariant: the arguments are translated to the API's parameters, and those are run. The URLs in
 //! a result therefore give the same rows.
 
-use dela_core::publish::edition_files::SharedEdition;
 use dela_core::tables::{OpenTable, Rows};
 use dela_core::usage::UsageKind;
 use dela_tables::limits::FILTERS_MAX;
@@ -12,7 +11,7 @@ use rmcp::model::Tool;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::arguments::object_schema;
+use super::arguments::{index_schema, object_schema, string_schema};
 use super::reply::{LIST_BYTES_MAX, Reply, ToolError, fit};
 use super::server::{Server, read_only_tool};
 use super::source::{self, merge};
@@ -70,10 +69,6 @@ const DESCRIPTION: &str = "Filters, sorts, groups and aggregates the rows of a d
     \"aggregates\": [{\"function\": \"sum\", \"column\": \"Belopp\"}], \
     \"sort\": {\"column\": \"Belopp__sum\", \"direction\": \"desc\"}, \"limit\": 5}";
 
-fn text(description: &str) -> Value {
-    json!({ "type": "string", "description": description })
-}
-
 fn word(words: &[&str], description: &str) -> Value {
     json!({ "type": "string", "enum": words, "description": description })
 }
@@ -84,14 +79,16 @@ fn list(items: &Value, max: usize, description: &str) -> Value {
 
 fn filter_schema() -> Value {
     let properties = json!({
-        "column": text("A column, or an aggregate such as Belopp__sum to filter the groups."),
+        "column": string_schema(
+            "A column, or an aggregate such as Belopp__sum to filter the groups.",
+        ),
         "op": word(
             &OPERATORS.map(|(name, _)| name),
             "The default is eq. eq, ne, in and not_in compare whole values and are case-sensitive. \
              contains, not_contains, starts_with and ends_with ignore case. matches takes a \
              regular expression. is_null and is_not_null take no value.",
         ),
-        "value": text(
+        "value": string_schema(
             "One value; for in and not_in, use values instead. Write numbers as 1234.5 and dates \
              as 2025-03-31. In a date column, 2025 or 2025-03 means that whole period.",
         ),
@@ -111,20 +108,22 @@ pub(super) fn tool() -> Tool {
 /// Returns the JSON Schemas of the arguments in [`TableQuery`].
 pub(super) fn query_properties() -> Value {
     let group = json!({
-        "column": text("The column to group by."),
+        "column": string_schema("The column to group by."),
         "period": word(&Period::ALL.map(Period::word), "For dates: the period to group by."),
     });
     let aggregate = json!({
         "function": word(&Function::ALL.map(Function::word), "The function to compute."),
-        "column": text("The column. Omit it with count to count rows instead of non-empty cells."),
+        "column": string_schema(
+            "The column. Omit it with count to count rows instead of non-empty cells.",
+        ),
     });
     let order = json!({
-        "column": text("A column of the result, such as Belopp, Belopp__sum or __count."),
+        "column": string_schema("A column of the result, such as Belopp, Belopp__sum or __count."),
         "direction": word(&["asc", "desc"], "The default is asc."),
     });
     json!({
         "filters": list(&filter_schema(), FILTERS_MAX, "Conditions that must all hold."),
-        "search": text("Words that a row must contain, in any column and any case."),
+        "search": string_schema("Words that a row must contain, in any column and any case."),
         "group_by": list(
             &object_schema(&["column"], group),
             TERMS_MAX,
@@ -149,7 +148,7 @@ pub(super) fn query_properties() -> Value {
             "type": "integer", "minimum": 1, "maximum": LIMIT_MAX, "default": LIMIT,
             "description": "The maximum number of rows. Fewer are returned if they are long.",
         },
-        "offset": { "type": "integer", "minimum": 0, "description": "The number of rows to skip." },
+        "offset": index_schema("The number of rows to skip."),
     })
 }
 
@@ -276,10 +275,30 @@ impl TableQuery {
     }
 
     /// Returns the API's parameters for paging.
-    pub(super) fn paging(&self) -> Vec<Parameter> {
+    fn paging(&self) -> Vec<Parameter> {
         let mut paging = vec![("_limit".to_owned(), self.limit.unwrap_or(LIMIT).to_string())];
         paging.extend((self.offset > 0).then(|| ("_after".to_owned(), self.offset.to_string())));
         paging
+    }
+
+    /// Returns the URLs of the query's web page, of its JSON, and of all its rows as CSV. `page` and
+    /// `api` are the paths, and `parameters` select the rows.
+    pub(super) fn urls(
+        &self,
+        server: &Server,
+        page: &str,
+        api: &str,
+        parameters: &[Parameter],
+    ) -> Value {
+        let link = |path: &str, more: &[Parameter]| {
+            let pairs = parameters.iter().chain(more).map(|(name, value)| (&**name, &**value));
+            server.here.of(&url::with_query(path, pairs))
+        };
+        json!({
+            "page_url": link(page, &[]),
+            "api_url": link(api, &self.paging()),
+            "csv_url": link(api, &[("_format".to_owned(), "csv".to_owned())]),
+        })
     }
 
     /// Returns the request for one page. `parameters` are those of [`Self::parameters`].
@@ -312,7 +331,15 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
     let view = location.view(&server.app).await?;
     let shared = location.find(&server.app, &view).await?;
     let file = Box::pin(server.app.table(&shared, location.index())).await?;
-    let urls = urls(server, &shared, location.index(), &parameters, &query.paging());
+    let (id, index) = (shared.dataset(), location.index());
+    let mut selector = vec![
+        ("_file".to_owned(), shared.name.clone()),
+        ("_edition".to_owned(), shared.edition.file.to_string()),
+    ];
+    selector.extend((index > 0).then(|| ("_table".to_owned(), index.to_string())));
+    selector.extend_from_slice(&parameters);
+    let (page, api) = (format!("/dataset/{id}/table"), format!("/api/v1/datasets/{id}/rows"));
+    let urls = query.urls(server, &page, &api, &selector);
     let request = query.request(&file, parameters)?;
     let page = blocking_query(move || read(&file, &request)).await?;
     server.usage.put(Use::Of(shared.dataset(), UsageKind::Table));
@@ -322,31 +349,6 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
         .into_reply(&query, &source, json!({ "edition": shared.edition.file }))
         .note_if(view.summary.licences.is_empty(), source::NOTE_NO_LICENCE)
         .note_if(view.summary.licences.len() > 1, source::NOTE_LICENCES))
-}
-
-/// Returns the URLs of the query's page, of its JSON, and of all its rows as CSV.
-fn urls(
-    server: &Server,
-    shared: &SharedEdition,
-    index: usize,
-    parameters: &[Parameter],
-    paging: &[Parameter],
-) -> Value {
-    let (id, edition, number) =
-        (shared.dataset(), shared.edition.file.to_string(), index.to_string());
-    let link = |path: &str, more: &[Parameter]| {
-        let mut pairs = vec![("_file", shared.name.as_str()), ("_edition", edition.as_str())];
-        pairs.extend((index > 0).then_some(("_table", number.as_str())));
-        let rest = parameters.iter().chain(more);
-        pairs.extend(rest.map(|(name, value)| (name.as_str(), value.as_str())));
-        server.here.of(&url::with_query(path, pairs))
-    };
-    let api = format!("/api/v1/datasets/{id}/rows");
-    json!({
-        "page_url": link(&format!("/dataset/{id}/table"), &[]),
-        "api_url": link(&api, paging),
-        "csv_url": link(&api, &[("_format".to_owned(), "csv".to_owned())]),
-    })
 }
 
 /// The rows that fit in a result, with the counts that its notes depend on.

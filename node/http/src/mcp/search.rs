@@ -6,7 +6,7 @@ use rmcp::model::Tool;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::arguments::object_schema;
+use super::arguments::{object_schema, string_schema};
 use super::reply::{Reply, ToolError, excerpt};
 use super::server::{Server, read_only_tool};
 use super::source;
@@ -32,14 +32,17 @@ pub(super) fn tool() -> Tool {
         Matching cells are listed in values. Hits with has_table true can be queried with \
         query_rows; the others only link to data elsewhere. Without a query, it lists the datasets \
         that match the filters.";
-    let text = |description: &str| json!({ "type": "string", "description": description });
     let properties = json!({
-        "query": text("One to three keywords for the subject, such as \"leverantörsfakturor\". \
-            Most descriptions are in Swedish, so try Swedish words first."),
-        "agency": text("Only this agency: its id or full name, as get_overview lists them."),
-        "theme": text("Only this EU data theme, such as ENVI or TRAN."),
-        "format": text("Only datasets in this format, such as CSV."),
-        "licence": text("Only datasets with this licence, such as CC0-1.0."),
+        "query": string_schema(
+            "One to three keywords for the subject, such as \"leverantörsfakturor\". \
+            Most descriptions are in Swedish, so try Swedish words first.",
+        ),
+        "agency": string_schema(
+            "Only this agency: its id or full name, as get_overview lists them.",
+        ),
+        "theme": string_schema("Only this EU data theme, such as ENVI or TRAN."),
+        "format": string_schema("Only datasets in this format, such as CSV."),
+        "licence": string_schema("Only datasets with this licence, such as CC0-1.0."),
         "has_table": {
             "type": "boolean",
             "description": "If true, only datasets that query_rows can read. Use it if you need \
@@ -54,7 +57,7 @@ pub(super) fn tool() -> Tool {
             "type": "integer", "minimum": 1, "maximum": LIMIT_MAX, "default": LIMIT,
             "description": "The number of hits to return.",
         },
-        "after": text("To get the next page: the value in next."),
+        "after": string_schema("To get the next page: the value in next."),
     });
     read_only_tool(NAME, "Search datasets", description, object_schema(&[], properties))
 }

@@ -12,16 +12,15 @@ use rmcp::model::Tool;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::arguments::object_schema;
+use super::arguments::{index_schema, object_schema, string_schema};
 use super::reply::{LIST_BYTES_MAX, Reply, ToolError, excerpt, fit};
-use super::rows::{self, Parameter, TableQuery};
+use super::rows::{self, TableQuery};
 use super::server::{Server, read_only_tool};
 use super::source::merge;
 use super::table;
 use crate::error::ApiError;
 use crate::request::{blocking, blocking_query};
 use crate::tables::combined_path;
-use crate::url;
 
 pub(super) const SEARCH: &str = "search_specifications";
 pub(super) const GET: &str = "get_specification";
@@ -39,18 +38,17 @@ pub(super) fn search_tool() -> Tool {
         table with the rows of all of them. Use it for questions that compare or span several \
         municipalities or agencies. Titles are mostly in Swedish; omit query to list all.";
     let properties = json!({
-        "query": { "type": "string", "description": "Words in the title, description or columns." },
-        "offset": { "type": "integer", "minimum": 0, "description": "The number to skip." },
+        "query": string_schema("Words in the title, description or columns."),
+        "offset": index_schema("The number to skip."),
     });
     read_only_tool(SEARCH, "Find specifications", description, object_schema(&[], properties))
 }
 
 /// Returns the schema of the arguments that name a specification, and of `more`.
 fn schema(more: Value) -> Value {
-    let name = json!({ "specification": {
-        "type": "string",
-        "description": "The id from search_specifications, its IRI or its page's URL.",
-    } });
+    let name = json!({ "specification": string_schema(
+        "The id from search_specifications, its IRI or its page's URL.",
+    ) });
     object_schema(&["specification"], merge(name, more))
 }
 
@@ -58,9 +56,7 @@ pub(super) fn get_tool() -> Tool {
     let description = "Describes a specification's combined table: its columns and first rows, who \
         is included and who is missing, its licences and its warnings. total is the number of \
         rows. Call it before query_combined_table.";
-    let more = json!({ "column_offset": {
-        "type": "integer", "minimum": 0, "description": "To list more columns: the value in next.",
-    } });
+    let more = json!({ "column_offset": index_schema("To list more columns: the value in next.") });
     read_only_tool(GET, "Describe a combined table", description, schema(more))
 }
 
@@ -71,9 +67,8 @@ pub(super) fn query_tool() -> Tool {
         each municipality: {\"specification\": \"…\", \"filters\": [{\"column\": \"leverantor\", \
         \"op\": \"contains\", \"value\": \"Skolmat\"}], \"group_by\": [{\"column\": \
         \"source_publisher\"}], \"aggregates\": [{\"function\": \"sum\", \"column\": \"belopp\"}]}";
-    let version = json!({ "version": {
-        "type": "string", "description": "Fail unless the table still has this version.",
-    } });
+    let version =
+        json!({ "version": string_schema("Fail unless the table still has this version.") });
     let more = merge(rows::query_properties(), version);
     read_only_tool(QUERY, "Query a combined table", description, schema(more))
 }
@@ -155,7 +150,8 @@ pub(super) async fn query(server: &Server, arguments: QueryArguments) -> Result<
     let found = find(server, &specification).await?;
     let version = version.filter(|version| !version.is_empty());
     Conditions { is_complete: false, version }.check(&found).map_err(ApiError::from)?;
-    let urls = urls(server, &found, &parameters, &query.paging());
+    let page = format!("/specification/{}", found.specification.id);
+    let urls = query.urls(server, &page, &combined_path(&found, "rows"), &parameters);
     let (request, table) = (query.request(&found.table, parameters)?, Arc::clone(&found).into());
     let page = blocking_query(move || rows::read(&table, &request)).await?;
     // The version is included, so that a change cannot make pages lose or repeat rows.
@@ -233,23 +229,4 @@ fn annotate(reply: Reply, found: &CombinedTable) -> Reply {
             "Some publishers have stated no licence. Do not tell the user that all rows may be \
              reused freely.",
         )
-}
-
-/// Returns the URLs of the query's page, of its JSON, and of all its rows as CSV.
-fn urls(
-    server: &Server,
-    found: &CombinedTable,
-    parameters: &[Parameter],
-    paging: &[Parameter],
-) -> Value {
-    let link = |path: &str, more: &[Parameter]| {
-        let pairs = parameters.iter().chain(more).map(|(name, value)| (&**name, &**value));
-        server.here.of(&url::with_query(path, pairs))
-    };
-    let api = combined_path(found, "rows");
-    json!({
-        "page_url": link(&format!("/specification/{}", found.specification.id), &[]),
-        "api_url": link(&api, paging),
-        "csv_url": link(&api, &[("_format".to_owned(), "csv".to_owned())]),
-    })
 }

@@ -10,6 +10,7 @@ use dela_tables::{Batch, Field, Kind, Query, Request, Role, TableFile, Warning, 
 use serde::Deserialize;
 use serde_json::{Value, json};
 
+use super::arguments::{index_schema, string_schema};
 use super::reply::{LIST_BYTES_MAX, Reply, ToolError, excerpt, fit};
 use crate::app::App;
 use crate::error::{ApiError, refused};
@@ -50,23 +51,17 @@ impl Location {
     /// Returns the JSON Schemas of these arguments.
     pub(super) fn properties() -> Value {
         json!({
-            "dataset": {
-                "type": "string",
-                "description": "The dataset's id from search_datasets, its IRI or its page's URL.",
-            },
-            "file": {
-                "type": "string",
-                "description": "The name of a file in the dataset. The default is the first file \
+            "dataset": string_schema(
+                "The dataset's id from search_datasets, its IRI or its page's URL.",
+            ),
+            "file": string_schema(
+                "The name of a file in the dataset. The default is the first file \
                     that has a table.",
-            },
-            "table": {
-                "type": "integer", "minimum": 0,
-                "description": "The index of a table or sheet in the file. The default is 0.",
-            },
-            "edition": {
-                "type": "string",
-                "description": "The hash of one edition of the file. The default is the newest.",
-            },
+            ),
+            "table": index_schema("The index of a table or sheet in the file. The default is 0."),
+            "edition": string_schema(
+                "The hash of one edition of the file. The default is the newest.",
+            ),
         })
     }
 

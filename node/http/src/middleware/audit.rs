@@ -4,7 +4,7 @@
 //! Invariant: an entry is written when its request ends, even if the client disconnects first.
 
 use core::fmt::Display;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use axum::http::header::LOCATION;
 use axum::response::Response;
@@ -12,6 +12,7 @@ use dela_core::identity::audit_log::{ABOUT_CHARS_MAX, AuditDetails, AuditEntry, 
 use dela_os::clock::now;
 use dela_protocol::api::{Deed, Extended};
 use dela_protocol::dcat::Resource;
+use parking_lot::Mutex;
 
 use crate::access::audit_sentence::{TargetKind, target};
 use crate::app::App;
@@ -51,22 +52,22 @@ struct Draft {
 impl About {
     /// Sets the target. Only the first call has an effect.
     pub fn is(&self, name: impl Display) {
-        self.draft().name.get_or_insert_with(|| name.to_string());
+        self.0.lock().name.get_or_insert_with(|| name.to_string());
     }
 
     /// Names the file that the request concerns.
     pub fn file(&self, name: &str) {
-        self.draft().details.file = Some(shortened(name)).filter(|name| !name.is_empty());
+        self.0.lock().details.file = Some(shortened(name)).filter(|name| !name.is_empty());
     }
 
     /// Names the tokens that were revoked along with a user's sessions.
     pub(crate) fn revoked(&self, tokens: &[String]) {
-        self.draft().details.revoked = tokens.to_vec();
+        self.0.lock().details.revoked = tokens.to_vec();
     }
 
     /// Records that a form was rejected without taking effect.
     pub fn changed_nothing(&self) {
-        self.draft().details.changed = Some(false);
+        self.0.lock().details.changed = Some(false);
     }
 
     /// Takes the details from a query string.
@@ -107,7 +108,7 @@ impl About {
             },
             _ => "",
         };
-        self.draft().details.choice = (!choice.is_empty()).then(|| choice.to_owned());
+        self.0.lock().details.choice = (!choice.is_empty()).then(|| choice.to_owned());
     }
 
     /// Looks up the target's title, unless it is known. This must precede an action that removes
@@ -117,25 +118,21 @@ impl About {
         let Some(entry) = self.entry().filter(is_wanted) else { return };
         let app = app.clone();
         let title = tokio::task::spawn_blocking(move || title(&app, &entry)).await;
-        self.draft().details.title = title.ok().flatten();
+        self.0.lock().details.title = title.ok().flatten();
     }
 
     fn path(&self) -> String {
-        self.draft().deed.as_ref().map(|deed| deed.path.clone()).unwrap_or_default()
+        self.0.lock().deed.as_ref().map(|deed| deed.path.clone()).unwrap_or_default()
     }
 
     /// Returns the entry as it would be written now.
     fn entry(&self) -> Option<AuditEntry> {
-        let draft = self.draft();
+        let draft = self.0.lock();
         let deed = draft.deed.clone()?;
         let names = [deed.about.as_deref(), draft.name.as_deref()].into_iter().flatten();
         let names: Vec<&str> = names.filter(|name| !name.is_empty()).collect();
         let about = Some(without_secrets(&names.join(" "))).filter(|about| !about.is_empty());
         Some(Extended { base: Deed { at: now(), about, ..deed }, more: draft.details.clone() })
-    }
-
-    fn draft(&self) -> MutexGuard<'_, Draft> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -147,7 +144,7 @@ pub(super) struct PendingAuditEntry {
 
 impl PendingAuditEntry {
     pub(super) fn new(app: &App, about: &About, deed: Deed) -> Self {
-        about.draft().deed = Some(deed);
+        about.0.lock().deed = Some(deed);
         Self { log: app.access.trace().clone(), about: about.clone() }
     }
 
@@ -158,7 +155,7 @@ impl PendingAuditEntry {
         if location.is_some_and(|location| is_sent_back(&path, location)) {
             self.about.changed_nothing();
         }
-        let mut draft = self.about.draft();
+        let mut draft = self.about.0.lock();
         if is_behind_sign_in(&path) && response.status().as_u16() < 400 {
             draft.details.changed.get_or_insert(true);
         }

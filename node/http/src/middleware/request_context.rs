@@ -8,7 +8,7 @@
 use core::net::IpAddr;
 use core::pin::Pin;
 use core::task::{Context, Poll};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use axum::body::{Body, Bytes, HttpBody};
 use axum::extract::{ConnectInfo, Request, State};
@@ -20,6 +20,7 @@ use axum::response::{IntoResponse as _, Response};
 use dela_core::fetch::Networks;
 use futures::{StreamExt as _, TryStreamExt as _};
 use http_body::{Frame, SizeHint};
+use parking_lot::Mutex;
 
 use super::auth::is_same_origin;
 use super::signed_in::who_is_signed_in;
@@ -50,8 +51,7 @@ pub(crate) async fn limit_per_client(
     }
     let headers = request.headers();
     if headers.get_all(HOST).iter().count() > 1 {
-        return ApiError::new(
-            Kind::BadRequest,
+        return ApiError::bad_request(
             "the request has more than one Host header",
             "send `Host` once",
         )
@@ -158,7 +158,7 @@ fn received(
             let sent = &context.limits.sent;
             let more =
                 sent.take(context.client, kibibytes(piece.len())).ok_or(SendError::NoRoom)?;
-            let mut held = held.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut held = held.lock();
             match held.as_mut() {
                 Some(held) => held.merge(more),
                 None => *held = Some(more),

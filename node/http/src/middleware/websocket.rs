@@ -20,7 +20,7 @@ use tokio_util::compat::TokioAsyncReadCompatExt as _;
 use super::request_context::behind_proxies;
 use crate::app::App;
 use crate::connection::Peer;
-use crate::error::{ApiError, Kind};
+use crate::error::ApiError;
 
 /// The size of the buffer between the WebSocket and the peer network.
 const PIPE_BYTES: usize = 64 * 1024;
@@ -44,7 +44,7 @@ pub(crate) async fn take_calls(
         (app.inbound_peers.clone(), answer, upgrade, peer)
     else {
         let hint = "to follow changes, use /api/v1/events";
-        let refusal = ApiError::new(Kind::BadRequest, "only nodes may open a WebSocket here", hint);
+        let refusal = ApiError::bad_request("only nodes may open a WebSocket here", hint);
         return refusal.into_response();
     };
     let proxies = app.access.proxies();

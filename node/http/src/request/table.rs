@@ -3,7 +3,7 @@
 use dela_protocol::id::FileId;
 use dela_tables::{Query, Request, TableFile, is_grouping_parameter};
 
-use crate::error::{ApiError, Kind, refused};
+use crate::error::{ApiError, refused};
 use crate::request::shown;
 
 /// The parameter that requests CSV that is safe to open in a spreadsheet.
@@ -37,7 +37,7 @@ impl Question {
                 "_table" => {
                     question.table = value.parse().map_err(|_| {
                         let hint = "use _table=0 for the file's first table, or omit the parameter";
-                        ApiError::new(Kind::BadRequest, "_table is not a number", hint)
+                        ApiError::bad_request("_table is not a number", hint)
                     })?;
                 }
                 _ => question.rest.push((name.into_owned(), value.into_owned())),
@@ -76,7 +76,7 @@ impl Question {
             let hint = "use a hash from the file's `editions`, or omit the parameter to get the \
                 newest";
             let detail = format!("{parameter} is not the hash of an edition");
-            ApiError::new(Kind::BadRequest, detail, hint)
+            ApiError::bad_request(detail, hint)
         })
     }
 
@@ -86,7 +86,7 @@ impl Question {
             return Ok(());
         };
         let hint = format!("the parameters are _file, _table, {}", known.join(", "));
-        Err(ApiError::new(Kind::BadRequest, format!("unknown parameter {}", shown(name)), hint))
+        Err(ApiError::bad_request(format!("unknown parameter {}", shown(name)), hint))
     }
 
     /// Returns the parameters without the empty fields that HTML forms submit.

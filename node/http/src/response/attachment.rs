@@ -1,14 +1,13 @@
 //! Files that a browser saves instead of showing them.
 
 use axum::extract::Request;
-use axum::http::HeaderValue;
 use axum::http::header::{CACHE_CONTROL, CONTENT_DISPOSITION};
 use axum::response::{IntoResponse as _, Response};
 use dela_protocol::edition::is_bidi_control;
 use tower_http::services::ServeFile;
 
 use crate::error::ApiError;
-use crate::response::Accounted;
+use crate::response::{Accounted, set_header};
 use crate::url;
 
 /// Returns the `Content-Disposition` value that makes a browser save a file under this name (RFC
@@ -27,10 +26,8 @@ pub(crate) async fn send_private(
     let mut served = ServeFile::new_with_mime(path, &mime_guess::mime::APPLICATION_OCTET_STREAM);
     let served = served.try_call(request).await;
     let mut response = served.map_err(|error| ApiError::internal(&error))?.into_response();
-    if let Ok(name) = HeaderValue::from_str(&saved_as(name)) {
-        response.headers_mut().insert(CONTENT_DISPOSITION, name);
-    }
-    response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
+    set_header(&mut response, CONTENT_DISPOSITION, &saved_as(name));
+    set_header(&mut response, CACHE_CONTROL, "no-store");
     // It is streamed from the disk, so it does not count against the client's memory.
     response.extensions_mut().insert(Accounted);
     Ok(response)

@@ -4,9 +4,10 @@
 //! however slowly. Its memory counts against the client that requested it first.
 
 use core::time::Duration;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use axum::body::Bytes;
+use parking_lot::{Mutex, MutexGuard};
 use tokio::time::Instant;
 
 use crate::error::ApiError;
@@ -80,7 +81,7 @@ impl ResponseCache {
 
     /// Locks the cache, and evicts the expired responses.
     fn current(&self) -> MutexGuard<'_, Vec<CachedResponse>> {
-        let mut kept = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut kept = self.kept.lock();
         kept.retain(|kept| kept.asked_at.elapsed() < KEPT_FOR);
         kept
     }
@@ -123,7 +124,7 @@ mod tests {
         let small = answers.shared("c", Some(&other), || Ok(vec![1; 1024])).unwrap();
         drop((read, again, small));
         tokio::time::sleep(3 * KEPT_FOR).await;
-        assert!(answers.kept.lock().unwrap().is_empty());
+        assert!(answers.kept.lock().is_empty());
         assert!(answers.shared("b", Some(&first), long).is_ok());
     }
 }

@@ -14,17 +14,19 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use axum::body::{Body, Bytes};
 use axum::extract::FromRequestParts;
 use axum::http::header::{
-    CACHE_CONTROL, CONTENT_TYPE, ETAG, IF_MODIFIED_SINCE, IF_NONE_MATCH, LAST_MODIFIED, VARY,
+    CACHE_CONTROL, CONTENT_TYPE, ETAG, IF_MATCH, IF_MODIFIED_SINCE, IF_NONE_MATCH, IF_RANGE,
+    LAST_MODIFIED, RANGE, VARY,
 };
 use axum::http::request::Parts;
-use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode};
+use axum::http::{HeaderMap, HeaderName, Method, StatusCode};
 use axum::response::Response;
+use dela_core::query::Index;
 use dela_protocol::time::Timestamp;
 
 use super::cache::ResponseCache;
 use crate::error::ApiError;
 use crate::limits::RequestContext;
-use crate::response::Accounted;
+use crate::response::{Accounted, set_header};
 
 /// The minimum age of a change before it is sent as `Last-Modified`, because HTTP dates have whole
 /// seconds.
@@ -82,6 +84,13 @@ impl Version {
         self.tag.update(&u64::try_from(part.len()).unwrap_or(u64::MAX).to_be_bytes());
         self.tag.update(part);
         self
+    }
+
+    /// Adds the state of the whole index, for a response that any change may affect.
+    pub(crate) fn with_index_state(self, index: &Index) -> Result<Self, ApiError> {
+        let state = index.now()?;
+        let version = self.with(state.origin.to_be_bytes()).with(state.stored.to_be_bytes());
+        Ok(version.with(state.searchable.to_be_bytes()).modified_at(state.searchable_since()))
     }
 
     /// Sets the time at which the response's inputs last changed.
@@ -146,12 +155,7 @@ impl Version {
         if has_it {
             *response.status_mut() = StatusCode::NOT_MODIFIED;
         }
-        let headers = response.headers_mut();
-        let mut set = |name, value: &str| {
-            if let Ok(value) = HeaderValue::from_str(value) {
-                headers.insert(name, value);
-            }
-        };
+        let mut set = |name, value: &str| set_header(&mut response, name, value);
         set(CONTENT_TYPE, media_type);
         set(ETAG, &tag);
         set(CACHE_CONTROL, self.cache);
@@ -176,8 +180,26 @@ impl Version {
     }
 }
 
+/// Evaluates the conditional headers of a request for a file with the entity tag `tag`. Returns
+/// whether the client's copy is current, and fails with status 412 and the error from `changed` if
+/// `If-Match` names another version. Removes `Range` if `If-Range` does.
+pub(crate) fn check_file_conditions(
+    headers: &mut HeaderMap,
+    tag: &str,
+    changed: impl FnOnce() -> ApiError,
+) -> Result<bool, ApiError> {
+    if headers.contains_key(IF_MATCH) && !lists_tag(headers, &IF_MATCH, tag) {
+        return Err(changed().with_status(StatusCode::PRECONDITION_FAILED));
+    }
+    if headers.get(IF_RANGE).is_some_and(|held| held != tag) {
+        // A range of another version would corrupt the client's copy.
+        headers.remove(RANGE);
+    }
+    Ok(lists_tag(headers, &IF_NONE_MATCH, tag))
+}
+
 /// Returns whether a header such as `If-None-Match` lists an entity tag, or `*`.
-pub(crate) fn lists_tag(headers: &HeaderMap, name: &HeaderName, tag: &str) -> bool {
+fn lists_tag(headers: &HeaderMap, name: &HeaderName, tag: &str) -> bool {
     let values = headers.get_all(name).iter().filter_map(|value| value.to_str().ok());
     let mut listed = values.flat_map(|value| value.split(',')).map(str::trim);
     listed.any(|held| held == "*" || held.strip_prefix("W/").unwrap_or(held) == tag)

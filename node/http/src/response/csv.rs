@@ -27,36 +27,30 @@ impl Table {
     }
 
     /// Starts a row.
-    pub fn row(&mut self) {
+    pub fn row(&mut self) -> &mut Self {
         self.text.push_str("\r\n");
         self.begun = false;
+        self
     }
 
     /// Adds a text cell, which is escaped so that it cannot run as a formula.
-    pub fn text(&mut self, text: &str) {
-        self.separate();
-        self.text.push_str(&spreadsheet_field(text, ','));
+    pub fn text(&mut self, text: &str) -> &mut Self {
+        self.cell(&spreadsheet_field(text, ','))
     }
 
     /// Adds a cell with a number.
-    pub fn number(&mut self, number: u64) {
-        self.separate();
-        self.text.push_str(&number.to_string());
+    pub fn number(&mut self, number: u64) -> &mut Self {
+        self.cell(&number.to_string())
     }
 
     /// Adds a cell with a number, or an empty cell for `None`.
-    pub(crate) fn maybe(&mut self, number: Option<u64>) {
-        match number {
-            Some(number) => self.number(number),
-            None => self.separate(),
-        }
+    pub(crate) fn maybe(&mut self, number: Option<u64>) -> &mut Self {
+        self.cell(&number.map(|number| number.to_string()).unwrap_or_default())
     }
 
     /// Adds a cell with a number, rounded to one decimal place.
-    pub fn decimal(&mut self, number: f64) {
-        self.separate();
-        let text = format!("{number:.1}");
-        self.text.push_str(&text);
+    pub fn decimal(&mut self, number: f64) -> &mut Self {
+        self.cell(&format!("{number:.1}"))
     }
 
     /// Returns the number of bytes written so far.
@@ -70,11 +64,13 @@ impl Table {
         self.text
     }
 
-    fn separate(&mut self) {
+    fn cell(&mut self, field: &str) -> &mut Self {
         if self.begun {
             self.text.push(',');
         }
+        self.text.push_str(field);
         self.begun = true;
+        self
     }
 }
 

@@ -9,13 +9,11 @@ use std::collections::HashMap;
 use std::fs::File;
 use std::io::{self, Seek as _, Write};
 use std::ops::Range;
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 
 use axum::Extension;
 use axum::body::Body;
-use axum::http::header::{
-    CACHE_CONTROL, CONTENT_LENGTH, ETAG, IF_MATCH, IF_NONE_MATCH, IF_RANGE, RANGE,
-};
+use axum::http::header::{CACHE_CONTROL, CONTENT_LENGTH, ETAG};
 use axum::http::{HeaderMap, HeaderValue, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use dela_files::{CheckedFile, Files};
@@ -23,16 +21,18 @@ use dela_os::disk::{Disk, DiskSpace};
 use dela_tables::Storage as _;
 use futures::StreamExt as _;
 use mime_guess::mime::APPLICATION_OCTET_STREAM;
+use parking_lot::Mutex;
 use tokio::sync::{Mutex as AsyncMutex, OwnedMutexGuard};
 use tokio_util::io::ReaderStream;
 use tokio_util::sync::CancellationToken;
 
 use super::Accounted;
-use super::conditional::lists_tag;
+use super::conditional::check_file_conditions;
 use super::range::Selection;
 use crate::connection::Paced;
-use crate::error::{ApiError, Kind};
+use crate::error::ApiError;
 use crate::limits::Permit;
+use crate::response::set_header;
 
 /// The bytes that may be written to disk between two calls of [`Watchdog::check`].
 pub(crate) const CHECK_EVERY_BYTES: usize = 1024 * 1024;
@@ -75,8 +75,7 @@ impl Watchdog {
         if is_ample && self.files.demand_room(ROOM_BYTES).is_ok() {
             return Ok(());
         }
-        Err(ApiError::new(
-            Kind::Unavailable,
+        Err(ApiError::unavailable(
             "the node has too little disk space to prepare this download",
             "use _format=csv or _format=jsonl over HTTP/1.1, which need none, or another node",
         ))
@@ -95,7 +94,7 @@ impl Watchdog {
 
 /// Returns the error for work that ends because the node stops.
 pub(crate) fn stopping() -> ApiError {
-    ApiError::new(Kind::Unavailable, "the node is stopping", "retry when it has restarted")
+    ApiError::unavailable("the node is stopping", "retry when it has restarted")
 }
 
 /// A file that is written under a [`Watchdog`].
@@ -140,8 +139,7 @@ pub(crate) async fn spooled(
         file.rewind().map_err(failed)?;
         Ok::<_, ApiError>((file, bytes, permit))
     };
-    let written = tokio::task::spawn_blocking(work).await;
-    let (file, bytes, permit) = written.map_err(|error| ApiError::internal(&error))??;
+    let (file, bytes, permit) = tokio::task::spawn_blocking(work).await??;
     let chunks = ReaderStream::with_capacity(tokio::fs::File::from_std(file), READ_BYTES);
     // The permit limits the disk space of temporary files until they are sent.
     let chunks = chunks.map(move |chunk| {
@@ -155,28 +153,19 @@ pub(crate) async fn spooled(
 /// Responds with a file or a range of it. `tag` is its strong entity tag, in quotes.
 pub(crate) fn ranged(
     file: CheckedFile,
-    tag: &HeaderValue,
+    tag: &str,
     mut headers: HeaderMap,
 ) -> Result<Response, ApiError> {
-    let (headers, text) = (&mut headers, tag.to_str().unwrap_or_default());
-    if headers.contains_key(IF_MATCH) && !lists_tag(headers, &IF_MATCH, text) {
-        let hint = "read it again from the start; with _edition, a new edition does not change it";
-        let mut error = ApiError::new(Kind::BadRequest, "the table has changed", hint);
-        error.problem.status = StatusCode::PRECONDITION_FAILED.as_u16();
-        return Err(error);
-    }
-    let mut response = if lists_tag(headers, &IF_NONE_MATCH, text) {
+    let hint = "read it again from the start; with _edition, a new edition does not change it";
+    let changed = || ApiError::bad_request("the table has changed", hint);
+    let mut response = if check_file_conditions(&mut headers, tag, changed)? {
         StatusCode::NOT_MODIFIED.into_response()
     } else {
-        if headers.get(IF_RANGE).is_some_and(|held| held != tag) {
-            headers.remove(RANGE);
-        }
-        let selection = Selection::of(headers, file.content_bytes());
+        let selection = Selection::of(&headers, file.content_bytes());
         selection.respond(&APPLICATION_OCTET_STREAM, |range| verified_body(file, range))
     };
-    let headers = response.headers_mut();
-    headers.insert(ETAG, tag.clone());
-    headers.insert(CACHE_CONTROL, HeaderValue::from_static("no-cache"));
+    set_header(&mut response, ETAG, tag);
+    set_header(&mut response, CACHE_CONTROL, "no-cache");
     response.extensions_mut().insert(Accounted);
     Ok(response)
 }
@@ -207,7 +196,7 @@ impl WriterLocks {
     /// Waits until no other request is writing the file with this key.
     pub(crate) async fn lock(&self, key: blake3::Hash) -> OwnedMutexGuard<()> {
         let lock = {
-            let mut locks = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut locks = self.0.lock();
             locks.retain(|_, lock| lock.strong_count() > 0);
             let lock = locks.get(&key).and_then(Weak::upgrade).unwrap_or_default();
             locks.insert(key, Arc::downgrade(&lock));
@@ -227,7 +216,7 @@ mod tests {
     async fn a_failed_chunk_fails_the_body_and_chunks_are_made_on_demand() {
         let made = Arc::new(Mutex::new(0));
         let response = chunked(Arc::clone(&made), |made| {
-            let mut made = made.lock().unwrap();
+            let mut made = made.lock();
             *made += 1;
             if *made < 3 { Ok(Some(vec![b'a'])) } else { Err(stopping()) }
         });
@@ -235,7 +224,7 @@ mod tests {
         let mut chunks = response.into_body().into_data_stream();
         for count in 1..3 {
             assert_eq!(chunks.next().await.unwrap().unwrap(), "a");
-            assert_eq!(*made.lock().unwrap(), count);
+            assert_eq!(*made.lock(), count);
         }
         assert!(chunks.next().await.unwrap().is_err());
         assert_eq!(Arc::strong_count(&made), 1, "the state is dropped");

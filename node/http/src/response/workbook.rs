@@ -17,7 +17,7 @@ use rust_xlsxwriter::{
 };
 
 use super::download::{CHECK_EVERY_BYTES, Watchdog};
-use crate::error::{ApiError, Kind};
+use crate::error::ApiError;
 use crate::request::shown;
 
 /// The media type of a workbook.
@@ -77,7 +77,7 @@ pub(crate) fn check_fit(cursor: &Cursor) -> Result<(), ApiError> {
 
 fn does_not_fit(detail: String, remedy: &str) -> ApiError {
     let hint = format!("download it as csv or parquet instead, or {remedy}");
-    ApiError::new(Kind::BadRequest, detail, hint)
+    ApiError::bad_request(detail, hint)
 }
 
 /// A workbook that is being written.

@@ -7,7 +7,7 @@ use std::io::Write;
 use axum::http::{HeaderMap, HeaderName, HeaderValue};
 use dela_tables::{TableFile, Warning};
 
-use crate::error::{ApiError, Kind};
+use crate::error::ApiError;
 
 /// The maximum number of rows in a JSON response. The other formats have whole results.
 const ROWS_MAX: usize = 1_000;
@@ -50,8 +50,7 @@ pub(crate) fn rows_max(columns: usize) -> usize {
 
 /// Returns the error for a response that is too large. `limit` names the paging parameter.
 pub(crate) fn too_long(limit: &str) -> ApiError {
-    ApiError::new(
-        Kind::BadRequest,
+    ApiError::bad_request(
         format!("the response is larger than {} MiB", ANSWER_BYTES_MAX >> 20),
         format!("request fewer rows ({limit}) or columns, or download the file instead"),
     )

@@ -16,7 +16,7 @@ use crate::app::App;
 use crate::error::ApiError;
 use crate::public_url::PublicAddress;
 use crate::request::openapi::SpecificationPath;
-use crate::request::{Parameters, Segment, blocking_query};
+use crate::request::{NoParameters, Segment, blocking_query};
 
 /// The sources of a combined table.
 #[derive(Debug, Serialize, ToSchema)]
@@ -136,9 +136,8 @@ pub(crate) async fn coverage(
     State(app): State<App>,
     Segment(id): Segment,
     here: PublicAddress,
-    parameters: Parameters,
+    _: NoParameters,
 ) -> Result<Response, ApiError> {
-    parameters.finish()?;
     let combined = app.combined(&id).await?;
     blocking_query(move || {
         let body = serde_json::to_vec(&Coverage::of(&combined));

@@ -13,7 +13,7 @@ use mime_guess::mime::APPLICATION_OCTET_STREAM;
 use tower_http::services::ServeFile;
 
 use crate::app::App;
-use crate::error::{ApiError, Kind};
+use crate::error::ApiError;
 use crate::request::blocking;
 use crate::response::range::Selection;
 
@@ -42,10 +42,7 @@ impl App {
         } else {
             self.shelf(shared).await?.find(&edition.file)
         };
-        let path = path.ok_or_else(|| {
-            let detail = "the file was just removed from this node";
-            ApiError::new(Kind::Unavailable, detail, "retry the request")
-        })?;
+        let path = path.ok_or_else(ApiError::file_removed)?;
         let served = ServeFile::new_with_mime(path, &media_type).try_call(request).await;
         Ok(served.map_err(|error| ApiError::internal(&error))?.into_response())
     }

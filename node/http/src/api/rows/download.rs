@@ -28,6 +28,7 @@ use crate::request::blocking_query;
 use crate::response::attachment::saved_as;
 use crate::response::conditional::untold;
 use crate::response::download::{Watchdog, chunked, spooled, stopping};
+use crate::response::set_header;
 use crate::response::workbook::{self, WorkbookWriter};
 
 /// The most cells of a result that is written at once. They are all in memory.
@@ -99,11 +100,10 @@ impl Download {
         // JSON Lines are normally shown in place. A partial table gets a file name, because the
         // name marks it as partial.
         let extension = extension.or(Some("jsonl").filter(|_| self.table.is_partial()));
-        let saved = extension.map(|extension| saved_as(&format!("{stem}.{extension}")));
-        let saved = saved.and_then(|saved| HeaderValue::from_str(&saved).ok());
-        let headers = response.headers_mut();
-        headers.insert(CONTENT_TYPE, HeaderValue::from_static(media_type));
-        headers.extend(saved.map(|saved| (CONTENT_DISPOSITION, saved)));
+        set_header(response, CONTENT_TYPE, media_type);
+        if let Some(extension) = extension {
+            set_header(response, CONTENT_DISPOSITION, &saved_as(&format!("{stem}.{extension}")));
+        }
     }
 
     /// Returns the whole result if it is small.
@@ -138,8 +138,7 @@ impl Download {
             let export = Export::new(self.open()?, format, &self.source.metadata())?;
             Ok::<_, ApiError>((export, stop, permit))
         };
-        let started = tokio::task::spawn_blocking(start).await;
-        let state = started.map_err(|error| ApiError::internal(&error))??;
+        let state = tokio::task::spawn_blocking(start).await??;
         Ok(chunked(state, |(export, stop, _permit)| {
             if stop.is_cancelled() { Err(stopping()) } else { Ok(export.next_chunk()?) }
         }))

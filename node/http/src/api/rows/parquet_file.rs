@@ -7,7 +7,6 @@ use std::fs::File;
 use std::io::{self, Write as _};
 use std::sync::Arc;
 
-use axum::http::HeaderValue;
 use axum::http::request::Parts;
 use axum::response::Response;
 use dela_core::tables::{Exports, Origin};
@@ -15,7 +14,7 @@ use dela_files::{CheckedFile, ChecksumWriter};
 
 use super::Summary;
 use super::download::Download;
-use crate::error::{ApiError, Kind};
+use crate::error::ApiError;
 use crate::limits::wait_for_download;
 use crate::request::{blocking, blocking_query};
 use crate::response::download::{Watchdog, ranged};
@@ -30,13 +29,12 @@ pub(super) async fn respond(
     let index = if let Origin::Edition(_, index) = table.origin() { *index } else { 0 };
     let inputs = (dela_os::VERSION, index, table.schema(), warnings, metadata);
     let key = blake3::hash(&serde_json::to_vec(&inputs).map_err(|it| ApiError::internal(&it))?);
-    let tag = HeaderValue::from_str(&format!("\"{key}\"")).expect("hexadecimal digits are ASCII");
     let exports = match table.origin() {
         Origin::Edition(it, _) => Exports::Edition(download.app.shelf(it).await?, it.edition.file),
         Origin::Combined(combined) => Exports::Combined(Arc::clone(combined)),
     };
     let file = find_or_write(&download, exports, key).await?;
-    let mut response = ranged(file, &tag, parts.headers)?;
+    let mut response = ranged(file, &format!("\"{key}\""), parts.headers)?;
     download.describe(&mut response);
     Ok((
         response,
@@ -68,7 +66,7 @@ async fn find_or_write(
         let watchdog = Watchdog { files, cancelled: download.app.stop.clone() };
         write(&download, small.as_deref(), &watchdog, (&exports, &key))
     });
-    written.await.map_err(|error| ApiError::internal(&error))?
+    written.await?
 }
 
 /// Stores the file. `small` has its bytes if they were written at once.
@@ -79,10 +77,7 @@ fn write(
     (exports, key): (&Exports, &blake3::Hash),
 ) -> Result<CheckedFile, ApiError> {
     let failed = |error: io::Error| match error.kind() {
-        io::ErrorKind::NotFound => {
-            let detail = "the file was just removed from this node";
-            ApiError::new(Kind::Unavailable, detail, "retry the request")
-        }
+        io::ErrorKind::NotFound => ApiError::file_removed(),
         _ => watchdog.explain(&error),
     };
     if watchdog.check().is_err() {

@@ -434,17 +434,17 @@ impl Context<'_> {
         let mut found = self.organizations()?;
         found.retain(|one| {
             has_type
-                && (chosen.is_empty() || chosen.iter().any(|name| name == one.name()))
-                && contains(&q, one.name(), one.title())
+                && (chosen.is_empty() || chosen.contains(&one.brief.name))
+                && contains(&q, &one.brief.name, &one.brief.title)
         });
-        sort(&mut found, arguments, |one| (one.name(), one.title(), one.package_count()))?;
+        sort(&mut found, arguments, |one| (&one.brief.name, &one.brief.title, one.package_count))?;
         let page = found.into_iter().skip(offset).take(limit);
         if all_fields {
             return written(
                 &page.map(|one| trimmed(&one, arguments)).collect::<Result<Vec<_>, _>>()?,
             );
         }
-        written(&page.map(|organization| organization.name().to_owned()).collect::<Vec<_>>())
+        written(&page.map(|one| one.brief.name).collect::<Vec<_>>())
     }
 
     /// Returns all agencies, each with its number of datasets.
@@ -475,11 +475,8 @@ impl Context<'_> {
     fn organization_autocomplete(&self, arguments: &Arguments) -> Answer {
         let q = arguments.needed("q")?.to_lowercase();
         let limit = arguments.natural("limit")?.unwrap_or(20);
-        let found = self.organizations()?.into_iter();
-        let found = found.filter(|one| contains(&q, one.name(), one.title())).take(limit);
-        let brief =
-            |one: Organization| json!({ "id": one.id(), "name": one.name(), "title": one.title() });
-        written(&found.map(brief).collect::<Vec<_>>())
+        let all = self.organizations()?.into_iter().map(|one| one.brief);
+        suggestions(all.map(|one| [one.id, one.name, one.title]), &q, limit)
     }
 
     fn group_list(&self, arguments: &Arguments) -> Answer {
@@ -555,10 +552,15 @@ fn help_show(arguments: &Arguments) -> Answer {
 fn group_autocomplete(arguments: &Arguments) -> Answer {
     let q = arguments.needed("q")?.to_lowercase();
     let limit = arguments.natural("limit")?.unwrap_or(20);
-    let groups = THEMES.iter().map(Group::new);
-    let found = groups.filter(|group| contains(&q, &group.name, &group.title)).take(limit);
-    let brief = |one: Group| json!({ "id": one.id, "name": one.name, "title": one.title });
-    written(&found.map(brief).collect::<Vec<_>>())
+    let all = THEMES.iter().map(Group::new);
+    suggestions(all.map(|one| [one.id, one.name, one.title]), &q, limit)
+}
+
+/// Lists the groups or organisations whose name or title contains `q`.
+fn suggestions(all: impl Iterator<Item = [String; 3]>, q: &str, limit: usize) -> Answer {
+    let found = all.filter(|[_, name, title]| contains(q, name, title)).take(limit);
+    let found = found.map(|[id, name, title]| json!({ "id": id, "name": name, "title": title }));
+    written(&found.collect::<Vec<_>>())
 }
 
 fn contains(q: &str, name: &str, title: &str) -> bool {

@@ -6,16 +6,15 @@
 //!
 //! Invariant: an unsupported query is rejected, and is never run in part.
 
-use dela_core::publish::edition_files::SharedEdition;
 use dela_core::query::DatasetName;
-use dela_tables::{PARTIAL_TABLE, TableFile};
+use dela_core::tables::OpenTable;
+use dela_tables::{PARTIAL_TABLE, TableFile, csv_field};
 use serde_json::{Value, json};
 
 use super::actions::{Answer, Context, written};
 use super::arguments::Arguments;
 use crate::app::App;
 use crate::ckan_query::failure::Failure;
-use crate::compat::delimited::quoted;
 use crate::compat::export::Export;
 use crate::error::ApiError;
 use crate::public_url::PublicAddress;
@@ -51,7 +50,7 @@ pub(super) async fn table(
     app: &App,
     address: &PublicAddress,
     id: String,
-) -> Result<(SharedEdition, TableFile), Failure> {
+) -> Result<OpenTable, Failure> {
     let (index, here) = (app.index.clone(), address.clone());
     let find = move || {
         let desk = Context { index: &index, address: &here, table: None };
@@ -67,8 +66,7 @@ pub(super) async fn table(
     };
     let (dataset, file) = blocking(find).await??;
     let question = Question { file: Some(file), ..Question::default() };
-    let (shared, table) = app.find_table(DatasetName::Id(dataset), &question).await?;
-    Ok((shared, TableFile::clone(&table)))
+    Ok(app.find_table(DatasetName::Id(dataset), &question).await?.1)
 }
 
 impl Context<'_> {
@@ -98,7 +96,7 @@ fn search(table: &TableFile, arguments: &Arguments) -> Answer {
     let layout = match format {
         RecordsFormat::Objects => records::objects(&selection.fields),
         RecordsFormat::Lists => records::lists(&selection.fields),
-        RecordsFormat::Text(delimiter) => records::lines(&selection.fields, delimiter, quoted),
+        RecordsFormat::Text(delimiter) => records::lines(&selection.fields, delimiter, csv_field),
     };
     let (mut export, mut body) =
         (Export::new(selection.page(offset, limit)?, layout), response::Answer::default());

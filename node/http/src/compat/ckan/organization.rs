@@ -12,7 +12,7 @@ use super::package::moment;
 /// udata's schema requires each of these fields.
 #[derive(Debug, Clone, Serialize)]
 pub(super) struct OrganizationBrief {
-    id: String,
+    pub(super) id: String,
     pub(super) name: String,
     pub(super) title: String,
     description: String,
@@ -46,20 +46,16 @@ impl OrganizationBrief {
             id,
         }
     }
-
-    pub(super) fn id(&self) -> &str {
-        &self.id
-    }
 }
 
 /// An organisation with all its fields.
 #[derive(Debug, Clone, Serialize)]
 pub(super) struct Organization {
     #[serde(flatten)]
-    brief: OrganizationBrief,
+    pub(super) brief: OrganizationBrief,
     display_name: String,
     image_display_url: String,
-    package_count: u64,
+    pub(super) package_count: u64,
     num_followers: u64,
     users: [(); 0],
     groups: [(); 0],
@@ -97,22 +93,6 @@ impl Organization {
             tags: [],
             extras: extras.into_iter().flatten().collect(),
         }
-    }
-
-    pub(super) fn id(&self) -> &str {
-        &self.brief.id
-    }
-
-    pub(super) fn name(&self) -> &str {
-        &self.brief.name
-    }
-
-    pub(super) fn title(&self) -> &str {
-        &self.brief.title
-    }
-
-    pub(super) const fn package_count(&self) -> u64 {
-        self.package_count
     }
 }
 

@@ -175,7 +175,7 @@ impl Package {
             isopen: licence.is_open,
             metadata_created: moment(created),
             metadata_modified: moment(entry.signed_at),
-            owner_org: organization.id().to_owned(),
+            owner_org: organization.id.clone(),
             organization,
             creator_user_id: None,
             private: false,

@@ -2,19 +2,17 @@
 //!
 //! Invariant: an export is complete or fails visibly, whatever its size.
 
-use std::sync::Arc;
-
 use axum::http::header::{ACCEPT, CONTENT_DISPOSITION, CONTENT_TYPE, VARY};
 use axum::http::{HeaderMap, Version};
 use axum::response::{IntoResponse as _, Response};
-use dela_core::publish::edition_files::SharedEdition;
-use dela_tables::{Batch, Field, TableFile};
+use dela_core::tables::OpenTable;
+use dela_tables::{Field, TableFile, csv_field};
 
-use super::{Asking, keys, names, write_object};
+use super::{Asking, json_objects, names};
 use crate::app::App;
-use crate::compat::delimited::{quoted, write_line};
+use crate::compat::delimited::write_line;
 use crate::compat::export::{Export, Layout};
-use crate::error::{ApiError, Kind};
+use crate::error::ApiError;
 use crate::request::blocking_query;
 use crate::response::attachment::saved_as;
 use crate::response::csv;
@@ -25,7 +23,7 @@ const HINT_DOWNLOAD: &str = "download the file from the dataset's page instead";
 pub(super) async fn export(
     app: &App,
     id: &str,
-    (shared, table): (&SharedEdition, TableFile),
+    table: OpenTable,
     asking: &Asking,
     headers: &HeaderMap,
     version: Version,
@@ -33,17 +31,17 @@ pub(super) async fn export(
     if *asking != (Asking { file: asking.file.clone(), ..Asking::default() }) {
         let detail = "an export has all rows, and takes no parameter other than _file";
         let hint = "to filter, sort or page, replace /export with /json";
-        return Err(ApiError::new(Kind::BadRequest, detail, hint));
+        return Err(ApiError::bad_request(detail, hint));
     }
     if !table.outline().is_whole() {
         let detail = "the file is too large or too irregular to be read in full";
-        return Err(ApiError::new(Kind::BadRequest, detail, HINT_DOWNLOAD));
+        return Err(ApiError::bad_request(detail, HINT_DOWNLOAD));
     }
     let accept = headers.get(ACCEPT).and_then(|accept| accept.to_str().ok()).unwrap_or_default();
     let is_csv = preference(accept, "text", "csv") > preference(accept, "application", "json");
     let source = table.clone();
     let export = blocking_query(move || open(&source, is_csv)).await?;
-    let body = export.respond(app, table, shared.edition.bytes, version).await?;
+    let body = export.respond(app, table, version).await?;
     let (media_type, extension) =
         if is_csv { (csv::MEDIA_TYPE, "csv") } else { ("application/json", "json") };
     let headers = [
@@ -73,25 +71,14 @@ fn open(table: &TableFile, is_csv: bool) -> Result<Export, ApiError> {
     let names = names(table.outline());
     let layout = if is_csv {
         let mut opening = Vec::new();
-        let header = write_line(names.iter(), ',', quoted, &mut opening);
+        let header = write_line(names.iter(), ',', csv_field, &mut opening);
         header.map_err(|error| ApiError::internal(&error))?;
-        let row = |batch: &Batch, row: usize, out: &mut Vec<u8>| {
-            write_line(batch.table().row(row), ',', quoted, out)
-        };
-        Layout { opening, between: "", closing: "", name_bytes: 0, row: Arc::new(row) }
+        let lines = Layout::lines(|batch, row, out| {
+            write_line(batch.table().row(row), ',', csv_field, out)
+        });
+        Layout { opening, ..lines }
     } else {
-        let keys = keys(&names);
-        let name_bytes = keys.iter().map(String::len).sum();
-        let row = move |batch: &Batch, row: usize, out: &mut Vec<u8>| {
-            write_object(batch, row, &keys, out)
-        };
-        Layout {
-            opening: b"[".to_vec(),
-            between: ",\n",
-            closing: "]",
-            name_bytes,
-            row: Arc::new(row),
-        }
+        json_objects(&names)
     };
     let columns: Vec<&str> = table.fields().iter().map(Field::key).collect();
     let rows = table.numbered_rows(Some(0..u32::MAX));

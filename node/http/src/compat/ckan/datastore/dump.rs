@@ -78,7 +78,7 @@ async fn find_and_write(
     if arguments.value("callback").is_some() {
         return Err(Failure::BadRequest("callback is not supported for a dump".to_owned()));
     }
-    let (shared, table) = super::table(app, address, id.clone()).await?;
+    let table = super::table(app, address, id.clone()).await?;
     let name = arguments.text("format")?.unwrap_or_else(|| "csv".to_owned());
     let known = FORMATS.into_iter().find(|(_, known, _)| *known == name);
     let (format, extension, media_type) = known.ok_or_else(|| {
@@ -95,7 +95,7 @@ async fn find_and_write(
         (TOTAL, total.to_string()),
     ];
     let warnings = warning_header(&table);
-    let body = export.respond(app, table, shared.edition.bytes, version).await?;
+    let body = export.respond(app, table, version).await?;
     Ok((headers, warnings, body).into_response())
 }
 

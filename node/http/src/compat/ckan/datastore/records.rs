@@ -6,13 +6,12 @@
 use std::borrow::Cow;
 use std::collections::{HashMap, HashSet};
 use std::io::{self, Write as _};
-use std::sync::Arc;
 
-use dela_tables::{Batch, Column, plain_cell, spreadsheet_field, write_json_value};
+use dela_tables::{Batch, Column, csv_field, plain_cell, spreadsheet_field, write_json_value};
 use serde_json::json;
 
 use super::field::{Field, id_of};
-use crate::compat::delimited::{quoted, write_line};
+use crate::compat::delimited::write_line;
 use crate::compat::export::Layout;
 
 /// A cell of a record.
@@ -80,7 +79,7 @@ fn json_array(
         }
         out.write_all(close.as_bytes())
     };
-    Layout { opening: b"[".to_vec(), between: ",\n", closing: "]", name_bytes, row: Arc::new(row) }
+    Layout::lines(row).in_json_array(name_bytes)
 }
 
 /// Returns the layout of delimited lines without a header, whose cells pass through `quote`.
@@ -90,10 +89,9 @@ pub(super) fn lines(
     quote: fn(&str, char) -> Cow<'_, str>,
 ) -> Layout {
     let are_ids = are_ids(fields);
-    let row = move |batch: &Batch, row: usize, out: &mut Vec<u8>| {
+    Layout::lines(move |batch, row, out| {
         write_line(cells(&are_ids, batch, row).map(Cell::text), delimiter, quote, out)
-    };
-    Layout { opening: Vec::new(), between: "", closing: "", name_bytes: 0, row: Arc::new(row) }
+    })
 }
 
 /// Returns the layout of delimited lines below a header.
@@ -103,7 +101,7 @@ pub(super) fn delimited(
     escapes_formulas: bool,
 ) -> io::Result<Layout> {
     let quote: fn(&str, char) -> Cow<'_, str> =
-        if escapes_formulas { spreadsheet_field } else { quoted };
+        if escapes_formulas { spreadsheet_field } else { csv_field };
     let mut layout = lines(fields, delimiter, quote);
     write_line(fields.iter().map(|field| field.name()), delimiter, quote, &mut layout.opening)?;
     Ok(layout)
@@ -134,7 +132,7 @@ pub(super) fn xml(fields: &[Field<'_>]) -> Layout {
         out.write_all(b"</row>\n")
     };
     let opening = b"<data xmlns:xsi=\"http://www.w3.org/2001/XMLSchema-instance\">\n".to_vec();
-    Layout { opening, between: "", closing: "</data>\n", name_bytes, row: Arc::new(row) }
+    Layout { opening, closing: "</data>\n", name_bytes, ..Layout::lines(row) }
 }
 
 /// Escapes text, and replaces the characters that XML 1.0 cannot hold.
