@@ -1,7 +1,7 @@
 """Makes the land mask with which dela-tables checks coordinates.
 
     npm pack world-atlas@2.0.2
-    python3 scripts/make_land_mask.py world-atlas-2.0.2.tgz node/tables/src/locate/land.zlib
+    python3 scripts/make_land_mask.py world-atlas-2.0.2.tgz node/tables/src/map/coordinates/land.zlib
 
 The source is Natural Earth's land at 1:10 million (public domain, naturalearthdata.com), as
 TopoJSON from Mike Bostock's npm package world-atlas (ISC licence).

@@ -27,6 +27,10 @@ const CRATES: &[(&str, &[&str])] = &[
     ("web", &["protocol", "catalogue", "tables", "os", "files", "search", "p2p", "core", "http"]),
 ];
 
+/// The top-level modules of `dela-tables`. Each may import only those before it.
+const TABLES: &str = "limits text schema model read store query chart map write exchange \
+                      specification combine diff privacy about fuzz lib";
+
 /// The subsystems of `dela-core`. Each may import only those before it.
 const CORE: &str = "erased tasks telemetry control policy identity fetch oidc sandbox membership \
                     links query files values publish replicas combined tables harvest site ops \
@@ -113,6 +117,11 @@ fn imports_are_found_in_every_form() {
     let code = "use crate::a::b;\nuse crate::{c::{x, y},\n d};\nfn f() { crate::e::g(other::h) }";
     assert_eq!(Vec::from_iter(imported(code, "crate::")), ["a", "c", "d", "e"]);
     assert_eq!(Vec::from_iter(imported("mod m { use super::super::a; }", "super::")), ["a"]);
+}
+
+#[test]
+fn imports_in_the_table_library_run_one_way() {
+    check_layers("node/tables/src/", TABLES);
 }
 
 #[test]

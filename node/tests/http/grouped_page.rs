@@ -182,12 +182,14 @@ async fn a_table_that_does_not_fit_in_memory_has_a_page_and_the_compatible_apis(
     upload(&node, &id, "stor.csv", "text/csv", &large_table()).await;
     let table = format!("/dataset/{id}/table?lang=en");
     let all = page(&node, &format!("{table}&_after=3950")).await;
-    assert_has(&all, &[">4,000 rows</h2>", "3,951–4,000", "too large to chart row by row"]);
+    assert_has(&all, &[">4,000 rows</h2>", "3,951–4,000", "name=\"_how\""]);
     assert_eq!(all.matches("<figure").count(), 1, "a map, and no chart");
     assert!(all.contains("<figcaption>") && all.len() < 100_000, "{}", all.len());
     assert_has(&page(&node, &format!("{table}&Antal=7")).await, &["<figcaption>7 places"]);
     let image = get(&node, &format!("/dataset/{id}/chart.svg?Ort=Berga")).await;
     assert_eq!(image.status, StatusCode::NOT_FOUND);
+    let summed = page(&node, &format!("{table}&_along=Ort&_measure=Antal&_how=sum")).await;
+    assert_has(&summed, &["100,000", "98,000"]);
     let sums = page(&node, &format!("{table}&Ort__groupby&Antal__sum")).await;
     assert_eq!(cells(&sums), ["Berga|100,000", "Åby|98,000"]);
     assert_has(&sums, &["Sum of Antal by Ort", "Based on 4,000 rows."]);
