@@ -41,7 +41,7 @@ use dela_outbound::{ConnectError, Policy, Proxy, ProxyError, Roots};
 use dela_protocol::api::Problem;
 pub use error::ClientError;
 pub use events::{Events, ServerEvent};
-pub(crate) use held::{GuardChange, WaitingEdition};
+pub(crate) use held::{GuardChange, WaitingEdition, WaitingEditions};
 pub use publishing::{CheckOptions, ImportOptions, PublishOptions, Withdrawing};
 pub use replicas::RuleSubject;
 pub use rows::{RowColumn, RowFormat, RowPage, RowStream};

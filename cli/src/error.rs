@@ -4,17 +4,20 @@
 //! more context. Only [`Error::report`] prints it.
 
 use std::io;
+use std::path::Path;
 
 use dela_catalogue::reading::Unreadable;
 use dela_protocol::api::{Finding, Problem};
+use dela_tables::Refusal;
 
 use crate::client::{ClientError, TokenError};
-use crate::output::Output;
+use crate::output::{Output, localised};
 
 /// The class of a failure, which determines the exit code.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub(crate) enum ErrorKind {
     /// The node refused the request, or nothing was found.
+    #[default]
     Refused,
     /// The command line or the configuration is invalid.
     Usage,
@@ -36,7 +39,7 @@ impl ErrorKind {
 }
 
 /// A failure to report to the user, with its location, findings and hints.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct Error {
     pub(crate) kind: ErrorKind,
     /// Whether the node has no entry with the given name.
@@ -53,15 +56,7 @@ pub(crate) struct Error {
 
 impl Error {
     fn new(kind: ErrorKind, message: impl Into<String>) -> Self {
-        Self {
-            kind,
-            is_not_found: false,
-            message: message.into(),
-            place: None,
-            findings: Box::default(),
-            file: None,
-            hints: Vec::new(),
-        }
+        Self { kind, message: message.into(), ..Self::default() }
     }
 
     /// Creates an error for a request that was refused or found nothing (exit code 1).
@@ -77,6 +72,47 @@ impl Error {
     /// Creates an error for an invalid command line (exit code 2).
     pub(crate) fn usage(message: impl Into<String>) -> Self {
         Self::new(ErrorKind::Usage, message)
+    }
+
+    /// Creates the error for a local file that cannot be read.
+    pub(crate) fn cannot_read(name: &str, error: &io::Error) -> Self {
+        Self::refused(format!("{name} cannot be read: {error}"))
+    }
+
+    /// Converts a failure to save a download, which is either the node's or a write error. Only a
+    /// write error gets `hint`.
+    pub(crate) fn cannot_save(path: &Path, error: io::Error, hint: &str) -> Self {
+        match error.downcast::<ClientError>() {
+            Ok(of_node) => of_node.into(),
+            Err(error) => {
+                Self::refused(format!("{} cannot be written: {error}", path.display())).hint(hint)
+            }
+        }
+    }
+
+    /// Converts the reason why a table or schema in the file `name` was rejected.
+    pub(crate) fn from_refusal(name: &str, refusal: &Refusal, language: &str) -> Self {
+        let hint = refusal.hint.as_ref().map(|hint| localised(hint, language));
+        Self::refused(format!("{name}: {}", localised(&refusal.message, language))).hints(hint)
+    }
+
+    /// Converts a client error. A missing route means that the node is too old to `action`.
+    pub(crate) fn or_too_old(error: ClientError, action: &str) -> Self {
+        match &error {
+            ClientError::Refused { problem, .. }
+                if problem.status == 404 && problem.detail.starts_with("no such path") =>
+            {
+                Self::refused(format!("this node is too old to {action}"))
+                    .hint("upgrade the node; `dela status` shows its version")
+            }
+            _ => error.into(),
+        }
+    }
+
+    /// Adds any number of hints.
+    pub(crate) fn hints(mut self, hints: impl IntoIterator<Item = String>) -> Self {
+        self.hints.extend(hints);
+        self
     }
 
     /// Adds a hint on how to proceed.
@@ -152,34 +188,35 @@ impl Error {
 impl From<ClientError> for Error {
     fn from(error: ClientError) -> Self {
         let message = error.to_string();
+        let unreachable = |hint| Self::new(ErrorKind::Unreachable, &message).hint(hint);
         match error {
             ClientError::Address(_) => Self::usage(message).hint(NAME_NODE),
             ClientError::Unreachable { reason, .. } if reason.starts_with("the TLS ") => {
-                Self::new(ErrorKind::Unreachable, message).hint(
+                unreachable(
                     "check the URL and the server's certificate; to trust your organisation's \
                      certificate authority, use `--ca-file FILE` or DELA_CA_FILE",
                 )
             }
             ClientError::Unreachable { reason, .. } if reason.starts_with("the proxy ") => {
-                Self::new(ErrorKind::Unreachable, message).hint(
+                unreachable(
                     "check the proxy in https_proxy or http_proxy, which has the form \
                      http://user:password@host:port, or list the node's host in no_proxy",
                 )
             }
-            ClientError::Unreachable { .. } => Self::new(ErrorKind::Unreachable, message)
-                .hint("start a node with `delad`, or several with `dela-testnet up`")
-                .hint("select another node with `--node URL` or DELA_NODE"),
+            ClientError::Unreachable { .. } => {
+                unreachable("start a node with `delad`, or several with `dela-testnet up`")
+                    .hint("select another node with `--node URL` or DELA_NODE")
+            }
             ClientError::NotANode { found, .. } if found.starts_with("it returned 413") => {
-                Self::new(ErrorKind::Unreachable, message).hint(
+                unreachable(
                     "a reverse proxy in front of the node probably limits the size of requests; \
                      for nginx, its operator must raise `client_max_body_size`",
                 )
             }
-            ClientError::NotANode { .. } => {
-                Self::new(ErrorKind::Unreachable, message).hint(NAME_NODE)
-            }
-            ClientError::BrokenOff { .. } => Self::new(ErrorKind::Unreachable, message)
-                .hint("check with `dela status` that the node is still running, then try again"),
+            ClientError::NotANode { .. } => unreachable(NAME_NODE),
+            ClientError::BrokenOff { .. } => unreachable(
+                "check with `dela status` that the node is still running, then try again",
+            ),
             ClientError::Unknown { .. } => Self::refused(message).hint(
                 "use the same version of dela as the node; compare `dela status` with \
                  `dela --version`",
@@ -248,10 +285,7 @@ impl Error {
                 "specify the format with `--format`: turtle, rdf-xml, json-ld, n-triples, n-quads \
                  or trig",
             ),
-            _ => match hint {
-                Some(hint) => error.hint(hint),
-                None => error,
-            },
+            _ => error.hints(hint),
         }
     }
 }

@@ -73,10 +73,10 @@ impl DatasetName {
 
 fn ambiguous_iri(iri: &str, datasets: &[DatasetSummary]) -> Error {
     let message = format!("{} agencies describe {iri}", datasets.len());
-    datasets.iter().take(MEANINGS_SHOWN_MAX).fold(Error::refused(message), |error, dataset| {
+    Error::refused(message).hints(datasets.iter().take(MEANINGS_SHOWN_MAX).map(|dataset| {
         let title = title(&dataset.title, &[], &dataset.iri);
-        error.hint(format!("{} is \"{title}\" from {}", dataset.id, dataset.agency_name))
-    })
+        format!("{} is \"{title}\" from {}", dataset.id, dataset.agency_name)
+    }))
 }
 
 /// Resolves an agency's id, id prefix, name or organisation number.
@@ -102,7 +102,7 @@ pub(crate) fn agency(client: &Client, name: &str) -> Result<AgencyId, Error> {
             let similar = names::similar(name, all.iter().map(|(_, it)| (it.clone(), it)));
             let hints = similar.into_iter().map(|it| format!("did you mean \"{}\"?", clean(it)));
             let error = Error::refused(format!("no agency matches \"{name}\""));
-            Err(hints.fold(error, Error::hint).hint("`dela agencies` lists them with their ids"))
+            Err(error.hints(hints).hint("`dela agencies` lists them with their ids"))
         }
         [(id, _)] => Ok(*id),
         several => Err(ambiguous_agency(name, several)),
@@ -133,9 +133,9 @@ pub(crate) fn named(
 /// Returns the error for an ambiguous agency name, with the candidates as hints.
 pub(crate) fn ambiguous_agency(name: &str, agencies: &[(AgencyId, String)]) -> Error {
     let message = format!("\"{name}\" matches {} agencies", agencies.len());
-    agencies.iter().take(MEANINGS_SHOWN_MAX).fold(Error::refused(message), |error, (id, name)| {
-        error.hint(format!("{} is {}", id.short(), clean(name)))
-    })
+    let shown = agencies.iter().take(MEANINGS_SHOWN_MAX);
+    Error::refused(message)
+        .hints(shown.map(|(id, name)| format!("{} is {}", id.short(), clean(name))))
 }
 
 /// Returns whether the text is a hexadecimal id of `bytes` bytes, or a long enough prefix of one.

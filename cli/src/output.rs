@@ -20,12 +20,15 @@ use anstyle::{AnsiColor, Style};
 pub(crate) use findings::DescribedBy;
 use indicatif::{ProgressBar, ProgressStyle};
 use serde::Serialize;
-pub(crate) use table::{Column, Table};
+pub(crate) use table::Column::{Cut, Left, Right};
+pub(crate) use table::Table;
 pub(crate) use terminal::Terminal;
-pub(crate) use text::{bytes, clean, count, moment, number, quota, shorten, title, width, wrap};
+pub(crate) use text::{
+    bytes, clean, count, localised, moment, number, position, quota, shorten, title, width, wrap,
+};
 
 use crate::args::{Color, Global};
-use crate::client::UnknownValueLog;
+use crate::client::{Answer, UnknownValueLog};
 
 /// The maximum width of wrapped prose, because longer lines are hard to read.
 const PROSE_COLUMNS_MAX: usize = 100;
@@ -131,6 +134,20 @@ impl Output {
         } else {
             writeln!(self.stdout, "{}", json::escape(json.trim_end()))
         }
+    }
+
+    /// Prints a response's JSON with `--json`, and otherwise calls `show` with its value.
+    pub(crate) fn json_or<T, E: From<io::Error>>(
+        &mut self,
+        answer: &Answer<T>,
+        show: impl FnOnce(&T, &mut Self) -> Result<(), E>,
+    ) -> Result<(), E> {
+        if self.json { Ok(self.json(&answer.json)?) } else { show(&answer.value, self) }
+    }
+
+    /// Prints `json` with `--json`, and otherwise a success message.
+    pub(crate) fn json_or_done(&mut self, json: &str, message: &str) -> io::Result<()> {
+        if self.json { self.json(json) } else { self.done(message) }
     }
 
     /// Prints JSON on one line and flushes it, for JSON Lines output.
@@ -249,8 +266,7 @@ impl Output {
 
     /// Prints a line to stderr. A closed stderr is not an error.
     fn talk(&mut self, text: core::fmt::Arguments<'_>) {
-        let said = writeln!(self.stderr, "{text}");
-        drop(said);
+        drop(writeln!(self.stderr, "{text}"));
     }
 
     /// Returns a progress bar, which is visible only on a terminal and without `--quiet`.
@@ -273,6 +289,14 @@ impl Output {
             bar.enable_steady_tick(Duration::from_millis(120));
         }
         bar
+    }
+
+    /// Shows a spinner while `work` runs.
+    pub(crate) fn with_spinner<T>(&self, message: &str, work: impl FnOnce() -> T) -> T {
+        let spinner = self.spinner(message);
+        let result = work();
+        spinner.finish_and_clear();
+        result
     }
 
     fn hidden_or(&self, bar: ProgressBar) -> ProgressBar {

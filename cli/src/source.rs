@@ -12,11 +12,12 @@ use dela_catalogue::language::Language;
 use dela_catalogue::{check, export, reading};
 use dela_protocol::api::CheckReport;
 use dela_protocol::limits::FILE_BYTES_MAX;
+use dela_tables::limits::SCHEMA_BYTES_MAX;
 
 use crate::client::{CheckOptions, ClientError, Upload};
 use crate::error::Error;
 use crate::format::{InputFormat, Profile};
-use crate::output::{Output, count};
+use crate::output::Output;
 
 /// Returns the argument if it is an http or https URL.
 pub(crate) fn address(name: &str) -> Option<&str> {
@@ -110,7 +111,7 @@ impl Source {
         base: Option<&str>,
         send: impl FnOnce(Upload<'_>) -> Result<T, ClientError>,
     ) -> Result<T, Error> {
-        let bytes = u64::try_from(self.bytes.len()).unwrap_or(u64::MAX);
+        let bytes = self.bytes.len() as u64;
         let bar = output.spinner(&format!("The node is processing {}", self.name));
         let answer = send(Upload {
             body: &mut bar.wrap_read(self.bytes.as_slice()),
@@ -157,7 +158,7 @@ fn of_stdin() -> Result<Source, Error> {
             .hint("pipe a file in: `dela check - < catalogue.ttl`"));
     }
     let name = "stdin";
-    let unreadable = |error| Error::refused(format!("stdin cannot be read: {error}"));
+    let unreadable = |error| Error::cannot_read(name, &error);
     let bytes = read_bounded(stdin.lock(), name, unreadable)?;
     Ok(Source { name: name.to_owned(), bytes, media_type: UNKNOWN })
 }
@@ -167,21 +168,29 @@ fn read_bounded(
     name: &str,
     unreadable: impl FnOnce(io::Error) -> Error,
 ) -> Result<Vec<u8>, Error> {
-    let mut bytes = Vec::new();
-    let limit = u64::try_from(FILE_BYTES_MAX).unwrap_or(u64::MAX);
-    from.take(limit.saturating_add(1)).read_to_end(&mut bytes).map_err(unreadable)?;
+    let bytes = read_past_limit(from, FILE_BYTES_MAX).map_err(unreadable)?;
     if bytes.len() > FILE_BYTES_MAX {
-        return Err(too_long(name));
+        let most = FILE_BYTES_MAX / (1024 * 1024);
+        let error = Error::refused(format!("{name} is larger than the node's limit of {most} MiB"));
+        return Err(error.hint(
+            "convert it to Turtle, which is about a third of the size of RDF/XML, or remove data \
+             that is not DCAT",
+        ));
     }
     Ok(bytes)
 }
 
-fn too_long(name: &str) -> Error {
-    let most = FILE_BYTES_MAX / (1024 * 1024);
-    Error::refused(format!("{name} is larger than the node's limit of {most} MiB")).hint(
-        "convert it to Turtle, which is about a third of the size of RDF/XML, or remove data that \
-         is not DCAT",
-    )
+/// Reads at most one byte more than `bytes_max`, so that the caller can detect oversized input.
+pub(crate) fn read_past_limit(from: impl Read, bytes_max: usize) -> io::Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    from.take(bytes_max as u64 + 1).read_to_end(&mut bytes)?;
+    Ok(bytes)
+}
+
+/// Reads a schema or alias file, up to one byte beyond its size limit.
+pub(crate) fn read_schema_file(path: &str) -> Result<Vec<u8>, Error> {
+    let bytes = File::open(path).and_then(|file| read_past_limit(file, SCHEMA_BYTES_MAX));
+    bytes.map_err(|error| Error::cannot_read(path, &error))
 }
 
 /// Prints the first `shown_max` findings in full, and the number of the rest.
@@ -191,13 +200,8 @@ pub(crate) fn findings(
     findings: &[dela_protocol::api::Finding],
     shown_max: usize,
 ) -> io::Result<()> {
-    use dela_protocol::api::Severity;
     for finding in findings.iter().take(shown_max) {
-        let severity = match finding.severity {
-            Severity::Error => "error",
-            Severity::Warning => "warning",
-        };
-        let severity = output.label(finding, "severity", severity);
+        let severity = output.severity(finding);
         let place = match finding.line {
             Some(line) => format!("{name}:{line}"),
             None => name.to_owned(),
@@ -205,18 +209,9 @@ pub(crate) fn findings(
         let message = crate::output::clean(&finding.message);
         output.line(&format!("{place}: {severity}: {message} [{}]", finding.rule))?;
         output.field("about", &finding.subject)?;
-        if let Some(path) = &finding.path {
-            output.field("where", path)?;
-        }
-        if !finding.why.is_empty() {
-            output.field("why", &finding.why)?;
-        }
+        output.field("where", finding.path.as_deref().unwrap_or_default())?;
+        output.field("why", &finding.why)?;
         output.field("remedy", &finding.remedy)?;
     }
-    let more = findings.len().saturating_sub(shown_max);
-    if more > 0 {
-        let more = u64::try_from(more).unwrap_or(u64::MAX);
-        output.line(&format!("and {}", count(more, "more finding", "more findings")))?;
-    }
-    Ok(())
+    output.omitted_findings(findings.len(), shown_max)
 }

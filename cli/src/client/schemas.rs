@@ -10,7 +10,7 @@ use ureq::http::Method;
 use super::{ApiBody, ApiResult, Client, ClientError, PublishOptions, PutOptions, Upload};
 
 /// A completed upload, with the options for reading and sharing it.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct SentFile<'a> {
     pub(crate) name: &'a str,
     pub(crate) upload: &'a str,
@@ -26,16 +26,8 @@ pub(crate) struct SentFile<'a> {
 }
 
 impl<'a> SentFile<'a> {
-    pub(super) const fn new(name: &'a str, upload: &'a str, options: PutOptions) -> Self {
-        Self {
-            name,
-            upload,
-            schema: None,
-            replaces: None,
-            conforms_to: &[],
-            options,
-            on_change: None,
-        }
+    pub(super) fn new(name: &'a str, upload: &'a str, options: PutOptions) -> Self {
+        Self { name, upload, options, ..Self::default() }
     }
 
     fn query(self) -> Vec<(&'a str, &'a str)> {

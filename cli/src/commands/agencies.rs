@@ -9,7 +9,7 @@ use crate::args::Global;
 use crate::client::Client;
 use crate::error::Error;
 use crate::lookup;
-use crate::output::{Column, Output, Table, count, moment, number, pages};
+use crate::output::{Cut, Left, Output, Right, Table, count, moment, number, pages, position};
 
 /// List the agencies in the federation, or show one in detail
 #[derive(Debug, Args)]
@@ -26,11 +26,7 @@ impl AgenciesArgs {
             return list(&client, output);
         };
         let id = lookup::agency(&client, name)?;
-        let answer = client.agency(&id.to_string())?;
-        if output.is_json() {
-            return Ok(output.json(&answer.json)?);
-        }
-        show(&answer.value, output)
+        output.json_or(&client.agency(&id.to_string())?, show)
     }
 }
 
@@ -54,13 +50,8 @@ fn list(client: &Client, output: &mut Output) -> Result<(), Error> {
         output.suggest("`dela import FILE` publishes a catalogue");
         return Ok(());
     }
-    let mut table = Table::new([
-        Column::Left("ID"),
-        Column::Cut("NAME"),
-        Column::Right("DATASETS"),
-        Column::Left("STATE"),
-        Column::Left("CONFIRMED"),
-    ]);
+    let mut table =
+        Table::new([Left("ID"), Cut("NAME"), Right("DATASETS"), Left("STATE"), Left("CONFIRMED")]);
     for agency in &list.agencies {
         let own = if agency.own { " (this node)" } else { "" };
         table.row([
@@ -78,8 +69,7 @@ fn list(client: &Client, output: &mut Output) -> Result<(), Error> {
             output.warning(&format!("{name} is rate-limited: {reason}"));
         }
     }
-    let total = u64::try_from(list.agencies.len()).unwrap_or(u64::MAX);
-    output.say(&count(total, "agency", "agencies"));
+    output.say(&count(list.agencies.len() as u64, "agency", "agencies"));
     Ok(())
 }
 
@@ -122,8 +112,4 @@ fn show(agency: &AgencySummary, output: &mut Output) -> Result<(), Error> {
     output.field("head", &agency.head.map(|head| head.to_string()).unwrap_or_default())?;
     output.suggest(&format!("`dela search --agency {}` lists its datasets", agency.id.short()));
     Ok(())
-}
-
-fn position(at: dela_protocol::record::Position) -> String {
-    format!("epoch {}, number {}", at.epoch, at.seq)
 }

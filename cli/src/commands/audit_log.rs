@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use crate::args::{Global, TokenArgs};
 use crate::error::Error;
-use crate::output::{Column, Output, Table, clean, moment, pages};
+use crate::output::{Cut, Left, Output, Right, Table, clean, moment, pages};
 
 /// Show the audit log, newest first
 ///
@@ -63,19 +63,19 @@ impl AuditLogArgs {
             }
         }
         let mut table = Table::new([
-            Column::Left("TIME"),
-            Column::Left("TOKEN"),
-            Column::Left("REQUEST"),
-            Column::Cut("TARGET"),
-            Column::Right("STATUS"),
+            Left("TIME"),
+            Left("TOKEN"),
+            Left("REQUEST"),
+            Cut("TARGET"),
+            Right("STATUS"),
         ]);
         for (deed, _) in &deeds {
             let trial = if deed.dry_run { " (dry run)" } else { "" };
             table.row([
                 moment(deed.at),
-                clean(&deed.who).into_owned(),
-                clean(&format!("{} {}{trial}", deed.method, deed.path)).into_owned(),
-                clean(deed.about.as_deref().unwrap_or_default()).into_owned(),
+                deed.who.clone(),
+                format!("{} {}{trial}", deed.method, deed.path),
+                deed.about.clone().unwrap_or_default(),
                 deed.status.map_or_else(|| "none".to_owned(), |status| status.to_string()),
             ]);
         }

@@ -75,10 +75,9 @@ impl CheckArgs {
         let (name, report, json) = if let Some(address) = source::address(&self.file) {
             source::refuse_for_address(self.format, base)?;
             let client = global.writing_client(&self.token, output);
-            let spinner = output.spinner(&format!("The node is fetching {address}"));
-            let answer = client.check_at(address, options);
-            spinner.finish_and_clear();
-            let answer = answer?;
+            let answer = output.with_spinner(&format!("The node is fetching {address}"), || {
+                client.check_at(address, options)
+            })?;
             (address.to_owned(), answer.value, answer.json)
         } else {
             let data = if self.format.is_none() { DataFile::read(&self.file)? } else { None };

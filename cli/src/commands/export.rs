@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use clap::{Args, ValueEnum};
 
 use crate::args::{Global, TokenArgs};
-use crate::client::{Client, ClientError, Rdf};
+use crate::client::{Client, Rdf};
 use crate::error::Error;
 use crate::format::{OutputFormat, Profile};
 use crate::lookup::{self, DatasetName};
@@ -183,9 +183,6 @@ enum ExportBody {
 }
 
 fn write(path: &Path, body: impl Read) -> Result<u64, Error> {
-    write_file(path, body).map_err(|error| match error.downcast::<ClientError>() {
-        Ok(of_node) => of_node.into(),
-        Err(error) => Error::refused(format!("{} cannot be written: {error}", path.display()))
-            .hint("choose a path in an existing folder that you can write to"),
-    })
+    let hint = "choose a path in an existing folder that you can write to";
+    write_file(path, body).map_err(|error| Error::cannot_save(path, error, hint))
 }

@@ -11,12 +11,12 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand, ValueEnum};
 use confirm::ConfirmArgs;
-use dela_protocol::api::{CouncilReport, NewKey, NewMotion, NewResignation, NewVote, Voted};
+use dela_protocol::api::{NewKey, NewMotion, NewResignation, NewVote, Voted};
 use dela_protocol::federation::decision::Disposition;
 use dela_protocol::id::AgencyId;
 
 use crate::args::{Global, TokenArgs};
-use crate::client::{Answer, Client};
+use crate::client::Client;
 use crate::error::Error;
 use crate::lookup;
 use crate::output::{Output, clean};
@@ -285,19 +285,18 @@ struct MotionOptions {
 
 impl FederationArgs {
     pub(crate) fn run(self, global: &Global, output: &mut Output) -> Result<(), Error> {
-        let Some(subcommand) = self.subcommand else {
-            return shown(global, output, show::overview);
-        };
+        let subcommand = self.subcommand.unwrap_or(FederationSubcommand::Show(ShowArgs {}));
+        let council = || global.client().council();
         let (motion, why) = match subcommand {
-            FederationSubcommand::Show(_) => return shown(global, output, show::overview),
+            FederationSubcommand::Show(_) => return output.json_or(&council()?, show::overview),
             FederationSubcommand::Motions(args) => {
-                return shown(global, output, |report, output| match &args.motion {
+                return output.json_or(&council()?, |report, output| match &args.motion {
                     Some(text) => show::one(report, text, output),
                     None => show::motions(report, args.all, output),
                 });
             }
             FederationSubcommand::Audit(AuditArgs { signed: false }) => {
-                return shown(global, output, show::audit);
+                return output.json_or(&council()?, show::audit);
             }
             FederationSubcommand::Audit(AuditArgs { signed: true }) => {
                 return Ok(output.json(&global.client().acts()?.json)?);
@@ -306,7 +305,9 @@ impl FederationArgs {
             FederationSubcommand::Join(args) => return args.run(global, output),
             FederationSubcommand::Found(args) => return args.run(global, output),
             FederationSubcommand::Domain(args) => return args.run(global, output),
-            FederationSubcommand::Policy(_) => return policy::show(global, output),
+            FederationSubcommand::Policy(_) => {
+                return output.json_or(&global.client().policy()?, policy::show);
+            }
             FederationSubcommand::Block(args) => return args.run(global, output),
             FederationSubcommand::Unblock(args) => return args.run(global, output),
             FederationSubcommand::Allow(args) => return args.run(global, output),
@@ -349,8 +350,7 @@ impl FederationArgs {
         };
         let client = global.writing_client(&why.token, output);
         why.confirm.before_motion(&client, &motion, output)?;
-        let voted = client.move_motion(&motion)?;
-        told(&voted, output)
+        output.json_or(&client.move_motion(&motion)?, show_voted)
     }
 }
 
@@ -374,24 +374,9 @@ impl AmendArgs {
     }
 }
 
-fn shown(
-    global: &Global,
-    output: &mut Output,
-    show: impl FnOnce(&CouncilReport, &mut Output) -> Result<(), Error>,
-) -> Result<(), Error> {
-    let answer = global.client().council()?;
-    if output.is_json() {
-        return Ok(output.json(&answer.json)?);
-    }
-    show(&answer.value, output)
-}
-
 fn card(args: &CardArgs, global: &Global, output: &mut Output) -> Result<(), Error> {
     let answer = global.client().card(args.founder)?;
-    if output.is_json() {
-        return Ok(output.json(&answer.json)?);
-    }
-    Ok(output.line(&answer.value.card)?)
+    Ok(output.json_or(&answer, |text, output| output.line(&text.card))?)
 }
 
 fn rotate(args: &RotateArgs, global: &Global, output: &mut Output) -> Result<(), Error> {
@@ -424,9 +409,7 @@ fn resign(args: &ResignArgs, global: &Global, output: &mut Output) -> Result<(),
     let client = global.writing_client(&args.token, output);
     let new = NewResignation { anyway: args.force };
     let foreseen = client.foresee_resignation(new)?.value;
-    let told = show::leaving(&foreseen);
-    let told: Vec<&str> = told.iter().map(String::as_str).collect();
-    args.confirm.ask(&told, Some(&foreseen.name), output)?;
+    args.confirm.ask(&show::leaving(&foreseen), Some(&foreseen.name), output)?;
     let answer = client.resign(new)?;
     if output.is_json() {
         return Ok(output.json(&answer.json)?);
@@ -446,17 +429,11 @@ fn vote(args: VoteArgs, global: &Global, output: &mut Output) -> Result<(), Erro
         let some = "signed: the federation will be founded once all founders have signed";
         return Ok(output.done(if voted.value.is_founded { all } else { some })?);
     }
-    told(&voted, output)
+    output.json_or(&voted, show_voted)
 }
 
-fn told(voted: &Answer<Voted>, output: &mut Output) -> Result<(), Error> {
-    if output.is_json() {
-        return Ok(output.json(&voted.json)?);
-    }
-    match &voted.value.motion {
-        Some(motion) => show::motion(motion, output),
-        None => Ok(()),
-    }
+fn show_voted(voted: &Voted, output: &mut Output) -> Result<(), Error> {
+    voted.motion.as_ref().map_or(Ok(()), |motion| show::motion(motion, output))
 }
 
 fn read(path: &Path) -> Result<String, Error> {

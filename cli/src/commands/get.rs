@@ -12,7 +12,7 @@ use dela_protocol::id::FileId;
 use serde_json::json;
 
 use crate::args::Global;
-use crate::client::{Client, ClientError};
+use crate::client::Client;
 use crate::error::Error;
 use crate::lookup::DatasetName;
 use crate::output::{Output, bytes, clean, write_file};
@@ -55,9 +55,9 @@ impl GetArgs {
         let path = self.output.clone().map_or_else(|| new_path(name), Ok)?;
         let (dataset, shown) = (view.summary.id.to_string(), clean(name));
 
-        let spinner = output.spinner(&format!("Waiting for {shown}"));
-        let body = client.edition_from(&dataset, name, &edition.file, 0);
-        spinner.finish_and_clear();
+        let body = output.with_spinner(&format!("Waiting for {shown}"), || {
+            client.edition_from(&dataset, name, &edition.file, 0)
+        });
         let download = Download {
             client: &client,
             dataset: &dataset,
@@ -132,18 +132,13 @@ fn new_path(name: &str) -> Result<PathBuf, Error> {
 }
 
 fn failure(error: io::Error, path: Option<&Path>) -> Error {
-    match (error.downcast::<ClientError>(), path) {
-        (Ok(of_node), _) => of_node.into(),
-        (Err(error), _) if error.kind() == io::ErrorKind::InvalidData => {
-            Error::refused(error.to_string()).hint("try again, or use another node with --node")
-        }
-        (Err(error), Some(path)) => {
-            Error::refused(format!("{} cannot be written: {error}", path.display())).hint(
-                "choose a path in an existing folder that you can write to, with enough space",
-            )
-        }
-        (Err(error), None) => error.into(),
+    if error.kind() == io::ErrorKind::InvalidData {
+        return Error::refused(error.to_string())
+            .hint("try again, or use another node with --node");
     }
+    let Some(path) = path else { return error.into() };
+    let hint = "choose a path in an existing folder that you can write to, with enough space";
+    Error::cannot_save(path, error, hint)
 }
 
 /// The bytes of an edition. Reading fails at the end unless they match its hash.

@@ -6,11 +6,12 @@ use clap::builder::BoolishValueParser;
 use clap::{Args, Subcommand};
 
 use super::tables;
+use super::trash::save_new;
 use crate::args::{Global, TokenArgs};
-use crate::client::{Answer, Client, GuardChange, TableNotices, WaitingEdition};
+use crate::client::{Answer, Client, GuardChange, TableNotices, WaitingEdition, WaitingEditions};
 use crate::error::Error;
 use crate::lookup::DatasetName;
-use crate::output::{Output, bytes, clean, moment, write_file};
+use crate::output::{Output, clean, moment};
 
 /// Review the editions that the node has held back
 ///
@@ -100,17 +101,12 @@ impl HeldArgs {
         };
         let client = global.writing_client(token, output);
         match &self.subcommand {
-            None | Some(HeldSubcommand::List { .. }) => list(&client, output),
+            None | Some(HeldSubcommand::List { .. }) => {
+                output.json_or(&client.held(output.language())?, list)
+            }
             Some(HeldSubcommand::Show(edition)) => show(&client, &edition.id, output),
             Some(HeldSubcommand::Save { edition, path }) => {
-                let shown = path.display();
-                if path.exists() {
-                    let error = Error::refused(format!("{shown} already exists"));
-                    return Err(error.hint("give a new file name"));
-                }
-                let written = write_file(path, client.held_file(&edition.id)?)?;
-                output.say(&format!("saved {} as {shown}", bytes(written)));
-                Ok(())
+                save_new(path, || client.held_file(&edition.id), output)
             }
             Some(HeldSubcommand::Accept { edition, force }) => {
                 let answer = client.accept_held(&edition.id, *force)?;
@@ -125,16 +121,12 @@ impl HeldArgs {
     }
 }
 
-fn list(client: &Client, output: &mut Output) -> Result<(), Error> {
-    let answer = client.held(output.language())?;
-    if output.is_json() {
-        return Ok(output.json(&answer.json)?);
-    }
-    if answer.value.editions.is_empty() {
+fn list(held: &WaitingEditions, output: &mut Output) -> Result<(), Error> {
+    if held.editions.is_empty() {
         output.say("no edition is waiting for review");
         return Ok(());
     }
-    for edition in &answer.value.editions {
+    for edition in &held.editions {
         output.heading(&clean(&format!("{}  {}", edition.id, edition.name)))?;
         output
             .field("dataset", &clean(&format!("{} {}", edition.dataset.short(), edition.title)))?;
@@ -167,11 +159,8 @@ fn decided(
     [held, published]: [&str; 2],
     output: &mut Output,
 ) -> Result<(), Error> {
-    if output.is_json() {
-        return Ok(output.json(&answer.json)?);
-    }
     let done = if answer.value.is_published { published } else { held };
-    Ok(output.done(&format!("{done} of {}", clean(&answer.value.name)))?)
+    Ok(output.json_or_done(&answer.json, &format!("{done} of {}", clean(&answer.value.name)))?)
 }
 
 impl GuardArgs {

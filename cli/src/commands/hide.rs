@@ -1,12 +1,12 @@
 //! `dela hide`: local moderation, which hides a dataset on this node only.
 
 use clap::Args;
-use dela_protocol::api::HiddenEntry;
+use dela_protocol::api::{HiddenEntry, HiddenList};
 
 use crate::args::{Global, TokenArgs};
 use crate::error::Error;
 use crate::lookup::DatasetName;
-use crate::output::{Column, Output, Table, clean, moment};
+use crate::output::{Cut, Left, Output, Table, clean, moment};
 
 /// Hide a dataset on this node, or list the hidden datasets
 ///
@@ -32,43 +32,31 @@ pub(crate) struct HideArgs {
 impl HideArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let Some(DatasetName::Id(name) | DatasetName::Iri(name)) = &self.dataset else {
-            return list(global, output);
+            return output.json_or(&global.client().hidden()?, list);
         };
         let client = global.writing_client(&self.token, output);
         let answer = match &self.reason {
             Some(reason) => client.hide(name, reason)?,
             None => client.show_again(name)?,
         };
-        if output.is_json() {
-            return Ok(output.json(&answer.json)?);
-        }
         let title = named(&answer.value);
-        Ok(output.done(&if self.undo {
+        let message = if self.undo {
             format!("this node shows \"{title}\" again")
         } else {
             format!("this node no longer shows \"{title}\"")
-        })?)
+        };
+        Ok(output.json_or_done(&answer.json, &message)?)
     }
 }
 
-fn list(global: &Global, output: &mut Output) -> Result<(), Error> {
-    let answer = global.client().hidden()?;
-    if output.is_json() {
-        return Ok(output.json(&answer.json)?);
-    }
-    if answer.value.hidden.is_empty() {
+fn list(list: &HiddenList, output: &mut Output) -> Result<(), Error> {
+    if list.hidden.is_empty() {
         output.say("no datasets are hidden on this node");
         return Ok(());
     }
-    let mut table = Table::new([
-        Column::Left("ID"),
-        Column::Cut("TITLE"),
-        Column::Left("HIDDEN"),
-        Column::Cut("REASON"),
-    ]);
-    for entry in &answer.value.hidden {
-        let why = clean(&entry.reason).into_owned();
-        table.row([entry.id.short(), named(entry), moment(entry.at), why]);
+    let mut table = Table::new([Left("ID"), Cut("TITLE"), Left("HIDDEN"), Cut("REASON")]);
+    for entry in &list.hidden {
+        table.row([entry.id.short(), named(entry), moment(entry.at), entry.reason.clone()]);
     }
     Ok(output.table(&table)?)
 }

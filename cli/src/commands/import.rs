@@ -85,9 +85,9 @@ impl ImportArgs {
         let (name, answer) = if let Some(address) = source::address(&self.file) {
             source::refuse_for_address(self.format, base)?;
             let client = global.writing_client(&self.token, output);
-            let spinner = output.spinner(&format!("The node is fetching {address}"));
-            let answer = client.import_from_with(address, options, withdrawing);
-            spinner.finish_and_clear();
+            let answer = output.with_spinner(&format!("The node is fetching {address}"), || {
+                client.import_from_with(address, options, withdrawing)
+            });
             let answer = answer.map_err(|error| Error::from(error).in_file(address));
             (address.to_owned(), answer?)
         } else {
@@ -136,15 +136,7 @@ fn show(
         (false, 0) => output.done(&format!("{name} has {datasets}, and nothing has changed"))?,
         (false, _) => output.done(&format!("Imported {datasets} from {name}"))?,
     }
-    let counted = [
-        ("created", report.created),
-        ("changed", report.changed),
-        ("withdrawn", report.withdrawn),
-        ("unchanged", report.unchanged),
-    ];
-    for (what, records) in counted {
-        output.field(what, &count(records, "record", "records"))?;
-    }
+    show_counts([report.created, report.changed, report.withdrawn, report.unchanged], output)?;
     let read = [
         count(report.distributions, "distribution", "distributions"),
         count(report.data_services, "data service", "data services"),
@@ -189,13 +181,19 @@ fn show(
     Ok(())
 }
 
+/// Prints the numbers of created, changed, withdrawn and unchanged records.
+pub(super) fn show_counts(counts: [u64; 4], output: &mut Output) -> std::io::Result<()> {
+    let mut fields = ["created", "changed", "withdrawn", "unchanged"].into_iter().zip(counts);
+    fields.try_for_each(|(name, records)| output.field(name, &count(records, "record", "records")))
+}
+
 fn show_warnings(name: &str, report: &ImportReport, output: &mut Output) -> Result<(), Error> {
     if report.warnings.is_empty() {
         return Ok(());
     }
     output.line("")?;
-    let warnings = u64::try_from(report.warnings.len()).unwrap_or(u64::MAX);
-    output.heading(&format!("{} to fix", count(warnings, "finding", "findings")))?;
+    let findings = count(report.warnings.len() as u64, "finding", "findings");
+    output.heading(&format!("{findings} to fix"))?;
     // Each column that is not imported is named.
     let columns = report.warnings.iter().filter(|it| it.rule == "inventory-unknown-column");
     let shown = WARNINGS_SHOWN_MAX + columns.count();

@@ -64,7 +64,7 @@ impl LeavePlan {
 
     fn told(&self, federation: &str) -> Vec<String> {
         let entries = count(self.entries, "entry", "entries");
-        let sources = u64::try_from(self.sources.len()).unwrap_or(u64::MAX);
+        let sources = self.sources.len() as u64;
         let mut told =
             vec![format!("{entries} of {} will be withdrawn from all nodes", clean(&self.agency))];
         if self.entries > 0 {
@@ -103,7 +103,6 @@ impl LeaveArgs {
         let council = client.council()?.value;
         let plan = LeavePlan::fetch(&client, &council, new)?;
         let told = plan.told(&clean(&council.federation.name));
-        let told: Vec<&str> = told.iter().map(String::as_str).collect();
         self.confirm.ask(&told, Some(&plan.agency), output)?;
 
         // Remove the sources first, or they would republish the withdrawn entries.
@@ -152,8 +151,7 @@ fn what_stays(client: &Client, council: &CouncilReport, output: &mut Output) -> 
     )?;
     let here = format!("keys, and uploaded files in the trash (`dela trash`), in {folder}");
     output.field("this node", &here)?;
-    let peers = u64::try_from(client.peers()?.value.peers.len()).unwrap_or(u64::MAX);
-    if peers == 0 {
+    if client.peers()?.value.peers.is_empty() {
         output.warning("no other node is connected, so none has received the change yet");
     }
     output.suggest(

@@ -7,7 +7,7 @@ use serde::Deserialize;
 use super::removal::{PausedArgs, ResumeArgs};
 use crate::args::{Global, TokenArgs};
 use crate::error::Error;
-use crate::output::{Column, Output, Table, bytes, clean, count, moment, quota};
+use crate::output::{Cut, Left, Output, Table, bytes, clean, count, moment, quota};
 
 /// Check the links in your agency's datasets and report broken ones
 ///
@@ -107,25 +107,20 @@ fn show(list: &LinkList, broken: bool, output: &mut Output) -> Result<(), Error>
         output.say(if broken { "there are no broken links" } else { "no links are known yet" });
         return Ok(());
     }
-    let mut table = Table::new([
-        Column::Left("STATUS"),
-        Column::Left("SINCE"),
-        Column::Left("DATASET"),
-        Column::Cut("URL"),
-    ]);
+    let mut table = Table::new([Left("STATUS"), Left("SINCE"), Left("DATASET"), Cut("URL")]);
     for link in &list.links {
         let since = link.failing_since.or(link.shared_at);
         table.row([
             output.label(link, "state", state(link.state)),
             since.map_or_else(String::new, moment),
             link.dataset.short(),
-            clean(&link.address).into_owned(),
+            link.address.clone(),
         ]);
     }
     output.table(&table)?;
     if !broken {
         let shared = list.links.iter().filter(|link| link.file_name.is_some()).count();
-        let shared = count(u64::try_from(shared).unwrap_or(u64::MAX), "file is", "files are");
+        let shared = count(shared as u64, "file is", "files are");
         let (used, room) = (bytes(list.bytes), quota(list.bytes_max));
         output.say(&format!("{shared} shared, using {used} of {room}"));
     }

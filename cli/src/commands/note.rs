@@ -11,7 +11,7 @@ use super::publish::parse_text;
 use super::withdraw::parse_reason;
 use crate::args::{Global, TokenArgs};
 use crate::error::Error;
-use crate::output::{Column, Output, Table, clean, moment, number, title};
+use crate::output::{Cut, Left, Output, Right, Table, clean, moment, number, title};
 
 /// Read, write and answer notes: data requests, questions, use cases, lessons and tools
 ///
@@ -206,11 +206,7 @@ impl NoteArgs {
             None => list(&[("unanswered", "true")], global, output),
             Some(NoteSubcommand::List(args)) => args.run(global, output),
             Some(NoteSubcommand::Show(args)) => {
-                let answer = global.client().note(&args.note)?;
-                if output.is_json() {
-                    return Ok(output.json(&answer.json)?);
-                }
-                show(&answer.value, output)
+                output.json_or(&global.client().note(&args.note)?, show)
             }
             Some(NoteSubcommand::Write(args)) => args.run(global, output),
             Some(NoteSubcommand::Answer(args)) => args.run(global, output),
@@ -223,11 +219,7 @@ impl WithdrawArgs {
     fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let client = global.writing_client(&self.token, output);
         let id = client.note(&self.note)?.value.summary.id.to_string();
-        let answer = client.withdraw(&id, &self.reason)?;
-        if output.is_json() {
-            return Ok(output.json(&answer.json)?);
-        }
-        super::publish::show(&answer.value, output)
+        output.json_or(&client.withdraw(&id, &self.reason)?, super::publish::show)
     }
 }
 
@@ -263,12 +255,12 @@ fn list(query: &[(&str, &str)], global: &Global, output: &mut Output) -> Result<
         return Ok(());
     }
     let mut table = Table::new([
-        Column::Left("ID"),
-        Column::Left("KIND"),
-        Column::Left("STATE"),
-        Column::Right("ANSWERS"),
-        Column::Cut("TITLE"),
-        Column::Cut("AGENCY"),
+        Left("ID"),
+        Left("KIND"),
+        Left("STATE"),
+        Right("ANSWERS"),
+        Cut("TITLE"),
+        Cut("AGENCY"),
     ]);
     for note in &notes {
         table.row([

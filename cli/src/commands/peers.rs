@@ -3,11 +3,14 @@
 use std::io;
 
 use clap::Args;
-use dela_protocol::api::{CutOff, PeerList, Strike};
+use dela_protocol::api::{CutOff, NodeList, PeerList, Strike};
 
 use crate::args::Global;
 use crate::error::Error;
-use crate::output::{Column, Output, Table, bytes, moment, number};
+use crate::output::{Cut, Left, Output, Right, Table, bytes, moment, number};
+
+const CONNECT_HINT: &str =
+    "start `delad` with `--peer ADDRESS`; `dela status` on the other node shows its address";
 
 /// List the connected peers, and the peers banned for protocol violations
 #[derive(Debug, Args)]
@@ -20,70 +23,67 @@ pub(crate) struct PeersArgs {
 impl PeersArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
         if self.all {
-            return known(global, output);
+            return output.json_or(&global.client().nodes()?, show_known);
         }
-        let answer = global.client().peers()?;
-        if output.is_json() {
-            return Ok(output.json(&answer.json)?);
-        }
-        let PeerList { peers, cut_off } = answer.value;
-        if peers.is_empty() {
-            output.say("no peer is connected");
-            output.suggest(
-                "start `delad` with `--peer ADDRESS`; `dela status` on the other node shows its \
-                 address",
-            );
-            return Ok(list_cut_off(&cut_off, output)?);
-        }
-        let mut table = Table::new([
-            Column::Left("NODE"),
-            Column::Cut("ADDRESS"),
-            Column::Left("DIALLED BY"),
-            Column::Left("IN SYNC"),
-            Column::Left("COMPARED"),
-            Column::Right("RECEIVED"),
-            Column::Right("SENT"),
-            Column::Right("ANNOUNCED"),
-            Column::Right("REQUESTS"),
-            Column::Right("THROTTLED"),
-            Column::Right("STRIKES"),
-            Column::Cut("SOFTWARE"),
-        ]);
-        for peer in &peers {
-            let same = match peer.same_root {
-                Some(true) => "yes",
-                Some(false) => "no",
-                None => "unknown",
-            };
-            table.row([
-                peer.node.short(),
-                peer.address.clone(),
-                if peer.outbound { "us" } else { "them" }.to_owned(),
-                same.to_owned(),
-                peer.reconciled_at.map_or_else(|| "not yet".to_owned(), moment),
-                format!("{} ({})", number(peer.records_received), bytes(peer.bytes_received)),
-                format!("{} ({})", number(peer.records_sent), bytes(peer.bytes_sent)),
-                number(peer.announcements),
-                number(peer.requests),
-                number(peer.throttled.map_or(0, |throttled| throttled.count)),
-                number(u64::from(peer.strikes)),
-                peer.software.clone().unwrap_or_default(),
-            ]);
-        }
-        output.table(&table)?;
-        for peer in &peers {
-            let node = peer.node.short();
-            if let Some(since) = peer.throttled.and_then(|throttled| throttled.since) {
-                let since = moment(since);
-                output.warning(&format!("{node} has been over its rate limit since {since}"));
-            }
-            if let Some(Strike { at, reason }) = peer.last_strikes.last() {
-                let at = moment(*at);
-                output.warning(&format!("{node} violated the protocol at {at}: {reason}"));
-            }
-        }
-        Ok(list_cut_off(&cut_off, output)?)
+        output.json_or(&global.client().peers()?, show_connected)
     }
+}
+
+fn show_connected(list: &PeerList, output: &mut Output) -> Result<(), Error> {
+    let PeerList { peers, cut_off } = list;
+    if peers.is_empty() {
+        output.say("no peer is connected");
+        output.suggest(CONNECT_HINT);
+        return Ok(list_cut_off(cut_off, output)?);
+    }
+    let mut table = Table::new([
+        Left("NODE"),
+        Cut("ADDRESS"),
+        Left("DIALLED BY"),
+        Left("IN SYNC"),
+        Left("COMPARED"),
+        Right("RECEIVED"),
+        Right("SENT"),
+        Right("ANNOUNCED"),
+        Right("REQUESTS"),
+        Right("THROTTLED"),
+        Right("STRIKES"),
+        Cut("SOFTWARE"),
+    ]);
+    for peer in peers {
+        let same = match peer.same_root {
+            Some(true) => "yes",
+            Some(false) => "no",
+            None => "unknown",
+        };
+        table.row([
+            peer.node.short(),
+            peer.address.clone(),
+            if peer.outbound { "us" } else { "them" }.to_owned(),
+            same.to_owned(),
+            peer.reconciled_at.map_or_else(|| "not yet".to_owned(), moment),
+            format!("{} ({})", number(peer.records_received), bytes(peer.bytes_received)),
+            format!("{} ({})", number(peer.records_sent), bytes(peer.bytes_sent)),
+            number(peer.announcements),
+            number(peer.requests),
+            number(peer.throttled.map_or(0, |throttled| throttled.count)),
+            number(u64::from(peer.strikes)),
+            peer.software.clone().unwrap_or_default(),
+        ]);
+    }
+    output.table(&table)?;
+    for peer in peers {
+        let node = peer.node.short();
+        if let Some(since) = peer.throttled.and_then(|throttled| throttled.since) {
+            let since = moment(since);
+            output.warning(&format!("{node} has been over its rate limit since {since}"));
+        }
+        if let Some(Strike { at, reason }) = peer.last_strikes.last() {
+            let at = moment(*at);
+            output.warning(&format!("{node} violated the protocol at {at}: {reason}"));
+        }
+    }
+    Ok(list_cut_off(cut_off, output)?)
 }
 
 /// Lists the banned nodes, if there are any.
@@ -92,8 +92,7 @@ fn list_cut_off(cut_off: &[CutOff], output: &mut Output) -> io::Result<()> {
         return Ok(());
     }
     output.heading("Banned")?;
-    let mut table =
-        Table::new([Column::Left("NODE"), Column::Left("BANNED AT"), Column::Cut("LAST STRIKE")]);
+    let mut table = Table::new([Left("NODE"), Left("BANNED AT"), Cut("LAST STRIKE")]);
     for one in cut_off {
         let reason = one.strikes.last().map(|strike| strike.reason.clone());
         table.row([one.node.short(), moment(one.at), reason.unwrap_or_default()]);
@@ -102,30 +101,23 @@ fn list_cut_off(cut_off: &[CutOff], output: &mut Output) -> io::Result<()> {
 }
 
 /// Lists the address book.
-fn known(global: &Global, output: &mut Output) -> Result<(), Error> {
-    let answer = global.client().nodes()?;
-    if output.is_json() {
-        return Ok(output.json(&answer.json)?);
-    }
-    let nodes = answer.value.nodes;
+fn show_known(list: &NodeList, output: &mut Output) -> Result<(), Error> {
+    let nodes = &list.nodes;
     if nodes.is_empty() {
         output.say("no other node is known");
-        output.suggest(
-            "start `delad` with `--peer ADDRESS`; `dela status` on the other node shows its \
-             address",
-        );
+        output.suggest(CONNECT_HINT);
         return Ok(());
     }
     let mut table = Table::new([
-        Column::Left("NODE"),
-        Column::Cut("ADDRESSES"),
-        Column::Left("AGENCY"),
-        Column::Left("CONNECTED"),
-        Column::Left("LAST REACHED"),
-        Column::Left("NEXT RETRY"),
-        Column::Right("FAILURES"),
+        Left("NODE"),
+        Cut("ADDRESSES"),
+        Left("AGENCY"),
+        Left("CONNECTED"),
+        Left("LAST REACHED"),
+        Left("NEXT RETRY"),
+        Right("FAILURES"),
     ]);
-    for node in &nodes {
+    for node in nodes {
         let none = || "-".to_owned();
         table.row([
             node.node.short(),
@@ -137,6 +129,5 @@ fn known(global: &Global, output: &mut Output) -> Result<(), Error> {
             number(u64::from(node.failures)),
         ]);
     }
-    output.table(&table)?;
-    Ok(())
+    Ok(output.table(&table)?)
 }

@@ -239,7 +239,6 @@ impl PutArgs {
             Err(problem) if problem.findings.is_empty() => file.on_change = None,
             Err(problem) => {
                 let found: Vec<_> = problem.findings.iter().map(|it| clean(&it.message)).collect();
-                let found: Vec<&str> = found.iter().map(AsRef::as_ref).collect();
                 if !self.confirm.offer(&found, "share the file anyway?", output)? {
                     return Err(Error::refused("cancelled; nothing was shared"));
                 }
@@ -255,9 +254,7 @@ impl PutArgs {
         output: &Output,
         request: impl FnOnce() -> Result<T, ClientError>,
     ) -> Result<T, Error> {
-        let spinner = output.spinner("The node is reading and checking the file");
-        let answer = request();
-        spinner.finish_and_clear();
+        let answer = output.with_spinner("The node is reading and checking the file", request);
         answer.map_err(|error| Error::from(error).in_file(self.file.as_deref().unwrap_or_default()))
     }
 
@@ -372,7 +369,7 @@ impl PutArgs {
         let mut title = self.title.clone();
         if title.is_empty() {
             let (mut start, mut bytes) = (open(path)?.0.take(TITLE_SEARCH_BYTES_MAX), Vec::new());
-            start.read_to_end(&mut bytes).map_err(|error| unreadable(path, &error))?;
+            start.read_to_end(&mut bytes).map_err(|error| Error::cannot_read(path, &error))?;
             if start.limit() == 0 {
                 // A character that is cut in two would change the detected encoding.
                 bytes.truncate(bytes.iter().rposition(|byte| *byte == b'\n').unwrap_or_default());
@@ -407,17 +404,13 @@ pub(super) fn refuse_oversized(path: &str, shown: &str) -> Result<(), Error> {
     ))
 }
 
-fn unreadable(path: &str, error: &std::io::Error) -> Error {
-    Error::refused(format!("{path} cannot be read: {error}"))
-}
-
 fn open(path: &str) -> Result<(File, u64), Error> {
     let opened = File::open(path).and_then(|file| Ok((file.metadata()?, file)));
     match opened {
         Ok((is, file)) if is.is_file() => Ok((file, is.len())),
         Ok(_) => Err(Error::refused(format!("{path} is not a regular file"))
             .hint("upload one file at a time")),
-        Err(error) => Err(unreadable(path, &error)),
+        Err(error) => Err(Error::cannot_read(path, &error)),
     }
 }
 
@@ -429,7 +422,7 @@ fn send(client: &Client, path: &str, name: &str, output: &mut Output) -> Result<
     let bar = output.progress(length, &format!("Hashing {}", clean(name)), true);
     let hashed = hasher.update_reader(bar.wrap_read(&file)).map(drop);
     bar.finish_and_clear();
-    hashed.map_err(|error| unreadable(path, &error))?;
+    hashed.map_err(|error| Error::cannot_read(path, &error))?;
     let hash = FileId::from_bytes(*hasher.finalize().as_bytes());
     let mut begun =
         client.begin_upload(&hash, length).map_err(|error| Error::from(error).in_file(path))?;
@@ -440,7 +433,8 @@ fn send(client: &Client, path: &str, name: &str, output: &mut Output) -> Result<
     let mut pauses = PAUSES.iter();
     while begun.offset < length {
         bar.set_position(begun.offset);
-        file.seek(SeekFrom::Start(begun.offset)).map_err(|error| unreadable(path, &error))?;
+        file.seek(SeekFrom::Start(begun.offset))
+            .map_err(|error| Error::cannot_read(path, &error))?;
         let sent = client.go_on(&begun, &mut bar.wrap_read(&file), length - begun.offset);
         let Err(mut error) = sent else { break };
         // Retry until the node responds or the delays run out. Progress resets the backoff.

@@ -8,7 +8,7 @@ use dela_protocol::api::{
 use crate::args::Global;
 use crate::error::Error;
 use crate::lookup::{self, DatasetName};
-use crate::output::{Column, Output, Table, count, number};
+use crate::output::{Cut, Left, Output, Right, Table, count, number};
 
 /// The number of indicators shown without `--all`: those with the most points to gain.
 const BEST_SHOWN: usize = 5;
@@ -40,19 +40,12 @@ impl QualityArgs {
         let language = self.language.as_deref().unwrap_or_else(|| output.language());
         if let Some(dataset) = &self.dataset {
             let id = dataset.resolve(&client)?;
-            let answer = client.dataset_quality(&id, language)?;
-            if output.is_json() {
-                return Ok(output.json(&answer.json)?);
-            }
-            return of_dataset(&answer.value, output);
+            return output.json_or(&client.dataset_quality(&id, language)?, of_dataset);
         }
         let agency = self.agency.as_ref().map(|name| lookup::agency(&client, name)).transpose()?;
         let agency = agency.map(|id| id.to_string());
         let answer = client.quality(agency.as_deref(), language)?;
-        if output.is_json() {
-            return Ok(output.json(&answer.json)?);
-        }
-        of_catalogue(&answer.value, self.all, output)
+        output.json_or(&answer, |report, output| of_catalogue(report, self.all, output))
     }
 }
 
@@ -73,12 +66,7 @@ fn of_catalogue(report: &QualityReport, all: bool, output: &mut Output) -> Resul
         ),
     )?;
     high_value(&report.high_value, output)?;
-    let mut table = Table::new([
-        Column::Cut("INDICATOR"),
-        Column::Right("MET BY"),
-        Column::Right("POINTS"),
-        Column::Right("GAIN"),
-    ]);
+    let mut table = Table::new([Cut("INDICATOR"), Right("MET BY"), Right("POINTS"), Right("GAIN")]);
     let mut shown: Vec<&IndicatorShare> = report.indicators.iter().collect();
     if !all {
         shown.retain(|one| one.checked && one.gain() >= 0.1);
@@ -125,8 +113,7 @@ fn of_dataset(quality: &DatasetQuality, output: &mut Output) -> Result<(), Error
     let (points, max) = (quality.points, quality.points_max);
     output.field("points", &format!("{points} of {max}: {}", quality.rating))?;
     output.field("not checked", &quality.points_unchecked.to_string())?;
-    let mut table =
-        Table::new([Column::Cut("INDICATOR"), Column::Left("OUTCOME"), Column::Right("POINTS")]);
+    let mut table = Table::new([Cut("INDICATOR"), Left("OUTCOME"), Right("POINTS")]);
     for one in &quality.indicators {
         let outcome = match one.outcome {
             IndicatorOutcome::Met => "met",

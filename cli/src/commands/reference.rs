@@ -43,33 +43,27 @@ fn page() -> String {
     page.push_str("## Global options\n\n");
     arguments(&mut page, command.get_arguments().filter(|arg| !arg.is_positional()));
     for verb in command.get_subcommands().filter(|verb| !verb.is_hide_set()) {
-        write!(page, "## dela {}\n\n", verb.get_name()).expect("writing to a String cannot fail");
-        describe(&mut page, verb);
-        let usage = verb.clone().render_usage().to_string();
-        let usage = usage.trim_start_matches("Usage:").trim();
-        write!(page, "```\n{usage}\n```\n\n").expect("writing to a String cannot fail");
-        arguments(&mut page, verb.get_arguments().filter(|argument| !argument.is_global_set()));
+        let name = verb.get_name();
+        section(&mut page, &format!("## dela {name}"), verb);
         if let Some(after) = verb.get_after_help() {
-            write!(page, "```text\n{after}\n```\n\n").expect("writing to a String cannot fail");
+            page.extend(["```text\n", &after.to_string(), "\n```\n\n"]);
         }
-        further(&mut page, verb);
+        for nested in verb.get_subcommands().filter(|nested| nested.get_name() != "help") {
+            section(&mut page, &format!("### dela {name} {}", nested.get_name()), nested);
+        }
     }
     page.truncate(page.trim_end().len());
     page.push('\n');
     page
 }
 
-/// Appends the sections for a command's subcommands, such as `dela sources add`.
-fn further(page: &mut String, verb: &Command) {
-    for word in verb.get_subcommands().filter(|word| word.get_name() != "help") {
-        write!(page, "### dela {} {}\n\n", verb.get_name(), word.get_name())
-            .expect("writing to a String cannot fail");
-        describe(page, word);
-        let usage = word.clone().render_usage().to_string();
-        let usage = usage.trim_start_matches("Usage:").trim();
-        write!(page, "```\n{usage}\n```\n\n").expect("writing to a String cannot fail");
-        arguments(page, word.get_arguments().filter(|argument| !argument.is_global_set()));
-    }
+/// Appends the section of a command, such as `dela sources add`.
+fn section(page: &mut String, heading: &str, command: &Command) {
+    page.extend([heading, "\n\n"]);
+    describe(page, command);
+    let usage = command.clone().render_usage().to_string();
+    page.extend(["```\n", usage.trim_start_matches("Usage:").trim(), "\n```\n\n"]);
+    arguments(page, command.get_arguments().filter(|argument| !argument.is_global_set()));
 }
 
 fn describe(page: &mut String, command: &Command) {
@@ -77,7 +71,7 @@ fn describe(page: &mut String, command: &Command) {
     let about = about.map(ToString::to_string).unwrap_or_default();
     for paragraph in about.split("\n\n") {
         let end = if paragraph.ends_with('.') { "" } else { "." };
-        write!(page, "{paragraph}{end}\n\n").expect("writing to a String cannot fail");
+        page.extend([paragraph, end, "\n\n"]);
     }
 }
 
@@ -98,13 +92,8 @@ fn arguments<'a>(page: &mut String, arguments: impl Iterator<Item = &'a Arg>) {
 }
 
 fn row(argument: &Arg) -> String {
-    let mut name = String::new();
-    if let Some(short) = argument.get_short() {
-        write!(name, "-{short}, ").expect("writing to a String cannot fail");
-    }
-    if let Some(long) = argument.get_long() {
-        write!(name, "--{long}").expect("writing to a String cannot fail");
-    }
+    let short = argument.get_short().map(|short| format!("-{short}, ")).unwrap_or_default();
+    let mut name = short + &argument.get_long().map(|long| format!("--{long}")).unwrap_or_default();
     if argument.get_action().takes_values() {
         let values = argument.get_value_names().unwrap_or_default();
         let values: Vec<String> = values.iter().map(|value| format!("<{value}>")).collect();

@@ -9,7 +9,7 @@ use crate::args::{Global, TokenArgs};
 use crate::client::Client;
 use crate::error::Error;
 use crate::lookup::DatasetName;
-use crate::output::{Column, Output, Table, clean};
+use crate::output::{Cut, Left, Output, Table, clean};
 
 const FOLLOW_REMOVAL: &str = "other nodes delete their copies when they learn of this; `dela \
                               replicas removals` shows which have confirmed";
@@ -110,10 +110,7 @@ pub(super) struct ResumeArgs {
 impl PausedArgs {
     pub(super) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let answer = global.writing_client(&self.token, output).paused_links()?;
-        if output.is_json() {
-            return Ok(output.json(&answer.json)?);
-        }
-        show(&answer.value, output)
+        output.json_or(&answer, show)
     }
 }
 
@@ -122,10 +119,9 @@ fn show(list: &PausedLinkList, output: &mut Output) -> Result<(), Error> {
         output.say("no link is paused");
         return Ok(());
     }
-    let mut table = Table::new([Column::Left("DATASET"), Column::Left("FILE"), Column::Cut("URL")]);
+    let mut table = Table::new([Left("DATASET"), Left("FILE"), Cut("URL")]);
     for link in &list.links {
-        let (name, address) = (clean(&link.name).into_owned(), clean(&link.address).into_owned());
-        table.row([link.dataset.short(), name, address]);
+        table.row([link.dataset.short(), link.name.clone(), link.address.clone()]);
     }
     output.table(&table)?;
     output.suggest("correct the file at its source, then run `dela links resume DATASET`");

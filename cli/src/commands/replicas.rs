@@ -10,7 +10,7 @@ use dela_protocol::api::{OwnReplicas, ReplicaOverview};
 use crate::args::{Global, TokenArgs};
 use crate::client::ClientError;
 use crate::error::Error;
-use crate::output::{Column, Output, Table, bytes, count, number, quota};
+use crate::output::{Cut, Left, Output, Right, Table, bytes, count, number, quota};
 
 /// Show which files this node holds for other agencies, and who holds yours
 ///
@@ -64,15 +64,7 @@ impl ReplicasArgs {
 
 /// Converts a client error, and recognises a node that predates replicas by its missing routes.
 fn explain(error: ClientError) -> Error {
-    match &error {
-        ClientError::Refused { problem, .. }
-            if problem.status == 404 && problem.detail.starts_with("no such path") =>
-        {
-            Error::refused("this node is too old to hold replicas or to report on them")
-                .hint("upgrade the node; `dela status` shows its version")
-        }
-        _ => error.into(),
-    }
+    Error::or_too_old(error, "hold replicas or to report on them")
 }
 
 /// Returns a state or a reason from the API as plain words.
@@ -127,12 +119,7 @@ fn show_held(overview: &ReplicaOverview, output: &mut Output) -> Result<(), Erro
     if overview.agencies.is_empty() {
         return Ok(());
     }
-    let mut table = Table::new([
-        Column::Left("ID"),
-        Column::Cut("AGENCY"),
-        Column::Right("FILES"),
-        Column::Right("SIZE"),
-    ]);
+    let mut table = Table::new([Left("ID"), Cut("AGENCY"), Right("FILES"), Right("SIZE")]);
     for held in &overview.agencies {
         table.row([held.agency.short(), held.name.clone(), number(held.files), bytes(held.bytes)]);
     }
@@ -144,12 +131,7 @@ fn show_rules(overview: &ReplicaOverview, output: &mut Output) -> Result<(), Err
     if overview.pins.is_empty() && overview.exclusions.is_empty() {
         return Ok(());
     }
-    let mut table = Table::new([
-        Column::Left("RULE"),
-        Column::Left("SCOPE"),
-        Column::Left("ID"),
-        Column::Cut("NAME"),
-    ]);
+    let mut table = Table::new([Left("RULE"), Left("SCOPE"), Left("ID"), Cut("NAME")]);
     for (rule, subjects) in [("pin", &overview.pins), ("exclude", &overview.exclusions)] {
         for subject in subjects {
             let id = subject.id.chars().take(8).collect();

@@ -17,7 +17,7 @@ use crate::args::Global;
 use crate::client::{Answer, Client, ClientError, RowPage, TableName};
 use crate::error::Error;
 use crate::lookup::DatasetName;
-use crate::output::{Column, Output, Table, clean, count, number, shorten, width};
+use crate::output::{Cut, Output, Right, Table, clean, count, localised, number, shorten, width};
 
 /// The default number of rows, which fits on one screen.
 const SHOWN: u64 = 20;
@@ -125,8 +125,7 @@ impl Doubts {
 
     fn print(&self, table: TableName<'_>, output: &mut Output) {
         for warning in &self.warnings {
-            let dela_tables::Sentence { swedish, english } = &warning.message;
-            output.warning(&clean(if output.language() == "sv" { swedish } else { english }));
+            output.warning(&localised(&warning.message, output.language()));
         }
         if self.left_out > 0 {
             let rows = count(self.left_out, "row is", "rows are");
@@ -226,13 +225,11 @@ impl RowsArgs {
             return self.download(client, table, format, output);
         }
         let limit = self.limit.or(Some(SHOWN).filter(|_| !output.is_json()));
-        let is_combined = matches!(table, TableName::Combined(_));
-        let waiting = is_combined.then(|| output.spinner("waiting for the node"));
-        let answer = ask(&self.question(limit, self.offset), |it| client.row_page(table, it));
-        if let Some(waiting) = waiting {
-            waiting.finish_and_clear();
-        }
-        let answer = answer?;
+        let request = || ask(&self.question(limit, self.offset), |it| client.row_page(table, it));
+        let answer = match table {
+            TableName::Dataset(_) => request()?,
+            TableName::Combined(_) => output.with_spinner("waiting for the node", request)?,
+        };
         if output.is_json() {
             output.json(&answer.json)?;
         } else if !answer.value.rows.is_empty() {
@@ -314,7 +311,7 @@ impl RowsArgs {
             })
             .collect();
         let columns = headings.iter().zip(&page.columns).map(|(heading, column)| {
-            if column.kind == "number" { Column::Right(heading) } else { Column::Cut(heading) }
+            if column.kind == "number" { Right(heading) } else { Cut(heading) }
         });
         let mut table = Table::new(columns.collect::<Vec<_>>());
         for row in rows {
@@ -322,7 +319,7 @@ impl RowsArgs {
         }
         let left_out = output.wide_table(table)?;
         if left_out > 0 {
-            let more = count(left_out.try_into().unwrap_or(u64::MAX), "column", "columns");
+            let more = count(left_out as u64, "column", "columns");
             let names = page.columns.iter().rev().take(left_out).rev();
             let names: Vec<_> = names.map(|column| clean(&column.name)).collect();
             output.say(&format!(

@@ -1,20 +1,20 @@
 //! `dela schema`: prints the schema of a shared table, or corrects it.
 
-use std::fs::{File, OpenOptions};
-use std::io::{self, Read as _, Write as _};
+use std::fs::OpenOptions;
+use std::io::{self, Write as _};
 
 use clap::Args;
 use dela_protocol::api::UploadNotices;
 use dela_tables::exchange;
-use dela_tables::limits::SCHEMA_BYTES_MAX;
 use serde_json::Value;
 
 use super::tables;
 use crate::args::{Global, TokenArgs};
-use crate::client::TableNotices;
+use crate::client::{TableNotices, present};
 use crate::error::Error;
 use crate::lookup::DatasetName;
 use crate::output::{Output, clean};
+use crate::source::read_schema_file;
 
 /// Print the schema of a dataset's table, or confirm or correct it
 ///
@@ -50,9 +50,7 @@ pub(crate) struct SchemaArgs {
 impl SchemaArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let table = self.table.map(|table| table.to_string());
-        let query = [("_file", self.file.as_deref()), ("_table", table.as_deref())];
-        let mut query: Vec<_> =
-            query.into_iter().filter_map(|(key, it)| Some((key, it?))).collect();
+        let mut query = present(&[("_file", self.file.as_deref()), ("_table", table.as_deref())]);
         let Some(path) = &self.set else {
             let client = global.client();
             let answer = client.schema(&self.dataset.resolve(&client)?, &query)?;
@@ -81,17 +79,9 @@ impl SchemaArgs {
 
 /// Reads a schema file, and checks it before anything is sent.
 pub(super) fn read(path: &str) -> Result<Vec<u8>, Error> {
-    let mut bytes = Vec::new();
-    File::open(path)
-        .and_then(|file| file.take(SCHEMA_BYTES_MAX as u64 + 1).read_to_end(&mut bytes))
-        .map_err(|error| Error::refused(format!("{path} cannot be read: {error}")))?;
-    exchange::import(&bytes).map(|_| bytes).map_err(|refusal| {
-        let error = Error::refused(format!("{path}: {}", clean(&refusal.message.english)));
-        match refusal.hint {
-            Some(hint) => error.hint(clean(&hint.english).into_owned()),
-            None => error,
-        }
-    })
+    let bytes = read_schema_file(path)?;
+    exchange::import(&bytes).map_err(|refusal| Error::from_refusal(path, &refusal, "en"))?;
+    Ok(bytes)
 }
 
 /// Writes the schemas of a file's tables to a new file: one schema, or an array of several.

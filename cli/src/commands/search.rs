@@ -9,7 +9,7 @@ use crate::args::Global;
 use crate::client::{Client, SearchQuery};
 use crate::error::Error;
 use crate::lookup;
-use crate::output::{Column, Output, Table, clean, number, pages, title};
+use crate::output::{Cut, Left, Output, Right, Table, clean, count, number, pages, title};
 
 /// The API's maximum page size.
 const PAGE_HITS_MAX: usize = 100;
@@ -249,7 +249,7 @@ impl SearchArgs {
         let unmatched = notices.unmatched_filters.iter().map(UnmatchedFilter::message);
         // The total can still count datasets that were withdrawn a moment ago.
         if page.total == 0 || (page.datasets.is_empty() && !self.facets) {
-            return Err(unmatched.fold(self.nothing_found(), Error::hint));
+            return Err(self.nothing_found().hints(unmatched));
         }
         for message in unmatched {
             output.warning(&message);
@@ -305,23 +305,19 @@ impl SearchArgs {
             || !self.kind.is_empty()
             || self.api
             || self.has_table;
-        let error = match (words.is_empty(), is_narrowed) {
-            (false, false) => Error::refused(format!("no results for \"{words}\"")),
+        let filter_hint = "remove a filter; `dela search --facets` lists their values";
+        match (words.is_empty(), is_narrowed) {
+            (false, false) => Error::refused(format!("no results for \"{words}\""))
+                .hint("try fewer or shorter words; `dela search` alone lists everything"),
             (false, true) => {
                 Error::refused(format!("no results for \"{words}\" with these filters"))
+                    .hint(filter_hint)
             }
-            (true, true) => Error::refused("no results with these filters"),
-            (true, false) => Error::refused("this node has no datasets"),
-        };
-        match (words.is_empty(), is_narrowed) {
-            (true, false) => error.hint(
+            (true, true) => Error::refused("no results with these filters").hint(filter_hint),
+            (true, false) => Error::refused("this node has no datasets").hint(
                 "publish with `dela import FILE`, or check the node's connections with \
                  `dela status`",
             ),
-            (_, true) => error.hint("remove a filter; `dela search --facets` lists their values"),
-            (false, false) => {
-                error.hint("try fewer or shorter words; `dela search` alone lists everything")
-            }
         }
     }
 
@@ -338,7 +334,7 @@ impl SearchArgs {
                 .say(&format!("results that match all the words ({}) come first", number(all))),
             None => {}
         }
-        let shown = u64::try_from(page.datasets.len()).unwrap_or(u64::MAX);
+        let shown = page.datasets.len() as u64;
         if shown < page.total {
             output.say(&format!("{} of {} shown", number(shown), number(page.total)));
             output.suggest("`--all` shows all results, and `--facets` counts them by filter value");
@@ -385,7 +381,7 @@ fn fetch(
         // Stop at an empty page, so that a faulty node cannot cause an endless loop.
         page.next = more.next.filter(|_| !more.datasets.is_empty());
         page.datasets.extend(more.datasets);
-        bar.set_position(u64::try_from(page.datasets.len()).unwrap_or(u64::MAX));
+        bar.set_position(page.datasets.len() as u64);
     }
     bar.finish_and_clear();
     let json = join(json, page.next.as_deref()).map_err(std::io::Error::from)?;
@@ -406,10 +402,9 @@ fn join(mut all: Vec<String>, next: Option<&str>) -> serde_json::Result<String> 
 
 fn show_values(found: &MatchingValues, output: &mut Output) -> Result<(), Error> {
     for one in &found.values {
-        let rows = if one.rows == 1 { "row" } else { "rows" };
-        let (value, column, count) = (&one.value, &one.column, number(one.rows));
+        let (value, column, rows) = (&one.value, &one.column, count(one.rows, "row", "rows"));
         output.line("")?;
-        output.line(&clean(&format!("\"{value}\" in column {column}: {count} {rows}")))?;
+        output.line(&clean(&format!("\"{value}\" in column {column}: {rows}")))?;
         output.line(&format!("  {}", clean(&one.command())))?;
     }
     Ok(())
@@ -417,16 +412,16 @@ fn show_values(found: &MatchingValues, output: &mut Output) -> Result<(), Error>
 
 fn show_hits(page: &SearchPage, output: &mut Output) -> Result<(), Error> {
     let mut columns = vec![
-        Column::Left("ID"),
-        Column::Cut("TITLE"),
-        Column::Cut("AGENCY"),
-        Column::Cut("FORMATS"),
-        Column::Cut("LICENCE"),
-        Column::Left("CHANGED"),
+        Left("ID"),
+        Cut("TITLE"),
+        Cut("AGENCY"),
+        Cut("FORMATS"),
+        Cut("LICENCE"),
+        Left("CHANGED"),
     ];
     // An empty column would only take room from the titles.
     let has_tables = page.datasets.iter().any(|hit| !hit.columns.is_empty());
-    columns.extend(has_tables.then_some(Column::Left("TABLE")));
+    columns.extend(has_tables.then_some(Left("TABLE")));
     let mut table = Table::new(columns);
     for hit in &page.datasets {
         let cells = [
@@ -444,12 +439,7 @@ fn show_hits(page: &SearchPage, output: &mut Output) -> Result<(), Error> {
 }
 
 fn show_facets(facets: &[Facet], output: &mut Output) -> Result<(), Error> {
-    let mut table = Table::new([
-        Column::Left("FILTER"),
-        Column::Right("RESULTS"),
-        Column::Cut("VALUE"),
-        Column::Cut("LABEL"),
-    ]);
+    let mut table = Table::new([Left("FILTER"), Right("RESULTS"), Cut("VALUE"), Cut("LABEL")]);
     for facet in facets {
         for value in &facet.values {
             let shown = if facet.name == "agency" {

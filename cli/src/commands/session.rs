@@ -6,7 +6,7 @@ use dela_protocol::api::UserAccess;
 use super::federation::confirm::ConfirmArgs;
 use crate::args::{Global, TokenArgs};
 use crate::error::Error;
-use crate::output::{Column, Output, Table, clean, count, moment};
+use crate::output::{Left, Output, Table, clean, count, moment};
 
 /// List who is signed in to the web UI, and end a person's access
 ///
@@ -70,7 +70,7 @@ impl ListArgs {
             return Ok(());
         }
         let headings = ["ID", "USER", "ROLE", "SIGNED IN", "LAST ACTIVE", "TOKENS"];
-        let mut table = Table::new(headings.map(Column::Left));
+        let mut table = Table::new(headings.map(Left));
         for user in &answer.value.users {
             let name = user.who.split(" (sso:").next().unwrap_or_default();
             let tokens = user.tokens.join(", ");
@@ -100,7 +100,7 @@ impl EndArgs {
         let sessions = format!("end {}", sessions_of(&user));
         let tokens = user.tokens.iter().map(|name| format!("revoke the token {}", clean(name)));
         let steps: Vec<String> = [sessions].into_iter().chain(tokens).collect();
-        self.confirm.ask(&steps.iter().map(String::as_str).collect::<Vec<_>>(), None, output)?;
+        self.confirm.ask(&steps, None, output)?;
         let answer = client.end_sessions(&user.id)?;
         if output.is_json() {
             return Ok(output.json(&answer.json)?);

@@ -17,7 +17,7 @@ use crate::client::ListedFile;
 use crate::error::Error;
 use crate::format::{OutputFormat, Profile};
 use crate::lookup::DatasetName;
-use crate::output::{Output, clean, moment, number, title};
+use crate::output::{Output, clean, moment, number, position, title};
 
 /// Show a dataset, its download links and the agency that signed it
 #[derive(Debug, Args)]
@@ -49,11 +49,7 @@ impl ShowArgs {
         let id = self.dataset.resolve(&client)?;
         if self.proof {
             let answer = client.proof(&id)?;
-            return if output.is_json() {
-                Ok(output.json(&answer.json)?)
-            } else {
-                show_proof(&id, &answer.value, output)
-            };
+            return output.json_or(&answer, |proof, output| show_proof(&id, proof, output));
         }
         let answer = client.dataset(&id)?;
         if output.is_json() {
@@ -88,9 +84,7 @@ fn show(
     output.field("kind", &output.label(summary, "kind", kind))?;
     output.field("id", &summary.id.to_string())?;
     output.field("iri", &summary.iri)?;
-    if !summary.modified.is_empty() {
-        output.field("changed", &summary.modified)?;
-    }
+    output.field("changed", &summary.modified)?;
     output.field("licence", &summary.licences.join(", "))?;
     output.field("formats", &summary.formats.join(", "))?;
     output.field("themes", &summary.themes.join(", "))?;
@@ -227,8 +221,7 @@ fn show_provenance(provenance: &Provenance, output: &mut Output) -> Result<(), E
     output.field("signature", signature)?;
     output.field("key", &provenance.key)?;
     output.field("record", &provenance.record.to_string())?;
-    let position = provenance.position;
-    output.field("position", &format!("epoch {}, number {}", position.epoch, position.seq))?;
+    output.field("position", &position(provenance.position))?;
     output.field("signed", &moment(provenance.issued_at))?;
     let confirmed = match (provenance.confirmed_at, provenance.stale) {
         (Some(at), false) => moment(at),
@@ -250,8 +243,7 @@ fn show_proof(id: &str, proof: &Proof, output: &mut Output) -> Result<(), Error>
     let bytes = |hex: &str| format!("{} bytes", number(u64::try_from(hex.len() / 2).unwrap_or(0)));
     output.field("signed bytes", &bytes(&proof.cose_sign1))?;
     output.field("external aad", &proof.external_aad)?;
-    let statements = u64::try_from(proof.statements.len()).unwrap_or(u64::MAX);
-    output.field("statements", &number(statements))?;
+    output.field("statements", &number(proof.statements.len() as u64))?;
     output.field("head", &bytes(&proof.head))?;
     output.suggest(&format!("`dela export {id} --proof -o proof.json` saves the complete proof"));
     Ok(())

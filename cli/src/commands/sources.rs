@@ -246,24 +246,24 @@ impl SourcesArgs {
             }
             Some(SourcesSubcommand::Run(args)) => {
                 let client = global.writing_client(&args.token, output);
-                let spinner = output.spinner("Harvesting the source");
-                let answer = if args.withdraw_files {
-                    client.run_source_withdrawing_files(&args.source, args.dry_run)
-                } else {
-                    client.run_source(&args.source, args.dry_run)
-                };
-                spinner.finish_and_clear();
+                let answer = output.with_spinner("Harvesting the source", || {
+                    if args.withdraw_files {
+                        client.run_source_withdrawing_files(&args.source, args.dry_run)
+                    } else {
+                        client.run_source(&args.source, args.dry_run)
+                    }
+                });
                 report(&answer?, args.dry_run, output)
             }
             Some(SourcesSubcommand::Accept(args)) => {
                 let client = global.writing_client(&args.token, output);
-                let spinner = output.spinner("Harvesting the source");
-                let answer = if args.withdraw_files {
-                    client.accept_source_withdrawing_files(&args.source)
-                } else {
-                    client.accept_source(&args.source)
-                };
-                spinner.finish_and_clear();
+                let answer = output.with_spinner("Harvesting the source", || {
+                    if args.withdraw_files {
+                        client.accept_source_withdrawing_files(&args.source)
+                    } else {
+                        client.accept_source(&args.source)
+                    }
+                });
                 report(&answer?, false, output)
             }
             Some(SourcesSubcommand::Set(args)) => {
@@ -272,18 +272,13 @@ impl SourcesArgs {
             Some(SourcesSubcommand::Cancel(args)) => {
                 let client = global.writing_client(&args.token, output);
                 let answer = client.cancel_source(&args.source)?;
-                if output.is_json() {
-                    return Ok(output.json(&answer.json)?);
-                }
-                Ok(output.done(&format!("No harvest of {} is running now", answer.value.id))?)
+                let message = format!("No harvest of {} is running now", answer.value.id);
+                Ok(output.json_or_done(&answer.json, &message)?)
             }
             Some(SourcesSubcommand::Remove(args)) => {
                 let client = global.writing_client(&args.token, output);
                 let answer = client.remove_source(&args.source)?;
-                if output.is_json() {
-                    return Ok(output.json(&answer.json)?);
-                }
-                output.done(&format!("Removed {}", answer.value.address))?;
+                output.json_or_done(&answer.json, &format!("Removed {}", answer.value.address))?;
                 output.suggest(
                     "its entries stay published; change them with `dela withdraw` or `dela import`",
                 );
@@ -448,16 +443,9 @@ fn report(
         show::kept(&report.source.id, &files.kept_for_files, output)?;
     }
     let Some(failed) = &report.run.error else { return Ok(()) };
-    let mut error = Error::refused(failed.reason.clone())
-        .findings(failed.findings.clone())
-        .in_file(&report.source.address);
-    if let Some(line) = failed.line {
-        error = error.hint(format!("the error is on line {line}"));
-    }
-    if let Some(hint) = &failed.hint {
-        error = error.hint(hint.clone());
-    }
-    Err(error)
+    let error = Error::refused(failed.reason.clone()).findings(failed.findings.clone());
+    let line = failed.line.map(|line| format!("the error is on line {line}"));
+    Err(error.in_file(&report.source.address).hints(line).hints(failed.hint.clone()))
 }
 
 #[cfg(test)]

@@ -12,7 +12,7 @@ use clap::{Args, Subcommand};
 use crate::args::{Global, TokenArgs};
 use crate::client::ClientError;
 use crate::error::Error;
-use crate::output::{Column, Output, Table, clean, number, write_file};
+use crate::output::{Cut, Left, Output, Right, Table, clean, number, write_file};
 
 /// Publish, list and show specifications
 ///
@@ -49,15 +49,7 @@ impl SpecArgs {
 
 /// Converts a client error, and recognises a node that predates specifications.
 fn explain(error: ClientError) -> Error {
-    match &error {
-        ClientError::Refused { problem, .. }
-            if problem.status == 404 && problem.detail.starts_with("no such path") =>
-        {
-            Error::refused("this node is too old to have specifications")
-                .hint("upgrade the node; `dela status` shows its version")
-        }
-        _ => error.into(),
-    }
+    Error::or_too_old(error, "have specifications")
 }
 
 /// Parses the id, id prefix or IRI of a specification.
@@ -101,12 +93,12 @@ impl ListArgs {
             return Ok(());
         }
         let mut table = Table::new([
-            Column::Left("ID"),
-            Column::Cut("TITLE"),
-            Column::Left("VERSION"),
-            Column::Right("DATASETS"),
-            Column::Cut("AUTHOR"),
-            Column::Cut("IRI"),
+            Left("ID"),
+            Cut("TITLE"),
+            Left("VERSION"),
+            Right("DATASETS"),
+            Cut("AUTHOR"),
+            Cut("IRI"),
         ]);
         for one in list.specifications {
             let (version, datasets) = (one.version.unwrap_or_default(), one.datasets.map(number));
@@ -180,9 +172,6 @@ impl WithdrawArgs {
         let client = global.writing_client(&self.token, output);
         let reason = self.reason.as_deref().unwrap_or_default();
         let answer = client.withdraw_specification(&self.name, reason).map_err(explain)?;
-        if output.is_json() {
-            return Ok(output.json(&answer.json)?);
-        }
-        super::publish::show(&answer.value, output)
+        output.json_or(&answer, super::publish::show)
     }
 }

@@ -6,7 +6,7 @@ use dela_protocol::api::{NodeState, RecoveryStatus, SourcesStatus, Status, Troub
 use crate::args::Global;
 use crate::client::Client;
 use crate::error::Error;
-use crate::output::{Output, clean, count, moment, number};
+use crate::output::{Output, clean, count, moment, number, position};
 
 /// Show the status of the node
 ///
@@ -26,11 +26,7 @@ impl StatusArgs {
         if self.check {
             return Self::check(&client, output).map_err(Error::without_hints);
         }
-        let answer = client.status()?;
-        if output.is_json() {
-            return Ok(output.json(&answer.json)?);
-        }
-        Self::show(&answer.value, &client, output)
+        output.json_or(&client.status()?, |status, output| Self::show(status, &client, output))
     }
 
     /// Reports readiness in one line, because a container runtime keeps little of a probe's output.
@@ -74,18 +70,13 @@ impl StatusArgs {
             output.field("own catalogue", &progress(&recovery))?;
         }
         output.field("federation", &status.federation.name)?;
-        output.field(
-            "index",
-            &format!(
-                "{} of {}",
-                count(status.datasets, "dataset", "datasets"),
-                count(status.agencies, "agency", "agencies")
-            ),
-        )?;
+        let datasets = count(status.datasets, "dataset", "datasets");
+        let agencies = count(status.agencies, "agency", "agencies");
+        output.field("index", &format!("{datasets} of {agencies}"))?;
         output.field("records", &number(status.records))?;
         output.field("root", &status.root.to_string())?;
         output.field("agency", &status.agency.to_string())?;
-        let position = status.position.map(|at| format!("epoch {}, number {}", at.epoch, at.seq));
+        let position = status.position.map(position);
         output.field("position", position.as_deref().unwrap_or("nothing published yet"))?;
         output.field("peers", &number(status.peers))?;
         if status.behind > 0 {
@@ -177,16 +168,14 @@ fn described(state: NodeState) -> (&'static str, Option<&'static str>) {
 
 /// Formats the number of sources, and how many of them need attention.
 fn sources(sources: SourcesStatus) -> String {
+    let troubled = [
+        (sources.failing, "failing"),
+        (sources.refused, "rejected for errors"),
+        (sources.suspicious, "missing many datasets"),
+    ];
+    let troubled = troubled.into_iter().filter(|(count, _)| *count > 0);
     let mut parts = vec![number(sources.total)];
-    if sources.failing > 0 {
-        parts.push(format!("{} failing", number(sources.failing)));
-    }
-    if sources.refused > 0 {
-        parts.push(format!("{} rejected for errors", number(sources.refused)));
-    }
-    if sources.suspicious > 0 {
-        parts.push(format!("{} missing many datasets", number(sources.suspicious)));
-    }
+    parts.extend(troubled.map(|(count, state)| format!("{} {state}", number(count))));
     let advice = if parts.len() > 1 { ": see `dela sources`" } else { "" };
     format!("{}{advice}", parts.join(", "))
 }

@@ -10,7 +10,7 @@ use dela_tables::{Kind, exchange};
 use serde_json::Value;
 
 use crate::client::ListedFile;
-use crate::output::{Column, Output, Table, clean, count};
+use crate::output::{Cut, Left, Output, Table, clean, count};
 
 /// How many tables of a file are listed.
 const TABLES_SHOWN: usize = 20;
@@ -93,12 +93,7 @@ fn schema(schema: &TableSchema, status: &str, output: &mut Output) -> io::Result
         if schema.source.is_empty() { String::new() } else { format!(" of {}", schema.source) };
     output.heading(&clean(&format!("Schema{of} ({status})")))?;
     dialect(&schema.dialect, output)?;
-    let mut table = Table::new([
-        Column::Cut("COLUMN"),
-        Column::Left("TYPE"),
-        Column::Left("UNIT"),
-        Column::Left("SUMMED"),
-    ]);
+    let mut table = Table::new([Cut("COLUMN"), Left("TYPE"), Left("UNIT"), Left("SUMMED")]);
     for column in &schema.columns {
         let summed = match column.meaning.summing {
             Summing::Always => "always",

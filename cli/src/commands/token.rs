@@ -6,7 +6,7 @@ use dela_protocol::api::{NamedToken, NewToken, Role};
 
 use crate::args::{Global, TokenArgs};
 use crate::error::Error;
-use crate::output::{Column, Output, Table, clean, moment};
+use crate::output::{Left, Output, Table, clean, moment};
 
 /// Manage API tokens for people and programs
 ///
@@ -110,21 +110,12 @@ impl ListArgs {
             output.say("there are no tokens other than the operator's");
             return Ok(());
         }
-        let mut table = Table::new([
-            Column::Left("NAME"),
-            Column::Left("ROLE"),
-            Column::Left("CREATED"),
-            Column::Left("EXPIRES"),
-        ]);
+        let mut table = Table::new([Left("NAME"), Left("ROLE"), Left("CREATED"), Left("EXPIRES")]);
         for one in &answer.value.tokens {
             let until = one.until.as_deref().unwrap_or("never");
             let until = if one.has_ended { format!("{until} (expired)") } else { until.to_owned() };
-            table.row([
-                clean(&one.name).into_owned(),
-                output.label(one, "role", &one.role.to_string()),
-                moment(one.made_at),
-                clean(&until).into_owned(),
-            ]);
+            let role = output.label(one, "role", &one.role.to_string());
+            table.row([one.name.clone(), role, moment(one.made_at), until]);
         }
         Ok(output.table(&table)?)
     }
@@ -133,10 +124,7 @@ impl ListArgs {
 impl RevokeArgs {
     fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let answer = global.writing_client(&self.token, output).revoke_token(&self.name)?;
-        if output.is_json() {
-            return Ok(output.json(&answer.json)?);
-        }
-        let name = clean(&answer.value.name).into_owned();
-        Ok(output.done(&format!("Revoked the token for {name}"))?)
+        let message = format!("Revoked the token for {}", clean(&answer.value.name));
+        Ok(output.json_or_done(&answer.json, &message)?)
     }
 }

@@ -1,16 +1,19 @@
 //! `dela trash`: lists, restores, saves and deletes uploaded files that are no longer shared.
 
-use std::path::PathBuf;
+use std::io::Read;
+use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
-use dela_protocol::api::{TrashedFile, UploadNotices};
+use dela_protocol::api::{TrashList, TrashedFile, UploadNotices};
 
 use super::federation::confirm::ConfirmArgs;
 use crate::args::{Global, TokenArgs};
-use crate::client::{Client, RestoreOptions};
+use crate::client::{Client, ClientError, RestoreOptions};
 use crate::error::Error;
 use crate::lookup::DatasetName;
-use crate::output::{Column, Output, Table, bytes, clean, count, moment, pages, write_file};
+use crate::output::{
+    Cut, Left, Output, Right, Table, bytes, clean, count, moment, pages, write_file,
+};
 
 /// List, restore or delete uploaded files that are no longer shared
 ///
@@ -97,42 +100,41 @@ struct EmptyArgs {
 
 impl TrashArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
+        let token = match &self.subcommand {
+            None => &self.token,
+            Some(
+                TrashSubcommand::List { token }
+                | TrashSubcommand::Restore(RestoreArgs { token, .. })
+                | TrashSubcommand::Save(SaveArgs { token, .. })
+                | TrashSubcommand::Empty(EmptyArgs { token, .. }),
+            ) => token,
+        };
+        let client = global.writing_client(token, output);
         match &self.subcommand {
-            None => list(&global.writing_client(&self.token, output), output),
-            Some(TrashSubcommand::List { token }) => {
-                list(&global.writing_client(token, output), output)
-            }
-            Some(TrashSubcommand::Restore(args)) => {
-                args.run(&global.writing_client(&args.token, output), output)
-            }
+            None | Some(TrashSubcommand::List { .. }) => output.json_or(&client.trash()?, list),
+            Some(TrashSubcommand::Restore(args)) => args.run(&client, output),
             Some(TrashSubcommand::Save(args)) => {
-                args.run(&global.writing_client(&args.token, output), output)
+                save_new(&args.path, || client.trashed_file(&args.file), output)
             }
-            Some(TrashSubcommand::Empty(args)) => {
-                args.run(&global.writing_client(&args.token, output), output)
-            }
+            Some(TrashSubcommand::Empty(args)) => args.run(&client, output),
         }
     }
 }
 
-fn list(client: &Client, output: &mut Output) -> Result<(), Error> {
-    let answer = client.trash()?;
-    if output.is_json() {
-        return Ok(output.json(&answer.json)?);
-    }
-    if answer.value.files.is_empty() {
+fn list(trash: &TrashList, output: &mut Output) -> Result<(), Error> {
+    if trash.files.is_empty() {
         output.say("the trash is empty");
         return Ok(());
     }
     let mut table = Table::new([
-        Column::Left("ID"),
-        Column::Left("FILE"),
-        Column::Right("SIZE"),
-        Column::Left("SINCE"),
-        Column::Left("REASON"),
-        Column::Cut("DATASET"),
+        Left("ID"),
+        Left("FILE"),
+        Right("SIZE"),
+        Left("SINCE"),
+        Left("REASON"),
+        Cut("DATASET"),
     ]);
-    for file in &answer.value.files {
+    for file in &trash.files {
         let dataset = match (file.dataset, &file.title) {
             (Some(id), title) => format!("{} {}", id.short(), title.as_deref().unwrap_or_default()),
             (None, _) if file.columns.is_empty() => "unknown".to_owned(),
@@ -140,7 +142,7 @@ fn list(client: &Client, output: &mut Output) -> Result<(), Error> {
         };
         let (name, since) = (file.name.as_deref().unwrap_or("unknown"), moment(file.trashed_at));
         let cells = [&file.id, name, &bytes(file.bytes), &since, &file.reason, &dataset];
-        table.row(cells.map(|cell| clean(cell).into_owned()));
+        table.row(cells.map(str::to_owned));
     }
     output.table(&table)?;
     output.suggest(
@@ -204,7 +206,7 @@ impl RestoreArgs {
         if lines.is_empty() {
             return Ok(());
         }
-        self.confirm.ask_or_warn(&lines.iter().map(String::as_str).collect::<Vec<_>>(), output)
+        self.confirm.ask_or_warn(&lines, output)
     }
 
     fn restore(&self, client: &Client, file: &str, output: &mut Output) -> Result<(), Error> {
@@ -227,18 +229,19 @@ impl RestoreArgs {
     }
 }
 
-impl SaveArgs {
-    fn run(&self, client: &Client, output: &mut Output) -> Result<(), Error> {
-        let path = self.path.display();
-        if self.path.exists() {
-            return Err(
-                Error::refused(format!("{path} already exists")).hint("give a new file name")
-            );
-        }
-        let written = write_file(&self.path, client.trashed_file(&self.file)?)?;
-        output.say(&format!("saved {} as {path}", bytes(written)));
-        Ok(())
+/// Saves a download as a new file. The download starts only if `path` does not exist.
+pub(super) fn save_new(
+    path: &Path,
+    download: impl FnOnce() -> Result<Box<dyn Read>, ClientError>,
+    output: &mut Output,
+) -> Result<(), Error> {
+    let shown = path.display();
+    if path.exists() {
+        return Err(Error::refused(format!("{shown} already exists")).hint("give a new file name"));
     }
+    let written = write_file(path, download()?)?;
+    output.say(&format!("saved {} as {shown}", bytes(written)));
+    Ok(())
 }
 
 impl EmptyArgs {
@@ -250,19 +253,12 @@ impl EmptyArgs {
         } else {
             self.delete_listed(client, output)?
         };
-        if output.is_json() {
-            return Ok(output.json(&json)?);
-        }
-        let deleted = u64::try_from(deleted).unwrap_or(u64::MAX);
-        Ok(output.done(&format!("Deleted {}", count(deleted, "file", "files")))?)
+        let message = format!("Deleted {}", count(deleted as u64, "file", "files"));
+        Ok(output.json_or_done(&json, &message)?)
     }
 
     fn confirm_deletion(&self, names: &str, output: &mut Output) -> Result<(), Error> {
-        self.confirm.ask(
-            &[&format!("permanently delete, with all editions: {names}")],
-            None,
-            output,
-        )
+        self.confirm.ask(&[format!("permanently delete, with all editions: {names}")], None, output)
     }
 
     /// Deletes the files that are in the trash now, by id, so that a file that arrives during the
@@ -274,10 +270,8 @@ impl EmptyArgs {
     ) -> Result<(usize, String), Error> {
         let files = client.trash()?.value.files;
         if !files.is_empty() {
-            self.confirm_deletion(
-                &files.iter().map(name_of).collect::<Vec<_>>().join(", "),
-                output,
-            )?;
+            let names: Vec<_> = files.iter().map(name_of).collect();
+            self.confirm_deletion(&names.join(", "), output)?;
         }
         let mut responses = Vec::new();
         for file in &files {

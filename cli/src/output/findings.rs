@@ -38,11 +38,7 @@ impl Output {
         let is_gap = |one: &Finding| one.path.is_some() && one.rule != "personal-identity-number";
         findings.sort_by_key(|one| is_gap(one).then(|| (one.severity, rank(&one.rule))));
         for finding in findings.iter().take(shown_max) {
-            let severity = match finding.severity {
-                Severity::Error => "error",
-                Severity::Warning => "warning",
-            };
-            let severity = self.label(finding, "severity", severity);
+            let severity = self.severity(finding);
             let plain = PlainFinding::new(finding, language, Medium::Terminal);
             let (message, rule) = (clean(plain.message), clean(&finding.rule));
             self.line(&format!("dataset: {severity}: {message} [{rule}]"))?;
@@ -50,11 +46,23 @@ impl Output {
             let remedy = remedy(finding, report, command, language);
             self.field("remedy", remedy.as_deref().unwrap_or(plain.remedy))?;
         }
-        match findings.len().saturating_sub(shown_max) {
+        self.omitted_findings(findings.len(), shown_max)
+    }
+
+    /// Returns the label of a finding's severity.
+    pub(crate) fn severity(&self, finding: &Finding) -> String {
+        let known = match finding.severity {
+            Severity::Error => "error",
+            Severity::Warning => "warning",
+        };
+        self.label(finding, "severity", known)
+    }
+
+    /// Prints how many findings exceed `shown_max`, if any do.
+    pub(crate) fn omitted_findings(&mut self, total: usize, shown_max: usize) -> io::Result<()> {
+        match total.saturating_sub(shown_max) as u64 {
             0 => Ok(()),
-            more => {
-                self.line(&format!("and {}", count(more as u64, "more finding", "more findings")))
-            }
+            more => self.line(&format!("and {}", count(more, "more finding", "more findings"))),
         }
     }
 }

@@ -87,9 +87,7 @@ pub(crate) fn lay_out(json: &str) -> String {
 
 fn new_line(text: &mut String, depth: usize) {
     text.push('\n');
-    for _ in 0..depth {
-        text.push_str("  ");
-    }
+    text.push_str(&"  ".repeat(depth));
 }
 
 #[cfg(test)]

@@ -36,9 +36,9 @@ impl Terminal {
 
     /// Shows the details and the question, and returns the line that is typed; it is empty if the
     /// input ends.
-    pub(crate) fn ask(mut self, details: &[&str], question: &str) -> io::Result<String> {
+    pub(crate) fn ask(mut self, details: &[impl AsRef<str>], question: &str) -> io::Result<String> {
         for line in details {
-            writeln!(self.output, "  {}", clean(line))?;
+            writeln!(self.output, "  {}", clean(line.as_ref()))?;
         }
         write!(self.output, "{} ", clean(question))?;
         self.output.flush()?;

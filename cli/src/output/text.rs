@@ -7,7 +7,10 @@ use std::borrow::Cow;
 
 use dela_protocol::dcat::Text;
 use dela_protocol::edition::is_bidi_control;
+use dela_protocol::record::Position;
 use dela_protocol::time::Timestamp;
+use dela_tables::Sentence;
+use indicatif::HumanCount;
 use unicode_width::{UnicodeWidthChar as _, UnicodeWidthStr as _};
 
 /// Returns whether a terminal would act on the character instead of showing it.
@@ -82,15 +85,7 @@ pub(crate) fn wrap(text: &str, columns: usize) -> Vec<String> {
 
 /// Formats a number with thousands separators: `1,159`.
 pub(crate) fn number(number: u64) -> String {
-    let digits = number.to_string();
-    let mut text = String::new();
-    for (index, digit) in digits.chars().enumerate() {
-        if index > 0 && (digits.len() - index).is_multiple_of(3) {
-            text.push(',');
-        }
-        text.push(digit);
-    }
-    text
+    HumanCount(number).to_string()
 }
 
 /// Formats a number with the singular or plural noun: `1 dataset`, `1,159 datasets`.
@@ -141,12 +136,19 @@ pub(crate) fn moment(at: Timestamp) -> String {
     }
 }
 
+/// Formats a position in an agency's sequence of records.
+pub(crate) fn position(at: Position) -> String {
+    format!("epoch {}, number {}", at.epoch, at.seq)
+}
+
+/// Returns a sentence in Swedish for `sv` and otherwise in English, sanitised.
+pub(crate) fn localised(sentence: &Sentence, language: &str) -> String {
+    clean(if language == "sv" { &sentence.swedish } else { &sentence.english }).into_owned()
+}
+
 /// Returns the title in the preferred language, or the IRI if there is no title.
 pub(crate) fn title(texts: &[Text], languages: &[&str], iri: &str) -> String {
-    match Text::in_languages(texts, languages) {
-        Some(title) => clean(title).into_owned(),
-        None => clean(iri).into_owned(),
-    }
+    clean(Text::in_languages(texts, languages).unwrap_or(iri)).into_owned()
 }
 
 #[cfg(test)]

@@ -1,18 +1,18 @@
 //! `dela check --schema`: reports how the tables of a file conform to a specification.
 
 use std::fs::File;
-use std::io::{self, Read as _};
+use std::io::{self};
 use std::sync::Arc;
 
 use dela_tables::limits::{FILE_BYTES_MAX, SCHEMA_BYTES_MAX};
 use dela_tables::specification::{Definition, MatchedBy, Report};
-use dela_tables::{Hint, QueryError, Refusal, Sentence, Table, TableFile, check_privacy, read};
+use dela_tables::{Hint, QueryError, Sentence, Table, TableFile, check_privacy, read};
 use serde_json::{Value, json};
 
-use super::table::{body, file_name, masked};
+use super::table::{body, file_name, masked, require_no_findings, show_privacy};
 use crate::commands::put::refuse_oversized;
 use crate::error::Error;
-use crate::output::{Output, clean, count};
+use crate::output::{Output, clean, count, localised};
 use crate::source;
 
 /// The arguments of the check.
@@ -43,7 +43,7 @@ impl Conformance<'_> {
         let aliases = aliases.collect::<Result<Vec<_>, _>>()?;
         let aliases: Vec<&[u8]> = aliases.iter().map(Vec::as_slice).collect();
         let (definition, doubts) = Definition::import(&schema, &aliases)
-            .map_err(|refusal| self.refused(self.schema, &refusal))?;
+            .map_err(|refusal| Error::from_refusal(self.schema, &refusal, self.language))?;
 
         let shown = if self.file == "-" { "stdin".to_owned() } else { masked(self.file) };
         if std::path::Path::new(self.file).is_file() {
@@ -53,7 +53,8 @@ impl Conformance<'_> {
         let tables = read(&bytes, Hint { name: Some(name), ..Hint::default() });
         let privacy = check_privacy(&bytes, name, &tables);
         drop(bytes);
-        let tables = tables.map_err(|error| self.refused(&shown, &error.0))?;
+        let tables =
+            tables.map_err(|error| Error::from_refusal(&shown, &error.0, self.language))?;
         let checked = tables.iter().map(|table| self.check(&definition, table, &shown));
         let checked = checked.collect::<Result<Vec<_>, _>>()?;
 
@@ -75,19 +76,9 @@ impl Conformance<'_> {
             for one in &checked {
                 self.show(one, &shown, output)?;
             }
-            for finding in &privacy.findings {
-                output.line(&format!("{shown}: warning: {}", self.text(&finding.message)))?;
-                output.field("remedy", &self.text(&finding.remedy))?;
-            }
-            for warning in &privacy.warnings {
-                output.line(&format!("{shown}: warning: {}", self.text(warning)))?;
-            }
+            show_privacy(&shown, &privacy, self.language, output)?;
         }
-        if !privacy.findings.is_empty() {
-            let findings = count(privacy.findings.len() as u64, "finding", "findings");
-            return Err(Error::refused(format!("{shown} has {findings} to review"))
-                .hint("share the file only if this content is meant to be public"));
-        }
+        require_no_findings(&shown, &privacy)?;
         fault.map_or(Ok(()), Err)
     }
 
@@ -105,7 +96,9 @@ impl Conformance<'_> {
                 let is_usable = conformed.report.mapping.is_usable(definition);
                 Ok(Checked { table, report: conformed.report, is_usable })
             }
-            Err(QueryError::Refused(refusal)) => Err(self.refused(shown, &refusal)),
+            Err(QueryError::Refused(refusal)) => {
+                Err(Error::from_refusal(shown, &refusal, self.language))
+            }
             Err(error) => Err(Error::refused(format!("{shown}: {error}"))),
         }
     }
@@ -154,16 +147,7 @@ impl Conformance<'_> {
     }
 
     fn text(&self, sentence: &Sentence) -> String {
-        let text = if self.language == "sv" { &sentence.swedish } else { &sentence.english };
-        clean(text).into_owned()
-    }
-
-    fn refused(&self, name: &str, refusal: &Refusal) -> Error {
-        let error = Error::refused(format!("{name}: {}", self.text(&refusal.message)));
-        match &refusal.hint {
-            Some(hint) => error.hint(self.text(hint)),
-            None => error,
-        }
+        localised(sentence, self.language)
     }
 }
 
@@ -202,12 +186,9 @@ fn fault(checked: &[Checked<'_>], name: &str) -> Option<Error> {
 
 /// Reads a file, or stdin for `-`, up to one byte beyond a limit that its parser enforces.
 fn read_at_most(path: &str, bytes_max: usize) -> Result<Vec<u8>, Error> {
-    let (mut bytes, limit) = (Vec::new(), bytes_max as u64 + 1);
-    let read = if path == "-" {
-        io::stdin().take(limit).read_to_end(&mut bytes)
-    } else {
-        File::open(path).and_then(|file| file.take(limit).read_to_end(&mut bytes))
+    let read = match path {
+        "-" => source::read_past_limit(io::stdin(), bytes_max),
+        _ => File::open(path).and_then(|file| source::read_past_limit(file, bytes_max)),
     };
-    read.map_err(|error| Error::refused(format!("{} cannot be read: {error}", masked(path))))?;
-    Ok(bytes)
+    read.map_err(|error| Error::cannot_read(&masked(path), &error))
 }

@@ -14,7 +14,7 @@ use serde_json::json;
 use crate::commands::put::refuse_oversized;
 use crate::commands::tables::kind;
 use crate::error::Error;
-use crate::output::{self, Output, clean, count};
+use crate::output::{self, Cut, Left, Output, clean, count, localised};
 use crate::source::Source;
 
 /// The extensions of tables. Such a file is an error if it has no table.
@@ -96,10 +96,10 @@ impl<'a> DataFile<'a> {
 
     /// Prints the tables of the file, and the findings and warnings of the privacy check.
     pub(super) fn check(&self, output: &mut Output) -> Result<(), Error> {
-        let (shown, name) = (masked(self.path), file_name(self.path));
+        let (shown, name, language) = (masked(self.path), file_name(self.path), output.language());
         let spinner = output.spinner(&format!("Checking {}", clean(&shown)));
         let tables = read(&self.bytes, Hint { name: Some(name), ..Hint::default() });
-        let PrivacyReport { findings, warnings, .. } = check_privacy(&self.bytes, name, &tables);
+        let privacy = check_privacy(&self.bytes, name, &tables);
         spinner.finish_and_clear();
         let refusal = tables.as_ref().err().map(|Unreadable(refusal)| refusal);
         let tables = tables.as_deref().unwrap_or_default();
@@ -107,7 +107,8 @@ impl<'a> DataFile<'a> {
             let tables: Vec<_> = tables.iter().map(body).collect();
             let no_table = refusal.map(|refusal| &refusal.message);
             let all = json!({
-                "tables": tables, "findings": findings, "warnings": warnings, "no_table": no_table,
+                "tables": tables, "findings": privacy.findings, "warnings": privacy.warnings,
+                "no_table": no_table,
             });
             output.json(&all.to_string())?;
         } else {
@@ -115,30 +116,15 @@ impl<'a> DataFile<'a> {
                 show(&shown, table, output)?;
             }
             if let Some(refusal) = refusal.filter(|_| !self.is_named_table()) {
-                output.line(&format!("{shown}: no table: {}", said(&refusal.message, output)))?;
+                let reason = localised(&refusal.message, language);
+                output.line(&format!("{shown}: no table: {reason}"))?;
             }
-            for Finding { message, remedy, .. } in &findings {
-                let (message, remedy) = (said(message, output), said(remedy, output));
-                output.line(&format!("{shown}: warning: {message}"))?;
-                output.field("remedy", &remedy)?;
-            }
-            for warning in &warnings {
-                output.line(&format!("{shown}: warning: {}", said(warning, output)))?;
-            }
+            show_privacy(&shown, &privacy, language, output)?;
         }
         if let Some(refusal) = refusal.filter(|_| self.is_named_table()) {
-            let error = Error::refused(format!("{shown}: {}", said(&refusal.message, output)));
-            return Err(match &refusal.hint {
-                Some(hint) => error.hint(said(hint, output)),
-                None => error,
-            });
+            return Err(Error::from_refusal(&shown, refusal, language));
         }
-        if findings.is_empty() {
-            return Ok(());
-        }
-        let findings = count(findings.len() as u64, "finding", "findings");
-        Err(Error::refused(format!("{shown} has {findings} to review"))
-            .hint("share the file only if this content is meant to be public"))
+        require_no_findings(&shown, &privacy)
     }
 }
 
@@ -174,9 +160,31 @@ fn has_extension(path: &str, known: &[&str]) -> bool {
     known.iter().any(|known| extension.eq_ignore_ascii_case(known))
 }
 
-fn said(sentence: &Sentence, output: &Output) -> String {
-    let text = if output.language() == "sv" { &sentence.swedish } else { &sentence.english };
-    clean(text).into_owned()
+/// Prints the findings and warnings of the privacy check of the file `name`.
+pub(super) fn show_privacy(
+    name: &str,
+    privacy: &PrivacyReport,
+    language: &str,
+    output: &mut Output,
+) -> io::Result<()> {
+    for Finding { message, remedy, .. } in &privacy.findings {
+        output.line(&format!("{name}: warning: {}", localised(message, language)))?;
+        output.field("remedy", &localised(remedy, language))?;
+    }
+    for warning in &privacy.warnings {
+        output.line(&format!("{name}: warning: {}", localised(warning, language)))?;
+    }
+    Ok(())
+}
+
+/// Returns an error if the privacy check of the file `name` has findings.
+pub(super) fn require_no_findings(name: &str, privacy: &PrivacyReport) -> Result<(), Error> {
+    if privacy.findings.is_empty() {
+        return Ok(());
+    }
+    let findings = count(privacy.findings.len() as u64, "finding", "findings");
+    Err(Error::refused(format!("{name} has {findings} to review"))
+        .hint("share the file only if this content is meant to be public"))
 }
 
 pub(super) fn body(table: &Table) -> serde_json::Value {
@@ -193,28 +201,21 @@ pub(super) fn body(table: &Table) -> serde_json::Value {
 }
 
 fn show(name: &str, table: &Table, output: &mut Output) -> io::Result<()> {
-    let rows = count(u64::try_from(table.rows()).unwrap_or(u64::MAX), "row", "rows");
+    let rows = count(table.rows() as u64, "row", "rows");
     let columns = table.columns();
-    let columns_in_all =
-        count(u64::try_from(columns.len()).unwrap_or(u64::MAX), "column", "columns");
+    let columns_in_all = count(columns.len() as u64, "column", "columns");
     output.heading(&clean(table.title().unwrap_or(name)))?;
     output.line(&format!("{rows} in {columns_in_all}"))?;
-    let mut shown = output::Table::new([
-        output::Column::Cut("COLUMN"),
-        output::Column::Left("KIND"),
-        output::Column::Cut("FIRST VALUES"),
-    ]);
+    let mut shown = output::Table::new([Cut("COLUMN"), Left("KIND"), Cut("FIRST VALUES")]);
     for column in columns {
         shown.row([column.name().to_owned(), kind(column.kind()).to_owned(), first(column, table)]);
     }
     output.table(&shown)?;
     for warning in table.warnings() {
-        let warning = said(&warning.message, output);
-        output.field("warning", &warning)?;
+        output.field("warning", &localised(&warning.message, output.language()))?;
     }
     for note in table.remarks() {
-        let note = said(note, output);
-        output.field("note", &note)?;
+        output.field("note", &localised(note, output.language()))?;
     }
     output.line("")
 }

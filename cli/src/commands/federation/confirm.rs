@@ -48,11 +48,8 @@ impl ConfirmArgs {
 
     fn before(&self, foreseen: &Voted, output: &mut Output) -> Result<(), Error> {
         let Some(motion) = &foreseen.motion else {
-            return self.ask(
-                &["sign the first charter; the signature cannot be withdrawn"],
-                None,
-                output,
-            );
+            let consequence = "sign the first charter; the signature cannot be withdrawn";
+            return self.ask(&[consequence], None, output);
         };
         let foresight = foreseen.foresight.as_ref();
         let datasets = foresight.and_then(|known| known.datasets).map(|datasets| {
@@ -68,32 +65,27 @@ impl ConfirmArgs {
         let ends = motion.ends.iter();
         let ends = ends
             .map(|ended| format!("it would cancel this decision: {}", show::ended(ended, output)));
-        let told: Vec<String> = [show::what(motion, output)]
-            .into_iter()
-            .chain(datasets)
-            .chain(ends)
-            .chain([decided])
-            .collect();
-        let told: Vec<&str> = told.iter().map(String::as_str).collect();
-        self.ask(&told, foresight.and_then(|known| known.loses.as_deref()), output)
+        let mut consequences = vec![show::what(motion, output)];
+        consequences.extend(datasets.into_iter().chain(ends).chain([decided]));
+        self.ask(&consequences, foresight.and_then(|known| known.loses.as_deref()), output)
     }
 
     /// Shows the consequences and prompts for a yes. For an irreversible action, pass
     /// `name_to_type`: the user must then type that agency name instead.
     pub(in crate::commands) fn ask(
         &self,
-        told: &[&str],
-        whose: Option<&str>,
+        consequences: &[impl AsRef<str>],
+        name_to_type: Option<&str>,
         output: &mut Output,
     ) -> Result<(), Error> {
         let Some(terminal) = self.terminal() else { return Ok(()) };
         output.finish()?;
-        let is_sure = match whose {
-            None => is_yes(&terminal.ask(told, "continue? [y/N]")?),
+        let is_sure = match name_to_type {
+            None => is_yes(&terminal.ask(consequences, "continue? [y/N]")?),
             Some(name) => {
                 let name = clean(name);
                 let question = format!("this cannot be undone; type {name} to continue:");
-                is_typed(&name, &terminal.ask(told, &question)?)
+                is_typed(&name, &terminal.ask(consequences, &question)?)
             }
         };
         if is_sure { Ok(()) } else { Err(Error::refused("cancelled; nothing was changed")) }
@@ -102,14 +94,14 @@ impl ConfirmArgs {
     /// Prompts for a yes at a terminal. If there is no prompt, prints the consequences as warnings.
     pub(in crate::commands) fn ask_or_warn(
         &self,
-        consequences: &[&str],
+        consequences: &[impl AsRef<str>],
         output: &mut Output,
     ) -> Result<(), Error> {
         if self.terminal().is_some() {
             return self.ask(consequences, None, output);
         }
         for line in consequences {
-            output.warning(line);
+            output.warning(line.as_ref());
         }
         Ok(())
     }
@@ -117,13 +109,13 @@ impl ConfirmArgs {
     /// Offers an optional step. Returns whether the user accepted it at a terminal.
     pub(in crate::commands) fn offer(
         &self,
-        told: &[&str],
+        consequences: &[impl AsRef<str>],
         question: &str,
         output: &mut Output,
     ) -> Result<bool, Error> {
         let Some(terminal) = self.terminal() else { return Ok(false) };
         output.finish()?;
-        Ok(is_yes(&terminal.ask(told, &format!("{question} [y/N]"))?))
+        Ok(is_yes(&terminal.ask(consequences, &format!("{question} [y/N]"))?))
     }
 
     /// Returns whether a prompt would be shown.

@@ -1,7 +1,7 @@
 //! `dela federation domain`: verifies that an agency controls the domain it claims.
 
 use clap::Args;
-use dela_protocol::api::{DomainAnswer, DomainOutcome};
+use dela_protocol::api::{DomainAnswer, DomainOutcome, DomainProof};
 
 use super::whom;
 use crate::args::{Global, TokenArgs};
@@ -25,7 +25,9 @@ pub(super) struct DomainArgs {
 
 impl DomainArgs {
     pub(super) fn run(self, global: &Global, output: &mut Output) -> Result<(), Error> {
-        let Some(agency) = self.agency else { return own(global, output) };
+        let Some(agency) = self.agency else {
+            return output.json_or(&global.client().domain_proof()?, show_proof);
+        };
         let agency = whom(&global.client(), &agency)?;
         let answer = global.writing_client(&self.token, output).check_domain(&agency)?;
         if output.is_json() {
@@ -56,15 +58,11 @@ fn said(answer: &DomainAnswer) -> &str {
 }
 
 /// Prints the proof that this node's agency must publish on its domain.
-fn own(global: &Global, output: &mut Output) -> Result<(), Error> {
-    let answer = global.client().domain_proof()?;
-    if output.is_json() {
-        return Ok(output.json(&answer.json)?);
-    }
-    let agency = answer.value.agencies.first().cloned().unwrap_or_default();
+fn show_proof(proof: &DomainProof, output: &mut Output) -> Result<(), Error> {
+    let agency = proof.agencies.first().cloned().unwrap_or_default();
     output.line("publish either of these on your agency's domain:")?;
     output.field("web", "https://DOMAIN/.well-known/dela.json")?;
     output.line(&format!("{{\"agencies\": [\"{agency}\"]}}"))?;
     output.field("dns", "_dela.DOMAIN, TXT")?;
-    Ok(output.line(&answer.value.text)?)
+    Ok(output.line(&proof.text)?)
 }

@@ -7,7 +7,7 @@ use dela_protocol::id::AgencyId;
 
 use super::fitting;
 use crate::args::{Global, TokenArgs};
-use crate::client::{Answer, Client};
+use crate::client::Client;
 use crate::error::Error;
 use crate::lookup;
 use crate::output::Output;
@@ -55,10 +55,6 @@ pub(super) struct AllowArgs {
     token: TokenArgs,
 }
 
-pub(super) fn show(global: &Global, output: &mut Output) -> Result<(), Error> {
-    told(&global.client().policy()?, output)
-}
-
 impl BlockArgs {
     pub(super) fn run(self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let client = global.writing_client(&self.token, output);
@@ -67,7 +63,7 @@ impl BlockArgs {
         if !policy.blocked.contains(&agency) {
             policy.blocked.push(agency);
         }
-        told(&client.set_policy(&policy)?, output)
+        output.json_or(&client.set_policy(&policy)?, show)
     }
 }
 
@@ -86,7 +82,7 @@ impl UnblockArgs {
                 );
             }
         }
-        told(&client.set_policy(&policy)?, output)
+        output.json_or(&client.set_policy(&policy)?, show)
     }
 }
 
@@ -97,7 +93,7 @@ impl AllowArgs {
         let ids = ids.collect::<Result<Vec<_>, _>>()?;
         let allowed = Some(ids).filter(|_| !self.all);
         let policy = NodePolicy { allowed, ..client.policy()?.value };
-        told(&client.set_policy(&policy)?, output)
+        output.json_or(&client.set_policy(&policy)?, show)
     }
 }
 
@@ -116,11 +112,8 @@ fn named(client: &Client, name: &str) -> Result<AgencyId, Error> {
     }
 }
 
-fn told(policy: &Answer<NodePolicy>, output: &mut Output) -> Result<(), Error> {
-    if output.is_json() {
-        return Ok(output.json(&policy.json)?);
-    }
-    let NodePolicy { blocked, allowed } = &policy.value;
+pub(super) fn show(policy: &NodePolicy, output: &mut Output) -> Result<(), Error> {
+    let NodePolicy { blocked, allowed } = policy;
     if blocked.is_empty() && allowed.is_none() {
         return Ok(output.line("this node accepts every agency in its federation")?);
     }

@@ -7,7 +7,7 @@ use dela_protocol::api::{
 use dela_protocol::time::Timestamp;
 
 use crate::error::Error;
-use crate::output::{Column, Output, Table, clean, count, moment, number};
+use crate::output::{Cut, Left, Output, Right, Table, clean, count, moment, number};
 
 /// Prints the charter, the members and the applicants.
 pub(super) fn overview(report: &CouncilReport, output: &mut Output) -> Result<(), Error> {
@@ -49,21 +49,17 @@ pub(super) fn overview(report: &CouncilReport, output: &mut Output) -> Result<()
 
 /// Prints the number of open motions, and how many of them await the vote of this node's agency.
 fn waiting(report: &CouncilReport, output: &mut Output) {
-    let many = |count: usize| u64::try_from(count).unwrap_or(u64::MAX);
     let is_known = |one: &&MotionView| output.unknown(one, "progress").is_none();
     let known: Vec<&MotionView> = report.motions.iter().filter(is_known).collect();
     let open = known.iter().filter(|one| one.progress == MotionProgress::Open).count();
     if open == 0 {
         return;
     }
-    output.say(&format!(
-        "{} for votes",
-        count(many(open), "motion is waiting", "motions are waiting")
-    ));
+    let motions = |number: usize| count(number as u64, "motion is waiting", "motions are waiting");
+    output.say(&format!("{} for votes", motions(open)));
     let own = known.iter().filter(|one| one.awaits(&report.own.agency)).count();
     if own > 0 {
-        let own = count(many(own), "motion is waiting", "motions are waiting");
-        output.say(&format!("{own} for your agency's vote"));
+        output.say(&format!("{} for your agency's vote", motions(own)));
     }
     output.suggest("`dela federation motions` lists them and the seats that have not voted");
 }
@@ -90,9 +86,7 @@ fn own(report: &CouncilReport) -> &'static str {
 }
 
 fn terms(charter: &CharterView, output: &mut Output) -> Result<(), Error> {
-    if !charter.purpose.is_empty() {
-        output.field("purpose", &clean(&charter.purpose))?;
-    }
+    output.field("purpose", &clean(&charter.purpose))?;
     let seats = charter.seats.len();
     output.field(
         "charter",
@@ -104,16 +98,14 @@ fn terms(charter: &CharterView, output: &mut Output) -> Result<(), Error> {
     );
     output.field("council", &decides)?;
     let guests = if charter.guests_read { "anybody" } else { "members only" };
-    output.field("readable by", guests)?;
-    Ok(())
+    Ok(output.field("readable by", guests)?)
 }
 
 fn founders(charter: &CharterView, output: &mut Output) -> Result<(), Error> {
-    let mut table =
-        Table::new([Column::Left("AGENCY"), Column::Cut("NAME"), Column::Left("SIGNED")]);
+    let mut table = Table::new([Left("AGENCY"), Cut("NAME"), Left("SIGNED")]);
     for seat in &charter.seats {
         let signed = if seat.has_founded == Some(true) { "yes" } else { "not yet" };
-        table.row([seat.agency.short(), clean(&seat.name).into_owned(), signed.to_owned()]);
+        table.row([seat.agency.short(), seat.name.clone(), signed.to_owned()]);
     }
     Ok(output.table(&table)?)
 }
@@ -124,19 +116,19 @@ fn members(
     output: &mut Output,
 ) -> Result<(), Error> {
     let mut table = Table::new([
-        Column::Left("AGENCY"),
-        Column::Cut("NAME"),
-        Column::Left("STATUS"),
-        Column::Left("COUNCIL"),
-        Column::Left("ORG NUMBER"),
-        Column::Cut("DOMAIN"),
-        Column::Right("RECORD QUOTA"),
+        Left("AGENCY"),
+        Cut("NAME"),
+        Left("STATUS"),
+        Left("COUNCIL"),
+        Left("ORG NUMBER"),
+        Cut("DOMAIN"),
+        Right("RECORD QUOTA"),
     ]);
     for member in members {
         let sits = charter.seats.iter().any(|seat| seat.agency == member.agency);
         table.row([
             member.agency.short(),
-            clean(&member.name).into_owned(),
+            member.name.clone(),
             output.label(member, "standing", &standing(member, output)),
             if sits { "seat" } else { "" }.to_owned(),
             sound(&member.organisation_number, member.organisation_number_is_sound),
@@ -152,17 +144,17 @@ fn applicants(applications: &[ApplicationView], output: &mut Output) -> Result<(
         return Ok(());
     }
     let mut table = Table::new([
-        Column::Left("APPLICANT"),
-        Column::Cut("NAME"),
-        Column::Left("ORG NUMBER"),
-        Column::Cut("DOMAIN"),
-        Column::Left("SINCE"),
-        Column::Cut("REFUSED"),
+        Left("APPLICANT"),
+        Cut("NAME"),
+        Left("ORG NUMBER"),
+        Cut("DOMAIN"),
+        Left("SINCE"),
+        Cut("REFUSED"),
     ]);
     for one in applications {
         table.row([
             one.agency.short(),
-            clean(&one.name).into_owned(),
+            one.name.clone(),
             sound(&one.organisation_number, one.organisation_number_is_sound),
             domain(&one.domain, one.domain_check.as_ref(), output),
             moment(one.since),
@@ -230,14 +222,14 @@ pub(super) fn motions(report: &CouncilReport, all: bool, output: &mut Output) ->
         return Ok(());
     }
     let mut table = Table::new([
-        Column::Left("MOTION"),
-        Column::Cut("PROPOSAL"),
-        Column::Left("STATUS"),
-        Column::Left("FOR"),
-        Column::Right("AGAINST"),
-        Column::Cut("WAITING FOR"),
-        Column::Left("PROPOSED"),
-        Column::Cut("REASON"),
+        Left("MOTION"),
+        Cut("PROPOSAL"),
+        Left("STATUS"),
+        Left("FOR"),
+        Right("AGAINST"),
+        Cut("WAITING FOR"),
+        Left("PROPOSED"),
+        Cut("REASON"),
     ]);
     for one in shown {
         table.row([
@@ -245,10 +237,10 @@ pub(super) fn motions(report: &CouncilReport, all: bool, output: &mut Output) ->
             what(one, output),
             progress(one, output),
             votes(one),
-            number(u64::try_from(one.votes_against.len()).unwrap_or(u64::MAX)),
+            number(one.votes_against.len() as u64),
             awaited(one),
             moment(one.issued_at),
-            clean(&one.reason).into_owned(),
+            one.reason.clone(),
         ]);
     }
     output.table(&table)?;
@@ -300,9 +292,7 @@ pub(super) fn motion(one: &MotionView, output: &mut Output) -> Result<(), Error>
     output.field("motion", &one.id.to_string())?;
     output.field("votes", &votes(one))?;
     output.field("waiting for", &awaited(one))?;
-    if !one.reason.is_empty() {
-        output.field("reason", &clean(&one.reason))?;
-    }
+    output.field("reason", &clean(&one.reason))?;
     if let Some(successor) = one.successor {
         output.field("successor", &successor.short())?;
     }

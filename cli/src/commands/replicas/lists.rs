@@ -11,7 +11,7 @@ use crate::args::{Global, TokenArgs};
 use crate::client::{Answer, ClientError};
 use crate::error::Error;
 use crate::lookup::{self, DatasetName};
-use crate::output::{Column, Output, Table, bytes, clean, count, moment, number, pages};
+use crate::output::{Cut, Left, Output, Right, Table, bytes, clean, count, moment, number, pages};
 
 /// The most items that the API returns on one page.
 const PAGE_MAX: u32 = 100;
@@ -111,12 +111,12 @@ impl CopiesArgs {
             return Ok(());
         }
         let mut table = Table::new([
-            Column::Cut("FILE"),
-            Column::Left("EDITION"),
-            Column::Right("SIZE"),
-            Column::Left("ROLE"),
-            Column::Cut("AGENCY"),
-            Column::Cut("DATASET"),
+            Cut("FILE"),
+            Left("EDITION"),
+            Right("SIZE"),
+            Left("ROLE"),
+            Cut("AGENCY"),
+            Cut("DATASET"),
         ]);
         for copy in copies {
             let role = spaced(&copy.role) + if copy.is_leaving { ", leaving" } else { "" };
@@ -153,11 +153,11 @@ impl ShortfallsArgs {
         }
         files.sort_by_key(|file| file.replicas);
         let mut table = Table::new([
-            Column::Cut("FILE"),
-            Column::Left("EDITION"),
-            Column::Right("COPIES"),
-            Column::Left("REASON"),
-            Column::Cut("DATASET"),
+            Cut("FILE"),
+            Left("EDITION"),
+            Right("COPIES"),
+            Left("REASON"),
+            Cut("DATASET"),
         ]);
         for file in &files {
             table.row([

@@ -109,10 +109,7 @@ impl RowsArgs {
     ) -> Result<(), Error> {
         let mut pages = Pages { args: self, client, table, format, page_rows: u64::MAX };
         let offset = self.offset.unwrap_or_default();
-        let waiting = output.spinner("waiting for the node");
-        let first = pages.first(offset);
-        waiting.finish_and_clear();
-        let first = first?;
+        let first = output.with_spinner("waiting for the node", || pages.first(offset))?;
         let doubts = self.print_doubts(client, table, &first, output)?;
         let RowDownload { stream, bytes, .. } = first;
         let (total, limit) = (stream.total, self.limit.unwrap_or(u64::MAX));
@@ -171,11 +168,8 @@ impl RowsArgs {
             let is_json = matches!(format, Format::Jsonl | Format::Geojson);
             return Ok(if is_json { output.json_lines(body) } else { output.stream(body) }?);
         };
-        write_file(path, body).map(drop).map_err(|error| match error.downcast::<ClientError>() {
-            Ok(of_node) => of_node.into(),
-            Err(error) => Error::refused(format!("{} cannot be written: {error}", path.display()))
-                .hint("choose a path in an existing folder, on a disk with free space"),
-        })
+        let hint = "choose a path in an existing folder, on a disk with free space";
+        write_file(path, body).map(drop).map_err(|error| Error::cannot_save(path, error, hint))
     }
 }
 

@@ -7,8 +7,8 @@ use dela_protocol::api::{
     Suspicion, Waiting,
 };
 
-use crate::commands::import::show_files;
-use crate::output::{Column, Output, Table, clean, count, moment, number};
+use crate::commands::import::{show_counts, show_files};
+use crate::output::{Cut, Left, Output, Right, Table, clean, count, moment, number};
 
 /// The warnings that the report of a harvest shows. `dela check URL` lists all of them.
 const SHOWN_RULES: [&str; 8] = [
@@ -28,12 +28,12 @@ const RUNS_SHOWN_MAX: usize = 10;
 /// Prints a table of sources, and their warnings.
 pub(super) fn list(sources: &[Source], output: &mut Output) -> io::Result<()> {
     let mut table = Table::new([
-        Column::Left("SOURCE"),
-        Column::Left("STATE"),
-        Column::Right("RECORDS"),
-        Column::Left("LAST SUCCESS"),
-        Column::Left("NEXT"),
-        Column::Cut("URL"),
+        Left("SOURCE"),
+        Left("STATE"),
+        Right("RECORDS"),
+        Left("LAST SUCCESS"),
+        Left("NEXT"),
+        Cut("URL"),
     ]);
     for source in sources {
         table.row([
@@ -79,12 +79,12 @@ pub(super) fn source(source: &Source, output: &mut Output) -> io::Result<()> {
     if !source.runs.is_empty() {
         output.line("")?;
         let mut table = Table::new([
-            Column::Left("RUN"),
-            Column::Left("OUTCOME"),
-            Column::Right("CREATED"),
-            Column::Right("CHANGED"),
-            Column::Right("WITHDRAWN"),
-            Column::Right("SECONDS"),
+            Left("RUN"),
+            Left("OUTCOME"),
+            Right("CREATED"),
+            Right("CHANGED"),
+            Right("WITHDRAWN"),
+            Right("SECONDS"),
         ]);
         for run in source.runs.iter().take(RUNS_SHOWN_MAX) {
             table.row([
@@ -135,15 +135,7 @@ pub(super) fn run(report: &SourceReport, dry_run: bool, output: &mut Output) -> 
         (false, 0) => output.done(&format!("Harvested {id}; nothing has changed"))?,
         (false, _) => output.done(&format!("Harvested {id}"))?,
     }
-    let counted = [
-        ("created", run.created),
-        ("changed", run.changed),
-        ("withdrawn", run.withdrawn),
-        ("unchanged", run.unchanged),
-    ];
-    for (what, records) in counted {
-        output.field(what, &count(records, "record", "records"))?;
-    }
+    show_counts([run.created, run.changed, run.withdrawn, run.unchanged], output)?;
     if run.left > 0 {
         let records = count(run.left, "record", "records");
         output.field("skipped", &format!("{records} that an older source also provides"))?;

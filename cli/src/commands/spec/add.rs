@@ -1,8 +1,5 @@
 //! `dela spec add`: publishes a specification from a schema file or a shared table.
 
-use std::fs::File;
-use std::io::Read as _;
-
 use clap::Args;
 use dela_protocol::api::ChangeKind;
 use dela_tables::limits::SCHEMA_BYTES_MAX;
@@ -16,6 +13,7 @@ use crate::commands::tables;
 use crate::error::Error;
 use crate::lookup::DatasetName;
 use crate::output::{Output, clean, number};
+use crate::source::read_schema_file;
 
 /// Publish a specification, or a new version of one
 ///
@@ -106,10 +104,7 @@ impl AddArgs {
 
 /// Reads a text file in any encoding.
 fn read(path: &str) -> Result<String, Error> {
-    let mut bytes = Vec::new();
-    File::open(path)
-        .and_then(|file| file.take(SCHEMA_BYTES_MAX as u64 + 1).read_to_end(&mut bytes))
-        .map_err(|error| Error::refused(format!("{path} cannot be read: {error}")))?;
+    let bytes = read_schema_file(path)?;
     if bytes.len() > SCHEMA_BYTES_MAX {
         let message = format!("{path} is larger than {} MiB", SCHEMA_BYTES_MAX >> 20);
         return Err(Error::refused(message).hint("check that it is not the data file"));
@@ -123,11 +118,6 @@ fn read(path: &str) -> Result<String, Error> {
 /// Imports the files before they are sent, so that an error can name the last one, `path`.
 fn check(path: &str, schema: &str, aliases: &[String]) -> Result<(), Error> {
     let aliases: Vec<&[u8]> = aliases.iter().map(String::as_bytes).collect();
-    Definition::import(schema.as_bytes(), &aliases).map(drop).map_err(|refusal| {
-        let error = Error::refused(format!("{path}: {}", refusal.message.english));
-        match refusal.hint {
-            Some(hint) => error.hint(hint.english),
-            None => error,
-        }
-    })
+    let imported = Definition::import(schema.as_bytes(), &aliases);
+    imported.map(drop).map_err(|refusal| Error::from_refusal(path, &refusal, "en"))
 }

@@ -7,7 +7,7 @@ use super::{explain, parse_name};
 use crate::args::Global;
 use crate::client::Coverage;
 use crate::error::Error;
-use crate::output::{Column, Output, Table, clean, count, moment, number};
+use crate::output::{Cut, Left, Output, Right, Table, clean, count, moment, number};
 
 /// Show a specification's columns, and who takes part
 ///
@@ -34,10 +34,9 @@ impl ShowArgs {
         if !output.is_json() {
             show(&answer.value, output)?;
         }
-        let spinner = output.spinner("The node is combining the files");
-        let coverage = client.specification_coverage(&answer.value.id.to_string());
-        spinner.finish_and_clear();
-        let coverage = coverage?;
+        let coverage = output.with_spinner("The node is combining the files", || {
+            client.specification_coverage(&answer.value.id.to_string())
+        })?;
         if output.is_json() {
             let members = answer.json.trim_end().strip_suffix('}').unwrap_or("{");
             return Ok(output.json(&format!("{members},\"coverage\":{}}}", coverage.json))?);
@@ -66,11 +65,11 @@ fn show(view: &SpecificationView, output: &mut Output) -> Result<(), Error> {
     output.field("key", &view.key.join(", "))?;
     output.line("")?;
     let mut table = Table::new([
-        Column::Left("COLUMN"),
-        Column::Left("TYPE"),
-        Column::Left("REQUIRED"),
-        Column::Right("ALIASES"),
-        Column::Cut("ALLOWED VALUES"),
+        Left("COLUMN"),
+        Left("TYPE"),
+        Left("REQUIRED"),
+        Right("ALIASES"),
+        Cut("ALLOWED VALUES"),
     ]);
     for column in &view.columns {
         let value_type = match &column.unit {
@@ -96,12 +95,12 @@ fn show_coverage(coverage: &Coverage, output: &mut Output) -> Result<(), Error> 
     output.field("licences", &coverage.licences.join(", "))?;
     if !coverage.editions.is_empty() {
         let mut table = Table::new([
-            Column::Left("DATASET"),
-            Column::Cut("PUBLISHER"),
-            Column::Cut("FILE"),
-            Column::Right("ROWS"),
-            Column::Right("DEVIATING"),
-            Column::Left("SHARED"),
+            Left("DATASET"),
+            Cut("PUBLISHER"),
+            Cut("FILE"),
+            Right("ROWS"),
+            Right("DEVIATING"),
+            Left("SHARED"),
         ]);
         for one in &coverage.editions {
             let (edition, origin) = (&one.edition, &one.edition.origin);
@@ -119,9 +118,7 @@ fn show_coverage(coverage: &Coverage, output: &mut Output) -> Result<(), Error> 
     if !coverage.missing.is_empty() {
         output.line("")?;
         output.heading("Missing")?;
-        let (publisher, reason) = (Column::Cut("PUBLISHER"), Column::Cut("REASON"));
-        let mut table =
-            Table::new([Column::Left("DATASET"), publisher, Column::Cut("FILE"), reason]);
+        let mut table = Table::new([Left("DATASET"), Cut("PUBLISHER"), Cut("FILE"), Cut("REASON")]);
         for one in &coverage.missing {
             let (origin, file) = (&one.origin, one.file.clone().unwrap_or_default());
             table.row([
