@@ -1,4 +1,7 @@
-//! A computed chart that can be drawn and captioned without its table.
+//! Charts of tables. A [`Chart`] can be drawn and captioned without its table.
+//!
+//! [`plan`] chooses the measure, the operation and the rows, and [`axis`] places dates on a line.
+//! [`marks`] runs the plan as a grouped request of the query engine, which does all the arithmetic.
 //!
 //! Invariants: the JSON form is signed and exchanged between versions, so fields are only added and
 //! unknown fields are ignored. Every chart that [`Table::chart`] returns is sound.
@@ -8,22 +11,25 @@ mod marks;
 mod plan;
 mod summary;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 pub use axis::Step;
 use serde::{Deserialize, Serialize};
 pub use summary::{How, Series, Summary, Wish};
 
-use crate::chart::marks::Marks;
+use crate::chart::marks::{Marks, has_sorted_periods};
 use crate::chart::plan::Counts;
 use crate::limits::{
     CHART_BARS_MAX, CHART_FIXED_MAX, CHART_LINES_MAX, CHART_STEP_BYTES_MAX, CHART_STEPS_MAX,
     CHART_TEXT_BYTES_MAX,
 };
-use crate::model::column::Column;
-use crate::model::role::leading_year;
+use crate::model::role::are_years;
 use crate::model::table::Table;
+use crate::query::RowSet;
 use crate::schema::{ChartSpec, Operation};
+use crate::store::bits::Bits;
+use crate::store::scan::{Cells, Scan};
+use crate::store::{QueryError, TableFile};
 use crate::text::sentence::excerpt;
 
 /// The largest value of a chart: far above any sum of a table, and safe to scale and subtract.
@@ -110,38 +116,51 @@ impl Table {
     /// Computes a chart of some rows. Returns `None` if there is nothing to compare, if the table
     /// is not whole, or if the chart would need arithmetic that nobody has chosen or allowed.
     pub fn chart(&self, rows: &[u32], wish: &Wish<'_>) -> Option<Chart> {
-        Some(Chart::from_marks(&Marks::new(self, rows, wish)?)).filter(Chart::is_sound)
+        Chart::new(&Scan::in_memory(self), &Bits::of(self.rows, rows), wish)
     }
 
     /// Computes the default chart of all rows.
     pub fn default_chart(&self) -> Option<Chart> {
-        let rows: Vec<u32> = (0..u32::try_from(self.rows).ok()?).collect();
-        self.chart(&rows, &Wish::default())
+        Chart::new(&Scan::in_memory(self), &Bits::all(self.rows), &Wish::default())
+    }
+}
+
+impl TableFile {
+    /// Computes the same chart as [`Table::chart`], without loading the table.
+    #[doc(hidden)]
+    pub fn chart(&self, rows: &RowSet, wish: &Wish<'_>) -> Result<Option<Chart>, QueryError> {
+        let scan = self.scan();
+        let chart = Chart::new(&scan, &rows.0, wish);
+        scan.finish(Ok(chart))
     }
 }
 
 impl Chart {
+    fn new(scan: &Scan<'_>, rows: &Bits, wish: &Wish<'_>) -> Option<Self> {
+        Some(Self::from_marks(&Marks::new(scan, rows, wish)?)).filter(Self::is_sound)
+    }
+
     fn from_marks(marks: &Marks<'_>) -> Self {
         let plan = &marks.plan;
         let steps = plan.axis.as_ref().map(|axis| axis.steps);
         let first = marks.places.first().copied().unwrap_or_default();
         let positions = marks.places.iter().filter(|_| marks.plan.axis.is_some());
         let series = marks.names.iter().enumerate().map(|(line, name)| ChartSeries {
-            name: name.map(excerpt),
+            name: plan.by.zip(*name).map(quote),
             values: marks.values(line),
             gaps: marks.gaps(line),
         });
         let only = plan.only.iter();
         let (unit, units) = units(marks);
         Self {
-            along: plan.along.key.clone(),
+            along: plan.along.column.key.clone(),
             step: steps.map(|steps| match steps.step {
-                Step::Number if plan.is_time && plan.along.has_years() => Step::Year,
+                Step::Number if plan.is_time && are_years(&plan.along) => Step::Year,
                 step => step,
             }),
             joined_dates: steps.filter(|steps| steps.is_coarser).and_then(|_| date_range(marks)),
             mixed_periods: period_range(marks),
-            measure: marks.measure.map(|measure| measure.key.clone()),
+            measure: marks.measure.map(|measure| measure.column.key.clone()),
             unit,
             units,
             operation: match marks.how {
@@ -151,9 +170,9 @@ impl Chart {
                 How::Mean => Operation::Mean,
                 How::Median => Operation::Median,
             },
-            by: plan.by.map(|by| by.key.clone()),
+            by: plan.by.map(|by| by.column.key.clone()),
             only: only
-                .map(|(one, code)| (one.key.clone(), one.values.text(*code).into()))
+                .map(|(one, code)| (one.column.key.clone(), one.text(*code).into()))
                 .collect(),
             labels: marks.labels().iter().map(|label| excerpt(label)).collect(),
             positions: if marks.is_irregular() {
@@ -169,7 +188,7 @@ impl Chart {
             rows_without_label: marks.rows_without_label,
             incomplete_sums: marks.incomplete_sums(),
             totals_left_out: plan.totals.len(),
-            total_names: plan.totals.iter().copied().take(CHART_FIXED_MAX).map(excerpt).collect(),
+            total_names: plan.totals.iter().copied().take(CHART_FIXED_MAX).map(quote).collect(),
         }
     }
 
@@ -234,14 +253,15 @@ impl Chart {
 
 /// Returns the unit of all values, or else the unit of each bar or line.
 fn units(marks: &Marks<'_>) -> (Option<String>, BTreeMap<String, String>) {
-    let Some(measure) = marks.measure else { return (None, BTreeMap::new()) };
+    let Some(measure) = marks.measure.map(|cells| cells.column) else {
+        return (None, BTreeMap::new());
+    };
     let plan = &marks.plan;
-    let bars = marks.places.iter().filter(|_| plan.axis.is_none());
-    let bars = bars.map(|code| (plan.along, plan.along.values.text(*code)));
+    let bars = marks.places.iter().filter(|_| plan.axis.is_none()).map(|code| (plan.along, *code));
     let lines = marks.names.iter().filter_map(|name| plan.by.zip(*name));
-    let fixed = plan.only.iter().map(|(column, code)| (*column, column.values.text(*code)));
-    let unit_of = |(column, value): (&Column, &str)| {
-        let units = &column.meaning().units;
+    let fixed = plan.only.iter().copied();
+    let unit_of = |(cells, code): (Cells<'_>, u32)| {
+        let (units, value) = (&cells.column.meaning().units, &*cells.text(code));
         let unit = units.get(value).map(String::as_str).or(measure.unit()).unwrap_or_default();
         (!units.is_empty()).then(|| (excerpt(value), excerpt(unit)))
     };
@@ -261,27 +281,31 @@ fn units(marks: &Marks<'_>) -> (Option<String>, BTreeMap<String, String>) {
 fn date_range(marks: &Marks<'_>) -> Option<(String, String)> {
     let along = marks.plan.along;
     let counts = Counts::new(along, &marks.plan.rows);
-    let dates = || counts.codes().filter(|code| *code < along.ranked);
-    let text = |code: u32| excerpt(along.values.text(code));
+    let dates = || counts.codes().filter(|code| *code < along.column.ranked);
+    let text = |code: u32| quote((along, code));
     Some((text(dates().min()?), text(dates().max()?)))
 }
 
 /// Returns the time column that a chart does not show, with its first and last period.
 fn period_range(marks: &Marks<'_>) -> Option<(String, String, String)> {
     let plan = &marks.plan;
-    let column = plan.mixed_periods?;
-    let rows = plan.rows.iter().map(|row| *row as usize);
-    let shown =
-        rows.filter(|row| plan.axis.is_some() || marks.places.contains(&plan.along.code(*row)));
-    let mut codes: Vec<u32> = shown.map(|row| column.code(row)).collect();
-    codes.retain(|code| *code < column.ranked);
-    if column.number(0).is_some() || leading_year(column.values.text(0)).is_some() {
-        codes.sort_unstable();
-    } else {
-        // Names of months do not sort, so they keep the order of the file.
-        let mut seen = BTreeSet::new();
-        codes.retain(|code| seen.insert(*code));
+    let (time, mut shown) = (plan.mixed_periods?, plan.rows.clone());
+    if plan.axis.is_none() {
+        plan.along.keep_where(&mut shown, |code| marks.places.contains(&code));
     }
-    let text = |code: &u32| excerpt(column.values.text(*code));
-    Some((column.key.clone(), text(codes.first()?), text(codes.last()?)))
+    let (mut seen, mut ends) = (Bits::none(time.column.ranked as usize), None);
+    time.each_code(&shown, |code| {
+        if code < time.column.ranked && !seen.contains(code) {
+            seen.insert(code);
+            ends = Some((ends.map_or(code, |(first, _)| first), code));
+        }
+    });
+    let (first, last) =
+        if has_sorted_periods(time) { seen.nth(0).zip(seen.iter_from(0).last())? } else { ends? };
+    Some((time.column.key.clone(), quote((time, first)), quote((time, last))))
+}
+
+/// Returns the beginning of the value with a code.
+fn quote((cells, code): (Cells<'_>, u32)) -> String {
+    excerpt(&cells.text(code))
 }

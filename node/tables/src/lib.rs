@@ -18,8 +18,8 @@
 //! each column stores its distinct values in order and each row holds only indices. [`write_csv`]
 //! and [`write_json`] write the result.
 //!
-//! [`Table::chart`] computes a chart of some rows, and a [`Locator`] places them on a map.
-//! Both select suitable columns automatically.
+//! [`Table::chart`] computes a chart of some rows with the same engine, and a [`Locator`] places
+//! them on a map. Both select suitable columns automatically.
 //!
 //! [`pxweb`] builds queries for the official statistics API and converts the responses to files.
 //!
@@ -104,7 +104,7 @@ pub use text::kind::Kind;
 pub use text::sentence::{Refusal, Sentence};
 pub use text::warning::{PARTIAL_TABLE, Warning};
 pub use write::{
-    Csv, Export, ExportFormat, check_export_size, check_text_size, decimal_to_float, export_type,
-    plain_cell, spreadsheet_field, write_csv, write_csv_rows, write_json, write_json_lines,
-    write_json_value, write_spreadsheet_csv,
+    Csv, Export, ExportFormat, check_export_size, check_text_size, csv_field, decimal_to_float,
+    export_type, plain_cell, spreadsheet_field, write_csv, write_csv_rows, write_json,
+    write_json_lines, write_json_value, write_spreadsheet_csv,
 };

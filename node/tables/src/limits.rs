@@ -221,7 +221,11 @@ pub const CHART_FIXED_MAX: usize = 16;
 /// The most columns that are examined for a chart. The first ones show a table's subject.
 pub const CHART_COLUMNS_EXAMINED: usize = 200;
 
-/// The most cells that are examined for one axis of a chart, which takes a tenth of a second.
+/// The most groups that a chart of a stored table keeps apart, such as distinct timestamps or the
+/// bars from which the largest are chosen. Each takes about 100 bytes.
+pub(crate) const CHART_GROUPS_MAX: usize = 2_000_000;
+
+/// The most cells that are examined for one axis of a default chart, which takes a tenth of a second.
 pub const CHART_CELLS_EXAMINED: usize = 40_000_000;
 
 /// The most columns that are tried as the axis of a default chart.
@@ -300,8 +304,8 @@ pub const EXPRESSION_BYTES_MAX: usize = 64 * 1024;
 /// on: in the worst case every state of it is tried at every letter, which is some seconds.
 pub const EXPRESSION_WORK_MAX: usize = 1 << 34;
 
-/// The most memory of a table that is loaded whole, for a chart or a difference: 600,000 rows of a
-/// ledger. Queries have no such limit.
+/// The most memory of a table that is loaded whole, for a difference: 600,000 rows of a ledger.
+/// Queries and charts have no such limit.
 pub const LOADED_BYTES_MAX: u64 = 72 * 1024 * 1024;
 
 /// The most files in a combined table: a year of monthly files from each of 290 municipalities.

@@ -12,7 +12,7 @@ mod compare;
 mod cursor;
 mod expression;
 mod filter;
-mod group;
+pub(crate) mod group;
 mod lookup;
 mod request;
 pub mod searchable;

@@ -7,6 +7,7 @@
 //! table's size. If the storage fails, the query fails; it never returns a part as the whole.
 
 pub(crate) mod bits;
+mod contents;
 mod error;
 pub(crate) mod field;
 pub(crate) mod format;
@@ -127,17 +128,17 @@ impl TableFile {
 
     /// Returns whether the table can be [loaded](TableFile::load).
     pub fn fits_in_memory(&self) -> bool {
-        // Charts and differences take memory for each row, however few its cells are.
+        // A difference takes memory for each row, however few its cells are.
         self.loaded_bytes() + 16 * self.rows() as u64 <= LOADED_BYTES_MAX
     }
 
-    /// Reads the whole table, as charts and differences need it.
+    /// Reads the whole table, as a difference needs it.
     pub fn load(&self) -> Result<Table, QueryError> {
         if !self.fits_in_memory() {
             return Err(QueryError::Refused(Refusal::with_hint(
                 say(
-                    "Tabellen är för stor för diagram och jämförelser av alla rader.",
-                    "the table is too large to be charted or compared as a whole",
+                    "Tabellen är för stor för att jämföras i sin helhet.",
+                    "the table is too large to be compared as a whole",
                 ),
                 say(
                     "Gruppera raderna, eller hämta tabellen som Parquet.",

@@ -13,7 +13,7 @@
 //! cell, whereas an export formats each distinct value of a batch once.
 
 mod export;
-mod formula;
+mod field;
 mod geojson;
 mod parquet;
 #[cfg(test)]
@@ -28,7 +28,7 @@ use crate::model::column::Column;
 use crate::query::Page;
 
 pub use export::{Export, ExportFormat, check_export_size, check_text_size};
-pub use formula::spreadsheet_field;
+pub use field::{csv_field, spreadsheet_field};
 pub use typed::{decimal_to_float, export_type};
 
 /// Which way CSV is written.
@@ -149,7 +149,7 @@ impl Dialect {
             Some(number) => Cow::Owned(number),
             // A line with nothing on it would be no row.
             None if is_alone && value.is_empty() => "\"\"".into(),
-            None if is_percentage(column, value) => self.exact_field(value),
+            None if is_percentage(column, value) => csv_field(value, self.form.delimiter()),
             None => self.text_field(value),
         }
     }
@@ -162,18 +162,7 @@ impl Dialect {
         if self.escapes_formulas {
             spreadsheet_field(text, self.form.delimiter())
         } else {
-            self.exact_field(text)
-        }
-    }
-
-    fn exact_field(self, text: &str) -> Cow<'_, str> {
-        let delimiter = self.form.delimiter();
-        let is_special =
-            |byte: u8| matches!(byte, b'"' | b'\n' | b'\r') || char::from(byte) == delimiter;
-        if text.bytes().any(is_special) {
-            format!("\"{}\"", text.replace('"', "\"\"")).into()
-        } else {
-            text.into()
+            csv_field(text, self.form.delimiter())
         }
     }
 }

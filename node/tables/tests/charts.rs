@@ -2,8 +2,9 @@
 
 use std::fmt::Write as _;
 
+use dela_tables::limits::LOADED_BYTES_MAX;
 use dela_tables::schema::{ChartChoice, ColumnRole, Operation, Status, TableSchema};
-use dela_tables::{Chart, Hint, How, Query, Step, Table, Wish, read_with};
+use dela_tables::{Chart, Hint, How, Query, Step, Table, TableFile, Wish, read_with};
 use serde_json::{Value, json};
 
 use super::tables;
@@ -44,12 +45,17 @@ fn describe(chart: Option<Chart>) -> String {
 }
 
 fn default(table: &Table) -> String {
+    assert_eq!(table.default_chart(), chart(table, &[], &Wish::default()));
     describe(table.default_chart())
 }
 
+/// Computes a chart, and checks that the stored table gives the same one.
 fn chart(table: &Table, filters: &[(&str, &str)], wish: &Wish<'_>) -> Option<Chart> {
     let query = Query::parse(filters.iter().copied()).unwrap();
-    table.chart(&table.matching(&query).unwrap(), wish)
+    let chart = table.chart(&table.matching(&query).unwrap(), wish);
+    let file = TableFile::of(table);
+    assert_eq!(file.chart(&file.matching_rows(&query).unwrap(), wish).unwrap(), chart);
+    chart
 }
 
 fn along(column: &str) -> Wish<'_> {
@@ -550,4 +556,43 @@ fn periods_are_kept_apart_or_named() {
         inferred("Ort;År;Invånare\nAby;1990;100\nBby;2024;200\nCby;2024;150\nDby;2024;170\n");
     let periods = table.default_chart().unwrap().mixed_periods;
     assert_eq!(periods, Some(("År".into(), "1990".into(), "2024".into())));
+}
+
+#[test]
+fn sums_are_exact() {
+    // As floats, 0.1 + 0.2 is 0.30000000000000004, and the 0.01 beside 900 trillion is lost.
+    let table = inferred(
+        "Ort;Belopp\nAlby;0,10\nAlby;0,20\n\
+        Berga;900000000000000,00\nBerga;0,01\nBerga;-900000000000000,00\n",
+    );
+    assert_eq!(
+        describe(chart(&table, &[], &sum_along("Ort"))),
+        "Sum of Belopp along Ort; all: 0.3 0.01"
+    );
+}
+
+#[test]
+fn a_table_that_does_not_fit_in_memory_has_charts() {
+    const ROWS: u64 = 40_000;
+    let filler = "x".repeat(usize::try_from(LOADED_BYTES_MAX / ROWS).unwrap());
+    let mut text = "År;Ort;Belopp;Text\n".to_owned();
+    for row in 0..ROWS {
+        let (place, amount) = if row % 2 == 0 { ("Alby", "0,10") } else { ("Berga", "0,30") };
+        writeln!(text, "{};{place};{amount};{row} {filler}", 2021 + row / 10_000).unwrap();
+    }
+    let file = TableFile::of(&confirmed(&text, &[summed("Belopp", "always")]));
+    assert!(!file.fits_in_memory());
+    let chart = |filters: &[(&str, &str)], wish: &Wish<'_>| {
+        let rows = file.matching_rows(&Query::parse(filters.iter().copied()).unwrap()).unwrap();
+        describe(file.chart(&rows, wish).unwrap())
+    };
+    assert_eq!(
+        chart(&[], &Wish::default()),
+        "Sum of Belopp along År; Berga: 1500 1500 1500 1500; Alby: 500 500 500 500"
+    );
+    let median = Wish { how: Some(How::Median), ..along("Ort") };
+    assert_eq!(
+        chart(&[("År", "2023")], &median),
+        "Median of Belopp along Ort, År is 2023; all: 0.3 0.1"
+    );
 }

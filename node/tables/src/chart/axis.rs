@@ -11,7 +11,10 @@ use serde::{Deserialize, Serialize};
 use crate::chart::plan::Counts;
 use crate::limits::CHART_STEP_BYTES_MAX;
 use crate::model::column::Column;
-use crate::model::role::leading_year;
+use crate::model::role::{Contents as _, are_years, leading_year};
+use crate::query::group::numbering::{Classes, Key};
+use crate::store::bits::Bits;
+use crate::store::scan::Cells;
 use crate::text::date::{self, DAY, Span};
 use crate::text::kind::Kind;
 
@@ -25,6 +28,9 @@ const REGULAR_PERCENT: usize = 80;
 
 /// The time from the start of a week to its Thursday, which decides its month and year.
 const TO_THURSDAY: i64 = 3 * DAY;
+
+/// The position of a value that is not on the axis.
+const NOWHERE: u32 = u32::MAX;
 
 /// The unit of the axis of a line chart.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -74,10 +80,11 @@ impl Step {
 /// The positions of a column's values on a line.
 pub(crate) struct Axis<'t> {
     pub(crate) steps: Steps,
-    /// The position of each value that has one.
-    places: Vec<Option<u32>>,
-    /// Labels as the file writes them, for weeks and school years.
-    written: BTreeMap<u32, &'t str>,
+    cells: Cells<'t>,
+    /// The position of each value, or [`NOWHERE`].
+    places: Vec<u32>,
+    /// The codes of the labels that are shown as the file writes them: weeks and school years.
+    written: BTreeMap<u32, u32>,
     /// The seconds to add to the labels from a position on, to get the time as it is written.
     shifts: BTreeMap<u32, i64>,
 }
@@ -85,34 +92,27 @@ pub(crate) struct Axis<'t> {
 impl<'t> Axis<'t> {
     /// Places the values that are in use; `None` if they have no order in time or number. With
     /// `steps_max`, dates are joined into longer steps until there are at most that many.
-    pub(crate) fn new(column: &'t Column, used: &Counts, steps_max: Option<usize>) -> Option<Self> {
-        let text = |code: u32| column.values.text(code);
+    pub(crate) fn new(cells: Cells<'t>, used: &Counts, steps_max: Option<usize>) -> Option<Self> {
+        let column = cells.column;
         let is_text = !matches!(column.kind(), Kind::Date | Kind::Number);
         // Ages such as `100+` and months such as 202401 are not on a scale of whole numbers.
         let is_scale = || {
-            column.is_whole()
-                && column.extent().is_some_and(|(_, greatest)| greatest <= 2200.0)
-                && (column.has_years() || used.codes().all(|code| code < column.ranked))
+            cells.range().is_some_and(|(_, greatest)| greatest <= 2200.0)
+                && cells.are_whole()
+                && (are_years(&cells) || used.codes().all(|code| code < column.ranked))
         };
         if column.kind() == Kind::Number && !is_scale() {
             return None;
         }
-        #[expect(clippy::cast_possible_truncation, reason = "years and ages")]
-        let span = |code: u32| {
-            let start = match text(code) {
-                text if is_text => {
-                    leading_year(text).filter(|_| text.len() <= CHART_STEP_BYTES_MAX)
-                }
-                text if column.kind() == Kind::Date => {
-                    return date::span(text, column.writing.month_first)
-                        .filter(|_| code < column.ranked);
-                }
-                _ => column.number(code).map(|number| number as i64),
-            };
-            start.map(|start| Span { start, length: 1, offset: 0 })
-        };
         let mut dated: Vec<(u32, Span)> = Vec::with_capacity(used.used);
-        dated.extend(used.codes().filter_map(|code| Some((code, span(code)?))));
+        let (mut has_weeks, mut has_quarters) = (true, true);
+        cells.each(0..cells.len(), |code, text| {
+            if let Some(span) = (used.of(code) > 0).then(|| span(column, code, text)).flatten() {
+                dated.push((code, span));
+                has_weeks &= text.len() <= 8 && text.contains(['W', 'w', 'V', 'v']);
+                has_quarters &= text.len() <= 8 && text.contains(['K', 'k', 'Q', 'q']);
+            }
+        });
         let is_week = |span: &Span| span.length == 7 * DAY;
         let as_written = |span: &Span| span.start + if is_week(span) { TO_THURSDAY } else { 0 };
         let mut moments: Vec<i64> = dated.iter().map(|(_, span)| as_written(span)).collect();
@@ -137,13 +137,9 @@ impl<'t> Axis<'t> {
         if steps.step == Step::Day && dated.iter().all(|(_, span)| is_week(span)) {
             shifts.insert(0, -TO_THURSDAY);
         }
-        let has_letter = |letters: [char; 4]| {
-            let has = |text: &str| text.len() <= 8 && text.contains(letters);
-            !steps.is_coarser && dated.iter().all(|(code, _)| has(text(*code)))
-        };
-        let keeps_text = is_text || (steps.step == Step::Day && has_letter(['W', 'w', 'V', 'v']));
-        steps.is_quarterly = has_letter(['K', 'k', 'Q', 'q']);
-        let mut places = vec![None; column.values.len() as usize];
+        let keeps_text = is_text || (steps.step == Step::Day && has_weeks && !steps.is_coarser);
+        steps.is_quarterly = has_quarters && !steps.is_coarser;
+        let mut places = vec![NOWHERE; cells.len() as usize];
         let mut written = BTreeMap::new();
         let mut last_shift = 0;
         for (code, span) in dated {
@@ -152,26 +148,45 @@ impl<'t> Axis<'t> {
                 last_shift = shift(&span);
                 shifts.insert(place, last_shift);
             }
-            *places.get_mut(code as usize)? = Some(place);
-            written.extend(keeps_text.then(|| (place, text(code))));
+            *places.get_mut(code as usize)? = place;
+            written.extend(keeps_text.then_some((place, code)));
         }
-        Some(Self { steps, places, written, shifts })
+        Some(Self { steps, cells, places, written, shifts })
     }
 
-    pub(crate) fn place(&self, code: u32) -> Option<u32> {
-        self.places.get(code as usize).copied().flatten()
+    /// Returns the key that groups rows by their positions, and removes the rows that have none.
+    pub(crate) fn place_rows(&self, rows: &mut Bits) -> Key<'_> {
+        self.cells.keep_where(rows, |code| self.places.get(code as usize) != Some(&NOWHERE));
+        let last = self.places.iter().filter(|place| **place != NOWHERE).max();
+        let width = last.map_or(0, |last| *last as usize + 1);
+        Key { cells: self.cells, classes: Classes::Listed(&self.places), width }
     }
 
     pub(crate) fn label(&self, place: u32) -> String {
         let written = self.written.get(&place);
         let shift = self.shifts.range(..=place).next_back().map_or(0, |(_, shift)| *shift);
-        written.map_or_else(|| self.steps.label(place as usize, shift), |text| (*text).to_owned())
+        written.map_or_else(
+            || self.steps.label(place as usize, shift),
+            |code| self.cells.text(*code).into_owned(),
+        )
     }
 
     /// Returns whether a series with rows at so many of the positions is irregular.
     pub(crate) const fn is_irregular(&self, filled: usize) -> bool {
         is_irregular(filled, self.steps.places)
     }
+}
+
+/// Returns the time or the number that a value stands for, if it can be on an axis.
+fn span(column: &Column, code: u32, text: &str) -> Option<Span> {
+    #[expect(clippy::cast_possible_truncation, reason = "years and ages")]
+    let start = match column.kind() {
+        Kind::Date | Kind::Number if code >= column.ranked => None,
+        Kind::Date => return date::span(text, column.writing.month_first),
+        Kind::Number => column.parse(text, column.writing).map(|number| number as i64),
+        _ => leading_year(text).filter(|_| text.len() <= CHART_STEP_BYTES_MAX),
+    };
+    start.map(|start| Span { start, length: 1, offset: 0 })
 }
 
 /// Returns whether a series with rows at `filled` of so many positions is irregular.
@@ -231,7 +246,7 @@ impl Steps {
         found
     }
 
-    /// Lays out steps of hours anew for other moments.
+    /// Recomputes steps of hours for other moments.
     fn with_hours(self, mut moments: Vec<i64>) -> Option<Self> {
         moments.sort_unstable();
         let has_minutes = !self.is_coarser && moments.iter().any(|moment| moment % 3_600 != 0);

@@ -13,20 +13,22 @@ mod selection;
 
 use core::cmp::Reverse;
 
-pub(crate) use dimension::{Amounts, Counts};
+pub(crate) use dimension::Counts;
 use dimension::{Dimension, restricts_sums};
-pub(crate) use parts::Point;
 use selection::Selection;
 
 use crate::chart::axis::Axis;
 use crate::chart::summary::{How, Wish};
 use crate::limits::{
     CHART_AXES_TRIED, CHART_BARS_MAX, CHART_CELLS_EXAMINED, CHART_COLUMNS_EXAMINED,
+    CHART_GROUPS_MAX,
 };
 use crate::model::column::Column;
-use crate::model::role::Role;
-use crate::model::table::Table;
+use crate::model::role::{Contents as _, Role};
+use crate::query::group::measure::Measure;
 use crate::schema::{ChartChoice, ChartSpec, ColumnRole, Operation, Status, Summing};
+use crate::store::bits::Bits;
+use crate::store::scan::{Cells, Scan};
 use crate::text::kind::Kind;
 use crate::text::sentence::is_blank;
 
@@ -38,22 +40,22 @@ const CATEGORIES_MAX: usize = 400;
 
 /// One chart that can be computed.
 pub(crate) struct Plan<'t> {
-    pub(crate) along: &'t Column,
+    pub(crate) along: Cells<'t>,
     /// The positions on a line chart; `None` for bars.
     pub(crate) axis: Option<Axis<'t>>,
     /// Whether bars are periods, which keep their order.
     pub(crate) is_time: bool,
-    pub(crate) by: Option<&'t Column>,
+    pub(crate) by: Option<Cells<'t>>,
     /// Whether the smaller values of `by` may be added into one line.
     pub(crate) joins_others: bool,
     /// The rows that remain after `only` and `totals` are applied.
-    pub(crate) rows: Vec<u32>,
+    pub(crate) rows: Bits,
     /// Columns that are fixed at one value.
-    pub(crate) only: Vec<(&'t Column, u32)>,
+    pub(crate) only: Vec<(Cells<'t>, u32)>,
     /// A time column that the chart does not show, although its rows are of several periods.
-    pub(crate) mixed_periods: Option<&'t Column>,
+    pub(crate) mixed_periods: Option<Cells<'t>>,
     /// Totals that are left out.
-    pub(crate) totals: Vec<&'t str>,
+    pub(crate) totals: Vec<(Cells<'t>, u32)>,
 }
 
 /// Who chose the operation.
@@ -66,12 +68,12 @@ enum Chooser {
 
 /// The choices that all candidate plans for one request share.
 pub(crate) struct Planner<'t, 'a> {
-    rows: &'a [u32],
+    rows: &'a Bits,
     wish: Wish<'a>,
     chooser: Chooser,
     dimensions: Vec<Dimension<'t>>,
     /// The values that the publisher fixed.
-    only: Vec<(&'t Column, u32)>,
+    only: Vec<(Cells<'t>, u32)>,
     /// The sums that a confirmed or declared schema allows.
     summing: Summing,
     is_declared: bool,
@@ -79,28 +81,28 @@ pub(crate) struct Planner<'t, 'a> {
     is_subject_unclear: bool,
     /// The position of the measure. The columns that identify a row usually come before it.
     measure_index: usize,
-    pub(crate) amounts: Amounts<'t>,
+    pub(crate) measure: Measure<'t>,
     pub(crate) how: How,
 }
 
 impl<'t: 'a, 'a> Planner<'t, 'a> {
     /// Chooses the measure and the operation; `None` if there is to be no chart.
-    pub(crate) fn new(table: &'t Table, rows: &'a [u32], wish: &Wish<'a>) -> Option<Self> {
-        if !table.is_whole() {
+    pub(crate) fn new(scan: &'t Scan<'t>, rows: &'a Bits, wish: &Wish<'a>) -> Option<Self> {
+        if !scan.table.is_whole() {
             return None;
         }
         if *wish != Wish::default() {
             let chooser = if wish.how.is_some() { Chooser::Reader } else { Chooser::Nobody };
-            return Self::from_wish(table, rows, *wish, chooser);
+            return Self::from_wish(scan, rows, *wish, chooser);
         }
-        match &table.chart {
-            ChartChoice::Automatic => Self::from_wish(table, rows, *wish, Chooser::Nobody),
-            ChartChoice::Chosen(spec) => Self::from_spec(table, rows, spec),
+        match &scan.table.chart {
+            ChartChoice::Automatic => Self::from_wish(scan, rows, *wish, Chooser::Nobody),
+            ChartChoice::Chosen(spec) => Self::from_spec(scan, rows, spec),
             ChartChoice::None => None,
         }
     }
 
-    fn from_spec(table: &'t Table, rows: &'a [u32], spec: &'t ChartSpec) -> Option<Self> {
+    fn from_spec(scan: &'t Scan<'t>, rows: &'a Bits, spec: &'t ChartSpec) -> Option<Self> {
         let how = match spec.operation {
             _ if spec.measure.is_none() => How::Count,
             Operation::Each => How::Each,
@@ -116,36 +118,44 @@ impl<'t: 'a, 'a> Planner<'t, 'a> {
             // No column has an empty key, so this asks for a single line.
             by: Some(spec.by.as_deref().unwrap_or_default()),
         };
-        let mut planner = Self::from_wish(table, rows, wish, Chooser::Publisher)?;
+        let mut planner = Self::from_wish(scan, rows, wish, Chooser::Publisher)?;
         // A chart that no longer fits the table is not replaced by a different one.
         let fits = planner.how == how && (spec.by.is_none() || planner.named(wish.by).is_some());
-        if !fits || (table.status == Status::Inferred && how != How::Each) {
+        if !fits || (scan.table.status == Status::Inferred && how != How::Each) {
             return None;
         }
         for (key, value) in &spec.only {
-            let column = table.columns.iter().find(|column| column.key == *key)?;
-            let code = (0..column.values.len()).find(|code| column.values.text(*code) == value)?;
-            planner.only.push((column, code));
+            let (cells, mut found) = (scan.columns().find(|cells| cells.column.key == *key)?, None);
+            cells.each(0..cells.len(), |code, text| {
+                found = found.or((text == value).then_some(code));
+            });
+            planner.only.push((cells, found?));
         }
         Some(planner)
     }
 
     fn from_wish(
-        table: &'t Table,
-        rows: &'a [u32],
+        scan: &'t Scan<'t>,
+        rows: &'a Bits,
         wish: Wish<'a>,
         chooser: Chooser,
     ) -> Option<Self> {
-        let limit = CHART_COLUMNS_EXAMINED.min(CHART_CELLS_EXAMINED / rows.len().max(1));
-        let (first, rest) = table.columns.split_at(limit.min(table.columns.len()));
+        let table = scan.table;
+        // A reader's chart examines columns whatever the number of rows, so that no sum overlooks
+        // a total.
+        let is_requested = chooser != Chooser::Publisher && wish != Wish::default();
+        let affordable =
+            if is_requested { usize::MAX } else { CHART_CELLS_EXAMINED / rows.count().max(1) };
+        let limit = CHART_COLUMNS_EXAMINED.min(affordable);
+        let rest = table.columns.get(limit..).unwrap_or_default();
         let is_trusted = table.status != Status::Inferred;
         let (measure, is_subject_unclear) = match wish.measure {
             _ if wish.how == Some(How::Count) => (None, false),
             Some(key) => {
-                let named = table.columns.iter().find(|column| column.key == key);
-                (named.filter(|column| column.role() == Role::Measure), false)
+                let named = scan.columns().find(|cells| cells.column.key == key);
+                (named.filter(|cells| cells.role() == Role::Measure), false)
             }
-            None => match main_measure(first, is_trusted) {
+            None => match main_measure(scan.columns().take(limit), is_trusted) {
                 Some((measure, is_unclear)) => (Some(measure), is_unclear),
                 // Counting is arithmetic too, so it needs a request.
                 None if wish == Wish::default() => return None,
@@ -154,7 +164,7 @@ impl<'t: 'a, 'a> Planner<'t, 'a> {
         };
         let summing = measure
             .filter(|_| is_trusted && !rest.iter().any(restricts_sums))
-            .map_or(Summing::Never, |measure| measure.meaning().summing);
+            .map_or(Summing::Never, |measure| measure.column.meaning().summing);
         let how = match wish.how {
             _ if measure.is_none() => How::Count,
             Some(how) => how,
@@ -162,18 +172,21 @@ impl<'t: 'a, 'a> Planner<'t, 'a> {
             None => How::Sum,
         };
         let is_wished = |column: &Column| [wish.along, wish.by].contains(&Some(column.key()));
-        let dimensions = table.columns.iter().enumerate().filter(|(index, column)| {
-            (*index < limit || is_wished(column)) && measure.is_none_or(|one| one.key != column.key)
+        let dimensions = scan.columns().filter(|cells| {
+            (cells.index < limit || is_wished(cells.column))
+                && measure.is_none_or(|one| one.index != cells.index)
         });
         let trusts_names = summing == Summing::Never && (how != How::Count || !is_trusted);
-        let dimensions = dimensions.filter_map(|(index, column)| {
-            Dimension::new(index, column, table.status, trusts_names)
-        });
-        let (mut dimensions, amounts) = (dimensions.collect::<Vec<_>>(), Amounts::new(measure));
+        let mut dimensions: Vec<_> = dimensions
+            .filter_map(|cells| Dimension::new(cells, table.status, trusts_names))
+            .collect();
+        // The size of a table in memory already bounds the groups.
+        let groups_max = if scan.is_stored() { CHART_GROUPS_MAX } else { usize::MAX };
+        let (measure, all_rows) = (Measure::new(measure, groups_max)?, Bits::all(scan.rows));
         for dimension in dimensions.iter_mut().filter(|_| how != How::Count) {
-            dimension.find_evident_totals(table.rows, &amounts);
+            dimension.find_evident_totals(&all_rows, &measure);
             dimension.is_addable &=
-                how != How::Sum || !dimension.parts_exceed_totals(table.rows, &amounts);
+                how != How::Sum || !dimension.parts_exceed_totals(&all_rows, &measure);
         }
         Some(Self {
             rows,
@@ -184,8 +197,8 @@ impl<'t: 'a, 'a> Planner<'t, 'a> {
             summing,
             is_declared: table.status == Status::Declared,
             is_subject_unclear,
-            measure_index: measure.and_then(|one| table.column_index(&one.key)).unwrap_or_default(),
-            amounts,
+            measure_index: measure.cells.map_or(0, |cells| cells.index),
+            measure,
             how,
         })
     }
@@ -211,6 +224,16 @@ impl<'t: 'a, 'a> Planner<'t, 'a> {
         !self.is_declared && self.summing != Summing::WithinPeriods
     }
 
+    /// Places the values of a column on a line, unless there are too many. See [`Axis::new`].
+    fn axis(
+        &self,
+        along: &Dimension<'t>,
+        used: &Counts,
+        steps_max: Option<usize>,
+    ) -> Option<Axis<'t>> {
+        (used.used <= self.measure.groups_max).then(|| Axis::new(along.cells, used, steps_max))?
+    }
+
     fn named(&self, key: Option<&str>) -> Option<&Dimension<'t>> {
         self.dimensions.iter().find(|one| Some(one.column.key()) == key)
     }
@@ -218,12 +241,12 @@ impl<'t: 'a, 'a> Planner<'t, 'a> {
     /// Returns the columns that could be the axis, best first: time, then a scale, then categories.
     fn axes(&self) -> Vec<&Dimension<'t>> {
         let ranked = self.dimensions.iter().filter_map(|one| {
-            let counts = Counts::new(one.column, self.rows);
+            let counts = Counts::new(one.cells, self.rows);
             let used = counts.used;
-            let is_mostly_blank = counts.rows() * 2 < self.rows.len();
+            let is_mostly_blank = counts.rows() * 2 < self.rows.count();
             let is_wished_series = Some(one.column.key()) == self.wish.by;
             let is_too_long = used > CATEGORIES_MAX && self.is_subject_unclear;
-            let class = match one.column.role() {
+            let class = match one.chart_role {
                 _ if used < 2 || is_mostly_blank || one.is_contents || is_wished_series => {
                     return None;
                 }
@@ -231,7 +254,7 @@ impl<'t: 'a, 'a> Planner<'t, 'a> {
                 Role::Scale | Role::Category
                     if used > CHART_BARS_MAX
                         && one.column.is_scale()
-                        && Axis::new(one.column, &counts, None).is_none() =>
+                        && self.axis(one, &counts, None).is_none() =>
                 {
                     6
                 }
@@ -248,7 +271,7 @@ impl<'t: 'a, 'a> Planner<'t, 'a> {
             // Without arithmetic, the longest axis leaves the fewest columns to fix. Of equally
             // long ones, that with the longest words has the names.
             let is_by_length = self.how == How::Each && class > 2;
-            let size = if is_by_length { (used, one.column.values.text.len()) } else { (0, 0) };
+            let size = if is_by_length { (used, one.cells.text_bytes()) } else { (0, 0) };
             Some(((class, Reverse(size)), one))
         });
         let mut ranked: Vec<_> = ranked.collect();
@@ -260,23 +283,28 @@ impl<'t: 'a, 'a> Planner<'t, 'a> {
 /// Chooses the measure that a table is about, and returns whether that is only a guess among
 /// several. It prefers one that may be summed, then an amount, the latest period, and the greatest
 /// total.
-fn main_measure(columns: &[Column], is_trusted: bool) -> Option<(&Column, bool)> {
+fn main_measure<'t>(
+    columns: impl Iterator<Item = Cells<'t>>,
+    is_trusted: bool,
+) -> Option<(Cells<'t>, bool)> {
     // A column without a name cannot be captioned, and a whole number that starts each row usually
     // identifies it.
-    let is_doubtful = |index: usize, column: &Column| {
-        let may_be_key = || index == 0 && !column.is_named_quantity() && column.is_whole();
+    let is_doubtful = |cells: &Cells<'_>| {
+        let column = cells.column;
+        let may_be_key = || cells.index == 0 && !column.is_named_quantity() && cells.are_whole();
         column.meaning().role.is_none() && (is_blank(column.name()) || may_be_key())
     };
-    let measures = (0..)
-        .zip(columns)
-        .filter(|(_, column)| column.kind() == Kind::Number)
-        .filter_map(|(index, column)| (!is_doubtful(index, column)).then_some(column))
-        .filter(|column| column.proposed_role() == ColumnRole::Measure)
-        .filter(|column| column.role() == Role::Measure);
-    let claims = measures.map(|column| {
+    let measures = columns
+        .filter(|cells| cells.column.kind() == Kind::Number && !is_doubtful(cells))
+        .filter(|cells| cells.column.proposed_role_with(cells) == ColumnRole::Measure)
+        .filter(|cells| cells.role() == Role::Measure);
+    let claims = measures.map(|cells| {
+        let column = cells.column;
         let is_summed = is_trusted && column.meaning().summing != Summing::Never;
         let claim = (is_summed, column.is_named_amount(), column.named_period());
-        (claim, column.greatest_if_total(), column)
+        // Of several totals, the greatest usually includes the others.
+        let total = cells.range().filter(|_| column.is_named_total());
+        (claim, total.map_or(0.0, |(_, greatest)| greatest), cells)
     });
     let claims: Vec<_> = claims.collect();
     let (claim, _, best) =

@@ -7,6 +7,8 @@ use crate::chart::marks::Marks;
 use crate::limits::SUMMARY_STEPS_MAX;
 use crate::model::column::Column;
 use crate::model::table::Table;
+use crate::store::bits::Bits;
+use crate::store::scan::{Cells, Scan};
 
 /// How the rows of one mark become its value.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -77,7 +79,10 @@ impl Table {
     /// Computes the same chart as [`Table::chart`], with evenly spaced positions. Returns `None`
     /// also if irregular dates would need more than [`SUMMARY_STEPS_MAX`] of them.
     pub fn summary(&self, rows: &[u32], wish: &Wish<'_>) -> Option<Summary<'_>> {
-        let mut marks = Marks::new(self, rows, wish)?;
+        let scan = Scan::in_memory(self);
+        let mut marks = Marks::new(&scan, &Bits::of(self.rows, rows), wish)?;
+        let column = |cells: Cells<'_>| self.columns.get(cells.index);
+        let by = marks.plan.by.and_then(column);
         let steps = marks.plan.axis.as_ref().map(|axis| axis.steps);
         if steps.is_some() {
             if marks.span() > SUMMARY_STEPS_MAX {
@@ -86,20 +91,24 @@ impl Table {
             marks.fill_steps();
         }
         let series = marks.names.iter().enumerate();
-        let series = series.map(|(line, name)| Series { name: *name, values: marks.values(line) });
-        let only = marks.plan.only.iter();
+        let series = series.map(|(line, name)| Series {
+            name: by.zip(*name).map(|(by, code)| by.values.text(code)),
+            values: marks.values(line),
+        });
+        let only =
+            marks.plan.only.iter().filter_map(|(cells, code)| Some((column(*cells)?, *code)));
         Some(Summary {
-            along: marks.plan.along,
+            along: column(marks.plan.along)?,
             step: steps.map(|steps| steps.step),
             is_coarser: steps.is_some_and(|steps| steps.is_coarser),
-            measure: marks.measure,
+            measure: marks.measure.and_then(column),
             how: marks.how,
-            by: marks.plan.by,
+            by,
             labels: marks.labels(),
             series: series.collect(),
             rows: marks.rows(),
             found: marks.found,
-            only: only.map(|(column, code)| (*column, column.values.text(*code))).collect(),
+            only: only.map(|(column, code)| (column, column.values.text(code))).collect(),
         })
     }
 }

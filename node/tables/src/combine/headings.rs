@@ -5,7 +5,7 @@
 use super::Source;
 use crate::model::column::{Column, Heading, Values};
 use crate::model::table::Table;
-use crate::schema::{ChartChoice, ColumnRole, Dialect, Meaning, Status};
+use crate::schema::{ColumnRole, Meaning};
 use crate::specification::{Definition, columns};
 use crate::store::{QueryError, TableFile};
 use crate::text::kind::Kind;
@@ -24,23 +24,7 @@ pub(super) enum Origin {
 
 /// Returns a part without rows, whose columns every part must have.
 pub(super) fn blank_part(definition: &Definition) -> Result<Table, QueryError> {
-    let empty = Table {
-        title: None,
-        source: String::new(),
-        status: Status::Inferred,
-        dialect: Dialect::default(),
-        columns: Vec::new(),
-        rows: 0,
-        is_cut: false,
-        primary_key: Vec::new(),
-        chart: ChartChoice::Automatic,
-        notes: Vec::new(),
-        warnings: Vec::new(),
-        hidden: Vec::new(),
-        head: Vec::new(),
-        row_numbers: Vec::new(),
-    };
-    Ok(definition.conform(&TableFile::of(&empty))?.part)
+    Ok(definition.conform(&TableFile::of(&Table::empty()))?.part)
 }
 
 /// Returns the combined table without its columns and rows.

@@ -177,6 +177,11 @@ impl Column {
         if code < self.ranked { self.parse(self.values.text(code), self.writing) } else { None }
     }
 
+    /// Returns each ranked value as a number, or as NaN if it is not one.
+    pub(crate) fn numbers(&self) -> Vec<f64> {
+        (0..self.ranked).map(|code| self.number(code).unwrap_or(f64::NAN)).collect()
+    }
+
     /// Parses a text as a value of the column's kind. A number may have the column's unit.
     pub(crate) fn parse(&self, text: &str, writing: Writing) -> Option<f64> {
         let unit = self.unit().filter(|_| self.kind == Kind::Number);

@@ -3,10 +3,13 @@
 //! Invariants: a stated role always wins. Names and values are only evidence of a role; they never
 //! permit arithmetic. Codes, years, row numbers and coordinates are not proposed as measures.
 
+use std::borrow::Cow;
+use std::collections::BTreeSet;
+
 use crate::limits::TOTALS_SEARCHED_MAX;
 use crate::model::column::Column;
 use crate::model::coordinate_names::is_coordinate;
-use crate::schema::ColumnRole;
+use crate::schema::{ColumnRole, Status};
 use crate::text::kind::Kind;
 use crate::text::sentence::trim;
 
@@ -117,36 +120,80 @@ pub(crate) trait Contents {
     fn non_references(&self, max: usize) -> usize;
 }
 
-impl Contents for Column {
+/// The sorted values of a column, in memory or stored.
+pub(crate) trait Dictionary {
+    /// Returns the column's heading and type.
+    fn column(&self) -> &Column;
+    /// Returns the number of rows up to the last with a value, and the total length of the values.
+    fn sizes(&self) -> (usize, usize);
+    /// Returns the value with a code.
+    fn value(&self, code: u32) -> Cow<'_, str>;
+    /// Counts the ranked values that pass a test once trimmed. The count may stop at `max`.
+    fn count(&self, max: usize, test: impl Fn(&str) -> bool) -> usize;
+    /// Returns whether the values are known to be whole numbers without parsing them.
+    fn has_integers(&self) -> bool;
+}
+
+impl Dictionary for Column {
+    fn column(&self) -> &Column {
+        self
+    }
+
+    fn sizes(&self) -> (usize, usize) {
+        (self.codes.len(), self.values.text.len())
+    }
+
+    fn value(&self, code: u32) -> Cow<'_, str> {
+        self.values.text(code).into()
+    }
+
+    fn count(&self, max: usize, test: impl Fn(&str) -> bool) -> usize {
+        (0..self.ranked).filter(|code| test(trim(self.values.text(*code)))).take(max).count()
+    }
+
+    fn has_integers(&self) -> bool {
+        let text = self.values.text.as_bytes();
+        self.kind == Kind::Number
+            && self.number(0).is_some_and(|number| number.fract() == 0.0)
+            && memchr::memchr2(b',', b'.', text).or(memchr::memchr2(b'e', b'E', text)).is_none()
+    }
+}
+
+impl<D: Dictionary> Contents for D {
     fn coded_rows(&self) -> usize {
-        self.codes.len()
+        self.sizes().0
     }
 
     fn text_bytes(&self) -> usize {
-        self.values.text.len()
+        self.sizes().1
     }
 
     fn range(&self) -> Option<(f64, f64)> {
-        self.extent()
+        let column = self.column();
+        let number = |code| column.parse(&self.value(code), column.writing);
+        number(0).zip(number(column.ranked.checked_sub(1)?))
     }
 
     fn are_whole(&self) -> bool {
-        self.is_whole()
+        let column = self.column();
+        let number = |text: &str| column.parse(text, column.writing);
+        self.has_integers()
+            || self.count(1, |text| number(text).is_none_or(|it| it.fract() != 0.0)) == 0
     }
 
     fn common_length(&self) -> Option<usize> {
-        let length = self.values.text(0).trim().len();
-        self.trimmed_values()
-            .all(|text| text.len() == length && text.bytes().all(|byte| byte.is_ascii_digit()))
-            .then_some(length)
+        let length = self.value(0).trim().len();
+        let differs =
+            |text: &str| text.len() != length || !text.bytes().all(|byte| byte.is_ascii_digit());
+        (self.count(1, differs) == 0).then_some(length)
     }
 
     fn may_be_periods(&self) -> bool {
-        self.trimmed_values().all(|text| text.len() <= 12 || has_digit(text))
+        self.count(1, |text| text.len() > 12 && !has_digit(text)) == 0
     }
 
     fn are_year_spans(&self) -> bool {
-        self.trimmed_values().all(is_year_span)
+        self.count(1, |text| !is_year_span(text)) == 0
     }
 
     fn non_references(&self, max: usize) -> usize {
@@ -154,7 +201,7 @@ impl Contents for Column {
             let has_capital = text.bytes().any(|byte| byte.is_ascii_uppercase());
             text.len() > 5 && has_capital && has_digit(text) && text.bytes().all(|it| it != b' ')
         };
-        self.trimmed_values().filter(|text| !is_reference(text)).take(max).count()
+        self.count(max, |text| !is_reference(text))
     }
 }
 
@@ -162,7 +209,8 @@ fn has_digit(text: &str) -> bool {
     text.bytes().any(|byte| byte.is_ascii_digit())
 }
 
-fn are_years(cells: &impl Contents) -> bool {
+/// Returns whether all numbers of a column can be years.
+pub(crate) fn are_years(cells: &impl Contents) -> bool {
     cells.range().is_some_and(|(least, greatest)| least >= 1500.0 && greatest <= 2200.0)
 }
 
@@ -210,11 +258,22 @@ impl Column {
     /// Returns the values that look like totals of other values, such as `Kommunen totalt`,
     /// `Riket` or `00+`. This is a suggestion for the publisher, and permits no arithmetic.
     pub fn likely_totals(&self) -> Vec<&str> {
-        self.likely_total_codes().into_iter().map(|code| self.values.text(code)).collect()
+        let codes = self.codes_like_totals(Likeness::Beginning);
+        codes.into_iter().map(|code| self.values.text(code)).collect()
     }
 
-    pub(crate) fn likely_total_codes(&self) -> Vec<u32> {
-        self.codes_like_totals(Likeness::Beginning)
+    /// Returns the codes of the values that the schema states to be totals.
+    pub(crate) fn stated_totals(&self) -> Vec<u32> {
+        let stated: BTreeSet<&str> = self.meaning().totals.iter().map(|it| it.trim()).collect();
+        let codes = 0..if stated.is_empty() { 0 } else { self.values.len() };
+        codes.filter(|code| stated.contains(self.values.text(*code).trim())).collect()
+    }
+
+    /// Returns whether rows with different values may overlap, so that they must not be added. A
+    /// statistics file that names a total does not promise that the other values are disjoint.
+    pub(crate) fn may_overlap(&self, status: Status) -> bool {
+        let meaning = self.meaning();
+        meaning.never_added || (status == Status::Declared && !meaning.totals.is_empty())
     }
 
     /// Returns the codes of the values that look at least this much like totals.
@@ -233,10 +292,6 @@ impl Column {
         let text = text.trim();
         let is_sweden = ["sverige", "sweden"].iter().any(|it| text.eq_ignore_ascii_case(it));
         !(is_sweden && self.is_named_country()) && likeness(text) >= Some(least)
-    }
-
-    fn trimmed_values(&self) -> impl Iterator<Item = &str> {
-        (0..self.ranked).map(|code| trim(self.values.text(code)))
     }
 
     /// Returns whether its name suggests countries, among which Sweden is a part.
@@ -364,11 +419,8 @@ impl Column {
         start.or_else(|| crate::text::date::value(name, false))
     }
 
-    /// Returns its greatest number if it is called a total. Of several totals, the greatest
-    /// usually includes the others.
-    pub(crate) fn greatest_if_total(&self) -> f64 {
-        let is_total = self.words().iter().any(|word| is_listed(word, "total totalt tot summa"));
-        self.extent().filter(|_| is_total).map_or(0.0, |(_, greatest)| greatest)
+    pub(crate) fn is_named_total(&self) -> bool {
+        self.words().iter().any(|word| is_listed(word, "total totalt tot summa"))
     }
 
     /// Returns whether its name suggests dates rather than amounts.
@@ -384,11 +436,6 @@ impl Column {
         cells.coded_rows() > 5 && self.ranked as usize == cells.coded_rows()
     }
 
-    /// Returns whether all its numbers can be years.
-    pub(crate) fn has_years(&self) -> bool {
-        are_years(self)
-    }
-
     fn is_drawable(&self, cells: &impl Contents) -> bool {
         let is_within =
             |(least, greatest): (f64, f64)| -least <= DRAWN_MAX && greatest <= DRAWN_MAX;
@@ -398,20 +445,6 @@ impl Column {
     /// Returns whether it has a unit, also in its name: `Längd (m)`.
     fn has_unit(&self) -> bool {
         self.unit().is_some() || self.name().trim_end().ends_with([')', ']'])
-    }
-
-    /// Returns its least and its greatest number.
-    pub(crate) fn extent(&self) -> Option<(f64, f64)> {
-        self.number(0).zip(self.number(self.ranked.checked_sub(1)?))
-    }
-
-    pub(crate) fn is_whole(&self) -> bool {
-        let text = self.values.text.as_bytes();
-        let has_no_fractions =
-            || memchr::memchr2(b',', b'.', text).or(memchr::memchr2(b'e', b'E', text)).is_none();
-        let is_whole = |code| self.number(code).is_some_and(|number| number.fract() == 0.0);
-        (self.kind == Kind::Number && is_whole(0) && has_no_fractions())
-            || (0..self.ranked).all(is_whole)
     }
 }
 

@@ -191,17 +191,16 @@ impl Table {
         }
     }
 
-    /// Makes a table of certain rows of a grid. The warnings about its columns are added by
-    /// [`Table::warn_of_columns`], after any schema has been applied.
-    pub(crate) fn new(grid: Grid, headings: Vec<Heading>, rows: &[usize], marks: Marks) -> Self {
-        let mut table = Self {
+    /// Returns a table without columns and rows.
+    pub(crate) fn empty() -> Self {
+        Self {
             title: None,
             source: String::new(),
             status: Status::Inferred,
             dialect: Dialect::default(),
             columns: Vec::new(),
-            rows: rows.len(),
-            is_cut: grid.is_cut,
+            rows: 0,
+            is_cut: false,
             primary_key: Vec::new(),
             chart: ChartChoice::Automatic,
             notes: Vec::new(),
@@ -209,7 +208,13 @@ impl Table {
             hidden: Vec::new(),
             head: Vec::new(),
             row_numbers: Vec::new(),
-        };
+        }
+    }
+
+    /// Makes a table of certain rows of a grid. The warnings about its columns are added by
+    /// [`Table::warn_of_columns`], after any schema has been applied.
+    pub(crate) fn new(grid: Grid, headings: Vec<Heading>, rows: &[usize], marks: Marks) -> Self {
+        let mut table = Self { rows: rows.len(), is_cut: grid.is_cut, ..Self::empty() };
         if grid.is_cut {
             table.warn(Warning::new("rows-left-out", cut()));
         }

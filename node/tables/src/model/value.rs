@@ -75,6 +75,18 @@ impl ValueType {
         Self::Decimal { precision: digits.max(scale), scale }
     }
 
+    /// Returns the floating-point number that is nearest to an unscaled decimal of this type.
+    pub(crate) fn to_float(self, unscaled: i128) -> f64 {
+        let scale = self.scale().unwrap_or_default();
+        match (i32::try_from(unscaled), 10_u32.checked_pow(scale.into())) {
+            // Both operands are exact, so the quotient is rounded only once.
+            (Ok(small), Some(divisor)) => f64::from(small) / f64::from(divisor),
+            _ => format!("{unscaled}e-{scale}")
+                .parse()
+                .expect("digits with an exponent are a number"),
+        }
+    }
+
     /// Returns the number of decimals, if the type is an exact number.
     pub(crate) const fn scale(self) -> Option<u8> {
         match self {

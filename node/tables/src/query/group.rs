@@ -8,10 +8,13 @@
 mod aggregate;
 mod cautions;
 mod key;
+pub(crate) mod measure;
+pub(crate) mod numbering;
 
 use aggregate::Accumulator;
 use cautions::Checks;
 use key::Level;
+use numbering::Numbering;
 
 use crate::limits::{FILTERS_MAX, GROUP_CELLS_MAX, GROUP_TEXT_BYTES_MAX, GROUPS_MAX};
 use crate::model::aggregate::{Aggregate, Function};
@@ -21,7 +24,7 @@ use crate::query::{Request, too_many};
 use crate::schema::ChartChoice;
 use crate::store::bits::Bits;
 use crate::store::field::Field;
-use crate::store::scan::{BLOCK, Cells, Scan};
+use crate::store::scan::{Cells, Scan};
 use crate::store::{TableFile, Unanswerable};
 use crate::text::sentence::{Refusal, excerpt, say};
 use crate::text::warning::Warning;
@@ -65,30 +68,19 @@ pub(crate) fn run<'s>(
         return Err(too_many(FILTERS_MAX, "grupper och beräkningar", "groups and aggregates"));
     }
     let groups_max = GROUPS_MAX.min(GROUP_CELLS_MAX / columns.max(1));
-    let mut levels = levels(file, scan, request)?;
+    let levels = levels(file, scan, request)?;
     let mut accumulators = accumulators(file, scan, request)?;
     let mut checks = Checks::new(file, scan, &accumulators, &levels);
-    let (mut ids, mut count) = (Vec::new(), usize::from(levels.is_empty()));
-    rows.each_block(BLOCK, |block, positions| {
-        ids.clear();
-        ids.resize(positions.len(), 0);
-        for level in &mut levels {
-            if count <= groups_max {
-                count = count.max(level.refine(block.clone(), positions, &mut ids));
-            }
+    let keys: Vec<_> = levels.iter().map(Level::key).collect();
+    let numbering = Numbering::new(rows, &keys, groups_max, |block, positions, ids, count| {
+        for accumulator in &mut accumulators {
+            accumulator.add(block.clone(), positions, ids, count);
         }
-        if count <= groups_max {
-            for accumulator in &mut accumulators {
-                accumulator.add(block.clone(), positions, &ids, count);
-            }
-            checks.add(&block, positions, &ids, count);
-        }
+        checks.add(&block, positions, ids, count);
     });
-    if count > groups_max {
-        return Err(too_many_groups(groups_max));
-    }
+    let numbering = numbering.ok_or_else(|| too_many_groups(groups_max))?;
     let mut room = GROUP_TEXT_BYTES_MAX;
-    let (mut results, merging) = key::columns(levels, count, &mut room)?;
+    let (mut results, merging) = key::columns(&levels, numbering, &mut room)?;
     let cautions = checks.warnings(&accumulators, &merging, rows);
     for accumulator in accumulators {
         results.push(accumulator.into_column(&merging, rows.count(), &mut room)?);
@@ -110,7 +102,7 @@ fn levels<'s>(
         match levels.iter().find(|level| level.input.field.key() == input.field.key()) {
             Some(same) if same.period == group.period => {}
             Some(_) => return Err(grouped_twice(input.field.key())),
-            None => levels.push(Level::new(input, group.period, &levels)?),
+            None => levels.push(Level::new(input, group.period)?),
         }
     }
     Ok(levels)

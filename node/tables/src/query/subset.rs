@@ -23,7 +23,7 @@ use crate::text::sentence::{Refusal, say};
 
 /// Some rows of one table. It takes one bit for each of the table's rows.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct RowSet(Bits);
+pub struct RowSet(pub(crate) Bits);
 
 impl RowSet {
     /// Returns the number of rows.
@@ -63,9 +63,7 @@ impl TableFile {
     pub fn odd_rows(&self, column: &str) -> Result<RowSet, QueryError> {
         let (scan, mut rows) = (self.scan(), Bits::all(self.rows()));
         let cells = scan.named(column)?;
-        let mut wanted = Bits::none(cells.len() as usize);
-        wanted.insert_range(cells.column.odd_codes());
-        cells.keep_rows(&mut rows, &wanted);
+        cells.keep_where(&mut rows, |code| cells.column.odd_codes().contains(&code));
         scan.finish(Ok(RowSet(rows)))
     }
 

@@ -15,7 +15,7 @@ use crate::map::coordinates::locate;
 use crate::model::column::{Column, Heading, Values};
 use crate::model::infer::{Notation, Typing};
 use crate::model::table::Table;
-use crate::schema::{ChartChoice, ColumnRole, Dialect, Meaning, Status, Summing};
+use crate::schema::{ColumnRole, Meaning, Status, Summing};
 use crate::store::scan::Cells;
 use crate::store::{QueryError, TableFile};
 use crate::text::kind::{Kind, is_missing};
@@ -154,22 +154,8 @@ impl Definition {
             term.meaning.summing != Summing::Never || term.meaning.role == Some(ColumnRole::Measure)
         };
         let is_stated = self.columns.iter().any(states_sums);
-        Table {
-            title: None,
-            source: String::new(),
-            status: if is_stated { Status::Confirmed } else { Status::Inferred },
-            dialect: Dialect::default(),
-            columns,
-            rows,
-            is_cut,
-            primary_key: Vec::new(),
-            chart: ChartChoice::Automatic,
-            notes: Vec::new(),
-            warnings: Vec::new(),
-            hidden: Vec::new(),
-            head: Vec::new(),
-            row_numbers: Vec::new(),
-        }
+        let status = if is_stated { Status::Confirmed } else { Status::Inferred };
+        Table { status, columns, rows, is_cut, ..Table::empty() }
     }
 
     /// Returns the first and the last day, if the rows are amounts that a column dates.

@@ -22,6 +22,15 @@ impl Bits {
         bits
     }
 
+    /// Returns the subset of `0..len` that has these members.
+    pub(crate) fn of(len: usize, members: &[u32]) -> Self {
+        let mut bits = Self::none(len);
+        for member in members {
+            bits.insert(*member);
+        }
+        bits
+    }
+
     pub(crate) fn contains(&self, member: u32) -> bool {
         self.words.get(member as usize / 64).is_some_and(|word| word >> (member % 64) & 1 == 1)
     }

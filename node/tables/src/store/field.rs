@@ -123,8 +123,8 @@ impl Field {
         Self { column, facts, aggregate: None, cells_left_out: 0 }
     }
 
-    /// Describes a column of a grouped result.
-    pub(crate) fn of_result(column: &Column, value_type: ValueType, role: Role) -> Self {
+    /// Describes a column in memory, without searching it for totals.
+    pub(crate) fn in_memory(column: &Column, value_type: ValueType, role: Role) -> Self {
         let mut heading = column.with_cells(Values::default(), Vec::new(), (0, 0));
         (heading.ranked, heading.odd) = (column.ranked, column.odd);
         Self::new(heading, Facts::counted(column, value_type, role))
@@ -135,13 +135,14 @@ impl Facts {
     /// Derives the facts of a column. `amounts` has the amount of each ranked number.
     pub(crate) fn of(column: &Column, value_type: ValueType, amounts: &[Amount]) -> Self {
         let (role, is_time) = Self::role(column, column);
-        let stated: BTreeSet<&str> = column.meaning().totals.iter().map(|it| it.trim()).collect();
-        let is_stated = |code: &u32| stated.contains(column.values.text(*code).trim());
-        let codes = 0..if stated.is_empty() { 0 } else { column.values.len() };
+        let mut stated_totals = column.stated_totals();
+        let mut likely_totals = likely_totals(column);
+        likely_totals.retain(|code| stated_totals.binary_search(code).is_err());
+        stated_totals.truncate(TOTALS_SEARCHED_MAX as usize);
         Self {
             is_time,
-            stated_totals: codes.filter(is_stated).take(TOTALS_SEARCHED_MAX as usize).collect(),
-            likely_totals: likely_totals(column).into_iter().filter(|it| !is_stated(it)).collect(),
+            stated_totals,
+            likely_totals,
             sum_row: value_type.scale().and_then(|_| sum_row(&column.codes, amounts)),
             ..Self::counted(column, value_type, role)
         }

@@ -15,6 +15,7 @@ use crate::model::table::Table;
 use crate::model::value::{Amount, NO_AMOUNT};
 use crate::store::Unanswerable;
 use crate::store::bits::Bits;
+use crate::store::field::Field;
 use crate::store::format::{Damaged, Extent, Layout};
 
 /// How many rows or values are read at a time. Their codes stay in the processor's cache.
@@ -33,6 +34,8 @@ pub(crate) struct Scan<'t> {
     pub(crate) rows: usize,
     stored: Option<(&'t Layout, &'t dyn Storage)>,
     fault: OnceCell<io::Error>,
+    /// The fields of a table in memory, which are derived on first use.
+    fields: Vec<OnceCell<Box<Field>>>,
 }
 
 /// Access to one column.
@@ -40,29 +43,45 @@ pub(crate) struct Scan<'t> {
 pub(crate) struct Cells<'s> {
     /// Its heading, type and counts. It has values and codes only if the table is in memory.
     pub(crate) column: &'s Column,
-    extent: Option<&'s Extent>,
+    /// Its position in the table.
+    pub(crate) index: usize,
+    pub(super) extent: Option<&'s Extent>,
     scan: &'s Scan<'s>,
 }
 
 impl<'t> Scan<'t> {
-    pub(crate) const fn in_memory(table: &'t Table) -> Self {
-        Self { table, rows: table.rows, stored: None, fault: OnceCell::new() }
+    pub(crate) fn in_memory(table: &'t Table) -> Self {
+        let fields = vec![OnceCell::new(); table.columns.len()];
+        Self { table, rows: table.rows, stored: None, fault: OnceCell::new(), fields }
     }
 
     pub(crate) const fn stored(layout: &'t Layout, storage: &'t dyn Storage) -> Self {
         let stored = Some((layout, storage));
-        Self { table: &layout.outline, rows: layout.rows, stored, fault: OnceCell::new() }
+        Self {
+            table: &layout.outline,
+            rows: layout.rows,
+            stored,
+            fault: OnceCell::new(),
+            fields: Vec::new(),
+        }
     }
 
     pub(crate) fn column(&self, index: usize) -> Option<Cells<'_>> {
         Some(match self.stored {
             Some((layout, _)) => Cells {
                 column: &layout.fields.get(index)?.column,
+                index,
                 extent: Some(layout.extents.get(index)?),
                 scan: self,
             },
-            None => Cells { column: self.table.columns.get(index)?, extent: None, scan: self },
+            None => {
+                Cells { column: self.table.columns.get(index)?, index, extent: None, scan: self }
+            }
         })
+    }
+
+    pub(crate) const fn is_stored(&self) -> bool {
+        self.stored.is_some()
     }
 
     /// Returns whether the table is combined from several publishers' files.
@@ -147,9 +166,29 @@ impl<'t> Scan<'t> {
 }
 
 impl<'s> Cells<'s> {
+    /// Returns the facts about the whole column. In memory, the first call parses every value.
+    pub(crate) fn field(&self) -> Option<&'s Field> {
+        if let Some((layout, _)) = self.scan.stored {
+            return layout.fields.get(self.index);
+        }
+        let derive = || {
+            Box::new(Field::in_memory(
+                self.column,
+                self.column.typed_values().0,
+                self.column.role(),
+            ))
+        };
+        Some(self.scan.fields.get(self.index)?.get_or_init(derive))
+    }
+
     /// Returns the number of distinct values.
     pub(crate) fn len(&self) -> u32 {
         self.extent.map_or_else(|| self.column.values.len(), |extent| extent.values)
+    }
+
+    /// Returns whether every row has its own value.
+    pub(crate) fn is_unique(&self) -> bool {
+        self.len() as usize == self.scan.rows
     }
 
     /// Returns the total length of the distinct values.
@@ -375,6 +414,24 @@ impl<'s> Cells<'s> {
             4 => widen(bytes, positions, amounts, |it| i32::from_le_bytes(it).into()),
             8 => widen(bytes, positions, amounts, |it| i64::from_le_bytes(it).into()),
             _ => widen(bytes, positions, amounts, i128::from_le_bytes),
+        }
+    }
+
+    /// Calls `visit` with the code of each of these rows, in the order of the file.
+    pub(crate) fn each_code(&self, rows: &Bits, mut visit: impl FnMut(u32)) {
+        let mut codes = Vec::new();
+        rows.each_block(BLOCK, |block, positions| {
+            self.codes_in(block, positions, &mut codes);
+            codes.iter().copied().for_each(&mut visit);
+        });
+    }
+
+    /// Keeps the rows whose code passes a test, which is called once for each distinct value.
+    pub(crate) fn keep_where(&self, rows: &mut Bits, test: impl Fn(u32) -> bool) {
+        let mut wanted = Bits::none(self.len() as usize);
+        (0..self.len()).filter(|code| test(*code)).for_each(|code| wanted.insert(code));
+        if wanted.count() < self.len() as usize {
+            self.keep_rows(rows, &wanted);
         }
     }
 

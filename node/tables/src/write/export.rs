@@ -234,9 +234,7 @@ pub fn check_text_size(
 fn longest_row(table: &TableFile, fields: &[Field]) -> Result<u64, QueryError> {
     let (scan, mut bytes) = (table.scan(), 0);
     for field in fields {
-        let (cells, mut longest) = (scan.named(field.key())?, 0);
-        cells.each(0..cells.len(), |_, text| longest = text.len().max(longest));
-        bytes += longest as u64;
+        bytes += u64::from(scan.named(field.key())?.longest());
     }
     scan.finish(Ok(bytes))
 }

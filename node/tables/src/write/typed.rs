@@ -28,13 +28,5 @@ pub fn export_type(field: &Field) -> ValueType {
 
 /// Returns the floating-point number that is nearest to an unscaled decimal of a column.
 pub fn decimal_to_float(field: &Field, unscaled: i128) -> f64 {
-    let scale = match field.value_type() {
-        ValueType::Decimal { scale, .. } => scale,
-        _ => 0,
-    };
-    match (i32::try_from(unscaled), 10_u32.checked_pow(scale.into())) {
-        // Both operands are exact, so the quotient is rounded only once.
-        (Ok(small), Some(divisor)) => f64::from(small) / f64::from(divisor),
-        _ => format!("{unscaled}e-{scale}").parse().expect("digits with an exponent are a number"),
-    }
+    field.value_type().to_float(unscaled)
 }

@@ -3,79 +3,93 @@
 //! Invariant: only a table that repeats its parts for each period can lack one. In a ledger, an
 //! absent row means that nothing happened.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use super::{Counts, Plan, Planner};
 use crate::chart::summary::How;
+use crate::query::group::measure::Group;
+use crate::query::group::numbering::{Key, Numbering, count_groups};
 use crate::schema::Summing;
-
-/// The position and the line of a point.
-pub(crate) type Point = (u32, u8);
+use crate::store::bits::Bits;
 
 impl Planner<'_, '_> {
-    /// Returns the points that lack a part which their line has both earlier and later. `rows` has
-    /// each row of the chart with its point.
-    pub(crate) fn incomplete_points(&self, plan: &Plan<'_>, rows: &[(u32, Point)]) -> Vec<Point> {
+    /// Returns the points that lack a part which their line has both earlier and later. `points`
+    /// are the groups of `rows` by position and line. Returns `None` if a table of statistics has
+    /// too many parts to check.
+    pub(crate) fn incomplete_points(
+        &self,
+        plan: &Plan<'_>,
+        rows: &Bits,
+        [position, line]: [Key<'_>; 2],
+        points: &[Group],
+    ) -> Option<BTreeSet<[u32; 2]>> {
         let has_periods = plan.axis.as_ref().is_some_and(|axis| !axis.steps.is_coarser);
         let is_ledger = self.summing == Summing::Always && !self.is_declared;
         if self.how != How::Sum || !plan.is_time || !has_periods || is_ledger {
-            return Vec::new();
+            return Some(BTreeSet::new());
         }
-        let Some(parts) = self.number_parts(plan, rows) else { return Vec::new() };
-        let points: BTreeSet<_> = rows.iter().map(|(_, (place, line))| (*line, *place)).collect();
-        let points: Vec<(u8, u32)> = points.into_iter().collect();
-        let index = |(place, line): Point| points.partition_point(|one| *one < (line, place));
-        let mut present: Vec<_> =
-            rows.iter().zip(parts).map(|((_, at), part)| ((at.1, part), index(*at))).collect();
-        present.sort_unstable();
-        let each_part = || present.chunk_by(|one, next| one.0 == next.0);
-        // Unless a schema says that the table is statistics, most parts must be in most periods.
-        let periods = points.iter().map(|(_, place)| place).collect::<BTreeSet<_>>().len();
-        if self.skips_blanks() && each_part().count().saturating_mul(periods) / 3 > rows.len() / 2 {
-            return Vec::new();
-        }
-        let pairs = each_part().flat_map(|part| part.iter().zip(part.iter().skip(1)));
-        let mut absences: Vec<_> = pairs.map(|(one, next)| (one.1 + 1, next.1)).collect();
-        absences.sort_unstable();
-        let (mut incomplete, mut done) = (Vec::new(), 0);
-        for (start, end) in absences {
-            let lacking = points.get(start.max(done)..end).unwrap_or_default();
-            incomplete.extend(lacking.iter().map(|(line, place)| (*place, *line)));
-            done = done.max(end);
-        }
-        incomplete
-    }
-
-    /// Numbers the part of each row, by the first columns that tell the rows of a point apart.
-    /// Returns `None` if no columns do.
-    fn number_parts(&self, plan: &Plan<'_>, rows: &[(u32, Point)]) -> Option<Vec<usize>> {
-        let count_distinct = |parts: &[usize]| {
-            let mut keys: Vec<_> = rows.iter().map(|(_, point)| point).zip(parts).collect();
-            keys.sort_unstable();
-            keys.dedup();
-            keys.len()
-        };
-        let mut parts = vec![0; rows.len()];
-        let mut distinct = count_distinct(&parts);
+        let (groups_max, unchecked) =
+            (self.measure.groups_max, self.skips_blanks().then(BTreeSet::new));
+        // A part is named by the first columns that tell the rows of a point apart.
+        let (mut keys, mut distinct, row_count) =
+            (vec![position, line], points.len(), rows.count());
         for dimension in self.dimensions.iter().filter(|one| !one.is_time) {
-            if distinct == rows.len() {
-                break;
-            }
             // A row number names no part that another period could have.
-            if Counts::new(dimension.column, &plan.rows).most < 2 {
+            if distinct == row_count || Counts::new(dimension.cells, &plan.rows).most < 2 {
                 continue;
             }
-            let mut numbers = BTreeMap::new();
-            let refined = rows.iter().zip(&parts).map(|((row, _), part)| {
-                let next = numbers.len();
-                *numbers.entry((*part, dimension.column.code(*row as usize))).or_insert(next)
-            });
-            let refined: Vec<usize> = refined.collect();
-            let count = count_distinct(&refined);
-            if count > distinct {
-                (parts, distinct) = (refined, count);
+            keys.push(Key::new(dimension.cells));
+            match count_groups(rows, &keys, groups_max) {
+                Some(count) if count > distinct => distinct = count,
+                Some(_) => keys.truncate(keys.len() - 1),
+                None => return unchecked,
             }
         }
-        (distinct == rows.len()).then_some(parts)
+        if distinct < row_count {
+            return Some(BTreeSet::new());
+        }
+        keys.remove(0);
+        let Some([firsts, lasts]) = ends_of_parts(rows, position, &keys, groups_max) else {
+            return unchecked;
+        };
+        // Unless a schema says that the table is statistics, most parts must be in most periods.
+        let periods = points.iter().map(|point| point.classes[0]).collect::<BTreeSet<_>>().len();
+        if self.skips_blanks() && firsts.len().saturating_mul(periods) / 3 > row_count / 2 {
+            return Some(BTreeSet::new());
+        }
+        let lacks_part = |point: &&Group| {
+            let at = (point.classes[1], point.classes[0]);
+            let begun = firsts.partition_point(|first| *first <= at);
+            begun > lasts.partition_point(|last| *last < at) + point.rows as usize
+        };
+        Some(points.iter().filter(lacks_part).map(|point| point.classes).collect())
     }
+}
+
+/// Returns the first points of all parts, and their last points, each as a sorted list of lines
+/// and positions. The first of `keys` is the line.
+fn ends_of_parts(
+    rows: &Bits,
+    position: Key<'_>,
+    keys: &[Key<'_>],
+    groups_max: usize,
+) -> Option<[Vec<(u32, u32)>; 2]> {
+    let (mut ends, mut places) = (Vec::new(), Vec::new());
+    let parts = Numbering::new(rows, keys, groups_max, |block, positions, ids, count| {
+        ends.resize(count, (u32::MAX, 0));
+        position.read(block, positions, &mut places);
+        for (id, place) in ids.iter().zip(&places) {
+            if let Some((first, last)) = ends.get_mut(*id as usize) {
+                (*first, *last) = (*place.min(first), *place.max(last));
+            }
+        }
+    })?;
+    let lines = parts.into_classes().into_iter().next()?;
+    let points =
+        lines.into_iter().zip(ends).map(|(line, (first, last))| ((line, first), (line, last)));
+    let mut lists: [Vec<_>; 2] = points.unzip::<_, _, Vec<_>, Vec<_>>().into();
+    for list in &mut lists {
+        list.sort_unstable();
+    }
+    Some(lists)
 }

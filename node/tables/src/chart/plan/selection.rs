@@ -10,9 +10,10 @@ use super::{Chooser, Plan, Planner};
 use crate::chart::axis::Axis;
 use crate::chart::summary::How;
 use crate::limits::{CHART_FIXED_MAX, CHART_LINES_MAX};
-use crate::model::column::Column;
-use crate::model::role::Role;
+use crate::model::role::{Role, are_years, leading_year};
 use crate::schema::{ColumnRole, Summing};
+use crate::store::bits::Bits;
+use crate::store::scan::Cells;
 use crate::text::kind::Kind;
 
 /// The most steps of a line of separate events; more would show nothing but peaks.
@@ -29,9 +30,9 @@ pub(super) struct Selection<'t, 'p> {
     /// The latest axis with a position for each value, and the number of those values.
     exact_axis: Option<(Axis<'t>, usize)>,
     by: Option<&'p Dimension<'t>>,
-    rows: Vec<u32>,
-    only: Vec<(&'t Column, u32)>,
-    totals: Vec<&'t str>,
+    rows: Bits,
+    only: Vec<(Cells<'t>, u32)>,
+    totals: Vec<(Cells<'t>, u32)>,
     /// How many quarters of the axis must remain in a chart of single cells that nobody chose:
     /// two once a category is fixed at one of its parts, and three once the period is fixed.
     quarters_needed: usize,
@@ -39,28 +40,30 @@ pub(super) struct Selection<'t, 'p> {
 
 impl<'t, 'p> Selection<'t, 'p> {
     pub(super) fn new(planner: &'p Planner<'t, 'p>, along: &'p Dimension<'t>) -> Option<Self> {
-        let counts = Counts::new(along.column, planner.rows);
-        let is_ordered = matches!(along.column.role(), Role::Time | Role::Scale);
-        let axis = is_ordered.then(|| Axis::new(along.column, &counts, None)).flatten();
+        let counts = Counts::new(along.cells, planner.rows);
+        let is_ordered = matches!(along.chart_role, Role::Time | Role::Scale);
+        let axis = is_ordered.then(|| planner.axis(along, &counts, None)).flatten();
         let is_line = axis.is_some();
-        let by = planner.named(planner.wish.by).filter(|by| is_line && by.index != along.index);
+        let by = planner
+            .named(planner.wish.by)
+            .filter(|by| is_line && by.cells.index != along.cells.index);
         let mut selection = Self {
             planner,
             along,
             is_line,
             exact_axis: axis.map(|axis| (axis, counts.used)),
             by,
-            rows: planner.rows.to_vec(),
+            rows: planner.rows.clone(),
             only: Vec::new(),
             totals: Vec::new(),
             quarters_needed: 0,
         };
-        for (column, code) in &planner.only {
-            if selection.rows.iter().any(|row| column.code(*row as usize) == *code) {
-                selection.fix_at(column, *code)?;
+        for (cells, code) in &planner.only {
+            if selection.has_value(*cells, *code) {
+                selection.fix_at(*cells, *code)?;
             } else {
                 // The reader's filter on this column takes the place of the publisher's value.
-                selection.fix(planner.named(Some(column.key()))?)?;
+                selection.fix(planner.named(Some(cells.column.key()))?)?;
             }
         }
         match planner.how {
@@ -70,38 +73,38 @@ impl<'t, 'p> Selection<'t, 'p> {
         }
         // A slice that lacks most of the axis comes from a list of events, not from statistics.
         let is_guess = planner.how == How::Each && planner.chooser == Chooser::Nobody;
-        let covered = Counts::new(along.column, &selection.rows).used;
+        let covered = Counts::new(along.cells, &selection.rows).used;
         (!is_guess || covered * 4 >= counts.used * selection.quarters_needed).then_some(selection)
     }
 
     pub(super) fn into_plan(mut self) -> Option<Plan<'t>> {
         let (along, planner) = (self.along, self.planner);
         if !self.is_line && planner.how != How::Count {
-            let totals = along.totals(&self.rows, &planner.amounts);
-            if Counts::new(along.column, &self.rows).used >= totals.len() + 2 {
-                self.leave_out(along.column, &totals);
+            let totals = along.totals(&self.rows, &planner.measure);
+            if Counts::new(along.cells, &self.rows).used >= totals.len() + 2 {
+                self.leave_out(along.cells, &totals);
             }
         }
         self.name_constants();
-        let counts = Counts::new(along.column, &self.rows);
+        let counts = Counts::new(along.cells, &self.rows);
         let axis = match self.steps_max(&counts) {
             _ if !self.is_line => None,
             None => Some(self.take_exact_axis(&counts)?),
-            steps_max => Some(Axis::new(along.column, &counts, steps_max)?),
+            steps_max => Some(planner.axis(along, &counts, steps_max)?),
         };
         let is_addable = |by: &Dimension<'t>| {
             by.is_addable
                 && !by.is_contents
                 && !by.is_time
-                && by.totals(&self.rows, &planner.amounts).is_empty()
+                && by.totals(&self.rows, &planner.measure).is_empty()
         };
         let joins_others = planner.how == How::Count
             || (planner.how == How::Sum && self.by.is_some_and(is_addable));
         Some(Plan {
-            along: along.column,
+            along: along.cells,
             axis,
             is_time: along.is_time,
-            by: self.by.map(|by| by.column),
+            by: self.by.map(|by| by.cells),
             joins_others,
             mixed_periods: self.mixed_periods(),
             rows: self.rows,
@@ -114,53 +117,67 @@ impl<'t, 'p> Selection<'t, 'p> {
     fn take_exact_axis(&mut self, counts: &Counts) -> Option<Axis<'t>> {
         // Rows are only ever removed, so equally many values are the same values.
         let known = self.exact_axis.take().filter(|(_, used)| *used == counts.used);
-        known.map(|(axis, _)| axis).or_else(|| Axis::new(self.along.column, counts, None))
+        known.map(|(axis, _)| axis).or_else(|| self.planner.axis(self.along, counts, None))
     }
 
     /// Returns the dimensions that are neither the axis nor the lines.
     fn others(&self) -> Vec<&'p Dimension<'t>> {
-        let shown = [Some(self.along.index), self.by.map(|by| by.index)];
-        self.planner.dimensions.iter().filter(|one| !shown.contains(&Some(one.index))).collect()
+        let shown = [Some(self.along.cells.index), self.by.map(|by| by.cells.index)];
+        self.planner
+            .dimensions
+            .iter()
+            .filter(|one| !shown.contains(&Some(one.cells.index)))
+            .collect()
+    }
+
+    fn groups(&self, columns: [Option<Cells<'t>>; 2]) -> Groups<'t> {
+        Groups::new(&self.rows, columns, self.planner.measure.groups_max)
+    }
+
+    fn has_value(&self, cells: Cells<'_>, code: u32) -> bool {
+        let mut is_found = false;
+        cells.each_code(&self.rows, |other| is_found |= other == code);
+        is_found
     }
 
     /// Groups the rows by the mark that they belong to.
-    fn marks(&self) -> Groups {
-        Groups::new(&self.rows, [Some(self.along.column), self.by.map(|by| by.column)])
+    fn marks(&self) -> Groups<'t> {
+        self.groups([Some(self.along.cells), self.by.map(|by| by.cells)])
     }
 
     /// Groups the rows by bar or by whole line, because a line may join several periods in a step.
-    fn bars_or_lines(&self) -> Groups {
+    fn bars_or_lines(&self) -> Groups<'t> {
         let column = if self.is_line { self.by } else { Some(self.along) };
-        Groups::new(&self.rows, [column.map(|one| one.column), None])
+        self.groups([column.map(|one| one.cells), None])
     }
 
     fn fix(&mut self, dimension: &Dimension<'t>) -> Option<()> {
-        let amounts = &self.planner.amounts;
-        if dimension.main_total(&self.rows, amounts).is_none() {
+        let measure = &self.planner.measure;
+        if dimension.main_total(&self.rows, measure).is_none() {
             self.quarters_needed = self.quarters_needed.max(2 + usize::from(dimension.is_time));
         }
-        self.fix_at(dimension.column, dimension.preferred(&self.rows, amounts)?)
+        self.fix_at(dimension.cells, dimension.preferred(&self.rows, measure)?)
     }
 
-    fn fix_at(&mut self, column: &'t Column, code: u32) -> Option<()> {
-        self.rows.retain(|row| column.code(*row as usize) == code);
-        self.only.push((column, code));
+    fn fix_at(&mut self, cells: Cells<'t>, code: u32) -> Option<()> {
+        cells.keep_where(&mut self.rows, |other| other == code);
+        self.only.push((cells, code));
         (self.only.len() <= CHART_FIXED_MAX).then_some(())
     }
 
     /// Fixes each wanted dimension in which the rows of some group differ.
     fn fix_all(
         &mut self,
-        group: fn(&Self) -> Groups,
-        is_wanted: impl Fn(&Dimension<'t>, &[u32]) -> bool,
+        group: fn(&Self) -> Groups<'t>,
+        is_wanted: impl Fn(&Dimension<'t>, &Bits) -> bool,
     ) -> Option<()> {
         let mut others = self.others();
         // The latest month is sought within the latest year.
-        others.sort_by_key(|one| one.is_time && !has_dates_or_years(one.column));
+        others.sort_by_key(|one| one.is_time && !has_dates_or_years(one.cells));
         let mut groups = None;
         for dimension in others {
             if is_wanted(dimension, &self.rows)
-                && groups.get_or_insert_with(|| group(self)).differ_in(dimension.column)
+                && groups.get_or_insert_with(|| group(self)).differ_in(dimension.cells)
             {
                 self.fix(dimension)?;
                 groups = None;
@@ -172,16 +189,16 @@ impl<'t, 'p> Selection<'t, 'p> {
     /// Fixes the columns that state what is measured, so that one chart has one unit.
     fn fix_contents(&mut self) -> Option<()> {
         let shows_contents = self.along.is_contents || self.by.is_some_and(|by| by.is_contents);
-        let all = |this: &Self| Groups::new(&this.rows, [None, None]);
+        let all = |this: &Self| this.groups([None, None]);
         self.fix_all(if shows_contents { Self::bars_or_lines } else { all }, |one, _| {
             one.is_contents
         })
     }
 
     /// Removes the rows with some values, which are in ascending order.
-    fn leave_out(&mut self, column: &'t Column, totals: &[u32]) {
-        self.rows.retain(|row| totals.binary_search(&column.code(*row as usize)).is_err());
-        self.totals.extend(totals.iter().map(|code| column.values.text(*code)));
+    fn leave_out(&mut self, cells: Cells<'t>, totals: &[u32]) {
+        cells.remove_rows(&mut self.rows, totals);
+        self.totals.extend(totals.iter().map(|code| (cells, *code)));
     }
 
     const fn chooses_lines(&self) -> bool {
@@ -190,22 +207,24 @@ impl<'t, 'p> Selection<'t, 'p> {
 
     /// Narrows the rows until each mark is one cell; `None` if no columns tell them apart.
     fn single_out_cells(&mut self) -> Option<()> {
-        let amounts = &self.planner.amounts;
-        self.fix_all(Self::marks, |one, rows| one.main_total(rows, amounts).is_some())?;
+        let measure = &self.planner.measure;
+        self.fix_all(Self::marks, |one, rows| one.main_total(rows, measure).is_some())?;
         self.fix_contents()?;
         self.fix_all(Self::marks, |one, _| one.is_time)?;
         loop {
             let marks = self.marks();
-            let count = marks.count();
+            let count = marks.count()?;
             if count == marks.rows() {
                 self.separate_subjects();
                 return Some(());
             }
             let others = self.others().into_iter().filter(|one| one.role != ColumnRole::Identifier);
-            let (split, best) = others
-                .map(|one| (marks.count_with(one.column), one))
+            let splits = others.map(|one| Some((marks.count_with(one.cells)?, one)));
+            let (split, best) = splits
+                .collect::<Option<Vec<_>>>()?
+                .into_iter()
                 .filter(|(split, _)| *split > count)
-                .max_by_key(|(split, one)| (*split, one.is_text(), Reverse(one.index)))?;
+                .max_by_key(|(split, one)| (*split, one.is_text(), Reverse(one.cells.index)))?;
             if split == marks.rows() && self.chooses_lines() && !best.column.meaning().never_added {
                 self.by = Some(best);
             } else {
@@ -220,15 +239,15 @@ impl<'t, 'p> Selection<'t, 'p> {
         if !self.chooses_lines() {
             return;
         }
-        let counts = Counts::new(self.along.column, &self.rows);
+        let counts = Counts::new(self.along.cells, &self.rows);
         self.exact_axis = self.take_exact_axis(&counts).map(|axis| (axis, counts.used));
         if self.exact_axis.as_ref().is_some_and(|(axis, used)| axis.is_irregular(*used)) {
             self.by = self.others().into_iter().find(|one| {
-                let is_key = one.index < self.planner.measure_index;
+                let is_key = one.cells.index < self.planner.measure_index;
                 is_key
                     && one.is_text()
                     && !one.is_time
-                    && Counts::new(one.column, &self.rows).used > 1
+                    && Counts::new(one.cells, &self.rows).used > 1
             });
         }
     }
@@ -238,15 +257,15 @@ impl<'t, 'p> Selection<'t, 'p> {
         let planner = self.planner;
         self.fix_contents()?;
         for dimension in self.others() {
-            let totals = dimension.totals(&self.rows, &planner.amounts);
+            let totals = dimension.totals(&self.rows, &planner.measure);
             let groups = || if dimension.is_time { self.marks() } else { self.bars_or_lines() };
-            if totals.is_empty() || !groups().differ_in(dimension.column) {
+            if totals.is_empty() || !groups().differ_in(dimension.cells) {
                 continue;
             }
-            let main = dimension.main_total(&self.rows, &planner.amounts);
+            let main = dimension.main_total(&self.rows, &planner.measure);
             match main.filter(|main| planner.how == How::Sum && totals.contains(main)) {
-                Some(total) => self.fix_at(dimension.column, total)?,
-                None => self.leave_out(dimension.column, &totals),
+                Some(total) => self.fix_at(dimension.cells, total)?,
+                None => self.leave_out(dimension.cells, &totals),
             }
         }
         self.choose_lines();
@@ -260,7 +279,7 @@ impl<'t, 'p> Selection<'t, 'p> {
         self.fix_all(Self::marks, |one, rows| {
             one.is_time
                 && (one.column.meaning().never_added
-                    || keeps_periods_apart(planner, &Counts::new(one.column, rows)))
+                    || keeps_periods_apart(planner, &Counts::new(one.cells, rows)))
         })
     }
 
@@ -270,10 +289,10 @@ impl<'t, 'p> Selection<'t, 'p> {
             return;
         }
         let categories = self.others().into_iter().filter(|one| one.role == ColumnRole::Category);
-        let mut counted = categories.map(|one| (one, Counts::new(one.column, &self.rows)));
+        let mut counted = categories.map(|one| (one, Counts::new(one.cells, &self.rows)));
         let Some((first, counts)) = counted.find(|(_, counts)| counts.used > 1) else { return };
         let is_plain = first.is_text() && !first.column.meaning().never_added;
-        if is_plain && counts.used <= CHART_LINES_MAX && counts.rows() == self.rows.len() {
+        if is_plain && counts.used <= CHART_LINES_MAX && counts.rows() == self.rows.count() {
             self.by = Some(first);
         }
     }
@@ -289,13 +308,13 @@ impl<'t, 'p> Selection<'t, 'p> {
     }
 
     /// Returns the first time column in which the rows differ, unless the chart shows the time.
-    fn mixed_periods(&self) -> Option<&'t Column> {
+    fn mixed_periods(&self) -> Option<Cells<'t>> {
         if self.along.is_time || self.by.is_some_and(|by| by.is_time) {
             return None;
         }
-        let times = self.others().into_iter().filter(|one| one.is_time).map(|one| one.column);
-        let mixed = times.filter(|column| Counts::new(column, &self.rows).used > 1);
-        mixed.min_by_key(|column| !has_dates_or_years(column))
+        let times = self.others().into_iter().filter(|one| one.is_time).map(|one| one.cells);
+        let mixed = times.filter(|cells| Counts::new(*cells, &self.rows).used > 1);
+        mixed.min_by_key(|cells| !has_dates_or_years(*cells))
     }
 
     /// Records the period, the contents and the only line if all rows agree on them, because the
@@ -303,18 +322,16 @@ impl<'t, 'p> Selection<'t, 'p> {
     fn name_constants(&mut self) {
         let mut has_period = self.along.is_time;
         for dimension in &self.planner.dimensions {
-            let column = dimension.column;
-            let is_fixed = self.only.iter().any(|(fixed, _)| fixed.key == column.key);
-            let is_only_line = self.by.is_some_and(|by| by.index == dimension.index);
+            let is_fixed = self.only.iter().any(|(fixed, _)| fixed.index == dimension.cells.index);
+            let is_only_line = self.by.is_some_and(|by| by.cells.index == dimension.cells.index);
             let is_period = dimension.is_time && !has_period;
             has_period |= is_period && is_fixed;
             if is_fixed || !(dimension.is_contents || is_only_line || is_period) {
                 continue;
             }
-            let mut codes = self.rows.iter().map(|row| column.code(*row as usize));
-            let Some(code) = codes.next().filter(|code| column.has_label(*code)) else { continue };
-            if codes.all(|other| other == code) {
-                self.only.push((column, code));
+            let counts = Counts::new(dimension.cells, &self.rows);
+            if let Some(code) = counts.codes().next().filter(|_| counts.most == self.rows.count()) {
+                self.only.push((dimension.cells, code));
                 has_period |= is_period;
                 self.by = self.by.filter(|_| !is_only_line);
             }
@@ -333,8 +350,6 @@ fn keeps_periods_apart(planner: &Planner<'_, '_>, periods: &Counts) -> bool {
         }
 }
 
-fn has_dates_or_years(column: &Column) -> bool {
-    column.kind() == Kind::Date
-        || column.has_years()
-        || crate::model::role::leading_year(column.values.text(0)).is_some()
+fn has_dates_or_years(cells: Cells<'_>) -> bool {
+    cells.column.kind() == Kind::Date || are_years(&cells) || leading_year(&cells.text(0)).is_some()
 }

@@ -9,6 +9,7 @@ use super::{Table, one_line};
 use crate::limits::{CELL_BYTES_MAX, WARNED_COLUMNS_MAX};
 use crate::model::column::Column;
 use crate::model::infer::Doubt;
+use crate::model::role::Contents as _;
 use crate::schema::Status;
 use crate::text::kind::Kind;
 use crate::text::sentence::{Sentence, excerpt, is_blank, say};
@@ -128,7 +129,7 @@ impl Column {
         const DAYS: core::ops::Range<f64> = 10_959.0..73_051.0;
         /// The day number of 1970-01-01.
         const EPOCH: i64 = 25_569;
-        let (least, greatest) = self.extent().filter(|_| self.kind == Kind::Number)?;
+        let (least, greatest) = self.range().filter(|_| self.kind == Kind::Number)?;
         if !(DAYS.contains(&least) && DAYS.contains(&greatest) && self.is_named_date()) {
             return None;
         }

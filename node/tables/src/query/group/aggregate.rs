@@ -24,6 +24,7 @@ use crate::text::sentence::{Refusal, excerpt, say};
 const MEAN_DECIMALS: u8 = 6;
 
 /// The state of one aggregate while rows are added.
+#[derive(Clone)]
 pub(super) struct Accumulator<'s> {
     pub(super) aggregate: Aggregate,
     /// `None` if rows are counted.
@@ -36,6 +37,7 @@ pub(super) struct Accumulator<'s> {
 }
 
 /// The value of each group so far.
+#[derive(Clone)]
 enum State {
     Count,
     Exact(Vec<i128>),
@@ -150,13 +152,19 @@ impl<'s> Accumulator<'s> {
         self.counts.iter().map(|count| *count as usize).sum()
     }
 
-    /// Returns the size of each group's sum, in no particular unit.
-    #[expect(clippy::cast_precision_loss, reason = "the sizes are only compared")]
-    pub(super) fn magnitudes(&self) -> Vec<f64> {
-        match &self.state {
-            State::Exact(sums) => sums.iter().map(|sum| sum.unsigned_abs() as f64).collect(),
-            State::Approximate(sums) => sums.iter().map(|sum| sum.value().abs()).collect(),
-            State::Count | State::Extreme(_) => Vec::new(),
+    /// Returns how many cells of each group were included.
+    pub(super) fn counts(&self) -> &[u32] {
+        &self.counts
+    }
+
+    /// Returns the sum of each group, rounded once to a floating-point number.
+    pub(super) fn sums(&self) -> Vec<f64> {
+        match (&self.state, self.input) {
+            (State::Exact(sums), Some(Input { field, .. })) => {
+                sums.iter().map(|sum| field.value_type().to_float(*sum)).collect()
+            }
+            (State::Approximate(sums), _) => sums.iter().map(|sum| sum.value()).collect(),
+            _ => Vec::new(),
         }
     }
 
@@ -204,7 +212,7 @@ impl<'s> Accumulator<'s> {
         (column.key, column.heading.name) = (self.aggregate.key(), self.aggregate.key());
         (column.title, column.heading.description, column.header) = (None, None, None);
         let role = if is_measure { Role::Measure } else { Role::Other };
-        let mut field = Field::of_result(&column, value_type, role);
+        let mut field = Field::in_memory(&column, value_type, role);
         (field.aggregate, field.cells_left_out) = (Some(self.aggregate), rows - included);
         Ok((column, field))
     }

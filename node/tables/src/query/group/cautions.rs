@@ -7,6 +7,7 @@ use core::ops::Range;
 
 use super::aggregate::Accumulator;
 use super::key::Level;
+use super::numbering::Spread;
 use super::{Input, Merging};
 use crate::limits::CHART_FIXED_MAX;
 use crate::model::aggregate::Function;
@@ -25,16 +26,8 @@ pub(super) struct Checks<'s> {
     table: &'s Table,
     /// In a combined table, the row after the last of each file.
     part_ends: &'s [u32],
-    spreads: Vec<Spread<'s>>,
+    spreads: Vec<(Input<'s>, Spread<'s>)>,
     with_totals: Vec<Input<'s>>,
-}
-
-/// Finds out whether some group has several values of a column.
-struct Spread<'s> {
-    input: Input<'s>,
-    /// The first code in each group.
-    firsts: Vec<Option<u32>>,
-    is_mixed: bool,
 }
 
 const fn adds(accumulator: &Accumulator<'_>) -> bool {
@@ -63,10 +56,8 @@ fn summing<'s>(table: &Table, accumulator: &Accumulator<'s>) -> Option<(Input<'s
 /// Returns whether rows with different values in a column may overlap or measure different things.
 fn is_kept_apart(table: &Table, input: Input<'_>) -> bool {
     let (column, meaning) = (&input.field.column, input.field.column.meaning());
-    meaning.never_added
+    column.may_overlap(table.status)
         || !meaning.units.is_empty()
-        // A statistics file that names a total does not promise that the other values are disjoint.
-        || (table.status == Status::Declared && !meaning.totals.is_empty())
         || (table.status == Status::Inferred
             && (column.is_named_contents() || column.is_named_currency()))
 }
@@ -94,7 +85,7 @@ impl<'s> Checks<'s> {
                 && !levels.iter().any(is_key)
         };
         let spreads = inputs.iter().filter(is_watched).take(CHART_FIXED_MAX);
-        let spreads = spreads.map(|it| Spread { input: *it, firsts: Vec::new(), is_mixed: false });
+        let spreads = spreads.map(|it| (*it, Spread::new(it.cells)));
         let has_totals = |input: &&Input<'_>| {
             !input.field.facts.stated_totals.is_empty()
                 || !input.field.facts.likely_totals.is_empty()
@@ -110,11 +101,8 @@ impl<'s> Checks<'s> {
         ids: &[u32],
         groups: usize,
     ) {
-        let mut codes = Vec::new();
-        for spread in self.spreads.iter_mut().filter(|spread| !spread.is_mixed) {
-            spread.input.cells.codes_in(block.clone(), positions, &mut codes);
-            spread.firsts.resize(groups, None);
-            spread.is_mixed = differ(&mut spread.firsts, ids.iter().copied().zip(codes.drain(..)));
+        for (_, spread) in &mut self.spreads {
+            spread.add(block.clone(), positions, ids, groups);
         }
     }
 
@@ -124,13 +112,11 @@ impl<'s> Checks<'s> {
         merging: &Merging,
         rows: &Bits,
     ) -> Vec<Warning> {
-        let is_mixed = |spread: &&Spread<'_>| {
-            let merged = merging.targets.iter().zip(&spread.firsts);
-            let merged = merged.filter_map(|(target, first)| Some((*target, (*first)?)));
-            spread.is_mixed || differ(&mut vec![None; merging.groups], merged)
-        };
-        let mixed: Vec<Input<'_>> =
-            self.spreads.iter().filter(is_mixed).map(|it| it.input).collect();
+        let mixed = self
+            .spreads
+            .iter()
+            .filter(|(_, it)| it.is_mixed_after(&merging.targets, merging.groups));
+        let mixed: Vec<Input<'_>> = mixed.map(|(input, _)| *input).collect();
         let mut warnings = Vec::new();
         if !self.table.is_whole() {
             warnings.push(Warning::new("partial-table", partial()));
@@ -211,13 +197,8 @@ impl<'s> Checks<'s> {
     /// Describes a total in this column, if the rows have one and another value too.
     fn named_total(&self, input: Input<'s>, measure: Input<'s>, rows: &Bits) -> Option<Sentence> {
         let (facts, key) = (&input.field.facts, input.field.key());
-        let (mut seen, mut codes) = (Bits::none(input.field.distinct()), Vec::new());
-        rows.each_block(BLOCK, |block, positions| {
-            input.cells.codes_in(block, positions, &mut codes);
-            for code in &codes {
-                seen.insert(*code);
-            }
-        });
+        let mut seen = Bits::none(input.field.distinct());
+        input.cells.each_code(rows, |code| seen.insert(code));
         if seen.count() < 2 {
             return None;
         }
@@ -255,19 +236,12 @@ impl<'s> Checks<'s> {
             }
             sums.add(block, positions, &codes, 2 * (self.part_ends.len() + 1));
         });
-        let magnitudes = sums.magnitudes();
+        let magnitudes: Vec<f64> = sums.sums().into_iter().map(f64::abs).collect();
         let (files, _) = magnitudes.as_chunks::<2>();
         let all = |index: usize| files.iter().filter_map(|file| file.get(index)).sum::<f64>();
         all(1) >= all(0) * share
             || files.iter().any(|[others, totals]| *others > 0.0 && *totals >= others * share)
     }
-}
-
-/// Records the first code of each group, and returns whether a group has another code too.
-fn differ(firsts: &mut [Option<u32>], mut cells: impl Iterator<Item = (u32, u32)>) -> bool {
-    cells.any(|(id, code)| {
-        firsts.get_mut(id as usize).is_some_and(|it| *it.get_or_insert(code) != code)
-    })
 }
 
 fn partial() -> Sentence {

@@ -1,14 +1,14 @@
-//! Numbers the groups of rows, and builds the columns that name them.
+//! The grouping columns of a request, and the columns of the result that name its groups.
 //!
 //! Invariant: two cells are in one group if a filter for one of them selects the other: numbers
 //! and dates by value, and text apart from surrounding spaces. Missing values are one group.
 
-use core::ops::Range;
 use std::borrow::Cow;
 use std::collections::HashMap;
 
 use foldhash::fast::RandomState;
 
+use super::numbering::{Classes, DIRECT_MAX, Key, Numbering};
 use super::{Input, Merging, fewer_groups, too_many_groups};
 use crate::limits::{GROUP_TEXT_BYTES_MAX, GROUPS_MAX};
 use crate::model::column::{Column, Heading, Values};
@@ -24,9 +24,6 @@ use crate::text::date::{self, DAY};
 use crate::text::kind::Kind;
 use crate::text::sentence::{Refusal, excerpt, say, trim};
 
-/// The most entries of a table that is indexed directly, which then takes 2 MB.
-const DIRECT_MAX: usize = 512 * 1024;
-
 /// One grouping column, which splits the groups of the columns before it.
 pub(super) struct Level<'s> {
     pub(super) input: Input<'s>,
@@ -35,24 +32,10 @@ pub(super) struct Level<'s> {
     runs: Vec<u32>,
     /// The run of each code, unless there are too many codes.
     run_of: Vec<u32>,
-    /// The number of codes, or of runs.
-    width: usize,
-    /// The most groups that it can have.
-    bound: usize,
-    /// Each group's number plus one, by its parent and its code. Empty if `hashed` is used.
-    direct: Vec<u32>,
-    hashed: HashMap<(u32, u32), u32, RandomState>,
-    /// The parent and the code, or run, of each group.
-    groups: Vec<(u32, u32)>,
-    codes: Vec<u32>,
 }
 
 impl<'s> Level<'s> {
-    pub(super) fn new(
-        input: Input<'s>,
-        period: Option<Period>,
-        before: &[Self],
-    ) -> Result<Self, Unanswerable> {
+    pub(super) fn new(input: Input<'s>, period: Option<Period>) -> Result<Self, Unanswerable> {
         let runs = period.map(|period| runs(input, period)).transpose()?.unwrap_or_default();
         let values = input.cells.len();
         let mut run_of = Vec::new();
@@ -61,43 +44,16 @@ impl<'s> Level<'s> {
                 run_of.resize(*end as usize, run);
             }
         }
-        let width = if period.is_some() { runs.len() } else { values as usize };
-        let bound = before.last().map_or(1, |level| level.bound).saturating_mul(width);
-        // Later levels get less room, since there can be many.
-        let room = if before.len() < 2 { DIRECT_MAX } else { DIRECT_MAX / 16 };
-        let direct = vec![0; if bound <= room { bound } else { 0 }];
-        let (hashed, groups, codes) = Default::default();
-        Ok(Self { input, period, runs, run_of, width, bound, direct, hashed, groups, codes })
+        Ok(Self { input, period, runs, run_of })
     }
 
-    /// Replaces the group of each row with its subgroup. Returns the number of subgroups so far.
-    pub(super) fn refine(
-        &mut self,
-        block: Range<usize>,
-        positions: &[u32],
-        ids: &mut [u32],
-    ) -> usize {
-        self.input.cells.codes_in(block, positions, &mut self.codes);
-        if self.period.is_some() {
-            for code in &mut self.codes {
-                *code = self.run_of.get(*code as usize).copied().unwrap_or_else(|| {
-                    let after = self.runs.partition_point(|first| first <= code);
-                    u32::try_from(after.saturating_sub(1)).unwrap_or_default()
-                });
-            }
-        }
-        for (id, code) in ids.iter_mut().zip(&self.codes) {
-            let slot = match self.direct.get_mut(*id as usize * self.width + *code as usize) {
-                Some(slot) => slot,
-                None => self.hashed.entry((*id, *code)).or_default(),
-            };
-            if *slot == 0 {
-                self.groups.push((*id, *code));
-                *slot = u32::try_from(self.groups.len()).unwrap_or(u32::MAX);
-            }
-            *id = *slot - 1;
-        }
-        self.groups.len()
+    pub(super) fn key(&self) -> Key<'_> {
+        let classes = match self.period {
+            None => return Key::new(self.input.cells),
+            Some(_) if self.run_of.is_empty() => Classes::Runs(&self.runs),
+            Some(_) => Classes::Listed(&self.run_of),
+        };
+        Key { cells: self.input.cells, classes, width: self.runs.len() }
     }
 
     /// Builds its column of the result, with one row for each of these codes or runs.
@@ -251,22 +207,15 @@ fn runs(input: Input<'_>, period: Period) -> Result<Vec<u32>, Unanswerable> {
     if runs.len() > 4 * GROUPS_MAX { Err(too_many_groups(GROUPS_MAX)) } else { Ok(runs) }
 }
 
-/// Builds the columns that name the groups, and finds the row of the result for each of the `count`
-/// groups of the last level.
+/// Builds the columns that name the groups, and finds the row of the result for each group.
 pub(super) fn columns(
-    mut levels: Vec<Level<'_>>,
-    count: usize,
+    levels: &[Level<'_>],
+    numbering: Numbering,
     room: &mut u64,
 ) -> Result<(Vec<(Column, Field)>, Merging), Unanswerable> {
-    let mut columns = Vec::new();
-    let mut ids: Vec<u32> = (0..).take(count).collect();
-    while let Some(level) = levels.pop() {
-        let step = |id: &mut u32| {
-            let code;
-            (*id, code) = level.groups.get(*id as usize).copied().unwrap_or_default();
-            code
-        };
-        let column = level.column(ids.iter_mut().map(step).collect(), room)?;
+    let (mut columns, count) = (Vec::new(), numbering.count);
+    for (level, classes) in levels.iter().zip(numbering.into_classes()) {
+        let column = level.column(classes, room)?;
         let source = level.input.field;
         let (value_type, role) = match level.period {
             Some(_) => (column.typed_values().0, Role::Time),
@@ -274,7 +223,6 @@ pub(super) fn columns(
         };
         columns.push((column, value_type, role));
     }
-    columns.reverse();
     let key = |group: usize| columns.iter().map(move |(column, ..)| column.code(group));
     let mut order: Vec<usize> = (0..count).collect();
     order.sort_unstable_by(|one, other| key(*one).cmp(key(*other)));
@@ -291,7 +239,7 @@ pub(super) fn columns(
         if role != Role::Time {
             column.heading.meaning.role = Some(ColumnRole::Category);
         }
-        let field = Field::of_result(&column, value_type, role);
+        let field = Field::in_memory(&column, value_type, role);
         (column, field)
     });
     Ok((columns.collect(), Merging { targets, groups: firsts.len() }))

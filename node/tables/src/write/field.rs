@@ -1,4 +1,4 @@
-//! Keeps text from running as a formula when a spreadsheet opens a CSV file.
+//! Quotes the fields of a CSV file, and keeps them from running as formulas in a spreadsheet.
 //!
 //! Invariant: the only change to a cell's value is an apostrophe in front of it, and a negative
 //! number never gets one.
@@ -17,6 +17,20 @@ const FORMULA_STARTS: [char; 12] = [
 /// The delimiters at which a spreadsheet may split a line, whichever one the file uses.
 const DELIMITERS: [char; 3] = [',', ';', '\t'];
 
+/// Returns `text` as a CSV field, quoted if RFC 4180 requires it.
+#[doc(hidden)]
+pub fn csv_field(text: &str, delimiter: char) -> Cow<'_, str> {
+    if needs_quotes(text, delimiter) { quoted("", text) } else { text.into() }
+}
+
+fn needs_quotes(text: &str, delimiter: char) -> bool {
+    text.bytes().any(|byte| matches!(byte, b'"' | b'\n' | b'\r')) || text.contains(delimiter)
+}
+
+fn quoted(prefix: &str, text: &str) -> Cow<'static, str> {
+    format!("\"{prefix}{}\"", text.replace('"', "\"\"")).into()
+}
+
 /// Returns `text` as a CSV field that a spreadsheet does not run as a formula, quoted if needed.
 ///
 /// Text that looks like a formula gets an apostrophe in front. Negative numbers, with either
@@ -24,8 +38,8 @@ const DELIMITERS: [char; 3] = [',', ';', '\t'];
 pub fn spreadsheet_field(text: &str, delimiter: char) -> Cow<'_, str> {
     let prefix = if is_formula(text) { "'" } else { "" };
     let hides_formula = || text.split(DELIMITERS).skip(1).any(is_formula);
-    if text.contains(['"', '\r', '\n', delimiter]) || hides_formula() {
-        format!("\"{prefix}{}\"", text.replace('"', "\"\"")).into()
+    if needs_quotes(text, delimiter) || hides_formula() {
+        quoted(prefix, text)
     } else if prefix.is_empty() {
         text.into()
     } else {

@@ -1,0 +1,113 @@
+//! Grouped requests for charts: the count, the exact sum and the median of one column.
+//!
+//! They are computed like any grouped [`Request`](crate::Request). Their keys may also be classes
+//! that a URL cannot state, such as the steps of an axis, and their results are numbers, not text.
+
+use super::Input;
+use super::aggregate::Accumulator;
+use super::numbering::{Key, Numbering};
+use crate::model::aggregate::Function;
+use crate::store::bits::Bits;
+use crate::store::scan::Cells;
+
+/// A column of numbers, prepared for several requests. Without a column, each row counts as one.
+pub(crate) struct Measure<'s> {
+    pub(crate) cells: Option<Cells<'s>>,
+    /// The most groups of a result.
+    pub(crate) groups_max: usize,
+    /// The state before any row is added.
+    empty: Accumulator<'s>,
+}
+
+/// The aggregates of one group.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Group {
+    /// Its class in each key.
+    pub(crate) classes: [u32; 2],
+    pub(crate) rows: u32,
+    /// How many of the rows have a number.
+    pub(crate) numbers: u32,
+    /// Whether a row has a text such as `..` or `<5` in place of its number.
+    pub(crate) is_withheld: bool,
+    pub(crate) sum: f64,
+    /// `None` unless it was requested.
+    pub(crate) median: Option<f64>,
+}
+
+impl<'s> Measure<'s> {
+    /// Returns `None` if the column is not read as numbers.
+    pub(crate) fn new(cells: Option<Cells<'s>>, groups_max: usize) -> Option<Self> {
+        let input = cells.and_then(|cells| Some(Input { field: cells.field()?, cells }));
+        Some(Self { cells, groups_max, empty: Accumulator::new(input, Function::Sum).ok()? })
+    }
+
+    /// Groups rows by up to two keys. Returns the groups in the order of their first rows, or
+    /// `None` if there are too many. Medians take four bytes for each row.
+    pub(crate) fn group(
+        &self,
+        rows: &Bits,
+        keys: &[Key<'_>],
+        wants_medians: bool,
+    ) -> Option<Vec<Group>> {
+        let (ranked, blanks) =
+            self.cells.map(|it| (it.column.ranked, it.blanks())).unwrap_or_default();
+        let has_texts = |cells: &Cells<'_>| cells.len() as usize > ranked as usize + blanks.len();
+        let examined = self.cells.filter(|cells| wants_medians || has_texts(cells));
+        let (mut sums, mut groups) = (self.empty.clone(), Vec::new());
+        let (mut codes, mut codes_by_group) = (Vec::new(), Vec::new());
+        let numbering =
+            Numbering::new(rows, keys, self.groups_max, |block, positions, ids, count| {
+                sums.add(block.clone(), positions, ids, count);
+                groups.resize(count, Group::default());
+                codes_by_group.resize(if wants_medians { count } else { 0 }, Vec::new());
+                for id in ids {
+                    groups.get_mut(*id as usize).into_iter().for_each(|group| group.rows += 1);
+                }
+                let Some(cells) = examined else { return };
+                cells.codes_in(block, positions, &mut codes);
+                for (id, code) in ids.iter().map(|id| *id as usize).zip(&codes) {
+                    if *code < ranked {
+                        codes_by_group.get_mut(id).into_iter().for_each(|codes| codes.push(*code));
+                    } else if let Some(group) = groups.get_mut(id) {
+                        group.is_withheld |= blanks.binary_search(code).is_err();
+                    }
+                }
+            })?;
+        for (key, classes) in numbering.into_classes().into_iter().enumerate() {
+            for (group, class) in groups.iter_mut().zip(classes) {
+                group.classes.get_mut(key).into_iter().for_each(|slot| *slot = class);
+            }
+        }
+        let mut totals = sums.sums().into_iter();
+        let mut by_code = Vec::new();
+        if let Some(cells) = self.cells.filter(|_| wants_medians) {
+            let number =
+                |text: &str| cells.column.parse(text, cells.column.writing).unwrap_or(f64::NAN);
+            cells.each(0..ranked, |_, text| by_code.push(number(text)));
+        }
+        let mut medians = codes_by_group.into_iter().map(|codes| median(codes, &by_code));
+        for (group, numbers) in groups.iter_mut().zip(sums.counts()) {
+            group.numbers = *numbers;
+            group.sum = totals.next().unwrap_or_else(|| f64::from(*numbers));
+            group.median = medians.next().flatten();
+        }
+        Some(groups)
+    }
+
+    /// Returns the sum for each value of a column, or `None` if the rows have too many values.
+    pub(crate) fn sums(&self, cells: Cells<'_>, rows: &Bits) -> Option<Vec<f64>> {
+        let groups = self.group(rows, &[Key::new(cells)], false)?;
+        let mut sums = vec![0.0; cells.len() as usize];
+        for Group { classes: [code, _], sum, .. } in groups {
+            *sums.get_mut(code as usize)? = sum;
+        }
+        Some(sums)
+    }
+}
+
+/// Returns the median of ranked cells. `numbers` has the number of each code, in ascending order.
+fn median(mut codes: Vec<u32>, numbers: &[f64]) -> Option<f64> {
+    let middles = [codes.len().checked_sub(1)? / 2, codes.len() / 2];
+    let [lower, upper] = middles.map(|at| numbers.get(*codes.select_nth_unstable(at).1 as usize));
+    Some(lower?.midpoint(*upper?))
+}
