@@ -14,7 +14,7 @@ use dela_core::identity::tokens::{OPERATOR, TokenHolder, Tokens};
 use dela_os::clock::now;
 use dela_protocol::api::{Deed, Role};
 
-use crate::error::{ApiError, HINT_TOKEN, Kind};
+use crate::error::{ApiError, ApiResult, HINT_TOKEN, Kind};
 use crate::session::Credential;
 
 mod audit_actions;
@@ -143,7 +143,7 @@ impl Access {
     }
 
     /// Authenticates a request by its bearer token.
-    pub fn who(&self, headers: &HeaderMap) -> Result<TokenHolder, ApiError> {
+    pub fn who(&self, headers: &HeaderMap) -> ApiResult<TokenHolder> {
         let sent = headers.get(AUTHORIZATION).and_then(|value| value.to_str().ok());
         let Some(sent) = sent else {
             return Err(ApiError::new(Kind::Unauthorized, "no token was sent", HINT_TOKEN)
@@ -168,7 +168,7 @@ impl Access {
     }
 
     /// Authenticates a request, and checks that its token has at least this role.
-    pub(crate) fn demand(&self, headers: &HeaderMap, role: Role) -> Result<TokenHolder, ApiError> {
+    pub(crate) fn demand(&self, headers: &HeaderMap, role: Role) -> ApiResult<TokenHolder> {
         let holder = self.who(headers)?;
         if holder.role >= role { Ok(holder) } else { Err(lacks(&holder, role)) }
     }

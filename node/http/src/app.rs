@@ -2,9 +2,12 @@
 
 mod services;
 
+use core::convert::Infallible;
 use core::ops::Deref;
 use std::sync::Arc;
 
+use axum::extract::FromRequestParts;
+use axum::http::request::Parts;
 use dela_catalogue::language::Language;
 use dela_core::combined::{CombinedSettings, Combiner};
 use dela_core::erased::Erased;
@@ -47,6 +50,15 @@ impl Deref for App {
 
     fn deref(&self) -> &AppState {
         &self.0
+    }
+}
+
+/// Lets a handler take the state as `app: App`.
+impl FromRequestParts<Self> for App {
+    type Rejection = Infallible;
+
+    async fn from_request_parts(_: &mut Parts, app: &Self) -> Result<Self, Infallible> {
+        Ok(app.clone())
     }
 }
 

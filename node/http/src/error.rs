@@ -190,6 +190,9 @@ const HINT_WITHDRAWN: &str = "this node knows of no replacement, so contact the 
 const HINT_HIDDEN: &str = "the operator has hidden it on this node only; contact the operator, or \
     try another node in the federation";
 
+/// The result of a handler, or of work on its behalf.
+pub type ApiResult<T> = Result<T, ApiError>;
+
 /// An error response: a problem with its headers.
 #[derive(Debug, Clone)]
 pub struct ApiError {
@@ -414,8 +417,8 @@ impl From<PublishError> for ApiError {
                  (?allow_shrink=true)",
             ),
             PublishError::Faulty { findings, .. } => {
-                let hint = "nothing was changed; fix the errors in `findings` (POST /api/v1/check lists \
-                     them all), or repeat without `strict`";
+                let hint = "nothing was changed; fix the errors in `findings` (POST /api/v1/check \
+                            lists them all), or repeat without `strict`";
                 Self::new(Kind::Faulty, detail, hint).with_findings(findings)
             }
             PublishError::NotOne { .. } => Self::new(
@@ -429,8 +432,8 @@ impl From<PublishError> for ApiError {
                 "only the agency that published it can withdraw it, on its own node",
             ),
             PublishError::Sensitive { findings, language, .. } => {
-                let hint = "nothing was shared; review `findings`, and repeat with --force (?anyway=true) \
-                     to share the file regardless";
+                let hint = "nothing was shared; review `findings`, and repeat with --force \
+                            (?anyway=true) to share the file regardless";
                 let findings = findings.iter().map(|one| sensitive(one, language)).collect();
                 Self::new(Kind::Faulty, detail, hint).with_findings(findings)
             }

@@ -12,7 +12,7 @@ use rust_xlsxwriter::{
 };
 
 use crate::app::App;
-use crate::error::ApiError;
+use crate::error::{ApiError, ApiResult};
 use crate::request::blocking_large;
 use crate::response::csv;
 
@@ -63,10 +63,10 @@ pub struct Download {
 }
 
 /// Responds with the inventory as an attachment.
-pub async fn download(app: &App, wanted: Download) -> Result<Response, ApiError> {
+pub async fn download(app: &App, wanted: Download) -> ApiResult<Response> {
     let Download { is_csv, is_template, language } = wanted;
     let publisher = app.publisher.clone();
-    let file = blocking_large(move || -> Result<Vec<u8>, ApiError> {
+    let file = blocking_large(move || -> ApiResult<Vec<u8>> {
         let rows = if is_template { Vec::new() } else { publisher.inventory_rows(language)? };
         if is_csv {
             return Ok(inventory::to_csv(&rows, language).into_bytes());

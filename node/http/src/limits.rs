@@ -16,7 +16,7 @@ use std::sync::{Arc, Weak};
 use parking_lot::Mutex;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-use crate::error::ApiError;
+use crate::error::{ApiError, ApiResult};
 
 /// A client, as the limits identify it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -215,9 +215,7 @@ impl RequestContext {
 
 /// Waits for a permit of the limit that `of` selects. Returns `None` outside a request, where no
 /// limit applies.
-pub(crate) async fn turn(
-    of: impl Fn(&Limits) -> &ConcurrencyLimit,
-) -> Result<Option<Permit>, ApiError> {
+pub(crate) async fn turn(of: impl Fn(&Limits) -> &ConcurrencyLimit) -> ApiResult<Option<Permit>> {
     let Some(context) = RequestContext::here() else { return Ok(None) };
     let waiting = of(&context.limits).wait(context.client);
     let permit = tokio::time::timeout(TURN_WITHIN, waiting).await;
@@ -225,7 +223,7 @@ pub(crate) async fn turn(
 }
 
 /// Waits until this client may start a large download.
-pub(crate) async fn wait_for_download() -> Result<Option<Permit>, ApiError> {
+pub(crate) async fn wait_for_download() -> ApiResult<Option<Permit>> {
     turn(|all| &all.downloads).await.map_err(|_| {
         let hint = "retry when one has finished, and run at most three at a time";
         ApiError::unavailable("too many large downloads are in progress", hint)

@@ -20,7 +20,7 @@ mod table;
 use std::sync::Arc;
 
 use axum::body::{Body, Bytes};
-use axum::extract::{Request, State};
+use axum::extract::Request;
 use axum::http::header::{ACCEPT, HOST};
 use axum::http::request::Parts;
 use axum::http::{HeaderValue, StatusCode};
@@ -30,7 +30,7 @@ use rmcp::transport::streamable_http_server::{StreamableHttpServerConfig, Stream
 
 use self::server::Server;
 use crate::app::App;
-use crate::error::{ApiError, Kind, SelfExplained};
+use crate::error::{ApiError, ApiResult, Kind, SelfExplained};
 use crate::middleware::auth::is_same_origin;
 use crate::public_url::PublicAddress;
 use crate::request::{self, media_type};
@@ -48,7 +48,7 @@ const HINT_PROTOCOL: &str =
     "use an MCP client with the Streamable HTTP transport, or POST one JSON-RPC message as JSON";
 
 /// Handles one MCP message.
-pub(crate) async fn post(State(app): State<App>, request: Request) -> Result<Response, ApiError> {
+pub(crate) async fn post(app: App, request: Request) -> ApiResult<Response> {
     let (mut parts, body) = request.into_parts();
     if !is_same_origin(&mut parts, &app).await {
         return Err(ApiError::new(
@@ -72,7 +72,7 @@ pub(crate) async fn post(State(app): State<App>, request: Request) -> Result<Res
     explain(response.map(Body::new)).await
 }
 
-async fn read_message(parts: &Parts, body: Body) -> Result<Bytes, ApiError> {
+async fn read_message(parts: &Parts, body: Body) -> ApiResult<Bytes> {
     // The body is read first, so that a refused client can reuse its connection.
     let message = request::body(&parts.headers, body, MESSAGE_BYTES_MAX).await;
     let message = message.map_err(|error| {
@@ -91,7 +91,7 @@ async fn read_message(parts: &Parts, body: Body) -> Result<Bytes, ApiError> {
 
 /// Keeps rmcp's JSON-RPC errors, which clients need in order to negotiate a revision, and converts
 /// its plain-text errors to problems.
-async fn explain(mut response: Response) -> Result<Response, ApiError> {
+async fn explain(mut response: Response) -> ApiResult<Response> {
     if media_type(response.headers()) == Some(JSON) {
         response.extensions_mut().insert(SelfExplained);
     } else if response.status() == StatusCode::BAD_REQUEST {

@@ -11,7 +11,7 @@ use dela_core::query::DatasetName;
 use dela_protocol::id::AgencyId;
 
 use crate::app::App;
-use crate::error::{ApiError, HINT_ANSWER_FORMATS, Kind};
+use crate::error::{ApiError, ApiResult, HINT_ANSWER_FORMATS, Kind};
 use crate::limits::RequestContext;
 use crate::request::{Parameters, blocking, blocking_large, shown};
 use crate::response::conditional::{Preconditions, Version};
@@ -20,10 +20,7 @@ use crate::response::conditional::{Preconditions, Version};
 ///
 /// Of types with equal quality, the first is chosen. A client that accepts any type gets
 /// `anything`.
-pub fn negotiate(
-    headers: &HeaderMap,
-    anything: Option<Format>,
-) -> Result<Option<Format>, ApiError> {
+pub fn negotiate(headers: &HeaderMap, anything: Option<Format>) -> ApiResult<Option<Format>> {
     negotiate_among(headers, anything, &Format::ALL)
 }
 
@@ -32,7 +29,7 @@ pub(crate) fn negotiate_among(
     headers: &HeaderMap,
     anything: Option<Format>,
     offered: &[Format],
-) -> Result<Option<Format>, ApiError> {
+) -> ApiResult<Option<Format>> {
     let Some(accept) = headers.get(ACCEPT) else { return Ok(anything) };
     let accept = accept.to_str().unwrap_or_default();
     let mut best: Option<(u16, Option<Format>)> = None;
@@ -91,7 +88,7 @@ fn thousandths(text: &str) -> u16 {
 }
 
 /// Finds a format by its name, media type or file extension.
-pub(crate) fn format_named(name: &str) -> Result<Format, ApiError> {
+pub(crate) fn format_named(name: &str) -> ApiResult<Format> {
     Format::from_name(name)
         .or_else(|| Format::from_media_type(name))
         .or_else(|| Format::from_file_name(&format!("x.{name}")))
@@ -112,7 +109,7 @@ pub fn media_type(format: Format) -> &'static str {
 }
 
 /// Parses the `profile` parameter, which selects the DCAT application profile.
-pub fn profile(parameters: &mut Parameters) -> Result<Profile, ApiError> {
+pub fn profile(parameters: &mut Parameters) -> ApiResult<Profile> {
     Ok(parameters.word("profile", &Profile::NAMES)?.unwrap_or_default())
 }
 
@@ -122,7 +119,7 @@ pub async fn catalogue(
     agency: AgencyId,
     asked: Preconditions,
     (format, profile): (Format, Profile),
-) -> Result<Response, ApiError> {
+) -> ApiResult<Response> {
     let context = RequestContext::here();
     blocking_large(move || {
         let version = version_in(&app, &agency, "catalogue", (format, profile))?;
@@ -141,13 +138,13 @@ pub(crate) fn version_in(
     agency: &AgencyId,
     kind: &str,
     (format, profile): (Format, Profile),
-) -> Result<Version, ApiError> {
+) -> ApiResult<Version> {
     Ok(version_of(app, agency, kind)?.with(format.name()).with(profile.name()))
 }
 
 /// Returns the version of a response that is derived from an agency's catalogue. `kind` names the
 /// response.
-pub(crate) fn version_of(app: &App, agency: &AgencyId, kind: &str) -> Result<Version, ApiError> {
+pub(crate) fn version_of(app: &App, agency: &AgencyId, kind: &str) -> ApiResult<Version> {
     let state = app.index.now()?;
     let catalogue = app.index.whole_catalogue(agency)?;
     let version = Version::of(kind).with(agency.as_bytes());
@@ -166,7 +163,7 @@ pub async fn dataset(
     name: DatasetName,
     format: Format,
     asked: Preconditions,
-) -> Result<Response, ApiError> {
+) -> ApiResult<Response> {
     let mut parameters = Parameters::read(&asked.query)?;
     let profile = profile(&mut parameters)?;
     // Links from the web UI carry the page's language, which is ignored here.
@@ -190,10 +187,7 @@ pub async fn dataset(
 
 /// Returns the requested format and profile, and rejects any other parameter. `format` takes
 /// precedence over `Accept`.
-pub fn chosen(
-    parameters: &mut Parameters,
-    headers: &HeaderMap,
-) -> Result<(Format, Profile), ApiError> {
+pub fn chosen(parameters: &mut Parameters, headers: &HeaderMap) -> ApiResult<(Format, Profile)> {
     let named = parameters.one("format")?;
     let profile = profile(parameters)?;
     core::mem::take(parameters).finish()?;

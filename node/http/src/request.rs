@@ -26,7 +26,9 @@ use futures::StreamExt as _;
 use serde::de::DeserializeOwned;
 
 pub use crate::error::shown;
-use crate::error::{ApiError, Cause, HINT_API, HINT_SPLIT, Kind, ParameterFault, Situation};
+use crate::error::{
+    ApiError, ApiResult, Cause, HINT_API, HINT_SPLIT, Kind, ParameterFault, Situation,
+};
 use crate::limits::{ConcurrencyLimit, JSON_BYTES_MAX, Limits, busy, turn};
 
 /// The maximum number of query parameters. Selecting every value of a facet takes about a hundred.
@@ -45,7 +47,7 @@ pub struct Parameters {
 impl<S: Sync> FromRequestParts<S> for Parameters {
     type Rejection = ApiError;
 
-    async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, ApiError> {
+    async fn from_request_parts(parts: &mut Parts, _: &S) -> ApiResult<Self> {
         Self::of(parts)
     }
 }
@@ -57,7 +59,7 @@ pub(crate) struct NoParameters;
 impl<S: Sync> FromRequestParts<S> for NoParameters {
     type Rejection = ApiError;
 
-    async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, ApiError> {
+    async fn from_request_parts(parts: &mut Parts, _: &S) -> ApiResult<Self> {
         Parameters::of(parts)?.finish().map(|()| Self)
     }
 }
@@ -69,20 +71,20 @@ pub(crate) struct JsonBody<T>(pub(crate) T);
 impl<S: Sync, T: DeserializeOwned> FromRequest<S> for JsonBody<T> {
     type Rejection = ApiError;
 
-    async fn from_request(request: Request, _: &S) -> Result<Self, ApiError> {
+    async fn from_request(request: Request, _: &S) -> ApiResult<Self> {
         let (parts, body) = request.into_parts();
         sent(Parameters::of(&parts)?, &parts.headers, body).await.map(Self)
     }
 }
 
 impl Parameters {
-    fn of(parts: &Parts) -> Result<Self, ApiError> {
+    fn of(parts: &Parts) -> ApiResult<Self> {
         let parameters = Self::read(parts.uri.query().unwrap_or_default())?;
         Ok(Self { accepted_language: accepted_language(&parts.headers), ..parameters })
     }
 
     /// Decodes a query string.
-    pub fn read(query: &str) -> Result<Self, ApiError> {
+    pub fn read(query: &str) -> ApiResult<Self> {
         let pairs = form_urlencoded::parse(query.as_bytes());
         let given: Vec<_> =
             pairs.take(PARAMETERS_MAX + 1).map(|(k, v)| (k.into_owned(), v.into_owned())).collect();
@@ -105,7 +107,7 @@ impl Parameters {
     }
 
     /// Returns the value of a parameter that may occur once. An empty value counts as absent.
-    pub fn one(&mut self, name: &'static str) -> Result<Option<String>, ApiError> {
+    pub fn one(&mut self, name: &'static str) -> ApiResult<Option<String>> {
         let mut values = self.many(name);
         if values.len() > 1 {
             let error = ApiError::bad_request(
@@ -118,7 +120,7 @@ impl Parameters {
     }
 
     /// Parses the value of a parameter. `expected` describes a valid value, for the error's hint.
-    pub fn parsed<T>(&mut self, name: &'static str, expected: &str) -> Result<Option<T>, ApiError>
+    pub fn parsed<T>(&mut self, name: &'static str, expected: &str) -> ApiResult<Option<T>>
     where
         T: FromStr<Err: Display>,
     {
@@ -137,13 +139,13 @@ impl Parameters {
         &mut self,
         name: &'static str,
         words: &[(&str, T)],
-    ) -> Result<Option<T>, ApiError> {
+    ) -> ApiResult<Option<T>> {
         let Some(text) = self.one(name)? else { return Ok(None) };
         word(name, &text, words).map(Some)
     }
 
     /// Returns the `limit` parameter, which must be between 1 and `most`.
-    pub fn limit(&mut self, default: usize, most: usize) -> Result<usize, ApiError> {
+    pub fn limit(&mut self, default: usize, most: usize) -> ApiResult<usize> {
         let expected = format!("a number from 1 to {most}");
         let cause = || parameter("limit", ParameterFault::OutOfRange(most));
         let limit = self.parsed("limit", &expected).map_err(|error| error.because(cause()))?;
@@ -159,7 +161,7 @@ impl Parameters {
     }
 
     /// Returns a Boolean parameter. It is false if it is absent, and true if it has no value.
-    pub(crate) fn flag(&mut self, name: &'static str) -> Result<bool, ApiError> {
+    pub(crate) fn flag(&mut self, name: &'static str) -> ApiResult<bool> {
         if self.given.iter().any(|(key, value)| key == name && value.is_empty()) {
             self.many(name);
             return Ok(true);
@@ -169,14 +171,14 @@ impl Parameters {
 
     /// Returns the language for messages: the `language` parameter, or else `Accept-Language`, or
     /// else English.
-    pub(crate) fn language(&mut self) -> Result<Language, ApiError> {
+    pub(crate) fn language(&mut self) -> ApiResult<Language> {
         let languages = [Language::Swedish, Language::English].map(|known| (known.tag(), known));
         let named = self.word("language", &languages)?;
         Ok(named.or(self.accepted_language).unwrap_or(Language::English))
     }
 
     /// Rejects any parameter that the handler has not taken.
-    pub fn finish(self) -> Result<(), ApiError> {
+    pub fn finish(self) -> ApiResult<()> {
         // HTML forms submit empty fields, which count as absent.
         let Some((name, _)) = self.given.iter().find(|(_, value)| !value.is_empty()) else {
             return Ok(());
@@ -192,7 +194,7 @@ impl Parameters {
 }
 
 /// Looks up a parameter's value among the allowed words.
-pub fn word<T: Copy>(name: &str, text: &str, words: &[(&str, T)]) -> Result<T, ApiError> {
+pub fn word<T: Copy>(name: &str, text: &str, words: &[(&str, T)]) -> ApiResult<T> {
     words.iter().find(|(word, _)| *word == text).map(|(_, value)| *value).ok_or_else(|| {
         let words: Vec<_> = words.iter().map(|(word, _)| (*word).to_owned()).collect();
         ApiError::bad_request(
@@ -205,7 +207,7 @@ pub fn word<T: Copy>(name: &str, text: &str, words: &[(&str, T)]) -> Result<T, A
 
 /// Parses a date, or a date and time, in the forms that harvesters send. The default time zone is
 /// UTC.
-pub fn moment(name: &str, text: &str) -> Result<Timestamp, ApiError> {
+pub fn moment(name: &str, text: &str) -> ApiResult<Timestamp> {
     let text = text.trim();
     // A plus sign that was not percent-encoded has been decoded as a space.
     let ways = [
@@ -240,7 +242,7 @@ pub struct Segment(pub String);
 impl<S: Send + Sync> FromRequestParts<S> for Segment {
     type Rejection = ApiError;
 
-    async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<Self, ApiError> {
+    async fn from_request_parts(parts: &mut Parts, state: &S) -> ApiResult<Self> {
         let Segments(segments) = Segments::from_request_parts(parts, state).await?;
         Ok(Self(segments.into_iter().next().unwrap_or_default()))
     }
@@ -253,7 +255,7 @@ pub struct Segments(pub Vec<String>);
 impl<S: Send + Sync> FromRequestParts<S> for Segments {
     type Rejection = ApiError;
 
-    async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<Self, ApiError> {
+    async fn from_request_parts(parts: &mut Parts, state: &S) -> ApiResult<Self> {
         let segments = RawPathParams::from_request_parts(parts, state).await.map_err(|_| {
             ApiError::bad_request(
                 "the path is not UTF-8 when percent-decoded",
@@ -271,7 +273,7 @@ pub fn media_type(headers: &HeaderMap) -> Option<&str> {
 }
 
 /// Reads a non-empty body of at most `bytes_max` bytes.
-pub async fn body(headers: &HeaderMap, body: Body, bytes_max: usize) -> Result<Bytes, ApiError> {
+pub async fn body(headers: &HeaderMap, body: Body, bytes_max: usize) -> ApiResult<Bytes> {
     let read = body_if_any(headers, body, bytes_max).await?;
     if read.is_empty() {
         return Err(ApiError::bad_request("the request body is empty", HINT_API));
@@ -279,7 +281,7 @@ pub async fn body(headers: &HeaderMap, body: Body, bytes_max: usize) -> Result<B
     Ok(read)
 }
 
-async fn body_if_any(headers: &HeaderMap, body: Body, bytes_max: usize) -> Result<Bytes, ApiError> {
+async fn body_if_any(headers: &HeaderMap, body: Body, bytes_max: usize) -> ApiResult<Bytes> {
     let too_large = || {
         let limit = match bytes_max / (1024 * 1024) {
             0 => format!("{} KiB", bytes_max / 1024),
@@ -338,7 +340,7 @@ pub async fn sent<T: DeserializeOwned>(
     parameters: Parameters,
     headers: &HeaderMap,
     stream: Body,
-) -> Result<T, ApiError> {
+) -> ApiResult<T> {
     parameters.finish()?;
     json(&body(headers, stream, JSON_BYTES_MAX).await?)
 }
@@ -348,7 +350,7 @@ pub(crate) async fn sent_or_default<T: DeserializeOwned + Default>(
     parameters: Parameters,
     headers: &HeaderMap,
     stream: Body,
-) -> Result<T, ApiError> {
+) -> ApiResult<T> {
     parameters.finish()?;
     let bytes = body_if_any(headers, stream, JSON_BYTES_MAX).await?;
     if bytes.is_empty() { Ok(T::default()) } else { json(&bytes) }
@@ -357,28 +359,28 @@ pub(crate) async fn sent_or_default<T: DeserializeOwned + Default>(
 /// Runs disk access or slow work on a blocking thread, within the client's `work` limit.
 pub async fn blocking<T: Send + 'static, E: Into<ApiError> + Send + 'static>(
     work: impl FnOnce() -> Result<T, E> + Send + 'static,
-) -> Result<T, ApiError> {
+) -> ApiResult<T> {
     run_blocking(|all| &all.work, work).await
 }
 
 /// Like [`blocking`], for work that may hold a whole catalogue in memory.
 pub async fn blocking_large<T: Send + 'static, E: Into<ApiError> + Send + 'static>(
     work: impl FnOnce() -> Result<T, E> + Send + 'static,
-) -> Result<T, ApiError> {
+) -> ApiResult<T> {
     run_blocking(|all| &all.large, work).await
 }
 
 /// Like [`blocking`], for a query of a stored table.
 pub async fn blocking_query<T: Send + 'static, E: Into<ApiError> + Send + 'static>(
     work: impl FnOnce() -> Result<T, E> + Send + 'static,
-) -> Result<T, ApiError> {
+) -> ApiResult<T> {
     run_blocking(|all| &all.queries, work).await
 }
 
 async fn run_blocking<T: Send + 'static, E: Into<ApiError> + Send + 'static>(
     limit: fn(&Limits) -> &ConcurrencyLimit,
     work: impl FnOnce() -> Result<T, E> + Send + 'static,
-) -> Result<T, ApiError> {
+) -> ApiResult<T> {
     let permit = turn(limit).await?;
     let done = tokio::task::spawn_blocking(move || {
         let done = work();
@@ -393,15 +395,15 @@ async fn run_blocking<T: Send + 'static, E: Into<ApiError> + Send + 'static>(
 /// Runs work on its own task, so that it completes even if the client disconnects.
 pub async fn to_the_end<T: Send + 'static, E: Into<ApiError> + Send + 'static>(
     work: impl Future<Output = Result<T, E>> + Send + 'static,
-) -> Result<T, ApiError> {
+) -> ApiResult<T> {
     tokio::spawn(work).await?.map_err(Into::into)
 }
 
 /// Runs work with a timeout, and returns status 408 if it expires.
 pub(crate) async fn in_time<T>(
     limit: Duration,
-    work: impl Future<Output = Result<T, ApiError>>,
-) -> Result<T, ApiError> {
+    work: impl Future<Output = ApiResult<T>>,
+) -> ApiResult<T> {
     let ended = tokio::time::timeout(limit, work).await;
     ended.unwrap_or_else(|_| Err(Kind::of_status(StatusCode::REQUEST_TIMEOUT)))
 }
@@ -414,7 +416,7 @@ impl From<Infallible> for ApiError {
 }
 
 /// Parses a JSON object. Invalid syntax gets status 400, and JSON of the wrong shape gets 422.
-pub fn json<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, ApiError> {
+pub fn json<T: DeserializeOwned>(bytes: &[u8]) -> ApiResult<T> {
     // serde would also accept an array for a struct, and give its missing fields their defaults.
     let first = bytes.iter().find(|byte| !byte.is_ascii_whitespace());
     if first.is_some_and(|first| b"[\"0123456789-tfn".contains(first)) {

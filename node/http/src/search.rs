@@ -7,7 +7,7 @@ use utoipa::ToSchema;
 
 use self::values::MatchingValues;
 use crate::app::App;
-use crate::error::ApiError;
+use crate::error::{ApiError, ApiResult};
 use crate::request::lists::search_request;
 use crate::request::{Parameters, blocking};
 
@@ -45,7 +45,7 @@ impl From<Unmatched> for UnmatchedFilter {
 pub(crate) async fn search(
     app: App,
     mut parameters: Parameters,
-) -> Result<Extended<SearchPage, SearchDetails>, ApiError> {
+) -> ApiResult<Extended<SearchPage, SearchDetails>> {
     let request = search_request(&mut parameters)?;
     parameters.finish()?;
     blocking(move || {

@@ -19,7 +19,7 @@ use dela_tables::diff::Difference;
 use dela_tables::{QueryError, Table, diff};
 
 use crate::app::App;
-use crate::error::ApiError;
+use crate::error::{ApiError, ApiResult};
 use crate::middleware::usage::{UsageRecorder, Use};
 use crate::request::table::Question;
 use crate::request::{blocking, blocking_large};
@@ -54,13 +54,13 @@ impl App {
         &self,
         dataset: DatasetName,
         question: &Question,
-    ) -> Result<SharedEdition, ApiError> {
+    ) -> ApiResult<SharedEdition> {
         let (app, file, hash) = (self.clone(), question.file.clone(), question.edition()?);
         blocking(move || app.tables.edition(&dataset, file.as_deref(), hash.as_ref())).await
     }
 
     /// Opens a table of an edition. The file is fetched or parsed first if necessary.
-    pub async fn table(&self, shared: &SharedEdition, index: usize) -> Result<OpenTable, ApiError> {
+    pub async fn table(&self, shared: &SharedEdition, index: usize) -> ApiResult<OpenTable> {
         let (app, wanted) = (self.clone(), shared.clone());
         match blocking(move || app.tables.open_local(&wanted, index)).await? {
             Some(table) => Ok(table),
@@ -73,7 +73,7 @@ impl App {
         &self,
         dataset: DatasetName,
         question: &Question,
-    ) -> Result<(SharedEdition, OpenTable), ApiError> {
+    ) -> ApiResult<(SharedEdition, OpenTable)> {
         let shared = self.edition(dataset, question).await?;
         let table = Box::pin(self.table(&shared, question.table)).await?;
         UsageRecorder::here().put(Use::Of(shared.dataset(), UsageKind::Table));
@@ -82,7 +82,7 @@ impl App {
 
     /// Returns the combined table of the specification with this id, id prefix or IRI, as of this
     /// call. It waits a bounded time for files, and is then partial.
-    pub async fn combined(&self, name: &str) -> Result<Arc<CombinedTable>, ApiError> {
+    pub async fn combined(&self, name: &str) -> ApiResult<Arc<CombinedTable>> {
         let (app, name) = (self.clone(), name.to_owned());
         match blocking(move || app.tables.combined_local(&name)).await? {
             (_, Some(table)) => Ok(table),
@@ -91,7 +91,7 @@ impl App {
     }
 
     /// Returns the specification with this id, id prefix or IRI.
-    pub async fn specification(&self, name: &str) -> Result<Arc<Specification>, ApiError> {
+    pub async fn specification(&self, name: &str) -> ApiResult<Arc<Specification>> {
         let (index, name) = (self.index.clone(), name.to_owned());
         blocking(move || index.specification(&name)).await
     }
@@ -116,7 +116,7 @@ impl App {
         &self,
         dataset: DatasetName,
         question: &Question,
-    ) -> Result<Compared, ApiError> {
+    ) -> ApiResult<Compared> {
         question.edition()?;
         let (app, since) = (self.clone(), question.hash("_since")?);
         let new = self.edition(dataset, question).await?;
@@ -131,7 +131,7 @@ impl App {
 
     /// Returns the folder that holds an intact copy of a file, with its tables. A missing or
     /// damaged file is repaired from this disk or fetched from other nodes first.
-    pub(crate) async fn shelf(&self, shared: &SharedEdition) -> Result<Files, ApiError> {
+    pub(crate) async fn shelf(&self, shared: &SharedEdition) -> ApiResult<Files> {
         let (files, wanted) = (self.tables.files().clone(), shared.clone());
         match blocking(move || files.local_folder(&wanted)).await? {
             Some(folder) => Ok(folder),

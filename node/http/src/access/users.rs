@@ -11,7 +11,7 @@ use dela_os::clock::now;
 use dela_protocol::api::{UserAccess, WebSession};
 
 use super::Access;
-use crate::error::{ApiError, Kind};
+use crate::error::{ApiError, ApiResult, Kind};
 use crate::request::shown;
 use crate::session::{AnyWorkspace, Sessions};
 
@@ -35,7 +35,7 @@ impl Users<'_> {
     }
 
     /// Finds a user by id, or by a name or subject that matches only one.
-    pub fn find(&self, name: &str) -> Result<UserAccess, ApiError> {
+    pub fn find(&self, name: &str) -> ApiResult<UserAccess> {
         let mut users = self.all();
         let is_id = users.iter().any(|user| user.id == name);
         users.retain(
@@ -57,7 +57,7 @@ impl Users<'_> {
 
     /// Ends a user's sessions, and revokes their tokens. Returns the user with the tokens that were
     /// revoked. This writes to the disk.
-    pub fn end(&self, mut user: UserAccess) -> Result<UserAccess, ApiError> {
+    pub fn end(&self, mut user: UserAccess) -> ApiResult<UserAccess> {
         // The sessions end first, so that they cannot create another token.
         for session in self.sessions.list(now()) {
             let holder = self.access.user_of(session.credential);

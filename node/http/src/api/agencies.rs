@@ -1,12 +1,11 @@
 //! API endpoints for agencies and their catalogues.
 
 use axum::Json;
-use axum::extract::State;
 use axum::response::Response;
 use dela_protocol::api::{AgencyList, AgencySort, AgencyState, AgencySummary};
 
 use crate::app::App;
-use crate::error::ApiError;
+use crate::error::ApiResult;
 use crate::rdf;
 use crate::request::lists::agency_request;
 use crate::request::openapi::ProfileParameter;
@@ -36,10 +35,7 @@ const LIMIT: usize = 100;
     ),
     responses((status = 200, body = AgencyList, description = "A page of agencies"))
 )]
-pub(crate) async fn agencies(
-    State(app): State<App>,
-    mut parameters: Parameters,
-) -> Result<Json<AgencyList>, ApiError> {
+pub(crate) async fn agencies(app: App, mut parameters: Parameters) -> ApiResult<Json<AgencyList>> {
     let limit = parameters.limit(LIMIT, LIMIT_MAX)?;
     let request = agency_request(&mut parameters, limit)?;
     parameters.finish()?;
@@ -56,10 +52,10 @@ pub(crate) async fn agencies(
     responses((status = 200, body = AgencySummary, description = "The agency"))
 )]
 pub(crate) async fn agency(
-    State(app): State<App>,
+    app: App,
     Segment(id): Segment,
     _: NoParameters,
-) -> Result<Json<AgencySummary>, ApiError> {
+) -> ApiResult<Json<AgencySummary>> {
     blocking(move || app.index.agency(&app.index.agency_named(&id)?)).await.map(Json)
 }
 
@@ -81,11 +77,11 @@ pub(crate) async fn agency(
     responses(RdfCatalogue, NotModified)
 )]
 pub(crate) async fn catalogue(
-    State(app): State<App>,
+    app: App,
     Segment(id): Segment,
     asked: Preconditions,
     mut parameters: Parameters,
-) -> Result<Response, ApiError> {
+) -> ApiResult<Response> {
     let chosen = rdf::chosen(&mut parameters, &asked.headers)?;
     let index = app.index.clone();
     let agency = blocking(move || index.agency_named(&id)).await?;

@@ -2,7 +2,6 @@
 
 use axum::Json;
 use axum::body::Body;
-use axum::extract::State;
 use axum::http::HeaderMap;
 use dela_catalogue::check::CheckOptions;
 use dela_catalogue::reading::Place;
@@ -11,7 +10,7 @@ use dela_protocol::limits::FILE_BYTES_MAX;
 
 use super::imports::format_and_base;
 use crate::app::App;
-use crate::error::ApiError;
+use crate::error::ApiResult;
 use crate::limits::{IMPORT_TIMEOUT, turn};
 use crate::rdf;
 use crate::request::openapi::LanguageParameter;
@@ -42,11 +41,11 @@ use crate::request::{Parameters, body, in_time};
     responses((status = 200, body = CheckReport, description = "The findings"))
 )]
 pub(crate) async fn check(
-    State(app): State<App>,
+    app: App,
     headers: HeaderMap,
     mut parameters: Parameters,
     stream: Body,
-) -> Result<Json<CheckReport>, ApiError> {
+) -> ApiResult<Json<CheckReport>> {
     let options = check_options(&mut parameters)?;
     if let Some(address) = parameters.one("address")? {
         parameters.finish()?;
@@ -69,7 +68,7 @@ pub(crate) async fn check(
 }
 
 /// Parses the profile to validate against, and the language of the findings.
-pub(crate) fn check_options(parameters: &mut Parameters) -> Result<CheckOptions, ApiError> {
+pub(crate) fn check_options(parameters: &mut Parameters) -> ApiResult<CheckOptions> {
     let profile = rdf::profile(parameters)?;
     Ok(CheckOptions { profile, language: parameters.language()? })
 }

@@ -7,7 +7,6 @@ mod coverage;
 
 use std::sync::Arc;
 
-use axum::extract::State;
 use axum::http::header::LINK;
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderName, HeaderValue};
@@ -21,7 +20,7 @@ use utoipa_axum::routes;
 use super::rows;
 use super::rows::{ConditionParameters, Format, RowParameters, VERSION};
 use crate::app::App;
-use crate::error::ApiError;
+use crate::error::{ApiError, ApiResult};
 use crate::public_url::PublicAddress;
 use crate::request::openapi::SpecificationPath;
 use crate::request::table::Question;
@@ -50,7 +49,7 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
 }
 
 /// Removes the conditions from a query, and rejects the parameters that choose a file.
-fn take_conditions(question: &mut Question) -> Result<Conditions, ApiError> {
+fn take_conditions(question: &mut Question) -> ApiResult<Conditions> {
     let edition = question.take("_edition").filter(|edition| !edition.is_empty());
     if question.file.is_some() || question.table > 0 || edition.is_some() {
         let detail = "_file, _table and _edition do not apply to a combined table";
@@ -115,11 +114,11 @@ fn licence_list(licences: &[String]) -> String {
     responses(MatchingRows)
 )]
 pub(crate) async fn combined_rows(
-    State(app): State<App>,
+    app: App,
     Segment(id): Segment,
     here: PublicAddress,
     parts: Parts,
-) -> Result<Response, ApiError> {
+) -> ApiResult<Response> {
     let mut question = Question::read(parts.uri.query().unwrap_or_default())?;
     let format = rows::take_format(&mut question)?;
     Box::pin(respond(app, &id, question, format, &here, parts)).await
@@ -139,11 +138,11 @@ pub(crate) async fn combined_rows(
     responses(ParquetTable)
 )]
 pub(crate) async fn combined_parquet(
-    State(app): State<App>,
+    app: App,
     Segment(id): Segment,
     here: PublicAddress,
     parts: Parts,
-) -> Result<Response, ApiError> {
+) -> ApiResult<Response> {
     let mut question = Question::read(parts.uri.query().unwrap_or_default())?;
     let format = rows::take_parquet(&mut question)?;
     Box::pin(respond(app, &id, question, Some(format), &here, parts)).await
@@ -156,7 +155,7 @@ async fn respond(
     format: Option<Format>,
     here: &PublicAddress,
     parts: Parts,
-) -> Result<Response, ApiError> {
+) -> ApiResult<Response> {
     let conditions = take_conditions(&mut question)?;
     let combined = app.combined(id).await?;
     conditions.check(&combined)?;

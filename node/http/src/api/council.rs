@@ -2,7 +2,7 @@
 
 use axum::Json;
 use axum::body::Body;
-use axum::extract::{Extension, State};
+use axum::extract::Extension;
 use axum::http::{HeaderMap, StatusCode};
 use dela_core::federation::domain;
 use dela_os::clock::now;
@@ -13,7 +13,7 @@ use dela_protocol::api::{
 };
 
 use crate::app::App;
-use crate::error::ApiError;
+use crate::error::{ApiError, ApiResult};
 use crate::middleware::auth::About;
 use crate::request::openapi::DryRunParameter;
 use crate::request::{JsonBody, NoParameters, Parameters, blocking, sent, sent_or_default};
@@ -28,10 +28,7 @@ use crate::request::{JsonBody, NoParameters, Parameters, blocking, sent, sent_or
     tag = "agencies",
     responses((status = 200, body = CouncilReport, description = "The state of the council"))
 )]
-pub(crate) async fn council(
-    State(app): State<App>,
-    _: NoParameters,
-) -> Result<Json<CouncilReport>, ApiError> {
+pub(crate) async fn council(app: App, _: NoParameters) -> ApiResult<Json<CouncilReport>> {
     let council = app.council()?;
     blocking(move || Ok::<_, ApiError>(council.report())).await.map(Json)
 }
@@ -47,10 +44,7 @@ pub(crate) async fn council(
     tag = "agencies",
     responses((status = 200, body = ActList, description = "The signed acts"))
 )]
-pub(crate) async fn acts(
-    State(app): State<App>,
-    _: NoParameters,
-) -> Result<Json<ActList>, ApiError> {
+pub(crate) async fn acts(app: App, _: NoParameters) -> ApiResult<Json<ActList>> {
     let council = app.council()?;
     blocking(move || Ok::<_, ApiError>(council.acts())).await.map(Json)
 }
@@ -70,10 +64,7 @@ pub(crate) async fn acts(
     ),
     responses((status = 200, body = CardText, description = "The agency card"))
 )]
-pub(crate) async fn card(
-    State(app): State<App>,
-    mut parameters: Parameters,
-) -> Result<Json<CardText>, ApiError> {
+pub(crate) async fn card(app: App, mut parameters: Parameters) -> ApiResult<Json<CardText>> {
     let to_found = parameters.flag("to_found")?;
     parameters.finish()?;
     let council = app.council()?;
@@ -100,12 +91,12 @@ pub(crate) async fn card(
     )
 )]
 pub(crate) async fn motion(
-    State(app): State<App>,
+    app: App,
     Extension(about): Extension<About>,
     headers: HeaderMap,
     mut parameters: Parameters,
     stream: Body,
-) -> Result<(StatusCode, Json<Voted>), ApiError> {
+) -> ApiResult<(StatusCode, Json<Voted>)> {
     let dry_run = parameters.flag("dry_run")?;
     let new: NewMotion = sent(parameters, &headers, stream).await?;
     let council = app.council()?;
@@ -137,12 +128,12 @@ pub(crate) async fn motion(
     )
 )]
 pub(crate) async fn vote(
-    State(app): State<App>,
+    app: App,
     Extension(about): Extension<About>,
     headers: HeaderMap,
     mut parameters: Parameters,
     stream: Body,
-) -> Result<(StatusCode, Json<Voted>), ApiError> {
+) -> ApiResult<(StatusCode, Json<Voted>)> {
     let dry_run = parameters.flag("dry_run")?;
     let new: NewVote = sent(parameters, &headers, stream).await?;
     let council = app.council()?;
@@ -178,11 +169,11 @@ pub(crate) async fn vote(
     )
 )]
 pub(crate) async fn resignation(
-    State(app): State<App>,
+    app: App,
     headers: HeaderMap,
     mut parameters: Parameters,
     stream: Body,
-) -> Result<(StatusCode, Json<Resignation>), ApiError> {
+) -> ApiResult<(StatusCode, Json<Resignation>)> {
     let dry_run = parameters.flag("dry_run")?;
     let new: NewResignation = sent_or_default(parameters, &headers, stream).await?;
     let council = app.council()?;
@@ -209,11 +200,11 @@ pub(crate) async fn resignation(
     responses((status = 201, body = KeyChange, description = "The key was rotated"))
 )]
 pub(crate) async fn key(
-    State(app): State<App>,
+    app: App,
     headers: HeaderMap,
     parameters: Parameters,
     stream: Body,
-) -> Result<(StatusCode, Json<KeyChange>), ApiError> {
+) -> ApiResult<(StatusCode, Json<KeyChange>)> {
     let new: NewKey = sent_or_default(parameters, &headers, stream).await?;
     Ok((StatusCode::CREATED, Json(app.council()?.rotate(new, now()).await?)))
 }
@@ -233,9 +224,9 @@ pub(crate) async fn key(
     responses((status = 200, body = DomainCheck, description = "The result of the check"))
 )]
 pub(crate) async fn domain(
-    State(app): State<App>,
+    app: App,
     JsonBody(whose): JsonBody<WhoseDomain>,
-) -> Result<Json<DomainCheck>, ApiError> {
+) -> ApiResult<Json<DomainCheck>> {
     let council = app.council()?;
     let check = move || council.check_domain(&whose.agency, now());
     blocking(check).await.map(Json)
@@ -252,10 +243,7 @@ pub(crate) async fn domain(
     tag = "agencies",
     responses((status = 200, body = NodePolicy, description = "The policy"))
 )]
-pub(crate) async fn policy(
-    State(app): State<App>,
-    _: NoParameters,
-) -> Result<Json<NodePolicy>, ApiError> {
+pub(crate) async fn policy(app: App, _: NoParameters) -> ApiResult<Json<NodePolicy>> {
     Ok(Json(app.council()?.policy()))
 }
 
@@ -274,15 +262,15 @@ pub(crate) async fn policy(
     responses((status = 200, body = NodePolicy, description = "The new policy"))
 )]
 pub(crate) async fn set_policy(
-    State(app): State<App>,
+    app: App,
     JsonBody(new): JsonBody<NodePolicy>,
-) -> Result<Json<NodePolicy>, ApiError> {
+) -> ApiResult<Json<NodePolicy>> {
     Ok(Json(app.council()?.set_policy(new).await?))
 }
 
 /// Serves `/.well-known/dela.json`, which shows that this node's agency controls the requested
 /// domain.
-pub(crate) async fn well_known(State(app): State<App>) -> Json<DomainProof> {
+pub(crate) async fn well_known(app: App) -> Json<DomainProof> {
     Json(domain::proof(app.index.own()))
 }
 
@@ -297,10 +285,7 @@ pub(crate) async fn well_known(State(app): State<App>) -> Json<DomainProof> {
     tag = "agencies",
     responses((status = 200, body = InvitationText, description = "The invitation"))
 )]
-pub(crate) async fn invitation(
-    State(app): State<App>,
-    _: NoParameters,
-) -> Result<Json<InvitationText>, ApiError> {
+pub(crate) async fn invitation(app: App, _: NoParameters) -> ApiResult<Json<InvitationText>> {
     let council = app.council()?;
     blocking(move || Ok::<_, ApiError>(council.invitation())).await.map(Json)
 }
@@ -325,9 +310,9 @@ pub(crate) async fn invitation(
     )
 )]
 pub(crate) async fn join(
-    State(app): State<App>,
+    app: App,
     JsonBody(join): JsonBody<Join>,
-) -> Result<(StatusCode, Json<Moving>), ApiError> {
+) -> ApiResult<(StatusCode, Json<Moving>)> {
     let council = app.council()?;
     let moving = blocking(move || council.join(&join.invitation)).await?;
     Ok((StatusCode::ACCEPTED, Json(moving)))
@@ -350,9 +335,9 @@ pub(crate) async fn join(
     )
 )]
 pub(crate) async fn found(
-    State(app): State<App>,
+    app: App,
     JsonBody(new): JsonBody<NewFederation>,
-) -> Result<(StatusCode, Json<Moving>), ApiError> {
+) -> ApiResult<(StatusCode, Json<Moving>)> {
     let council = app.council()?;
     let moving = blocking(move || council.found(&new, now())).await?;
     Ok((StatusCode::ACCEPTED, Json(moving)))

@@ -5,7 +5,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use axum::extract::State;
 use axum::http::header::{CONTENT_DISPOSITION, LINK};
 use axum::response::Response;
 use dela_catalogue::shared_files::with_files_at;
@@ -17,7 +16,7 @@ use dela_protocol::id::{AgencyId, EntityId};
 use dela_search::kind_name;
 
 use crate::app::App;
-use crate::error::ApiError;
+use crate::error::{ApiError, ApiResult};
 use crate::public_url::PublicAddress;
 use crate::rdf::distributions::address;
 use crate::request::lists::{FilterParameters, filters};
@@ -84,11 +83,11 @@ const COLUMNS: [&str; 18] = [
     )
 )]
 pub(crate) async fn table(
-    State(app): State<App>,
+    app: App,
     here: PublicAddress,
     asked: Preconditions,
     mut parameters: Parameters,
-) -> Result<Response, ApiError> {
+) -> ApiResult<Response> {
     let search = filters(&mut parameters)?;
     let rows_max = parameters.limit(ROWS_MAX, ROWS_MAX)?;
     let after = parameters.parsed("after", "the last id on the previous page")?;
@@ -134,7 +133,7 @@ impl<'a> Rows<'a> {
         search: SearchRequest,
         rows_max: usize,
         after: Option<EntityId>,
-    ) -> Result<Option<EntityId>, ApiError> {
+    ) -> ApiResult<Option<EntityId>> {
         let mut request = ListRequest { search, after, ..ListRequest::default() };
         let mut left = rows_max;
         loop {
@@ -151,7 +150,7 @@ impl<'a> Rows<'a> {
         }
     }
 
-    fn write(&mut self, entry: &Listed) -> Result<(), ApiError> {
+    fn write(&mut self, entry: &Listed) -> ApiResult<()> {
         let stated = Resource::of(&entry.description);
         let shared = self.app.index.public_files(&entry.agency, &entry.id)?;
         let resource = with_files_at(&stated, &shared, |file| address(self.here, &entry.id, file));

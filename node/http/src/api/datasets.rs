@@ -1,14 +1,13 @@
 //! API endpoints for searching and reading datasets.
 
 use axum::Json;
-use axum::extract::State;
 use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse as _, Response};
 use dela_protocol::api::{DatasetSpecifications, DatasetView, Extended, Proof, SearchPage, Sort};
 use dela_protocol::note::NoteKind;
 
 use crate::app::App;
-use crate::error::ApiError;
+use crate::error::{ApiError, ApiResult};
 use crate::request::lists::{FilterParameters, LIMIT_MAX};
 use crate::request::openapi::DatasetPath;
 use crate::request::{NoParameters, Parameters, Segment, blocking};
@@ -57,9 +56,9 @@ const COSE_SIGN1: &str = "application/cose; cose-type=\"cose-sign1\"";
     responses((status = 200, body = SearchPage, description = "A page of results"))
 )]
 pub(crate) async fn search(
-    State(app): State<App>,
+    app: App,
     mut parameters: Parameters,
-) -> Result<Json<Extended<SearchPage, SearchDetails>>, ApiError> {
+) -> ApiResult<Json<Extended<SearchPage, SearchDetails>>> {
     let iri = parameters.one("iri")?;
     if let Some(iri) = iri {
         // A lookup by IRI takes no search parameters.
@@ -86,10 +85,10 @@ pub(crate) async fn search(
     )
 )]
 pub(crate) async fn dataset(
-    State(app): State<App>,
+    app: App,
     Segment(id): Segment,
     _: NoParameters,
-) -> Result<Json<Extended<DatasetView, DatasetSpecifications>>, ApiError> {
+) -> ApiResult<Json<Extended<DatasetView, DatasetSpecifications>>> {
     let name = id.parse()?;
     blocking(move || {
         let (base, mut more) = (app.index.dataset(&name)?, DatasetSpecifications::default());
@@ -114,10 +113,10 @@ pub(crate) async fn dataset(
     responses((status = 200, body = Proof, description = "The proof"))
 )]
 pub(crate) async fn proof(
-    State(app): State<App>,
+    app: App,
     Segment(id): Segment,
     _: NoParameters,
-) -> Result<Json<Proof>, ApiError> {
+) -> ApiResult<Json<Proof>> {
     let name = id.parse()?;
     blocking(move || app.index.proof(&name)).await.map(Json)
 }
@@ -134,11 +133,7 @@ pub(crate) async fn proof(
             description = "The record, exactly as it was signed"),
     )
 )]
-pub(crate) async fn record(
-    State(app): State<App>,
-    Segment(id): Segment,
-    _: NoParameters,
-) -> Result<Response, ApiError> {
+pub(crate) async fn record(app: App, Segment(id): Segment, _: NoParameters) -> ApiResult<Response> {
     let name = id.parse()?;
     let record = blocking(move || app.index.record(&name)).await?;
     Ok(([(CONTENT_TYPE, COSE_SIGN1)], record.bytes().to_vec()).into_response())

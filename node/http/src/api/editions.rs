@@ -1,7 +1,6 @@
 //! API endpoints that list a dataset's files and compare their editions.
 
 use axum::Json;
-use axum::extract::State;
 use dela_catalogue::language::Language;
 use dela_core::files::cache::DatasetRef;
 use dela_core::publish::edition_files::SharedEdition;
@@ -18,7 +17,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use crate::app::App;
-use crate::error::ApiError;
+use crate::error::{ApiError, ApiResult};
 use crate::public_url::PublicAddress;
 use crate::request::openapi::{DatasetPath, LanguageParameter};
 use crate::request::table::Question;
@@ -104,11 +103,11 @@ impl From<Changes> for RowCounts {
     responses((status = 200, body = FileList, description = "The files"))
 )]
 pub(crate) async fn list(
-    State(app): State<App>,
+    app: App,
     Segment(id): Segment,
     here: PublicAddress,
     mut parameters: Parameters,
-) -> Result<Json<FileList>, ApiError> {
+) -> ApiResult<Json<FileList>> {
     let language = parameters.language()?;
     parameters.finish()?;
     let (finder, dataset) = (app.clone(), id.parse::<DatasetName>()?);
@@ -143,7 +142,7 @@ fn listed(
     view: &DatasetView,
     file: &DataFile,
     language: Language,
-) -> Result<ListedFile, ApiError> {
+) -> ApiResult<ListedFile> {
     let named = DatasetRef { agency: view.summary.agency, dataset: view.summary.id };
     let signed = dela_core::files::tables::file_schemas(&app.index, named, &file.name)?;
     let schema_of = |hash: &FileId| EditionSchema::decode(signed.as_ref()?.of(hash)?);
@@ -203,10 +202,10 @@ pub(crate) struct TableChanges {
     responses((status = 200, body = TableChanges, description = "The difference"))
 )]
 pub(crate) async fn changes(
-    State(app): State<App>,
+    app: App,
     Segment(id): Segment,
     asked: Preconditions,
-) -> Result<Json<TableChanges>, ApiError> {
+) -> ApiResult<Json<TableChanges>> {
     let question = Question::read(&asked.query)?;
     question.allow_only(&["_edition", "_since"])?;
     let Compared { name, old, new, difference } =

@@ -7,7 +7,6 @@ use core::convert::Infallible;
 use core::time::Duration;
 
 use axum::Json;
-use axum::extract::State;
 use axum::http::HeaderMap;
 use axum::response::sse::{Event as Message, KeepAlive, Sse};
 use axum::response::{IntoResponse as _, Response};
@@ -18,7 +17,7 @@ use futures::stream::{self, Stream};
 use tokio::sync::watch;
 
 use crate::app::App;
-use crate::error::ApiError;
+use crate::error::{ApiError, ApiResult};
 use crate::limits::{Permit, RequestContext};
 use crate::request::openapi::AgencyParameter;
 use crate::request::{Parameters, blocking, shown};
@@ -52,10 +51,10 @@ const KEEP_ALIVE: Duration = Duration::from_secs(15);
     )
 )]
 pub(crate) async fn events(
-    State(app): State<App>,
+    app: App,
     headers: HeaderMap,
     mut parameters: Parameters,
-) -> Result<Response, ApiError> {
+) -> ApiResult<Response> {
     let asked: Option<u64> = parameters.parsed("after", "an event number")?;
     parameters.finish()?;
     let after = last_event_id(&headers)?.or(asked);
@@ -116,10 +115,7 @@ const LATEST_MAX: usize = 100;
     ),
     responses((status = 200, body = EventList, description = "The events"))
 )]
-pub(crate) async fn latest(
-    State(app): State<App>,
-    mut parameters: Parameters,
-) -> Result<Json<FullEventList>, ApiError> {
+pub(crate) async fn latest(app: App, mut parameters: Parameters) -> ApiResult<Json<FullEventList>> {
     let agency = parameters.one("agency")?;
     let limit = parameters.limit(LATEST, LATEST_MAX)?;
     parameters.finish()?;
@@ -132,7 +128,7 @@ pub(crate) async fn latest(
     .map(Json)
 }
 
-fn last_event_id(headers: &HeaderMap) -> Result<Option<u64>, ApiError> {
+fn last_event_id(headers: &HeaderMap) -> ApiResult<Option<u64>> {
     let Some(value) = headers.get("last-event-id") else { return Ok(None) };
     let text = value.to_str().unwrap_or("?");
     text.parse().map(Some).map_err(|_| {

@@ -1,11 +1,10 @@
 //! The API endpoint for the federation's status.
 
 use axum::Json;
-use axum::extract::State;
 use dela_protocol::api::FederationReport;
 
 use crate::app::App;
-use crate::error::ApiError;
+use crate::error::ApiResult;
 use crate::request::{NoParameters, blocking};
 
 /// Get the federation's status as seen from this node
@@ -19,9 +18,6 @@ use crate::request::{NoParameters, blocking};
     tag = "agencies",
     responses((status = 200, body = FederationReport, description = "The federation's status"))
 )]
-pub(crate) async fn federation(
-    State(app): State<App>,
-    _: NoParameters,
-) -> Result<Json<FederationReport>, ApiError> {
+pub(crate) async fn federation(app: App, _: NoParameters) -> ApiResult<Json<FederationReport>> {
     blocking(move || app.index.federation()).await.map(Json)
 }

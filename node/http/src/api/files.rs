@@ -5,7 +5,7 @@
 
 use axum::Json;
 use axum::body::Body;
-use axum::extract::{Request, State};
+use axum::extract::Request;
 use axum::http::header::{
     CACHE_CONTROL, CONTENT_DISPOSITION, CONTENT_LENGTH, CONTENT_SECURITY_POLICY, ETAG, IF_MATCH,
     IF_UNMODIFIED_SINCE,
@@ -23,7 +23,7 @@ use dela_protocol::id::FileId;
 use super::schemas::{FileReport, Supplied};
 use super::uploads;
 use crate::app::App;
-use crate::error::ApiError;
+use crate::error::{ApiError, ApiResult};
 use crate::middleware::usage::{UsageRecorder, Use};
 use crate::request::openapi::{DatasetPath, DryRunParameter, LanguageParameter};
 use crate::request::upload::{number, write};
@@ -93,12 +93,12 @@ mod content;
     )
 )]
 pub(crate) async fn put(
-    State(app): State<App>,
+    app: App,
     Segment(id): Segment,
     headers: HeaderMap,
     mut parameters: Parameters,
     stream: Body,
-) -> Result<Json<FileReport>, ApiError> {
+) -> ApiResult<Json<FileReport>> {
     let (name, dataset) = (named(&mut parameters)?, id.parse::<DatasetName>()?);
     let submitter = match (parameters.flag("guard")?, parameters.flag("ask")?) {
         (false, true) => Submitter::Person,
@@ -128,7 +128,7 @@ pub(crate) async fn receive(
     upload: Option<UploadId>,
     headers: &HeaderMap,
     body: Body,
-) -> Result<Received, ApiError> {
+) -> ApiResult<Received> {
     if let Some(upload) = upload {
         return uploads::whole(app, upload).await;
     }
@@ -137,7 +137,7 @@ pub(crate) async fn receive(
 }
 
 /// Returns the required `name` parameter.
-pub(crate) fn named(parameters: &mut Parameters) -> Result<String, ApiError> {
+pub(crate) fn named(parameters: &mut Parameters) -> ApiResult<String> {
     parameters.one("name")?.ok_or_else(|| {
         let hint = "add a name such as ?name=prover.csv; it stays the same across editions";
         ApiError::bad_request("the file has no name", hint)
@@ -168,11 +168,11 @@ pub(crate) fn named(parameters: &mut Parameters) -> Result<String, ApiError> {
     )
 )]
 pub(crate) async fn file(
-    State(app): State<App>,
+    app: App,
     Segments(segments): Segments,
     mut parameters: Parameters,
     mut request: Request,
-) -> Result<Response, ApiError> {
+) -> ApiResult<Response> {
     let [id, name] = <[String; 2]>::try_from(segments).unwrap_or_default();
     let wanted: Option<FileId> = parameters.parsed("edition", "the hash of an edition")?;
     // Links from the web UI carry the page's language, which is ignored here.

@@ -1,13 +1,12 @@
 //! The API endpoints for the node's health checks and problems.
 
 use axum::Json;
-use axum::extract::State;
 use axum::http::HeaderMap;
 use dela_core::reports::health::FullHealth;
 use dela_protocol::api::{HealthReport, NodeProblemList};
 
 use crate::app::App;
-use crate::error::ApiError;
+use crate::error::ApiResult;
 use crate::request::openapi::LanguageParameter;
 use crate::request::{Parameters, blocking};
 
@@ -25,10 +24,10 @@ use crate::request::{Parameters, blocking};
     responses((status = 200, body = HealthReport, description = "The health report"))
 )]
 pub(crate) async fn health(
-    State(app): State<App>,
+    app: App,
     headers: HeaderMap,
     mut parameters: Parameters,
-) -> Result<Json<FullHealth>, ApiError> {
+) -> ApiResult<Json<FullHealth>> {
     let language = parameters.language()?;
     parameters.finish()?;
     let role = app.access.who(&headers)?.role;
@@ -49,9 +48,9 @@ pub(crate) async fn health(
     responses((status = 200, body = NodeProblemList, description = "The problems"))
 )]
 pub(crate) async fn problems(
-    State(app): State<App>,
+    app: App,
     mut parameters: Parameters,
-) -> Result<Json<NodeProblemList>, ApiError> {
+) -> ApiResult<Json<NodeProblemList>> {
     let language = parameters.language()?;
     parameters.finish()?;
     let current = blocking(move || app.reporter().problems(language)).await?;

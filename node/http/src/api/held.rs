@@ -4,7 +4,7 @@
 //! Every endpoint needs a token, because a held edition is not public.
 
 use axum::Json;
-use axum::extract::{Extension, Request, State};
+use axum::extract::{Extension, Request};
 use axum::response::Response;
 use dela_catalogue::language::Language;
 use dela_core::publish::{Concern, GuardSettings, PendingEdition, Publisher, UploadReport};
@@ -20,7 +20,7 @@ use utoipa_axum::routes;
 use super::schemas::FilePreview;
 use super::{files, schemas};
 use crate::app::App;
-use crate::error::ApiError;
+use crate::error::{ApiError, ApiResult};
 use crate::middleware::auth::About;
 use crate::request::openapi::{DatasetPath, LanguageParameter};
 use crate::request::{JsonBody, NoParameters, Parameters, Segment, blocking, to_the_end};
@@ -90,7 +90,7 @@ async fn decided(
     about: &About,
     pending: PendingEdition,
     language: Language,
-) -> Result<Json<WaitingEdition>, ApiError> {
+) -> ApiResult<Json<WaitingEdition>> {
     about.file(pending.file().1);
     let describe = move || WaitingEdition::new(&app.publisher, &pending, language);
     blocking(move || Ok::<_, ApiError>(describe())).await.map(Json)
@@ -110,10 +110,7 @@ async fn decided(
     params(LanguageParameter),
     responses((status = 200, body = WaitingEditions, description = "The editions"))
 )]
-async fn list_held(
-    State(app): State<App>,
-    mut parameters: Parameters,
-) -> Result<Json<WaitingEditions>, ApiError> {
+async fn list_held(app: App, mut parameters: Parameters) -> ApiResult<Json<WaitingEditions>> {
     let language = parameters.language()?;
     parameters.finish()?;
     blocking(move || {
@@ -137,10 +134,10 @@ async fn list_held(
     responses((status = 200, body = FilePreview, description = "The comparison"))
 )]
 async fn compare_held(
-    State(app): State<App>,
+    app: App,
     Segment(id): Segment,
     mut parameters: Parameters,
-) -> Result<Json<FilePreview>, ApiError> {
+) -> ApiResult<Json<FilePreview>> {
     let language = parameters.language()?;
     parameters.finish()?;
     let plan = Box::pin(app.publisher.prepare_held(&id, false, language)).await?;
@@ -162,11 +159,11 @@ async fn compare_held(
     )
 )]
 async fn download_held(
-    State(app): State<App>,
+    app: App,
     Segment(id): Segment,
     _: NoParameters,
     request: Request,
-) -> Result<Response, ApiError> {
+) -> ApiResult<Response> {
     app.send_held(&id, request).await
 }
 
@@ -191,11 +188,11 @@ async fn download_held(
     )
 )]
 async fn accept_held(
-    State(app): State<App>,
+    app: App,
     Extension(about): Extension<About>,
     Segment(id): Segment,
     mut parameters: Parameters,
-) -> Result<Json<WaitingEdition>, ApiError> {
+) -> ApiResult<Json<WaitingEdition>> {
     let (anyway, language) = (parameters.flag("anyway")?, parameters.language()?);
     parameters.finish()?;
     let publisher = app.publisher.clone();
@@ -217,11 +214,11 @@ async fn accept_held(
     responses((status = 200, body = WaitingEdition, description = "The discarded edition"))
 )]
 async fn discard_held(
-    State(app): State<App>,
+    app: App,
     Extension(about): Extension<About>,
     Segment(id): Segment,
     _: NoParameters,
-) -> Result<Json<WaitingEdition>, ApiError> {
+) -> ApiResult<Json<WaitingEdition>> {
     let publisher = app.publisher.clone();
     let discard = async move { publisher.discard_edition(&id).await };
     decided(app, &about, to_the_end(Box::pin(discard)).await?, Language::English).await
@@ -245,10 +242,10 @@ async fn discard_held(
     responses((status = 200, body = EditionReport, description = "The edition"))
 )]
 async fn make_current(
-    State(app): State<App>,
+    app: App,
     Segment(id): Segment,
     mut parameters: Parameters,
-) -> Result<Json<UploadReport>, ApiError> {
+) -> ApiResult<Json<UploadReport>> {
     let (name, language) = (files::named(&mut parameters)?, parameters.language()?);
     let edition: FileId =
         parameters.parsed("edition", "the hash of an edition")?.ok_or_else(|| {
@@ -297,10 +294,10 @@ impl From<GuardSettings> for DatasetGuard {
     responses((status = 200, body = DatasetGuard, description = "The guard"))
 )]
 async fn get_guard(
-    State(app): State<App>,
+    app: App,
     Segment(id): Segment,
     _: NoParameters,
-) -> Result<Json<DatasetGuard>, ApiError> {
+) -> ApiResult<Json<DatasetGuard>> {
     let dataset = app.publisher.own_dataset(id.parse::<DatasetName>()?).await?;
     Ok(Json(blocking(move || app.publisher.guard_settings(&dataset)).await?.into()))
 }
@@ -319,10 +316,10 @@ async fn get_guard(
     responses((status = 200, body = DatasetGuard, description = "The guard"))
 )]
 async fn set_guard(
-    State(app): State<App>,
+    app: App,
     Segment(id): Segment,
     JsonBody(change): JsonBody<GuardChange>,
-) -> Result<Json<DatasetGuard>, ApiError> {
+) -> ApiResult<Json<DatasetGuard>> {
     let dataset = app.publisher.own_dataset(id.parse::<DatasetName>()?).await?;
     let settings = app.publisher.set_guard(dataset, change.hold_uploads, change.allow_shrink);
     Ok(Json(settings.await?.into()))

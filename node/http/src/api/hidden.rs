@@ -1,13 +1,12 @@
 //! API endpoints for moderation: hiding individual entries on this node, with a reason.
 
 use axum::Json;
-use axum::extract::State;
 use dela_core::query::DatasetName;
 use dela_os::clock::now;
 use dela_protocol::api::{HiddenEntry, HiddenList, NewHidden};
 
 use crate::app::App;
-use crate::error::ApiError;
+use crate::error::ApiResult;
 use crate::request::{JsonBody, NoParameters, Segment, blocking};
 
 /// List the entries hidden on this node
@@ -20,10 +19,7 @@ use crate::request::{JsonBody, NoParameters, Segment, blocking};
         (status = 200, body = HiddenList, description = "The hidden entries, each with its reason"),
     )
 )]
-pub(crate) async fn list(
-    State(app): State<App>,
-    _: NoParameters,
-) -> Result<Json<HiddenList>, ApiError> {
+pub(crate) async fn list(app: App, _: NoParameters) -> ApiResult<Json<HiddenList>> {
     Ok(Json(app.index.hidden().list()))
 }
 
@@ -45,10 +41,10 @@ pub(crate) async fn list(
     responses((status = 200, body = HiddenEntry, description = "The hidden entry"))
 )]
 pub(crate) async fn hide(
-    State(app): State<App>,
+    app: App,
     Segment(id): Segment,
     JsonBody(new): JsonBody<NewHidden>,
-) -> Result<Json<HiddenEntry>, ApiError> {
+) -> ApiResult<Json<HiddenEntry>> {
     let (name, council) = (id.parse::<DatasetName>()?, app.council()?);
     let finder = council.clone();
     let find = move || finder.to_hide(&name, &new.reason, now());
@@ -72,9 +68,9 @@ pub(crate) async fn hide(
     )
 )]
 pub(crate) async fn unhide(
-    State(app): State<App>,
+    app: App,
     Segment(id): Segment,
     _: NoParameters,
-) -> Result<Json<HiddenEntry>, ApiError> {
+) -> ApiResult<Json<HiddenEntry>> {
     Ok(Json(app.council()?.show_again(&id.parse::<DatasetName>()?).await?))
 }

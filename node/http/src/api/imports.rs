@@ -2,7 +2,6 @@
 
 use axum::Json;
 use axum::body::Body;
-use axum::extract::State;
 use axum::http::HeaderMap;
 use dela_catalogue::import::Form;
 use dela_catalogue::rdf::Format;
@@ -12,7 +11,7 @@ use dela_protocol::limits::FILE_BYTES_MAX;
 
 use super::check::check_options;
 use crate::app::App;
-use crate::error::{ApiError, HINT_FORMATS, Kind};
+use crate::error::{ApiError, ApiResult, HINT_FORMATS, Kind};
 use crate::inventory;
 use crate::limits::IMPORT_TIMEOUT;
 use crate::request::openapi::{DryRunParameter, LanguageParameter, WithdrawFilesParameter};
@@ -71,11 +70,11 @@ use crate::request::{Parameters, body, in_time, media_type, shown, to_the_end};
     )
 )]
 pub(crate) async fn import(
-    State(app): State<App>,
+    app: App,
     headers: HeaderMap,
     mut parameters: Parameters,
     stream: Body,
-) -> Result<Json<ImportOutcome>, ApiError> {
+) -> ApiResult<Json<ImportOutcome>> {
     let dry_run = parameters.flag("dry_run")?;
     let allow_shrink = parameters.flag("allow_shrink")?;
     let strict = parameters.flag("strict")?;
@@ -112,7 +111,7 @@ async fn import_from(
     address: String,
     request: ImportRequest,
     uploads: UploadPolicy,
-) -> Result<ImportOutcome, ApiError> {
+) -> ApiResult<ImportOutcome> {
     let keeper = app.scheduler()?.clone();
     let publisher = app.publisher.clone();
     to_the_end(async move {
@@ -128,7 +127,7 @@ async fn import_from(
 pub(crate) fn format_and_base(
     parameters: &mut Parameters,
     headers: &HeaderMap,
-) -> Result<(Option<Form>, Option<String>), ApiError> {
+) -> ApiResult<(Option<Form>, Option<String>)> {
     let base = parameters.one("base")?;
     if let Some(base) = &base
         && oxiri::Iri::parse(base.as_str()).is_err()
@@ -165,7 +164,7 @@ pub(crate) fn format_and_base(
 }
 
 /// Finds a format by its name, media type or file extension.
-fn form_named(name: &str) -> Result<Form, ApiError> {
+fn form_named(name: &str) -> ApiResult<Form> {
     let rdf =
         || Format::from_media_type(name).or_else(|| Format::from_file_name(&format!("x.{name}")));
     Form::from_name(name).or_else(|| rdf().map(Form::Rdf)).ok_or_else(|| {

@@ -1,10 +1,9 @@
 //! The API endpoint that exports the agency's datasets as a spreadsheet, or its empty template.
 
-use axum::extract::State;
 use axum::response::Response;
 
 use crate::app::App;
-use crate::error::ApiError;
+use crate::error::ApiResult;
 use crate::inventory::{Download, download};
 use crate::request::Parameters;
 use crate::request::openapi::LanguageParameter;
@@ -33,10 +32,7 @@ use crate::request::openapi::LanguageParameter;
             description = "The workbook, or CSV in UTF-8"),
     )
 )]
-pub(crate) async fn export_inventory(
-    State(app): State<App>,
-    mut parameters: Parameters,
-) -> Result<Response, ApiError> {
+pub(crate) async fn export_inventory(app: App, mut parameters: Parameters) -> ApiResult<Response> {
     let is_csv = parameters.word("format", &[("xlsx", false), ("csv", true)])?.unwrap_or(false);
     let is_template = parameters.flag("template")?;
     let language = parameters.language()?;

@@ -3,7 +3,6 @@
 //! Reading also needs a token, because a broken link is first of all its publisher's concern.
 
 use axum::Json;
-use axum::extract::State;
 use dela_core::links::Links;
 use dela_core::links::closed::ClosedLink;
 use dela_protocol::api::{Extended, LinkList, LinkState, LinksChange};
@@ -12,7 +11,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use crate::app::App;
-use crate::error::ApiError;
+use crate::error::ApiResult;
 use crate::request::{JsonBody, Parameters};
 
 /// The fields that were added to the list of links after its release.
@@ -67,9 +66,9 @@ fn listed(links: &Links, only_gone: bool) -> Extended<LinkList, LinkAdvice> {
     responses((status = 200, body = LinkList, description = "The links"))
 )]
 pub(crate) async fn links(
-    State(app): State<App>,
+    app: App,
     mut parameters: Parameters,
-) -> Result<Json<Extended<LinkList, LinkAdvice>>, ApiError> {
+) -> ApiResult<Json<Extended<LinkList, LinkAdvice>>> {
     let gone = parameters.flag("gone")?;
     parameters.finish()?;
     Ok(Json(listed(app.links()?, gone)))
@@ -89,9 +88,9 @@ pub(crate) async fn links(
     responses((status = 200, body = LinkList, description = "The links"))
 )]
 pub(crate) async fn set_link_checking(
-    State(app): State<App>,
+    app: App,
     JsonBody(change): JsonBody<LinksChange>,
-) -> Result<Json<Extended<LinkList, LinkAdvice>>, ApiError> {
+) -> ApiResult<Json<Extended<LinkList, LinkAdvice>>> {
     app.turn_links(change.is_on).await?;
     Ok(Json(listed(app.links()?, false)))
 }

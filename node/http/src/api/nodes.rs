@@ -1,11 +1,10 @@
 //! The API endpoint that lists known nodes.
 
 use axum::Json;
-use axum::extract::State;
 use dela_protocol::api::NodeList;
 
 use crate::app::App;
-use crate::error::ApiError;
+use crate::error::ApiResult;
 use crate::request::NoParameters;
 
 /// List known nodes, whether connected or not
@@ -16,9 +15,6 @@ use crate::request::NoParameters;
     tag = "node",
     responses((status = 200, body = NodeList, description = "The nodes"))
 )]
-pub(crate) async fn nodes(
-    State(app): State<App>,
-    _: NoParameters,
-) -> Result<Json<NodeList>, ApiError> {
+pub(crate) async fn nodes(app: App, _: NoParameters) -> ApiResult<Json<NodeList>> {
     Ok(Json(app.index.nodes()))
 }

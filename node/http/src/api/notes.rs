@@ -1,7 +1,6 @@
 //! API endpoints for reading and publishing notes about data.
 
 use axum::body::Body;
-use axum::extract::State;
 use axum::http::HeaderMap;
 use axum::{Extension, Json};
 use dela_core::publish::NoteOutcome;
@@ -11,7 +10,7 @@ use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use crate::app::App;
-use crate::error::ApiError;
+use crate::error::ApiResult;
 use crate::middleware::auth::About;
 use crate::request::lists::NotesQuery;
 use crate::request::openapi::DryRunParameter;
@@ -52,10 +51,7 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
     ),
     responses((status = 200, body = NoteList, description = "A page of notes"))
 )]
-pub(crate) async fn notes(
-    State(app): State<App>,
-    mut parameters: Parameters,
-) -> Result<Json<NoteList>, ApiError> {
+pub(crate) async fn notes(app: App, mut parameters: Parameters) -> ApiResult<Json<NoteList>> {
     let asked = NotesQuery::read(&mut parameters)?;
     parameters.finish()?;
     blocking(move || app.index.notes(&asked.request(&app.index)?)).await.map(Json)
@@ -78,10 +74,10 @@ pub(crate) async fn notes(
     )
 )]
 pub(crate) async fn note(
-    State(app): State<App>,
+    app: App,
     Segment(id): Segment,
     _: NoParameters,
-) -> Result<Json<NoteView>, ApiError> {
+) -> ApiResult<Json<NoteView>> {
     let name = id.parse()?;
     blocking(move || app.index.note(&name)).await.map(Json)
 }
@@ -106,12 +102,12 @@ pub(crate) async fn note(
     )
 )]
 pub(crate) async fn write(
-    State(app): State<App>,
+    app: App,
     Extension(about): Extension<About>,
     headers: HeaderMap,
     mut parameters: Parameters,
     stream: Body,
-) -> Result<Json<NoteOutcome>, ApiError> {
+) -> ApiResult<Json<NoteOutcome>> {
     let dry_run = parameters.flag("dry_run")?;
     let new: NewNote = sent(parameters, &headers, stream).await?;
     let publisher = app.publisher.clone();

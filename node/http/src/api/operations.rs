@@ -1,6 +1,5 @@
 //! Endpoints for monitoring: the liveness probe, the readiness probe and Prometheus metrics.
 
-use axum::extract::State;
 use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse as _, Response};
 use dela_catalogue::language::Language;
@@ -8,7 +7,7 @@ use dela_core::ops::problems::KINDS;
 use dela_core::telemetry::METRICS_MEDIA_TYPE;
 
 use crate::app::App;
-use crate::error::ApiError;
+use crate::error::{ApiError, ApiResult};
 use crate::request::blocking;
 
 /// Check that the process is alive
@@ -41,7 +40,7 @@ pub(crate) async fn healthz() -> &'static str {
         (status = 503, description = "The node is not ready"),
     )
 )]
-pub(crate) async fn readyz(State(app): State<App>) -> Result<&'static str, ApiError> {
+pub(crate) async fn readyz(app: App) -> ApiResult<&'static str> {
     blocking(move || app.index.demand_in_step().and_then(|()| app.index.demand_ready())).await?;
     Ok("ready\n")
 }
@@ -57,7 +56,7 @@ pub(crate) async fn readyz(State(app): State<App>) -> Result<&'static str, ApiEr
             description = "The metrics"),
     )
 )]
-pub(crate) async fn metrics(State(app): State<App>) -> Result<Response, ApiError> {
+pub(crate) async fn metrics(app: App) -> ApiResult<Response> {
     let text = blocking(move || {
         let status = app.reporter().status()?;
         let sources = app.scheduler.as_ref().map(|keeper| keeper.sources().list());

@@ -3,7 +3,6 @@
 use std::io::{self, BufWriter, Seek as _};
 
 use axum::body::Body;
-use axum::extract::State;
 use axum::http::header::{CACHE_CONTROL, CONTENT_LENGTH, CONTENT_TYPE};
 use axum::response::{IntoResponse as _, Response};
 use dela_core::ops::backup;
@@ -11,7 +10,7 @@ use dela_core::publish::own_records;
 use tokio_util::io::ReaderStream;
 
 use crate::app::App;
-use crate::error::{ApiError, Kind};
+use crate::error::{ApiError, ApiResult, Kind};
 use crate::request::{NoParameters, blocking_large};
 use crate::response::Accounted;
 
@@ -30,10 +29,7 @@ use crate::response::Accounted;
             description = "The head and the records"),
     )
 )]
-pub(crate) async fn export_records(
-    State(app): State<App>,
-    _: NoParameters,
-) -> Result<Response, ApiError> {
+pub(crate) async fn export_records(app: App, _: NoParameters) -> ApiResult<Response> {
     let live = app.index.live().borrow().clone();
     let lack = if live.is_recovering() { live.reason() } else { live.lacks_its_own() };
     if let Some(reason) = lack {

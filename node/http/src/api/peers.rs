@@ -1,11 +1,10 @@
 //! The API endpoint that lists connected peers.
 
 use axum::Json;
-use axum::extract::State;
 use dela_protocol::api::PeerList;
 
 use crate::app::App;
-use crate::error::ApiError;
+use crate::error::ApiResult;
 use crate::request::NoParameters;
 
 /// List connected peers
@@ -16,9 +15,6 @@ use crate::request::NoParameters;
     tag = "node",
     responses((status = 200, body = PeerList, description = "The peers"))
 )]
-pub(crate) async fn peers(
-    State(app): State<App>,
-    _: NoParameters,
-) -> Result<Json<PeerList>, ApiError> {
+pub(crate) async fn peers(app: App, _: NoParameters) -> ApiResult<Json<PeerList>> {
     Ok(Json(app.index.peers()))
 }

@@ -2,7 +2,7 @@
 
 use axum::Json;
 use axum::body::Body;
-use axum::extract::{Extension, State};
+use axum::extract::Extension;
 use axum::http::HeaderMap;
 use dela_catalogue::reading::Place;
 use dela_core::publish::{EditionOptions, ImportOutcome};
@@ -16,7 +16,7 @@ use super::imports::format_and_base;
 use super::schemas::{PROGRAM, Supplied, TableNotices};
 use super::{files, uploads};
 use crate::app::App;
-use crate::error::ApiError;
+use crate::error::{ApiError, ApiResult};
 use crate::limits::JSON_BYTES_MAX;
 use crate::middleware::auth::About;
 use crate::request::openapi::{DatasetPath, DryRunParameter, LanguageParameter};
@@ -64,12 +64,12 @@ const REASON_CHARS_MAX: usize = 1_000;
     )
 )]
 pub(crate) async fn publish(
-    State(app): State<App>,
+    app: App,
     Extension(about): Extension<About>,
     headers: HeaderMap,
     mut parameters: Parameters,
     stream: Body,
-) -> Result<Json<Extended<PublishReport, TableNotices>>, ApiError> {
+) -> ApiResult<Json<Extended<PublishReport, TableNotices>>> {
     let is_json =
         media_type(&headers).is_some_and(|found| found.eq_ignore_ascii_case("application/json"));
     let options = check_options(&mut parameters)?;
@@ -123,7 +123,7 @@ pub(crate) async fn publish(
 }
 
 /// Parses a new dataset. The released struct rejects unknown fields, so later ones are split off.
-fn new_dataset(bytes: &[u8]) -> Result<(NewDataset, NewDatasetDetails), ApiError> {
+fn new_dataset(bytes: &[u8]) -> ApiResult<(NewDataset, NewDatasetDetails)> {
     let mut fields: Map<String, Value> = json(bytes)?;
     let count = fields.len();
     fields.retain(|name, _| !NewDatasetDetails::FIELDS.contains(&name.as_str()));
@@ -135,7 +135,7 @@ fn new_dataset(bytes: &[u8]) -> Result<(NewDataset, NewDatasetDetails), ApiError
 }
 
 /// Returns the `reason` of a withdrawal.
-pub(super) fn reason(parameters: &mut Parameters) -> Result<String, ApiError> {
+pub(super) fn reason(parameters: &mut Parameters) -> ApiResult<String> {
     let reason = parameters.one("reason")?.unwrap_or_default();
     if reason.chars().count() > REASON_CHARS_MAX {
         let hint = format!("use at most {REASON_CHARS_MAX} characters");
@@ -162,10 +162,10 @@ pub(super) fn reason(parameters: &mut Parameters) -> Result<String, ApiError> {
     responses((status = 200, body = PublishReport, description = "The dataset was withdrawn"))
 )]
 pub(crate) async fn withdraw(
-    State(app): State<App>,
+    app: App,
     Segment(id): Segment,
     mut parameters: Parameters,
-) -> Result<Json<PublishReport>, ApiError> {
+) -> ApiResult<Json<PublishReport>> {
     let reason = reason(&mut parameters)?;
     let language = parameters.language()?;
     parameters.finish()?;
@@ -190,9 +190,9 @@ pub(crate) async fn withdraw(
     responses((status = 200, body = ImportReport, description = "The changes"))
 )]
 pub(crate) async fn withdraw_all(
-    State(app): State<App>,
+    app: App,
     mut parameters: Parameters,
-) -> Result<Json<ImportOutcome>, ApiError> {
+) -> ApiResult<Json<ImportOutcome>> {
     let dry_run = parameters.flag("dry_run")?;
     parameters.finish()?;
     let publisher = app.publisher.clone();

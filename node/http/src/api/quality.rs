@@ -1,12 +1,11 @@
 //! API endpoints for metadata quality scores.
 
 use axum::Json;
-use axum::extract::State;
 use dela_core::query::DatasetName;
 use dela_protocol::api::{DatasetQuality, QualityReport};
 
 use crate::app::App;
-use crate::error::ApiError;
+use crate::error::ApiResult;
 use crate::request::openapi::{AgencyParameter, DatasetPath, LanguageParameter};
 use crate::request::{Parameters, Segment, blocking};
 
@@ -24,9 +23,9 @@ use crate::request::{Parameters, Segment, blocking};
     responses((status = 200, body = QualityReport, description = "The scores"))
 )]
 pub(crate) async fn quality(
-    State(app): State<App>,
+    app: App,
     mut parameters: Parameters,
-) -> Result<Json<QualityReport>, ApiError> {
+) -> ApiResult<Json<QualityReport>> {
     let agency = parameters.one("agency")?;
     let language = parameters.language()?;
     parameters.finish()?;
@@ -48,10 +47,10 @@ pub(crate) async fn quality(
     responses((status = 200, body = DatasetQuality, description = "The score"))
 )]
 pub(crate) async fn dataset_quality(
-    State(app): State<App>,
+    app: App,
     Segment(id): Segment,
     mut parameters: Parameters,
-) -> Result<Json<DatasetQuality>, ApiError> {
+) -> ApiResult<Json<DatasetQuality>> {
     let language = parameters.language()?;
     parameters.finish()?;
     let name = id.parse::<DatasetName>()?;

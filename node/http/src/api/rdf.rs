@@ -1,12 +1,11 @@
 //! The API endpoint that exports the agency's catalogue for national portals.
 
-use axum::extract::State;
 use axum::response::Response;
 use dela_catalogue::export::portal;
 use dela_protocol::agency::profile_iri;
 
 use crate::app::App;
-use crate::error::ApiError;
+use crate::error::ApiResult;
 use crate::limits::RequestContext;
 use crate::public_url::PublicAddress;
 use crate::rdf::distributions::descriptions;
@@ -35,11 +34,11 @@ use crate::response::openapi::{NotModified, RdfCatalogue};
     responses(RdfCatalogue, NotModified)
 )]
 pub(crate) async fn own_catalogue(
-    State(app): State<App>,
+    app: App,
     here: PublicAddress,
     asked: Preconditions,
     mut parameters: Parameters,
-) -> Result<Response, ApiError> {
+) -> ApiResult<Response> {
     let (format, profile) = chosen(&mut parameters, &asked.headers)?;
     let context = RequestContext::here();
     blocking_large(move || {

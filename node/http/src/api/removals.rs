@@ -1,7 +1,6 @@
 //! API endpoints that remove a shared file, and resume the link that delivered it.
 
 use axum::Json;
-use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use dela_core::publish::RemovalRequest;
@@ -12,7 +11,7 @@ use utoipa_axum::routes;
 
 use super::files::named;
 use crate::app::App;
-use crate::error::ApiError;
+use crate::error::ApiResult;
 use crate::request::openapi::DatasetPath;
 use crate::request::{NoParameters, Parameters, Segment, to_the_end};
 
@@ -49,11 +48,11 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
     )
 )]
 pub(crate) async fn remove(
-    State(app): State<App>,
+    app: App,
     Segment(id): Segment,
     headers: HeaderMap,
     mut parameters: Parameters,
-) -> Result<Response, ApiError> {
+) -> ApiResult<Response> {
     let request = RemovalRequest {
         name: named(&mut parameters)?,
         edition: parameters.parsed("edition", "the hash of an edition")?,
@@ -81,10 +80,7 @@ pub(crate) async fn remove(
     security(("token" = ["publish"])),
     responses((status = 200, body = PausedLinkList, description = "The paused links"))
 )]
-async fn list_paused_links(
-    State(app): State<App>,
-    _: NoParameters,
-) -> Result<Json<PausedLinkList>, ApiError> {
+async fn list_paused_links(app: App, _: NoParameters) -> ApiResult<Json<PausedLinkList>> {
     Ok(Json(app.publisher.paused_links()))
 }
 
@@ -105,10 +101,10 @@ async fn list_paused_links(
     responses((status = 200, body = PausedLinkList, description = "The resumed links"))
 )]
 async fn resume_links(
-    State(app): State<App>,
+    app: App,
     Segment(id): Segment,
     mut parameters: Parameters,
-) -> Result<Json<PausedLinkList>, ApiError> {
+) -> ApiResult<Json<PausedLinkList>> {
     let (dataset, name) = (id.parse::<DatasetName>()?, parameters.one("name")?);
     parameters.finish()?;
     to_the_end(async move { app.publisher.resume_links(dataset, name).await }).await.map(Json)

@@ -6,7 +6,6 @@
 
 use core::time::Duration;
 
-use axum::extract::State;
 use axum::http::HeaderName;
 use axum::http::header::CACHE_CONTROL;
 use axum::{Extension, Json};
@@ -23,7 +22,7 @@ use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use crate::app::App;
-use crate::error::{ApiError, Kind};
+use crate::error::{ApiError, ApiResult, Kind};
 use crate::middleware::auth::About;
 use crate::request::openapi::{DatasetPath, LanguageParameter};
 use crate::request::{JsonBody, Parameters, Segment, blocking, shown};
@@ -68,10 +67,10 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
     responses((status = 200, body = DatasetReplicas, description = "The holders"))
 )]
 async fn dataset_replicas(
-    State(app): State<App>,
+    app: App,
     Segment(id): Segment,
     mut parameters: Parameters,
-) -> Result<Fresh<DatasetReplicas>, ApiError> {
+) -> ApiResult<Fresh<DatasetReplicas>> {
     let language = parameters.language()?;
     parameters.finish()?;
     let name = id.parse::<DatasetName>()?;
@@ -97,9 +96,9 @@ async fn dataset_replicas(
     responses((status = 200, body = ReplicaOverview, description = "The summary"))
 )]
 async fn replica_overview(
-    State(app): State<App>,
+    app: App,
     mut parameters: Parameters,
-) -> Result<Fresh<ReplicaOverview>, ApiError> {
+) -> ApiResult<Fresh<ReplicaOverview>> {
     let language = parameters.language()?;
     parameters.finish()?;
     let report = move || Ok::<_, ApiError>(app.replica_reporter(language)?.overview(now())?);
@@ -123,7 +122,7 @@ struct ListParameters {
 }
 
 /// Parses the [`ListParameters`], and rejects any remaining parameter.
-fn list_request(mut parameters: Parameters) -> Result<(PageRequest, Language), ApiError> {
+fn list_request(mut parameters: Parameters) -> ApiResult<(PageRequest, Language)> {
     let request = PageRequest {
         limit: parameters.limit(LIMIT_DEFAULT, LIMIT_MAX)?,
         after: parameters.parsed("after", "the `next` value from the previous page")?,
@@ -148,10 +147,7 @@ fn list_request(mut parameters: Parameters) -> Result<(PageRequest, Language), A
     ),
     responses((status = 200, body = ReplicaCopyList, description = "A page of copies"))
 )]
-async fn list_copies(
-    State(app): State<App>,
-    mut parameters: Parameters,
-) -> Result<Fresh<ReplicaCopyList>, ApiError> {
+async fn list_copies(app: App, mut parameters: Parameters) -> ApiResult<Fresh<ReplicaCopyList>> {
     let agency = parameters.one("agency")?;
     let (request, language) = list_request(parameters)?;
     let report = blocking(move || {
@@ -173,10 +169,7 @@ async fn list_copies(
     params(ListParameters),
     responses((status = 200, body = ShortfallList, description = "A page of files"))
 )]
-async fn list_shortfalls(
-    State(app): State<App>,
-    parameters: Parameters,
-) -> Result<Fresh<ShortfallList>, ApiError> {
+async fn list_shortfalls(app: App, parameters: Parameters) -> ApiResult<Fresh<ShortfallList>> {
     let (request, language) = list_request(parameters)?;
     let report = move || Ok::<_, ApiError>(app.replica_reporter(language)?.shortfalls(&request)?);
     blocking(report).await.map(fresh)
@@ -201,10 +194,7 @@ async fn list_shortfalls(
     ),
     responses((status = 200, body = RemovalList, description = "A page of removals"))
 )]
-async fn list_removals(
-    State(app): State<App>,
-    mut parameters: Parameters,
-) -> Result<Fresh<RemovalList>, ApiError> {
+async fn list_removals(app: App, mut parameters: Parameters) -> ApiResult<Fresh<RemovalList>> {
     let dataset = parameters.one("dataset")?.map(|name| name.parse::<DatasetName>()).transpose()?;
     let is_unconfirmed = parameters.flag("unconfirmed")?;
     let (request, language) = list_request(parameters)?;
@@ -218,7 +208,7 @@ async fn list_removals(
 }
 
 /// Parses the rule in a request, and records it in the audit log.
-fn rule_to_set(new: &NewReplicaRule, about: &About) -> Result<RuleChange, ApiError> {
+fn rule_to_set(new: &NewReplicaRule, about: &About) -> ApiResult<RuleChange> {
     let Some((word, rule)) = RULES.into_iter().find(|(word, _)| *word == new.rule) else {
         let detail = format!("\"{}\" is not a rule", shown(&new.rule));
         return Err(ApiError::new(Kind::BadContent, detail, "expected \"pin\" or \"exclude\""));
@@ -227,7 +217,7 @@ fn rule_to_set(new: &NewReplicaRule, about: &About) -> Result<RuleChange, ApiErr
     Ok(RuleChange::Set(rule))
 }
 
-fn rule_to_remove(mut parameters: Parameters) -> Result<RuleChange, ApiError> {
+fn rule_to_remove(mut parameters: Parameters) -> ApiResult<RuleChange> {
     let only = parameters.word("rule", &RULES)?;
     parameters.finish()?;
     Ok(RuleChange::Remove(only))
@@ -251,11 +241,11 @@ fn rule_to_remove(mut parameters: Parameters) -> Result<RuleChange, ApiError> {
     responses((status = 200, body = ReplicaRuleReport, description = "The result"))
 )]
 async fn set_agency_rule(
-    State(app): State<App>,
+    app: App,
     Segment(id): Segment,
     Extension(about): Extension<About>,
     JsonBody(new): JsonBody<NewReplicaRule>,
-) -> Result<Json<ReplicaRuleReport>, ApiError> {
+) -> ApiResult<Json<ReplicaRuleReport>> {
     let change = rule_to_set(&new, &about)?;
     app.change_replica_rule(SubjectName::Agency(id), change, Language::English).await.map(Json)
 }
@@ -275,10 +265,10 @@ async fn set_agency_rule(
     responses((status = 200, body = ReplicaRuleReport, description = "The result"))
 )]
 async fn remove_agency_rule(
-    State(app): State<App>,
+    app: App,
     Segment(id): Segment,
     parameters: Parameters,
-) -> Result<Json<ReplicaRuleReport>, ApiError> {
+) -> ApiResult<Json<ReplicaRuleReport>> {
     let change = rule_to_remove(parameters)?;
     app.change_replica_rule(SubjectName::Agency(id), change, Language::English).await.map(Json)
 }
@@ -299,11 +289,11 @@ async fn remove_agency_rule(
     responses((status = 200, body = ReplicaRuleReport, description = "The result"))
 )]
 async fn set_dataset_rule(
-    State(app): State<App>,
+    app: App,
     Segment(id): Segment,
     Extension(about): Extension<About>,
     JsonBody(new): JsonBody<NewReplicaRule>,
-) -> Result<Json<ReplicaRuleReport>, ApiError> {
+) -> ApiResult<Json<ReplicaRuleReport>> {
     let change = rule_to_set(&new, &about)?;
     let subject = SubjectName::Dataset(id.parse::<DatasetName>()?);
     app.change_replica_rule(subject, change, Language::English).await.map(Json)
@@ -325,10 +315,10 @@ async fn set_dataset_rule(
     responses((status = 200, body = ReplicaRuleReport, description = "The result"))
 )]
 async fn remove_dataset_rule(
-    State(app): State<App>,
+    app: App,
     Segment(id): Segment,
     parameters: Parameters,
-) -> Result<Json<ReplicaRuleReport>, ApiError> {
+) -> ApiResult<Json<ReplicaRuleReport>> {
     let change = rule_to_remove(parameters)?;
     let subject = SubjectName::Dataset(id.parse::<DatasetName>()?);
     app.change_replica_rule(subject, change, Language::English).await.map(Json)

@@ -8,7 +8,6 @@ mod parquet_file;
 use std::io::Write as _;
 use std::sync::Arc;
 
-use axum::extract::State;
 use axum::http::HeaderValue;
 use axum::http::header::{CONTENT_TYPE, LINK};
 use axum::http::request::Parts;
@@ -22,7 +21,7 @@ use self::download::Download;
 pub(crate) use self::download::Format;
 pub(crate) use self::parameters::{ConditionParameters, RowParameters, TableParameters};
 use crate::app::App;
-use crate::error::ApiError;
+use crate::error::{ApiError, ApiResult};
 use crate::public_url::PublicAddress;
 use crate::request::openapi::DatasetPath;
 use crate::request::table::{EDITION, ESCAPE_FORMULAS, Question};
@@ -51,7 +50,7 @@ const FORMATS: [(&str, Option<Format>); 7] = [
 ];
 
 /// Removes the format parameters from a query, and returns the download that they select.
-pub(crate) fn take_format(question: &mut Question) -> Result<Option<Format>, ApiError> {
+pub(crate) fn take_format(question: &mut Question) -> ApiResult<Option<Format>> {
     let format = match question.take("_format") {
         Some(name) => word("_format", &name, &FORMATS)?,
         None => None,
@@ -69,7 +68,7 @@ pub(crate) fn take_format(question: &mut Question) -> Result<Option<Format>, Api
 }
 
 /// Removes `_format` from a query at a URL that ends in `.parquet`, and returns that format.
-pub(crate) fn take_parquet(question: &mut Question) -> Result<Format, ApiError> {
+pub(crate) fn take_parquet(question: &mut Question) -> ApiResult<Format> {
     question.take("_format").map_or(Ok(PARQUET), |it| word("_format", &it, &[("parquet", PARQUET)]))
 }
 
@@ -101,11 +100,11 @@ pub(crate) fn take_parquet(question: &mut Question) -> Result<Format, ApiError> 
     responses(MatchingRows)
 )]
 pub(crate) async fn rows(
-    State(app): State<App>,
+    app: App,
     Segment(id): Segment,
     here: PublicAddress,
     parts: Parts,
-) -> Result<Response, ApiError> {
+) -> ApiResult<Response> {
     let mut question = Question::read(parts.uri.query().unwrap_or_default())?;
     let format = take_format(&mut question)?;
     let (_, table) = Box::pin(app.find_table(id.parse()?, &question)).await?;
@@ -126,11 +125,11 @@ pub(crate) async fn rows(
     responses(ParquetTable)
 )]
 pub(crate) async fn parquet(
-    State(app): State<App>,
+    app: App,
     Segment(id): Segment,
     here: PublicAddress,
     parts: Parts,
-) -> Result<Response, ApiError> {
+) -> ApiResult<Response> {
     let mut question = Question::read(parts.uri.query().unwrap_or_default())?;
     let format = take_parquet(&mut question)?;
     let (_, table) = Box::pin(app.find_table(id.parse()?, &question)).await?;
@@ -145,7 +144,7 @@ pub(crate) async fn respond(
     format: Option<Format>,
     here: &PublicAddress,
     parts: Parts,
-) -> Result<Response, ApiError> {
+) -> ApiResult<Response> {
     let mut request = question.request(&table)?;
     let (path, query) = paging(table.origin(), &parts.uri);
     let path_after = move |after: usize| format!("{path}?{}", with_after(&query, after));
@@ -225,7 +224,7 @@ fn json_page(
     rows: Rows,
     next: Option<&str>,
     fields: Option<&str>,
-) -> Result<Vec<u8>, ApiError> {
+) -> ApiResult<Vec<u8>> {
     let (warnings, cursor) = (rows.warnings(), rows.cursor);
     let columns = cursor.fields().iter().map(|field| {
         let mut described = json!({ "name": field.key(), "kind": field.column().kind() });

@@ -2,7 +2,6 @@
 
 use axum::Json;
 use axum::body::Body;
-use axum::extract::State;
 use axum::http::HeaderMap;
 use dela_catalogue::language::Language;
 use dela_core::files::uploads::{UploadError, UploadId};
@@ -25,7 +24,7 @@ use super::specifications::conformance;
 use super::{files, uploads};
 use crate::api::rows::TableParameters;
 use crate::app::App;
-use crate::error::{ApiError, refused};
+use crate::error::{ApiError, ApiResult, refused};
 use crate::request::openapi::{DatasetPath, DryRunParameter, LanguageParameter};
 use crate::request::table::Question;
 use crate::request::{
@@ -60,7 +59,7 @@ pub(crate) struct TableNotices {
 pub(crate) type FileReport = Extended<UploadReport, TableNotices>;
 
 /// Describes the tables of a planned edition, and gives the plan back.
-pub(crate) async fn describe(plan: EditionPlan) -> Result<(EditionPlan, TableNotices), ApiError> {
+pub(crate) async fn describe(plan: EditionPlan) -> ApiResult<(EditionPlan, TableNotices)> {
     blocking_large(move || {
         let file = &plan.file;
         let tables = (0..REPORTED_MAX).map_while(|index| file.table_file(index).ok().flatten());
@@ -81,7 +80,7 @@ pub(crate) struct Supplied {
 }
 
 impl Supplied {
-    fn read(bytes: &[u8], language: Language) -> Result<Self, ApiError> {
+    fn read(bytes: &[u8], language: Language) -> ApiResult<Self> {
         let Imported { tables, ignored, .. } =
             exchange::import(bytes).map_err(|refusal| refused(&refusal))?;
         let remedy = match language {
@@ -102,7 +101,7 @@ impl Supplied {
     }
 
     /// Returns the id of the upload that the parameter `schema` names.
-    pub(crate) fn named(parameters: &mut Parameters) -> Result<Option<UploadId>, ApiError> {
+    pub(crate) fn named(parameters: &mut Parameters) -> ApiResult<Option<UploadId>> {
         parameters
             .parsed("schema", "the last segment of the URL that POST /api/v1/uploads returned")
     }
@@ -113,7 +112,7 @@ impl Supplied {
         app: &App,
         upload: Option<UploadId>,
         language: Language,
-    ) -> Result<Self, ApiError> {
+    ) -> ApiResult<Self> {
         let Some(upload) = upload else { return Ok(Self::default()) };
         let received = uploads::whole(app, upload).await?;
         if received.bytes > SCHEMA_BYTES_MAX as u64 {
@@ -133,7 +132,7 @@ impl Supplied {
         app: &App,
         received: Received,
         mut options: EditionOptions,
-    ) -> Result<(EditionPlan, TableNotices), ApiError> {
+    ) -> ApiResult<(EditionPlan, TableNotices)> {
         let language = options.language;
         (options.must_fit, options.file.schemas) =
             (self.tables.as_ref().map(Vec::len), self.tables);
@@ -158,10 +157,10 @@ impl Supplied {
     responses((status = 200, body = Object, description = "The Table Schema"))
 )]
 pub(crate) async fn get(
-    State(app): State<App>,
+    app: App,
     Segment(id): Segment,
     asked: Preconditions,
-) -> Result<Json<Value>, ApiError> {
+) -> ApiResult<Json<Value>> {
     let question = Question::read(&asked.query)?;
     question.allow_only(&["_edition"])?;
     let shared = app.edition(id.parse::<DatasetName>()?, &question).await?;
@@ -193,12 +192,12 @@ pub(crate) async fn get(
     responses((status = 200, body = EditionReport, description = "The edition"))
 )]
 pub(crate) async fn set(
-    State(app): State<App>,
+    app: App,
     Segment(id): Segment,
     headers: HeaderMap,
     mut parameters: Parameters,
     stream: Body,
-) -> Result<Json<FileReport>, ApiError> {
+) -> ApiResult<Json<FileReport>> {
     let question = Question { file: parameters.one("_file")?, ..Question::default() };
     let place: Option<usize> = parameters.parsed("_table", "the index of a table, such as 0")?;
     let (dry_run, language) = (parameters.flag("dry_run")?, parameters.language()?);
@@ -228,7 +227,7 @@ fn merge(
     mut current: Vec<TableSchema>,
     mut supplied: Vec<TableSchema>,
     place: Option<usize>,
-) -> Result<Vec<TableSchema>, ApiError> {
+) -> ApiResult<Vec<TableSchema>> {
     let (count, place) = (current.len(), place.unwrap_or_default());
     if place > 0 && place >= count {
         let hint = format!("the file has {count} tables, and the first is _table=0");
@@ -295,11 +294,11 @@ impl FilePreview {
     responses((status = 200, body = FilePreview, description = "The preview"))
 )]
 pub(crate) async fn preview(
-    State(app): State<App>,
+    app: App,
     headers: HeaderMap,
     mut parameters: Parameters,
     stream: Body,
-) -> Result<Json<FilePreview>, ApiError> {
+) -> ApiResult<Json<FilePreview>> {
     let (name, upload) = (files::named(&mut parameters)?, uploads::named(&mut parameters)?);
     let (schema, anyway) = (Supplied::named(&mut parameters)?, parameters.flag("anyway")?);
     let language = parameters.language()?;

@@ -5,7 +5,7 @@
 
 use axum::Json;
 use axum::body::Body;
-use axum::extract::{Extension, State};
+use axum::extract::Extension;
 use axum::http::{HeaderMap, StatusCode};
 use dela_core::harvest::source::Sources;
 use dela_core::publish::UploadPolicy;
@@ -15,7 +15,7 @@ use dela_protocol::api::{
 };
 
 use crate::app::App;
-use crate::error::ApiError;
+use crate::error::ApiResult;
 use crate::middleware::auth::About;
 use crate::request::openapi::{DryRunParameter, WithdrawFilesParameter};
 use crate::request::{NoParameters, Parameters, Segment, blocking, sent, to_the_end};
@@ -53,10 +53,7 @@ pub(crate) struct FullSourceList {
     security(("token" = ["read"])),
     responses((status = 200, body = SourceList, description = "The sources"))
 )]
-pub(crate) async fn sources(
-    State(app): State<App>,
-    _: NoParameters,
-) -> Result<Json<FullSourceList>, ApiError> {
+pub(crate) async fn sources(app: App, _: NoParameters) -> ApiResult<Json<FullSourceList>> {
     let all = app.sources()?;
     let sources = all.list().into_iter().map(|source| full(&all, source)).collect();
     Ok(Json(FullSourceList { sources }))
@@ -80,12 +77,12 @@ pub(crate) async fn sources(
     )
 )]
 pub(crate) async fn add(
-    State(app): State<App>,
+    app: App,
     Extension(about): Extension<About>,
     headers: HeaderMap,
     mut parameters: Parameters,
     stream: Body,
-) -> Result<(StatusCode, Json<FullSource>), ApiError> {
+) -> ApiResult<(StatusCode, Json<FullSource>)> {
     let withdraw_files = parameters.flag("withdraw_files")?;
     let new: NewSource = sent(parameters, &headers, stream).await?;
     let sources = app.sources()?;
@@ -109,10 +106,10 @@ pub(crate) async fn add(
     responses((status = 200, body = Source, description = "The source"))
 )]
 pub(crate) async fn source(
-    State(app): State<App>,
+    app: App,
     Segment(id): Segment,
     _: NoParameters,
-) -> Result<Json<FullSource>, ApiError> {
+) -> ApiResult<Json<FullSource>> {
     let sources = app.sources()?;
     Ok(Json(full(&sources, sources.source(&id)?)))
 }
@@ -132,12 +129,12 @@ pub(crate) async fn source(
     responses((status = 200, body = Source, description = "The updated source"))
 )]
 pub(crate) async fn change(
-    State(app): State<App>,
+    app: App,
     Segment(id): Segment,
     headers: HeaderMap,
     mut parameters: Parameters,
     stream: Body,
-) -> Result<Json<FullSource>, ApiError> {
+) -> ApiResult<Json<FullSource>> {
     let withdraw_files: Option<bool> = parameters.parsed("withdraw_files", "true or false")?;
     let change: SourceChange = sent(parameters, &headers, stream).await?;
     let sources = app.sources()?;
@@ -164,10 +161,10 @@ pub(crate) async fn change(
     responses((status = 200, body = Source, description = "The removed source"))
 )]
 pub(crate) async fn remove(
-    State(app): State<App>,
+    app: App,
     Segment(id): Segment,
     _: NoParameters,
-) -> Result<Json<Source>, ApiError> {
+) -> ApiResult<Json<Source>> {
     let sources = app.sources()?;
     blocking(move || sources.remove(&id)).await.map(Json)
 }
@@ -190,10 +187,10 @@ pub(crate) async fn remove(
     responses((status = 200, body = SourceReport, description = "The outcome of the run"))
 )]
 pub(crate) async fn run(
-    State(app): State<App>,
+    app: App,
     Segment(id): Segment,
     mut parameters: Parameters,
-) -> Result<Json<Extended<SourceReport, ImportFiles>>, ApiError> {
+) -> ApiResult<Json<Extended<SourceReport, ImportFiles>>> {
     let dry_run = parameters.flag("dry_run")?;
     let uploads = UploadPolicy::from_flag(parameters.flag("withdraw_files")?);
     parameters.finish()?;
@@ -214,10 +211,10 @@ pub(crate) async fn run(
     responses((status = 200, body = Source, description = "The source"))
 )]
 pub(crate) async fn cancel(
-    State(app): State<App>,
+    app: App,
     Segment(id): Segment,
     _: NoParameters,
-) -> Result<Json<Source>, ApiError> {
+) -> ApiResult<Json<Source>> {
     Ok(Json(app.sources()?.cancel(&id)?))
 }
 
@@ -238,10 +235,10 @@ pub(crate) async fn cancel(
     responses((status = 200, body = SourceReport, description = "The outcome of the run"))
 )]
 pub(crate) async fn accept(
-    State(app): State<App>,
+    app: App,
     Segment(id): Segment,
     mut parameters: Parameters,
-) -> Result<Json<Extended<SourceReport, ImportFiles>>, ApiError> {
+) -> ApiResult<Json<Extended<SourceReport, ImportFiles>>> {
     let uploads = UploadPolicy::from_flag(parameters.flag("withdraw_files")?);
     parameters.finish()?;
     let keeper = app.scheduler()?.clone();

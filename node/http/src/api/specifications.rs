@@ -2,7 +2,7 @@
 
 use axum::Json;
 use axum::body::Body;
-use axum::extract::{Extension, State};
+use axum::extract::Extension;
 use axum::http::HeaderMap;
 use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use axum::response::{IntoResponse as _, Response};
@@ -24,7 +24,7 @@ use utoipa_axum::routes;
 
 use super::publish;
 use crate::app::App;
-use crate::error::{ApiError, HINT_API, Kind};
+use crate::error::{ApiError, ApiResult, HINT_API, Kind};
 use crate::middleware::auth::About;
 use crate::request::openapi::{LanguageParameter, SpecificationPath};
 use crate::request::table::Question;
@@ -87,7 +87,7 @@ pub(crate) struct SourceTable {
     pub(crate) table: Option<usize>,
 }
 
-async fn view(app: &App, name: &str) -> Result<SpecificationView, ApiError> {
+async fn view(app: &App, name: &str) -> ApiResult<SpecificationView> {
     let (specification, index) = (app.specification(name).await?, app.index.clone());
     blocking(move || {
         let mut view = SpecificationView::from(index.specification_summary(&specification)?);
@@ -118,7 +118,7 @@ pub(crate) async fn add(
     app: &App,
     new: NewSpecification,
     language: Language,
-) -> Result<SpecificationView, ApiError> {
+) -> ApiResult<SpecificationView> {
     let NewSpecification { title, description, version, iris, schema, aliases, from } = new;
     let (definition, ignored) = match (schema, from) {
         (Some(schema), None) => blocking_large(move || import(schema, &aliases, language)).await?,
@@ -145,7 +145,7 @@ fn import(
     schema: Value,
     aliases: &[String],
     language: Language,
-) -> Result<(Definition, Vec<Warning>), ApiError> {
+) -> ApiResult<(Definition, Vec<Warning>)> {
     let schema = match schema {
         Value::String(text) => text,
         object => object.to_string(),
@@ -154,11 +154,7 @@ fn import(
     Definition::import(schema.as_bytes(), &aliases).map_err(|refusal| refused(&refusal, language))
 }
 
-async fn of_table(
-    app: &App,
-    from: SourceTable,
-    language: Language,
-) -> Result<Definition, ApiError> {
+async fn of_table(app: &App, from: SourceTable, language: Language) -> ApiResult<Definition> {
     let question = Question { file: from.file, ..Question::default() };
     let shared = app.edition(from.dataset.parse::<DatasetName>()?, &question).await?;
     let table = Box::pin(app.table(&shared, from.table.unwrap_or_default())).await?;
@@ -202,9 +198,9 @@ fn finding(warning: &Warning, subject: &str, language: Language) -> Finding {
     responses((status = 200, body = SpecificationList, description = "A page"))
 )]
 async fn list_specifications(
-    State(app): State<App>,
+    app: App,
     mut parameters: Parameters,
-) -> Result<Json<SpecificationList>, ApiError> {
+) -> ApiResult<Json<SpecificationList>> {
     let words = parameters.one("q")?;
     let limit = parameters.limit(LIMIT, LIMIT_MAX)?;
     let after: Option<EntityId> = parameters.parsed("after", "the `next` value of a page")?;
@@ -249,12 +245,12 @@ async fn list_specifications(
     )
 )]
 async fn add_specification(
-    State(app): State<App>,
+    app: App,
     Extension(about): Extension<About>,
     headers: HeaderMap,
     mut parameters: Parameters,
     stream: Body,
-) -> Result<Json<SpecificationView>, ApiError> {
+) -> ApiResult<Json<SpecificationView>> {
     let language = parameters.language()?;
     let new = sent(parameters, &headers, stream).await?;
     let view = add(&app, new, language).await?;
@@ -275,10 +271,10 @@ async fn add_specification(
     )
 )]
 async fn get_specification(
-    State(app): State<App>,
+    app: App,
     Segment(id): Segment,
     _: NoParameters,
-) -> Result<Json<SpecificationView>, ApiError> {
+) -> ApiResult<Json<SpecificationView>> {
     view(&app, &id).await.map(Json)
 }
 
@@ -301,10 +297,10 @@ async fn get_specification(
     )
 )]
 async fn withdraw_specification(
-    State(app): State<App>,
+    app: App,
     Segment(name): Segment,
     mut parameters: Parameters,
-) -> Result<Json<PublishReport>, ApiError> {
+) -> ApiResult<Json<PublishReport>> {
     let reason = publish::reason(&mut parameters)?;
     parameters.finish()?;
     let finder = app.publisher.clone();
@@ -323,10 +319,10 @@ async fn withdraw_specification(
     responses((status = 200, body = Object, description = "The Table Schema"))
 )]
 async fn specification_schema(
-    State(app): State<App>,
+    app: App,
     Segment(id): Segment,
     _: NoParameters,
-) -> Result<Json<Value>, ApiError> {
+) -> ApiResult<Json<Value>> {
     let specification = app.specification(&id).await?;
     let mut schema = specification.definition.to_table_schema();
     if let Some(members) = schema.as_object_mut() {
@@ -359,10 +355,10 @@ async fn specification_schema(
     )
 )]
 async fn specification_template(
-    State(app): State<App>,
+    app: App,
     Segment(id): Segment,
     mut parameters: Parameters,
-) -> Result<Response, ApiError> {
+) -> ApiResult<Response> {
     let language = parameters.language()?;
     parameters.finish()?;
     let specification = app.specification(&id).await?;

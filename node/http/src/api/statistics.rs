@@ -1,8 +1,6 @@
 //! Statistics on the amount, openness and history of the data, as JSON and CSV.
 
 use axum::Json;
-use axum::extract::State;
-use axum::http::HeaderMap;
 use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use axum::response::{IntoResponse as _, Response};
 use dela_catalogue::calendar::Day;
@@ -19,7 +17,7 @@ use dela_protocol::id::AgencyId;
 
 use super::usage;
 use crate::app::App;
-use crate::error::{ApiError, Kind};
+use crate::error::{ApiError, ApiResult, Kind};
 use crate::request::lists::INSIGHT_SORTS;
 use crate::request::openapi::{AgencyParameter, LanguageParameter};
 use crate::request::{Parameters, Segment, blocking, shown};
@@ -45,9 +43,9 @@ const LIMIT: usize = 100;
     responses((status = 200, body = InsightReport, description = "The statistics"))
 )]
 pub(crate) async fn insight(
-    State(app): State<App>,
+    app: App,
     mut parameters: Parameters,
-) -> Result<Json<InsightReport>, ApiError> {
+) -> ApiResult<Json<InsightReport>> {
     let agency = parameters.one("agency")?;
     let language = parameters.language()?;
     parameters.finish()?;
@@ -78,9 +76,9 @@ pub(crate) async fn insight(
     )
 )]
 pub(crate) async fn agencies(
-    State(app): State<App>,
+    app: App,
     mut parameters: Parameters,
-) -> Result<Json<AgencyInsightList>, ApiError> {
+) -> ApiResult<Json<AgencyInsightList>> {
     let sort = parameters.word("sort", &INSIGHT_SORTS)?.unwrap_or_default();
     let limit = parameters.limit(LIMIT, LIMIT_MAX)?;
     let after: Option<AgencyId> =
@@ -122,10 +120,10 @@ const SUBJECTS: [(&str, Subject); 11] = [
 /// Serves a table of statistics as a CSV download. Programs fetch these files too, so unknown
 /// parameters are rejected as in the API.
 pub(crate) async fn table(
-    State(app): State<App>,
+    app: App,
     Segment(name): Segment,
     mut parameters: Parameters,
-) -> Result<Response, ApiError> {
+) -> ApiResult<Response> {
     let known = SUBJECTS.iter().find(|(known, _)| *known == name);
     let (name, subject) = known.copied().ok_or_else(|| {
         let names: Vec<&str> = SUBJECTS.iter().map(|(name, _)| *name).collect();

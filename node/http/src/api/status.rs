@@ -1,11 +1,10 @@
 //! The API endpoint for the node's status.
 
 use axum::Json;
-use axum::extract::State;
 use dela_protocol::api::Status;
 
 use crate::app::App;
-use crate::error::ApiError;
+use crate::error::ApiResult;
 use crate::request::{NoParameters, blocking};
 
 /// Get the node's status
@@ -19,9 +18,6 @@ use crate::request::{NoParameters, blocking};
     tag = "node",
     responses((status = 200, body = Status, description = "The node's status"))
 )]
-pub(crate) async fn status(
-    State(app): State<App>,
-    _: NoParameters,
-) -> Result<Json<Status>, ApiError> {
+pub(crate) async fn status(app: App, _: NoParameters) -> ApiResult<Json<Status>> {
     blocking(move || app.reporter().status()).await.map(Json)
 }

@@ -1,7 +1,7 @@
 //! API endpoints for named tokens, sessions and the audit log.
 
 use axum::Json;
-use axum::extract::{Extension, State};
+use axum::extract::Extension;
 use axum::http::{HeaderMap, StatusCode};
 use dela_catalogue::language::Language;
 use dela_core::identity::actor::Actor;
@@ -18,7 +18,7 @@ use utoipa_axum::routes;
 use crate::access::ClientAddress;
 use crate::access::audit_sentence::sentence;
 use crate::app::App;
-use crate::error::{ApiError, Kind};
+use crate::error::{ApiError, ApiResult, Kind};
 use crate::middleware::audit::read_log;
 use crate::middleware::auth::{About, is_local};
 use crate::middleware::signed_in::{end_access, users};
@@ -82,11 +82,11 @@ pub(crate) fn api() -> OpenApiRouter<App> {
     responses((status = 200, body = TokenFile, description = "The path"))
 )]
 pub(crate) async fn token_file(
-    State(app): State<App>,
+    app: App,
     client: Option<Extension<ClientAddress>>,
     headers: HeaderMap,
     _: NoParameters,
-) -> Result<Json<TokenFile>, ApiError> {
+) -> ApiResult<Json<TokenFile>> {
     if is_local(client.map(|Extension(address)| address), &headers) {
         return Ok(Json(TokenFile { path: app.access.token_file() }));
     }
@@ -108,10 +108,7 @@ pub(crate) async fn token_file(
     security(("token" = ["govern"])),
     responses((status = 200, body = TokenList, description = "The tokens"))
 )]
-pub(crate) async fn list(
-    State(app): State<App>,
-    _: NoParameters,
-) -> Result<Json<TokensWithCreators>, ApiError> {
+pub(crate) async fn list(app: App, _: NoParameters) -> ApiResult<Json<TokensWithCreators>> {
     let stored = app.access.tokens();
     let tokens = stored.list(now()).tokens.into_iter().map(|base| {
         let more = TokenCreator { made_by: stored.made_by(&base.name) };
@@ -136,11 +133,11 @@ pub(crate) async fn list(
     )
 )]
 pub(crate) async fn add(
-    State(app): State<App>,
+    app: App,
     Extension(about): Extension<About>,
     headers: HeaderMap,
     JsonBody(new): JsonBody<NewToken>,
-) -> Result<(StatusCode, Json<MadeToken>), ApiError> {
+) -> ApiResult<(StatusCode, Json<MadeToken>)> {
     about.is(format_args!("{}: {}", new.name, new.role));
     let (tokens, creator) = (app.access.tokens().clone(), app.access.who(&headers)?);
     let made = blocking(move || tokens.add_by(new, Actor::parse(&creator.name), now())).await?;
@@ -160,10 +157,10 @@ pub(crate) async fn add(
     responses((status = 200, body = NamedToken, description = "The revoked token"))
 )]
 pub(crate) async fn revoke(
-    State(app): State<App>,
+    app: App,
     Segment(name): Segment,
     _: NoParameters,
-) -> Result<Json<NamedToken>, ApiError> {
+) -> ApiResult<Json<NamedToken>> {
     let tokens = app.access.tokens().clone();
     blocking(move || tokens.revoke(&name, now())).await.map(Json)
 }
@@ -184,10 +181,7 @@ pub(crate) async fn revoke(
         (status = 409, description = "Several users have that name"),
     )
 )]
-pub(crate) async fn sessions(
-    State(app): State<App>,
-    mut parameters: Parameters,
-) -> Result<Json<SessionList>, ApiError> {
+pub(crate) async fn sessions(app: App, mut parameters: Parameters) -> ApiResult<Json<SessionList>> {
     let user = parameters.one("user")?;
     parameters.finish()?;
     let mut list = SessionList::default();
@@ -216,10 +210,10 @@ pub(crate) async fn sessions(
     )
 )]
 pub(crate) async fn end_sessions(
-    State(app): State<App>,
+    app: App,
     Extension(about): Extension<About>,
     mut parameters: Parameters,
-) -> Result<Json<UserAccess>, ApiError> {
+) -> ApiResult<Json<UserAccess>> {
     let name = parameters.one("user")?;
     parameters.finish()?;
     let name = name.ok_or_else(|| {
@@ -246,10 +240,7 @@ pub(crate) async fn end_sessions(
     ),
     responses((status = 200, body = Trace, description = "A page of audit entries"))
 )]
-pub(crate) async fn trace(
-    State(app): State<App>,
-    mut parameters: Parameters,
-) -> Result<Json<AuditPage>, ApiError> {
+pub(crate) async fn trace(app: App, mut parameters: Parameters) -> ApiResult<Json<AuditPage>> {
     let limit = parameters.limit(DEEDS, DEEDS_MAX)?;
     let after = parameters.parsed("after", "the `next` value of the previous page")?;
     parameters.finish()?;

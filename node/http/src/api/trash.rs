@@ -3,7 +3,7 @@
 //! Every endpoint needs a token, because the trash may hold files that are not public.
 
 use axum::Json;
-use axum::extract::{Request, State};
+use axum::extract::Request;
 use axum::response::Response;
 use dela_core::publish::{RecoverRequest, UploadReport};
 use dela_core::query::DatasetName;
@@ -12,7 +12,7 @@ use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use crate::app::App;
-use crate::error::ApiError;
+use crate::error::ApiResult;
 use crate::request::openapi::LanguageParameter;
 use crate::request::{NoParameters, Parameters, Segment, blocking, to_the_end};
 
@@ -35,7 +35,7 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
     security(("token" = ["publish"])),
     responses((status = 200, body = TrashList, description = "The files in the trash"))
 )]
-async fn list_trash(State(app): State<App>, _: NoParameters) -> Result<Json<TrashList>, ApiError> {
+async fn list_trash(app: App, _: NoParameters) -> ApiResult<Json<TrashList>> {
     blocking(move || app.publisher.trash()).await.map(Json)
 }
 
@@ -50,7 +50,7 @@ async fn list_trash(State(app): State<App>, _: NoParameters) -> Result<Json<Tras
     security(("token" = ["publish"])),
     responses((status = 200, body = TrashList, description = "The deleted files"))
 )]
-async fn empty_trash(State(app): State<App>, _: NoParameters) -> Result<Json<TrashList>, ApiError> {
+async fn empty_trash(app: App, _: NoParameters) -> ApiResult<Json<TrashList>> {
     to_the_end(async move { app.publisher.delete_trashed(None).await }).await.map(Json)
 }
 
@@ -73,11 +73,11 @@ async fn empty_trash(State(app): State<App>, _: NoParameters) -> Result<Json<Tra
     )
 )]
 async fn download_trashed_file(
-    State(app): State<App>,
+    app: App,
     Segment(id): Segment,
     _: NoParameters,
     request: Request,
-) -> Result<Response, ApiError> {
+) -> ApiResult<Response> {
     app.send_trashed(&id, request).await
 }
 
@@ -97,10 +97,10 @@ async fn download_trashed_file(
     responses((status = 200, body = TrashList, description = "The deleted file"))
 )]
 async fn delete_trashed_file(
-    State(app): State<App>,
+    app: App,
     Segment(id): Segment,
     _: NoParameters,
-) -> Result<Json<TrashList>, ApiError> {
+) -> ApiResult<Json<TrashList>> {
     to_the_end(async move { app.publisher.delete_trashed(Some(&id)).await }).await.map(Json)
 }
 
@@ -132,10 +132,10 @@ async fn delete_trashed_file(
     )
 )]
 async fn restore_trashed_file(
-    State(app): State<App>,
+    app: App,
     Segment(id): Segment,
     mut parameters: Parameters,
-) -> Result<Json<UploadReport>, ApiError> {
+) -> ApiResult<Json<UploadReport>> {
     let request = RecoverRequest {
         dataset: parameters.one("dataset")?.map(|name| name.parse::<DatasetName>()).transpose()?,
         name: parameters.one("name")?,

@@ -4,7 +4,7 @@
 //! `upload` to an endpoint that accepts a file.
 
 use axum::body::{Body, to_bytes};
-use axum::extract::{Request, State};
+use axum::extract::Request;
 use axum::http::header::{ALLOW, CACHE_CONTROL, CONTENT_LENGTH, LOCATION};
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode};
 use axum::middleware::Next;
@@ -15,7 +15,7 @@ use dela_protocol::id::FileId;
 use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
 
 use crate::app::App;
-use crate::error::{ApiError, Kind};
+use crate::error::{ApiError, ApiResult, Kind};
 use crate::request::upload::{number, pour};
 use crate::request::{Parameters, Segment, blocking, media_type};
 
@@ -82,11 +82,11 @@ fn has_misplaced_override(request: &Request) -> bool {
     )
 )]
 pub(crate) async fn begin(
-    State(app): State<App>,
+    app: App,
     headers: HeaderMap,
     mut parameters: Parameters,
     body: Body,
-) -> Result<Response, ApiError> {
+) -> ApiResult<Response> {
     // Some clients send an empty chunked body. Unless its end is read, the server closes the
     // connection on which they are about to send the file.
     drop(to_bytes(body, 0).await);
@@ -128,10 +128,7 @@ pub(crate) async fn begin(
             is the metadata that the upload was started with"),
     )
 )]
-pub(crate) async fn offset(
-    State(app): State<App>,
-    Segment(id): Segment,
-) -> Result<Response, ApiError> {
+pub(crate) async fn offset(app: App, Segment(id): Segment) -> ApiResult<Response> {
     let id: UploadId = id.parse()?;
     let uploads = app.publisher.uploads().clone();
     let bytes = id.bytes;
@@ -166,11 +163,11 @@ pub(crate) async fn offset(
     )
 )]
 pub(crate) async fn append_upload(
-    State(app): State<App>,
+    app: App,
     Segment(id): Segment,
     headers: HeaderMap,
     stream: Body,
-) -> Result<Response, ApiError> {
+) -> ApiResult<Response> {
     let id: UploadId = id.parse()?;
     if media_type(&headers) != Some(MEDIA_TYPE) {
         let hint = format!("send the data as `Content-Type: {MEDIA_TYPE}`");
@@ -208,10 +205,7 @@ pub(crate) async fn append_upload(
     params(("upload" = String, Path, description = "The upload's id, from the `Location` header")),
     responses((status = 204, description = "The upload was deleted"))
 )]
-pub(crate) async fn abort_upload(
-    State(app): State<App>,
-    Segment(id): Segment,
-) -> Result<StatusCode, ApiError> {
+pub(crate) async fn abort_upload(app: App, Segment(id): Segment) -> ApiResult<StatusCode> {
     let (id, uploads): (UploadId, _) = (id.parse()?, app.publisher.uploads().clone());
     blocking(move || uploads.arrived(&id).map(|_| uploads.forget(&id))).await?;
     Ok(StatusCode::NO_CONTENT)
@@ -237,11 +231,11 @@ pub(crate) async fn abort_upload(
     )
 )]
 pub(crate) async fn override_method(
-    app: State<App>,
+    app: App,
     id: Segment,
     headers: HeaderMap,
     body: Body,
-) -> Result<Response, ApiError> {
+) -> ApiResult<Response> {
     let named = headers.get(OVERRIDE).map(|name| name.as_bytes().to_ascii_uppercase());
     match named.as_deref() {
         Some(b"PATCH") => append_upload(app, id, headers, body).await,
@@ -278,12 +272,12 @@ pub(crate) async fn tus_options() -> Response {
 }
 
 /// Returns the `upload` parameter, which names a completed upload in place of a request body.
-pub(crate) fn named(parameters: &mut Parameters) -> Result<Option<UploadId>, ApiError> {
+pub(crate) fn named(parameters: &mut Parameters) -> ApiResult<Option<UploadId>> {
     parameters.parsed("upload", "the last segment of the URL that POST /api/v1/uploads returned")
 }
 
 /// Returns the file of a completed upload.
-pub(crate) async fn whole(app: &App, id: UploadId) -> Result<Received, ApiError> {
+pub(crate) async fn whole(app: &App, id: UploadId) -> ApiResult<Received> {
     let uploads = app.publisher.uploads().clone();
     blocking(move || -> Result<_, UploadError> { uploads.whole(&id) }).await
 }

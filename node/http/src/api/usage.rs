@@ -1,14 +1,13 @@
 //! API endpoints for usage counts and for searches without results.
 
 use axum::Json;
-use axum::extract::State;
 use dela_catalogue::calendar::Day;
 use dela_core::query::DatasetName;
 use dela_os::clock::now;
 use dela_protocol::api::{CountReport, DayList, SoughtList};
 
 use crate::app::App;
-use crate::error::ApiError;
+use crate::error::ApiResult;
 use crate::request::openapi::AgencyParameter;
 use crate::request::{NoParameters, Parameters, blocking};
 
@@ -37,10 +36,7 @@ const LIMIT: usize = 20;
     ),
     responses((status = 200, body = CountReport, description = "The usage counts"))
 )]
-pub(crate) async fn counts(
-    State(app): State<App>,
-    mut parameters: Parameters,
-) -> Result<Json<CountReport>, ApiError> {
+pub(crate) async fn counts(app: App, mut parameters: Parameters) -> ApiResult<Json<CountReport>> {
     let (agency, dataset) = (parameters.one("agency")?, parameters.one("dataset")?);
     let limit = parameters.limit(LIMIT, LIMIT_MAX)?;
     parameters.finish()?;
@@ -69,10 +65,7 @@ pub(crate) async fn counts(
     tag = "insight",
     responses((status = 200, body = SoughtList, description = "The search terms"))
 )]
-pub(crate) async fn searches(
-    State(app): State<App>,
-    _: NoParameters,
-) -> Result<Json<SoughtList>, ApiError> {
+pub(crate) async fn searches(app: App, _: NoParameters) -> ApiResult<Json<SoughtList>> {
     let found = blocking(move || app.index.sought(Day::of(now())));
     Ok(Json(SoughtList { searches: found.await?.to_vec() }))
 }
@@ -87,10 +80,7 @@ pub(crate) async fn searches(
     tag = "insight",
     responses((status = 200, body = DayList, description = "The counts for each day"))
 )]
-pub(crate) async fn days(
-    State(app): State<App>,
-    _: NoParameters,
-) -> Result<Json<DayList>, ApiError> {
+pub(crate) async fn days(app: App, _: NoParameters) -> ApiResult<Json<DayList>> {
     let days = app.usage_counter.as_ref().map(dela_core::usage::UsageCounter::days);
     Ok(Json(DayList { days: days.unwrap_or_default() }))
 }

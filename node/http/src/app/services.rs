@@ -17,14 +17,14 @@ use dela_os::clock::now;
 use dela_protocol::api::ReplicaRuleReport;
 
 use crate::app::App;
-use crate::error::{ApiError, HINT_API};
+use crate::error::{ApiError, ApiResult, HINT_API};
 use crate::request::{blocking, to_the_end};
 use crate::response::attachment::send_private;
 
 #[doc(hidden)]
 impl App {
     /// Returns the harvest scheduler.
-    pub fn scheduler(&self) -> Result<&Scheduler, ApiError> {
+    pub fn scheduler(&self) -> ApiResult<&Scheduler> {
         self.scheduler.as_ref().ok_or_else(|| {
             ApiError::unavailable(
                 "this node cannot fetch from URLs",
@@ -33,11 +33,11 @@ impl App {
         })
     }
 
-    pub fn sources(&self) -> Result<Sources, ApiError> {
+    pub fn sources(&self) -> ApiResult<Sources> {
         Ok(self.scheduler()?.sources().clone())
     }
 
-    pub(crate) fn replica_service(&self) -> Result<&Replicas, ApiError> {
+    pub(crate) fn replica_service(&self) -> ApiResult<&Replicas> {
         self.replicas.as_ref().ok_or_else(|| {
             let hint = "this node was started without one; `delad` always has one";
             ApiError::unavailable("this node has no replica service", hint)
@@ -45,7 +45,7 @@ impl App {
     }
 
     /// Returns a reporter for one request. Its methods block.
-    pub fn replica_reporter(&self, language: Language) -> Result<ReplicaReporter<'_>, ApiError> {
+    pub fn replica_reporter(&self, language: Language) -> ApiResult<ReplicaReporter<'_>> {
         Ok(ReplicaReporter::new(&self.index, self.replica_service()?, language))
     }
 
@@ -56,7 +56,7 @@ impl App {
         dataset: DatasetName,
         coverage: Coverage,
         wait: Duration,
-    ) -> Result<(), ApiError> {
+    ) -> ApiResult<()> {
         let (replicas, index) = (self.replica_service()?, self.index.clone());
         let keys = blocking(move || {
             let record = index.record(&dataset)?;
@@ -76,7 +76,7 @@ impl App {
         subject: SubjectName,
         change: RuleChange,
         language: Language,
-    ) -> Result<ReplicaRuleReport, ApiError> {
+    ) -> ApiResult<ReplicaRuleReport> {
         let (app, replicas) = (self.clone(), self.replica_service()?.clone());
         let plan = blocking(move || {
             Ok::<_, ApiError>(app.replica_reporter(language)?.plan(&subject, change)?)
@@ -86,14 +86,14 @@ impl App {
     }
 
     /// Returns the council service.
-    pub fn council(&self) -> Result<Council, ApiError> {
+    pub fn council(&self) -> ApiResult<Council> {
         self.council
             .clone()
             .ok_or_else(|| ApiError::unavailable("this node is not part of a federation", HINT_API))
     }
 
     /// Returns the link checker.
-    pub fn links(&self) -> Result<&Links, ApiError> {
+    pub fn links(&self) -> ApiResult<&Links> {
         self.links.as_ref().ok_or_else(|| {
             let hint = "upload the files instead: POST /api/v1/datasets/{id}/files";
             ApiError::unavailable("this node has no link checker", hint)
@@ -102,7 +102,7 @@ impl App {
 
     /// Turns link checking on or off. Turning it on checks all links now, including those that an
     /// ordinary removal has paused.
-    pub async fn turn_links(&self, is_on: bool) -> Result<(), ApiError> {
+    pub async fn turn_links(&self, is_on: bool) -> ApiResult<()> {
         let links = self.links()?.clone();
         if is_on {
             self.publisher.resume_ordinary_links().await?;
@@ -121,13 +121,13 @@ impl App {
     }
 
     /// Responds with a file in the trash.
-    pub async fn send_trashed(&self, id: &str, request: Request) -> Result<Response, ApiError> {
+    pub async fn send_trashed(&self, id: &str, request: Request) -> ApiResult<Response> {
         let (file, path) = self.publisher.trashed_file(id).await?;
         send_private(&path, file.name.as_ref().unwrap_or(&file.id), request).await
     }
 
     /// Responds with the file of a held edition.
-    pub async fn send_held(&self, id: &str, request: Request) -> Result<Response, ApiError> {
+    pub async fn send_held(&self, id: &str, request: Request) -> ApiResult<Response> {
         let (held, path) = self.publisher.held_file(id).await?;
         send_private(&path, &held.name, request).await
     }

@@ -13,7 +13,6 @@
 
 use axum::Router;
 use axum::body::Body;
-use axum::extract::State;
 use axum::http::header::CONTENT_TYPE;
 use axum::http::request::Parts;
 use axum::http::{Method, Request};
@@ -80,7 +79,7 @@ async fn description() -> Response {
 
 /// Handles a request for an action.
 async fn act(
-    State(app): State<App>,
+    app: App,
     address: PublicAddress,
     Segment(name): Segment,
     request: Request<Body>,

@@ -1,11 +1,10 @@
 //! `/data.json`: this agency's datasets as DCAT-US, for portals that do not harvest RDF.
 
-use axum::extract::State;
 use axum::response::Response;
 use dela_catalogue::export;
 
 use crate::app::App;
-use crate::error::ApiError;
+use crate::error::ApiResult;
 use crate::limits::RequestContext;
 use crate::public_url::PublicAddress;
 use crate::rdf::{distributions, version_of};
@@ -29,11 +28,11 @@ use crate::response::openapi::NotModified;
     )
 )]
 pub(crate) async fn data_json(
-    State(app): State<App>,
+    app: App,
     here: PublicAddress,
     asked: Preconditions,
     _: NoParameters,
-) -> Result<Response, ApiError> {
+) -> ApiResult<Response> {
     let context = RequestContext::here();
     blocking_large(move || {
         let own = app.index.own();

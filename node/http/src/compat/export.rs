@@ -14,7 +14,7 @@ use dela_core::tables::OpenTable;
 use dela_tables::{Batch, Cursor, check_text_size};
 
 use crate::app::App;
-use crate::error::ApiError;
+use crate::error::{ApiError, ApiResult};
 use crate::limits::wait_for_download;
 use crate::request::blocking_query;
 use crate::response::download::{Watchdog, chunked, spooled, stopping};
@@ -70,7 +70,7 @@ impl Export {
         Self { reader, layout: Some(layout), batch: None, last_row: None }
     }
 
-    fn next_chunk(&mut self) -> Result<Option<Vec<u8>>, ApiError> {
+    fn next_chunk(&mut self) -> ApiResult<Option<Vec<u8>>> {
         let Some(layout) = &mut self.layout else { return Ok(None) };
         let mut chunk = core::mem::take(&mut layout.opening);
         while chunk.len() < CHUNK_BYTES {
@@ -95,7 +95,7 @@ impl Export {
     }
 
     /// Writes all rows. The inner result is that of `out`.
-    pub(super) fn write_to(&mut self, out: &mut impl Write) -> Result<io::Result<()>, ApiError> {
+    pub(super) fn write_to(&mut self, out: &mut impl Write) -> ApiResult<io::Result<()>> {
         while let Some(chunk) = self.next_chunk()? {
             if let Err(error) = out.write_all(&chunk) {
                 return Ok(Err(error));
@@ -104,7 +104,7 @@ impl Export {
         Ok(Ok(()))
     }
 
-    fn write_if_small(mut self) -> Result<Option<Vec<u8>>, ApiError> {
+    fn write_if_small(mut self) -> ApiResult<Option<Vec<u8>>> {
         let mut body = Vec::new();
         while let Some(chunk) = self.next_chunk()? {
             if body.len() + chunk.len() > SMALL_BYTES_MAX {
@@ -121,7 +121,7 @@ impl Export {
         app: &App,
         table: OpenTable,
         version: Version,
-    ) -> Result<Response, ApiError> {
+    ) -> ApiResult<Response> {
         let attempt = self.clone();
         if let Some(body) = blocking_query(move || attempt.write_if_small()).await? {
             return Ok(Response::new(Body::from(body)));

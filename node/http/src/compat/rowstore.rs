@@ -12,7 +12,6 @@ use std::collections::{BTreeSet, HashMap};
 use std::io::{self, Write as _};
 use std::time::Instant;
 
-use axum::extract::State;
 use axum::http::Version;
 use axum::http::header::{ACCEPT, CONTENT_TYPE};
 use axum::response::{IntoResponse as _, Redirect, Response};
@@ -25,7 +24,7 @@ use serde_json::{Value, json};
 use super::ckan::{called_back, is_callback};
 use super::export::{Export, Layout};
 use crate::app::App;
-use crate::error::{ApiError, Kind};
+use crate::error::{ApiError, ApiResult, Kind};
 use crate::public_url::PublicAddress;
 use crate::request::table::Question;
 use crate::request::{Segment, Segments, blocking, blocking_query, shown};
@@ -56,7 +55,7 @@ struct Asking {
 }
 
 impl Asking {
-    fn read(query: &str) -> Result<Self, ApiError> {
+    fn read(query: &str) -> ApiResult<Self> {
         let mut asking = Self::default();
         for (name, value) in form_urlencoded::parse(query.as_bytes()) {
             let (name, value) = (name.trim(), value.trim());
@@ -89,7 +88,7 @@ impl Asking {
     }
 
     /// Converts the parameters to a table query.
-    fn query(&self, names: &[String], table: &Table) -> Result<Query, ApiError> {
+    fn query(&self, names: &[String], table: &Table) -> ApiResult<Query> {
         let key_of = |name: &str| {
             let column = names.iter().position(|one| one == name);
             let column = column.and_then(|index| table.columns().get(index));
@@ -121,7 +120,7 @@ impl Asking {
 const COLUMNS_CHARS_MAX: usize = 400;
 
 /// Parses a number. As in RowStore, a negative number counts as absent.
-fn number(name: &str, value: &str) -> Result<Option<usize>, ApiError> {
+fn number(name: &str, value: &str) -> ApiResult<Option<usize>> {
     let number: i64 = value.parse().map_err(|_| {
         let detail = format!("{name}={} is not a number", shown(value));
         ApiError::bad_request(detail, format!("use a whole number, such as {name}=100"))
@@ -180,12 +179,12 @@ fn names(table: &Table) -> Vec<String> {
     )
 )]
 pub(crate) async fn rows(
-    State(app): State<App>,
+    app: App,
     Segment(id): Segment,
     here: PublicAddress,
     version: Version,
     asked: Preconditions,
-) -> Result<Response, ApiError> {
+) -> ApiResult<Response> {
     let accept = asked.headers.get(ACCEPT).and_then(|accept| accept.to_str().ok());
     let is_browser = accept.is_some_and(|accept| accept.contains("text/html"));
     answer(app, id, if is_browser { "html" } else { "json" }, here, asked, version).await
@@ -217,12 +216,12 @@ pub(crate) async fn rows(
     )
 )]
 pub(crate) async fn form(
-    State(app): State<App>,
+    app: App,
     Segments(segments): Segments,
     here: PublicAddress,
     version: Version,
     asked: Preconditions,
-) -> Result<Response, ApiError> {
+) -> ApiResult<Response> {
     let [id, form] = <[String; 2]>::try_from(segments).unwrap_or_default();
     answer(app, id, &form, here, asked, version).await
 }
@@ -234,7 +233,7 @@ async fn answer(
     here: PublicAddress,
     asked: Preconditions,
     version: Version,
-) -> Result<Response, ApiError> {
+) -> ApiResult<Response> {
     let asking = Asking::read(&asked.query)?;
     let (index, wanted, named) = (app.index.clone(), id.clone(), asking.file.clone());
     let (dataset, file) = blocking(move || {
@@ -287,7 +286,7 @@ fn aliases(id: &str) -> Vec<&str> {
 }
 
 /// Responds with a page of rows.
-fn json(asking: &Asking, table: &TableFile, path: &str, query: &str) -> Result<Response, ApiError> {
+fn json(asking: &Asking, table: &TableFile, path: &str, query: &str) -> ApiResult<Response> {
     let names = names(table.outline());
     let request = Request::from(asking.query(&names, table.outline())?);
     let began = Instant::now();

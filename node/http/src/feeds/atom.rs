@@ -12,7 +12,6 @@ use core::time::Duration;
 use std::borrow::Cow;
 
 use axum::Router;
-use axum::extract::State;
 use axum::response::Response;
 use axum::routing::get;
 use dela_catalogue::calendar::Day;
@@ -30,7 +29,7 @@ use dela_search::{Condition, Filter, Key, Order, Selection, Term};
 use crate::app::App;
 use crate::ckan_query::failure::Failure;
 use crate::ckan_query::fields::{Fields, packages};
-use crate::error::{ApiError, Kind};
+use crate::error::{ApiError, ApiResult, Kind};
 use crate::public_url::PublicAddress;
 use crate::request::lists::search_request;
 use crate::request::{Parameters, Segment, blocking, shown};
@@ -165,7 +164,7 @@ async fn group(Segment(name): Segment, request: FeedRequest) -> Answer {
 }
 
 /// Serves the feed of the votes and applications that await the council.
-async fn council(State(app): State<App>, address: PublicAddress, asked: Preconditions) -> Answer {
+async fn council(app: App, address: PublicAddress, asked: Preconditions) -> Answer {
     blocking(move || {
         let language = language(&asked.query);
         let notices = app.reporter().waiting_for_council(language);
@@ -213,9 +212,9 @@ async fn council(State(app): State<App>, address: PublicAddress, asked: Precondi
 const COUNCIL: Words = words("Väntar på federationens råd", "Waiting for the federation's council");
 
 /// The extractors that every feed needs.
-type FeedRequest = (State<App>, PublicAddress, Preconditions);
+type FeedRequest = (App, PublicAddress, Preconditions);
 
-type Answer = Result<Response, ApiError>;
+type Answer = ApiResult<Response>;
 
 /// Returns the language of the `lang` parameter, which is Swedish by default.
 fn language(query: &str) -> Language {
@@ -232,7 +231,7 @@ struct Update {
 }
 
 impl Update {
-    fn new(index: &Index, entry: Entry) -> Result<Self, ApiError> {
+    fn new(index: &Index, entry: Entry) -> ApiResult<Self> {
         let files = index.public_files(&entry.agency.id, &entry.id)?;
         let file = last_change(&entry.resource, &files).filter(|change| {
             let margin = if change.is_new_edition { SAME_CHANGE_WITHIN } else { Duration::ZERO };
@@ -259,8 +258,8 @@ impl Update {
 
 /// Responds with a page of a feed. `topic` derives the feed's subject from the query string.
 async fn feed(
-    (State(app), address, asked): FeedRequest,
-    topic: impl FnOnce(&Index, &str) -> Result<Topic, ApiError> + Send + 'static,
+    (app, address, asked): FeedRequest,
+    topic: impl FnOnce(&Index, &str) -> ApiResult<Topic> + Send + 'static,
 ) -> Answer {
     blocking(move || {
         let page = page_number(&asked.query)?;
@@ -310,7 +309,7 @@ impl Reader<'_> {
         own: &str,
         total: u64,
         updates: &[Update],
-    ) -> Result<Vec<u8>, ApiError> {
+    ) -> ApiResult<Vec<u8>> {
         let mut links = vec![
             Link::new("self", "application/atom+xml", self.address_of(self.page)),
             Link::new("alternate", "text/html", self.address.of(&topic.page)),
@@ -409,7 +408,7 @@ fn pairs(request: &SearchRequest) -> Vec<(&'static str, String)> {
 }
 
 /// Returns the title of a search: its words, then the agencies, then the other filters.
-fn title(index: &Index, request: &SearchRequest) -> Result<String, ApiError> {
+fn title(index: &Index, request: &SearchRequest) -> ApiResult<String> {
     let mut parts = Vec::new();
     if !request.words.is_empty() {
         parts.push(request.words.clone());
@@ -424,7 +423,7 @@ fn title(index: &Index, request: &SearchRequest) -> Result<String, ApiError> {
 }
 
 /// Returns the requested page number, starting at 1.
-fn page_number(query: &str) -> Result<usize, ApiError> {
+fn page_number(query: &str) -> ApiResult<usize> {
     let page = form_urlencoded::parse(query.as_bytes()).find(|(name, _)| name == "page");
     let Some((_, page)) = page.filter(|(_, value)| !value.is_empty()) else { return Ok(1) };
     page.parse().ok().filter(|page| *page > 0).ok_or_else(|| {
@@ -433,7 +432,7 @@ fn page_number(query: &str) -> Result<usize, ApiError> {
     })
 }
 
-fn without_extension(name: &str) -> Result<&str, ApiError> {
+fn without_extension(name: &str) -> ApiResult<&str> {
     name.strip_suffix(".atom").filter(|name| !name.is_empty()).ok_or_else(|| nothing_there(name))
 }
 

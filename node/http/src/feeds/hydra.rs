@@ -9,7 +9,6 @@
 //!   once, because a page starts after an id rather than at an offset.
 //! - A page is either complete or an error, because harvesters delete the entries they do not see.
 
-use axum::extract::State;
 use axum::response::Response;
 use dela_catalogue::export::{Document, Profile};
 use dela_catalogue::rdf::Format;
@@ -22,7 +21,7 @@ use dela_protocol::description::Object;
 use dela_protocol::id::EntityId;
 
 use crate::app::App;
-use crate::error::ApiError;
+use crate::error::ApiResult;
 use crate::public_url::PublicAddress;
 use crate::rdf;
 use crate::rdf::distributions::add_files;
@@ -78,11 +77,11 @@ const PLACES: [[&str; 2]; 4] = [
     responses(RdfCatalogue, NotModified)
 )]
 pub(crate) async fn pages(
-    State(app): State<App>,
+    app: App,
     here: PublicAddress,
     asked: Preconditions,
     mut parameters: Parameters,
-) -> Result<Response, ApiError> {
+) -> ApiResult<Response> {
     let format = match asked.path.rsplit_once('.') {
         Some((_, extension)) => rdf::format_named(extension)?,
         None => rdf::negotiate(&asked.headers, Some(Format::RdfXml))?.unwrap_or(Format::RdfXml),
@@ -117,7 +116,7 @@ struct Page {
 }
 
 impl Page {
-    fn read(parameters: &mut Parameters) -> Result<Self, ApiError> {
+    fn read(parameters: &mut Parameters) -> ApiResult<Self> {
         let filters = filters(parameters)?;
         let search = SearchRequest { limit: parameters.limit(LIMIT, LIMIT_MAX)?, ..filters };
         let since = parameters.one("modified_since")?;
@@ -140,7 +139,7 @@ impl Page {
         here: &PublicAddress,
         asked: &Preconditions,
         listing: &'a Listing,
-    ) -> Result<Document<'a>, ApiError> {
+    ) -> ApiResult<Document<'a>> {
         let entries = &listing.entries;
         let all = Document::of(entries.iter().map(|entry| &entry.description));
         let mut document = all.in_profile(self.profile);
@@ -210,7 +209,7 @@ fn introduce(
     app: &App,
     here: &PublicAddress,
     whole: &str,
-) -> Result<(), ApiError> {
+) -> ApiResult<()> {
     let own = app.index.own();
     let profile = app.index.profile(&own)?;
     let publisher = profile_iri(&own);

@@ -12,7 +12,6 @@
 //!   contacts. Anything missing from the graph has been removed, and gets no activity of its own.
 //! - Each store has its own feed: the log's name is part of every URL except the root's.
 
-use axum::extract::State;
 use axum::response::Response;
 use dela_catalogue::export::{Document, Profile};
 use dela_catalogue::rdf::namespace::{AS, LDES, TREE};
@@ -24,7 +23,7 @@ use dela_protocol::id::EntityId;
 use dela_protocol::time::Timestamp;
 
 use crate::app::App;
-use crate::error::{ApiError, Kind};
+use crate::error::{ApiError, ApiResult, Kind};
 use crate::public_url::PublicAddress;
 use crate::rdf::{media_type, negotiate_among};
 use crate::request::{NoParameters, Segment, blocking_large, shown};
@@ -61,22 +60,22 @@ const SHAPE: &str = "https://semiceu.github.io/LDES-DCAT-AP-feeds/shape.ttl#Acti
     )
 )]
 pub(crate) async fn root(
-    State(app): State<App>,
+    app: App,
     here: PublicAddress,
     asked: Preconditions,
     _: NoParameters,
-) -> Result<Response, ApiError> {
+) -> ApiResult<Response> {
     answer(app, here, asked, None).await
 }
 
 /// Serves a node of the feed's tree, other than the root.
 pub(crate) async fn part(
-    State(app): State<App>,
+    app: App,
     Segment(name): Segment,
     here: PublicAddress,
     asked: Preconditions,
     _: NoParameters,
-) -> Result<Response, ApiError> {
+) -> ApiResult<Response> {
     answer(app, here, asked, Some(name)).await
 }
 
@@ -85,7 +84,7 @@ async fn answer(
     here: PublicAddress,
     asked: Preconditions,
     name: Option<String>,
-) -> Result<Response, ApiError> {
+) -> ApiResult<Response> {
     let format = negotiate_among(&asked.headers, Some(Format::TriG), &FORMS)?;
     let format = format.unwrap_or(Format::TriG);
     blocking_large(move || {
@@ -126,7 +125,7 @@ enum Part {
 
 impl Part {
     /// Parses a node's name, which identifies the change log and a position in it.
-    fn named(name: &str, reach: &Reach) -> Result<Self, ApiError> {
+    fn named(name: &str, reach: &Reach) -> ApiResult<Self> {
         let nothing = || {
             ApiError::new(
                 Kind::NotFound,
@@ -219,7 +218,7 @@ impl Feed {
     }
 
     /// Adds the feed's description, and the node's relations or activities.
-    fn write(&mut self, index: &Index, part: &Part) -> Result<(), ApiError> {
+    fn write(&mut self, index: &Index, part: &Part) -> ApiResult<()> {
         self.introduce();
         let page = self.address(*part);
         match *part {
@@ -283,7 +282,7 @@ impl Feed {
         number: impl Fn(u64) -> u64,
         branch: impl Fn(u64) -> Part,
         (first, last): (u64, u64),
-    ) -> Result<(), ApiError> {
+    ) -> ApiResult<()> {
         let first = first.max(self.reach.first);
         let last = last.min(self.reach.last);
         if first > last {

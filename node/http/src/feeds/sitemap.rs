@@ -6,12 +6,11 @@
 
 use core::fmt::Write as _;
 
-use axum::extract::State;
 use axum::response::Response;
 use dela_protocol::time::Timestamp;
 
 use crate::app::App;
-use crate::error::{ApiError, HINT_PATHS, Kind};
+use crate::error::{ApiError, ApiResult, HINT_PATHS, Kind};
 use crate::public_url::PublicAddress;
 use crate::request::{NoParameters, Segment, blocking};
 use crate::response::conditional::{Preconditions, Version};
@@ -29,7 +28,7 @@ pub(crate) async fn robots(
     here: PublicAddress,
     asked: Preconditions,
     _: NoParameters,
-) -> Result<Response, ApiError> {
+) -> ApiResult<Response> {
     let sitemap = here.of("/sitemap.xml");
     // Searches used to be served at `/?…`. The start page is still allowed with a language
     // parameter.
@@ -43,11 +42,11 @@ pub(crate) async fn robots(
 
 /// Serves the sitemap index.
 pub(crate) async fn index(
-    State(app): State<App>,
+    app: App,
     here: PublicAddress,
     asked: Preconditions,
     _: NoParameters,
-) -> Result<Response, ApiError> {
+) -> ApiResult<Response> {
     blocking(move || {
         let version = version_of(&app, &here, &asked)?;
         version.answer(&asked, XML, || {
@@ -66,12 +65,12 @@ pub(crate) async fn index(
 
 /// Serves one part of the sitemap.
 pub(crate) async fn part(
-    State(app): State<App>,
+    app: App,
     Segment(name): Segment,
     here: PublicAddress,
     asked: Preconditions,
     _: NoParameters,
-) -> Result<Response, ApiError> {
+) -> ApiResult<Response> {
     let number = name.strip_suffix(".xml").and_then(|number| number.parse::<usize>().ok());
     let nothing = || ApiError::new(Kind::NotFound, "the sitemap has no such part", HINT_PATHS);
     let number = number.ok_or_else(nothing)?;
@@ -103,7 +102,7 @@ pub(crate) async fn part(
     .await
 }
 
-fn version_of(app: &App, here: &PublicAddress, asked: &Preconditions) -> Result<Version, ApiError> {
+fn version_of(app: &App, here: &PublicAddress, asked: &Preconditions) -> ApiResult<Version> {
     app.index.demand_ready()?;
     Version::of("sitemap").with(here.of(&asked.path)).with_index_state(&app.index)
 }

@@ -16,7 +16,7 @@ use super::reply::{Reply, ToolError, excerpt};
 use super::server::{Server, read_only_tool};
 use super::source::{self, merge};
 use super::table::{self, Location};
-use crate::error::ApiError;
+use crate::error::ApiResult;
 use crate::request::{blocking, blocking_query, in_time};
 use crate::url;
 
@@ -103,7 +103,7 @@ async fn describe_table(
     shared: &SharedEdition,
     index: usize,
     column_offset: usize,
-) -> Result<table::Description, ApiError> {
+) -> ApiResult<table::Description> {
     match in_time(TABLE_WAIT, Box::pin(server.app.table(shared, index))).await {
         Ok(file) => blocking_query(move || table::describe(&file, index, column_offset)).await,
         Err(error) if table::is_temporary(&error) => {

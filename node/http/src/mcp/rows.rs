@@ -16,7 +16,7 @@ use super::reply::{LIST_BYTES_MAX, Reply, ToolError, fit};
 use super::server::{Server, read_only_tool};
 use super::source::{self, merge};
 use super::table::{self, COLUMNS_MAX, Location};
-use crate::error::ApiError;
+use crate::error::ApiResult;
 use crate::middleware::usage::Use;
 use crate::request::blocking_query;
 use crate::request::table::Question;
@@ -281,8 +281,8 @@ impl TableQuery {
         paging
     }
 
-    /// Returns the URLs of the query's web page, of its JSON, and of all its rows as CSV. `page` and
-    /// `api` are the paths, and `parameters` select the rows.
+    /// Returns the URLs of the query's web page, of its JSON, and of all its rows as CSV. `page`
+    /// and `api` are the paths, and `parameters` select the rows.
     pub(super) fn urls(
         &self,
         server: &Server,
@@ -394,7 +394,7 @@ impl ResultPage {
 }
 
 /// Runs a request.
-pub(super) fn read(file: &OpenTable, request: &Request) -> Result<ResultPage, ApiError> {
+pub(super) fn read(file: &OpenTable, request: &Request) -> ApiResult<ResultPage> {
     let Rows { mut cursor, source_warnings, .. } = file.query(request)?;
     // One batch holds far more than a result. If it ends early, the result has a next page.
     let batch = cursor.next_batch()?;

@@ -10,7 +10,7 @@ use super::arguments::{object_schema, string_schema};
 use super::reply::{Reply, ToolError, excerpt};
 use super::server::{Server, read_only_tool};
 use super::source;
-use crate::error::ApiError;
+use crate::error::{ApiError, ApiResult};
 use crate::public_url::PublicAddress;
 use crate::request::{Parameters, blocking, lists};
 use crate::url;
@@ -108,7 +108,7 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
     more.more.map_urls(|path| server.here.of(path));
     let (index, here, summaries) = (server.app.index.clone(), server.here.clone(), page.datasets);
     let hits = blocking(move || {
-        let hits = summaries.iter().map(|summary| -> Result<Value, ApiError> {
+        let hits = summaries.iter().map(|summary| -> ApiResult<Value> {
             Ok(hit(&here, summary, &index.public_files(&summary.agency, &summary.id)?))
         });
         hits.collect::<Result<Vec<Value>, ApiError>>()

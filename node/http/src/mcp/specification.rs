@@ -18,7 +18,7 @@ use super::rows::{self, TableQuery};
 use super::server::{Server, read_only_tool};
 use super::source::merge;
 use super::table;
-use crate::error::ApiError;
+use crate::error::{ApiError, ApiResult};
 use crate::request::{blocking, blocking_query};
 use crate::tables::combined_path;
 
@@ -159,7 +159,7 @@ pub(super) async fn query(server: &Server, arguments: QueryArguments) -> Result<
     Ok(annotate(page.into_reply(&query, &merge(source(server, &found), urls), pin), &found))
 }
 
-async fn find(server: &Server, name: &str) -> Result<Arc<CombinedTable>, ApiError> {
+async fn find(server: &Server, name: &str) -> ApiResult<Arc<CombinedTable>> {
     let in_url = name.trim().split_once("/specification/").and_then(|(_, rest)| {
         let id = rest.split(['/', '?', '#']).next()?;
         id.parse::<dela_protocol::id::EntityId>().is_ok().then_some(id)

@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 use super::arguments::{index_schema, string_schema};
 use super::reply::{LIST_BYTES_MAX, Reply, ToolError, excerpt, fit};
 use crate::app::App;
-use crate::error::{ApiError, refused};
+use crate::error::{ApiError, ApiResult, refused};
 use crate::request::blocking;
 
 /// The maximum number of columns in a result, so that one row of long cells stays near the limit
@@ -151,11 +151,7 @@ pub(super) fn is_temporary(error: &ApiError) -> bool {
 }
 
 /// Describes a stored table, from the column at `offset`. It reads the disk.
-pub(super) fn describe(
-    table: &TableFile,
-    index: usize,
-    offset: usize,
-) -> Result<Description, ApiError> {
+pub(super) fn describe(table: &TableFile, index: usize, offset: usize) -> ApiResult<Description> {
     let (outline, fields) = (table.outline(), table.fields());
     let (mut columns, mut ranges) = (Vec::new(), 0);
     let page = fields.iter().zip(&table.schema().columns).skip(offset).take(COLUMNS_MAX);
@@ -205,7 +201,7 @@ pub(super) fn outline(
     shared: &SharedEdition,
     index: usize,
     offset: usize,
-) -> Result<Option<Description>, ApiError> {
+) -> ApiResult<Option<Description>> {
     let Some(table) = shared.edition.tables.get(index) else { return Ok(None) };
     let signed = app.tables.schema(shared)?;
     let schema = signed.and_then(|signed| signed.tables.into_iter().nth(index)).unwrap_or_default();
@@ -265,7 +261,7 @@ fn column(field: &Field, schema: &ColumnSchema, status: Status) -> Value {
 }
 
 /// Returns the first and last value of a time column.
-fn range(table: &TableFile, field: &Field) -> Result<Value, ApiError> {
+fn range(table: &TableFile, field: &Field) -> ApiResult<Value> {
     let names = ["min", "max"].map(|function| format!("{}__{function}", field.key()));
     let request = table.request(names.iter().map(|name| (name.as_str(), "")));
     let request = request.map_err(|error| refused(&error.0))?;
@@ -274,7 +270,7 @@ fn range(table: &TableFile, field: &Field) -> Result<Value, ApiError> {
     Ok(range.filter(|_| request.aggregates.len() == names.len()).unwrap_or_default())
 }
 
-fn first_batch(table: &TableFile, request: &Request) -> Result<Vec<Value>, ApiError> {
+fn first_batch(table: &TableFile, request: &Request) -> ApiResult<Vec<Value>> {
     let mut cursor = table.run(request)?;
     let batch = cursor.next_batch()?;
     Ok(batch

@@ -16,7 +16,7 @@ use parking_lot::Mutex;
 
 use crate::access::audit_sentence::{TargetKind, target};
 use crate::app::App;
-use crate::error::ApiError;
+use crate::error::{ApiError, ApiResult};
 use crate::paths::is_behind_sign_in;
 
 /// The values of `done` with which a form redirects without having changed anything.
@@ -195,7 +195,7 @@ pub fn read_log(
     app: &App,
     before: Option<u64>,
     limit: usize,
-) -> Result<(Vec<AuditEntry>, Option<u64>), ApiError> {
+) -> ApiResult<(Vec<AuditEntry>, Option<u64>)> {
     let page = app.access.trace().read_entries(before, limit);
     let (mut entries, next) = page.map_err(|error| ApiError::internal(&error))?;
     for entry in entries.iter_mut().filter(|entry| entry.more.title.is_none()) {

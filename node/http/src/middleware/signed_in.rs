@@ -10,7 +10,7 @@ use dela_protocol::api::UserAccess;
 use super::audit::About;
 use crate::access::users::Users;
 use crate::app::App;
-use crate::error::ApiError;
+use crate::error::ApiResult;
 use crate::session::{Secret, SessionKey};
 
 /// Returns the name of the session cookie. It includes the agency's id because cookies ignore
@@ -37,7 +37,7 @@ pub fn users(app: &App) -> Users<'_> {
 }
 
 /// Ends a user's sessions and tokens, and names them in the request's audit entry.
-pub fn end_access(app: &App, name: &str, about: &About) -> Result<UserAccess, ApiError> {
+pub fn end_access(app: &App, name: &str, about: &About) -> ApiResult<UserAccess> {
     let user = users(app).find(name)?;
     about.is(&user.who);
     users(app).end(user).inspect(|ended| about.revoked(&ended.tokens))

@@ -6,7 +6,7 @@ use dela_protocol::api::{AgencySort, AgencyState, DatasetKind, InsightSort, Sort
 use dela_protocol::note::{NoteKind, RequestState};
 use dela_search::{Filter, Filters, Matching, Term};
 
-use crate::error::ApiError;
+use crate::error::ApiResult;
 use crate::request::{Parameters, word};
 
 /// The default number of results on a page.
@@ -57,7 +57,7 @@ pub const INSIGHT_SORTS: [(&str, InsightSort); 5] = [
 ];
 
 /// Parses a search: its terms, filters, sort order and paging.
-pub fn search_request(parameters: &mut Parameters) -> Result<SearchRequest, ApiError> {
+pub fn search_request(parameters: &mut Parameters) -> ApiResult<SearchRequest> {
     let filters = filters(parameters)?;
     Ok(SearchRequest {
         matching: parameters.word("match", &MATCHINGS)?.unwrap_or(Matching::Most),
@@ -69,7 +69,7 @@ pub fn search_request(parameters: &mut Parameters) -> Result<SearchRequest, ApiE
 }
 
 /// Parses the terms and filters of a search, without its paging.
-pub fn filters(parameters: &mut Parameters) -> Result<SearchRequest, ApiError> {
+pub fn filters(parameters: &mut Parameters) -> ApiResult<SearchRequest> {
     let mut filters = Filters::default();
     for term in Term::FACETS.into_iter().chain(Term::BESIDE) {
         let mut values = parameters.many(term.name());
@@ -144,10 +144,7 @@ pub(crate) struct FilterParameters {
 }
 
 /// Parses the filter, sort order and cursor of a list of agencies.
-pub fn agency_request(
-    parameters: &mut Parameters,
-    limit: usize,
-) -> Result<AgencyRequest, ApiError> {
+pub fn agency_request(parameters: &mut Parameters, limit: usize) -> ApiResult<AgencyRequest> {
     let states = parameters.many("state");
     let states = states.iter().map(|state| word("state", state, &AGENCY_STATES));
     Ok(AgencyRequest {
@@ -168,7 +165,7 @@ pub struct NotesQuery {
 
 impl NotesQuery {
     /// Parses the search from query parameters.
-    pub fn read(parameters: &mut Parameters) -> Result<Self, ApiError> {
+    pub fn read(parameters: &mut Parameters) -> ApiResult<Self> {
         let kinds = parameters.many("kind");
         for kind in &kinds {
             word("kind", kind, &NoteKind::ALL.map(|kind| (kind.name(), ())))?;

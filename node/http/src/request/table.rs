@@ -3,7 +3,7 @@
 use dela_protocol::id::FileId;
 use dela_tables::{Query, Request, TableFile, is_grouping_parameter};
 
-use crate::error::{ApiError, refused};
+use crate::error::{ApiError, ApiResult, refused};
 use crate::request::shown;
 
 /// The parameter that requests CSV that is safe to open in a spreadsheet.
@@ -27,7 +27,7 @@ pub struct Question {
 impl Question {
     /// Parses a query string. Names that begin with `_` are reserved, and all others are column
     /// filters.
-    pub fn read(query: &str) -> Result<Self, ApiError> {
+    pub fn read(query: &str) -> ApiResult<Self> {
         let mut question = Self::default();
         for (name, value) in form_urlencoded::parse(query.as_bytes()) {
             match &*name {
@@ -53,24 +53,24 @@ impl Question {
     }
 
     /// Parses the remaining parameters as a table query.
-    pub fn query(&self) -> Result<Query, ApiError> {
+    pub fn query(&self) -> ApiResult<Query> {
         let asked = self.asked().filter(|(name, _)| *name != EDITION);
         Query::parse(asked).map_err(|error| refused(&error.0))
     }
 
     /// Parses the remaining parameters as a query on `table`, which may group its rows.
-    pub fn request(&self, table: &TableFile) -> Result<Request, ApiError> {
+    pub fn request(&self, table: &TableFile) -> ApiResult<Request> {
         let asked = self.asked().filter(|(name, _)| *name != EDITION);
         table.request(asked).map_err(|error| refused(&error.0))
     }
 
     /// Returns the hash of the requested edition, if one is given.
-    pub fn edition(&self) -> Result<Option<FileId>, ApiError> {
+    pub fn edition(&self) -> ApiResult<Option<FileId>> {
         self.hash(EDITION)
     }
 
     /// Returns the hash of an edition in a parameter.
-    pub fn hash(&self, parameter: &str) -> Result<Option<FileId>, ApiError> {
+    pub fn hash(&self, parameter: &str) -> ApiResult<Option<FileId>> {
         let named = self.asked().find(|(name, _)| *name == parameter);
         named.map(|(_, hash)| hash.parse()).transpose().map_err(|_| {
             let hint = "use a hash from the file's `editions`, or omit the parameter to get the \
@@ -81,7 +81,7 @@ impl Question {
     }
 
     /// Rejects any parameter other than `known`, `_file` and `_table`.
-    pub(crate) fn allow_only(&self, known: &[&str]) -> Result<(), ApiError> {
+    pub(crate) fn allow_only(&self, known: &[&str]) -> ApiResult<()> {
         let Some((name, _)) = self.rest.iter().find(|(name, _)| !known.contains(&&**name)) else {
             return Ok(());
         };

@@ -9,7 +9,7 @@ use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
 use futures::{Stream, StreamExt as _};
 use tokio::io::AsyncWriteExt as _;
 
-use crate::error::ApiError;
+use crate::error::{ApiError, ApiResult};
 use crate::request::{blocking, not_taken};
 
 /// Returns the number in a header, if there is one.
@@ -22,7 +22,7 @@ pub async fn write<E: std::error::Error + 'static>(
     files: &Files,
     pieces: impl Stream<Item = Result<Bytes, E>>,
     declared: u64,
-) -> Result<Received, ApiError> {
+) -> ApiResult<Received> {
     if declared > SHARED_FILE_BYTES_MAX {
         return Err(UploadError::TooLarge.into());
     }
@@ -40,7 +40,7 @@ pub(crate) async fn pour<E: std::error::Error + 'static>(
     mut file: tokio::fs::File,
     bytes_max: u64,
     too_many: impl Fn() -> ApiError,
-) -> Result<u64, ApiError> {
+) -> ApiResult<u64> {
     let (mut pieces, mut bytes) = (core::pin::pin!(pieces), 0_u64);
     while let Some(piece) = pieces.next().await {
         let piece = piece.map_err(|error| not_taken(&error))?;

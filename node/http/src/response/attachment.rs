@@ -6,7 +6,7 @@ use axum::response::{IntoResponse as _, Response};
 use dela_protocol::edition::is_bidi_control;
 use tower_http::services::ServeFile;
 
-use crate::error::ApiError;
+use crate::error::{ApiError, ApiResult};
 use crate::response::{Accounted, set_header};
 use crate::url;
 
@@ -22,7 +22,7 @@ pub(crate) async fn send_private(
     path: &std::path::Path,
     name: &str,
     request: Request,
-) -> Result<Response, ApiError> {
+) -> ApiResult<Response> {
     let mut served = ServeFile::new_with_mime(path, &mime_guess::mime::APPLICATION_OCTET_STREAM);
     let served = served.try_call(request).await;
     let mut response = served.map_err(|error| ApiError::internal(&error))?.into_response();

@@ -10,7 +10,7 @@ use axum::body::Bytes;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::time::Instant;
 
-use crate::error::ApiError;
+use crate::error::ApiResult;
 use crate::limits::{Permit, RequestContext, busy, kibibytes};
 
 /// How long an unused response stays cached. Harvesters on the same schedule arrive within a minute
@@ -52,8 +52,8 @@ impl ResponseCache {
         &self,
         tag: &str,
         context: Option<&RequestContext>,
-        make: impl FnOnce() -> Result<Vec<u8>, ApiError>,
-    ) -> Result<Bytes, ApiError> {
+        make: impl FnOnce() -> ApiResult<Vec<u8>>,
+    ) -> ApiResult<Bytes> {
         if let Some(kept) = self.current().iter_mut().find(|kept| kept.tag == tag) {
             kept.asked_at = Instant::now();
             return Ok(kept.bytes.clone());

@@ -24,7 +24,7 @@ use dela_core::query::Index;
 use dela_protocol::time::Timestamp;
 
 use super::cache::ResponseCache;
-use crate::error::ApiError;
+use crate::error::{ApiError, ApiResult};
 use crate::limits::RequestContext;
 use crate::response::{Accounted, set_header};
 
@@ -87,7 +87,7 @@ impl Version {
     }
 
     /// Adds the state of the whole index, for a response that any change may affect.
-    pub(crate) fn with_index_state(self, index: &Index) -> Result<Self, ApiError> {
+    pub(crate) fn with_index_state(self, index: &Index) -> ApiResult<Self> {
         let state = index.now()?;
         let version = self.with(state.origin.to_be_bytes()).with(state.stored.to_be_bytes());
         Ok(version.with(state.searchable.to_be_bytes()).modified_at(state.searchable_since()))
@@ -122,8 +122,8 @@ impl Version {
         self,
         asked: &Preconditions,
         media_type: &'static str,
-        make: impl FnOnce() -> Result<Vec<u8>, ApiError>,
-    ) -> Result<Response, ApiError> {
+        make: impl FnOnce() -> ApiResult<Vec<u8>>,
+    ) -> ApiResult<Response> {
         self.answer_with(asked, media_type, |_| Ok(make()?.into()))
     }
 
@@ -133,8 +133,8 @@ impl Version {
         asked: &Preconditions,
         media_type: &'static str,
         (answers, context): (&ResponseCache, Option<&RequestContext>),
-        make: impl FnOnce() -> Result<Vec<u8>, ApiError>,
-    ) -> Result<Response, ApiError> {
+        make: impl FnOnce() -> ApiResult<Vec<u8>>,
+    ) -> ApiResult<Response> {
         let shared = |tag: &str| answers.shared(tag, context, make);
         let mut response = self.answer_with(asked, media_type, shared)?;
         response.extensions_mut().insert(Accounted);
@@ -145,8 +145,8 @@ impl Version {
         self,
         asked: &Preconditions,
         media_type: &'static str,
-        make: impl FnOnce(&str) -> Result<Bytes, ApiError>,
-    ) -> Result<Response, ApiError> {
+        make: impl FnOnce(&str) -> ApiResult<Bytes>,
+    ) -> ApiResult<Response> {
         let hash = self.tag.finalize().to_hex();
         let tag = format!("\"{}\"", hash.get(..32).unwrap_or_default());
         let has_it = self.is_held(&tag, &asked.headers);
@@ -187,7 +187,7 @@ pub(crate) fn check_file_conditions(
     headers: &mut HeaderMap,
     tag: &str,
     changed: impl FnOnce() -> ApiError,
-) -> Result<bool, ApiError> {
+) -> ApiResult<bool> {
     if headers.contains_key(IF_MATCH) && !lists_tag(headers, &IF_MATCH, tag) {
         return Err(changed().with_status(StatusCode::PRECONDITION_FAILED));
     }

@@ -30,7 +30,7 @@ use super::Accounted;
 use super::conditional::check_file_conditions;
 use super::range::Selection;
 use crate::connection::Paced;
-use crate::error::ApiError;
+use crate::error::{ApiError, ApiResult};
 use crate::limits::Permit;
 use crate::response::set_header;
 
@@ -48,7 +48,7 @@ const READ_BYTES: usize = 256 * 1024;
 /// body ends or the client leaves.
 pub(crate) fn chunked<S: Send + 'static>(
     state: S,
-    next: fn(&mut S) -> Result<Option<Vec<u8>>, ApiError>,
+    next: fn(&mut S) -> ApiResult<Option<Vec<u8>>>,
 ) -> Response {
     let chunks = futures::stream::try_unfold(state, move |mut state| async move {
         let step = move || next(&mut state).map(|chunk| chunk.map(|chunk| (chunk, state)));
@@ -67,7 +67,7 @@ pub(crate) struct Watchdog {
 
 impl Watchdog {
     /// Fails if the work must stop.
-    pub(crate) fn check(&self) -> Result<(), ApiError> {
+    pub(crate) fn check(&self) -> ApiResult<()> {
         if self.cancelled.is_cancelled() {
             return Err(stopping());
         }
@@ -126,8 +126,8 @@ pub(crate) async fn spooled(
     files: Files,
     stop: &CancellationToken,
     permit: Option<Permit>,
-    write: impl FnOnce(&Watchdog, &File) -> Result<(), ApiError> + Send + 'static,
-) -> Result<Response, ApiError> {
+    write: impl FnOnce(&Watchdog, &File) -> ApiResult<()> + Send + 'static,
+) -> ApiResult<Response> {
     let watchdog = Watchdog { files, cancelled: stop.child_token() };
     let _cancel_on_drop = watchdog.cancelled.clone().drop_guard();
     let work = move || {
@@ -151,11 +151,7 @@ pub(crate) async fn spooled(
 }
 
 /// Responds with a file or a range of it. `tag` is its strong entity tag, in quotes.
-pub(crate) fn ranged(
-    file: CheckedFile,
-    tag: &str,
-    mut headers: HeaderMap,
-) -> Result<Response, ApiError> {
+pub(crate) fn ranged(file: CheckedFile, tag: &str, mut headers: HeaderMap) -> ApiResult<Response> {
     let hint = "read it again from the start; with _edition, a new edition does not change it";
     let changed = || ApiError::bad_request("the table has changed", hint);
     let mut response = if check_file_conditions(&mut headers, tag, changed)? {

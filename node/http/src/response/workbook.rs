@@ -17,7 +17,7 @@ use rust_xlsxwriter::{
 };
 
 use super::download::{CHECK_EVERY_BYTES, Watchdog};
-use crate::error::ApiError;
+use crate::error::{ApiError, ApiResult};
 use crate::request::shown;
 
 /// The media type of a workbook.
@@ -62,7 +62,7 @@ const WARNING: Words = words("Varning", "Warning"); // typos: svenska
 const COLUMN: Words = words("Kolumn", "Column");
 
 /// Refuses a result with more rows or columns than a sheet has.
-pub(crate) fn check_fit(cursor: &Cursor) -> Result<(), ApiError> {
+pub(crate) fn check_fit(cursor: &Cursor) -> ApiResult<()> {
     let (rows, columns) = (cursor.remaining(), cursor.fields().len());
     if rows > ROWS_MAX as usize {
         let detail = format!("the result has {rows} rows, and a sheet holds {ROWS_MAX}");
@@ -100,7 +100,7 @@ impl<'w> WorkbookWriter<'w> {
         source: &[(&str, &str)],
         language: Language,
         watchdog: Option<&'w Watchdog>,
-    ) -> Result<Self, ApiError> {
+    ) -> ApiResult<Self> {
         check_fit(cursor)?;
         let fields = cursor.fields().to_vec();
         // The filter button covers three characters.
@@ -139,7 +139,7 @@ impl<'w> WorkbookWriter<'w> {
     }
 
     /// Appends rows.
-    pub(crate) fn push(&mut self, batch: &Batch) -> Result<(), ApiError> {
+    pub(crate) fn push(&mut self, batch: &Batch) -> ApiResult<()> {
         let (table, watchdog) = (batch.table(), self.watchdog);
         let failed = |error: XlsxError| explain(watchdog, &error);
         let sheet = self.workbook.worksheet_from_index(0).map_err(failed)?;
@@ -174,7 +174,7 @@ impl<'w> WorkbookWriter<'w> {
     }
 
     /// Compresses the workbook into `out`.
-    pub(crate) fn finish(mut self, out: impl Write + Send) -> Result<(), ApiError> {
+    pub(crate) fn finish(mut self, out: impl Write + Send) -> ApiResult<()> {
         self.save(out).map_err(|error| explain(self.watchdog, &error))
     }
 
@@ -200,7 +200,7 @@ fn explain(watchdog: Option<&Watchdog>, error: &XlsxError) -> ApiError {
     watchdog.map_or_else(|| ApiError::internal(error), |watchdog| watchdog.explain(error))
 }
 
-fn check_length(field: &Field, text: &str) -> Result<(), ApiError> {
+fn check_length(field: &Field, text: &str) -> ApiResult<()> {
     if text.len() <= CELL_CHARS_MAX || text.encode_utf16().count() <= CELL_CHARS_MAX {
         return Ok(());
     }

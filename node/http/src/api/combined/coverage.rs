@@ -1,6 +1,5 @@
 //! The coverage of a combined table: its participants, deviations and missing files.
 
-use axum::extract::State;
 use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse as _, Response};
 use dela_core::combined::{CombinedTable, MissingData, origin};
@@ -13,7 +12,7 @@ use utoipa::ToSchema;
 
 use super::describe;
 use crate::app::App;
-use crate::error::ApiError;
+use crate::error::{ApiError, ApiResult};
 use crate::public_url::PublicAddress;
 use crate::request::openapi::SpecificationPath;
 use crate::request::{NoParameters, Segment, blocking_query};
@@ -133,11 +132,11 @@ impl Coverage {
     responses((status = 200, body = Coverage, description = "The coverage"))
 )]
 pub(crate) async fn coverage(
-    State(app): State<App>,
+    app: App,
     Segment(id): Segment,
     here: PublicAddress,
     _: NoParameters,
-) -> Result<Response, ApiError> {
+) -> ApiResult<Response> {
     let combined = app.combined(&id).await?;
     blocking_query(move || {
         let body = serde_json::to_vec(&Coverage::of(&combined));

@@ -13,7 +13,7 @@ use mime_guess::mime::APPLICATION_OCTET_STREAM;
 use tower_http::services::ServeFile;
 
 use crate::app::App;
-use crate::error::ApiError;
+use crate::error::{ApiError, ApiResult};
 use crate::request::blocking;
 use crate::response::range::Selection;
 
@@ -24,7 +24,7 @@ impl App {
         &self,
         shared: &SharedEdition,
         request: Request,
-    ) -> Result<Response, ApiError> {
+    ) -> ApiResult<Response> {
         let SharedEdition { named, edition, .. } = shared;
         let media_type = edition.media_type.parse().unwrap_or(APPLICATION_OCTET_STREAM);
         let cache = self.file_cache.as_ref().filter(|_| named.agency != self.index.own());
@@ -52,7 +52,7 @@ impl App {
         &self,
         cache: &FileCache,
         shared: &SharedEdition,
-    ) -> Result<Option<PathBuf>, ApiError> {
+    ) -> ApiResult<Option<PathBuf>> {
         let (own, cache) = (self.publisher.files().clone(), cache.clone());
         let (named, file, bytes) = (shared.named, shared.edition.file, shared.edition.bytes);
         blocking(move || {

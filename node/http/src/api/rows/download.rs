@@ -22,7 +22,7 @@ use dela_tables::{Cursor, Export, ExportFormat, Request, check_export_size};
 
 use super::Summary;
 use crate::app::App;
-use crate::error::ApiError;
+use crate::error::{ApiError, ApiResult};
 use crate::limits::wait_for_download;
 use crate::request::blocking_query;
 use crate::response::attachment::saved_as;
@@ -72,10 +72,7 @@ pub(super) struct Download {
 
 impl Download {
     /// Responds with the result. The caller adds the headers of the summary.
-    pub(super) async fn respond(
-        self: Arc<Self>,
-        parts: &Parts,
-    ) -> Result<(Response, Summary), ApiError> {
+    pub(super) async fn respond(self: Arc<Self>, parts: &Parts) -> ApiResult<(Response, Summary)> {
         let this = Arc::clone(&self);
         let (small, summary) = blocking_query(move || {
             let cursor = this.table.run(&this.request)?;
@@ -107,7 +104,7 @@ impl Download {
     }
 
     /// Returns the whole result if it is small.
-    pub(super) fn write_if_small(&self, cursor: Cursor) -> Result<Option<Vec<u8>>, ApiError> {
+    pub(super) fn write_if_small(&self, cursor: Cursor) -> ApiResult<Option<Vec<u8>>> {
         if self.format == Format::Xlsx {
             workbook::check_fit(&cursor)?;
         }
@@ -125,7 +122,7 @@ impl Download {
         Ok(Some(bytes))
     }
 
-    async fn respond_large(self: Arc<Self>, version: Version) -> Result<Response, ApiError> {
+    async fn respond_large(self: Arc<Self>, version: Version) -> ApiResult<Response> {
         let permit = wait_for_download().await?;
         let (files, stop) = (self.app.publisher.files().clone(), self.app.stop.clone());
         let (Format::Rows(format), true) = (self.format, version >= Version::HTTP_11) else {
@@ -145,7 +142,7 @@ impl Download {
     }
 
     /// Runs the query, unless its result is too large.
-    fn open(&self) -> Result<Cursor, ApiError> {
+    fn open(&self) -> ApiResult<Cursor> {
         let format = match self.format {
             Format::Rows(format) => Some(format),
             Format::Xlsx => None,
@@ -155,11 +152,7 @@ impl Download {
     }
 
     /// Writes the whole result to a file that `watchdog` watches.
-    pub(super) fn write_to(
-        &self,
-        watchdog: &Watchdog,
-        file: impl Write + Send,
-    ) -> Result<(), ApiError> {
+    pub(super) fn write_to(&self, watchdog: &Watchdog, file: impl Write + Send) -> ApiResult<()> {
         let (mut cursor, mut out) = (self.open()?, BufWriter::new(file));
         if let Format::Rows(format) = self.format {
             let mut export = Export::new(cursor, format, &self.source.metadata())?;
@@ -180,7 +173,7 @@ impl Download {
         &self,
         cursor: &Cursor,
         watchdog: Option<&'w Watchdog>,
-    ) -> Result<WorkbookWriter<'w>, ApiError> {
+    ) -> ApiResult<WorkbookWriter<'w>> {
         WorkbookWriter::new(cursor, &self.source.labelled(self.language), self.language, watchdog)
     }
 }

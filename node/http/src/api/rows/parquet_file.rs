@@ -14,7 +14,7 @@ use dela_files::{CheckedFile, ChecksumWriter};
 
 use super::Summary;
 use super::download::Download;
-use crate::error::ApiError;
+use crate::error::{ApiError, ApiResult};
 use crate::limits::wait_for_download;
 use crate::request::{blocking, blocking_query};
 use crate::response::download::{Watchdog, ranged};
@@ -23,7 +23,7 @@ use crate::response::download::{Watchdog, ranged};
 pub(super) async fn respond(
     download: Arc<Download>,
     parts: Parts,
-) -> Result<(Response, Summary), ApiError> {
+) -> ApiResult<(Response, Summary)> {
     let (table, metadata) = (&download.table, download.source.metadata());
     let warnings = table.outline().warnings();
     let index = if let Origin::Edition(_, index) = table.origin() { *index } else { 0 };
@@ -46,7 +46,7 @@ async fn find_or_write(
     download: &Arc<Download>,
     exports: Exports,
     key: blake3::Hash,
-) -> Result<CheckedFile, ApiError> {
+) -> ApiResult<CheckedFile> {
     let find = |exports: Exports| blocking(move || Ok::<_, ApiError>(exports.find(&key)));
     if let Some(file) = find(exports.clone()).await? {
         return Ok(file);
@@ -75,7 +75,7 @@ fn write(
     small: Option<&[u8]>,
     watchdog: &Watchdog,
     (exports, key): (&Exports, &blake3::Hash),
-) -> Result<CheckedFile, ApiError> {
+) -> ApiResult<CheckedFile> {
     let failed = |error: io::Error| match error.kind() {
         io::ErrorKind::NotFound => ApiError::file_removed(),
         _ => watchdog.explain(&error),

@@ -17,7 +17,7 @@ use super::finding;
 use crate::api::schemas;
 use crate::api::schemas::TableNotices;
 use crate::app::App;
-use crate::error::ApiError;
+use crate::error::{ApiError, ApiResult};
 
 /// The most specifications that a file is checked against. Each check reads the whole file.
 const SPECIFICATIONS_MAX: usize = 3;
@@ -28,7 +28,7 @@ pub(crate) async fn describe(
     app: &App,
     plan: EditionPlan,
     language: Language,
-) -> Result<(EditionPlan, TableNotices), ApiError> {
+) -> ApiResult<(EditionPlan, TableNotices)> {
     let (mut plan, mut notices) = schemas::describe(plan).await?;
     let (file, joining) = (&plan.file, &mut plan.joining);
     let mut warnings: Vec<Warning> = Vec::new();

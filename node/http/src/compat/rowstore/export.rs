@@ -12,7 +12,7 @@ use super::{Asking, json_objects, names};
 use crate::app::App;
 use crate::compat::delimited::write_line;
 use crate::compat::export::{Export, Layout};
-use crate::error::ApiError;
+use crate::error::{ApiError, ApiResult};
 use crate::request::blocking_query;
 use crate::response::attachment::saved_as;
 use crate::response::csv;
@@ -27,7 +27,7 @@ pub(super) async fn export(
     asking: &Asking,
     headers: &HeaderMap,
     version: Version,
-) -> Result<Response, ApiError> {
+) -> ApiResult<Response> {
     if *asking != (Asking { file: asking.file.clone(), ..Asking::default() }) {
         let detail = "an export has all rows, and takes no parameter other than _file";
         let hint = "to filter, sort or page, replace /export with /json";
@@ -67,7 +67,7 @@ fn preference(accept: &str, kind: &str, subtype: &str) -> (f32, usize) {
     best.filter(|(quality, _)| *quality > 0.0).unwrap_or_default()
 }
 
-fn open(table: &TableFile, is_csv: bool) -> Result<Export, ApiError> {
+fn open(table: &TableFile, is_csv: bool) -> ApiResult<Export> {
     let names = names(table.outline());
     let layout = if is_csv {
         let mut opening = Vec::new();

@@ -7,7 +7,6 @@
 use core::convert::Infallible;
 use std::io;
 
-use axum::extract::State;
 use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use axum::http::{Uri, Version};
 use axum::response::{IntoResponse as _, Response};
@@ -48,7 +47,7 @@ const FORMATS: [(Format, &str, &str); 4] = [
 
 /// Serves a dump.
 pub(crate) async fn dump(
-    State(app): State<App>,
+    app: App,
     address: PublicAddress,
     Segment(id): Segment,
     uri: Uri,
