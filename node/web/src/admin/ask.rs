@@ -33,6 +33,7 @@ use super::field::{Fields as Form, Line};
 use super::layout::go;
 use super::mark_private;
 use crate::components::layout::Frame;
+use crate::components::text::one_line;
 use crate::i18n::language::Language;
 use crate::i18n::notes::{HEADING_ANSWERS, ask as say};
 use crate::page::{PageRequest, PageResult, with_status};
@@ -134,7 +135,7 @@ fn place() -> IpAddr {
 }
 
 fn letter(fields: &Fields, language: Language) -> Submission {
-    let line = |name| fields.one(name).split_whitespace().collect::<Vec<_>>().join(" ");
+    let line = |name| one_line(fields.one(name));
     let page = address_meant(&line("page"));
     Submission {
         kind: kind_named(fields.one("kind")),

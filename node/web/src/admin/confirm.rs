@@ -27,7 +27,7 @@ use super::govern::{PATH, invite, join};
 use super::layout::go;
 use super::{FormPage, Language, TYPED_CHARS_MAX};
 use crate::i18n::language::Localised as _;
-use crate::i18n::{admin, council as say};
+use crate::i18n::{admin, common, council as say};
 use crate::page::{PageResult, Rejection, page_not_found};
 use crate::public::council as shown;
 
@@ -351,7 +351,7 @@ fn told(
                     (count(sheet, say::DATASETS_ALONG, *datasets))
                 }
                 details.checkers {
-                    summary { (sheet.frame.words.technical) }
+                    summary { (sheet.text(common::TECHNICAL)) }
                     p { code.id { (invitation.home.federation) } }
                 }
             },

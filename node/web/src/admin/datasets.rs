@@ -22,10 +22,10 @@ use super::auth::{SignedIn, Submitted, run_blocking};
 use super::findings::technical;
 use super::joining::combined_link;
 use super::layout::go;
-use super::preview::day;
 use crate::i18n::language::Localised as _;
 use crate::i18n::{admin as say, files};
 use crate::page::PageResult;
+use crate::public::dataset::date;
 
 /// How many datasets one page lists.
 const LISTED_MAX: usize = 50;
@@ -122,15 +122,14 @@ fn done(sheet: &FormPage<'_>, shown: &DatasetsView) -> Markup {
 
 fn row(sheet: &FormPage<'_>, hit: &DatasetSummary, waiting: &[Postponed]) -> Markup {
     let language = sheet.language();
-    let (title, spoken) =
-        language.choose_text(&hit.title).unwrap_or((sheet.frame.words.untitled, None));
+    let (title, spoken) = sheet.frame.title(&hit.title);
     let id = hit.id.to_string();
     let waits = waiting.iter().any(|one| one.id == hit.id);
     html! {
         div {
             a href=(sheet.path(&format!("/dataset/{id}"))) lang=[spoken] { (title) }
             div.quiet {
-                (language.kind(hit.kind)) " · " (sheet.text(say::CHANGED_AT)) " " (day(&hit.modified))
+                (language.kind(hit.kind)) " · " (sheet.text(say::CHANGED_AT)) " " (date(&hit.modified))
             }
         }
         div.actions {

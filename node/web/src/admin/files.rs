@@ -29,7 +29,7 @@ use super::{FormPage, held, placement, removal, review};
 use crate::admin::Workspaces as _;
 use crate::admin::draft::{find_draft, save_draft};
 use crate::components::layout::Frame;
-use crate::i18n::language::{Language, Localised as _};
+use crate::i18n::language::Language;
 use crate::i18n::{admin, files as say, joining, replicas, review as correct};
 use crate::page::{PageResult, Rejection};
 use crate::public::dataset::files::{self, rows};
@@ -126,9 +126,7 @@ fn shown(
     waiting: Option<(&WaitingFile, &Following)>,
     publisher: &Publisher,
 ) -> Markup {
-    let titles = &view.summary.title;
-    let (title, spoken) =
-        sheet.language().choose_text(titles).unwrap_or((sheet.frame.words.untitled, None));
+    let (title, spoken) = sheet.frame.title(&view.summary.title);
     let id = view.summary.id.to_string();
     let address = sheet.path(&format!("/dataset/{id}"));
     let told = match done {

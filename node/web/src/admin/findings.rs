@@ -15,6 +15,7 @@ use dela_protocol::record::RecordKind;
 use maud::{Markup, html};
 
 use super::draft::Closed;
+use crate::components::text::capitalised;
 use crate::i18n::admin as say;
 use crate::i18n::admin::form as field;
 use crate::i18n::language::Language;
@@ -175,13 +176,6 @@ const fn anchor(of: Field) -> (&'static str, Words) {
         Field::HighValue => ("high_value", field::HIGH_VALUE),
         Field::ConformsTo => ("conforms_to", field::CONFORMS_TO),
     }
-}
-
-/// Capitalises the first letter. The messages of rules begin in lower case, like errors.
-fn capitalised(text: &str) -> String {
-    let mut chars = text.chars();
-    let first = chars.next().map(|first| first.to_uppercase().to_string());
-    format!("{}{}", first.unwrap_or_default(), chars.as_str())
 }
 
 /// Shows the quality score, and the fields that would raise it most.

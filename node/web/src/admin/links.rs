@@ -15,6 +15,8 @@ use super::findings::technical;
 use super::layout::go;
 use super::{FormPage, held};
 use crate::components::external_link;
+use crate::components::headings::Heading::Plain;
+use crate::components::headings::headings;
 use crate::i18n::language::Localised as _;
 use crate::i18n::links as say;
 use crate::page::PageResult;
@@ -107,13 +109,11 @@ fn table(sheet: &FormPage<'_>, links: &[(&Link, Option<&ClosedLink>)]) -> Markup
         h2 { (text(say::LOOK)) }
         div.scroll {
             table {
-                thead {
-                    tr {
-                        th scope="col" { (text(say::ADDRESS)) }
-                        th scope="col" { (text(say::DATASET)) }
-                        th scope="col" { (text(say::FOUND)) }
-                    }
-                }
+                (headings(sheet.frame, [
+                    Plain(say::ADDRESS),
+                    Plain(say::DATASET),
+                    Plain(say::FOUND),
+                ]))
                 tbody {
                     @for (link, closed) in links.iter().take(LISTED) {
                         tr {

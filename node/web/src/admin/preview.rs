@@ -19,7 +19,6 @@ use crate::components::external_link;
 use crate::i18n::admin::form as say;
 use crate::i18n::language::Language;
 use crate::i18n::{files, review as correct};
-use crate::public::dataset;
 
 /// Returns the page. `file` comes with the reason that publishing was refused, if it was, and with
 /// its specifications.
@@ -223,9 +222,4 @@ fn language_name(language: Language, raw: &str) -> String {
         Some("ENG") => say::ENG.text(language).to_owned(),
         _ => raw.to_owned(),
     }
-}
-
-/// Says in the list of own datasets when something was changed.
-pub(super) fn day(text: &str) -> Markup {
-    dataset::date(text)
 }

@@ -22,7 +22,6 @@ use super::datasets::REASON_CHARS_MAX;
 use super::joining::{combined_link, template_link};
 use super::layout::go;
 use super::{FormPage, files};
-use crate::i18n::language::Localised as _;
 use crate::i18n::{admin, joining, own_specifications as say};
 use crate::page::PageResult;
 use crate::public::sources::moment;
@@ -149,7 +148,7 @@ fn followed_row(sheet: &FormPage<'_>, listed: &Listed) -> Markup {
             ul.datasets { @for one in listed.own.iter().take(NAMED_MAX) { li {
                 @let id = one.named.dataset.to_string();
                 @let (title, spoken) =
-                    sheet.language().choose_text(&one.title).unwrap_or((sheet.frame.words.untitled, None));
+                    sheet.frame.title(&one.title);
                 @let path = if sheet.opens(files::PATH) {
                     format!("{}#specifications", sheet.path_with(files::PATH, [("dataset", id.as_str())]))
                 } else {

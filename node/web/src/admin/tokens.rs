@@ -13,16 +13,18 @@ use dela_http::middleware::signed_in;
 use dela_http::session::{Credential, Secret};
 use dela_os::clock::now;
 use dela_protocol::api::{MadeToken, NamedToken, NewToken, Role, UserAccess};
-use dela_protocol::time::Timestamp;
 use maud::{Markup, html};
 
 use super::FormPage;
 use super::auth::{SignedIn, Submitted, run_blocking};
 use super::layout::go;
 use crate::admin::Workspaces as _;
+use crate::components::headings::Heading::Plain;
+use crate::components::headings::headings;
 use crate::i18n::sign_in as say;
 use crate::page::PageResult;
 use crate::public::dataset::date;
+use crate::public::sources::moment;
 
 mod audit_log;
 pub(super) mod users;
@@ -261,12 +263,6 @@ fn fault_text(fault: &str) -> Option<Words> {
     })
 }
 
-/// Shows a time to the minute.
-fn moment(at: Timestamp) -> Markup {
-    let at = at.to_string();
-    html! { time datetime=(at) { (at.get(..16).unwrap_or_default().replace('T', " ")) " UTC" } }
-}
-
 /// Returns the form that creates a token, which must expire by `latest_expiry` if there is one.
 fn form(sheet: &FormPage<'_>, latest_expiry: Option<&str>) -> Markup {
     let text = |words| sheet.text(words);
@@ -311,19 +307,17 @@ fn form(sheet: &FormPage<'_>, latest_expiry: Option<&str>) -> Markup {
 
 fn table_of_tokens(sheet: &FormPage<'_>, tokens: &[NamedToken], stored: &Tokens) -> Markup {
     let text = |words| sheet.text(words);
-    let revoke = text(words("Ta bort", "Revoke"));
+    let revoke = words("Ta bort", "Revoke");
     html! {
         div.scroll {
             table {
-                thead {
-                    tr {
-                        th scope="col" { (text(words("För", "For"))) }
-                        th scope="col" { (text(words("Roll", "Role"))) }
-                        th scope="col" { (text(words("Gjord", "Created"))) }
-                        th scope="col" { (text(say::VALID_UNTIL)) }
-                        th scope="col" { (revoke) }
-                    }
-                }
+                (headings(sheet.frame, [
+                    Plain(words("För", "For")),
+                    Plain(words("Roll", "Role")),
+                    Plain(words("Gjord", "Created")),
+                    Plain(say::VALID_UNTIL),
+                    Plain(revoke),
+                ]))
                 tbody {
                     @for one in tokens {
                         tr {
@@ -343,7 +337,7 @@ fn table_of_tokens(sheet: &FormPage<'_>, tokens: &[NamedToken], stored: &Tokens)
                                 form method="post" action=(sheet.path("/share/access/revoke")) {
                                     (sheet.csrf_field())
                                     input type="hidden" name="name" value=(one.name);
-                                    button.plain type="submit" { (revoke) span.hidden { " " (one.name) } }
+                                    button.plain type="submit" { (text(revoke)) span.hidden { " " (one.name) } }
                                 }
                             }
                         }

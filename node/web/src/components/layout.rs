@@ -5,16 +5,20 @@
 
 use std::sync::Arc;
 
+use dela_catalogue::language::Words;
 use dela_core::query::{Index, IndexError, Overview};
 use dela_core::site::Site;
 use dela_core::site::profile::placeholder_name;
 use dela_http::public_url::PublicAddress;
 use dela_http::url;
 use dela_protocol::api::SourcesStatus;
+use dela_protocol::dcat::Text;
+use dela_protocol::id::EntityId;
 use maud::{DOCTYPE, Markup, html};
 
-use crate::i18n::language::{Language, Localised as _, Words};
-use crate::i18n::{about, admin, federation, insight, notes, specification, start};
+use crate::components::text::{capitalised, shorten_trimmed};
+use crate::i18n::language::{Language, Localised as _};
+use crate::i18n::{about, admin, common, federation, insight, notes, specification, start};
 use crate::page::PageRequest;
 use crate::public::sources;
 
@@ -66,7 +70,6 @@ struct Teaser {
 #[derive(Debug, Clone)]
 pub(crate) struct Frame {
     pub(crate) language: Language,
-    pub(crate) words: &'static Words,
     masthead: Masthead,
     overview: Overview,
     sources: SourcesStatus,
@@ -82,7 +85,6 @@ impl Frame {
         overview.agency.retain(|name| name.text != placeholder);
         Ok(Self {
             language,
-            words: language.words(),
             masthead,
             overview,
             sources: SourcesStatus::default(),
@@ -97,11 +99,8 @@ impl Frame {
 
     /// Returns a copy with a description for link previews, and the page's canonical path.
     pub(crate) fn telling(&self, description: &str, path: &str) -> Self {
-        let flat = dela_catalogue::prose::plain(description);
-        let description = match flat.char_indices().nth(TEASER_CHARS_MAX) {
-            Some((end, _)) => format!("{}…", flat.get(..end).unwrap_or_default().trim_end()),
-            None => flat,
-        };
+        let description =
+            shorten_trimmed(&dela_catalogue::prose::plain(description), TEASER_CHARS_MAX);
         let description = Some(description).filter(|text| !text.is_empty());
         let teaser = Teaser { description, path: Some(path.to_owned()) };
         Self { teaser, ..self.clone() }
@@ -113,13 +112,39 @@ impl Frame {
         self.masthead.path(path)
     }
 
+    /// Like [`Self::path`], with query parameters after the language.
+    pub(crate) fn url<'a>(
+        &self,
+        path: &str,
+        pairs: impl IntoIterator<Item = (&'a str, &'a str)>,
+    ) -> String {
+        url::with_query(path, [("lang", self.language.tag())].into_iter().chain(pairs))
+    }
+
+    /// Returns the best translation of a title or else "Untitled", and its `lang` attribute.
+    pub(crate) fn title<'a>(&self, titles: &'a [Text]) -> (&'a str, Option<&'a str>) {
+        self.language.choose_text(titles).unwrap_or((self.text(common::UNTITLED), None))
+    }
+
+    /// Links to a dataset by its title.
+    pub(crate) fn dataset_link(&self, id: EntityId, titles: &[Text]) -> Markup {
+        let (title, lang) = self.title(titles);
+        html! { a href=(self.path(&format!("/dataset/{id}"))) { span lang=[lang] { (title) } } }
+    }
+
+    /// Formats a count with its noun, which is given in the singular and the plural.
+    pub(crate) fn counted(&self, count: u64, [one, many]: [Words; 2]) -> String {
+        let noun = self.text(if count == 1 { one } else { many });
+        format!("{} {noun}", self.language.number(count))
+    }
+
     /// Returns the absolute URL of a path, if the site's public URL is known.
     pub(crate) fn absolute(&self, path: &str) -> Option<String> {
         self.masthead.address.as_ref().map(|address| address.of(path))
     }
 
     /// Returns a text in the language of the page.
-    pub(crate) const fn text(&self, words: dela_catalogue::language::Words) -> &'static str {
+    pub(crate) const fn text(&self, words: Words) -> &'static str {
         words.text(self.language)
     }
 
@@ -140,13 +165,13 @@ impl Frame {
 
     /// Wraps content in the site layout, and returns the whole HTML document.
     pub(crate) fn around(&self, title: &str, head: &Markup, main: &Markup) -> Markup {
-        let (words, language) = (self.words, self.language);
+        let language = self.language;
         let state = html! {
-            @if self.overview.recovering { p.warning { (words.recovering) } }
+            @if self.overview.recovering { p.warning { (common::RECOVERING.text(language)) } }
             @if self.overview.behind > 0 {
-                p.warning { (language.number(self.overview.behind)) " " (words.catching_up) }
+                p.warning { (language.number(self.overview.behind)) " " (common::CATCHING_UP.text(language)) }
             }
-            (sources::footer(language, self.sources))
+            (sources::footer(self, self.sources))
         };
         self.masthead.whole(&Whole {
             name: &self.site_name(),
@@ -183,13 +208,12 @@ impl Masthead {
     }
 
     fn whole(&self, page: &Whole<'_>) -> Markup {
-        let words = self.language.words();
         html! {
             (DOCTYPE)
             html lang=(self.language.tag()) {
                 (self.head(page))
                 body {
-                    a.skip href="#main" { (words.skip) }
+                    a.skip href="#main" { (common::SKIP.text(self.language)) }
                     @if page.main.0.contains(RESULTS) {
                         a.skip href="#results" { (start::SKIP_TO_RESULTS.text(self.language)) }
                     }
@@ -207,7 +231,7 @@ impl Masthead {
         } else {
             format!("{} – {}", page.title, page.name)
         };
-        let tagline = self.language.words().tagline;
+        let tagline = common::TAGLINE.text(self.language);
         let description = page.teaser.description.as_deref().unwrap_or(tagline);
         let absolute = |path: &str| self.address.as_ref().map(|address| address.of(path));
         // Link previews do not support SVG images.
@@ -248,14 +272,14 @@ impl Masthead {
     }
 
     fn header(&self, name: &str, has_search: bool) -> Markup {
-        let (words, language) = (self.language.words(), self.language);
+        let language = self.language;
         // Some items have a shorter name, so that the menu is one row on a phone.
         let menu = [
-            ("/search", words.datasets, Some(words.datasets_short)),
-            ("/agencies", words.agencies, None),
-            ("/insight", insight::TITLE.text(language), None),
-            ("/notes", notes::TITLE.text(language), Some(words.notes_short)),
-            ("/share", admin::NAME.text(language), None),
+            ("/search", common::DATASETS, Some(common::DATASETS_SHORT)),
+            ("/agencies", common::AGENCIES, None),
+            ("/insight", insight::TITLE, None),
+            ("/notes", notes::TITLE, Some(common::NOTES_SHORT)),
+            ("/share", admin::NAME, None),
         ];
         let here = self.here.as_deref().unwrap_or_default();
         let here = here.split('?').next().unwrap_or_default();
@@ -272,15 +296,16 @@ impl Masthead {
                     @if let Some(here) = &self.here {
                         @let other = language.other().tag();
                         a.language href=(url::in_language(here, other)) lang=(other) hreflang=(other) {
-                            (words.other_language)
+                            (common::OTHER_LANGUAGE.text(language))
                         }
                     }
                     div.menu {
-                        nav aria-label=(words.main_navigation) {
+                        nav aria-label=(common::MAIN_NAVIGATION.text(language)) {
                             @for (path, name, short) in menu {
+                                @let name = name.text(language);
                                 a href=(self.path(path)) aria-current=[(path == here).then_some("page")] {
                                     @if let Some(short) = short {
-                                        span.full-name { (name) } span.short-name { (short) }
+                                        span.full-name { (name) } span.short-name { (short.text(language)) }
                                     } @else {
                                         (name)
                                     }
@@ -322,13 +347,12 @@ impl Masthead {
 
 /// Returns a compact form that searches all datasets, with `query` filled in.
 pub(crate) fn search_form(language: Language, query: &str) -> Markup {
-    let words = language.words();
     html! {
         form.site-search role="search" action="/search" method="get" {
             input type="hidden" name="lang" value=(language.tag());
             input type="search" name="q" value=[Some(query).filter(|query| !query.is_empty())]
-                aria-label=(words.search_label) placeholder=(words.search_label) autocomplete="off";
-            button { (words.search_button) }
+                aria-label=(common::SEARCH_LABEL.text(language)) placeholder=(common::SEARCH_LABEL.text(language)) autocomplete="off";
+            button { (common::SEARCH_BUTTON.text(language)) }
         }
     }
 }
@@ -349,12 +373,6 @@ pub(crate) fn bare(masthead: impl Into<Masthead>, title: &str, main: &Markup) ->
 
 /// Turns an API message into a sentence, with a capital letter and a full stop.
 pub(crate) fn sentence(text: &str) -> String {
-    let mut chars = text.chars();
-    match chars.next() {
-        Some(first) => {
-            let stop = if text.ends_with(['.', '?', '!']) { "" } else { "." };
-            format!("{}{}{stop}", first.to_uppercase(), chars.as_str())
-        }
-        None => String::new(),
-    }
+    let stop = if text.is_empty() || text.ends_with(['.', '?', '!']) { "" } else { "." };
+    capitalised(text) + stop
 }

@@ -15,6 +15,7 @@ use dela_protocol::time::Timestamp;
 use maud::{Markup, html};
 
 use crate::components::layout::{search_form, sentence};
+use crate::i18n::common;
 use crate::i18n::errors::{self as say, ErrorText};
 use crate::i18n::language::Localised as _;
 
@@ -237,7 +238,7 @@ impl Failure {
         };
         html! {
             details.checkers {
-                summary { (self.language.words().technical) }
+                summary { (self.text(common::TECHNICAL)) }
                 p lang="en" { (sentence(&problem.detail)) }
                 @if let Some(hint) = problem.hint.as_deref().filter(is_useful) {
                     p lang="en" { (sentence(hint)) }

@@ -4,11 +4,6 @@ use dela_catalogue::language::{Words, words};
 
 /// The word between a publisher and the agency that publishes on its behalf.
 pub(crate) const THROUGH: Words = words("genom", "via");
-pub(crate) const PUBLISHERS: Words = words("Utgivare", "Publishers");
-pub(crate) const PUBLISHERS_NOTE: Words = words(
-    "Organisationen förmedlar data från de här utgivarna, som ansvarar för innehållet.",
-    "This agency lists data on behalf of these publishers, who are responsible for it.",
-);
 
 pub(crate) const UPDATED: Words = words("Ändrad", "Updated");
 pub(crate) const ISSUED: Words = words("Publicerad", "Published");

@@ -35,8 +35,6 @@ pub(crate) const SHOW: Words = words("Visa", "Show");
 pub(crate) const SORT_BY: Words = words("Sortera efter", "Sort by");
 pub(crate) const NO_MEMBERS: Words =
     words("Ingen organisation har den statusen.", "No agency has that status.");
-pub(crate) const NEXT: Words = words("Nästa sida", "Next page");
-pub(crate) const FIRST: Words = words("Till första sidan", "Back to the first page");
 
 pub(crate) const COMPLETE_LONG: Words = words(
     "Webbplatsen har allt i den senaste version av katalogen som den känner till, och \

@@ -45,11 +45,6 @@ pub(crate) const EXCLUDE: Words = words("Uteslut", "Exclude");
 pub(crate) const TAKE: Words = words("Ta med resultatet", "Download this result");
 
 // Charts
-
-pub(crate) const TOO_LARGE: Words = words(
-    "Tabellen är för stor för att ritas rad för rad. Gruppera raderna så får du ett diagram.",
-    "The table is too large to chart row by row. Group the rows to get a chart.",
-);
 pub(crate) const WITHOUT_NUMBER: Words =
     words("Utelämnade grupper som saknar tal:", "Groups left out for missing values:");
 pub(crate) const WITHOUT_LABEL: Words = words(

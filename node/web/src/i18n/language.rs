@@ -1,4 +1,4 @@
-//! Localisation (i18n): language negotiation, number formatting and the texts shared by all pages.
+//! Localisation (i18n): language negotiation, number formatting and labels.
 
 use axum::http::HeaderMap;
 use axum::http::header::ACCEPT_LANGUAGE;
@@ -17,8 +17,8 @@ pub(crate) trait Localised: Sized + Copy {
     /// Returns the other supported language.
     fn other(self) -> Self;
 
-    /// Returns the shared texts in this language.
-    fn words(self) -> &'static Words;
+    /// Returns the fallback texts in this language.
+    fn words(self) -> Fallbacks;
 
     /// Chooses the best of several translations. Also returns its language tag if it differs from
     /// the page's, for the `lang` attribute.
@@ -69,11 +69,8 @@ impl Localised for Language {
         }
     }
 
-    fn words(self) -> &'static Words {
-        match self {
-            Self::Swedish => &SWEDISH,
-            Self::English => &ENGLISH,
-        }
+    fn words(self) -> Fallbacks {
+        Fallbacks { untitled: super::common::UNTITLED.text(self) }
     }
 
     fn choose_text(self, texts: &[Text]) -> Option<(&str, Option<&str>)> {
@@ -163,127 +160,9 @@ impl Localised for Language {
     }
 }
 
-/// Makes the words of the page from pairs, Swedish and English.
-macro_rules! pairs {
-    ($($name:ident: $swedish:literal, $english:literal;)*) => {
-        /// The words of the page, in one language.
-        #[derive(Debug)]
-        pub(crate) struct Words {
-            $(pub $name: &'static str,)*
-        }
-        static SWEDISH: Words = Words { $($name: $swedish,)* };
-        static ENGLISH: Words = Words { $($name: $english,)* };
-    };
-}
-
-pairs! {
-    tagline:
-        "Öppna data, direkt från dem som publicerar dem",
-        "Open data, straight from the agencies that publish it";
-    skip: "Hoppa till innehållet", "Skip to main content";
-    datasets: "Datamängder", "Datasets";
-    datasets_short: "Data", "Data";
-    notes_short: "Frågor", "Questions";
-    agencies: "Organisationer", "Agencies";
-    main_navigation: "Huvudmeny", "Main menu";
-    other_language: "In English", "På svenska";
-    search_label: "Sök öppna data", "Search open data";
-    search_button: "Sök", "Search";
-    sort_label: "Sortera efter", "Sort by";
-    filters: "Filtrera", "Filter";
-    remove_filter: "Ta bort filtret", "Remove filter";
-    remove_all: "Rensa alla filter", "Clear all filters";
-    hit: "träff", "result";
-    hits: "träffar", "results";
-    hits_for: "för", "for";
-    no_hits: "Inga träffar", "No results";
-    no_hits_hint:
-        "Pröva färre eller andra ord, eller ta bort ett filter.",
-        "Try fewer or different words, or remove a filter.";
-    passed_on_by: "genom", "via";
-    none_has_all:
-        "Ingen träff innehåller alla dina sökord. Här är de som innehåller flest, eller liknande ord.",
-        "No results match all your words. These match most of them, or similar words.";
-    so_many_have_all:
-        "har alla dina ord och står först. Sedan följer de närmaste träffarna.",
-        "matched all your words. Full matches come first, then the closest matches.";
-    by_theme: "Eller bläddra efter ämne:", "Or browse by theme:";
-    without_filters: "Sök utan filter", "Search without filters";
-    show_all: "Visa allt", "Show everything";
-    did_you_mean: "Menade du", "Did you mean";
-    nothing_for: "Inga träffar för", "No results for";
-    shown_instead: "Du ser träffar för", "Showing results for";
-    has_table: "Tabell", "Table";
-    more_filters: "Fler filter", "More filters";
-    empty: "Här finns inga datamängder än", "There are no datasets here yet";
-    next: "Nästa sida", "Next page";
-    first: "Till första sidan", "Back to the first page";
-    paging: "Sidor", "Pages";
-    updated: "Ändrad", "Updated";
-    stale: "Inte bekräftad i tid", "Confirmation overdue";
-    stale_long:
-        "Organisationen har inte bekräftat sin katalog i tid, så uppgifterna kan vara inaktuella. \
-         Kontakta organisationen om du är osäker.",
-        "The agency did not confirm its catalogue on time, so this information may be out of date. \
-         If you are not sure, contact the agency.";
-    distributions: "Hämta data", "Get the data";
-    no_distributions:
-        "Inga filer eller tjänster är angivna. Fråga organisationen hur du får tag på uppgifterna.",
-        "No files or services are listed. Ask the agency how to get the data.";
-    download: "Ladda ner", "Download";
-    service_address: "Tjänstens adress", "Service address";
-    about: "Om", "About";
-    publisher: "Organisation", "Agency";
-    licence: "Licens", "Licence";
-    no_licence: "Inte angiven", "Not stated";
-    theme: "Ämne", "Theme";
-    keywords: "Nyckelord", "Keywords";
-    contact: "Kontakt", "Contact";
-    no_contact:
-        "Inte angiven. Se organisationens webbplats.",
-        "Not stated. See the agency's website.";
-    more: "Mer information", "More information";
-    period: "Tidsperiod", "Time period";
-    place: "Område", "Area";
-    identifier: "Identifierare", "Identifier";
-    trust: "Vem står bakom?", "Who is behind this?";
-    verified: "Verifierad avsändare", "Verified source";
-    verified_long:
-        "Organisationen har signerat beskrivningen, och den är oförändrad. Den här webbplatsen har \
-         kontrollerat signaturen.",
-        "The agency signed this description and it has not been altered. This site has checked the \
-         signature.";
-    signed_by: "Signerad av", "Signed by";
-    signed_at: "Signerad", "Signed on";
-    technical: "Tekniska uppgifter", "Technical details";
-    key: "Nyckel", "Key";
-    record: "Postens id", "Record ID";
-    unlisted:
-        "till finns i den fullständiga, maskinläsbara beskrivningen",
-        "more in the full, machine-readable description";
-    position: "Löpnummer", "Sequence number";
-    epoch: "epok", "epoch";
-    copy_record: "Kopiera postens id", "Copy record ID";
-    copied: "Kopierat", "Copied";
-    confirmed: "Senast bekräftad", "Last confirmed";
-    proof: "Bevis (JSON)", "Proof (JSON)";
-    signed_bytes: "Signerad beskrivning (COSE)", "Signed description (COSE)";
-    as_data: "Beskrivningen i andra format", "This description in other formats";
-    untitled: "Utan titel", "Untitled";
-    no_description: "Beskrivning saknas.", "No description.";
-    agency_datasets: "Datamängder", "Datasets";
-    follow_agency: "Följ organisationen som flöde (Atom)", "Follow this agency as a feed (Atom)";
-    follow_search: "Följ sökningen som flöde (Atom)", "Follow this search as a feed (Atom)";
-    own: "den här webbplatsen", "this site";
-    state: "Status", "Status";
-    name: "Namn", "Name";
-    records: "Poster", "Records";
-    agency_id: "Id", "ID";
-    digest: "Kontrollsumma", "Digest";
-    catching_up: "av katalogerna hämtas fortfarande", "of the catalogues still being fetched";
-    recovering:
-        "Webbplatsen återställer sin egen katalog",
-        "This site is restoring its own catalogue";
+/// The shared text that the chart download reads without a page.
+pub(crate) struct Fallbacks {
+    pub untitled: &'static str,
 }
 
 #[cfg(test)]

@@ -7,8 +7,8 @@ use dela_core::query::UsageTotals;
 use dela_core::query::history::Churn;
 use dela_http::url;
 use dela_protocol::api::{
-    AgencyList, AgencyProfile, AgencyState, AgencySummary, DatasetSummary, InsightReport,
-    KnownNode, NoteList, SearchPage, ValueCount,
+    AgencyList, AgencyProfile, AgencyState, AgencySummary, InsightReport, KnownNode, NoteList,
+    SearchPage, ValueCount,
 };
 use dela_protocol::dcat::Contact;
 use dela_protocol::time::Timestamp;
@@ -20,11 +20,12 @@ use super::notes;
 use super::quality::decimal;
 use super::statistics::{found, quietly, values};
 use crate::components::external_link;
+use crate::components::headings::Heading::{Number, Optional, Plain};
+use crate::components::headings::headings;
 use crate::components::layout::Frame;
-use crate::i18n::dataset::{PUBLISHERS, PUBLISHERS_NOTE};
 use crate::i18n::language::{Language, Localised as _};
 use crate::i18n::notes::{BY_AGENCY, TO_AGENCY};
-use crate::i18n::{federation as say, insight, uses, year};
+use crate::i18n::{common, federation as say, insight, uses, year};
 
 /// How many licences and formats the summary shows.
 const VALUES_SHOWN: usize = 5;
@@ -34,30 +35,24 @@ const NODES_SHOWN: usize = 3;
 
 /// Returns a page of the list of agencies, by name.
 pub(crate) fn list(frame: &Frame, list: &AgencyList, begins: bool) -> Markup {
-    let words = frame.words;
-    let page = |after: Option<&str>| {
-        let pairs = [("lang", frame.language.tag())].into_iter();
-        url::with_query("/agencies", pairs.chain(after.map(|id| ("after", id))))
-    };
+    let page = |after: Option<&str>| frame.url("/agencies", after.map(|id| ("after", id)));
     let main = html! {
         div.wide {
-            h1 { (words.agencies) }
+            h1 { (frame.text(common::AGENCIES)) }
             div.scroll {
                 table {
-                    thead {
-                        tr {
-                            th scope="col" { (words.name) }
-                            th.number scope="col" { (words.agency_datasets) }
-                            th scope="col" { (words.state) }
-                            th.later scope="col" { (words.confirmed) }
-                        }
-                    }
+                    (headings(frame, [
+                        Plain(common::NAME),
+                        Number(common::DATASETS),
+                        Plain(common::STATE),
+                        Optional(common::CONFIRMED),
+                    ]))
                     tbody {
                         @for agency in &list.agencies {
                             tr {
                                 th scope="row" {
                                     a href=(frame.path(&format!("/agency/{}", agency.id))) { (agency.name) }
-                                    @if agency.own { " " span.tag { (words.own) } }
+                                    @if agency.own { " " span.tag { (frame.text(common::OWN)) } }
                                 }
                                 td.number { (frame.language.number(agency.datasets)) }
                                 td { (state(frame, agency.state)) }
@@ -72,7 +67,7 @@ pub(crate) fn list(frame: &Frame, list: &AgencyList, begins: bool) -> Markup {
             (paging(frame, begins, list.next.as_deref(), page))
         }
     };
-    frame.around(words.agencies, &html! {}, &main)
+    frame.around(frame.text(common::AGENCIES), &html! {}, &main)
 }
 
 /// Shows a catalogue's state with a symbol, so that it is not conveyed by colour alone.
@@ -115,9 +110,6 @@ pub(crate) struct AgencyView {
     pub(crate) counted_since: Option<Day>,
     /// The nodes that claim to belong to it.
     pub(crate) nodes: Vec<KnownNode>,
-    /// For whom it publishes beside itself, with how many datasets each has; the most
-    /// first.
-    pub(crate) publishers: Vec<(String, u64)>,
     /// The requests and questions addressed to it.
     pub(crate) asked: NoteList,
     /// The lessons, uses and tools that it has published as notes.
@@ -128,7 +120,7 @@ pub(crate) struct AgencyView {
 
 /// Returns the page of an agency.
 pub(crate) fn page(frame: &Frame, shown: &AgencyView, now: Timestamp) -> Markup {
-    let (words, agency) = (frame.words, &shown.agency);
+    let agency = &shown.agency;
     let id = agency.id.to_string();
     let none = AgencyProfile::default();
     let profile = agency.profile.as_ref().unwrap_or(&none);
@@ -144,25 +136,24 @@ pub(crate) fn page(frame: &Frame, shown: &AgencyView, now: Timestamp) -> Markup 
     let main = html! {
         div.wide.dataset {
             article {
-                p.by { a href=(frame.path("/agencies")) { (words.agencies) } }
+                p.by { a href=(frame.path("/agencies")) { (frame.text(common::AGENCIES)) } }
                 h1 lang=[spoken] { (name) }
                 p.tags {
                     (state(frame, agency.state))
-                    @if agency.own { span.tag { (words.own) } }
+                    @if agency.own { span.tag { (frame.text(common::OWN)) } }
                 }
                 @if agency.state != AgencyState::Complete {
                     p.warning role="note" { (frame.text(meaning(agency.state))) }
                 }
                 (description(frame, profile))
                 (newest(frame, &id, shown))
-                (publishers(frame, &id, &shown.publishers))
                 (notes::section(frame, TO_AGENCY, &[("about", &id)], &shown.asked))
                 (notes::section(frame, BY_AGENCY, &[("agency", &id)], &shown.told))
                 (at_a_glance(frame, &id, &shown.insight))
-                p { a href=(feed) rel="nofollow" { (words.follow_agency) } }
+                p { a href=(feed) rel="nofollow" { (frame.text(common::FOLLOW_AGENCY)) } }
                 (for_checkers(frame, &id, agency))
             }
-            aside aria-label=(words.about) {
+            aside aria-label=(frame.text(common::ABOUT)) {
                 (freshness(frame, shown, now))
                 (used(frame, &id, shown.used))
                 (contact(frame, agency, profile))
@@ -187,14 +178,21 @@ fn description(frame: &Frame, profile: &AgencyProfile) -> Markup {
 const DESCRIPTION_BYTES_MAX: usize = 1_500;
 
 fn newest(frame: &Frame, id: &str, shown: &AgencyView) -> Markup {
-    let all = url::with_query("/search", [("lang", frame.language.tag()), ("agency", id)]);
+    let all = frame.url("/search", [("agency", id)]);
     html! {
         section {
             h2 { (frame.text(say::NEWEST)) }
             @if shown.newest.datasets.is_empty() {
                 p { (frame.text(say::NO_DATASETS)) }
             } @else {
-                ul.plain.newest { @for hit in &shown.newest.datasets { (dataset(frame, hit)) } }
+                ul.plain.newest {
+                    @for hit in &shown.newest.datasets {
+                        li {
+                            (frame.dataset_link(hit.id, &hit.title))
+                            " " span.quiet { (updated(frame, &hit.modified)) }
+                        }
+                    }
+                }
                 p {
                     a.button href=(all) {
                         (frame.text(say::SHOW_ALL)) " (" (frame.language.number(shown.agency.datasets)) ")"
@@ -204,47 +202,6 @@ fn newest(frame: &Frame, id: &str, shown: &AgencyView) -> Markup {
         }
     }
 }
-
-fn dataset(frame: &Frame, hit: &DatasetSummary) -> Markup {
-    let (title, spoken) =
-        frame.language.choose_text(&hit.title).unwrap_or((frame.words.untitled, None));
-    html! {
-        li {
-            a href=(frame.path(&format!("/dataset/{}", hit.id))) { span lang=[spoken] { (title) } }
-            " " span.quiet { (updated(frame, &hit.modified)) }
-        }
-    }
-}
-
-/// Names those whose data an agency passes on: they answer for them.
-fn publishers(frame: &Frame, id: &str, publishers: &[(String, u64)]) -> Markup {
-    let (first, more) = publishers.split_at(publishers.len().min(PUBLISHERS_SHOWN));
-    let list = |some: &[(String, u64)]| {
-        html! {
-            ul.plain {
-                @for (name, datasets) in some {
-                    li {
-                        a href=(found(frame, Some(id), "publisher", name)) rel="nofollow" { (name) }
-                        " " span.quiet { (frame.language.number(*datasets)) }
-                    }
-                }
-            }
-        }
-    };
-    html! {
-        @if !publishers.is_empty() {
-            section {
-                h2 { (frame.text(PUBLISHERS)) }
-                p.quiet { (frame.text(PUBLISHERS_NOTE)) }
-                (list(first))
-                @if !more.is_empty() { details { summary { "+ " (more.len()) } (list(more)) } }
-            }
-        }
-    }
-}
-
-/// How many publishers are named before the rest are folded.
-const PUBLISHERS_SHOWN: usize = 10;
 
 fn at_a_glance(frame: &Frame, id: &str, report: &InsightReport) -> Markup {
     if report.datasets == 0 {
@@ -433,14 +390,13 @@ fn node_state(frame: &Frame, node: &KnownNode, now: Timestamp) -> Markup {
 }
 
 fn for_checkers(frame: &Frame, id: &str, agency: &AgencySummary) -> Markup {
-    let words = frame.words;
     html! {
         details.checkers {
             summary { (frame.text(say::CHECKERS)) }
             dl {
-                dt { (words.agency_id) }
+                dt { (frame.text(common::AGENCY_ID)) }
                 dd { code.id { (id) } }
-                dt { (words.digest) }
+                dt { (frame.text(common::DIGEST)) }
                 dd { code.id { (agency.digest) } }
                 @if let Some(head) = agency.head {
                     dt { (frame.text(say::HEAD)) }
@@ -448,7 +404,7 @@ fn for_checkers(frame: &Frame, id: &str, agency: &AgencySummary) -> Markup {
                 }
                 dt { (frame.text(say::POSITION)) }
                 dd { (agency.position.epoch) ", " (frame.language.number(agency.position.seq)) }
-                dt { (words.records) }
+                dt { (frame.text(common::RECORDS)) }
                 dd { (frame.language.number(agency.records)) }
                 dt { (frame.text(say::BYTES)) }
                 dd { (frame.language.number(agency.bytes)) }

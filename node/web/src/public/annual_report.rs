@@ -23,7 +23,7 @@ use crate::components::chart;
 use crate::components::layout::Frame;
 use crate::i18n::language::{Language, Localised as _};
 use crate::i18n::notes::state;
-use crate::i18n::{insight, year as say};
+use crate::i18n::{common, insight, year as say};
 
 /// How many years are drawn.
 const YEARS_SHOWN: usize = 10;
@@ -221,8 +221,7 @@ fn themes(frame: &Frame, report: &InsightReport) -> Markup {
 /// Lists the most used datasets, or else the most recently updated.
 fn datasets(frame: &Frame, year: &AnnualReport) -> Markup {
     let row = |id: String, title: &[Text], beside: Markup, about: &[Text]| {
-        let (title, spoken) =
-            frame.language.choose_text(title).unwrap_or((frame.words.untitled, None));
+        let (title, spoken) = frame.title(title);
         html! {
             li {
                 a href=(frame.path(&format!("/dataset/{id}"))) lang=[spoken] { (title) }
@@ -263,7 +262,7 @@ fn note(frame: &Frame, one: &NoteSummary, beside: &str) -> Markup {
         .language
         .choose_text(&one.note.title)
         .or_else(|| frame.language.choose_text(&one.note.text))
-        .unwrap_or((frame.words.untitled, None));
+        .unwrap_or((frame.text(common::UNTITLED), None));
     html! {
         li {
             a href=(frame.path(&format!("/note/{}", one.id))) lang=[spoken] { (title) }

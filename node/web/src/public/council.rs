@@ -13,9 +13,11 @@ use maud::{Markup, PreEscaped, html};
 use qrcode::QrCode;
 use qrcode::render::svg;
 
+use crate::components::headings::Heading::Plain;
+use crate::components::headings::headings;
 use crate::components::layout::Frame;
 use crate::i18n::language::Localised as _;
-use crate::i18n::{council as say, federation};
+use crate::i18n::{common, council as say, federation};
 
 /// Returns the page of the council.
 pub(crate) fn page(frame: &Frame, report: &CouncilReport, invitation: &InvitationText) -> Markup {
@@ -119,7 +121,7 @@ fn members(frame: &Frame, report: &CouncilReport, charter: &CharterView) -> Mark
         h2 { (frame.text(say::MEMBERS)) }
         div.scroll {
             table {
-                thead { tr { @for column in columns { th scope="col" { (frame.text(column)) } } } }
+                (headings(frame, columns.map(Plain)))
                 tbody {
                     @for member in &report.members {
                         tr {
@@ -311,7 +313,7 @@ pub(crate) fn invitation(frame: &Frame, text: &str, more: &Markup) -> Markup {
         p { (frame.text(say::INVITE_TEXT)) }
         pre.line #invitation-text { code { (text) } }
         p.buttons {
-            button.button #copy-invitation type="button" hidden data-copy=(text) data-copied=(frame.words.copied) {
+            button.button #copy-invitation type="button" hidden data-copy=(text) data-copied=(frame.text(common::COPIED)) {
                 (frame.text(say::COPY))
             }
             (more)

@@ -17,7 +17,7 @@ use super::{quality, schema_org};
 use crate::components::layout::Frame;
 use crate::components::{external_link, map};
 use crate::i18n::language::{Language, Localised as _};
-use crate::i18n::{dataset as say, uses};
+use crate::i18n::{common, dataset as say, uses};
 
 pub(crate) mod changes;
 pub(crate) mod code_samples;
@@ -47,10 +47,8 @@ pub(crate) fn page(
     (for_own, same_data, known): (Option<&Markup>, &Markup, &Markup),
     used: UsageTotals,
 ) -> Markup {
-    let words = frame.words;
     let summary = &view.summary;
-    let (title, spoken) =
-        frame.language.choose_text(&summary.title).unwrap_or((words.untitled, None));
+    let (title, spoken) = frame.title(&summary.title);
     let description = frame.language.choose_text(&view.resource.description);
     let main = html! {
         div.wide.dataset {
@@ -61,18 +59,18 @@ pub(crate) fn page(
                 }
                 h1 lang=[spoken] { (title) }
                 p.tags {
-                    span.tag.verified { "✓ " (words.verified) }
+                    span.tag.verified { "✓ " (frame.text(common::VERIFIED)) }
                     @for licence in licences(frame.language, &view.resource) { (chip(frame, &licence)) }
                     span.quiet { (dated(frame, &with_files(&view.resource, &view.files))) }
                     (overdue(frame, view))
                 }
                 @if summary.provenance.stale {
-                    p.warning role="note" { strong { "⚠ " (words.stale) } ". " (words.stale_long) }
+                    p.warning role="note" { strong { "⚠ " (frame.text(common::STALE)) } ". " (frame.text(common::STALE_LONG)) }
                 }
                 div.description lang=[description.and_then(|(_, spoken)| spoken)] {
                     @match description {
                         Some((text, _)) => (prose(text)),
-                        None => p.quiet { (words.no_description) },
+                        None => p.quiet { (frame.text(common::NO_DESCRIPTION)) },
                     }
                 }
                 (same_data)
@@ -83,7 +81,7 @@ pub(crate) fn page(
                 (relations::related(frame, view))
                 (known)
             }
-            aside aria-label=(words.about) {
+            aside aria-label=(frame.text(common::ABOUT)) {
                 (facts(frame, view, used))
                 (trust(frame, view))
                 @if let Some(quality) = quality { (quality::of_dataset(frame, quality)) }
@@ -198,7 +196,7 @@ fn chip(frame: &Frame, licence: &Stated) -> Markup {
 /// Lists the licences, each with its permissions and a link to its text.
 fn terms(frame: &Frame, licences: &[Stated]) -> Markup {
     html! {
-        @if licences.is_empty() { (frame.words.no_licence) }
+        @if licences.is_empty() { (frame.text(common::NO_LICENCE)) }
         @for licence in licences.iter().take(EACH_MAX) {
             div {
                 @match &licence.address {
@@ -214,34 +212,33 @@ fn terms(frame: &Frame, licences: &[Stated]) -> Markup {
 }
 
 fn facts(frame: &Frame, view: &DatasetView, used: UsageTotals) -> Markup {
-    let words = frame.words;
     let resource = &view.resource;
     let licences = licences(frame.language, resource);
     let preferred = frame.language.preferred();
     let keywords = keywords(resource, preferred);
     html! {
         section {
-            h2 { (words.about) }
+            h2 { (frame.text(common::ABOUT)) }
             dl {
-                dt { (words.publisher) }
+                dt { (frame.text(common::PUBLISHER)) }
                 dd { (sender(frame, view)) }
-                dt { (words.licence) }
+                dt { (frame.text(common::LICENCE)) }
                 dd { (terms(frame, &licences)) }
-                dt { (words.contact) }
+                dt { (frame.text(common::CONTACT)) }
                 dd {
-                    @if resource.contact_point.is_empty() { (words.no_contact) }
+                    @if resource.contact_point.is_empty() { (frame.text(common::NO_CONTACT)) }
                     @for one in resource.contact_point.iter().take(EACH_MAX) { (contact(one)) }
                 }
                 @if !resource.landing_page.is_empty() {
-                    dt { (words.more) }
+                    dt { (frame.text(common::MORE)) }
                     dd { @for page in resource.landing_page.iter().take(EACH_MAX) { div { (external_link::address(page)) } } }
                 }
                 @if !view.summary.themes.is_empty() {
-                    dt { (words.theme) }
+                    dt { (frame.text(common::THEME)) }
                     dd {
                         @for theme in view.summary.themes.iter().take(EACH_MAX) {
                             div {
-                                a href=(url::with_query("/search", [("lang", frame.language.tag()), ("theme", theme)])) {
+                                a href=(frame.url("/search", [("theme", theme.as_str())])) {
                                     (theme_label(frame.language, theme))
                                 }
                             }
@@ -249,20 +246,20 @@ fn facts(frame: &Frame, view: &DatasetView, used: UsageTotals) -> Markup {
                     }
                 }
                 @if !keywords.is_empty() {
-                    dt { (words.keywords) }
+                    dt { (frame.text(common::KEYWORDS)) }
                     dd.tags {
                         @for word in keywords {
-                            a.tag href=(url::with_query("/search", [("lang", frame.language.tag()), ("q", word)])) { (word) }
+                            a.tag href=(frame.url("/search", [("q", word)])) { (word) }
                         }
                     }
                 }
                 @if !resource.temporal.is_empty() {
-                    dt { (words.period) }
+                    dt { (frame.text(common::PERIOD)) }
                     dd { @for one in resource.temporal.iter().take(EACH_MAX) { div { (period(one)) } } }
                 }
                 @let map = map::around(frame, &resource.geometry);
                 @if !resource.spatial.is_empty() || map.is_some() {
-                    dt { (words.place) }
+                    dt { (frame.text(common::PLACE)) }
                     dd {
                         @for place in resource.spatial.iter().take(EACH_MAX) { div { (external_link::address(place)) } }
                         @if let Some(map) = map { (map) }
@@ -361,39 +358,38 @@ fn period(one: &Period) -> Markup {
 
 /// Folds the signature, its key and its hashes behind one line.
 fn trust(frame: &Frame, view: &DatasetView) -> Markup {
-    let words = frame.words;
     let provenance = &view.summary.provenance;
     let id = view.summary.id;
     html! {
         details.trust {
-            summary { strong { (words.verified) } ": " (view.summary.agency_name) }
-            p { (words.verified_long) }
+            summary { strong { (frame.text(common::VERIFIED)) } ": " (view.summary.agency_name) }
+            p { (frame.text(common::VERIFIED_LONG)) }
             dl {
-                dt { (words.signed_at) }
+                dt { (frame.text(common::SIGNED_AT)) }
                 dd { (date(&provenance.issued_at.to_string())) }
                 @if let Some(at) = provenance.confirmed_at {
-                    dt { (words.confirmed) }
+                    dt { (frame.text(common::CONFIRMED)) }
                     dd { (date(&at.to_string())) }
                 }
-                dt { (words.identifier) }
+                dt { (frame.text(common::IDENTIFIER)) }
                 dd { (external_link::address(&view.resource.iri)) }
-                dt { (words.key) }
+                dt { (frame.text(common::KEY)) }
                 dd { code.id { (provenance.key) } }
-                dt { (words.position) }
-                dd { (provenance.position.seq) " (" (words.epoch) " " (provenance.position.epoch) ")" }
-                dt { (words.record) }
+                dt { (frame.text(common::POSITION)) }
+                dd { (provenance.position.seq) " (" (frame.text(common::EPOCH)) " " (provenance.position.epoch) ")" }
+                dt { (frame.text(common::RECORD)) }
                 dd { code.id { (provenance.record) } }
                 (relations::earlier(frame, view))
             }
             p {
-                button.small type="button" hidden data-copy=(provenance.record) data-copied=(words.copied) {
-                    (words.copy_record)
+                button.small type="button" hidden data-copy=(provenance.record) data-copied=(frame.text(common::COPIED)) {
+                    (frame.text(common::COPY_RECORD))
                 }
             }
             p {
-                a href=(format!("/api/v1/datasets/{id}/proof")) { (words.proof) } " · "
+                a href=(format!("/api/v1/datasets/{id}/proof")) { (frame.text(common::PROOF)) } " · "
                 a href=(format!("/api/v1/datasets/{id}/record")) download=(format!("{id}.cose")) {
-                    (words.signed_bytes)
+                    (frame.text(common::SIGNED_BYTES))
                 }
             }
         }
@@ -404,7 +400,7 @@ fn as_data(frame: &Frame, view: &DatasetView) -> Markup {
     let id = view.summary.id;
     html! {
         section {
-            h2 { (frame.words.as_data) }
+            h2 { (frame.text(common::AS_DATA)) }
             p {
                 @for (label, extension) in
                     [("Turtle", "ttl"), ("RDF/XML", "rdf"), ("JSON-LD", "jsonld"), ("N-Triples", "nt")]

@@ -17,7 +17,7 @@ use super::agency::when;
 use super::statistics::{figure, records_over_time};
 use crate::components::layout::Frame;
 use crate::i18n::language::Localised as _;
-use crate::i18n::{council, federation as say, insight};
+use crate::i18n::{common, council, federation as say, insight};
 
 /// The content of the page.
 pub(crate) struct FederationView {
@@ -148,8 +148,7 @@ fn address(frame: &Frame, state: Option<&str>, sort: &str, after: Option<&str>) 
 
 fn members(frame: &Frame, shown: &FederationView, now: Timestamp) -> Markup {
     let request = &shown.request;
-    let sort =
-        AGENCY_SORTS.iter().find(|(_, sort)| *sort == request.sort).map_or("name", |(key, _)| key);
+    let sort = sort_key(request.sort);
     let state = match request.state[..] {
         [only] => AGENCY_STATES.iter().find(|(_, state)| *state == only).map(|(key, _)| *key),
         _ => None,
@@ -244,7 +243,7 @@ fn member(frame: &Frame, agency: &AgencySummary, now: Timestamp) -> Markup {
         tr {
             th scope="row" {
                 a href=(frame.path(&format!("/agency/{}", agency.id))) { (agency.name) }
-                @if agency.own { " " span.tag { (frame.words.own) } }
+                @if agency.own { " " span.tag { (frame.text(common::OWN)) } }
             }
             td { (agency::state(frame, agency.state)) }
             td.number { (frame.language.number(agency.datasets)) }
@@ -267,10 +266,10 @@ pub(crate) fn paging(
 ) -> Markup {
     html! {
         @if !begins || next.is_some() {
-            nav.paging aria-label=(frame.words.paging) {
-                @if !begins { a rel="first" href=(address(None)) { "← " (frame.text(say::FIRST)) } }
+            nav.paging aria-label=(frame.text(common::PAGING)) {
+                @if !begins { a rel="first" href=(address(None)) { "← " (frame.text(common::FIRST_PAGE)) } }
                 @if next.is_some() {
-                    a.next rel="next" href=(address(next)) { (frame.text(say::NEXT)) " →" }
+                    a.next rel="next" href=(address(next)) { (frame.text(common::NEXT_PAGE)) " →" }
                 }
             }
         }

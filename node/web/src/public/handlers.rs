@@ -315,7 +315,6 @@ pub(crate) async fn agency(
                 lately: index.lately().get(&Some(id)).copied().unwrap_or_default(),
                 counted_since: index.counted_since(Some(&id)),
                 nodes: nodes.filter(|node| node.agency == Some(id)).collect(),
-                publishers: Vec::new(),
                 asked: index.notes(&asked)?,
                 told: index.notes(&told)?,
                 used: index.used(&id, None, Day::of(now()))?,

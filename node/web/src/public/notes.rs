@@ -16,9 +16,10 @@ use maud::{Markup, html};
 use super::dataset::{date, prose};
 use crate::components::external_link;
 use crate::components::layout::Frame;
+use crate::components::text::{one_line, shorten_trimmed};
 use crate::i18n::language::Localised as _;
-use crate::i18n::notes as say;
 use crate::i18n::notes::{ask, desk};
+use crate::i18n::{common, notes as say};
 
 /// How much of a text is shown in a list.
 const EXCERPT_CHARS_MAX: usize = 220;
@@ -99,12 +100,9 @@ pub(crate) fn list(
         (head(frame, asked))
         div.wide {
             @if let Some(total) = list.total.filter(|total| *total > 0) {
-                h2.count {
-                    (frame.language.number(total)) " "
-                    @if total == 1 { (frame.words.hit) } @else { (frame.words.hits) }
-                }
+                h2.count { (frame.counted(total, [common::HIT, common::HITS])) }
             } @else {
-                h2.hidden { (frame.words.hits) }
+                h2.hidden { (frame.text(common::HITS)) }
             }
             @if list.notes.is_empty() {
                 @match next {
@@ -114,7 +112,7 @@ pub(crate) fn list(
             }
             (rows(frame, list))
             @if let Some(next) = next {
-                nav.paging aria-label=(frame.words.paging) { a.next href=(next) rel="next nofollow" { (frame.words.next) " →" } }
+                nav.paging aria-label=(frame.text(common::PAGING)) { a.next href=(next) rel="next nofollow" { (frame.text(common::NEXT_PAGE)) " →" } }
             }
             (feed)
         }
@@ -137,8 +135,7 @@ fn pairs(asked: &NotesRequest, about: &[String]) -> Vec<(&'static str, String)> 
 
 /// Returns the address of a list of notes.
 pub(crate) fn address(frame: &Frame, pairs: &[(&str, &str)]) -> String {
-    let language = ("lang", frame.language.tag());
-    url::with_query("/notes", core::iter::once(language).chain(pairs.iter().copied()))
+    frame.url("/notes", pairs.iter().copied())
 }
 
 /// Links to the feed of a list, with those of its filters that feeds support.
@@ -153,7 +150,7 @@ fn feed(frame: &Frame, pairs: &[(&str, &str)]) -> Markup {
     html! {
         p.quiet {
             a href=(url::with_query("/feeds/search.atom", all)) rel="nofollow" {
-                (frame.words.follow_search)
+                (frame.text(common::FOLLOW_SEARCH))
             }
         }
     }
@@ -176,7 +173,7 @@ fn head(frame: &Frame, asked: &NotesRequest) -> Markup {
                 label.hidden for="q" { (frame.text(say::SEARCH)) }
                 input #q type="search" name="q" value=(asked.search.words) autocomplete="off"
                     placeholder=(frame.text(say::SEARCH));
-                button type="submit" { (frame.words.search_button) }
+                button type="submit" { (frame.text(common::SEARCH_BUTTON)) }
             }
             nav.tags.kinds aria-label=(frame.language.facet(Term::Note)) {
                 (tab(say::ALL, &[], kinds.is_empty() && !asked.is_unanswered))
@@ -191,10 +188,9 @@ fn head(frame: &Frame, asked: &NotesRequest) -> Markup {
 
 /// Shows the notes about a dataset, and links to the submission form.
 pub(crate) fn on_dataset(frame: &Frame, iri: &str, id: &str, list: &NoteList) -> Markup {
-    let ask = [("lang", frame.language.tag()), ("about", id)];
     html! {
         (section(frame, say::ON_DATASET, &[("about", iri)], list))
-        p { a href=(url::with_query("/ask", ask)) rel="nofollow" { (frame.text(ask::OF_DATASET)) } }
+        p { a href=(frame.url("/ask", [("about", id)])) rel="nofollow" { (frame.text(ask::OF_DATASET)) } }
     }
 }
 
@@ -279,10 +275,7 @@ pub(crate) fn standing(frame: &Frame, summary: &NoteSummary) -> Markup {
         @if let Some(state) = summary.state.or(summary.note.state) { (state_tag(frame, state)) }
         @else if asks && answers == 0 { span.tag { (frame.text(say::UNANSWERED)) } }
         @if answers > 0 {
-            span.quiet {
-                (frame.language.number(answers)) " "
-                (frame.text(if answers == 1 { say::ANSWER } else { say::ANSWERS }))
-            }
+            span.quiet { (frame.counted(answers, [say::ANSWER, say::ANSWERS])) }
         }
         @if summary.joined_count > 0 {
             span.quiet { (frame.language.number(summary.joined_count)) " " (frame.text(say::ALSO_WAITS)) }
@@ -309,16 +302,12 @@ fn title(frame: &Frame, summary: &NoteSummary) -> (String, Option<String>) {
     };
     let note = &summary.note;
     let found = of(&note.title, usize::MAX).or_else(|| of(&note.text, TITLE_CHARS_MAX));
-    found.unwrap_or_else(|| (frame.words.untitled.to_owned(), None))
+    found.unwrap_or_else(|| (frame.text(common::UNTITLED).to_owned(), None))
 }
 
 /// Returns the beginning of a text, on one line.
 fn cut(text: &str, chars_max: usize) -> String {
-    let flat = text.split_whitespace().collect::<Vec<_>>().join(" ");
-    match flat.char_indices().nth(chars_max) {
-        Some((end, _)) => format!("{}…", flat.get(..end).unwrap_or_default().trim_end()),
-        None => flat,
-    }
+    shorten_trimmed(&one_line(text), chars_max)
 }
 
 /// Returns the path of a subject's page, if it has one.
@@ -328,9 +317,7 @@ fn path(frame: &Frame, subject: &Subject) -> Option<String> {
         SubjectKind::Dataset => Some(frame.path(&format!("/dataset/{id}"))),
         SubjectKind::Agency => Some(frame.path(&format!("/agency/{id}"))),
         SubjectKind::Note => Some(frame.path(&format!("/note/{id}"))),
-        SubjectKind::Theme => {
-            Some(url::with_query("/search", [("lang", frame.language.tag()), ("theme", id)]))
-        }
+        SubjectKind::Theme => Some(frame.url("/search", [("theme", id)])),
         SubjectKind::Unknown => None,
     }
 }
@@ -339,7 +326,7 @@ fn name(frame: &Frame, subject: &Subject) -> Markup {
     html! {
         @match frame.language.choose_text(&subject.title) {
             Some((text, spoken)) => span lang=[spoken] { (text) },
-            None => (frame.words.untitled),
+            None => (frame.text(common::UNTITLED)),
         }
     }
 }
@@ -365,7 +352,7 @@ pub(crate) fn page(frame: &Frame, view: &NoteView, may_answer: bool) -> Markup {
                 }
                 h1 lang=[spoken] { (heading) }
                 p.tags {
-                    span.tag.verified { "✓ " (frame.words.verified) }
+                    span.tag.verified { "✓ " (frame.text(common::VERIFIED)) }
                     (standing(frame, summary))
                 }
                 @if let Some((text, spoken)) = text { div.description lang=[spoken] { (prose(text)) } }
@@ -386,7 +373,7 @@ pub(crate) fn page(frame: &Frame, view: &NoteView, may_answer: bool) -> Markup {
                     }
                 }
             }
-            aside aria-label=(frame.words.about) { (facts(frame, summary)) (trust(frame, summary)) }
+            aside aria-label=(frame.text(common::ABOUT)) { (facts(frame, summary)) (trust(frame, summary)) }
         }
     };
     let head = html! {
@@ -478,7 +465,7 @@ fn facts(frame: &Frame, summary: &NoteSummary) -> Markup {
     let code = note.code_repository.as_ref();
     html! {
         section {
-            h2 { (frame.words.about) }
+            h2 { (frame.text(common::ABOUT)) }
             dl {
                 dt { (frame.text(say::FROM)) }
                 dd { (sender(frame, summary)) }
@@ -497,7 +484,7 @@ fn facts(frame: &Frame, summary: &NoteSummary) -> Markup {
                 }
                 @if let Some(code) = code { dt { (frame.text(say::CODE)) } dd { (external_link::address(code)) } }
                 @if let Some(licence) = &note.license {
-                    dt { (frame.words.licence) }
+                    dt { (frame.text(common::LICENCE)) }
                     dd { (external_link::address(licence)) }
                 }
             }
@@ -518,17 +505,17 @@ fn trust(frame: &Frame, summary: &NoteSummary) -> Markup {
     let id = summary.id;
     html! {
         section.trust {
-            h2 { (frame.words.trust) }
+            h2 { (frame.text(common::TRUST)) }
             dl {
-                dt { (frame.words.signed_by) }
+                dt { (frame.text(common::SIGNED_BY)) }
                 dd { (summary.agency_name) }
-                dt { (frame.words.signed_at) }
+                dt { (frame.text(common::SIGNED_AT)) }
                 dd { (date(&summary.signed_at.to_string())) }
             }
             details.technical {
-                summary { (frame.words.technical) }
+                summary { (frame.text(common::TECHNICAL)) }
                 p {
-                    a href=(format!("/api/v1/datasets/{id}/proof")) { (frame.words.proof) } " · "
+                    a href=(format!("/api/v1/datasets/{id}/proof")) { (frame.text(common::PROOF)) } " · "
                     a href=(format!("/dataset/{id}.ttl")) { "Turtle" } " · "
                     a href=(format!("/api/v1/notes/{id}")) { "JSON" }
                 }

@@ -13,7 +13,10 @@ use maud::{Markup, html};
 use super::statistics::{View, heading, tabs};
 use crate::components::chart;
 use crate::components::chart::{Chart, Series};
+use crate::components::headings::Heading::{Number, Plain};
+use crate::components::headings::headings;
 use crate::components::layout::Frame;
+use crate::components::text::with_code;
 use crate::i18n::insight::{
     CHART_POINTS, DOWNLOAD_CSV, HIGH_VALUE_DATA, NO_HIGH_VALUE, NOT_TESTED, QUALITY, TITLE,
 };
@@ -26,6 +29,7 @@ const BEST_SHOWN: usize = 5;
 pub(crate) fn page(frame: &Frame, report: &QualityReport, today: Day) -> Markup {
     let say = |swedish, english| words(swedish, english).text(frame.language);
     let id = report.agency.map(|id| id.to_string());
+    let agency = id.as_deref().map(|id| ("agency", id));
     let main = html! {
         div.wide {
             (heading(frame, TITLE, id.as_deref().zip(report.agency_name.as_deref())))
@@ -47,28 +51,13 @@ pub(crate) fn page(frame: &Frame, report: &QualityReport, today: Day) -> Markup 
                          has link checking turned on. Untested points are shown separately.",
                     ))
                     " "
-                    a href=(json_of(report)) { "JSON" } ", "
-                    a.download href=(csv_of(frame, report)) { (frame.text(DOWNLOAD_CSV)) }
+                    a href=(url::with_query("/api/v1/quality", agency)) { "JSON" } ", "
+                    a.download href=(frame.url("/insight/quality.csv", agency)) { (frame.text(DOWNLOAD_CSV)) }
                 }
             }
         }
     };
     frame.around(frame.text(QUALITY), &html! {}, &main)
-}
-
-fn csv_of(frame: &Frame, report: &QualityReport) -> String {
-    let agency = report.agency.map(|id| id.to_string());
-    let agency = agency.as_deref().map(|id| ("agency", id));
-    let pairs = [("lang", frame.language.tag())].into_iter();
-    url::with_query("/insight/quality.csv", pairs.chain(agency))
-}
-
-fn json_of(report: &QualityReport) -> String {
-    let agency = report.agency.map(|id| id.to_string());
-    match &agency {
-        Some(id) => url::with_query("/api/v1/quality", [("agency", id.as_str())]),
-        None => "/api/v1/quality".to_owned(),
-    }
 }
 
 fn summary(frame: &Frame, report: &QualityReport) -> Markup {
@@ -207,12 +196,7 @@ fn high_value(frame: &Frame, report: &HighValueReport) -> Markup {
 fn trend(frame: &Frame, days: &[HistoryPoint], today: Day) -> Markup {
     let language = frame.language;
     let trend = Trend::from_history(days, today);
-    let (Some(first), Some(last)) = (trend.rows.first(), trend.rows.last()) else {
-        return html! {};
-    };
-    if trend.rows.len() < 2 {
-        return html! {};
-    }
+    let [first, .., last] = trend.rows.as_slice() else { return html! {} };
     let said = chart::from_to(
         (&first.begin.long(language), decimal(language, first.state.points)),
         (&last.begin.long(language), decimal(language, last.state.points)),
@@ -241,13 +225,11 @@ fn indicators(frame: &Frame, indicators: &[IndicatorShare]) -> Markup {
             summary { (say("Alla indikatorer", "All indicators")) }
             div.scroll {
                 table {
-                    thead {
-                        tr {
-                            th scope="col" { (say("Indikator", "Indicator")) }
-                            th.number scope="col" { (say("Uppfyller", "Met by")) }
-                            th.number scope="col" { (say("Poäng", "Points")) }
-                        }
-                    }
+                    (headings(frame, [
+                        Plain(words("Indikator", "Indicator")),
+                        Number(words("Uppfyller", "Met by")),
+                        Number(words("Poäng", "Points")),
+                    ]))
                     tbody {
                         @for one in indicators {
                             tr {
@@ -307,15 +289,6 @@ pub(crate) fn of_dataset(frame: &Frame, quality: &DatasetQuality) -> Markup {
                     }
                 }
             }
-        }
-    }
-}
-
-/// Shows one of Dela's own messages, with the parts between backticks as code.
-pub(crate) fn with_code(text: &str) -> Markup {
-    html! {
-        @for (place, part) in text.split('`').enumerate() {
-            @if place % 2 == 1 { code { (part) } } @else { (part) }
         }
     }
 }

@@ -14,10 +14,12 @@ use maud::{Markup, html};
 
 pub(crate) use self::leads::Leads;
 use super::dataset::date;
+use super::federation::paging;
 use super::{notes, start};
 use crate::components::layout::Frame;
+use crate::components::text::one_line;
 use crate::i18n::language::Localised as _;
-use crate::i18n::{files, notes as say, search};
+use crate::i18n::{common, files, notes as say, search};
 
 /// How much of a description a hit shows.
 const EXCERPT_CHARS_MAX: usize = 220;
@@ -55,18 +57,18 @@ pub(crate) fn page(
     unmatched: &[Unmatched],
     leads: &Leads,
 ) -> Markup {
-    let words = frame.words;
     let is_narrowed = !asked.filters.is_empty();
     let begins = asked.words.is_empty() && !is_narrowed && asked.after.is_none();
     let title = if asked.words.is_empty() {
-        words.search_label.to_owned()
+        frame.text(common::SEARCH_LABEL).to_owned()
     } else {
-        format!("{} – {}", asked.words, words.search_label)
+        format!("{} – {}", asked.words, frame.text(common::SEARCH_LABEL))
     };
+    let page = |after: Option<&str>| address(frame, asked, &filters(asked), after);
     let main = html! {
         div.hero.compact[!begins] {
             div.wide {
-                h1 { @if begins { (words.tagline) } @else { (words.search_label) } }
+                h1 { @if begins { (frame.text(common::TAGLINE)) } @else { (frame.text(common::SEARCH_LABEL)) } }
                 (form(frame, asked))
             }
         }
@@ -75,20 +77,20 @@ pub(crate) fn page(
         // The script replaces this element while the user types.
         div.wide.columns #found data-in-vain[is_in_vain(asked, found)] {
             @if !found.facets.is_empty() && (found.total > 0 || is_narrowed) {
-                aside.facets #filters aria-label=(words.filters) { (facets(frame, asked, &found.facets)) }
+                aside.facets #filters aria-label=(frame.text(common::FILTERS)) { (facets(frame, asked, &found.facets)) }
             }
-            section.results aria-label=(words.hits) {
+            section.results aria-label=(frame.text(common::HITS)) {
                 (chosen(frame, asked, found))
                 (count(frame, asked, found, begins))
                 @for value in unmatched { (suggestions(frame, asked, value)) }
                 (known(frame, asked, found))
                 @if found.total > 0 && !found.facets.is_empty() {
-                    p.jump { a href="#filters" { (words.filters) " ↓" } }
+                    p.jump { a href="#filters" { (frame.text(common::FILTERS)) " ↓" } }
                 }
                 @if found.total == 0 && !leads.has_specifications() { (nothing(frame, asked, begins)) }
                 (hits(frame, asked, found, leads))
-                (paging(frame, asked, found))
-                p.quiet { a href=(feed(frame, asked)) rel="nofollow" { (words.follow_search) } }
+                (paging(frame, asked.after.is_none(), found.next.as_deref(), page))
+                p.quiet { a href=(feed(frame, asked)) rel="nofollow" { (frame.text(common::FOLLOW_SEARCH)) } }
             }
         }
     };
@@ -131,7 +133,7 @@ fn suggestions(frame: &Frame, asked: &SearchRequest, unmatched: &Unmatched) -> M
     html! {
         @if !suggestions.is_empty() {
             p.meant {
-                (frame.words.nothing_for) " " q { (value) } ". " (frame.words.did_you_mean) " "
+                (frame.text(common::NOTHING_FOR)) " " q { (value) } ". " (frame.text(common::DID_YOU_MEAN)) " "
                 @for (place, meant) in suggestions.iter().enumerate() {
                     @if place > 0 { ", " }
                     a href=(with(meant)) rel="nofollow" { (term.label(meant, frame.language)) }
@@ -144,18 +146,17 @@ fn suggestions(frame: &Frame, asked: &SearchRequest, unmatched: &Unmatched) -> M
 
 /// Suggests next steps for a search without hits.
 fn nothing(frame: &Frame, asked: &SearchRequest, begins: bool) -> Markup {
-    let words = frame.words;
     let asked_all = &SearchRequest::default();
     html! {
-        @if begins { (start::for_staff(frame)) } @else { p { (words.no_hits_hint) } }
+        @if begins { (start::for_staff(frame)) } @else { p { (frame.text(common::NO_HITS_HINT)) } }
         @if !asked.filters.is_empty() && !asked.words.is_empty() {
-            p { a.button.second href=(address(frame, asked, &[], None)) { (words.without_filters) } }
+            p { a.button.second href=(address(frame, asked, &[], None)) { (frame.text(common::WITHOUT_FILTERS)) } }
         }
         @if !begins {
             @let wish = [("lang", frame.language.tag()), ("kind", "request"), ("title", &asked.words)];
             p { a.button.second href=(url::with_query("/ask", wish)) rel="nofollow" { (frame.text(say::ask::WISH)) } }
             // Browsing by theme helps a visitor who cannot think of another word.
-            p { (words.by_theme) }
+            p { (frame.text(common::BY_THEME)) }
             ul.themes {
                 @for theme in vocabulary::THEMES.iter().filter(|theme| theme.code != "OP_DATPRO") {
                     li {
@@ -165,7 +166,7 @@ fn nothing(frame: &Frame, asked: &SearchRequest, begins: bool) -> Markup {
                     }
                 }
             }
-            p { a href=(frame.path("/search")) { (words.show_all) } }
+            p { a href=(frame.path("/search")) { (frame.text(common::SHOW_ALL)) } }
         }
     }
 }
@@ -184,41 +185,39 @@ fn feed(frame: &Frame, asked: &SearchRequest) -> String {
 }
 
 fn form(frame: &Frame, asked: &SearchRequest) -> Markup {
-    let words = frame.words;
     html! {
         form.search role="search" action="/search" method="get" {
             input type="hidden" name="lang" value=(frame.language.tag());
             @for (name, value) in filters(asked) {
                 input type="hidden" name=(name) value=(value);
             }
-            label.hidden for="q" { (words.search_label) }
+            label.hidden for="q" { (frame.text(common::SEARCH_LABEL)) }
             input #q type="search" name="q" value=(asked.words) autocomplete="off"
-                placeholder=(words.search_label);
-            label.hidden for="sort" { (words.sort_label) }
+                placeholder=(frame.text(common::SEARCH_LABEL));
+            label.hidden for="sort" { (frame.text(common::SORT_LABEL)) }
             select #sort name="sort" {
                 @for (key, sort) in SORTS {
                     option value=(key) selected[sort == asked.sort] { (frame.language.sort(sort)) }
                 }
             }
-            button type="submit" { (words.search_button) }
+            button type="submit" { (frame.text(common::SEARCH_BUTTON)) }
         }
     }
 }
 
 fn count(frame: &Frame, asked: &SearchRequest, found: &SearchPage, begins: bool) -> Markup {
-    let words = frame.words;
     html! {
         @if let Some(meant) = &found.corrected {
             p.meant {
-                (words.nothing_for) " " q { (asked.words) } ". " (words.shown_instead) " "
+                (frame.text(common::NOTHING_FOR)) " " q { (asked.words) } ". " (frame.text(common::SHOWN_INSTEAD)) " "
                 strong { (meant) } "."
             }
         }
         @if let Some(all) = found.with_all_words {
             p.meant {
-                @if all == 0 { (words.none_has_all) } @else {
+                @if all == 0 { (frame.text(common::NONE_HAS_ALL)) } @else {
                     (frame.language.number(all)) " "
-                    @if asked.sort == Sort::Relevance { (words.so_many_have_all) } @else {
+                    @if asked.sort == Sort::Relevance { (frame.text(common::SO_MANY_HAVE_ALL)) } @else {
                         (frame.text(search::HAVE_ALL))
                     }
                 }
@@ -226,13 +225,12 @@ fn count(frame: &Frame, asked: &SearchRequest, found: &SearchPage, begins: bool)
         }
         h2.count {
             @if found.total == 0 {
-                @if begins { (words.empty) } @else { (words.no_hits) }
+                @if begins { (frame.text(common::EMPTY)) } @else { (frame.text(common::NO_HITS)) }
             } @else {
-                (frame.language.number(found.total)) " "
-                @if found.total == 1 { (words.hit) } @else { (words.hits) }
+                (frame.counted(found.total, [common::HIT, common::HITS]))
             }
             @if let Some(searched) = found.corrected.as_ref().or(Some(&asked.words)) {
-                @if !searched.is_empty() { " " (words.hits_for) " " q { (searched) } }
+                @if !searched.is_empty() { " " (frame.text(common::HITS_FOR)) " " q { (searched) } }
             }
         }
     }
@@ -253,8 +251,7 @@ fn known(frame: &Frame, asked: &SearchRequest, found: &SearchPage) -> Markup {
         @if let Some(notes) = notes {
             p.meant {
                 a href=(notes::address(frame, &pairs)) {
-                    (frame.language.number(notes.count)) " "
-                    (frame.text(if notes.count == 1 { say::ONE_FOUND } else { say::FOUND }))
+                    (frame.counted(notes.count, [say::ONE_FOUND, say::FOUND]))
                 }
             }
         }
@@ -316,11 +313,11 @@ fn facets(frame: &Frame, asked: &SearchRequest, facets: &[Facet]) -> Markup {
     let has_table = open.iter().any(|(filter, _)| *filter == Filter::HasTable);
     let (first, others) = open.split_at(open.len().min(FACETS_SHOWN + usize::from(has_table)));
     html! {
-        h2 { (frame.words.filters) }
+        h2 { (frame.text(common::FILTERS)) }
         @for (filter, values) in first { (choices(frame, asked, *filter, values)) }
         @if !others.is_empty() {
             details.others {
-                summary { (frame.words.more_filters) }
+                summary { (frame.text(common::MORE_FILTERS)) }
                 @for (filter, values) in others { (choices(frame, asked, *filter, values)) }
             }
         }
@@ -330,7 +327,7 @@ fn facets(frame: &Frame, asked: &SearchRequest, facets: &[Facet]) -> Markup {
 fn heading(frame: &Frame, filter: Filter) -> &'static str {
     match filter {
         Filter::Term(term) => frame.language.facet(term),
-        Filter::HasTable => frame.words.has_table,
+        Filter::HasTable => frame.text(common::HAS_TABLE),
     }
 }
 
@@ -387,14 +384,14 @@ fn chosen(frame: &Frame, asked: &SearchRequest, found: &SearchPage) -> Markup {
                 @for (index, (filter, value)) in active.iter().enumerate() {
                     li {
                         a href=(address(frame, asked, &without(index), None)) {
-                            span.hidden { (frame.words.remove_filter) " " }
+                            span.hidden { (frame.text(common::REMOVE_FILTER)) " " }
                             (heading(frame, *filter)) ": " strong { (name_of(*filter, value)) }
                             span aria-hidden="true" { " ×" }
                         }
                     }
                 }
                 @if active.len() > 1 {
-                    li { a.plain href=(address(frame, asked, &[], None)) { (frame.words.remove_all) } }
+                    li { a.plain href=(address(frame, asked, &[], None)) { (frame.text(common::REMOVE_ALL)) } }
                 }
             }
         }
@@ -410,8 +407,7 @@ fn agency_name<'a>(id: &str, found: &'a SearchPage) -> Option<&'a str> {
 }
 
 fn show(frame: &Frame, hit: &DatasetSummary, leads: &Leads, marking: &mut Highlighter) -> Markup {
-    let words = frame.words;
-    let title = frame.language.choose_text(&hit.title).unwrap_or((words.untitled, None));
+    let title = frame.title(&hit.title);
     // Many titles are the description with a year after it.
     let description =
         frame.language.choose_text(&hit.description).filter(|(text, _)| !title.0.starts_with(text));
@@ -424,10 +420,10 @@ fn show(frame: &Frame, hit: &DatasetSummary, leads: &Leads, marking: &mut Highli
             }
             (leads.values(frame, hit))
             p.by {
-                @if let Some(publisher) = hit.publisher.first() { (publisher) ", " (words.passed_on_by) " " }
+                @if let Some(publisher) = hit.publisher.first() { (publisher) ", " (frame.text(common::PASSED_ON_BY)) " " }
                 a href=(frame.path(&format!("/agency/{}", hit.agency))) { (hit.agency_name) }
                 @if hit.kind != DatasetKind::Dataset { " · " (frame.language.kind(hit.kind)) }
-                @if !hit.modified.is_empty() { " · " (words.updated) " " (date(&hit.modified)) }
+                @if !hit.modified.is_empty() { " · " (frame.text(common::UPDATED)) " " (date(&hit.modified)) }
             }
             @if let Some((text, language)) = description {
                 p lang=[language] { (excerpt(text, marking)) }
@@ -439,10 +435,10 @@ fn show(frame: &Frame, hit: &DatasetSummary, leads: &Leads, marking: &mut Highli
                 @for column in matching(hit.columns.iter().map(String::as_str), marking) {
                     span.tag.keyword { (frame.text(files::COLUMN)) " " mark { (column) } }
                 }
-                @if !hit.columns.is_empty() { span.tag { strong { (words.has_table) } } }
+                @if !hit.columns.is_empty() { span.tag { strong { (frame.text(common::HAS_TABLE)) } } }
                 @for format in hit.formats.iter().take(FORMATS_SHOWN) { span.tag { (format) } }
                 @for licence in hit.licences.iter().take(2) { span.tag.licence { (vocabulary::licence(licence).label) } }
-                @if hit.provenance.stale { span.tag.stale { "⚠ " (words.stale) } }
+                @if hit.provenance.stale { span.tag.stale { "⚠ " (frame.text(common::STALE)) } }
             }
         }
     }
@@ -478,7 +474,7 @@ fn marked(text: &str, marking: &mut Highlighter) -> Markup {
 
 /// Shows the part of a description around its first match, or else its beginning.
 fn excerpt(text: &str, marking: &mut Highlighter) -> Markup {
-    let flat = text.split_whitespace().collect::<Vec<_>>().join(" ");
+    let flat = one_line(text);
     let first = marking.marks(&flat).first().map_or(0, |mark| mark.start);
     let before = flat.get(..first).unwrap_or_default();
     let lead = before.char_indices().rev().nth(LEAD_CHARS_MAX).map_or(0, |(at, _)| at);
@@ -500,24 +496,6 @@ fn excerpt(text: &str, marking: &mut Highlighter) -> Markup {
         @if begin > 0 { "… " }
         (marked(shown, marking))
         @if is_cut { " …" }
-    }
-}
-
-fn paging(frame: &Frame, asked: &SearchRequest, found: &SearchPage) -> Markup {
-    let active = filters(asked);
-    html! {
-        @if asked.after.is_some() || found.next.is_some() {
-            nav.paging aria-label=(frame.words.paging) {
-                @if asked.after.is_some() {
-                    a rel="first" href=(address(frame, asked, &active, None)) { "← " (frame.words.first) }
-                }
-                @if let Some(next) = &found.next {
-                    a.next rel="next" href=(address(frame, asked, &active, Some(next))) {
-                        (frame.words.next) " →"
-                    }
-                }
-            }
-        }
     }
 }
 

@@ -9,6 +9,8 @@ use dela_protocol::api::{Outcome, Source, SourceState, SourcesStatus, Suspicion,
 use dela_protocol::time::Timestamp;
 use maud::{Markup, html};
 
+use crate::components::headings::Heading::{Number, Optional, Plain};
+use crate::components::headings::headings;
 use crate::components::layout::Frame;
 use crate::i18n::admin;
 use crate::i18n::language::{Language, Localised as _};
@@ -24,39 +26,23 @@ pub(crate) fn name(language: Language) -> &'static str {
 }
 
 /// Shows the warnings about sources that appear in the footer of every page.
-pub(crate) fn footer(language: Language, status: SourcesStatus) -> Markup {
-    let failing = match status.failing {
-        1 => say(language, "källa kan inte läsas", "source cannot be read"),
-        _ => say(language, "källor kan inte läsas", "sources cannot be read"),
-    };
-    let refused = match status.refused {
-        1 => say(language, "källa avvisades för sina fel", "source was rejected because of errors"),
-        _ => say(
-            language,
-            "källor avvisades för sina fel",
-            "sources were rejected because of errors",
-        ),
-    };
-    let suspicious = match status.suspicious {
-        1 => say(
-            language,
-            "källa saknar mycket av vad den hade",
-            "source is missing many of its records",
-        ),
-        _ => say(
-            language,
-            "källor saknar mycket av vad de hade",
-            "sources are missing many of their records",
-        ),
-    };
+pub(crate) fn footer(frame: &Frame, status: SourcesStatus) -> Markup {
+    let failing = [
+        words("källa kan inte läsas", "source cannot be read"),
+        words("källor kan inte läsas", "sources cannot be read"),
+    ];
+    let refused = [
+        words("källa avvisades för sina fel", "source was rejected because of errors"),
+        words("källor avvisades för sina fel", "sources were rejected because of errors"),
+    ];
+    let suspicious = [
+        words("källa saknar mycket av vad den hade", "source is missing many of its records"),
+        words("källor saknar mycket av vad de hade", "sources are missing many of their records"),
+    ];
+    let all =
+        [(status.failing, failing), (status.refused, refused), (status.suspicious, suspicious)];
     html! {
-        @for (count, text) in [
-            (status.failing, failing),
-            (status.refused, refused),
-            (status.suspicious, suspicious),
-        ] {
-            @if count > 0 { p.warning { (language.number(count)) " " (text) } }
-        }
+        @for (count, text) in all { @if count > 0 { p.warning { (frame.counted(count, text)) } } }
     }
 }
 
@@ -72,16 +58,14 @@ pub(crate) fn page(frame: &Frame, sources: &[Source]) -> Markup {
             } @else {
                 div.scroll {
                     table {
-                        thead {
-                            tr {
-                                th scope="col" { (say("Källa", "Source")) }
-                                th scope="col" { (say("Status", "Status")) }
-                                th.number scope="col" { (say("Poster", "Records")) }
-                                th scope="col" { (say("Senast läst", "Last read")) }
-                                th.later scope="col" { (say("Nästa gång", "Next read")) }
-                                th scope="col" { (say("Senaste ändring", "Last change")) }
-                            }
-                        }
+                        (headings(frame, [
+                            Plain(words("Källa", "Source")),
+                            Plain(words("Status", "Status")),
+                            Number(words("Poster", "Records")),
+                            Plain(words("Senast läst", "Last read")),
+                            Optional(words("Nästa gång", "Next read")),
+                            Plain(words("Senaste ändring", "Last change")),
+                        ]))
                         tbody { @for source in sources { (row(language, source)) } }
                     }
                 }

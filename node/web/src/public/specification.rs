@@ -16,7 +16,6 @@ use std::collections::BTreeSet;
 use dela_catalogue::language::Words;
 use dela_core::combined::{Absence, CombinedTable};
 use dela_core::query::specifications::Specification;
-use dela_http::url;
 use dela_tables::specification::columns;
 pub(crate) use list::hits;
 use maud::{Markup, html};
@@ -27,7 +26,6 @@ use super::table::combined::is_municipal;
 use super::table::sheet::Sheet;
 use super::table::{self, Contents, cut, number};
 use crate::components::layout::Frame;
-use crate::i18n::language::Localised as _;
 use crate::i18n::specification as say;
 
 /// The most publishers that a sentence names.
@@ -221,15 +219,9 @@ fn and_more(frame: &Frame, count: usize) -> String {
     format!(" {} {} {}", frame.text(say::AND), number(frame, count), frame.text(say::MORE))
 }
 
-/// Writes a count with its noun, which is given in the singular and the plural.
-fn counted(frame: &Frame, count: u64, [one, many]: [Words; 2]) -> String {
-    format!("{} {}", frame.language.number(count), frame.text(if count == 1 { one } else { many }))
-}
-
 /// Returns the URL of the rows that pass some filters.
 fn rows_link(frame: &Frame, specification: &Specification, filters: &[(&str, &str)]) -> String {
-    let pairs = [("lang", frame.language.tag())].into_iter().chain(filters.iter().copied());
-    format!("{}#result", url::with_query(&Tab::Rows.path(specification), pairs))
+    format!("{}#result", frame.url(&Tab::Rows.path(specification), filters.iter().copied()))
 }
 
 /// Returns the name of the filter that selects the rows with deviations.

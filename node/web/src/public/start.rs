@@ -17,7 +17,7 @@ use super::specification;
 use crate::components::layout::Frame;
 use crate::components::theme_icon;
 use crate::i18n::language::Localised as _;
-use crate::i18n::{about, admin, start as say};
+use crate::i18n::{about, admin, common, start as say};
 
 /// How many agencies have a row in the news, so that it fits on a screen.
 const NEWS_SHOWN: usize = 6;
@@ -39,7 +39,7 @@ pub(crate) fn page(frame: &Frame, index: &Index, today: Day) -> Result<Markup, I
             div.wide {
                 h1 { (heading(frame, front)) }
                 @if front.datasets == 0 {
-                    p.lede { (frame.words.empty) ". " (frame.text(say::COME_BACK)) }
+                    p.lede { (frame.text(common::EMPTY)) ". " (frame.text(say::COME_BACK)) }
                     (for_staff(frame))
                 } @else {
                     p.lede { (frame.text(say::LEDE)) }
@@ -147,13 +147,12 @@ fn how_much(frame: &Frame, front: &StartPage) -> String {
 }
 
 fn form(frame: &Frame) -> Markup {
-    let words = frame.words;
     html! {
         form.search role="search" action="/search" method="get" {
             input type="hidden" name="lang" value=(frame.language.tag());
-            label.hidden for="q" { (words.search_label) }
+            label.hidden for="q" { (frame.text(common::SEARCH_LABEL)) }
             input #q type="search" name="q" autocomplete="off" placeholder=(frame.text(say::PLACEHOLDER));
-            button type="submit" { (words.search_button) }
+            button type="submit" { (frame.text(common::SEARCH_BUTTON)) }
         }
     }
 }
@@ -174,8 +173,7 @@ fn shortcuts(frame: &Frame, front: &StartPage) -> Markup {
 }
 
 fn of_agency(frame: &Frame, id: &str) -> String {
-    let pairs = [("lang", frame.language.tag()), ("sort", "modified"), ("agency", id)];
-    url::with_query("/search", pairs)
+    frame.url("/search", [("sort", "modified"), ("agency", id)])
 }
 
 fn themes(frame: &Frame, themes: &[FacetValue]) -> Markup {
@@ -193,9 +191,8 @@ fn themes(frame: &Frame, themes: &[FacetValue]) -> Markup {
                 h2 { (frame.text(say::THEMES)) }
                 ul.themes {
                     @for (label, theme) in themes {
-                        @let pairs = [("lang", frame.language.tag()), ("theme", &*theme.value)];
                         li {
-                            a href=(url::with_query("/search", pairs)) {
+                            a href=(frame.url("/search", [("theme", &*theme.value)])) {
                                 (theme_icon::picture(&theme.value))
                                 span { (label) }
                                 span.number { (frame.language.number(theme.count)) }
@@ -216,7 +213,7 @@ fn news(frame: &Frame, news: &News, rows: &[Markup]) -> Markup {
                 ul.plain { @for row in rows { li { (row) } } }
                 p.quiet {
                     (frame.text(say::NEWS_NOTE)) " "
-                    a href=(url::with_query("/search", [("lang", frame.language.tag()), ("sort", "modified")])) {
+                    a href=(frame.url("/search", [("sort", "modified")])) {
                         (frame.text(say::ALL_NEWS))
                     }
                 }
@@ -226,15 +223,13 @@ fn news(frame: &Frame, news: &News, rows: &[Markup]) -> Markup {
 }
 
 fn row(frame: &Frame, news: &AgencyNews, (is_edition, is_cut): (bool, bool), today: Day) -> Markup {
-    let (title, spoken) =
-        frame.language.choose_text(&news.title).unwrap_or((frame.words.untitled, None));
     let others = news.datasets - 1;
     html! {
         time datetime=(news.on) { (in_words(frame.language, news.on, today)) }
         div {
             strong { (news.name) } " "
             (frame.text(if is_edition { say::NEW_EDITION } else { say::CHANGED })) " "
-            a href=(frame.path(&format!("/dataset/{}", news.latest))) { span lang=[spoken] { (title) } }
+            (frame.dataset_link(news.latest, &news.title))
             @if others > 0 {
                 " " (frame.text(if is_edition { say::AND_CHANGED } else { say::AND_OTHERS })) " "
                 a href=(of_agency(frame, &news.agency.to_string())) {

@@ -17,7 +17,7 @@ mod over_time;
 mod usage;
 mod years;
 
-use breakdown::{formats, high_value, licences, themes};
+use breakdown::high_value;
 pub(crate) use breakdown::{found, values};
 pub(crate) use comparison::side_by_side;
 use over_time::over_time;
@@ -49,8 +49,7 @@ pub(crate) fn tabs(frame: &Frame, view: View, agency: Option<&str>) -> Markup {
             // The comparison and the failed searches always cover all agencies.
             @for (of, path, name) in views {
                 @let agency = agency.filter(|_| !matches!(of, View::SideBySide | View::Sought));
-                @let pairs = [("lang", frame.language.tag())].into_iter();
-                a href=(url::with_query(path, pairs.chain(agency.map(|id| ("agency", id)))))
+                a href=(frame.url(path, agency.map(|id| ("agency", id))))
                     aria-current=[(of == view).then_some("page")] { (frame.text(name)) }
             }
         }
@@ -87,9 +86,7 @@ pub(crate) fn page(frame: &Frame, report: &InsightReport, today: Day) -> Markup 
             }
             (years(frame, report, &files))
             div.halves {
-                (licences(frame, report, &files))
-                (formats(frame, report, &files))
-                (themes(frame, report, &files))
+                (breakdown::facets(frame, report, &files))
                 (high_value(frame, &report.high_value, &files))
             }
             p.quiet {
@@ -109,9 +106,8 @@ struct Files<'a> {
 
 impl Files<'_> {
     fn csv(&self, name: &str) -> Markup {
-        let agency = self.agency.map(|id| ("agency", id));
-        let pairs = [("lang", self.frame.language.tag())].into_iter().chain(agency);
-        let address = url::with_query(&format!("/insight/{name}"), pairs);
+        let address =
+            self.frame.url(&format!("/insight/{name}"), self.agency.map(|id| ("agency", id)));
         html! {
             a.download href=(address) { (self.frame.text(say::DOWNLOAD_CSV)) span.hidden { ": " (name) } }
         }

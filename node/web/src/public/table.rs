@@ -24,6 +24,7 @@ use self::sheet::{Sheet, is_sort};
 use super::dataset::files::rows;
 use super::dataset::{above_table, reading};
 use crate::components::layout::{Frame, sentence};
+use crate::components::text::shorten;
 use crate::components::visualisation::{self, Picture};
 use crate::i18n::language::{Language, Localised as _};
 use crate::i18n::reading::{LEFT_OUT, ONE_LEFT_OUT};
@@ -84,9 +85,7 @@ pub(crate) fn page(
     related: &Markup,
 ) -> Markup {
     let (outline, file) = (sheet.table.outline(), sheet.name());
-    let titles = &view.summary.title;
-    let (title, spoken) =
-        frame.language.choose_text(titles).unwrap_or((frame.words.untitled, None));
+    let (title, spoken) = frame.title(&view.summary.title);
     let main = html! {
         div.wide.sheet {
             p.by { a href=(frame.path(&format!("/dataset/{}", view.summary.id))) { (frame.text(say::ABOUT_DATASET)) } }
@@ -253,10 +252,7 @@ fn newest_first(frame: &Frame, sheet: &Sheet, listing: &Listing) -> Markup {
 
 /// Returns a value, or as much of it as fits a cell.
 pub(crate) fn cut(value: &str) -> String {
-    match value.char_indices().nth(CELL_CHARS_MAX) {
-        Some((end, _)) => format!("{}…", value.get(..end).unwrap_or_default()),
-        None => value.to_owned(),
-    }
+    shorten(value, CELL_CHARS_MAX)
 }
 
 /// Returns the name of a type in an edition's outline.

@@ -7,6 +7,7 @@
 use dela_catalogue::language::{Language, Words};
 use maud::{Markup, html};
 
+use crate::components::text;
 use crate::i18n::admin::failures as say;
 
 /// Returns the start of a message, up to the sentence or clause with its first command.
@@ -22,12 +23,8 @@ pub(in crate::admin) fn folded(language: Language, inside: &Markup) -> Markup {
 }
 
 /// Shows a message in which commands and settings are between backticks.
-pub(in crate::admin) fn with_code(text: &str) -> Markup {
-    html! {
-        p { @for (place, part) in text.split('`').enumerate() {
-            @if place % 2 == 0 { (part) } @else { code { (part) } }
-        } }
-    }
+pub(in crate::admin) fn with_code(message: &str) -> Markup {
+    html! { p { (text::with_code(message)) } }
 }
 
 /// Folds English messages of the API, with a paragraph for each line.

@@ -12,6 +12,7 @@ use super::PATH;
 use super::corrections::Forms;
 use crate::admin::auth::Fields;
 use crate::admin::field::Line;
+use crate::components::text::one_line;
 use crate::i18n::review as say;
 use crate::public::dataset::{files, reading};
 use crate::public::table::{cut, kind_name};
@@ -270,7 +271,7 @@ fn totals(forms: &Forms<'_>, shown: &Shown<'_>) -> Markup {
 
 /// Returns a name or a unit on one line, and no longer than a field allows.
 fn shortened(text: &str) -> String {
-    let words = text.split_whitespace().collect::<Vec<_>>().join(" ");
+    let words = one_line(text);
     let beginning: String = words.chars().take(TEXT_CHARS_MAX).collect();
     beginning.trim_end().to_owned()
 }

@@ -13,6 +13,7 @@ use crate::admin::field::Line;
 use crate::admin::waiting::{WaitingFile, confirmed_part, layout_only};
 use crate::components::data_table::{Cell, Column, DataTable, Flow};
 use crate::components::layout::Frame;
+use crate::components::text::shorten;
 use crate::i18n::review as say;
 use crate::i18n::table::COLUMN;
 use crate::public::dataset::files;
@@ -213,9 +214,7 @@ fn beginning(forms: &Forms<'_>, head: &[HeadRow]) -> Markup {
 fn row_label(prefix: &str, row: &HeadRow) -> String {
     let cells = row.cells.iter().map(|cell| cell.trim()).filter(|cell| !cell.is_empty());
     let cells = cells.collect::<Vec<_>>().join(", ");
-    let beginning: String = cells.chars().take(ROW_LABEL_CHARS_MAX).collect();
-    let more = if beginning.len() < cells.len() { "…" } else { "" };
-    format!("{prefix} {}: {beginning}{more}", row.number)
+    format!("{prefix} {}: {}", row.number, shorten(&cells, ROW_LABEL_CHARS_MAX))
 }
 
 /// States the rows of the header, the units, the data and the notes.

@@ -5,6 +5,7 @@
 use maud::{Markup, html};
 
 use super::view::{Area, Point, percentages};
+use crate::components::text::shorten_trimmed;
 
 /// The height of a line of text, in pixels. The style sheet sets the font to 12.
 const LINE_HEIGHT: f64 = 14.0;
@@ -89,10 +90,7 @@ impl Labels {
     /// Places a text at the first side of a point that has room.
     pub(super) fn add(&mut self, text: &str, at: Point, style: Style) {
         const AROUND: [(f64, f64); 4] = [(1.0, 0.0), (-1.0, 0.0), (0.0, -1.0), (0.0, 1.0)];
-        let text = match text.char_indices().nth(CHARS_MAX) {
-            Some((end, _)) => format!("{}…", text.get(..end).unwrap_or_default().trim_end()),
-            None => text.to_owned(),
-        };
+        let text = shorten_trimmed(text, CHARS_MAX);
         let dot = Area::at(at).widened(TOWN_RADIUS);
         let has_dot = style == Style::Town && self.is_free(dot);
         let (sides, gap): (&[(f64, f64)], f64) = match style {

@@ -18,9 +18,8 @@ const NEAR_ZOOM_MIN: f64 = 10.0;
 const NEAR_KILOMETRES_MAX: f64 = 100.0;
 
 /// Returns a number with the singular or the plural of a text.
-pub(super) fn counted(frame: &Frame, count: usize, [one, many]: [Words; 2]) -> String {
-    let number = frame.language.number(u64::try_from(count).unwrap_or(u64::MAX));
-    format!("{number} {}", frame.text(if count == 1 { one } else { many }))
+pub(super) fn counted(frame: &Frame, count: usize, noun: [Words; 2]) -> String {
+    frame.counted(count as u64, noun)
 }
 
 /// Returns the name of a marker's link.

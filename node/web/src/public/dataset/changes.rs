@@ -14,9 +14,8 @@ use super::date;
 use crate::components::data_table::{Cell, Column, DataTable, Flow};
 use crate::components::layout::Frame;
 use crate::i18n::files::OF;
-use crate::i18n::language::Localised as _;
 use crate::i18n::reading as say;
-use crate::public::table::cut;
+use crate::public::table::{cut, number};
 
 /// How many columns are listed. Those that identify a row or have changed are chosen first.
 const COLUMNS_SHOWN: usize = 12;
@@ -30,16 +29,14 @@ const NAMES_SHOWN: usize = 20;
 /// Returns the address of the page that compares an edition with the one before it.
 pub(super) fn address(frame: &Frame, view: &DatasetView, name: &str, edition: FileId) -> String {
     let hash = edition.to_string();
-    let pairs = [("lang", frame.language.tag()), ("_file", name), ("_edition", &hash)];
-    url::with_query(&format!("/dataset/{}/changes", view.summary.id), pairs)
+    let path = format!("/dataset/{}/changes", view.summary.id);
+    frame.url(&path, [("_file", name), ("_edition", hash.as_str())])
 }
 
 /// Returns the page.
 pub(crate) fn page(frame: &Frame, view: &DatasetView, compared: &Compared) -> Markup {
     let Compared { name, old, new, difference } = compared;
-    let titles = &view.summary.title;
-    let (title, spoken) =
-        frame.language.choose_text(titles).unwrap_or((frame.words.untitled, None));
+    let (title, spoken) = frame.title(&view.summary.title);
     let heading = format!("{} {name}", frame.text(say::CHANGES));
     let dataset = format!("/dataset/{}", view.summary.id);
     let download = |edition: &Edition| {
@@ -68,19 +65,13 @@ pub(crate) fn page(frame: &Frame, view: &DatasetView, compared: &Compared) -> Ma
 /// Returns the numbers of rows that differ, such as "1 row changed, 2 rows added".
 pub(crate) fn counts(frame: &Frame, counts: Counts) -> String {
     let kinds = [
-        (counts.changed, say::ONE_CHANGED, say::CHANGED),
-        (counts.added, say::ONE_ADDED, say::ADDED),
-        (counts.removed, say::ONE_REMOVED, say::REMOVED),
+        (counts.changed, [say::ONE_CHANGED, say::CHANGED]),
+        (counts.added, [say::ONE_ADDED, say::ADDED]),
+        (counts.removed, [say::ONE_REMOVED, say::REMOVED]),
     ];
-    let parts = kinds.into_iter().filter(|(count, ..)| *count > 0).map(|(count, one, many)| {
-        format!("{} {}", number(frame, count), frame.text(if count == 1 { one } else { many }))
-    });
-    let parts: Vec<String> = parts.collect();
+    let parts = kinds.into_iter().filter(|(count, _)| *count > 0);
+    let parts: Vec<_> = parts.map(|(count, noun)| frame.counted(count as u64, noun)).collect();
     if parts.is_empty() { frame.text(say::NO_CHANGES).to_owned() } else { parts.join(", ") }
-}
-
-fn number(frame: &Frame, count: usize) -> String {
-    frame.language.number(u64::try_from(count).unwrap_or(u64::MAX))
 }
 
 /// States the limits of the counts: added and removed columns, and rows that were not read.

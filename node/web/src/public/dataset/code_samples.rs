@@ -12,7 +12,8 @@ use dela_tables::schema::ColumnRole;
 use maud::{Markup, html};
 
 use crate::components::layout::Frame;
-use crate::public::quality::with_code;
+use crate::components::text::with_code;
+use crate::i18n::common;
 
 /// Code samples by tool, with an optional note. `URL` is the placeholder for the URL.
 struct Recipe {
@@ -307,7 +308,7 @@ fn samples(frame: &Frame, tools: &[(&str, String)], note: Option<Words>) -> Mark
             @for (name, code) in tools {
                 h4 { (name) }
                 pre.line { code { (code) } }
-                button.small type="button" hidden data-copy=(code) data-copied=(frame.words.copied) {
+                button.small type="button" hidden data-copy=(code) data-copied=(frame.text(common::COPIED)) {
                     (frame.text(words("Kopiera", "Copy"))) span.hidden { " " (name) }
                 }
             }

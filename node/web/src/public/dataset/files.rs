@@ -31,11 +31,11 @@ use super::{changes, date, holders, reading, url};
 use crate::components::data_table::{Cell, Column, DataTable, Flow};
 use crate::components::layout::Frame;
 use crate::components::{external_link, map, visualisation};
-use crate::i18n::files as say;
 use crate::i18n::language::Localised as _;
 use crate::i18n::links::{FROM, READ};
 use crate::i18n::reading::{SHOW_CHANGES, SINCE_PREVIOUS};
 use crate::i18n::table::COPY_CITATION;
+use crate::i18n::{common, files as say};
 use crate::public::table::{self, cut};
 
 /// How many tables are shown with their rows: the page stays below 100 kB.
@@ -58,11 +58,8 @@ pub(crate) fn address(view: &DatasetView, file: &DataFile) -> String {
 /// Returns the address of the page of a table.
 pub(crate) fn table_page(frame: &Frame, view: &DatasetView, name: &str, table: usize) -> String {
     let number = table.to_string();
-    let mut pairs = vec![("lang", frame.language.tag()), ("_file", name)];
-    if table > 0 {
-        pairs.push(("_table", &number));
-    }
-    url::with_query(&format!("/dataset/{}/table", view.summary.id), pairs)
+    let pairs = [("_file", name)].into_iter().chain((table > 0).then_some(("_table", &*number)));
+    frame.url(&format!("/dataset/{}/table", view.summary.id), pairs)
 }
 
 /// Returns the file with the first table.
@@ -337,8 +334,7 @@ fn sheets(frame: &Frame, view: &DatasetView, name: &str, edition: &Edition) -> M
 
 /// Formats a number of rows with its noun.
 pub(crate) fn rows(frame: &Frame, count: u64) -> String {
-    let word = if count == 1 { say::ROW } else { say::ROWS };
-    format!("{} {}", frame.language.number(count), frame.text(word))
+    frame.counted(count, [say::ROW, say::ROWS])
 }
 
 /// Returns the label of a column type.
@@ -409,7 +405,7 @@ fn citations(frame: &Frame, view: &DatasetView, file: &DataFile) -> Markup {
                         }
                     }
                     @if number == 0 {
-                        " " button.small type="button" hidden data-copy=(cited) data-copied=(frame.words.copied) {
+                        " " button.small type="button" hidden data-copy=(cited) data-copied=(frame.text(common::COPIED)) {
                             (frame.text(COPY_CITATION))
                         }
                     }

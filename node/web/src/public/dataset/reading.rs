@@ -9,6 +9,7 @@ use dela_tables::{Refusal, Sentence, Table, Warning};
 use maud::{Markup, html};
 
 use crate::components::layout::Frame;
+use crate::components::text::shorten;
 use crate::i18n::reading as say;
 
 /// The most characters of a message. Another agency may have signed a longer one.
@@ -16,11 +17,7 @@ const MESSAGE_CHARS_MAX: usize = 600;
 
 /// Returns a message of the reader in the language of the page.
 pub(crate) fn message(frame: &Frame, sentence: &Sentence) -> String {
-    let text = in_language(sentence, frame.language);
-    match text.char_indices().nth(MESSAGE_CHARS_MAX) {
-        Some((end, _)) => format!("{}…", text.get(..end).unwrap_or_default()),
-        None => text,
-    }
+    shorten(&in_language(sentence, frame.language), MESSAGE_CHARS_MAX)
 }
 
 /// Lists the reasons to doubt a table.

@@ -24,7 +24,14 @@ pub(super) fn related(frame: &Frame, view: &DatasetView) -> Markup {
             @if !related.is_empty() {
                 section {
                     h2 { (heading(frame, relation)) }
-                    ul { @for one in related { li { (named(frame, one)) } } }
+                    ul {
+                        @for one in related {
+                            li {
+                                (frame.dataset_link(one.id, &one.title))
+                                " " span.quiet { (frame.language.kind(one.kind)) }
+                            }
+                        }
+                    }
                 }
             }
         }
@@ -39,15 +46,6 @@ const fn heading(frame: &Frame, relation: Relation) -> &'static str {
         Relation::Served => words("Ger tillgång till", "Gives access to"),
     };
     both.text(frame.language)
-}
-
-fn named(frame: &Frame, one: &Related) -> Markup {
-    let (title, spoken) =
-        frame.language.choose_text(&one.title).unwrap_or((frame.words.untitled, None));
-    html! {
-        a href=(frame.path(&format!("/dataset/{}", one.id))) { span lang=[spoken] { (title) } }
-        " " span.quiet { (frame.language.kind(one.kind)) }
-    }
 }
 
 /// Lists the earlier records that this node has seen, as an item of a description list.

@@ -13,11 +13,11 @@ use dela_http::url;
 use dela_tables::specification::columns;
 use maud::{Markup, html};
 
-use super::{Layout, Tab, and_more, counted, deviating_filter, lead, publishers, rows_link};
+use super::{Layout, Tab, and_more, deviating_filter, lead, publishers, rows_link};
 use crate::components::layout::Frame;
 use crate::i18n::dataset::THROUGH;
 use crate::i18n::language::Localised as _;
-use crate::i18n::specification as say;
+use crate::i18n::{common, specification as say};
 use crate::public::dataset::files::rows;
 use crate::public::dataset::{date, reading};
 use crate::public::table::combined::page_warnings;
@@ -206,7 +206,7 @@ fn findings(frame: &Frame, files: &[IncludedFile]) -> Vec<String> {
         (reports().map(|it| it.warnings.len() as u64).sum(), [say::ONE_WARNING, say::WARNINGS]),
     ];
     let found = counts.into_iter().filter(|(count, _)| *count > 0);
-    found.map(|(count, noun)| counted(frame, count, noun)).collect()
+    found.map(|(count, noun)| frame.counted(count, noun)).collect()
 }
 
 /// Lists files that are left out without loss.
@@ -319,7 +319,7 @@ fn citation(frame: &Frame, source: &CombinedTable, today: Day) -> Markup {
             details {
                 summary { (frame.text(say::CITATION)) }
                 p { (text) }
-                button.small type="button" hidden data-copy=(text) data-copied=(frame.words.copied) { (frame.text(say::COPY)) }
+                button.small type="button" hidden data-copy=(text) data-copied=(frame.text(common::COPIED)) { (frame.text(say::COPY)) }
             }
         }
     }

@@ -9,11 +9,10 @@ use std::sync::Arc;
 use dela_catalogue::prose;
 use dela_core::query::specifications::Specification;
 use dela_core::query::{Index, IndexError};
-use dela_http::url;
 use dela_tables::specification::iri_key;
 use maud::{Markup, html};
 
-use super::{Tab, counted};
+use super::Tab;
 use crate::components::layout::Frame;
 use crate::i18n::specification as say;
 use crate::public::table::{cut, pages};
@@ -50,7 +49,7 @@ fn summary(frame: &Frame, specification: &Specification, datasets: Option<u64>) 
         @if let Some(text) = &specification.description { p { (cut(&prose::plain(text))) } }
         p.by {
             @if let Some(count) = datasets {
-                strong { (counted(frame, count, [say::ONE_TAKES_PART, say::TAKE_PART])) } " · "
+                strong { (frame.counted(count, [say::ONE_TAKES_PART, say::TAKE_PART])) } " · "
             }
             (author(frame, specification))
         }
@@ -81,10 +80,7 @@ pub(crate) fn page(frame: &Frame, index: &Index, after: usize) -> Result<Markup,
     for one in all.iter().skip(after).take(LISTED) {
         shown.push((one, index.specification_summary(one)?.datasets));
     }
-    let link = |after: usize| {
-        let pairs = [("lang", frame.language.tag()), ("after", &after.to_string())];
-        url::with_query("/specifications", pairs)
-    };
+    let link = |after: usize| frame.url("/specifications", [("after", after.to_string().as_str())]);
     let main = html! {
         div.wide {
             h1 { (frame.text(say::TITLE)) }

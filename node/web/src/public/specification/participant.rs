@@ -3,7 +3,6 @@
 use dela_catalogue::language::Words;
 use dela_core::combined::{CombinedTable, IncludedFile};
 use dela_core::query::specifications::Participant;
-use dela_http::url;
 use dela_protocol::id::EntityId;
 use dela_tables::locate::Summary;
 use dela_tables::specification::{Definition, Deviation, MatchedBy, columns};
@@ -48,8 +47,7 @@ pub(crate) fn page(
     let specification = &*source.specification;
     let (coverage, after) = (Tab::Coverage.path(specification), after.min(files.len()));
     let link = |after: usize| {
-        let pairs = [("lang", frame.language.tag()), ("after", &after.to_string())];
-        url::with_query(&format!("{coverage}/{dataset}"), pairs)
+        frame.url(&format!("{coverage}/{dataset}"), [("after", after.to_string().as_str())])
     };
     let content = html! {
         p.back { a href=(frame.path(&coverage)) { (frame.text(say::ALL_PARTICIPANTS)) } }
@@ -77,8 +75,7 @@ pub(crate) fn page(
 }
 
 fn heading(frame: &Frame, participant: &Participant) -> Markup {
-    let (title, spoken) =
-        frame.language.choose_text(&participant.title).unwrap_or((frame.words.untitled, None));
+    let (title, spoken) = frame.title(&participant.title);
     html! {
         h2 { (cut(&participant.publisher)) }
         p {

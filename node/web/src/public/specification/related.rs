@@ -10,7 +10,7 @@ use dela_protocol::api::DatasetView;
 use dela_tables::schema::TableSchema;
 use maud::{Markup, html};
 
-use super::{Tab, counted};
+use super::Tab;
 use crate::components::layout::Frame;
 use crate::i18n::specification as say;
 use crate::public::table::cut;
@@ -70,7 +70,7 @@ fn joined_link(
         p.same-data {
             a href=(frame.path(&Tab::Rows.path(specification))) {
                 @if others > 0 {
-                    (frame.text(say::SAME_DATA_FROM)) " " (counted(frame, others, [say::ONE_OTHER, say::OTHERS]))
+                    (frame.text(say::SAME_DATA_FROM)) " " (frame.counted(others, [say::ONE_OTHER, say::OTHERS]))
                 } @else {
                     (frame.text(say::PART_OF))
                 }

@@ -24,7 +24,7 @@ use maud::{Markup, html};
 use crate::components::layout::Frame;
 use crate::components::visualisation;
 use crate::i18n::language::Localised as _;
-use crate::i18n::start as say;
+use crate::i18n::{common, start as say};
 use crate::public::agency::in_words;
 use crate::public::dataset::decimals::Decimals;
 use crate::public::dataset::files::rows;
@@ -119,15 +119,14 @@ impl Candidate<'_> {
 
     fn card(&self, frame: &Frame, preview: Option<&Markup>, today: Day) -> Markup {
         let Self { dataset, name, edition } = self;
-        let (title, spoken) =
-            frame.language.choose_text(&dataset.title).unwrap_or((frame.words.untitled, None));
+        let (title, spoken) = frame.title(&dataset.title);
         let (page, day) = (format!("/dataset/{}", dataset.id), Day::of(edition.issued_at));
         let table = url::with_query(&format!("{page}/table"), [("_file", name.as_str())]);
         html! {
             h3 { a href=(frame.path(&page)) lang=[spoken] { (cut(title)) } }
             p.by {
                 @if let Some(publisher) = dataset.publisher.first() {
-                    (cut(publisher)) ", " (frame.words.passed_on_by) " "
+                    (cut(publisher)) ", " (frame.text(common::PASSED_ON_BY)) " "
                 }
                 (cut(&dataset.agency_name)) " · "
                 time datetime=(day) { (in_words(frame.language, day, today)) }

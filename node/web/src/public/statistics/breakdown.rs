@@ -8,6 +8,8 @@ use maud::{Markup, html};
 
 use super::{Files, percent};
 use crate::components::chart;
+use crate::components::headings::Heading::{Number, Plain, Share};
+use crate::components::headings::headings;
 use crate::components::layout::Frame;
 use crate::i18n::insight as say;
 use crate::i18n::language::Localised as _;
@@ -27,13 +29,7 @@ pub(crate) fn values<'a>(
     let language = frame.language;
     html! {
         table.values {
-            thead {
-                tr {
-                    th scope="col" { (frame.text(name)) }
-                    th.number scope="col" { (frame.text(say::DATASETS)) }
-                    th.share scope="col" { (frame.text(say::SHARE)) }
-                }
-            }
+            (headings(frame, [Plain(name), Number(say::DATASETS), Share(say::SHARE)]))
             tbody {
                 @for one in values {
                     tr {
@@ -88,45 +84,26 @@ pub(crate) fn found(frame: &Frame, agency: Option<&str>, facet: &str, value: &st
     url::with_query("/search", pairs.chain(agency.map(|id| ("agency", id))))
 }
 
-pub(super) fn licences(frame: &Frame, report: &InsightReport, files: &Files<'_>) -> Markup {
-    let address = |key: &str| Some(found(frame, files.agency, "licence", key));
+/// Shows the sections for licences, formats and themes.
+pub(super) fn facets(frame: &Frame, report: &InsightReport, files: &Files<'_>) -> Markup {
+    let no_licence = Some((say::NO_LICENCE, report.without_licence));
+    let no_format = Some((say::NO_FORMAT, report.without_format));
+    let facets = [
+        ("licence", say::LICENCES, say::LICENCE, &report.licences, no_licence),
+        ("format", say::FORMATS, say::FORMAT, &report.formats, no_format),
+        ("theme", say::THEMES, say::THEME, &report.themes, None),
+    ];
     html! {
-        section {
-            h2 { (frame.text(say::LICENCES)) }
-            (breakdown(frame, say::LICENCE, &report.licences, report.datasets, address))
-            @if report.without_licence > 0 {
-                p.quiet {
-                    (frame.text(say::NO_LICENCE)) ": " (frame.language.number(report.without_licence))
+        @for (facet, title, name, counts, unstated) in facets {
+            @let address = |key: &str| Some(found(frame, files.agency, facet, key));
+            section {
+                h2 { (frame.text(title)) }
+                (breakdown(frame, name, counts, report.datasets, address))
+                @if let Some((label, count)) = unstated.filter(|(_, count)| *count > 0) {
+                    p.quiet { (frame.text(label)) ": " (frame.language.number(count)) }
                 }
+                p { (files.csv(&format!("{facet}s.csv"))) }
             }
-            p { (files.csv("licences.csv")) }
-        }
-    }
-}
-
-pub(super) fn formats(frame: &Frame, report: &InsightReport, files: &Files<'_>) -> Markup {
-    let address = |key: &str| Some(found(frame, files.agency, "format", key));
-    html! {
-        section {
-            h2 { (frame.text(say::FORMATS)) }
-            (breakdown(frame, say::FORMAT, &report.formats, report.datasets, address))
-            @if report.without_format > 0 {
-                p.quiet {
-                    (frame.text(say::NO_FORMAT)) ": " (frame.language.number(report.without_format))
-                }
-            }
-            p { (files.csv("formats.csv")) }
-        }
-    }
-}
-
-pub(super) fn themes(frame: &Frame, report: &InsightReport, files: &Files<'_>) -> Markup {
-    let address = |code: &str| Some(found(frame, files.agency, "theme", code));
-    html! {
-        section {
-            h2 { (frame.text(say::THEMES)) }
-            (breakdown(frame, say::THEME, &report.themes, report.datasets, address))
-            p { (files.csv("themes.csv")) }
         }
     }
 }

@@ -1,5 +1,7 @@
 //! The page that compares the statistics of all agencies.
 
+use core::iter::once;
+
 use dela_catalogue::language::Words;
 use dela_http::request::lists::INSIGHT_SORTS;
 use dela_http::url;
@@ -7,6 +9,8 @@ use dela_protocol::api::{AgencyInsight, AgencyInsightList, InsightSort};
 use maud::{Markup, html};
 
 use super::{Files, View, heading, percent, tabs};
+use crate::components::headings::Heading::{Number, Plain};
+use crate::components::headings::headings;
 use crate::components::layout::Frame;
 use crate::i18n::insight as say;
 use crate::i18n::language::Localised as _;
@@ -29,12 +33,7 @@ pub(crate) fn side_by_side(
             (sorts(frame, sort))
             div.scroll tabindex="0" role="region" aria-label=(frame.text(say::SIDE_BY_SIDE)) {
                 table {
-                    thead {
-                        tr {
-                            th scope="col" { (frame.text(say::AGENCY)) }
-                            @for name in COLUMNS { th.number scope="col" { (frame.text(name)) } }
-                        }
-                    }
+                    (headings(frame, once(Plain(say::AGENCY)).chain(COLUMNS.map(Number))))
                     tbody { @for one in &list.agencies { (agency_row(frame, one)) } }
                 }
             }
@@ -64,7 +63,7 @@ const COLUMNS: [Words; 6] = [
 fn agency_row(frame: &Frame, one: &AgencyInsight) -> Markup {
     let language = frame.language;
     let id = one.id.to_string();
-    let address = url::with_query("/insight", [("lang", language.tag()), ("agency", &id)]);
+    let address = frame.url("/insight", [("agency", id.as_str())]);
     let changes = one.created + one.changed + one.withdrawn;
     html! {
         tr {
@@ -97,9 +96,8 @@ fn sorts(frame: &Frame, current: InsightSort) -> Markup {
         nav.options aria-label=(frame.text(say::SORTED_BY)) {
             span { (frame.text(say::SORTED_BY)) ":" }
             @for (key, sort) in INSIGHT_SORTS {
-                a href=(url::with_query("/insight/agencies", [
-                    ("lang", frame.language.tag()), ("sort", key),
-                ])) aria-current=[(sort == current).then_some("true")] { (frame.text(name(sort))) }
+                a href=(frame.url("/insight/agencies", [("sort", key)]))
+                    aria-current=[(sort == current).then_some("true")] { (frame.text(name(sort))) }
             }
         }
     }

@@ -1,5 +1,7 @@
 //! Statistics over time, as charts and as a table of the same figures.
 
+use core::iter::once;
+
 use dela_catalogue::calendar::Day;
 use dela_catalogue::language::Words;
 use dela_core::reports::trend::{Period, Row, Trend};
@@ -8,6 +10,8 @@ use maud::{Markup, html};
 
 use crate::components::chart;
 use crate::components::chart::{Chart, Mark, Series, drawn};
+use crate::components::headings::Heading::{Number, Plain};
+use crate::components::headings::headings;
 use crate::components::layout::Frame;
 use crate::i18n::insight as say;
 use crate::i18n::language::Localised as _;
@@ -166,12 +170,7 @@ fn trend_table(frame: &Frame, trend: &Trend) -> Markup {
             div.scroll tabindex="0" role="region" aria-label=(frame.text(say::OVER_TIME)) {
                 table.dense {
                     caption { (frame.text(caption)) " –: " (frame.text(say::NOT_COUNTED)) "." }
-                    thead {
-                        tr {
-                            th scope="col" { (frame.text(say::DATE)) }
-                            @for name in columns { th.number scope="col" { (frame.text(name)) } }
-                        }
-                    }
+                    (headings(frame, once(Plain(say::DATE)).chain(columns.map(Number))))
                     tbody {
                         @for row in trend.rows.iter().rev() {
                             tr {

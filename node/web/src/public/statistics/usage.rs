@@ -1,8 +1,8 @@
 //! The pages for usage counts and for searches without results.
 
 use dela_catalogue::calendar::Day;
+use dela_catalogue::language::Words;
 use dela_core::query::UsageTotals;
-use dela_http::url;
 use dela_protocol::api::{CountReport, DatasetUses, MonthUses, Sought};
 use dela_protocol::counts::Uses;
 use maud::{Markup, html};
@@ -10,6 +10,8 @@ use maud::{Markup, html};
 use super::{Files, View, heading, tabs};
 use crate::components::chart;
 use crate::components::chart::{Chart, Series, drawn};
+use crate::components::headings::Heading::{Number, Plain};
+use crate::components::headings::headings;
 use crate::components::layout::Frame;
 use crate::i18n::language::{Language, Localised as _};
 use crate::i18n::{insight, uses as say};
@@ -32,7 +34,7 @@ fn counted_by(frame: &Frame, count: u64) -> String {
 
 /// Shows a usage count with a link to the details, or nothing if it is zero.
 pub(crate) fn quietly(frame: &Frame, used: UsageTotals, of: (&str, &str)) -> Markup {
-    let address = url::with_query("/insight/uses", [("lang", frame.language.tag()), of]);
+    let address = frame.url("/insight/uses", [of]);
     html! {
         @if used.uses.total() > 0 {
             a href=(address) rel="nofollow" { (at_least(frame, used.uses)) }
@@ -57,7 +59,9 @@ pub(crate) fn uses(frame: &Frame, report: &CountReport, agency_name: Option<&str
             (heading(frame, insight::TITLE, id.as_deref().zip(agency_name)))
             p.lede { (frame.text(say::LEDE)) }
             (tabs(frame, View::Uses, id.as_deref()))
-            @if let Some(one) = report.datasets.first().filter(|_| is_of_one) { h2 { (named(frame, one)) } }
+            @if let Some(one) = report.datasets.first().filter(|_| is_of_one) {
+                h2 { (frame.dataset_link(one.dataset, &one.title)) }
+            }
             @if report.uses.total() == 0 {
                 p { (frame.text(say::NOTHING)) }
             } @else {
@@ -81,14 +85,6 @@ pub(crate) fn uses(frame: &Frame, report: &CountReport, agency_name: Option<&str
     frame.around(frame.text(say::TITLE), &html! {}, &main)
 }
 
-fn named(frame: &Frame, one: &DatasetUses) -> Markup {
-    let (title, spoken) =
-        frame.language.choose_text(&one.title).unwrap_or((frame.words.untitled, None));
-    html! {
-        a href=(frame.path(&format!("/dataset/{}", one.dataset))) { span lang=[spoken] { (title) } }
-    }
-}
-
 /// Builds a column chart of uses by month. Months that nobody counted have no column.
 fn by_month<'a>(frame: &Frame, months: &[MonthUses]) -> Chart<'a> {
     let language = frame.language;
@@ -106,11 +102,10 @@ fn by_month<'a>(frame: &Frame, months: &[MonthUses]) -> Chart<'a> {
     }
 }
 
-/// Returns the headings of the three ways in which data are used.
-fn ways(frame: &Frame) -> Markup {
-    html! {
-        @for name in [say::OPENED, say::FILES, say::TABLES] { th.number scope="col" { (frame.text(name)) } }
-    }
+/// Returns the headings of some text columns, followed by those of the three kinds of use.
+fn usage_headings(frame: &Frame, first: &[Words]) -> Markup {
+    let counts = [say::OPENED, say::FILES, say::TABLES].map(Number);
+    headings(frame, first.iter().copied().map(Plain).chain(counts))
 }
 
 fn cells(frame: &Frame, uses: Uses) -> Markup {
@@ -123,7 +118,7 @@ fn months(frame: &Frame, months: &[MonthUses]) -> Markup {
     html! {
         div.scroll tabindex="0" role="region" aria-label=(frame.text(say::CHART)) {
             table.dense {
-                thead { tr { th scope="col" { (frame.text(say::MONTH)) } (ways(frame)) } }
+                (usage_headings(frame, &[say::MONTH]))
                 tbody {
                     @for one in months.iter().rev().filter(|one| one.counted_by > 0) {
                         tr {
@@ -141,11 +136,14 @@ fn most_used(frame: &Frame, datasets: &[DatasetUses]) -> Markup {
     html! {
         div.scroll tabindex="0" role="region" aria-label=(frame.text(say::MOST_USED)) {
             table {
-                thead { tr { th scope="col" { (frame.text(say::DATASET)) } (ways(frame)) } }
+                (usage_headings(frame, &[say::DATASET]))
                 tbody {
                     @for one in datasets {
                         tr {
-                            th scope="row" { (named(frame, one)) div.quiet { (one.agency_name) } }
+                            th scope="row" {
+                                (frame.dataset_link(one.dataset, &one.title))
+                                div.quiet { (one.agency_name) }
+                            }
                             (cells(frame, one.uses))
                         }
                     }
@@ -161,13 +159,7 @@ fn who(frame: &Frame, report: &CountReport) -> Markup {
             h2 { (frame.text(say::BY_WHOM)) }
             div.scroll tabindex="0" role="region" aria-label=(frame.text(say::BY_WHOM)) {
                 table {
-                    thead {
-                        tr {
-                            th scope="col" { (frame.text(say::WHO)) }
-                            th scope="col" { (frame.text(say::MONTH)) }
-                            (ways(frame))
-                        }
-                    }
+                    (usage_headings(frame, &[say::WHO, say::MONTH]))
                     tbody {
                         @for one in report.counted.iter().take(WHO_SHOWN) {
                             tr {
@@ -190,8 +182,7 @@ const WHO_SHOWN: usize = 100;
 
 /// Returns the URL of the form for requesting data, with `words` as its title.
 fn asking(frame: &Frame, words: &str) -> String {
-    let pairs = [("lang", frame.language.tag()), ("kind", "request"), ("title", words)];
-    url::with_query("/ask", pairs)
+    frame.url("/ask", [("kind", "request"), ("title", words)])
 }
 
 /// Returns the page of searches that found nothing.

@@ -6,6 +6,8 @@ use maud::{Markup, html};
 use super::Files;
 use crate::components::chart;
 use crate::components::chart::{Chart, Series, drawn};
+use crate::components::headings::Heading::{Number, Plain};
+use crate::components::headings::headings;
 use crate::components::layout::Frame;
 use crate::i18n::insight as say;
 use crate::i18n::language::Localised as _;
@@ -65,12 +67,7 @@ fn year_table(frame: &Frame, years: &[YearCount], unknown: u64) -> Markup {
         details {
             summary { (frame.text(say::AS_TABLE)) }
             table.dense {
-                thead {
-                    tr {
-                        th scope="col" { (frame.text(say::YEAR)) }
-                        th.number scope="col" { (frame.text(say::DATASETS)) }
-                    }
-                }
+                (headings(frame, [Plain(say::YEAR), Number(say::DATASETS)]))
                 tbody {
                     @for year in years.iter().rev() {
                         tr {

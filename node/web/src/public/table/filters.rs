@@ -11,7 +11,7 @@ use super::sheet::Sheet;
 use super::{CELL_CHARS_MAX, combined, cut, kind_name};
 use crate::components::layout::Frame;
 use crate::components::visualisation::caption::condition;
-use crate::i18n::{files as say, groups};
+use crate::i18n::{common, files as say, groups};
 use crate::public::dataset::files::kind;
 
 /// The most columns that the form can filter. The URL can filter all of them.
@@ -53,7 +53,7 @@ pub(crate) fn search(frame: &Frame, sheet: &Sheet) -> Markup {
             label.hidden for="row-search" { (frame.text(say::SEARCH_ROWS)) }
             input #row-search type="search" name="_search" value=(sheet.given("_search"))
                 placeholder=(frame.text(say::SEARCH_ROWS)) autocomplete="off";
-            button type="submit" { (frame.words.search_button) }
+            button type="submit" { (frame.text(common::SEARCH_BUTTON)) }
         }
     }
 }
@@ -63,7 +63,8 @@ pub(crate) fn active(frame: &Frame, sheet: &Sheet) -> Markup {
     let request = sheet.request().unwrap_or_default();
     let conditions = sheet.asked().filter_map(|(name, value)| {
         if name == "_search" {
-            return Some((name, value, format!("{}: {}", frame.words.search_button, cut(value))));
+            let text = format!("{}: {}", frame.text(common::SEARCH_BUTTON), cut(value));
+            return Some((name, value, text));
         }
         let is_filter = name != "_edition" && !sheet.is_grouping(name);
         let filter = Query::parse([(name, value)]).ok()?.filters.pop().filter(|_| is_filter)?;
@@ -80,7 +81,7 @@ pub(crate) fn active(frame: &Frame, sheet: &Sheet) -> Markup {
                 @for (name, value, text) in &conditions {
                     @let link = sheet.link(frame, |one, its| (one, its) != (*name, *value), None);
                     li { a href=(format!("{link}#result")) {
-                        span.hidden { (frame.words.remove_filter) " " } (text) span aria-hidden="true" { "\u{a0}×" }
+                        span.hidden { (frame.text(common::REMOVE_FILTER)) " " } (text) span aria-hidden="true" { "\u{a0}×" }
                     } }
                 }
                 @if conditions.len() > 1 {

@@ -1,0 +1,31 @@
+//! The heading row of a simple table.
+
+use dela_catalogue::language::Words;
+use maud::{Markup, html};
+
+use super::layout::Frame;
+
+/// The heading of a column, by the column's style.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Heading {
+    Plain(Words),
+    /// Right-aligned.
+    Number(Words),
+    /// Hidden on narrow screens.
+    Optional(Words),
+    /// A bar with a percentage.
+    Share(Words),
+}
+
+/// Returns the `thead` of a table.
+pub(crate) fn headings(frame: &Frame, columns: impl IntoIterator<Item = Heading>) -> Markup {
+    let cells = columns.into_iter().map(|column| match column {
+        Heading::Plain(name) => (name, None),
+        Heading::Number(name) => (name, Some("number")),
+        Heading::Optional(name) => (name, Some("later")),
+        Heading::Share(name) => (name, Some("share")),
+    });
+    html! {
+        thead { tr { @for (name, class) in cells { th class=[class] scope="col" { (frame.text(name)) } } } }
+    }
+}

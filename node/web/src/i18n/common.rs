@@ -1,0 +1,122 @@
+//! Texts for the layout, the search page and the dataset page, many of which other pages share.
+
+use dela_catalogue::language::{Words, words};
+
+pub(crate) const TAGLINE: Words = words(
+    "Öppna data, direkt från dem som publicerar dem",
+    "Open data, straight from the agencies that publish it",
+);
+pub(crate) const SKIP: Words = words("Hoppa till innehållet", "Skip to main content");
+pub(crate) const DATASETS: Words = words("Datamängder", "Datasets");
+pub(crate) const DATASETS_SHORT: Words = words("Data", "Data");
+pub(crate) const NOTES_SHORT: Words = words("Frågor", "Questions");
+pub(crate) const AGENCIES: Words = words("Organisationer", "Agencies");
+pub(crate) const MAIN_NAVIGATION: Words = words("Huvudmeny", "Main menu");
+pub(crate) const OTHER_LANGUAGE: Words = words("In English", "På svenska");
+pub(crate) const SEARCH_LABEL: Words = words("Sök öppna data", "Search open data");
+pub(crate) const SEARCH_BUTTON: Words = words("Sök", "Search");
+pub(crate) const SORT_LABEL: Words = words("Sortera efter", "Sort by");
+pub(crate) const FILTERS: Words = words("Filtrera", "Filter");
+pub(crate) const REMOVE_FILTER: Words = words("Ta bort filtret", "Remove filter");
+pub(crate) const REMOVE_ALL: Words = words("Rensa alla filter", "Clear all filters");
+pub(crate) const HIT: Words = words("träff", "result");
+pub(crate) const HITS: Words = words("träffar", "results");
+pub(crate) const HITS_FOR: Words = words("för", "for");
+pub(crate) const NO_HITS: Words = words("Inga träffar", "No results");
+pub(crate) const NO_HITS_HINT: Words = words(
+    "Pröva färre eller andra ord, eller ta bort ett filter.",
+    "Try fewer or different words, or remove a filter.",
+);
+pub(crate) const PASSED_ON_BY: Words = words("genom", "via");
+pub(crate) const NONE_HAS_ALL: Words = words(
+    "Ingen träff innehåller alla dina sökord. Här är de som innehåller flest, eller liknande ord.",
+    "No results match all your words. These match most of them, or similar words.",
+);
+pub(crate) const SO_MANY_HAVE_ALL: Words = words(
+    "har alla dina ord och står först. Sedan följer de närmaste träffarna.",
+    "matched all your words. Full matches come first, then the closest matches.",
+);
+pub(crate) const BY_THEME: Words = words("Eller bläddra efter ämne:", "Or browse by theme:");
+pub(crate) const WITHOUT_FILTERS: Words = words("Sök utan filter", "Search without filters");
+pub(crate) const SHOW_ALL: Words = words("Visa allt", "Show everything");
+pub(crate) const DID_YOU_MEAN: Words = words("Menade du", "Did you mean");
+pub(crate) const NOTHING_FOR: Words = words("Inga träffar för", "No results for");
+pub(crate) const SHOWN_INSTEAD: Words = words("Du ser träffar för", "Showing results for");
+pub(crate) const HAS_TABLE: Words = words("Tabell", "Table");
+pub(crate) const MORE_FILTERS: Words = words("Fler filter", "More filters");
+pub(crate) const EMPTY: Words =
+    words("Här finns inga datamängder än", "There are no datasets here yet");
+pub(crate) const NEXT_PAGE: Words = words("Nästa sida", "Next page");
+pub(crate) const FIRST_PAGE: Words = words("Till första sidan", "Back to the first page");
+pub(crate) const PAGING: Words = words("Sidor", "Pages");
+pub(crate) const UPDATED: Words = words("Ändrad", "Updated");
+pub(crate) const STALE: Words = words("Inte bekräftad i tid", "Confirmation overdue");
+pub(crate) const STALE_LONG: Words = words(
+    "Organisationen har inte bekräftat sin katalog i tid, så uppgifterna kan vara inaktuella. \
+     Kontakta organisationen om du är osäker.",
+    "The agency did not confirm its catalogue on time, so this information may be out of date. \
+     If you are not sure, contact the agency.",
+);
+pub(crate) const DISTRIBUTIONS: Words = words("Hämta data", "Get the data");
+pub(crate) const NO_DISTRIBUTIONS: Words = words(
+    "Inga filer eller tjänster är angivna. Fråga organisationen hur du får tag på uppgifterna.",
+    "No files or services are listed. Ask the agency how to get the data.",
+);
+pub(crate) const DOWNLOAD: Words = words("Ladda ner", "Download");
+pub(crate) const SERVICE_ADDRESS: Words = words("Tjänstens adress", "Service address");
+pub(crate) const ABOUT: Words = words("Om", "About");
+pub(crate) const PUBLISHER: Words = words("Organisation", "Agency");
+pub(crate) const LICENCE: Words = words("Licens", "Licence");
+pub(crate) const NO_LICENCE: Words = words("Inte angiven", "Not stated");
+pub(crate) const THEME: Words = words("Ämne", "Theme");
+pub(crate) const KEYWORDS: Words = words("Nyckelord", "Keywords");
+pub(crate) const CONTACT: Words = words("Kontakt", "Contact");
+pub(crate) const NO_CONTACT: Words =
+    words("Inte angiven. Se organisationens webbplats.", "Not stated. See the agency's website.");
+pub(crate) const MORE: Words = words("Mer information", "More information");
+pub(crate) const PERIOD: Words = words("Tidsperiod", "Time period");
+pub(crate) const PLACE: Words = words("Område", "Area");
+pub(crate) const IDENTIFIER: Words = words("Identifierare", "Identifier");
+pub(crate) const TRUST: Words = words("Vem står bakom?", "Who is behind this?");
+pub(crate) const VERIFIED: Words = words("Verifierad avsändare", "Verified source");
+pub(crate) const VERIFIED_LONG: Words = words(
+    "Organisationen har signerat beskrivningen, och den är oförändrad. Den här webbplatsen har \
+     kontrollerat signaturen.",
+    "The agency signed this description and it has not been altered. This site has checked the \
+     signature.",
+);
+pub(crate) const SIGNED_BY: Words = words("Signerad av", "Signed by");
+pub(crate) const SIGNED_AT: Words = words("Signerad", "Signed on");
+pub(crate) const TECHNICAL: Words = words("Tekniska uppgifter", "Technical details");
+pub(crate) const KEY: Words = words("Nyckel", "Key");
+pub(crate) const RECORD: Words = words("Postens id", "Record ID");
+pub(crate) const UNLISTED: Words = words(
+    "till finns i den fullständiga, maskinläsbara beskrivningen",
+    "more in the full, machine-readable description",
+);
+pub(crate) const POSITION: Words = words("Löpnummer", "Sequence number");
+pub(crate) const EPOCH: Words = words("epok", "epoch");
+pub(crate) const COPY_RECORD: Words = words("Kopiera postens id", "Copy record ID");
+pub(crate) const COPIED: Words = words("Kopierat", "Copied");
+pub(crate) const CONFIRMED: Words = words("Senast bekräftad", "Last confirmed");
+pub(crate) const PROOF: Words = words("Bevis (JSON)", "Proof (JSON)");
+pub(crate) const SIGNED_BYTES: Words =
+    words("Signerad beskrivning (COSE)", "Signed description (COSE)");
+pub(crate) const AS_DATA: Words =
+    words("Beskrivningen i andra format", "This description in other formats");
+pub(crate) const UNTITLED: Words = words("Utan titel", "Untitled");
+pub(crate) const NO_DESCRIPTION: Words = words("Beskrivning saknas.", "No description.");
+pub(crate) const FOLLOW_AGENCY: Words =
+    words("Följ organisationen som flöde (Atom)", "Follow this agency as a feed (Atom)");
+pub(crate) const FOLLOW_SEARCH: Words =
+    words("Följ sökningen som flöde (Atom)", "Follow this search as a feed (Atom)");
+pub(crate) const OWN: Words = words("den här webbplatsen", "this site");
+pub(crate) const STATE: Words = words("Status", "Status");
+pub(crate) const NAME: Words = words("Namn", "Name");
+pub(crate) const RECORDS: Words = words("Poster", "Records");
+pub(crate) const AGENCY_ID: Words = words("Id", "ID");
+pub(crate) const DIGEST: Words = words("Kontrollsumma", "Digest");
+pub(crate) const CATCHING_UP: Words =
+    words("av katalogerna hämtas fortfarande", "of the catalogues still being fetched");
+pub(crate) const RECOVERING: Words =
+    words("Webbplatsen återställer sin egen katalog", "This site is restoring its own catalogue");
