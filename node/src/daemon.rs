@@ -5,6 +5,7 @@
 
 use std::ffi::OsString;
 use std::io::{self, IsTerminal as _, Write as _};
+use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
@@ -18,6 +19,8 @@ use dela_core::ops::health::DataFolder;
 use dela_core::{config, telemetry};
 use dela_os::data_folder;
 use dela_os::subprocess::Program;
+use rustix::process::{Resource, Rlimit, geteuid, getrlimit, setrlimit};
+use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio_util::sync::CancellationToken;
 
 use crate::node;
@@ -292,17 +295,7 @@ impl Settings {
 /// Returns whether this process runs as root on another user's data folder. It would leave files
 /// there that the node cannot read.
 fn is_of_another_user(data: &Path) -> bool {
-    #[cfg(unix)]
-    {
-        use std::os::unix::fs::MetadataExt as _;
-        rustix::process::geteuid().is_root()
-            && std::fs::metadata(data).is_ok_and(|folder| folder.uid() != 0)
-    }
-    #[cfg(not(unix))]
-    {
-        let _ = data;
-        false
-    }
+    geteuid().is_root() && std::fs::metadata(data).is_ok_and(|folder| folder.uid() != 0)
 }
 
 fn print_config(config: &FullConfig) -> ExitCode {
@@ -354,22 +347,16 @@ fn run(
 
 /// The open-file limit that the node needs: for two hundred peers, the HTTP clients, the store and
 /// the search index. Most systems default to 1,024 and allow much more.
-#[cfg(unix)]
 const OPEN_FILES: u64 = 8_192;
 
 /// Raises the open-file limit to [`OPEN_FILES`], or as far as the system allows.
 fn raise_file_limit() {
-    #[cfg(unix)]
+    let Rlimit { current, maximum } = getrlimit(Resource::Nofile);
+    let wanted = OPEN_FILES.min(maximum.unwrap_or(OPEN_FILES));
+    if current.is_some_and(|current| current < wanted)
+        && let Err(error) = setrlimit(Resource::Nofile, Rlimit { current: Some(wanted), maximum })
     {
-        use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
-        let Rlimit { current, maximum } = getrlimit(Resource::Nofile);
-        let wanted = OPEN_FILES.min(maximum.unwrap_or(OPEN_FILES));
-        if current.is_some_and(|current| current < wanted)
-            && let Err(error) =
-                setrlimit(Resource::Nofile, Rlimit { current: Some(wanted), maximum })
-        {
-            tracing::warn!(%error, "could not raise the open-file limit (RLIMIT_NOFILE)");
-        }
+        tracing::warn!(%error, "could not raise the open-file limit(RLIMIT_NOFILE)");
     }
 }
 
@@ -383,7 +370,8 @@ async fn run_with_restarts(
     stop: &CancellationToken,
 ) -> Result<(), StartError> {
     let mut stopping = core::pin::pin!(stop_signal());
-    let (supervisor, mut reloads) = (Supervisor::from_environment(), Reloads::new());
+    let (supervisor, mut hangup) =
+        (Supervisor::from_environment(), signal(SignalKind::hangup()).ok());
     supervisor.report_status("opening the store");
     dela_store::compact_grown(program, &config.base.data.join(data_folder::STORE));
     let mut node = Node::start_with(program, config.clone(), beginning)?;
@@ -410,7 +398,7 @@ async fn run_with_restarts(
                 }
                 () = node.ended() => break false,
                 never = &mut following => match never {},
-                () = reloads.requested() => {
+                () = reload_requested(hangup.as_mut()) => {
                     let new = settings.reload(&config);
                     data.note_reload(new.is_some());
                     if let Some(new) = new {
@@ -467,31 +455,14 @@ fn offer_sign_in(node: &Node, config: &FullConfig) {
     }
 }
 
-/// The signal to reload the settings: SIGHUP, on systems that have it.
-struct Reloads {
-    #[cfg(unix)]
-    hangup: Option<tokio::signal::unix::Signal>,
-}
-
-impl Reloads {
-    fn new() -> Self {
-        #[cfg(unix)]
-        return Self {
-            hangup: tokio::signal::unix::signal(tokio::signal::unix::SignalKind::hangup()).ok(),
-        };
-        #[cfg(not(unix))]
-        Self {}
+/// Waits for SIGHUP, which requests a reload of the settings. Without a handler, it never returns.
+async fn reload_requested(hangup: Option<&mut Signal>) {
+    if let Some(hangup) = hangup
+        && hangup.recv().await.is_some()
+    {
+        return;
     }
-
-    async fn requested(&mut self) {
-        #[cfg(unix)]
-        if let Some(hangup) = &mut self.hangup
-            && hangup.recv().await.is_some()
-        {
-            return;
-        }
-        core::future::pending::<()>().await;
-    }
+    core::future::pending::<()>().await;
 }
 
 /// Restarts the node. Retries while a request from before the stop still holds the store, and while
@@ -534,16 +505,12 @@ const STORE_RELEASE_POLL: Duration = Duration::from_millis(50);
 
 /// Waits for SIGTERM or Ctrl-C.
 async fn stop_signal() {
-    #[cfg(unix)]
-    {
-        use tokio::signal::unix::{SignalKind, signal};
-        if let Ok(mut terminate) = signal(SignalKind::terminate()) {
-            tokio::select! {
-                _ = tokio::signal::ctrl_c() => {}
-                _ = terminate.recv() => {}
-            }
-            return;
+    if let Ok(mut terminate) = signal(SignalKind::terminate()) {
+        tokio::select! {
+            _ = tokio::signal::ctrl_c() => {}
+            _ = terminate.recv() => {}
         }
+        return;
     }
     // If no handler can be installed, this returns at once.
     drop(tokio::signal::ctrl_c().await);

@@ -1,8 +1,9 @@
 //! Atomic, durable file writes. After a crash at any point, a file has either its old or its new
 //! content.
 
-use std::fs::{self, File, OpenOptions};
+use std::fs::{self, File};
 use std::io::{self, Write as _};
+use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 
 /// The suffix of a temporary file that is still being written.
@@ -30,26 +31,14 @@ pub fn replace_as(path: &Path, content: &[u8], mode: u32) -> io::Result<()> {
 
 /// Writes and syncs a file in place. A new file is durable only after [`sync_folder`].
 pub fn write(path: &Path, content: &[u8], mode: u32) -> io::Result<()> {
-    let mut options = OpenOptions::new();
-    options.write(true).create(true).truncate(true);
-    set_mode(&mut options, mode);
-    let mut file = options.open(path)?;
+    let mut file = File::options().write(true).create(true).truncate(true).mode(mode).open(path)?;
     file.write_all(content)?;
     file.sync_all()
 }
 
-/// Sets the permissions for a new file, on Unix.
-pub fn set_mode(options: &mut OpenOptions, mode: u32) {
-    #[cfg(unix)]
-    std::os::unix::fs::OpenOptionsExt::mode(options, mode);
-    #[cfg(not(unix))]
-    let _ = (options, mode);
-}
-
 /// Syncs a folder, which makes its entries durable.
 pub fn sync_folder(folder: &Path) -> io::Result<()> {
-    // Folders can only be opened and synced on Unix.
-    if cfg!(unix) { File::open(folder)?.sync_all() } else { Ok(()) }
+    File::open(folder)?.sync_all()
 }
 
 /// Syncs a folder and everything in it, recursively.

@@ -122,20 +122,12 @@ fn reserve_of(total: u64) -> u64 {
 }
 
 /// Returns the bytes available to this user, and the size of the disk.
-#[cfg(unix)]
 pub fn space(folder: &Path) -> io::Result<(u64, u64)> {
     let disk = rustix::fs::statvfs(folder)?;
     Ok((disk.f_bavail.saturating_mul(disk.f_frsize), disk.f_blocks.saturating_mul(disk.f_frsize)))
 }
 
-/// Other systems do not report their free space.
-#[cfg(not(unix))]
-pub fn space(_: &Path) -> io::Result<(u64, u64)> {
-    Err(io::ErrorKind::Unsupported.into())
-}
-
 /// Allocates the reserve file, or deletes it if that fails.
-#[cfg(unix)]
 fn allocate(path: &Path, bytes: u64) -> io::Result<()> {
     let file = fs::OpenOptions::new().write(true).create(true).truncate(false).open(path)?;
     let taken = rustix::fs::fallocate(&file, rustix::fs::FallocateFlags::empty(), 0, bytes);
@@ -143,11 +135,6 @@ fn allocate(path: &Path, bytes: u64) -> io::Result<()> {
         // Not every file system supports `fallocate`, and an empty file reserves nothing.
         fs::remove_file(path)?;
     }
-    Ok(())
-}
-
-#[cfg(not(unix))]
-fn allocate(_: &Path, _: u64) -> io::Result<()> {
     Ok(())
 }
 

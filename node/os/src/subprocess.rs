@@ -9,6 +9,7 @@
 use std::env::ArgsOs;
 use std::ffi::OsStr;
 use std::iter::Skip;
+use std::os::unix::process::ExitStatusExt as _;
 use std::process::{Command, ExitStatus};
 
 mod seccomp;
@@ -122,18 +123,12 @@ impl WorkerExit {
         if stderr.contains("has overflowed its stack") {
             return Self::Depth;
         }
-        #[cfg(unix)]
-        {
-            use std::os::unix::process::ExitStatusExt as _;
-            match status.signal() {
-                Some(libc::SIGXCPU) => return Self::Work,
-                Some(libc::SIGXFSZ) => return Self::Memory,
-                Some(libc::SIGKILL) => return Self::Killed,
-                _ => {}
-            }
+        match status.signal() {
+            Some(libc::SIGXCPU) => Self::Work,
+            Some(libc::SIGXFSZ) => Self::Memory,
+            Some(libc::SIGKILL) => Self::Killed,
+            _ => Self::Bug,
         }
-        let _ = status;
-        Self::Bug
     }
 }
 

@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::fs::{self, File};
 use std::io::{self, Read as _, Seek as _, Write};
+use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
@@ -446,13 +447,9 @@ struct BackupContents<'a> {
 impl BackupContents<'_> {
     /// Writes the backup atomically to a file that only its owner can read.
     fn write_file(&self, file: &Path) -> Result<(), BackupError> {
-        let mut draft = file.as_os_str().to_owned();
-        // Another agency may be writing to the same name, or have a backup called `FILE.new`.
-        draft.push(format!(".{}.new", self.label.agency.short()));
-        let draft = PathBuf::from(draft);
+        let draft = atomic_file::with_suffix(file, &format!(".{}.new", self.label.agency.short()));
         let mut options = fs::OpenOptions::new();
-        options.write(true).create(true).truncate(true);
-        atomic_file::set_mode(&mut options, 0o600);
+        options.write(true).create(true).truncate(true).mode(0o600);
         let write = || {
             let written = options.open(&draft).and_then(|out| self.write(out)?.sync_all());
             written.map_err(at(file))?;

@@ -34,14 +34,8 @@ pub(super) fn link(config: &FullConfig, address: SocketAddr) -> io::Result<Strin
 
 const AS_OWNER: &str = "run this as the node's user, for example with `sudo -u USER`";
 
-#[cfg(unix)]
 fn is_own(file: &fs::Metadata) -> bool {
     std::os::unix::fs::MetadataExt::uid(file) == rustix::process::geteuid().as_raw()
-}
-
-#[cfg(not(unix))]
-fn is_own(_file: &fs::Metadata) -> bool {
-    true
 }
 
 /// Returns the URL at which a browser reaches the node, without a final slash.

@@ -8,8 +8,9 @@
 
 use core::time::Duration;
 use std::collections::{BTreeMap, VecDeque};
-use std::fs::{self, File, OpenOptions};
+use std::fs::{self, File};
 use std::io::{self, BufRead as _, BufReader, Write as _};
+use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -190,10 +191,7 @@ fn deeds(file: File) -> impl Iterator<Item = io::Result<AuditEntry>> {
 
 impl LogSegment {
     fn open(path: PathBuf) -> io::Result<Self> {
-        let mut options = OpenOptions::new();
-        options.create(true).append(true);
-        atomic_file::set_mode(&mut options, 0o600);
-        let file = options.open(&path)?;
+        let file = File::options().create(true).append(true).mode(0o600).open(&path)?;
         let bytes = file.metadata()?.len();
         Ok(Self { path, file, bytes })
     }

@@ -7,8 +7,9 @@
 //! Invariant: the content of a file shows whether it is encrypted. No secret or passphrase appears
 //! in an error, a log or `Debug` output. This is the only module that uses the PKCS#8 crate.
 
-use std::fs::{self, File, OpenOptions};
+use std::fs::{self, File};
 use std::io::{self, Read as _, Write as _};
+use std::os::unix::fs::{OpenOptionsExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
 
 use data_encoding::HEXLOWER_PERMISSIVE as HEX;
@@ -346,15 +347,8 @@ fn read_text(
     Ok(text)
 }
 
-#[cfg(unix)]
 fn is_exposed(metadata: &fs::Metadata) -> bool {
-    use std::os::unix::fs::PermissionsExt as _;
     metadata.permissions().mode() & 0o077 != 0
-}
-
-#[cfg(not(unix))]
-fn is_exposed(_metadata: &fs::Metadata) -> bool {
-    false
 }
 
 /// Writes a file atomically and durably.
@@ -364,10 +358,8 @@ pub fn write(path: &Path, bytes: &[u8], mode: u32) -> Result<(), KeyFileError> {
 
 /// Writes a key to a new file, for storage outside the data folder. Never overwrites.
 pub fn write_new(path: &Path, text: &str) -> Result<(), KeyFileError> {
-    let mut options = OpenOptions::new();
-    options.write(true).create_new(true);
-    atomic_file::set_mode(&mut options, 0o600);
-    let mut file = options.open(path).map_err(|source| match source.kind() {
+    let created = File::options().write(true).create_new(true).mode(0o600).open(path);
+    let mut file = created.map_err(|source| match source.kind() {
         io::ErrorKind::AlreadyExists => KeyFileError::Exists { path: path.to_owned() },
         _ => KeyFileError::File { path: path.to_owned(), source },
     })?;

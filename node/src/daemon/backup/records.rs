@@ -137,7 +137,6 @@ fn folder_for_copy(store: &Path, scratch: &[PathBuf]) -> Result<tempfile::TempDi
     let bytes = folder_bytes(store)?.saturating_add(OPENING_BYTES);
     let mut builder = tempfile::Builder::new();
     builder.suffix(".draft");
-    #[cfg(unix)]
     builder.permissions(std::os::unix::fs::PermissionsExt::from_mode(0o700));
     let is_full = |folder: &Path| disk::space(folder).is_ok_and(|(free, _)| free < bytes);
     let mut with_room = scratch.iter().filter(|folder| !is_full(folder));

@@ -6,6 +6,7 @@
 use core::fmt;
 use std::fs;
 use std::io::{self, IsTerminal as _};
+use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
 use std::path::Path;
 
 use zeroize::Zeroizing;
@@ -94,14 +95,7 @@ pub fn is_at_a_terminal() -> bool {
 /// Returns whether other users can access a passphrase file. A file owned by root may be
 /// group-readable: service managers share secrets through a group or an ACL, which shows as group
 /// permissions, and root can read everything anyway.
-#[cfg(unix)]
 fn is_exposed(metadata: &fs::Metadata) -> bool {
-    use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
     let allowed = if metadata.uid() == 0 { 0o740 } else { 0o700 };
     metadata.permissions().mode() & 0o777 & !allowed != 0
-}
-
-#[cfg(not(unix))]
-fn is_exposed(_metadata: &fs::Metadata) -> bool {
-    false
 }

@@ -3,6 +3,7 @@
 //! Each entry is a folder with the editions of one file, under their hashes, and a label with the
 //! file's origin. Nothing here expires, and nothing is served to the public.
 
+use std::os::unix::fs::DirBuilderExt as _;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
@@ -209,8 +210,5 @@ fn id_of(editions: &[FileId], origin: Option<&TrashOrigin>) -> String {
 
 /// Creates a folder that only its owner can read: the trash may hold private data.
 pub(in crate::publish) fn create_private(folder: &Path) -> io::Result<()> {
-    let mut builder = fs::DirBuilder::new();
-    #[cfg(unix)]
-    std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
-    builder.recursive(true).create(folder)
+    fs::DirBuilder::new().mode(0o700).recursive(true).create(folder)
 }
