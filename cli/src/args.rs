@@ -181,14 +181,15 @@ pub(crate) fn parse(arguments: impl IntoIterator<Item = OsString>) -> Invocation
     let text = text.split("\n\nFor more information").next().unwrap_or_default().trim_end();
     let mut stderr = anstream::stderr();
     let style = anstyle::AnsiColor::Cyan.on_default().bold();
-    let hint = format!("{style}hint:{style:#} run `{} --help` for usage", verb(&arguments));
+    let hint =
+        format!("{style}hint:{style:#} run `{} --help` for usage", subcommand_name(&arguments));
     drop(std::io::Write::write_all(&mut stderr, format!("{text}\n{hint}\n").as_bytes()));
     Invocation::Exit(ExitCode::from(2))
 }
 
 /// Returns the command for the usage hint, such as `dela search`, or `dela` if no argument is a
 /// subcommand.
-fn verb(arguments: &[OsString]) -> String {
+fn subcommand_name(arguments: &[OsString]) -> String {
     let command = Cli::command();
     let mut words = arguments.iter().skip(1);
     match words.find_map(|word| command.find_subcommand(word)) {
@@ -207,14 +208,18 @@ mod tests {
     }
 
     #[test]
-    fn every_verb_and_flag_has_help_without_full_stop() {
+    fn every_subcommand_and_flag_has_help_without_a_full_stop() {
         let command = Cli::command();
-        for verb in command.get_subcommands() {
-            let about = verb.get_about().map(ToString::to_string).unwrap_or_default();
-            assert!(!about.is_empty() && !about.ends_with('.'), "{}: {about}", verb.get_name());
-            for argument in verb.get_arguments() {
+        for subcommand in command.get_subcommands() {
+            let about = subcommand.get_about().map(ToString::to_string).unwrap_or_default();
+            assert!(
+                !about.is_empty() && !about.ends_with('.'),
+                "{}: {about}",
+                subcommand.get_name()
+            );
+            for argument in subcommand.get_arguments() {
                 let help = argument.get_help().map(ToString::to_string).unwrap_or_default();
-                let name = format!("{} {}", verb.get_name(), argument.get_id());
+                let name = format!("{} {}", subcommand.get_name(), argument.get_id());
                 assert!(!help.is_empty() && !help.ends_with('.'), "{name}: {help}");
             }
         }

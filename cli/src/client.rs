@@ -46,7 +46,7 @@ pub use publishing::{CheckOptions, ImportOptions, PublishOptions, Withdrawing};
 pub use replicas::RuleSubject;
 pub use rows::{RowColumn, RowFormat, RowPage, RowStream};
 pub(crate) use rows::{RowDownload, TableName};
-pub(crate) use schemas::{ListedFile, SentFile, TableNotices};
+pub(crate) use schemas::{ListedFile, TableNotices, UploadedFile};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 pub(crate) use specifications::{Coverage, NewSpecification, SourceTable};
@@ -76,7 +76,7 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The timeout for the start of a response. A node normally responds in milliseconds, so a request
 /// that takes a minute has failed.
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(60);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The timeout for importing a whole catalogue or reading a shared file. The largest take a few
 /// minutes, and the node itself returns an error after fifty.
@@ -87,7 +87,7 @@ const IMPORT_TIMEOUT: Duration = Duration::from_secs(60 * 60);
 const PREPARE_TIMEOUT: Duration = Duration::from_secs(15 * 60);
 
 /// The timeout between two reads of a response.
-const PAUSE_TIMEOUT: Duration = Duration::from_secs(60);
+const READ_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The maximum size of a JSON response. A page of 100 datasets with full descriptions is about 2
 /// MiB, and a proof with all its statements 1 MiB.
@@ -95,7 +95,7 @@ const JSON_BYTES_MAX: u64 = 64 * 1024 * 1024;
 
 /// Bodies of at least this size are sent with `Expect: 100-continue`, so that the client receives
 /// an early error response instead of a broken connection.
-const ASK_FIRST_BYTES: u64 = 1024 * 1024;
+const EXPECT_CONTINUE_BYTES_MIN: u64 = 1024 * 1024;
 
 /// The body of a POST or PUT that has none. It is sent with `Content-Length: 0`, whereas `()` is
 /// sent chunked, and a server that answers without reading it closes the connection.
@@ -197,7 +197,7 @@ impl Client {
             .max_redirects(0)
             .max_redirects_will_error(false)
             .timeout_connect(Some(CONNECT_TIMEOUT))
-            .timeout_recv_response(Some(ANSWER_TIMEOUT));
+            .timeout_recv_response(Some(RESPONSE_TIMEOUT));
         let mut policy = Policy::default();
         policy.proxy = proxy_for(&node).unwrap_or_default();
         policy.roots = roots;
@@ -324,7 +324,7 @@ impl Client {
             .header(header::ACCEPT, "application/json")
             .header(header::CONTENT_TYPE, media_type)
             .header(header::CONTENT_LENGTH, bytes);
-        if bytes >= ASK_FIRST_BYTES {
+        if bytes >= EXPECT_CONTINUE_BYTES_MIN {
             request = request.header(header::EXPECT, "100-continue");
         }
         let response = self.send(request, SendBody::from_reader(body), token.as_ref())?;
@@ -364,7 +364,7 @@ impl Client {
                 .timeout_recv_response(Some(PREPARE_TIMEOUT))
                 .timeout_per_read(Some(PREPARE_TIMEOUT));
         } else if !is_stream {
-            configured = configured.timeout_per_read(Some(PAUSE_TIMEOUT));
+            configured = configured.timeout_per_read(Some(READ_TIMEOUT));
         }
         let response = configured.run().map_err(|error| self.failure(&error))?;
         match ConnectError::of_response(response.status(), response.headers()) {

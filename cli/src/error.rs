@@ -83,7 +83,7 @@ impl Error {
     /// write error gets `hint`.
     pub(crate) fn cannot_save(path: &Path, error: io::Error, hint: &str) -> Self {
         match error.downcast::<ClientError>() {
-            Ok(of_node) => of_node.into(),
+            Ok(node_error) => node_error.into(),
             Err(error) => {
                 Self::refused(format!("{} cannot be written: {error}", path.display())).hint(hint)
             }
@@ -190,7 +190,7 @@ impl From<ClientError> for Error {
         let message = error.to_string();
         let unreachable = |hint| Self::new(ErrorKind::Unreachable, &message).hint(hint);
         match error {
-            ClientError::Address(_) => Self::usage(message).hint(NAME_NODE),
+            ClientError::Address(_) => Self::usage(message).hint(SELECT_NODE_HINT),
             ClientError::Unreachable { reason, .. } if reason.starts_with("the TLS ") => {
                 unreachable(
                     "check the URL and the server's certificate; to trust your organisation's \
@@ -213,7 +213,7 @@ impl From<ClientError> for Error {
                      for nginx, its operator must raise `client_max_body_size`",
                 )
             }
-            ClientError::NotANode { .. } => unreachable(NAME_NODE),
+            ClientError::NotANode { .. } => unreachable(SELECT_NODE_HINT),
             ClientError::BrokenOff { .. } => unreachable(
                 "check with `dela status` that the node is still running, then try again",
             ),
@@ -221,7 +221,9 @@ impl From<ClientError> for Error {
                 "use the same version of dela as the node; compare `dela status` with \
                  `dela --version`",
             ),
-            ClientError::Refused { problem, token_from } => Self::of_problem(*problem, token_from),
+            ClientError::Refused { problem, token_from } => {
+                Self::from_problem(*problem, token_from)
+            }
             ClientError::Token(error) => {
                 let hint = match error {
                     TokenError::Unreadable { .. } => {
@@ -247,20 +249,20 @@ impl From<ClientError> for Error {
     }
 }
 
-const NAME_NODE: &str = "select the node with `--node URL` or DELA_NODE; by default a node listens \
+const SELECT_NODE_HINT: &str = "select the node with `--node URL` or DELA_NODE; by default a node listens \
                          at http://127.0.0.1:4800";
 
 impl Error {
     /// Converts a catalogue parsing error.
     pub(crate) fn unreadable(error: Unreadable) -> Self {
-        let mut told = Self::refused(error.message);
-        told.place = error.line.map(|line| line.to_string());
-        if error.hint.is_empty() { told } else { told.hint(error.hint) }
+        let mut converted = Self::refused(error.message);
+        converted.place = error.line.map(|line| line.to_string());
+        if error.hint.is_empty() { converted } else { converted.hint(error.hint) }
     }
 
     /// Converts the node's error response. The node's hints refer to HTTP parameters, so they are
     /// replaced with hints about flags where there is one.
-    fn of_problem(problem: Problem, token_from: Option<String>) -> Self {
+    fn from_problem(problem: Problem, token_from: Option<String>) -> Self {
         let Problem { problem_type, detail, hint, line, findings, .. } = problem;
         let mut error = Self::refused(detail).findings(findings);
         error.place = line.map(|line| line.to_string());
@@ -298,7 +300,7 @@ impl From<io::Error> for Error {
             return Self::new(ErrorKind::ClosedPipe, "");
         }
         let error = match error.downcast::<ClientError>() {
-            Ok(of_node) => return of_node.into(),
+            Ok(node_error) => return node_error.into(),
             Err(error) => error,
         };
         Self::refused(format!("the output cannot be written: {error}"))

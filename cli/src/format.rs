@@ -154,7 +154,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_are_those_of_the_command_line() {
+    fn api_names_match_the_command_line_values() {
         for format in InputFormat::value_variants() {
             assert_eq!(format.to_possible_value().unwrap().get_name(), format.name());
             let known = Some(*format).filter(|format| format.has_media_type());
@@ -166,7 +166,7 @@ mod tests {
     }
 
     #[test]
-    fn forms_are_known_by_file_name_and_media_type() {
+    fn formats_are_detected_by_file_name_and_media_type() {
         assert_eq!(InputFormat::of_file_name("a/b.TTL"), Some(InputFormat::Turtle));
         assert_eq!(InputFormat::of_file_name("katalog"), None);
         let media_type = "application/rdf+xml; charset=utf-8";

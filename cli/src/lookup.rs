@@ -17,7 +17,7 @@ use crate::output::{clean, title};
 const ID_DIGITS_MIN: usize = 8;
 
 /// The most candidates listed for an ambiguous name, which fit on one screen.
-const MEANINGS_SHOWN_MAX: usize = 10;
+const CANDIDATES_SHOWN_MAX: usize = 10;
 
 /// A dataset argument on the command line.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -62,7 +62,7 @@ impl DatasetName {
     }
 
     /// Returns the full id, for endpoints that do not accept a prefix.
-    pub(crate) fn resolve_whole(&self, client: &Client) -> Result<String, Error> {
+    pub(crate) fn resolve_full_id(&self, client: &Client) -> Result<String, Error> {
         let id = self.resolve(client)?;
         if id.len() == EntityId::BYTES * 2 {
             return Ok(id);
@@ -73,7 +73,7 @@ impl DatasetName {
 
 fn ambiguous_iri(iri: &str, datasets: &[DatasetSummary]) -> Error {
     let message = format!("{} agencies describe {iri}", datasets.len());
-    Error::refused(message).hints(datasets.iter().take(MEANINGS_SHOWN_MAX).map(|dataset| {
+    Error::refused(message).hints(datasets.iter().take(CANDIDATES_SHOWN_MAX).map(|dataset| {
         let title = title(&dataset.title, &[], &dataset.iri);
         format!("{} is \"{title}\" from {}", dataset.id, dataset.agency_name)
     }))
@@ -133,7 +133,7 @@ pub(crate) fn named(
 /// Returns the error for an ambiguous agency name, with the candidates as hints.
 pub(crate) fn ambiguous_agency(name: &str, agencies: &[(AgencyId, String)]) -> Error {
     let message = format!("\"{name}\" matches {} agencies", agencies.len());
-    let shown = agencies.iter().take(MEANINGS_SHOWN_MAX);
+    let shown = agencies.iter().take(CANDIDATES_SHOWN_MAX);
     Error::refused(message)
         .hints(shown.map(|(id, name)| format!("{} is {}", id.short(), clean(name))))
 }

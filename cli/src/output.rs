@@ -90,7 +90,7 @@ impl Output {
     }
 
     /// Returns the `language` parameter for requests, or `None` for English, the node's default.
-    pub(crate) fn asked_language(&self) -> Option<&'static str> {
+    pub(crate) fn request_language(&self) -> Option<&'static str> {
         Some(self.language()).filter(|language| *language != "en")
     }
 
@@ -130,7 +130,7 @@ impl Output {
     /// Prints the node's JSON, indented on a terminal and otherwise in its original layout.
     pub(crate) fn json(&mut self, json: &str) -> io::Result<()> {
         if self.stdout_is_terminal {
-            writeln!(self.stdout, "{}", json::lay_out(json))
+            writeln!(self.stdout, "{}", json::pretty_print(json))
         } else {
             writeln!(self.stdout, "{}", json::escape(json.trim_end()))
         }
@@ -226,7 +226,8 @@ impl Output {
         let mut line = Vec::new();
         while lines.read_until(b'\n', &mut line)? > 0 {
             let shown = String::from_utf8_lossy(&line);
-            let active = |c: char| text::is_active(c) && c != '\n' && c != '\t' && c != '\r';
+            let active =
+                |c: char| text::is_terminal_control(c) && c != '\n' && c != '\t' && c != '\r';
             write!(self.stdout, "{}", shown.replace(active, "\u{FFFD}"))?;
             line.clear();
         }
@@ -236,7 +237,7 @@ impl Output {
     /// Prints a status message to stderr, unless `--quiet` is set.
     pub(crate) fn say(&mut self, text: &str) {
         if !self.quiet {
-            self.talk(format_args!("{text}"));
+            self.print_stderr(format_args!("{text}"));
         }
     }
 
@@ -249,42 +250,42 @@ impl Output {
 
     /// Prints a warning to stderr, even with `--quiet`.
     pub(crate) fn warning(&mut self, text: &str) {
-        self.talk(format_args!("{YELLOW}warning:{YELLOW:#} {}", text::clean(text)));
+        self.print_stderr(format_args!("{YELLOW}warning:{YELLOW:#} {}", text::clean(text)));
     }
 
     pub(crate) fn error(&mut self, text: &str) {
-        self.talk(format_args!("{RED}error:{RED:#} {}", text::clean(text)));
+        self.print_stderr(format_args!("{RED}error:{RED:#} {}", text::clean(text)));
     }
 
     pub(crate) fn detail(&mut self, text: &str) {
-        self.talk(format_args!("  {}", text::clean(text)));
+        self.print_stderr(format_args!("  {}", text::clean(text)));
     }
 
     pub(crate) fn hint(&mut self, text: &str) {
-        self.talk(format_args!("{CYAN}hint:{CYAN:#} {}", text::clean(text)));
+        self.print_stderr(format_args!("{CYAN}hint:{CYAN:#} {}", text::clean(text)));
     }
 
     /// Prints a line to stderr. A closed stderr is not an error.
-    fn talk(&mut self, text: core::fmt::Arguments<'_>) {
+    fn print_stderr(&mut self, text: core::fmt::Arguments<'_>) {
         drop(writeln!(self.stderr, "{text}"));
     }
 
     /// Returns a progress bar, which is visible only on a terminal and without `--quiet`.
-    pub(crate) fn progress(&self, total: u64, what: &str, of_bytes: bool) -> ProgressBar {
+    pub(crate) fn progress(&self, total: u64, message: &str, of_bytes: bool) -> ProgressBar {
         let bar = self.hidden_or(ProgressBar::new(total));
         let counter = if of_bytes { "{bytes}/{total_bytes}" } else { "{human_pos}/{human_len}" };
         let template = format!("{{msg}} {{wide_bar:.cyan/dim}} {counter} {{eta}}");
         if let Ok(style) = ProgressStyle::with_template(&template) {
             bar.set_style(style);
         }
-        bar.set_message(what.to_owned());
+        bar.set_message(message.to_owned());
         bar
     }
 
     /// Returns a spinner for work of unknown length.
-    pub(crate) fn spinner(&self, what: &str) -> ProgressBar {
+    pub(crate) fn spinner(&self, message: &str) -> ProgressBar {
         let bar = self.hidden_or(ProgressBar::new_spinner());
-        bar.set_message(what.to_owned());
+        bar.set_message(message.to_owned());
         if !bar.is_hidden() {
             bar.enable_steady_tick(Duration::from_millis(120));
         }

@@ -29,7 +29,7 @@ pub(crate) fn address(name: &str) -> Option<&str> {
 
 /// Rejects `--format` and `--base` for a URL, because its server states the format and the URL is
 /// the base IRI.
-pub(crate) fn refuse_for_address(
+pub(crate) fn reject_file_flags(
     format: Option<InputFormat>,
     base: Option<&str>,
 ) -> Result<(), Error> {
@@ -57,7 +57,7 @@ impl Source {
     /// Reads a file, or stdin if the name is `-`.
     pub(crate) fn read(name: &str) -> Result<Self, Error> {
         let source = if name == "-" {
-            of_stdin()?
+            read_stdin()?
         } else if address(name).is_some() {
             return Err(Error::usage(format!("{name} is a URL, but this command needs a file"))
                 .hint(
@@ -70,7 +70,7 @@ impl Source {
             ))
             .hint("pass a file, an http or https URL, or - for stdin"));
         } else {
-            of_file(name)?
+            read_file(name)?
         };
         if source.bytes.iter().all(u8::is_ascii_whitespace) {
             return Err(Error::refused(format!("{} is empty", source.name))
@@ -126,9 +126,9 @@ impl Source {
 }
 
 /// The media type for an unknown format, which the node then detects from the content.
-const UNKNOWN: &str = "application/octet-stream";
+const UNKNOWN_MEDIA_TYPE: &str = "application/octet-stream";
 
-fn of_file(name: &str) -> Result<Source, Error> {
+fn read_file(name: &str) -> Result<Source, Error> {
     let unreadable = |error: io::Error| {
         let error_text = match error.kind() {
             io::ErrorKind::NotFound => "there is no such file".to_owned(),
@@ -147,11 +147,12 @@ fn of_file(name: &str) -> Result<Source, Error> {
     Ok(Source {
         name: name.to_owned(),
         bytes: read_bounded(file, name, unreadable)?,
-        media_type: InputFormat::of_file_name(name).map_or(UNKNOWN, InputFormat::media_type),
+        media_type: InputFormat::of_file_name(name)
+            .map_or(UNKNOWN_MEDIA_TYPE, InputFormat::media_type),
     })
 }
 
-fn of_stdin() -> Result<Source, Error> {
+fn read_stdin() -> Result<Source, Error> {
     let stdin = io::stdin();
     if stdin.is_terminal() {
         return Err(Error::usage("nothing is piped to stdin")
@@ -160,7 +161,7 @@ fn of_stdin() -> Result<Source, Error> {
     let name = "stdin";
     let unreadable = |error| Error::cannot_read(name, &error);
     let bytes = read_bounded(stdin.lock(), name, unreadable)?;
-    Ok(Source { name: name.to_owned(), bytes, media_type: UNKNOWN })
+    Ok(Source { name: name.to_owned(), bytes, media_type: UNKNOWN_MEDIA_TYPE })
 }
 
 fn read_bounded(

@@ -5,7 +5,7 @@ use std::fs;
 use serde_json::json;
 
 use crate::leaving::member;
-use crate::node::{Canned, FakeNode, ID, Received, TOKEN, dela};
+use crate::node::{CannedResponse, FakeNode, ID, ReceivedRequest, TOKEN, dela};
 
 /// A command line with `{}` in place of the name, the new name, the old name, and a part of the
 /// request that the name causes.
@@ -27,14 +27,14 @@ const RENAMED: [(&str, &str, &str, &str); 13] = [
 
 const FORCED: &str = r#""anyway":true"#;
 
-fn respond(request: &Received) -> Canned {
+fn respond(request: &ReceivedRequest) -> CannedResponse {
     if request.line.starts_with("POST /api/v1/uploads") {
-        return Canned::new(201, "text/plain", "")
+        return CannedResponse::new(201, "text/plain", "")
             .with("Location", "/api/v1/uploads/abc")
             .with("Upload-Offset", &request.headers["upload-length"]);
     }
     if request.line == "GET /api/v1/trace" {
-        return Canned::json(&json!({"deeds": []}));
+        return CannedResponse::json(&json!({"deeds": []}));
     }
     member(request)
 }

@@ -5,10 +5,10 @@ use std::net::TcpListener;
 use std::path::Path;
 use std::{fs, thread};
 
-use crate::node::{self, Canned, Ended, FakeNode, ID, TOKEN, dela};
+use crate::node::{self, CannedResponse, FakeNode, ID, RunResult, TOKEN, dela};
 
 /// Asserts the exit code, that the error contains `message`, and that there is a hint.
-fn expect(ended: &Ended, code: i32, message: &str) {
+fn expect(ended: &RunResult, code: i32, message: &str) {
     assert_eq!(ended.code, code, "{ended:?}");
     assert!(ended.stderr.contains("error: "), "{}", ended.stderr);
     assert!(ended.stderr.contains(message), "expected {message:?} in:\n{}", ended.stderr);
@@ -17,7 +17,7 @@ fn expect(ended: &Ended, code: i32, message: &str) {
 }
 
 #[test]
-fn a_wrong_command_line_is_told_for_every_verb() {
+fn an_invalid_command_line_is_reported_for_every_subcommand() {
     let wrong: &[(&[&str], &str)] = &[
         (&["serch"], "unrecognized subcommand 'serch'"),
         (&["status", "now"], "unexpected argument 'now'"),
@@ -91,7 +91,7 @@ fn a_wrong_command_line_is_told_for_every_verb() {
 }
 
 #[test]
-fn what_is_not_there_is_told_with_what_to_do() {
+fn a_missing_entry_is_reported_with_a_hint() {
     let node = FakeNode::start();
     expect(&node.dela(&["search", "kattskott"]), 1, "no results for \"kattskott\"");
     expect(&node.dela(&["search", "kattskott", "--theme", "ENVI"]), 1, "with these filters");
@@ -121,7 +121,7 @@ fn an_empty_search_is_still_json() {
 }
 
 #[test]
-fn files_that_cannot_be_used_are_told() {
+fn unusable_files_are_reported() {
     let node = FakeNode::start();
     let folder = tempfile::tempdir().unwrap();
     let file = |name: &str, text: &str| {
@@ -157,11 +157,11 @@ fn files_that_cannot_be_used_are_told() {
 }
 
 #[test]
-fn urls_that_cannot_be_used_are_told() {
+fn unusable_urls_are_reported() {
     let node = FakeNode::answering(|request| match request.line.as_str() {
         line if line.contains("page") => {
             let detail = "https://data.example.org/page is a web page, not RDF";
-            Canned::problem(502, "bad-source", detail, "look for a link to DCAT")
+            CannedResponse::problem(502, "bad-source", detail, "look for a link to DCAT")
         }
         _ => node::answer(request),
     });
@@ -190,10 +190,10 @@ fn urls_that_cannot_be_used_are_told() {
 }
 
 #[test]
-fn an_answer_that_breaks_off_is_no_success_and_leaves_no_file() {
+fn a_truncated_response_fails_and_leaves_no_file() {
     let node = FakeNode::answering(|request| {
         if request.line.contains("/catalogue") {
-            return Canned::new(200, "text/turtle", "<urn:a> ").broken_off();
+            return CannedResponse::new(200, "text/turtle", "<urn:a> ").broken_off();
         }
         node::answer(request)
     });
@@ -211,7 +211,7 @@ fn unused_address() -> String {
 }
 
 #[test]
-fn a_node_that_is_not_there_is_exit_code_3_for_every_verb() {
+fn an_unreachable_node_is_exit_code_3_for_every_subcommand() {
     let node = unused_address();
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("a.ttl");
@@ -242,14 +242,14 @@ fn a_node_that_is_not_there_is_exit_code_3_for_every_verb() {
 }
 
 #[test]
-fn what_is_not_a_node_is_told() {
-    let page = FakeNode::answering(|_| Canned::new(200, "text/html", "<!doctype html>"));
+fn a_server_that_is_not_a_node_is_reported() {
+    let page = FakeNode::answering(|_| CannedResponse::new(200, "text/html", "<!doctype html>"));
     expect(&page.dela(&["status"]), 3, "is not a Dela node: it returned 200 OK with a web page");
     expect(&page.dela(&["export"]), 3, "is not a Dela node");
     expect(&page.dela(&["watch"]), 3, "is not a Dela node");
-    let other = FakeNode::answering(|_| Canned::new(404, "application/json", "{}"));
+    let other = FakeNode::answering(|_| CannedResponse::new(404, "application/json", "{}"));
     expect(&other.dela(&["status"]), 3, "it returned 404 Not Found with application/json");
-    let newer = FakeNode::answering(|_| Canned::json(&[1]));
+    let newer = FakeNode::answering(|_| CannedResponse::json(&[1]));
     expect(&newer.dela(&["status"]), 1, "cannot parse: invalid type");
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap().to_string();

@@ -9,7 +9,7 @@ use dela_protocol::id::AgencyId;
 use dela_protocol::record::RecordKind;
 use serde_json::json;
 
-use crate::node::{Canned, FakeNode, ID, TOKEN, dela};
+use crate::node::{CannedResponse, FakeNode, ID, TOKEN, dela};
 
 /// Returns the findings about a minimal dataset of an agency that has entered no details.
 fn findings(language: Language) -> Vec<Finding> {
@@ -30,10 +30,11 @@ fn findings(language: Language) -> Vec<Finding> {
 fn put(warnings: Vec<Finding>, language: Language) -> String {
     let node = FakeNode::answering(move |request| {
         if request.line.starts_with("POST /api/v1/uploads") {
-            let begun = Canned::new(201, "text/plain", "").with("Location", "/api/v1/uploads/a-4");
+            let begun =
+                CannedResponse::new(201, "text/plain", "").with("Location", "/api/v1/uploads/a-4");
             return begun.with("Upload-Offset", "4");
         }
-        Canned::json(&json!({
+        CannedResponse::json(&json!({
             "id": ID, "iri": "", "title": "Prover", "warnings": warnings,
             "position": {"epoch": 0, "seq": 1},
         }))

@@ -6,12 +6,12 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use dela_protocol::api::ImportReport;
 
-use crate::node::{Canned, Ended, FakeNode, Received, TOKEN, answer};
+use crate::node::{CannedResponse, FakeNode, ReceivedRequest, RunResult, TOKEN, answer};
 
 const RESIGNATION: &str = "POST /api/v1/federation/resignation";
 
 /// Responds as a node whose agency is one of two members.
-pub(crate) fn member(request: &Received) -> Canned {
+pub(crate) fn member(request: &ReceivedRequest) -> CannedResponse {
     let (own, other) = ("01".repeat(32), "02".repeat(32));
     let member = |agency: &str| {
         format!(
@@ -30,20 +30,20 @@ pub(crate) fn member(request: &Received) -> Canned {
             member(&other)
         )
     };
-    let json = |text: String| Canned::new(200, "application/json", text);
+    let json = |text: String| CannedResponse::new(200, "application/json", text);
     match request.line.split('?').next().unwrap_or_default() {
         "GET /api/v1/federation/council" => json(report()),
         RESIGNATION => {
             json(format!(r#"{{"agency": "{own}", "name": "Sjöviks kommun", "datasets": 24}}"#))
         }
         "POST /api/v1/withdrawals" => {
-            Canned::json(&ImportReport { withdrawn: 24, ..ImportReport::default() })
+            CannedResponse::json(&ImportReport { withdrawn: 24, ..ImportReport::default() })
         }
         _ => answer(request),
     }
 }
 
-fn leave(node: &FakeNode) -> Ended {
+fn leave(node: &FakeNode) -> RunResult {
     node.dela(&["leave", "--yes", "--token", TOKEN])
 }
 
@@ -54,10 +54,15 @@ pub(crate) fn changes(node: &FakeNode) -> Vec<String> {
 }
 
 #[test]
-fn what_would_be_refused_is_found_before_anything_is_withdrawn() {
+fn a_refused_resignation_withdraws_nothing() {
     let node = FakeNode::answering(|request| {
         if request.line.starts_with(RESIGNATION) {
-            return Canned::problem(409, "no-say", "nobody else sits on the council", "amend it");
+            return CannedResponse::problem(
+                409,
+                "no-say",
+                "nobody else sits on the council",
+                "amend it",
+            );
         }
         member(request)
     });
@@ -68,7 +73,7 @@ fn what_would_be_refused_is_found_before_anything_is_withdrawn() {
 }
 
 #[test]
-fn it_goes_on_where_it_broke_off() {
+fn leaving_resumes_after_an_interruption() {
     let is_broken = Arc::new(AtomicBool::new(true));
     let breaks = Arc::clone(&is_broken);
     let node = FakeNode::answering(move |request| {
@@ -80,9 +85,9 @@ fn it_goes_on_where_it_broke_off() {
     });
     assert_eq!(leave(&node).code, 3);
     is_broken.store(false, Ordering::Relaxed);
-    let told = leave(&node).done();
-    for said in ["24 entries withdrawn", "is no longer a member", "Remaining data"] {
-        assert!(told.contains(said), "{said}: {told}");
+    let stdout = leave(&node).done();
+    for expected in ["24 entries withdrawn", "is no longer a member", "Remaining data"] {
+        assert!(stdout.contains(expected), "{expected}: {stdout}");
     }
     let changes = changes(&node);
     let of_one = changes.len() / 2;

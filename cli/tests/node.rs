@@ -42,7 +42,7 @@ pub(crate) const TURTLE: &str =
 
 /// A request that the mock node has received.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Received {
+pub(crate) struct ReceivedRequest {
     /// Method and path with query: `GET /api/v1/status`.
     pub(crate) line: String,
     pub(crate) headers: BTreeMap<String, String>,
@@ -50,7 +50,7 @@ pub(crate) struct Received {
 }
 
 /// A canned response.
-pub(crate) struct Canned {
+pub(crate) struct CannedResponse {
     status: u16,
     media_type: &'static str,
     pub(crate) body: Vec<u8>,
@@ -60,7 +60,7 @@ pub(crate) struct Canned {
     headers: String,
 }
 
-impl Canned {
+impl CannedResponse {
     pub(crate) fn new(status: u16, media_type: &'static str, body: impl Into<Vec<u8>>) -> Self {
         Self { status, media_type, body: body.into(), missing: 0, headers: String::new() }
     }
@@ -94,7 +94,7 @@ impl Canned {
     }
 }
 
-impl Canned {
+impl CannedResponse {
     /// Returns the error response to invalid input in strict mode.
     fn faulty() -> Self {
         let mut answer = Self::problem(422, "faulty", "the check finds 1 error", "mend it");
@@ -108,7 +108,7 @@ impl Canned {
 /// A mock node that listens on a loopback port.
 pub(crate) struct FakeNode {
     pub(crate) url: String,
-    received: Arc<Mutex<Vec<Received>>>,
+    received: Arc<Mutex<Vec<ReceivedRequest>>>,
 }
 
 impl FakeNode {
@@ -118,7 +118,9 @@ impl FakeNode {
     }
 
     /// Starts a node that responds with this function. It runs until the test process ends.
-    pub(crate) fn answering(answer: impl Fn(&Received) -> Canned + Send + Sync + 'static) -> Self {
+    pub(crate) fn answering(
+        answer: impl Fn(&ReceivedRequest) -> CannedResponse + Send + Sync + 'static,
+    ) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
         let received = Arc::new(Mutex::new(Vec::new()));
@@ -133,20 +135,24 @@ impl FakeNode {
     }
 
     /// Returns the requests so far.
-    pub(crate) fn received(&self) -> Vec<Received> {
+    pub(crate) fn received(&self) -> Vec<ReceivedRequest> {
         self.received.lock().unwrap().clone()
     }
 
     /// Runs `dela` against this node.
-    pub(crate) fn dela(&self, arguments: &[&str]) -> Ended {
+    pub(crate) fn dela(&self, arguments: &[&str]) -> RunResult {
         dela(&[&["--node", &self.url], arguments].concat(), &[])
     }
 }
 
-fn serve(stream: &TcpStream, log: &Mutex<Vec<Received>>, answer: &impl Fn(&Received) -> Canned) {
+fn serve(
+    stream: &TcpStream,
+    log: &Mutex<Vec<ReceivedRequest>>,
+    answer: &impl Fn(&ReceivedRequest) -> CannedResponse,
+) {
     let mut lines = BufReader::new(stream);
     let mut writer = stream;
-    let mut request = Received::default();
+    let mut request = ReceivedRequest::default();
     loop {
         let mut line = String::new();
         if lines.read_line(&mut line).unwrap_or(0) == 0 {
@@ -168,7 +174,7 @@ fn serve(stream: &TcpStream, log: &Mutex<Vec<Received>>, answer: &impl Fn(&Recei
     }
     let length = request.headers.get("content-length").map_or(0, |length| length.parse().unwrap());
     drop(lines.take(length).read_to_end(&mut request.body));
-    let Canned { status, media_type, body, missing, headers } = answer(&request);
+    let CannedResponse { status, media_type, body, missing, headers } = answer(&request);
     log.lock().unwrap().push(request);
     let head = format!(
         "HTTP/1.1 {status} Said\r\nContent-Type: {media_type}\r\nContent-Length: {}\r\n{headers}Connection: close\r\n\r\n",
@@ -179,14 +185,14 @@ fn serve(stream: &TcpStream, log: &Mutex<Vec<Received>>, answer: &impl Fn(&Recei
 
 /// The exit code and output of a run of `dela`.
 #[derive(Debug)]
-pub(crate) struct Ended {
+pub(crate) struct RunResult {
     pub(crate) code: i32,
     pub(crate) stdout: String,
     pub(crate) stderr: String,
     pub(crate) bytes: Vec<u8>,
 }
 
-impl Ended {
+impl RunResult {
     /// Asserts success and returns stdout.
     pub(crate) fn done(self) -> String {
         assert_eq!(self.code, 0, "{self:?}");
@@ -195,7 +201,7 @@ impl Ended {
 }
 
 /// Runs `dela` with only these environment variables.
-pub(crate) fn dela(arguments: &[&str], environment: &[(&str, &Path)]) -> Ended {
+pub(crate) fn dela(arguments: &[&str], environment: &[(&str, &Path)]) -> RunResult {
     let ended = Command::new(env!("CARGO_BIN_EXE_dela"))
         .args(arguments)
         .env_clear()
@@ -203,7 +209,7 @@ pub(crate) fn dela(arguments: &[&str], environment: &[(&str, &Path)]) -> Ended {
         .stdin(Stdio::null())
         .output()
         .unwrap();
-    Ended {
+    RunResult {
         code: ended.status.code().unwrap_or(-1),
         stdout: String::from_utf8_lossy(&ended.stdout).into_owned(),
         stderr: String::from_utf8_lossy(&ended.stderr).into_owned(),
@@ -212,13 +218,13 @@ pub(crate) fn dela(arguments: &[&str], environment: &[(&str, &Path)]) -> Ended {
 }
 
 /// Returns the mock node's default response to a request.
-pub(crate) fn answer(request: &Received) -> Canned {
+pub(crate) fn answer(request: &ReceivedRequest) -> CannedResponse {
     let (path, query) = request.line.split_once('?').unwrap_or((&request.line, ""));
     let short = "/api/v1/datasets/3fa4b21c";
     match path {
-        "GET /api/v1/status" => Canned::json(&status()),
+        "GET /api/v1/status" => CannedResponse::json(&status()),
         "GET /api/v1/datasets" if query.contains("q=kattskott") || query.contains("nowhere") => {
-            Canned::json(&SearchPage {
+            CannedResponse::json(&SearchPage {
                 total: 0,
                 with_all_words: None,
                 datasets: vec![],
@@ -227,73 +233,75 @@ pub(crate) fn answer(request: &Received) -> Canned {
                 corrected: None,
             })
         }
-        "GET /api/v1/datasets" if query.contains("format=cvs") => Canned::new(
+        "GET /api/v1/datasets" if query.contains("format=cvs") => CannedResponse::new(
             200,
             "application/json",
             r#"{"total":0,"datasets":[],"facets":[],"unmatched_filters":
                 [{"filter":"format","value":"cvs","suggestions":["CSV"]}]}"#,
         ),
-        "GET /api/v1/datasets" => Canned::json(&page(query)),
-        "GET /api/v1/events" if query.contains("after=1") => Canned::problem(
+        "GET /api/v1/datasets" => CannedResponse::json(&page(query)),
+        "GET /api/v1/events" if query.contains("after=1") => CannedResponse::problem(
             410,
             "gone",
             "changes before 40 are no longer known",
             "leave out `after`",
         ),
         "GET /api/v1/agencies" => {
-            Canned::json(&AgencyList { agencies: vec![agency(1), agency(2)], next: None })
+            CannedResponse::json(&AgencyList { agencies: vec![agency(1), agency(2)], next: None })
         }
         "GET /api/v1/peers" => {
-            Canned::json(&PeerList { peers: vec![peer()], cut_off: vec![cut_off()] })
+            CannedResponse::json(&PeerList { peers: vec![peer()], cut_off: vec![cut_off()] })
         }
-        "GET /api/v1/nodes" => Canned::json(&NodeList { nodes: known() }),
-        "GET /api/v1/events" => Canned::new(200, "text/event-stream", events()),
+        "GET /api/v1/nodes" => CannedResponse::json(&NodeList { nodes: known() }),
+        "GET /api/v1/events" => CannedResponse::new(200, "text/event-stream", events()),
         path if ["/api/v1/sources", "/api/v1/links"].iter().any(|own| path.contains(own))
             && !is_authorised(request) =>
         {
-            Canned::problem(401, "unauthorized", "the token is not this node's", "send it")
+            CannedResponse::problem(401, "unauthorized", "the token is not this node's", "send it")
         }
         path if path.contains("/replicas") => replicas::answer(request, path, query),
         path if path.contains("/api/v1/notes") => notes::answer(path, &request.body),
         path if path.contains("/api/v1/sources") => sources(path, query),
-        path if path.contains("/api/v1/links") => Canned::json(&links::links(query)),
-        "POST /api/v1/check" => Canned::json(&check(&request.body)),
+        path if path.contains("/api/v1/links") => CannedResponse::json(&links::links(query)),
+        "POST /api/v1/check" => CannedResponse::json(&check(&request.body)),
         "POST /api/v1/imports" | "POST /api/v1/datasets" if !is_authorised(request) => {
-            Canned::problem(401, "unauthorized", "the token is not this node's", "send it")
+            CannedResponse::problem(401, "unauthorized", "the token is not this node's", "send it")
         }
         "POST /api/v1/imports" => import(request, query),
-        "POST /api/v1/datasets" if query.contains("strict=true") => Canned::faulty(),
-        "POST /api/v1/datasets" => Canned::json(&published(ChangeKind::Created)),
+        "POST /api/v1/datasets" if query.contains("strict=true") => CannedResponse::faulty(),
+        "POST /api/v1/datasets" => CannedResponse::json(&published(ChangeKind::Created)),
         path if path == format!("DELETE /api/v1/datasets/{ID}") => {
-            Canned::json(&published(ChangeKind::Withdrawn))
+            CannedResponse::json(&published(ChangeKind::Withdrawn))
         }
-        path if path == format!("GET /dataset/{ID}.ttl") => Canned::new(200, "text/turtle", TURTLE),
-        path if path.ends_with("/catalogue") => Canned::new(200, "text/turtle", TURTLE),
+        path if path == format!("GET /dataset/{ID}.ttl") => {
+            CannedResponse::new(200, "text/turtle", TURTLE)
+        }
+        path if path.ends_with("/catalogue") => CannedResponse::new(200, "text/turtle", TURTLE),
         path if path.starts_with(&format!("GET /api/v1/agencies/{}", agency(1).id)) => {
-            Canned::json(&agency(1))
+            CannedResponse::json(&agency(1))
         }
         path if path.contains(short) && path.ends_with("/record") => {
-            Canned::new(200, "application/cose", RECORD)
+            CannedResponse::new(200, "application/cose", RECORD)
         }
-        path if path.contains(short) && path.ends_with("/proof") => Canned::json(&proof()),
+        path if path.contains(short) && path.ends_with("/proof") => CannedResponse::json(&proof()),
         path if path.contains(short) && path.ends_with("/rows") => rows(query),
-        path if path.contains(short) => Canned::json(&view()),
-        _ => Canned::problem(404, "not-found", "no dataset has that id", "search for it"),
+        path if path.contains(short) => CannedResponse::json(&view()),
+        _ => CannedResponse::problem(404, "not-found", "no dataset has that id", "search for it"),
     }
 }
 
 /// Returns a table's rows in the requested format.
-fn rows(query: &str) -> Canned {
+fn rows(query: &str) -> CannedResponse {
     let row = r#"{"Kommun":"Umeå","Badplats":"Bettnesand","E. coli":1200.50,"Antal":null}"#;
     if query.contains("komun") {
         let hint = "the columns are: Kommun, Badplats, E. coli, Antal";
-        return Canned::problem(400, "bad-request", "there is no column “komun”", hint);
+        return CannedResponse::problem(400, "bad-request", "there is no column “komun”", hint);
     }
     if query.contains("_format=csv") {
-        return Canned::new(200, "text/csv", "Kommun,Badplats\r\nUmeå,Bettnesand\r\n");
+        return CannedResponse::new(200, "text/csv", "Kommun,Badplats\r\nUmeå,Bettnesand\r\n");
     }
     if query.contains("_format=jsonl") {
-        return Canned::new(200, "application/x-ndjson", format!("{row}\n"));
+        return CannedResponse::new(200, "application/x-ndjson", format!("{row}\n"));
     }
     let (total, rows) = if query.contains("Nowhere") { (0, "") } else { (1_234, row) };
     let columns =
@@ -301,21 +309,21 @@ fn rows(query: &str) -> Canned {
     let columns = columns.map(|(kind, name)| format!(r#"{{"name":"{name}","kind":"{kind}"}}"#));
     let columns = columns.collect::<Vec<_>>().join(",");
     let page = format!(r#"{{"total":{total},"next":null,"columns":[{columns}],"rows":[{rows}]}}"#);
-    Canned::new(200, "application/json", page)
+    CannedResponse::new(200, "application/json", page)
 }
 
-fn is_authorised(request: &Received) -> bool {
+fn is_authorised(request: &ReceivedRequest) -> bool {
     request.headers.get("authorization").is_some_and(|sent| *sent == format!("Bearer {TOKEN}"))
 }
 
 /// Returns source 1, which is in sync, or source 2, which has lost many of its datasets.
 fn source(number: u8) -> Source {
-    let is_well = number == 1;
+    let is_in_sync = number == 1;
     let run = SourceRun {
         started_at: at(),
         took_ms: 1_250,
-        outcome: if is_well { Outcome::NotModified } else { Outcome::TakenIn },
-        created: if is_well { 0 } else { 2 },
+        outcome: if is_in_sync { Outcome::NotModified } else { Outcome::TakenIn },
+        created: if is_in_sync { 0 } else { 2 },
         changed: 0,
         withdrawn: 0,
         unchanged: 0,
@@ -331,7 +339,7 @@ fn source(number: u8) -> Source {
         held_back: 0,
     };
     Source {
-        id: if is_well { "5ac2f1d0" } else { "77b3e09a" }.to_owned(),
+        id: if is_in_sync { "5ac2f1d0" } else { "77b3e09a" }.to_owned(),
         address: format!("https://data.example.org/{number}/dcat.rdf"),
         kind: SourceKind::Auto,
         every_minutes: 360,
@@ -339,7 +347,7 @@ fn source(number: u8) -> Source {
         strict: false,
         paused: false,
         added_at: at(),
-        state: if is_well { SourceState::InStep } else { SourceState::Suspicious },
+        state: if is_in_sync { SourceState::InStep } else { SourceState::Suspicious },
         records: 1_160,
         running_since: None,
         attempted_at: Some(at()),
@@ -347,12 +355,12 @@ fn source(number: u8) -> Source {
         next_run_at: Some(at().after(std::time::Duration::from_secs(6 * 60 * 60))),
         error: None,
         failures: 0,
-        waiting: Some(waiting).filter(|_| !is_well),
+        waiting: Some(waiting).filter(|_| !is_in_sync),
         runs: vec![run],
     }
 }
 
-fn sources(path: &str, query: &str) -> Canned {
+fn sources(path: &str, query: &str) -> CannedResponse {
     let (method, path) = path.split_once(' ').unwrap();
     let mut reported = SourceReport {
         run: SourceRun {
@@ -365,17 +373,17 @@ fn sources(path: &str, query: &str) -> Canned {
         source: source(1),
     };
     match (method, path.trim_start_matches("/api/v1/sources")) {
-        ("GET", "") => Canned::json(&SourceList { sources: vec![source(1), source(2)] }),
+        ("GET", "") => CannedResponse::json(&SourceList { sources: vec![source(1), source(2)] }),
         ("POST", "") => {
-            Canned::new(201, "application/json", serde_json::to_vec(&source(1)).unwrap())
+            CannedResponse::new(201, "application/json", serde_json::to_vec(&source(1)).unwrap())
         }
-        (_, path) if path.starts_with("/ffffffff") => Canned::problem(
+        (_, path) if path.starts_with("/ffffffff") => CannedResponse::problem(
             404,
             "not-found",
             "there is no source ffffffff",
             "`dela sources` lists them",
         ),
-        ("POST", "/5ac2f1d0/run") => Canned::json(&reported),
+        ("POST", "/5ac2f1d0/run") => CannedResponse::json(&reported),
         ("POST", "/77b3e09a/run") if !query.contains("dry_run") => {
             reported.run.outcome = Outcome::Failed;
             reported.run.error = Some(SourceError {
@@ -384,40 +392,42 @@ fn sources(path: &str, query: &str) -> Canned {
                 line: None,
                 findings: Vec::new(),
             });
-            Canned::json(&reported)
+            CannedResponse::json(&reported)
         }
-        ("POST", "/77b3e09a/run") => Canned::json(&SourceReport { source: source(2), ..reported }),
+        ("POST", "/77b3e09a/run") => {
+            CannedResponse::json(&SourceReport { source: source(2), ..reported })
+        }
         ("POST", "/77b3e09a/accept") => {
             reported.run.withdrawn = 412;
             let source = Source { state: SourceState::InStep, waiting: None, ..source(2) };
-            Canned::json(&SourceReport { source, ..reported })
+            CannedResponse::json(&SourceReport { source, ..reported })
         }
-        (_, path) if path.starts_with("/77b3e09a") => Canned::json(&source(2)),
+        (_, path) if path.starts_with("/77b3e09a") => CannedResponse::json(&source(2)),
         ("PATCH", _) => {
             let state = SourceState::Paused;
             let every_minutes = 24 * 60;
             let paused =
                 Source { every_minutes, paused: true, next_run_at: None, state, ..source(1) };
-            Canned::json(&paused)
+            CannedResponse::json(&paused)
         }
-        _ => Canned::json(&source(1)),
+        _ => CannedResponse::json(&source(1)),
     }
 }
 
-fn import(request: &Received, query: &str) -> Canned {
+fn import(request: &ReceivedRequest, query: &str) -> CannedResponse {
     let body = String::from_utf8_lossy(&request.body);
     if body.contains("broken") {
         let detail = "expected a dot or semicolon, found `broken`";
-        return Canned::problem(422, "bad-content", detail, "end the statement with a dot");
+        return CannedResponse::problem(422, "bad-content", detail, "end the statement with a dot");
     }
     if body.contains("untitled") && query.contains("strict=true") {
-        return Canned::faulty();
+        return CannedResponse::faulty();
     }
     if body.contains("half") && !query.contains("allow_shrink=true") {
         let detail = "this would withdraw 31 of 62 datasets";
-        return Canned::problem(409, "shrink", detail, "send allow_shrink=true");
+        return CannedResponse::problem(409, "shrink", detail, "send allow_shrink=true");
     }
-    Canned::json(&report(query.contains("dry_run=true")))
+    CannedResponse::json(&report(query.contains("dry_run=true")))
 }
 
 fn text(text: &str, language: &str) -> Text {
@@ -781,6 +791,6 @@ fn published(change: ChangeKind) -> PublishReport {
 }
 
 /// Returns the response that reports the path of the token file.
-pub(crate) fn token_file(path: &Path) -> Canned {
-    Canned::json(&TokenFile { path: path.to_str().unwrap().to_owned() })
+pub(crate) fn token_file(path: &Path) -> CannedResponse {
+    CannedResponse::json(&TokenFile { path: path.to_str().unwrap().to_owned() })
 }

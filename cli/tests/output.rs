@@ -6,25 +6,30 @@ use std::process::{Command, Stdio};
 
 use dela_protocol::api::{NodeState, Status, Trouble, TroubleKind};
 
-use crate::node::{Canned, FakeNode, ID, RECORD, TOKEN, TURTLE, dela, status};
+use crate::node::{CannedResponse, FakeNode, ID, RECORD, TOKEN, TURTLE, dela, status};
 
 #[test]
-fn json_is_the_nodes_own_with_what_later_versions_add() {
+fn json_output_keeps_fields_from_later_versions() {
     let plain = FakeNode::start().dela(&["peers", "--json"]).done();
     let later = plain.trim_end().replacen('{', r#"{"added":1.50,"#, 1);
     let body = later.clone();
-    let node = FakeNode::answering(move |_| Canned::new(200, "application/json", body.clone()));
+    let node =
+        FakeNode::answering(move |_| CannedResponse::new(200, "application/json", body.clone()));
     assert_eq!(node.dela(&["peers", "--json"]).done(), format!("{later}\n"));
 }
 
 #[test]
-fn piped_json_escapes_what_a_terminal_would_act_on() {
+fn piped_json_escapes_terminal_control_characters() {
     let name = "Å\u{9b}31m\u{202e}\u{7f}";
     let node = FakeNode::answering(move |request| {
         if request.line.contains("/rows") {
-            return Canned::new(200, "application/x-ndjson", format!("{{\"a\":\"{name}\"}}\n"));
+            return CannedResponse::new(
+                200,
+                "application/x-ndjson",
+                format!("{{\"a\":\"{name}\"}}\n"),
+            );
         }
-        Canned::json(&Status { agency_name: name.to_owned(), ..status() })
+        CannedResponse::json(&Status { agency_name: name.to_owned(), ..status() })
     });
     for verb in [&["status", "--json"][..], &["rows", ID, "--jsonl"]] {
         let json = node.dela(verb).done();
@@ -57,7 +62,7 @@ fn only_a_check_fails_on_a_node_that_is_not_ready() {
         let troubles = alert.map(trouble).into_iter().collect();
         let body = Status { state, reason: reason.map(str::to_owned), troubles, ..status() };
         let json = serde_json::to_string(&body).unwrap();
-        let node = FakeNode::answering(move |_| Canned::json(&body));
+        let node = FakeNode::answering(move |_| CannedResponse::json(&body));
         assert_eq!(node.dela(&["status"]).code, 0, "{line}");
 
         let ended = node.dela(&["status", "--check"]);
@@ -73,14 +78,15 @@ fn only_a_check_fails_on_a_node_that_is_not_ready() {
 
 #[test]
 fn a_check_reports_a_missing_node_in_one_line() {
-    let proxy = FakeNode::answering(|_| Canned::new(502, "text/html", "<p>Bad Gateway</p>"));
+    let proxy =
+        FakeNode::answering(|_| CannedResponse::new(502, "text/html", "<p>Bad Gateway</p>"));
     let ended = proxy.dela(&["status", "--check"]);
     assert_eq!((ended.code, ended.stderr.lines().count()), (3, 1), "{ended:?}");
     assert!(ended.stderr.contains("502"), "{ended:?}");
 }
 
 #[test]
-fn every_reading_and_writing_verb_speaks_json() {
+fn reading_and_writing_subcommands_print_json() {
     let node = FakeNode::start();
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("a.ttl");
@@ -159,7 +165,7 @@ fn check_reports_findings_and_warnings_for_files_without_a_table() {
 }
 
 #[test]
-fn talk_is_on_stderr_and_quiet_ends_it() {
+fn messages_go_to_stderr_and_quiet_suppresses_them() {
     let node = FakeNode::start();
     let ended = node.dela(&["search"]);
     assert!(ended.stdout.starts_with("ID "), "{}", ended.stdout);
@@ -180,7 +186,7 @@ fn titles_are_in_the_language_of_the_locale() {
 }
 
 #[test]
-fn all_pages_become_one() {
+fn all_pages_are_joined() {
     let node = FakeNode::start();
     let written = node.dela(&["search", "paged", "--all", "--json"]).done();
     let page: serde_json::Value = serde_json::from_str(&written).unwrap();
@@ -273,7 +279,7 @@ fn exports_are_the_exact_bytes() {
 }
 
 #[test]
-fn a_long_file_is_sent_whole_from_stdin() {
+fn a_large_file_is_sent_completely_from_stdin() {
     let node = FakeNode::start();
     let long = format!("# {}\n<#d> a <#x> .\n", "x".repeat(3 * 1024 * 1024));
     let folder = tempfile::tempdir().unwrap();
@@ -298,7 +304,7 @@ fn a_closed_pipe_is_success() {
     let body = "<urn:a> <urn:b> <urn:c> .\n".repeat(200_000);
     let node = FakeNode::answering(move |request| {
         if request.line.contains("/catalogue") {
-            return Canned::new(200, "text/turtle", body.clone());
+            return CannedResponse::new(200, "text/turtle", body.clone());
         }
         crate::node::answer(request)
     });
@@ -310,8 +316,8 @@ fn a_closed_pipe_is_success() {
         .unwrap();
     let mut first = [0; 10];
     child.stdout.take().unwrap().read_exact(&mut first).unwrap();
-    let mut said = String::new();
-    child.stderr.take().unwrap().read_to_string(&mut said).unwrap();
+    let mut stderr_text = String::new();
+    child.stderr.take().unwrap().read_to_string(&mut stderr_text).unwrap();
     assert!(child.wait().unwrap().success());
-    assert_eq!(said, "");
+    assert_eq!(stderr_text, "");
 }

@@ -16,7 +16,7 @@ fn the_reference_is_current() {
 }
 
 #[test]
-fn completions_and_manual_are_made() {
+fn completions_and_man_pages_are_generated() {
     for shell in ["bash", "zsh", "fish", "elvish", "powershell"] {
         assert!(dela(&["completions", shell], &[]).done().contains("withdraw"), "{shell}");
     }
@@ -27,7 +27,7 @@ fn completions_and_manual_are_made() {
 }
 
 #[test]
-fn every_verb_tells_how_it_is_used() {
+fn every_subcommand_has_help() {
     let verbs = [
         "status",
         "search",

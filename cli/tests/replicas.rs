@@ -2,9 +2,9 @@
 
 use serde_json::Value;
 
-use crate::node::{Canned, Ended, FakeNode, TOKEN};
+use crate::node::{CannedResponse, FakeNode, RunResult, TOKEN};
 
-fn replicas(node: &FakeNode, arguments: &[&str]) -> Ended {
+fn replicas(node: &FakeNode, arguments: &[&str]) -> RunResult {
     node.dela(&[&["replicas"], arguments, &["--token", TOKEN]].concat())
 }
 
@@ -39,7 +39,12 @@ fn a_rule_needs_exactly_one_subject() {
 #[test]
 fn an_older_node_is_recognised() {
     let node = FakeNode::answering(|request| {
-        Canned::problem(404, "not-found", &format!("no such path: {}", request.line), "look")
+        CannedResponse::problem(
+            404,
+            "not-found",
+            &format!("no such path: {}", request.line),
+            "look",
+        )
     });
     let commands: [&[&str]; 3] = [&[], &["removals"], &["pin", "--dataset", "44444444"]];
     let ended = commands.map(|arguments| replicas(&node, arguments));

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use crate::node::{Canned, FakeNode, ID};
+use crate::node::{CannedResponse, FakeNode, ID};
 
 #[test]
 fn grouping_flags_become_parameters_that_an_older_node_does_not_ignore() {
@@ -20,13 +20,13 @@ fn grouping_flags_become_parameters_that_an_older_node_does_not_ignore() {
 fn the_extension_selects_the_format_and_warnings_go_to_stderr() {
     let node = FakeNode::answering(|request| {
         if let Some((_, format)) = request.line.split_once("format=") {
-            return Canned::new(200, "application/octet-stream", format)
+            return CannedResponse::new(200, "application/octet-stream", format)
                 .with("x-total-count", "2")
                 .with("x-table-warnings", "includes-totals");
         }
         let warning = r#"{"code":"includes-totals","message":{"sv":"Totaler.","en":"has totals"}}"#;
         let page = format!(r#"{{"total":2,"columns":[],"rows":[],"warnings":[{warning}]}}"#);
-        Canned::new(200, "application/json", page)
+        CannedResponse::new(200, "application/json", page)
     });
     let folder = tempfile::tempdir().unwrap();
     for (name, format) in [("a.csv", "csv"), ("a.XLSX", "xlsx"), ("a.parquet", "parquet")] {
@@ -45,12 +45,12 @@ fn a_sum_of_no_rows_fails_as_other_queries_without_a_match_do() {
     for (matching_rows, code) in [(0, 1), (3, 0)] {
         let node = FakeNode::answering(move |request| {
             if request.line.contains("format=csv") {
-                return Canned::new(200, "text/csv", "a__sum\r\n\"\"\r\n")
+                return CannedResponse::new(200, "text/csv", "a__sum\r\n\"\"\r\n")
                     .with("x-total-count", "1");
             }
             let page =
                 format!(r#"{{"total":1,"matching_rows":{matching_rows},"columns":[],"rows":[]}}"#);
-            Canned::new(200, "application/json", page)
+            CannedResponse::new(200, "application/json", page)
         });
         for form in ["--quiet", "--json", "--csv"] {
             let ended = node.dela(&["rows", ID, "--sum", "a", "-w", "b=c", form]);
@@ -61,7 +61,8 @@ fn a_sum_of_no_rows_fails_as_other_queries_without_a_match_do() {
 
 #[test]
 fn a_broken_download_fails_and_leaves_the_earlier_file() {
-    let node = FakeNode::answering(|_| Canned::new(200, "text/csv", "a\r\n1\r\n").broken_off());
+    let node =
+        FakeNode::answering(|_| CannedResponse::new(200, "text/csv", "a\r\n1\r\n").broken_off());
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("a.csv");
     fs::write(&path, "earlier").unwrap();
@@ -77,11 +78,16 @@ fn paging_node(later_total: &'static str) -> FakeNode {
     FakeNode::answering(move |request| {
         let (is_csv, is_first) = (request.line.contains("=csv"), !request.line.contains("after=1"));
         if is_csv && !request.line.contains("limit=") {
-            return Canned::problem(400, "bad-request", "the answer is longer than 64 MiB", "");
+            return CannedResponse::problem(
+                400,
+                "bad-request",
+                "the answer is longer than 64 MiB",
+                "",
+            );
         }
         let row = if is_first { 1 } else { 2 };
         let body = if is_csv { format!("a\r\n{row}\r\n") } else { format!("{{\"a\":{row}}}\n") };
-        let page = Canned::new(200, "text/plain", body);
+        let page = CannedResponse::new(200, "text/plain", body);
         if is_first {
             page.with("x-total-count", "2").with("link", "</rows?_after=1>; rel=\"next\"")
         } else {
@@ -105,10 +111,11 @@ fn combining_node() -> FakeNode {
     FakeNode::answering(|request| {
         let agency = "ab".repeat(32);
         if request.line.contains("/datasets/") {
-            return Canned::problem(404, "not-found", "there is no dataset", "");
+            return CannedResponse::problem(404, "not-found", "there is no dataset", "");
         }
         if request.line.contains("format=csv") {
-            let rows = Canned::new(200, "text/csv", "a\r\n1\r\n").with("x-total-count", "1");
+            let rows =
+                CannedResponse::new(200, "text/csv", "a\r\n1\r\n").with("x-total-count", "1");
             return rows.with("x-table-version", "v1").with("x-table-partial", "true");
         }
         // One body serves as the specification and as its rows.
@@ -127,7 +134,7 @@ fn combining_node() -> FakeNode {
                 "file": "a.csv", "reason": "unreachable", "message": "Down.", "partial": true,
             }],
         });
-        Canned::json(&body)
+        CannedResponse::json(&body)
     })
 }
 

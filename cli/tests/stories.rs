@@ -4,7 +4,7 @@
 use crate::node::{FakeNode, TOKEN};
 
 #[test]
-fn stories_are_told_as_they_happen() {
+fn stories_match_the_actual_output() {
     let node = FakeNode::start();
     let cases = trycmd::TestCases::new();
     cases.env("DELA_NODE", &node.url).env("DELA_TOKEN", TOKEN).env("LC_ALL", "C");

@@ -6,10 +6,10 @@ use std::sync::Mutex;
 
 use serde_json::json;
 
-use crate::node::{self, Canned, Ended, FakeNode, TOKEN, dela};
+use crate::node::{self, CannedResponse, FakeNode, RunResult, TOKEN, dela};
 
 /// Imports a file with these flags and environment variables.
-fn import(node: &FakeNode, flags: &[&str], environment: &[(&str, &Path)]) -> Ended {
+fn import(node: &FakeNode, flags: &[&str], environment: &[(&str, &Path)]) -> RunResult {
     let file =
         Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/stories/publishing.in/catalogue.ttl");
     let fixed = ["--node", &node.url, "import", file.to_str().unwrap()];
@@ -25,7 +25,7 @@ fn folder(token: &str) -> (tempfile::TempDir, PathBuf) {
 }
 
 /// Starts a node that reports this path as its token file.
-fn telling(path: PathBuf) -> FakeNode {
+fn node_reporting_token_file(path: PathBuf) -> FakeNode {
     let path = Mutex::new(path);
     FakeNode::answering(move |request| {
         if request.line == "GET /api/v1/token-file" {
@@ -36,7 +36,7 @@ fn telling(path: PathBuf) -> FakeNode {
 }
 
 #[test]
-fn a_named_token_is_taken_flags_before_environment() {
+fn token_flags_take_precedence_over_the_environment() {
     let node = FakeNode::start();
     let (right, file) = folder(TOKEN);
     let (_wrong, other) = folder("other");
@@ -51,9 +51,9 @@ fn a_named_token_is_taken_flags_before_environment() {
 }
 
 #[test]
-fn a_node_on_this_machine_tells_where_its_token_lies() {
+fn a_local_node_reports_its_token_file() {
     let (_folder, file) = folder(TOKEN);
-    let node = telling(file);
+    let node = node_reporting_token_file(file);
     import(&node, &[], &[]).done();
     // The reported path wins over the default data folder, which may belong to another node.
     let home = tempfile::tempdir().unwrap();
@@ -79,14 +79,14 @@ fn the_data_folder_of_the_platform_is_the_last_resort() {
 }
 
 #[test]
-fn a_file_that_is_no_token_is_not_sent() {
+fn a_file_that_is_not_a_token_is_not_sent() {
     let folder = tempfile::tempdir().unwrap();
     let secret = folder.path().join("id_ed25519");
     fs::write(&secret, "secret").unwrap();
     let letter = folder.path().join("token");
     fs::write(&letter, "Dear friend,\nthis is a letter").unwrap();
     for path in [secret, letter, PathBuf::from("token"), folder.path().join("x/token")] {
-        let node = telling(path.clone());
+        let node = node_reporting_token_file(path.clone());
         let ended = import(&node, &[], &[]);
         assert_eq!(ended.code, 2, "{ended:?}");
         assert!(ended.stderr.contains("hint: "), "{}", ended.stderr);
@@ -107,7 +107,7 @@ fn a_token_that_was_found_does_not_leave_this_machine() {
 }
 
 #[test]
-fn a_token_that_is_refused_is_told_with_its_origin() {
+fn a_rejected_token_is_reported_with_its_origin() {
     let node = FakeNode::start();
     let (_folder, file) = folder("other");
     let ended = import(&node, &["--token-file", file.to_str().unwrap()], &[]);
@@ -123,7 +123,11 @@ fn a_user_is_listed_and_then_ended_by_id() {
             "id": "sso:7", "who": "Eva Ek (sso:7)", "tokens": ["import", "watch"],
             "sessions": [{"role": "govern", "started_at": at, "used_at": at}],
         });
-        Canned::json(&if request.line.starts_with("GET") { json!({"users": [user]}) } else { user })
+        CannedResponse::json(&if request.line.starts_with("GET") {
+            json!({"users": [user]})
+        } else {
+            user
+        })
     });
     let list = node.dela(&["session", "list", "--token", TOKEN]).done();
     let row = list.lines().nth(1).unwrap().split_whitespace().collect::<Vec<_>>().join(" ");
@@ -145,7 +149,8 @@ fn an_expiry_date_that_the_node_has_changed_is_reported() {
         "name": "import", "role": "read", "made_at": "2026-01-01T08:00:00Z", "until": "2027-01-05",
         "has_ended": false,
     });
-    let node = FakeNode::answering(move |_| Canned::json(&json!({"token": "t", "named": named})));
+    let node =
+        FakeNode::answering(move |_| CannedResponse::json(&json!({"token": "t", "named": named})));
     let add = ["token", "add", "import", "--role", "read", "--token", TOKEN];
     for (until, warns) in
         [(&[][..], true), (&["--until=2030-01-01"], true), (&["--until=2027-1-5"], false)]

@@ -6,7 +6,7 @@ use dela_protocol::api::{EditionReport, TrashList};
 use serde_json::{Value, json};
 
 use crate::leaving::changes;
-use crate::node::{Canned, Ended, FakeNode, ID, Received, TOKEN};
+use crate::node::{CannedResponse, FakeNode, ID, ReceivedRequest, RunResult, TOKEN};
 use crate::uploads::report;
 
 /// The files in the trash: id, name and reason.
@@ -23,27 +23,34 @@ fn entry((id, name, reason): (&str, &str, &str)) -> Value {
 }
 
 /// Responds as a node that has [`FILES`] in its trash.
-pub(crate) fn with_trash(request: &Received) -> Canned {
+pub(crate) fn with_trash(request: &ReceivedRequest) -> CannedResponse {
     let line = request.line.split('?').next().unwrap_or_default();
     if line == "GET /api/v1/trash" {
-        return Canned::json(&json!({"files": FILES.map(entry)}));
+        return CannedResponse::json(&json!({"files": FILES.map(entry)}));
     }
     match FILES.into_iter().find(|(id, name, _)| line.contains(id) || line.contains(name)) {
-        Some(file) if line.starts_with("DELETE") => Canned::json(&json!({"files": [entry(file)]})),
-        Some((_, name, _)) if line.ends_with("/restore") => {
-            Canned::json(&EditionReport { name: name.to_owned(), ..report() })
+        Some(file) if line.starts_with("DELETE") => {
+            CannedResponse::json(&json!({"files": [entry(file)]}))
         }
-        Some(_) => Canned::new(200, "application/octet-stream", CONTENT),
+        Some((_, name, _)) if line.ends_with("/restore") => {
+            CannedResponse::json(&EditionReport { name: name.to_owned(), ..report() })
+        }
+        Some(_) => CannedResponse::new(200, "application/octet-stream", CONTENT),
         None => not_found(),
     }
 }
 
-fn not_found() -> Canned {
-    Canned::problem(404, "not-found", "no such file in the trash", "`dela trash` lists them")
+fn not_found() -> CannedResponse {
+    CannedResponse::problem(
+        404,
+        "not-found",
+        "no such file in the trash",
+        "`dela trash` lists them",
+    )
 }
 
 /// Starts a node with [`FILES`] in its trash that responds with `response` to one request.
-fn node_except(line: &'static str, response: fn() -> Canned) -> FakeNode {
+fn node_except(line: &'static str, response: fn() -> CannedResponse) -> FakeNode {
     FakeNode::answering(
         move |request| {
             if request.line == line { response() } else { with_trash(request) }
@@ -51,7 +58,7 @@ fn node_except(line: &'static str, response: fn() -> Canned) -> FakeNode {
     )
 }
 
-fn trash(node: &FakeNode, arguments: &[&str]) -> Ended {
+fn trash(node: &FakeNode, arguments: &[&str]) -> RunResult {
     node.dela(&[&["trash"], arguments, &["--token", TOKEN]].concat())
 }
 
@@ -70,7 +77,7 @@ fn empty_deletes_only_the_listed_files_and_returns_them_as_one_list() {
 
 #[test]
 fn empty_deletes_nothing_if_the_trash_was_empty_when_listed() {
-    let node = node_except("GET /api/v1/trash", || Canned::json(&TrashList::default()));
+    let node = node_except("GET /api/v1/trash", || CannedResponse::json(&TrashList::default()));
     assert_eq!(trash(&node, &["empty", "--json"]).done(), "{\"files\":[]}\n");
     assert_eq!(changes(&node), Vec::<String>::new());
 }
@@ -85,7 +92,7 @@ fn empty_skips_a_file_that_has_left_the_trash() {
 
 #[test]
 fn empty_reports_its_progress_when_a_deletion_fails() {
-    let failure = || Canned::problem(500, "internal", "disk error", "check the disk");
+    let failure = || CannedResponse::problem(500, "internal", "disk error", "check the disk");
     let ended = trash(&node_except("DELETE /api/v1/trash/bbbb2222", failure), &["empty", "--yes"]);
     assert_eq!(ended.code, 1, "{ended:?}");
     assert!(ended.stderr.contains("deleted 1 of 2 files"), "{ended:?}");
@@ -93,8 +100,9 @@ fn empty_reports_its_progress_when_a_deletion_fails() {
 
 #[test]
 fn restore_all_does_not_warn_if_no_dataset_was_withdrawn() {
-    let node =
-        node_except("GET /api/v1/trash", || Canned::json(&json!({"files": [entry(FILES[1])]})));
+    let node = node_except("GET /api/v1/trash", || {
+        CannedResponse::json(&json!({"files": [entry(FILES[1])]}))
+    });
     let ended = trash(&node, &["restore", "--all"]);
     assert_eq!((ended.code, ended.stderr.as_str()), (0, ""), "{ended:?}");
     assert_eq!(changes(&node), ["POST /api/v1/trash/bbbb2222/restore"]);
@@ -104,7 +112,7 @@ fn restore_all_does_not_warn_if_no_dataset_was_withdrawn() {
 fn restore_all_leaves_a_removed_file_even_with_yes() {
     let node = node_except("GET /api/v1/trash", || {
         let removed = entry(("cccc3333", "bidrag.csv", "removed"));
-        Canned::json(&json!({"files": [removed, entry(FILES[1])]}))
+        CannedResponse::json(&json!({"files": [removed, entry(FILES[1])]}))
     });
     let ended = trash(&node, &["restore", "--all", "--yes"]);
     assert!(ended.code == 0 && ended.stderr.contains("bidrag.csv (cccc3333) stays"), "{ended:?}");

@@ -5,7 +5,7 @@ use dela_cli::Client;
 use dela_protocol::api::{DatasetKind, NodeState};
 use serde_json::{Value, json};
 
-use crate::node::{self, Canned, FakeNode, ID, TOKEN};
+use crate::node::{self, CannedResponse, FakeNode, ID, TOKEN};
 
 const SHOWN: &str = "\"later\" (unknown)";
 
@@ -41,12 +41,12 @@ fn add_a_field_everywhere(value: &mut Value) {
     }
 }
 
-fn run(node: &FakeNode, line: &str) -> node::Ended {
+fn run(node: &FakeNode, line: &str) -> node::RunResult {
     node.dela(&line.replace("TOKEN", TOKEN).split(' ').collect::<Vec<_>>())
 }
 
 #[test]
-fn an_unknown_value_is_shown_as_it_came() {
+fn an_unknown_value_is_shown_unchanged() {
     for (line, pointer) in [
         ("status", "/state"),
         ("agencies", "/agencies/1/state"),
@@ -147,7 +147,7 @@ fn a_refusal_with_an_unknown_severity_is_still_a_refusal() {
 #[test]
 fn doctor_shows_an_unknown_part_and_state() {
     let node = FakeNode::answering(|_| {
-        Canned::json(&json!({"examined_at": "2026-03-01T08:30:00Z", "parts": [
+        CannedResponse::json(&json!({"examined_at": "2026-03-01T08:30:00Z", "parts": [
             {"part": "later", "state": "good", "message": "first"},
             {"part": "disk", "state": "later", "message": "second"},
         ]}))
@@ -177,7 +177,7 @@ fn changing_the_policy_keeps_its_unknown_fields() {
     let (blocked, other) = ("01".repeat(32), "02".repeat(32));
     let policy = json!({"blocked": [blocked], "allowed": [other], "added": {"days": 7}});
     let current = policy.clone();
-    let node = FakeNode::answering(move |_| Canned::json(&current));
+    let node = FakeNode::answering(move |_| CannedResponse::json(&current));
     for (line, expected) in [
         (format!("block {other}"), json!({"blocked": [blocked, other], "allowed": [other]})),
         ("unblock 0101".to_owned(), json!({"blocked": [], "allowed": [other]})),
@@ -194,7 +194,9 @@ fn changing_the_policy_keeps_its_unknown_fields() {
 
 #[test]
 fn the_hidden_list_may_have_unknown_fields() {
-    let node = FakeNode::answering(|_| Canned::json(&json!({"hidden": [], "next": 1, "total": 0})));
+    let node = FakeNode::answering(|_| {
+        CannedResponse::json(&json!({"hidden": [], "next": 1, "total": 0}))
+    });
     assert!(run(&node, "hide").stderr.contains("no datasets are hidden"));
     assert!(run(&node, "hide --json").done().contains("\"total\""));
 }
@@ -208,7 +210,7 @@ fn the_council_is_shown_with_unknown_standings_and_motions() {
                 "progress": progress, "needed": 1, "votes_for": [], "votes_against": [],
                 "votes_of_next": [], "awaited": [], "issued_at": at})
         };
-        Canned::json(&json!({
+        CannedResponse::json(&json!({
             "federation": {"id": id, "name": "Provet"}, "is_open": false, "is_founded": true,
             "charter": {"id": id, "name": "Provet", "purpose": "", "number": 1, "seats": [],
                 "admit": 1, "revoke": 1, "amend": 1, "records_max": 9, "guests_read": true,

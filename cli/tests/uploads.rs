@@ -9,7 +9,7 @@ use dela_protocol::id::{EntityId, FileId, Sha256};
 use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
 use dela_protocol::time::Timestamp;
 
-use crate::node::{Canned, FakeNode, ID, Received, TOKEN};
+use crate::node::{CannedResponse, FakeNode, ID, ReceivedRequest, TOKEN};
 
 const FILE: &str = "Badplats;Halt\nÅviken;12\n";
 
@@ -34,22 +34,22 @@ pub(crate) fn report() -> EditionReport {
 }
 
 #[test]
-fn a_file_goes_on_where_the_line_broke_and_a_dry_run_shares_nothing() {
+fn an_interrupted_upload_resumes_and_a_dry_run_shares_nothing() {
     let tries = AtomicUsize::new(0);
-    let node = FakeNode::answering(move |request: &Received| {
+    let node = FakeNode::answering(move |request: &ReceivedRequest| {
         let (path, _) = request.line.split_once('?').unwrap_or((&request.line, ""));
         match path {
             "POST /api/v1/uploads" => {
                 let arrived = ARRIVED * tries.load(Ordering::Relaxed);
-                Canned::new(201, "text/plain", "")
+                CannedResponse::new(201, "text/plain", "")
                     .with("Location", "/api/v1/uploads/abc-25")
                     .with("Upload-Offset", &arrived.to_string())
             }
             "PATCH /api/v1/uploads/abc-25" if tries.fetch_add(1, Ordering::Relaxed) == 0 => {
-                Canned::problem(503, "unavailable", "the node is stopping", "ask again")
+                CannedResponse::problem(503, "unavailable", "the node is stopping", "ask again")
             }
-            "PATCH /api/v1/uploads/abc-25" => Canned::new(204, "text/plain", ""),
-            _ => Canned::json(&report()),
+            "PATCH /api/v1/uploads/abc-25" => CannedResponse::new(204, "text/plain", ""),
+            _ => CannedResponse::json(&report()),
         }
     });
     let folder = tempfile::tempdir().unwrap();

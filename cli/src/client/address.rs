@@ -174,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn addresses_are_taken_as_people_write_them() {
+    fn common_url_forms_are_normalised() {
         assert_eq!(base("http://127.0.0.1:4800///"), "http://127.0.0.1:4800");
         assert_eq!(base("localhost:4800"), "http://localhost:4800");
         assert_eq!(base("HTTPS://data.example.org/dela/"), "https://data.example.org/dela");
@@ -182,7 +182,7 @@ mod tests {
     }
 
     #[test]
-    fn what_no_request_can_be_sent_to_is_refused() {
+    fn unusable_urls_are_rejected() {
         for text in [
             "",
             "   ",
@@ -209,7 +209,7 @@ mod tests {
     }
 
     #[test]
-    fn loopback_is_known() {
+    fn loopback_hosts_are_recognised() {
         for text in ["http://127.0.0.1:1", "localhost", "http://[::1]:2", "127.9.9.9"] {
             assert!(text.parse::<NodeAddress>().unwrap().is_loopback(), "{text}");
         }
@@ -230,7 +230,7 @@ mod tests {
     }
 
     #[test]
-    fn whatever_a_person_types_stays_within_its_part_of_the_url() {
+    fn path_segments_and_query_values_are_escaped() {
         let node: NodeAddress = "http://localhost:4800/".parse().unwrap();
         let url = node.url(&["api", "a/b?c"], &[("q", "å & b"), ("iri", "https://x/#y")]);
         assert_eq!(

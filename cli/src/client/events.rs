@@ -138,12 +138,12 @@ mod tests {
         let mut events = Events::new(std::io::Cursor::new(stream));
         let first = events.next().unwrap().unwrap();
         assert_eq!((first.event.number, first.json.as_str()), (7, EVENT));
-        assert!(events.next().is_none(), "an event that was cut off is not told");
+        assert!(events.next().is_none(), "a truncated event is not returned");
         assert_eq!(events.resume_after(), Some(7));
     }
 
     #[test]
-    fn a_line_without_end_is_given_up() {
+    fn an_endless_line_is_an_error() {
         let endless = std::io::repeat(b'x');
         assert!(Events::new(endless).next().unwrap().is_err());
     }

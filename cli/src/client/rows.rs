@@ -134,25 +134,25 @@ impl Client {
         }
         let response = self.download(request, None)?;
         let headers = response.headers();
-        let total = text(headers, "x-total-count").and_then(|total| total.parse().ok());
-        let next = text(headers, header::LINK.as_str()).and_then(after);
+        let total = header_text(headers, "x-total-count").and_then(|total| total.parse().ok());
+        let next = header_text(headers, header::LINK.as_str()).and_then(next_offset);
         let has_warnings = headers.contains_key("x-table-warnings");
-        let version = text(headers, "x-table-version").map(str::to_owned);
-        let is_partial = text(headers, "x-table-partial") == Some("true");
+        let version = header_text(headers, "x-table-version").map(str::to_owned);
+        let is_partial = header_text(headers, "x-table-partial") == Some("true");
         let bytes = response.body().content_length();
         let stream = RowStream { body: self.reader(response), total, next };
         Ok(RowDownload { stream, has_warnings, version, is_partial, bytes })
     }
 }
 
-fn text<'h>(headers: &'h HeaderMap, name: &str) -> Option<&'h str> {
+fn header_text<'h>(headers: &'h HeaderMap, name: &str) -> Option<&'h str> {
     headers.get(name)?.to_str().ok()
 }
 
 /// Returns the offset in the URL of the next page.
-fn after(link: &str) -> Option<u64> {
-    let (_, after) = link.rsplit_once("_after=")?;
-    after.split(|c: char| !c.is_ascii_digit()).next()?.parse().ok()
+fn next_offset(link: &str) -> Option<u64> {
+    let (_, rest) = link.rsplit_once("_after=")?;
+    rest.split(|c: char| !c.is_ascii_digit()).next()?.parse().ok()
 }
 
 #[cfg(test)]
@@ -160,10 +160,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_next_rows_are_found_in_the_header() {
+    fn the_next_offset_is_parsed_from_the_link_header() {
         let link =
             "<http://127.0.0.1:4800/api/v1/datasets/3f/rows?_after=1&_after=2>; rel=\"next\"";
-        assert_eq!(after(link), Some(2));
-        assert_eq!(after("<http://a.example>; rel=\"next\""), None);
+        assert_eq!(next_offset(link), Some(2));
+        assert_eq!(next_offset("<http://a.example>; rel=\"next\""), None);
     }
 }

@@ -11,7 +11,7 @@ use super::{ApiBody, ApiResult, Client, ClientError, PublishOptions, PutOptions,
 
 /// A completed upload, with the options for reading and sharing it.
 #[derive(Debug, Clone, Copy, Default)]
-pub(crate) struct SentFile<'a> {
+pub(crate) struct UploadedFile<'a> {
     pub(crate) name: &'a str,
     pub(crate) upload: &'a str,
     /// The id of a completed upload with its schema.
@@ -25,7 +25,7 @@ pub(crate) struct SentFile<'a> {
     pub(crate) on_change: Option<&'static str>,
 }
 
-impl<'a> SentFile<'a> {
+impl<'a> UploadedFile<'a> {
     pub(super) fn new(name: &'a str, upload: &'a str, options: PutOptions) -> Self {
         Self { name, upload, options, ..Self::default() }
     }
@@ -85,29 +85,33 @@ pub(crate) struct ListedEdition {
 
 impl Client {
     /// `POST /api/v1/datasets/{id}/files?upload=`: shares an uploaded file.
-    pub(crate) fn share_sent(&self, dataset: &str, file: SentFile<'_>) -> ApiResult<EditionReport> {
-        self.post_nothing(&["datasets", dataset, "files"], file.query())
+    pub(crate) fn share_uploaded(
+        &self,
+        dataset: &str,
+        file: UploadedFile<'_>,
+    ) -> ApiResult<EditionReport> {
+        self.post_empty(&["datasets", dataset, "files"], file.query())
     }
 
     /// `POST /api/v1/datasets?upload=`: publishes a dataset with an uploaded file.
-    pub(crate) fn publish_sent(
+    pub(crate) fn publish_uploaded(
         &self,
         dataset: &impl Serialize,
-        file: SentFile<'_>,
+        file: UploadedFile<'_>,
     ) -> ApiResult<PublishReport> {
         // A new dataset names its specifications in the body.
-        let query = SentFile { conforms_to: &[], on_change: None, ..file }.query();
+        let query = UploadedFile { conforms_to: &[], on_change: None, ..file }.query();
         self.publish_as(dataset, PublishOptions::default(), query)
     }
 
     /// `POST /api/v1/previews`: reads an uploaded file without sharing it.
-    pub(crate) fn preview(&self, file: SentFile<'_>) -> ApiResult<FilePreview> {
+    pub(crate) fn preview(&self, file: UploadedFile<'_>) -> ApiResult<FilePreview> {
         let options = PutOptions { dry_run: false, ..file.options };
-        let file = SentFile { options, on_change: None, ..file };
-        self.post_nothing(&["previews"], file.query())
+        let file = UploadedFile { options, on_change: None, ..file };
+        self.post_empty(&["previews"], file.query())
     }
 
-    fn post_nothing<T: ApiBody>(&self, path: &[&str], query: Vec<(&str, &str)>) -> ApiResult<T> {
+    fn post_empty<T: ApiBody>(&self, path: &[&str], query: Vec<(&str, &str)>) -> ApiResult<T> {
         let (body, media_type) = (&mut std::io::empty(), "application/octet-stream");
         let upload = Upload { body, bytes: 0, media_type, format: None, base: None };
         self.post(path, query, upload, true)

@@ -103,7 +103,7 @@ impl TokenSource {
     pub(super) fn find(&self, client: &Client) -> Result<Token, ClientError> {
         if let Some(token) = &self.token {
             let origin = "--token or DELA_TOKEN".to_owned();
-            return Ok(Token { value: checked(token, &origin)?, origin });
+            return Ok(Token { value: validate(token, &origin)?, origin });
         }
         if let Some(file) = &self.file {
             return Ok(read(file)?);
@@ -116,7 +116,7 @@ impl TokenSource {
             return Err(TokenError::NotGiven { node: node.to_string() }.into());
         }
         match client.token_file() {
-            Ok(answer) => Ok(read_as_told(&answer.value.path, node)?),
+            Ok(answer) => Ok(read_reported(&answer.value.path, node)?),
             // An older node, or one behind a reverse proxy, does not report the path.
             Err(ClientError::Refused { .. } | ClientError::NotANode { .. }) => {
                 match data_folder().map(|folder| folder.join(FILE_NAME)) {
@@ -131,7 +131,7 @@ impl TokenSource {
 
 /// Reads the token file that a node reported. A local server is not necessarily trustworthy, so it
 /// must not be able to make the client send it any other file.
-fn read_as_told(path: &str, node: &super::NodeAddress) -> Result<Token, TokenError> {
+fn read_reported(path: &str, node: &super::NodeAddress) -> Result<Token, TokenError> {
     let file = Path::new(path);
     if !file.is_absolute() || file.file_name() != Some(FILE_NAME.as_ref()) {
         return Err(TokenError::NotAToken {
@@ -152,7 +152,7 @@ fn read(path: &Path) -> Result<Token, TokenError> {
     let mut text = String::new();
     let limit = u64::try_from(TOKEN_BYTES_MAX).unwrap_or(u64::MAX).saturating_add(1);
     match file.take(limit).read_to_string(&mut text) {
-        Ok(_) => Ok(Token { value: checked(&text, &origin)?, origin }),
+        Ok(_) => Ok(Token { value: validate(&text, &origin)?, origin }),
         Err(error) if error.kind() == io::ErrorKind::InvalidData => {
             Err(TokenError::NotAToken { origin, reason: "it is not text" })
         }
@@ -161,7 +161,7 @@ fn read(path: &Path) -> Result<Token, TokenError> {
 }
 
 /// Returns the token if it is valid in an `Authorization` header (RFC 6750).
-fn checked(text: &str, origin: &str) -> Result<String, TokenError> {
+fn validate(text: &str, origin: &str) -> Result<String, TokenError> {
     let token = text.trim();
     let refuse = |reason| Err(TokenError::NotAToken { origin: origin.to_owned(), reason });
     if token.is_empty() {
@@ -192,11 +192,11 @@ mod tests {
 
     #[test]
     fn a_token_is_one_word() {
-        assert_eq!(checked(" 5f3a-90.b~+/= \n", "x").unwrap(), "5f3a-90.b~+/=");
+        assert_eq!(validate(" 5f3a-90.b~+/= \n", "x").unwrap(), "5f3a-90.b~+/=");
         for text in ["", "\n", "two words", "ny\u{e5}", "a\nb"] {
-            assert!(checked(text, "x").is_err(), "{text:?}");
+            assert!(validate(text, "x").is_err(), "{text:?}");
         }
-        assert!(checked(&"a".repeat(TOKEN_BYTES_MAX + 1), "x").is_err());
+        assert!(validate(&"a".repeat(TOKEN_BYTES_MAX + 1), "x").is_err());
     }
 
     #[test]

@@ -11,10 +11,10 @@ use super::decode::UnknownValue;
 
 /// The unknown values of one command. Clones share the same list.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct UnknownValueLog(Arc<Mutex<Vec<Entry>>>);
+pub(crate) struct UnknownValueLog(Arc<Mutex<Vec<LoggedValue>>>);
 
 #[derive(Debug)]
-struct Entry {
+struct LoggedValue {
     /// The decoded object that holds the placeholder.
     object: Value,
     field: String,
@@ -31,7 +31,7 @@ impl UnknownValueLog {
         self.entries().extend(unknown.into_iter().map(|UnknownValue { pointer, value }| {
             let (parent, field) = pointer.rsplit_once('/').unwrap_or_default();
             let object = response.pointer(parent).cloned().unwrap_or_default();
-            Entry { object, field: field.to_owned(), value }
+            LoggedValue { object, field: field.to_owned(), value }
         }));
     }
 
@@ -43,7 +43,7 @@ impl UnknownValueLog {
         }
         let Ok(Value::Object(fields)) = serde_json::to_value(object) else { return None };
         // A flattened struct has only some of the fields of the JSON object it came from.
-        let is_same = |entry: &&Entry| {
+        let is_same = |entry: &&LoggedValue| {
             entry.field == field
                 && fields.iter().all(|(name, value)| entry.object.get(name) == Some(value))
         };
@@ -55,7 +55,7 @@ impl UnknownValueLog {
         self.entries().drain(..).map(|entry| (entry.field, entry.value)).collect()
     }
 
-    fn entries(&self) -> MutexGuard<'_, Vec<Entry>> {
+    fn entries(&self) -> MutexGuard<'_, Vec<LoggedValue>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

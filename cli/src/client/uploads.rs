@@ -7,7 +7,7 @@ use dela_protocol::id::FileId;
 use ureq::SendBody;
 use ureq::http::{Request, StatusCode, header};
 
-use super::{ApiResult, Client, ClientError, EMPTY_BODY, SentFile, flag};
+use super::{ApiResult, Client, ClientError, EMPTY_BODY, UploadedFile, flag};
 
 /// An upload in progress.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -44,10 +44,10 @@ impl Client {
         let token = self.token.find(self)?;
         let request = Request::post(url).header("upload-length", bytes);
         let mut response = self.send(request, EMPTY_BODY, Some(&token))?;
-        let told = |name| response.headers().get(name)?.to_str().ok();
-        let place = told(header::LOCATION.as_str()).and_then(|place| place.rsplit('/').next());
-        let offset = told("upload-offset").and_then(|offset| offset.parse().ok());
-        match (response.status(), place, offset) {
+        let header_value = |name| response.headers().get(name)?.to_str().ok();
+        let id = header_value(header::LOCATION.as_str()).and_then(|id| id.rsplit('/').next());
+        let offset = header_value("upload-offset").and_then(|offset| offset.parse().ok());
+        match (response.status(), id, offset) {
             (StatusCode::CREATED, Some(id), Some(offset)) => {
                 Ok(Begun { id: id.to_owned(), offset })
             }
@@ -74,7 +74,7 @@ impl Client {
         upload: &str,
         options: PutOptions,
     ) -> ApiResult<EditionReport> {
-        self.share_sent(dataset, SentFile::new(name, upload, options))
+        self.share_uploaded(dataset, UploadedFile::new(name, upload, options))
     }
 
     /// `POST /api/v1/datasets?upload=`: publishes a dataset with an uploaded file.
@@ -85,6 +85,6 @@ impl Client {
         upload: &str,
         options: PutOptions,
     ) -> ApiResult<PublishReport> {
-        self.publish_sent(dataset, SentFile::new(name, upload, options))
+        self.publish_uploaded(dataset, UploadedFile::new(name, upload, options))
     }
 }

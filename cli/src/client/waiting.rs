@@ -37,14 +37,14 @@ impl Client {
         request: &Request<()>,
         mut response: Response<Body>,
     ) -> Result<Response<Body>, ClientError> {
-        if self.waiting == Waiting::WithMessage && pause_of(&response).is_some() {
+        if self.waiting == Waiting::WithMessage && retry_delay(&response).is_some() {
             // A spinner may be on the line.
             let clear = if io::stderr().is_terminal() { "\r\x1b[2K" } else { "" };
             let message = "waiting: the node is still fetching or reading the file";
             drop(writeln!(io::stderr(), "{clear}{message}"));
         }
         let begun = Instant::now();
-        while let Some(pause) = pause_of(&response).filter(|_| begun.elapsed() < WAIT_MAX) {
+        while let Some(pause) = retry_delay(&response).filter(|_| begun.elapsed() < WAIT_MAX) {
             thread::sleep(pause);
             response = self.run(request.clone())?;
         }
@@ -53,7 +53,7 @@ impl Client {
 }
 
 /// Returns the delay before the next attempt, or `None` unless the response reports a pending file.
-fn pause_of(response: &Response<Body>) -> Option<Duration> {
+fn retry_delay(response: &Response<Body>) -> Option<Duration> {
     let headers = response.headers();
     let is_pending = response.status() == StatusCode::SERVICE_UNAVAILABLE
         && headers.contains_key("x-file-pending");

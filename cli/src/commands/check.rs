@@ -73,7 +73,7 @@ impl CheckArgs {
         let base = self.base.as_deref();
         let options = CheckOptions { profile: self.profile, language };
         let (name, report, json) = if let Some(address) = source::address(&self.file) {
-            source::refuse_for_address(self.format, base)?;
+            source::reject_file_flags(self.format, base)?;
             let client = global.writing_client(&self.token, output);
             let answer = output.with_spinner(&format!("The node is fetching {address}"), || {
                 client.check_at(address, options)

@@ -171,7 +171,7 @@ impl ExportArgs {
         if self.proof {
             return Ok(ExportBody::Proof(client.proof(&dataset.resolve(client)?)?.json));
         }
-        let id = dataset.resolve_whole(client)?;
+        let id = dataset.resolve_full_id(client)?;
         Ok(ExportBody::Download(client.dataset_rdf(&id, format, self.profile)?))
     }
 }

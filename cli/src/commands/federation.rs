@@ -291,7 +291,7 @@ impl FederationArgs {
             FederationSubcommand::Show(_) => return output.json_or(&council()?, show::overview),
             FederationSubcommand::Motions(args) => {
                 return output.json_or(&council()?, |report, output| match &args.motion {
-                    Some(text) => show::one(report, text, output),
+                    Some(text) => show::motion_by_id(report, text, output),
                     None => show::motions(report, args.all, output),
                 });
             }
@@ -317,33 +317,34 @@ impl FederationArgs {
             FederationSubcommand::Vote(args) => return vote(args, global, output),
             FederationSubcommand::Admit(AdmitArgs { agency, card, why }) => {
                 let card = card.as_deref().map(read).transpose()?;
-                let agency = agency.map(|text| whom(&global.client(), &text)).transpose()?;
+                let agency =
+                    agency.map(|text| resolve_agency(&global.client(), &text)).transpose()?;
                 (NewMotion::Admit { agency, card, reason: why.reason.clone() }, why)
             }
             FederationSubcommand::Refuse(RefuseArgs { agency, why }) => {
-                let agency = whom(&global.client(), &agency)?;
+                let agency = resolve_agency(&global.client(), &agency)?;
                 (NewMotion::Refuse { agency, reason: why.reason.clone() }, why)
             }
             FederationSubcommand::Suspend(SuspendArgs { agency, why }) => {
-                let agency = whom(&global.client(), &agency)?;
+                let agency = resolve_agency(&global.client(), &agency)?;
                 (NewMotion::Suspend { agency, reason: why.reason.clone() }, why)
             }
             FederationSubcommand::Revoke(RevokeArgs { agency, records, successor, why }) => {
                 let client = global.client();
                 let motion = NewMotion::Revoke {
-                    agency: whom(&client, &agency)?,
+                    agency: resolve_agency(&client, &agency)?,
                     disposition: match records {
                         RecordDisposition::Keep => Disposition::Keep,
                         RecordDisposition::Hide => Disposition::Hide,
                         RecordDisposition::Purge => Disposition::Purge,
                     },
-                    successor: successor.map(|text| whom(&client, &text)).transpose()?,
+                    successor: successor.map(|text| resolve_agency(&client, &text)).transpose()?,
                     reason: why.reason.clone(),
                 };
                 (motion, why)
             }
             FederationSubcommand::Quota(QuotaArgs { agency, records_max, why }) => {
-                let agency = whom(&global.client(), &agency)?;
+                let agency = resolve_agency(&global.client(), &agency)?;
                 (NewMotion::Quota { agency, records_max, reason: why.reason.clone() }, why)
             }
             FederationSubcommand::Amend(args) => args.motion(&global.client())?,
@@ -358,7 +359,7 @@ impl AmendArgs {
     fn motion(self, client: &Client) -> Result<(NewMotion, MotionOptions), Error> {
         let Self { seats, name, purpose, admit, revoke, amend, guests_read, force, why } = self;
         let seats: Vec<String> =
-            seats.iter().map(|text| whom(client, text)).collect::<Result<_, _>>()?;
+            seats.iter().map(|text| resolve_agency(client, text)).collect::<Result<_, _>>()?;
         let motion = NewMotion::Amend {
             seats: Some(seats).filter(|seats| !seats.is_empty()),
             name,
@@ -387,8 +388,9 @@ fn rotate(args: &RotateArgs, global: &Global, output: &mut Output) -> Result<(),
     };
     let client = global.writing_client(&args.token, output);
     let name = client.status()?.value.agency_name;
-    let told = "replace your agency's signing key; new signatures by the old key will be rejected";
-    args.confirm.ask(&[told], Some(&name), output)?;
+    let consequence =
+        "replace your agency's signing key; new signatures by the old key will be rejected";
+    args.confirm.ask(&[consequence], Some(&name), output)?;
     let answer = client.change_key(&new)?;
     if output.is_json() {
         return Ok(output.json(&answer.json)?);
@@ -415,7 +417,7 @@ fn resign(args: &ResignArgs, global: &Global, output: &mut Output) -> Result<(),
         return Ok(output.json(&answer.json)?);
     }
     output.done(&format!("{} is no longer a member", clean(&answer.value.name)))?;
-    show::amendment_left(&answer.value, output);
+    show::hint_seat_release(&answer.value, output);
     Ok(())
 }
 
@@ -441,8 +443,8 @@ fn read(path: &Path) -> Result<String, Error> {
 }
 
 /// Resolves an id, an id prefix, a name or part of a name to the id of one member or applicant.
-fn whom(client: &Client, text: &str) -> Result<String, Error> {
-    match fitting(client, text)?.as_slice() {
+fn resolve_agency(client: &Client, text: &str) -> Result<String, Error> {
+    match matching_agencies(client, text)?.as_slice() {
         [(id, _)] => Ok(id.to_string()),
         [] => Err(Error::refused(format!("no member or applicant matches \"{text}\""))
             .hint("`dela federation` lists them with their ids")),
@@ -451,7 +453,7 @@ fn whom(client: &Client, text: &str) -> Result<String, Error> {
 }
 
 /// Returns the members and applicants that match an id, an id prefix, a name or part of a name.
-fn fitting(client: &Client, text: &str) -> Result<Vec<(AgencyId, String)>, Error> {
+fn matching_agencies(client: &Client, text: &str) -> Result<Vec<(AgencyId, String)>, Error> {
     let report = client.council()?.value;
     let members = report.members.into_iter().map(|member| (member.agency, member.name));
     let applying = report.applications.into_iter().map(|one| (one.agency, one.name));

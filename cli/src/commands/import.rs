@@ -74,7 +74,7 @@ impl ImportArgs {
             dry_run: self.dry_run,
             allow_shrink: self.allow_shrink,
             strict: self.strict,
-            language: output.asked_language(),
+            language: output.request_language(),
         };
         let withdrawing = match (self.add_only, self.withdraw_files) {
             (true, _) => Withdrawing::Nothing,
@@ -83,7 +83,7 @@ impl ImportArgs {
         };
         let base = self.base.as_deref();
         let (name, answer) = if let Some(address) = source::address(&self.file) {
-            source::refuse_for_address(self.format, base)?;
+            source::reject_file_flags(self.format, base)?;
             let client = global.writing_client(&self.token, output);
             let answer = output.with_spinner(&format!("The node is fetching {address}"), || {
                 client.import_from_with(address, options, withdrawing)
@@ -102,7 +102,8 @@ impl ImportArgs {
             return Ok(output.json(&answer.json)?);
         }
         let council = global.client().council().map(|answer| answer.value);
-        let is_taken = council.map_or(true, |council| council.is_open || council.own.is_member);
+        let is_replicated =
+            council.map_or(true, |council| council.is_open || council.own.is_member);
         let mut report =
             Extended::<_, ImportFiles> { more: answer.extension(), base: answer.value };
         // These are shown in full from their own fields.
@@ -111,8 +112,8 @@ impl ImportArgs {
             .warnings
             .retain(|found| !["kept-for-files", "files-trashed"].contains(&&*found.rule));
         let is_equal = !self.add_only && report.more.kept_for_files.is_empty();
-        show(&name, &report, is_taken, is_equal, output)?;
-        super::status::warn_of_troubles(global, output);
+        show(&name, &report, is_replicated, is_equal, output)?;
+        super::status::warn_of_alerts(global, output);
         Ok(())
     }
 }
@@ -122,7 +123,7 @@ impl ImportArgs {
 fn show(
     name: &str,
     report: &Extended<ImportReport, ImportFiles>,
-    is_taken: bool,
+    is_replicated: bool,
     is_equal: bool,
     output: &mut Output,
 ) -> Result<(), Error> {
@@ -160,7 +161,7 @@ fn show(
              complete"
         }
         (true, 1..) => "repeat the command without `--dry-run` to publish",
-        (false, 1..) if !is_taken => {
+        (false, 1..) if !is_replicated => {
             "other nodes do not accept records from your agency at present; `dela federation` \
              shows why"
         }

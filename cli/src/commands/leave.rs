@@ -47,7 +47,8 @@ impl LeavePlan {
     /// Builds the plan from dry runs, without changing anything.
     fn fetch(client: &Client, council: &CouncilReport, new: NewResignation) -> Result<Self, Error> {
         // Preview the resignation first, so that a refusal comes before anything is withdrawn.
-        let resignation = is_bound(council).then(|| client.foresee_resignation(new)).transpose()?;
+        let resignation =
+            has_membership(council).then(|| client.foresee_resignation(new)).transpose()?;
         let sources = client.sources()?.value.sources;
         let kept = sources.iter().map(|source| source.records);
         let withdrawn = client.withdraw_all(true)?.value;
@@ -62,31 +63,31 @@ impl LeavePlan {
         })
     }
 
-    fn told(&self, federation: &str) -> Vec<String> {
+    fn consequences(&self, federation: &str) -> Vec<String> {
         let entries = count(self.entries, "entry", "entries");
         let sources = self.sources.len() as u64;
-        let mut told =
+        let mut consequences =
             vec![format!("{entries} of {} will be withdrawn from all nodes", clean(&self.agency))];
         if self.entries > 0 {
-            told.push(
+            consequences.push(
                 "their uploaded files are no longer served, and move to the trash".to_owned(),
             );
         }
-        told.extend(self.specifications.iter().cloned());
+        consequences.extend(self.specifications.iter().cloned());
         if sources > 0 {
-            told.push(format!("{} removed", count(sources, "source is", "sources are")));
+            consequences.push(format!("{} removed", count(sources, "source is", "sources are")));
         }
         match &self.resignation {
-            Some(resignation) => told.extend(show::leaving(resignation)),
-            None => told.push(format!("there is no membership of {federation} to resign")),
+            Some(resignation) => consequences.extend(show::leaving(resignation)),
+            None => consequences.push(format!("there is no membership of {federation} to resign")),
         }
-        told
+        consequences
     }
 }
 
 /// Returns whether there is a membership to resign: the agency and at least one other are members,
 /// active or suspended.
-fn is_bound(council: &CouncilReport) -> bool {
+fn has_membership(council: &CouncilReport) -> bool {
     let is_in = |standing| matches!(standing, StandingView::Member | StandingView::Suspended);
     let (own, others): (Vec<_>, Vec<_>) = council
         .members
@@ -102,8 +103,8 @@ impl LeaveArgs {
         let new = NewResignation { anyway: self.force };
         let council = client.council()?.value;
         let plan = LeavePlan::fetch(&client, &council, new)?;
-        let told = plan.told(&clean(&council.federation.name));
-        self.confirm.ask(&told, Some(&plan.agency), output)?;
+        let consequences = plan.consequences(&clean(&council.federation.name));
+        self.confirm.ask(&consequences, Some(&plan.agency), output)?;
 
         // Remove the sources first, or they would republish the withdrawn entries.
         for source in &plan.sources {
@@ -123,14 +124,18 @@ impl LeaveArgs {
         }
         if let Some(resigned) = &resigned {
             output.done(&format!("{} is no longer a member", clean(&resigned.value.name)))?;
-            show::amendment_left(&resigned.value, output);
+            show::hint_seat_release(&resigned.value, output);
         }
-        what_stays(&client, &council, output)
+        show_remaining_data(&client, &council, output)
     }
 }
 
 /// Prints which data remains where, and how to dispose of the data folder.
-fn what_stays(client: &Client, council: &CouncilReport, output: &mut Output) -> Result<(), Error> {
+fn show_remaining_data(
+    client: &Client,
+    council: &CouncilReport,
+    output: &mut Output,
+) -> Result<(), Error> {
     let others = if council.is_open {
         "the fact that the entries existed, when and why they were withdrawn, and daily entry \
          counts"

@@ -150,8 +150,8 @@ fn show_closed(links: &[ClosedLink], output: &mut Output) {
 
 /// Prints the reasons for the first [`WARNINGS_MAX`] links that need attention, and hints.
 fn warn(links: &[Link], output: &mut Output) {
-    let told = links.iter().filter_map(|link| Some((link, link.reason.as_ref()?)));
-    for (link, reason) in told.take(WARNINGS_MAX) {
+    let with_reasons = links.iter().filter_map(|link| Some((link, link.reason.as_ref()?)));
+    for (link, reason) in with_reasons.take(WARNINGS_MAX) {
         if reason.contains(&link.address) {
             output.warning(&clean(reason));
         } else {

@@ -53,7 +53,7 @@ enum NoteKindArg {
 }
 
 impl NoteKindArg {
-    const fn of_note(self) -> NoteKind {
+    const fn to_api(self) -> NoteKind {
         match self {
             Self::Use => NoteKind::Use,
             Self::Request => NoteKind::Request,
@@ -78,7 +78,7 @@ enum RequestStateArg {
 }
 
 impl RequestStateArg {
-    const fn of_request(self) -> RequestState {
+    const fn to_api(self) -> RequestState {
         match self {
             Self::Seen => RequestState::Seen,
             Self::Planned => RequestState::Planned,
@@ -230,10 +230,10 @@ impl ListArgs {
         if !words.is_empty() {
             query.push(("q", words.as_str()));
         }
-        query.extend(self.kind.iter().map(|kind| ("kind", kind.of_note().name())));
+        query.extend(self.kind.iter().map(|kind| ("kind", kind.to_api().name())));
         query.extend(self.about.iter().map(|about| ("about", about.as_str())));
         query.extend(self.agency.iter().map(|agency| ("agency", agency.as_str())));
-        query.extend(self.state.map(|state| ("state", state.of_request().name())));
+        query.extend(self.state.map(|state| ("state", state.to_api().name())));
         query.extend(self.unanswered.then_some(("unanswered", "true")));
         list(&query, global, output)
     }
@@ -337,7 +337,7 @@ impl WriteArgs {
             benefit: self.benefit,
             code_repository: self.code,
             licence: self.licence,
-            ..NewNote::new(self.kind.of_note())
+            ..NewNote::new(self.kind.to_api())
         };
         send(&note, self.dry_run, &self.token, global, output)
     }
@@ -348,7 +348,7 @@ impl AnswerArgs {
         let note = NewNote {
             text: self.text,
             about: vec![self.note],
-            state: self.state.map(RequestStateArg::of_request),
+            state: self.state.map(RequestStateArg::to_api),
             dataset: self.dataset,
             ..NewNote::new(NoteKind::Answer)
         };

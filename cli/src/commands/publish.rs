@@ -94,7 +94,7 @@ pub(crate) struct PublishArgs {
 
 impl PublishArgs {
     pub(crate) fn run(mut self, global: &Global, output: &mut Output) -> Result<(), Error> {
-        let options = PublishOptions { strict: self.strict, language: output.asked_language() };
+        let options = PublishOptions { strict: self.strict, language: output.request_language() };
         let flags = self.file.is_none().then_some(DescribedBy::Publish);
         let answer = if let Some(file) = self.file.take() {
             let source = Source::read(&file)?;
@@ -123,7 +123,7 @@ impl PublishArgs {
             return Ok(output.json(&answer.json)?);
         }
         show_described(&answer.value, flags, output)?;
-        super::status::warn_of_troubles(global, output);
+        super::status::warn_of_alerts(global, output);
         Ok(())
     }
 
@@ -275,7 +275,7 @@ mod tests {
     }
 
     #[test]
-    fn a_text_says_its_language_at_its_end() {
+    fn a_language_suffix_is_split_from_the_text() {
         let read = |words: &str, tag: Option<&str>| (words.to_owned(), tag.map(str::to_owned));
         assert_eq!(text("Badvatten@sv"), read("Badvatten", Some("sv")));
         assert_eq!(text("Bathing water @en-GB"), read("Bathing water", Some("en-GB")));

@@ -22,19 +22,19 @@ use super::removal::RemovalArgs;
 use super::spec::joining::{JoiningArgs, show_conformance};
 use super::{schema, tables};
 use crate::args::{Global, TokenArgs};
-use crate::client::{Answer, Client, ClientError, PutOptions, SentFile, TableNotices};
+use crate::client::{Answer, Client, ClientError, PutOptions, TableNotices, UploadedFile};
 use crate::error::Error;
 use crate::lookup::DatasetName;
 use crate::output::{DescribedBy, Output, bytes, clean, number};
 
 /// The hint after a dry run.
-const NOT_SHARED: &str = "nothing was shared; repeat the command without --dry-run to share the \
+const DRY_RUN_HINT: &str = "nothing was shared; repeat the command without --dry-run to share the \
     file without uploading it again";
 
 /// The backoff between attempts to resume an upload, in seconds. It starts over whenever the upload
 /// progresses. The first delays cover a node's restart, and the total a network outage of a few
 /// minutes.
-const PAUSES: [u64; 10] = [1, 2, 4, 8, 15, 30, 30, 30, 60, 60];
+const RETRY_DELAYS_S: [u64; 10] = [1, 2, 4, 8, 15, 30, 30, 30, 60, 60];
 
 /// How much of a file is read to find a title for a new dataset. The title is at the top of a text
 /// file; a larger workbook gets its title from its name.
@@ -179,13 +179,13 @@ impl PutArgs {
         let schema = schema.transpose()?;
         let upload = send(&client, path, &name, output)?;
         let (anyway, dry_run) = (self.force, self.dry_run);
-        let file = SentFile {
+        let file = UploadedFile {
             name: &name,
             upload: &upload,
             schema: schema.as_deref(),
             replaces: self.replaces.as_deref(),
             conforms_to: &self.joining.conforms_to,
-            options: PutOptions { anyway, dry_run, language: output.asked_language() },
+            options: PutOptions { anyway, dry_run, language: output.request_language() },
             on_change: match (self.guard, !dry_run && self.confirm.can_ask()) {
                 (true, _) => Some("guard"),
                 (false, is_at_terminal) => is_at_terminal.then_some("ask"),
@@ -221,10 +221,10 @@ impl PutArgs {
         &self,
         client: &Client,
         dataset: &str,
-        mut file: SentFile<'_>,
+        mut file: UploadedFile<'_>,
         output: &mut Output,
     ) -> Result<Answer<EditionReport>, Error> {
-        let first = self.while_reading(output, || match client.share_sent(dataset, file) {
+        let first = self.while_reading(output, || match client.share_uploaded(dataset, file) {
             Err(ClientError::Refused { problem, .. })
                 if file.on_change == Some("ask")
                     && (problem.status == 400 || !problem.findings.is_empty()) =>
@@ -245,7 +245,7 @@ impl PutArgs {
                 file.options.anyway = true;
             }
         }
-        self.while_reading(output, || client.share_sent(dataset, file))
+        self.while_reading(output, || client.share_uploaded(dataset, file))
     }
 
     /// Shows a spinner during a request in which the node parses the uploaded file.
@@ -270,7 +270,7 @@ impl PutArgs {
         &self,
         client: &Client,
         dataset: &str,
-        file: SentFile<'_>,
+        file: UploadedFile<'_>,
         output: &mut Output,
     ) -> Result<(), Error> {
         let answer = self.share_or_ask(client, dataset, file, output)?;
@@ -288,10 +288,10 @@ impl PutArgs {
         &self,
         client: &Client,
         new: &Extended<NewDataset, NewDatasetDetails>,
-        file: SentFile<'_>,
+        file: UploadedFile<'_>,
         output: &mut Output,
     ) -> Result<(), Error> {
-        let mut answer = self.while_reading(output, || client.publish_sent(new, file))?;
+        let mut answer = self.while_reading(output, || client.publish_uploaded(new, file))?;
         let notices = self.notices(answer.extension(), output)?;
         if output.is_json() {
             return Ok(output.json(&answer.json)?);
@@ -314,7 +314,7 @@ impl PutArgs {
     fn preview(
         &self,
         client: &Client,
-        file: SentFile<'_>,
+        file: UploadedFile<'_>,
         output: &mut Output,
     ) -> Result<(), Error> {
         let answer = self.while_reading(output, || client.preview(file))?;
@@ -328,7 +328,7 @@ impl PutArgs {
         tables::schemas(&notices.schemas, output)?;
         show_conformance(&notices.conformance, client, output)?;
         tables::warn(&preview.warnings, output);
-        output.suggest(NOT_SHARED);
+        output.suggest(DRY_RUN_HINT);
         Ok(())
     }
 
@@ -430,7 +430,7 @@ fn send(client: &Client, path: &str, name: &str, output: &mut Output) -> Result<
         output.say(&format!("resuming: {} already uploaded", bytes(begun.offset)));
     }
     let bar = output.progress(length, &format!("Uploading {}", clean(name)), true);
-    let mut pauses = PAUSES.iter();
+    let mut pauses = RETRY_DELAYS_S.iter();
     while begun.offset < length {
         bar.set_position(begun.offset);
         file.seek(SeekFrom::Start(begun.offset))
@@ -439,13 +439,13 @@ fn send(client: &Client, path: &str, name: &str, output: &mut Output) -> Result<
         let Err(mut error) = sent else { break };
         // Retry until the node responds or the delays run out. Progress resets the backoff.
         begun = loop {
-            let pause = pauses.next().filter(|_| passes(&error));
+            let pause = pauses.next().filter(|_| is_transient(&error));
             let Some(pause) = pause else { return Err(Error::from(error).in_file(path)) };
             thread::sleep(Duration::from_secs(*pause));
             match client.begin_upload(&hash, length) {
                 Ok(again) => {
                     if again.offset > begun.offset {
-                        pauses = PAUSES.iter();
+                        pauses = RETRY_DELAYS_S.iter();
                     }
                     break again;
                 }
@@ -458,7 +458,7 @@ fn send(client: &Client, path: &str, name: &str, output: &mut Output) -> Result<
 }
 
 /// Returns whether the error is temporary, so that a retry may succeed.
-fn passes(error: &ClientError) -> bool {
+fn is_transient(error: &ClientError) -> bool {
     match error {
         ClientError::Unreachable { .. } | ClientError::BrokenOff { .. } => true,
         // The request timed out, another client is uploading the same file, or the node is
@@ -470,7 +470,7 @@ fn passes(error: &ClientError) -> bool {
 fn show(
     report: &Extended<EditionReport, UploadNotices>,
     notices: &TableNotices,
-    file: SentFile<'_>,
+    file: UploadedFile<'_>,
     output: &mut Output,
 ) -> Result<(), Error> {
     let (name, dry_run) = (clean(&report.name), file.options.dry_run);
@@ -500,7 +500,7 @@ fn show(
         output.suggest("--guard holds such a change for review instead of publishing it");
     }
     output.suggest(if dry_run {
-        NOT_SHARED
+        DRY_RUN_HINT
     } else {
         "the file is on the dataset's page now, and will be on other nodes within seconds"
     });

@@ -11,7 +11,7 @@ use crate::lookup::{self, DatasetName};
 use crate::output::{Cut, Left, Output, Right, Table, count, number};
 
 /// The number of indicators shown without `--all`: those with the most points to gain.
-const BEST_SHOWN: usize = 5;
+const GAINS_SHOWN_MAX: usize = 5;
 
 /// Show metadata quality scores and the improvements that would gain the most points
 ///
@@ -40,16 +40,16 @@ impl QualityArgs {
         let language = self.language.as_deref().unwrap_or_else(|| output.language());
         if let Some(dataset) = &self.dataset {
             let id = dataset.resolve(&client)?;
-            return output.json_or(&client.dataset_quality(&id, language)?, of_dataset);
+            return output.json_or(&client.dataset_quality(&id, language)?, show_dataset);
         }
         let agency = self.agency.as_ref().map(|name| lookup::agency(&client, name)).transpose()?;
         let agency = agency.map(|id| id.to_string());
         let answer = client.quality(agency.as_deref(), language)?;
-        output.json_or(&answer, |report, output| of_catalogue(report, self.all, output))
+        output.json_or(&answer, |report, output| show_catalogue(report, self.all, output))
     }
 }
 
-fn of_catalogue(report: &QualityReport, all: bool, output: &mut Output) -> Result<(), Error> {
+fn show_catalogue(report: &QualityReport, all: bool, output: &mut Output) -> Result<(), Error> {
     let name = report.agency_name.as_deref().unwrap_or("All agencies");
     output.heading(&crate::output::clean(name))?;
     let (points, max) = (decimal(report.points), report.points_max);
@@ -71,7 +71,7 @@ fn of_catalogue(report: &QualityReport, all: bool, output: &mut Output) -> Resul
     if !all {
         shown.retain(|one| one.checked && one.gain() >= 0.1);
         shown.sort_by(|a, b| b.gain().total_cmp(&a.gain()));
-        shown.truncate(BEST_SHOWN);
+        shown.truncate(GAINS_SHOWN_MAX);
         output.heading("Largest possible gains")?;
     }
     for one in &shown {
@@ -109,7 +109,7 @@ fn high_value(report: &HighValueReport, output: &mut Output) -> Result<(), Error
     Ok(output.field("high value", &text)?)
 }
 
-fn of_dataset(quality: &DatasetQuality, output: &mut Output) -> Result<(), Error> {
+fn show_dataset(quality: &DatasetQuality, output: &mut Output) -> Result<(), Error> {
     let (points, max) = (quality.points, quality.points_max);
     output.field("points", &format!("{points} of {max}: {}", quality.rating))?;
     output.field("not checked", &quality.points_unchecked.to_string())?;

@@ -42,13 +42,13 @@ fn page() -> String {
     );
     page.push_str("## Global options\n\n");
     arguments(&mut page, command.get_arguments().filter(|arg| !arg.is_positional()));
-    for verb in command.get_subcommands().filter(|verb| !verb.is_hide_set()) {
-        let name = verb.get_name();
-        section(&mut page, &format!("## dela {name}"), verb);
-        if let Some(after) = verb.get_after_help() {
+    for subcommand in command.get_subcommands().filter(|subcommand| !subcommand.is_hide_set()) {
+        let name = subcommand.get_name();
+        section(&mut page, &format!("## dela {name}"), subcommand);
+        if let Some(after) = subcommand.get_after_help() {
             page.extend(["```text\n", &after.to_string(), "\n```\n\n"]);
         }
-        for nested in verb.get_subcommands().filter(|nested| nested.get_name() != "help") {
+        for nested in subcommand.get_subcommands().filter(|nested| nested.get_name() != "help") {
             section(&mut page, &format!("### dela {name} {}", nested.get_name()), nested);
         }
     }

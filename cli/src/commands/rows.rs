@@ -20,7 +20,7 @@ use crate::lookup::DatasetName;
 use crate::output::{Cut, Output, Right, Table, clean, count, localised, number, shorten, width};
 
 /// The default number of rows, which fits on one screen.
-const SHOWN: u64 = 20;
+const DEFAULT_ROWS: u64 = 20;
 
 /// The maximum width of a cell. CSV and JSON output is never truncated.
 const CELL_COLUMNS_MAX: usize = 60;
@@ -101,7 +101,7 @@ struct CombinedArgs {
 /// The warnings and other caveats that accompany a page of rows.
 #[derive(Debug, Default, serde::Deserialize)]
 #[serde(default)]
-struct Doubts {
+struct Caveats {
     warnings: Vec<dela_tables::Warning>,
     /// The rows that a comparison skipped.
     left_out: u64,
@@ -112,7 +112,7 @@ struct Doubts {
     sources: Option<CombinedSources>,
 }
 
-impl Doubts {
+impl Caveats {
     fn of(answer: &Answer<RowPage>, table: TableName<'_>) -> Self {
         let sources = matches!(table, TableName::Combined(_)).then(|| answer.extension());
         Self { sources, ..answer.extension() }
@@ -147,7 +147,7 @@ struct Condition {
 
 /// The operators and their names in the API. Two-character operators come first, so that they match
 /// before their prefixes.
-const SIGNS: [(&str, &str); 8] = [
+const OPERATORS: [(&str, &str); 8] = [
     ("!=", "differs"),
     (">=", "greater"),
     ("<=", "less"),
@@ -168,7 +168,7 @@ impl FromStr for Condition {
         let (begins, rest) = quoted.unwrap_or(("", text));
         let mut places = rest.char_indices().map(|(place, _)| rest.split_at(place));
         let found = places.find_map(|(name, rest)| {
-            let (sign, word) = SIGNS.iter().find(|(sign, _)| rest.starts_with(sign))?;
+            let (sign, word) = OPERATORS.iter().find(|(sign, _)| rest.starts_with(sign))?;
             Some((name.trim(), *word, rest.get(sign.len()..)?.trim()))
         });
         let name = |name: &str| if quoted.is_some() { begins.to_owned() } else { name.to_owned() };
@@ -224,8 +224,9 @@ impl RowsArgs {
         if let Some(format) = format {
             return self.download(client, table, format, output);
         }
-        let limit = self.limit.or(Some(SHOWN).filter(|_| !output.is_json()));
-        let request = || ask(&self.question(limit, self.offset), |it| client.row_page(table, it));
+        let limit = self.limit.or(Some(DEFAULT_ROWS).filter(|_| !output.is_json()));
+        let request =
+            || with_query(&self.parameters(limit, self.offset), |it| client.row_page(table, it));
         let answer = match table {
             TableName::Dataset(_) => request()?,
             TableName::Combined(_) => output.with_spinner("waiting for the node", request)?,
@@ -235,23 +236,23 @@ impl RowsArgs {
         } else if !answer.value.rows.is_empty() {
             self.show(&answer.value, output)?;
         }
-        let doubts = Doubts::of(&answer, table);
-        if !output.is_json() || doubts.sources.as_ref().is_some_and(|sources| sources.partial) {
-            doubts.print(table, output);
+        let caveats = Caveats::of(&answer, table);
+        if !output.is_json() || caveats.sources.as_ref().is_some_and(|sources| sources.partial) {
+            caveats.print(table, output);
         }
-        self.demand_rows(table, if doubts.has_no_rows() { 0 } else { answer.value.total })
+        self.require_rows(table, if caveats.has_no_rows() { 0 } else { answer.value.total })
     }
 
     /// Returns the query parameters for the node.
-    fn question(&self, limit: Option<u64>, after: Option<u64>) -> Vec<(&str, String)> {
-        let mut question: Vec<(&str, String)> = Vec::new();
+    fn parameters(&self, limit: Option<u64>, after: Option<u64>) -> Vec<(&str, String)> {
+        let mut parameters: Vec<(&str, String)> = Vec::new();
         if !self.words.is_empty() {
-            question.push(("_search", self.words.join(" ")));
+            parameters.push(("_search", self.words.join(" ")));
         }
         let conditions = self.conditions.iter();
-        question.extend(conditions.map(|one| (one.parameter.as_str(), one.value.clone())));
-        question.extend(self.grouping.parameters());
-        question.extend(self.sort.as_deref().map(|column| match column.strip_prefix('-') {
+        parameters.extend(conditions.map(|one| (one.parameter.as_str(), one.value.clone())));
+        parameters.extend(self.grouping.parameters());
+        parameters.extend(self.sort.as_deref().map(|column| match column.strip_prefix('-') {
             Some(column) => ("_sort_desc", column.to_owned()),
             None => ("_sort", column.to_owned()),
         }));
@@ -263,19 +264,19 @@ impl RowsArgs {
             ("_version", &self.combined.table_version),
         ];
         let texts = texts.into_iter().filter_map(|(name, text)| Some((name, text.clone()?)));
-        question.extend(numbers.chain(texts));
-        question.extend(self.combined.complete.then(|| ("_complete", "true".to_owned())));
-        question
+        parameters.extend(numbers.chain(texts));
+        parameters.extend(self.combined.complete.then(|| ("_complete", "true".to_owned())));
+        parameters
     }
 
     /// Fetches the caveats of a download. Its format cannot carry them, so this requests one row as
     /// JSON.
-    fn doubts(&self, client: &Client, table: TableName<'_>) -> Result<Doubts, Error> {
-        let row = ask(&self.question(Some(1), None), |it| client.row_page(table, it))?;
-        Ok(Doubts::of(&row, table))
+    fn caveats(&self, client: &Client, table: TableName<'_>) -> Result<Caveats, Error> {
+        let row = with_query(&self.parameters(Some(1), None), |it| client.row_page(table, it))?;
+        Ok(Caveats::of(&row, table))
     }
 
-    fn demand_rows(&self, table: TableName<'_>, total: u64) -> Result<(), Error> {
+    fn require_rows(&self, table: TableName<'_>, total: u64) -> Result<(), Error> {
         if total > 0 {
             return Ok(());
         }
@@ -327,11 +328,11 @@ impl RowsArgs {
                 shorten(&names.join(", "), 2 * CELL_COLUMNS_MAX)
             ));
         }
-        self.say_what_is_shown(page, output);
+        self.print_summary(page, output);
         Ok(())
     }
 
-    fn say_what_is_shown(&self, page: &RowPage, output: &mut Output) {
+    fn print_summary(&self, page: &RowPage, output: &mut Output) {
         let before = self.offset.unwrap_or_default();
         let last = before + u64::try_from(page.rows.len()).unwrap_or_default();
         if before == 0 && last == page.total {
@@ -353,12 +354,13 @@ fn is_specification(client: &Client, name: &str) -> bool {
 }
 
 /// Calls `request` with the parameters as the string slices that [`Client`] takes.
-fn ask<T>(
-    question: &[(&str, String)],
-    asked: impl FnOnce(&[(&str, &str)]) -> Result<T, ClientError>,
+fn with_query<T>(
+    parameters: &[(&str, String)],
+    request: impl FnOnce(&[(&str, &str)]) -> Result<T, ClientError>,
 ) -> Result<T, ClientError> {
-    let question: Vec<_> = question.iter().map(|(name, value)| (*name, value.as_str())).collect();
-    asked(&question)
+    let parameters: Vec<_> =
+        parameters.iter().map(|(name, value)| (*name, value.as_str())).collect();
+    request(&parameters)
 }
 
 /// Formats a JSON value as a table cell. Numbers keep their digits exactly.
@@ -375,7 +377,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn conditions_are_read_as_people_write_them() {
+    fn conditions_are_parsed_into_query_parameters() {
         for (text, parameter, value) in [
             ("kommun=Umeå", "kommun__exact", "Umeå"),
             (" antal >= 5 ", "antal__greater", "5"),

@@ -58,7 +58,7 @@ impl SchemaArgs {
         };
         let schema = read(path)?;
         query.extend(self.dry_run.then_some(("dry_run", "true")));
-        query.extend(output.asked_language().map(|language| ("language", language)));
+        query.extend(output.request_language().map(|language| ("language", language)));
         let client = global.writing_client(&self.token, output);
         let answer = client.set_schema(&self.dataset.resolve(&client)?, &query, &schema)?;
         if output.is_json() {

@@ -255,7 +255,7 @@ impl SearchArgs {
             output.warning(&message);
         }
         if !self.facets && !output.is_json() {
-            self.say_what_is_shown(&page, output);
+            self.print_summary(&page, output);
         }
         Ok(())
     }
@@ -321,7 +321,7 @@ impl SearchArgs {
         }
     }
 
-    fn say_what_is_shown(&self, page: &SearchPage, output: &mut Output) {
+    fn print_summary(&self, page: &SearchPage, output: &mut Output) {
         if let Some(meant) = &page.corrected {
             output.say(&format!("no results for that spelling; searched for \"{meant}\" instead"));
         }

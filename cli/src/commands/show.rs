@@ -43,7 +43,7 @@ impl ShowArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let client = global.client();
         if let Some(format) = self.rdf {
-            let id = self.dataset.resolve_whole(&client)?;
+            let id = self.dataset.resolve_full_id(&client)?;
             return Ok(output.stream(client.dataset_rdf(&id, format, Profile::default())?.body)?);
         }
         let id = self.dataset.resolve(&client)?;

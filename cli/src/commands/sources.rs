@@ -361,8 +361,8 @@ impl AddArgs {
                 source.id
             ));
         }
-        if let Some(read) = first_reading(client, &source.id)? {
-            return Ok(show::first_reading(&read, output)?);
+        if let Some(read) = first_harvest(client, &source.id)? {
+            return Ok(show::first_harvest(&read, output)?);
         }
         output.suggest(&format!("`dela sources show {}` shows the result", source.id));
         Ok(())
@@ -371,23 +371,23 @@ impl AddArgs {
 
 /// How long `dela sources add` waits for the first harvest. Most finish within seconds, so a
 /// mistyped URL is reported immediately.
-const FIRST_READING_WITHIN: Duration = Duration::from_secs(10);
+const FIRST_HARVEST_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The polling interval during that wait.
-const FIRST_READING_POLL: Duration = Duration::from_millis(200);
+const FIRST_HARVEST_POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Waits for a source's first harvest and returns the source, or `None` on timeout.
-fn first_reading(client: &Client, id: &str) -> Result<Option<Source>, Error> {
+fn first_harvest(client: &Client, id: &str) -> Result<Option<Source>, Error> {
     let begun = Instant::now();
     loop {
         let source = client.source(id)?.value;
         if source.attempted_at.is_some() && source.running_since.is_none() {
             return Ok(Some(source));
         }
-        if begun.elapsed() > FIRST_READING_WITHIN {
+        if begun.elapsed() > FIRST_HARVEST_TIMEOUT {
             return Ok(None);
         }
-        sleep(FIRST_READING_POLL);
+        sleep(FIRST_HARVEST_POLL_INTERVAL);
     }
 }
 

@@ -33,7 +33,7 @@ impl StatusArgs {
     fn check(client: &Client, output: &mut Output) -> Result<(), Error> {
         let answer = client.status()?;
         let status = &answer.value;
-        let state = output.label(status, "state", described(status.state).0);
+        let state = output.label(status, "state", describe_state(status.state).0);
         if output.is_json() {
             output.json(&answer.json)?;
         }
@@ -54,7 +54,7 @@ impl StatusArgs {
     }
 
     fn show(status: &Status, client: &Client, output: &mut Output) -> Result<(), Error> {
-        let (state, advice) = described(status.state);
+        let (state, advice) = describe_state(status.state);
         let state = output.label(&status, "state", state);
         output.heading(&format!(
             "{} at {} is {state}",
@@ -62,8 +62,8 @@ impl StatusArgs {
             client.node()
         ))?;
         output.field("reason", status.reason.as_deref().unwrap_or_default())?;
-        let is_told = |trouble: &&Trouble| Some(&trouble.message) == status.reason.as_ref();
-        for trouble in status.troubles.iter().filter(|trouble| !is_told(trouble)) {
+        let is_shown = |trouble: &&Trouble| Some(&trouble.message) == status.reason.as_ref();
+        for trouble in status.troubles.iter().filter(|trouble| !is_shown(trouble)) {
             output.field("alert", &trouble.message)?;
         }
         if let Some(recovery) = status.recovery {
@@ -130,18 +130,18 @@ fn why_not_ready(status: &Status) -> Option<&str> {
 
 /// After a publication, prints the node's clock and identity alerts, which can stop the change from
 /// reaching other nodes.
-pub(super) fn warn_of_troubles(global: &Global, output: &mut Output) {
+pub(super) fn warn_of_alerts(global: &Global, output: &mut Output) {
     // The publication has already succeeded, so a failure here is ignored.
     let Ok(answer) = global.client().status() else { return };
-    let keeps = |kind| matches!(kind, TroubleKind::Clock | TroubleKind::Identity);
-    for trouble in answer.value.troubles.iter().filter(|trouble| keeps(trouble.kind)) {
+    let blocks_replication = |kind| matches!(kind, TroubleKind::Clock | TroubleKind::Identity);
+    for trouble in answer.value.troubles.iter().filter(|trouble| blocks_replication(trouble.kind)) {
         output.warning(&trouble.message);
         output.suggest(&trouble.hint);
     }
 }
 
 /// Returns the label of a node state, and a hint if there is one.
-fn described(state: NodeState) -> (&'static str, Option<&'static str>) {
+fn describe_state(state: NodeState) -> (&'static str, Option<&'static str>) {
     match state {
         NodeState::Ready => ("ready", None),
         NodeState::CatchingUp => (

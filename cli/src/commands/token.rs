@@ -81,8 +81,8 @@ impl AddArgs {
         let new = NewToken { name: self.name.clone(), role: self.role, until: self.until.clone() };
         let answer = client.add_token(&new)?;
         let NamedToken { name, until, .. } = &answer.value.named;
-        let asked = self.until.as_deref().and_then(Day::from_typed).map(|day| day.to_string());
-        if let Some(until) = until.as_ref().filter(|_| *until != asked) {
+        let requested = self.until.as_deref().and_then(Day::from_typed).map(|day| day.to_string());
+        if let Some(until) = until.as_ref().filter(|_| *until != requested) {
             output.warning(&format!(
                 "the token is valid only until {until}, because your own token stems from a work \
                  account"

@@ -214,7 +214,7 @@ impl RestoreArgs {
             dataset: self.dataset.as_ref().map(|name| name.resolve(client)).transpose()?,
             name: self.name.clone(),
             anyway: self.force,
-            language: output.asked_language(),
+            language: output.request_language(),
         };
         let answer = client.restore_trashed(file, &options)?;
         if output.is_json() {

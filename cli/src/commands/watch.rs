@@ -13,7 +13,7 @@ use crate::output::{Output, clean, moment};
 
 /// The delays before each attempt to reconnect, in seconds. They total half a minute, which is
 /// enough for a node to restart.
-const PAUSES_S: [u64; 5] = [1, 2, 4, 8, 16];
+const RETRY_DELAYS_S: [u64; 5] = [1, 2, 4, 8, 16];
 
 /// Print publications and withdrawals as they happen
 ///
@@ -51,14 +51,14 @@ impl WatchArgs {
             }
             last = events.resume_after().or(last);
             output.warning(&format!("{} closed the event stream; reconnecting", client.node()));
-            events = again(&client, last)?;
+            events = reconnect(&client, last)?;
         }
     }
 }
 
 /// Reopens the event stream, retrying with backoff for as long as a node's restart takes.
-fn again(client: &Client, last: Option<u64>) -> Result<Events, ClientError> {
-    for pause in PAUSES_S {
+fn reconnect(client: &Client, last: Option<u64>) -> Result<Events, ClientError> {
+    for pause in RETRY_DELAYS_S {
         thread::sleep(Duration::from_secs(pause));
         match client.events(last) {
             Err(ClientError::Unreachable { .. } | ClientError::BrokenOff { .. }) => {}

@@ -8,7 +8,7 @@ use crate::lookup::DatasetName;
 use crate::output::Output;
 
 /// The remedies that work while a node cannot publish.
-const MEANWHILE: &str = "to stop serving it now, remove its files with `dela put --remove`, or hide \
+const CANNOT_PUBLISH_HINT: &str = "to stop serving it now, remove its files with `dela put --remove`, or hide \
                          the dataset on this node with `dela hide`";
 
 /// Withdraw a dataset from your agency's catalogue
@@ -42,17 +42,17 @@ pub(super) fn parse_reason(text: &str) -> Result<String, String> {
 impl WithdrawArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let client = global.writing_client(&self.token, output);
-        let id = self.dataset.resolve_whole(&client)?;
+        let id = self.dataset.resolve_full_id(&client)?;
         let answer = client.withdraw(&id, &self.reason).map_err(|error| {
             let cannot_publish = error.status() == Some(503);
             let error = Error::from(error);
-            if cannot_publish { error.hint(MEANWHILE) } else { error }
+            if cannot_publish { error.hint(CANNOT_PUBLISH_HINT) } else { error }
         })?;
         if output.is_json() {
             return Ok(output.json(&answer.json)?);
         }
         super::publish::show(&answer.value, output)?;
-        super::status::warn_of_troubles(global, output);
+        super::status::warn_of_alerts(global, output);
         Ok(())
     }
 }

@@ -7,13 +7,13 @@
 use core::fmt::Write as _;
 use std::borrow::Cow;
 
-use super::text::is_active;
+use super::text::is_terminal_control;
 
 /// Returns equal JSON in which the characters that a terminal would act on are escaped. Piped
 /// output often ends up on a terminal too.
 pub(crate) fn escape(json: &str) -> Cow<'_, str> {
     // Valid JSON has these only inside strings, and the controls below the space already escaped.
-    let needs_escape = |c: char| c > ' ' && is_active(c);
+    let needs_escape = |c: char| c > ' ' && is_terminal_control(c);
     if !json.contains(needs_escape) {
         return Cow::Borrowed(json);
     }
@@ -30,7 +30,7 @@ pub(crate) fn escape(json: &str) -> Cow<'_, str> {
 }
 
 /// Returns the JSON with line breaks and indentation.
-pub(crate) fn lay_out(json: &str) -> String {
+pub(crate) fn pretty_print(json: &str) -> String {
     let mut text = String::with_capacity(json.len() * 2);
     let mut depth = 0_usize;
     let mut characters = json.chars().peekable();
@@ -42,7 +42,7 @@ pub(crate) fn lay_out(json: &str) -> String {
                     text.push(character);
                     text.extend(characters.next());
                 }
-                c if is_active(c) => {
+                c if is_terminal_control(c) => {
                     write!(text, "\\u{:04x}", u32::from(c))
                         .expect("writing to a String cannot fail");
                 }
@@ -95,16 +95,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn order_numbers_and_texts_stay() {
+    fn pretty_printing_keeps_order_numbers_and_strings() {
         let json = r#"{"b":1.50,"a":[{},[ ],"x: {\"y\", \\"],"later":null}"#;
         assert_eq!(
-            lay_out(json),
+            pretty_print(json),
             "{\n  \"b\": 1.50,\n  \"a\": [\n    {},\n    [],\n    \"x: {\\\"y\\\", \\\\\"\n  ],\n  \"later\": null\n}"
         );
     }
 
     #[test]
-    fn what_acts_on_a_terminal_is_escaped() {
-        assert_eq!(lay_out("\"a\u{9b}\u{202e}\""), r#""a\u009b\u202e""#);
+    fn terminal_control_characters_are_escaped() {
+        assert_eq!(pretty_print("\"a\u{9b}\u{202e}\""), r#""a\u009b\u202e""#);
     }
 }

@@ -149,7 +149,7 @@ mod tests {
     }
 
     #[test]
-    fn the_name_of_a_row_is_cut_least() {
+    fn the_first_text_column_is_truncated_least() {
         let mut table = Table::new([Column::Cut("TITLE"), Column::Cut("AGENCY")]);
         table.row(["t".repeat(60), "a".repeat(60)]);
         let line = &table.lines(Some(62), Style::new())[1];

@@ -14,14 +14,14 @@ use indicatif::HumanCount;
 use unicode_width::{UnicodeWidthChar as _, UnicodeWidthStr as _};
 
 /// Returns whether a terminal would act on the character instead of showing it.
-pub(crate) fn is_active(character: char) -> bool {
+pub(crate) fn is_terminal_control(character: char) -> bool {
     character.is_control() || is_bidi_control(character)
 }
 
 /// Sanitises text for the terminal: collapses white space onto one line, and replaces control
 /// characters with U+FFFD.
 pub(crate) fn clean(text: &str) -> Cow<'_, str> {
-    let needs = |c: char| is_active(c) || c == '\u{2028}' || c == '\u{2029}';
+    let needs = |c: char| is_terminal_control(c) || c == '\u{2028}' || c == '\u{2029}';
     if !text.contains(needs) && !text.contains("  ") && text.trim().len() == text.len() {
         return Cow::Borrowed(text);
     }
@@ -30,7 +30,7 @@ pub(crate) fn clean(text: &str) -> Cow<'_, str> {
         .map(|c| match c {
             '\u{2028}' | '\u{2029}' => ' ',
             c if c.is_whitespace() => ' ',
-            c if is_active(c) => '\u{FFFD}',
+            c if is_terminal_control(c) => '\u{FFFD}',
             c => c,
         })
         .collect();
@@ -156,7 +156,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nothing_a_stranger_writes_acts_on_the_terminal() {
+    fn untrusted_text_cannot_control_the_terminal() {
         assert_eq!(
             clean("Luft \u{1b}[31mröd\u{1b}[0m\r\n\tx"),
             "Luft \u{FFFD}[31mröd\u{FFFD}[0m x"
@@ -166,7 +166,7 @@ mod tests {
     }
 
     #[test]
-    fn texts_are_cut_and_wrapped_by_what_they_take() {
+    fn text_is_truncated_and_wrapped_by_display_width() {
         assert_eq!(shorten("Befolkning", 10), "Befolkning");
         assert_eq!(shorten("Befolkning efter", 12), "Befolkning…");
         assert_eq!(shorten("数据目录", 5), "数据…");
@@ -174,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn numbers_and_moments_are_legible() {
+    fn numbers_and_timestamps_are_formatted() {
         assert_eq!([number(0), number(999), number(1_159)], ["0", "999", "1,159"]);
         assert_eq!(count(1, "dataset", "datasets"), "1 dataset");
         assert_eq!(moment(Timestamp::from_millis(1_767_225_600_250)), "2026-01-01T00:00:00Z");

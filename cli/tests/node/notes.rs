@@ -4,20 +4,22 @@ use dela_protocol::api::{ChangeKind, NewNote, NoteList, NoteReport, NoteSummary,
 use dela_protocol::id::EntityId;
 use dela_protocol::note::{Note, NoteKind, RequestState};
 
-use super::{Canned, agency, at, text};
+use super::{CannedResponse, agency, at, text};
 
-pub(super) fn answer(path: &str, body: &[u8]) -> Canned {
+pub(super) fn answer(path: &str, body: &[u8]) -> CannedResponse {
     match path {
-        "GET /api/v1/notes" => {
-            Canned::json(&NoteList { total: None, notes: vec![wish().summary], next: None })
-        }
-        "POST /api/v1/notes" => Canned::json(&said(body)),
-        _ => Canned::json(&wish()),
+        "GET /api/v1/notes" => CannedResponse::json(&NoteList {
+            total: None,
+            notes: vec![data_request().summary],
+            next: None,
+        }),
+        "POST /api/v1/notes" => CannedResponse::json(&note_report(body)),
+        _ => CannedResponse::json(&data_request()),
     }
 }
 
 /// Returns a data request with one answer.
-fn wish() -> NoteView {
+fn data_request() -> NoteView {
     let request = Note {
         title: vec![text("Cykelplatser på tågen", "sv")],
         text: vec![text("Jag pendlar med lastcykel.", "sv")],
@@ -46,13 +48,13 @@ fn wish() -> NoteView {
 }
 
 /// Returns the report on a new note, which lists one similar note.
-fn said(body: &[u8]) -> NoteReport {
+fn note_report(body: &[u8]) -> NoteReport {
     let new: NewNote = serde_json::from_slice(body).unwrap();
     NoteReport {
         id: EntityId::from_bytes([0x66; 16]),
         note: Note { title: new.title, text: new.text, ..Note::new("urn:x:new", new.kind) },
         change: Some(ChangeKind::Created),
-        similar: vec![wish().summary],
+        similar: vec![data_request().summary],
         datasets: Vec::new(),
     }
 }

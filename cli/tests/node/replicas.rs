@@ -8,11 +8,11 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
-use super::{Canned, ID, Received, agency, at, is_authorised};
+use super::{CannedResponse, ID, ReceivedRequest, agency, at, is_authorised};
 
 /// Responds with a body that has been through the API's own type.
-fn typed<T: Serialize + DeserializeOwned>(body: Value) -> Canned {
-    Canned::json(&serde_json::from_value::<T>(body).unwrap())
+fn typed<T: Serialize + DeserializeOwned>(body: Value) -> CannedResponse {
+    CannedResponse::json(&serde_json::from_value::<T>(body).unwrap())
 }
 
 fn party(number: u8, name: &str) -> Value {
@@ -86,13 +86,13 @@ fn rule(path: &str, body: &[u8]) -> Value {
     })
 }
 
-pub(super) fn answer(request: &Received, path: &str, query: &str) -> Canned {
+pub(super) fn answer(request: &ReceivedRequest, path: &str, query: &str) -> CannedResponse {
     match path {
         _ if path.starts_with("GET /api/v1/datasets/") => {
             typed::<DatasetReplicas>(json!({"target": 3, "files": [file()]}))
         }
         _ if !is_authorised(request) => {
-            Canned::problem(401, "unauthorized", "the token is not this node's", "send it")
+            CannedResponse::problem(401, "unauthorized", "the token is not this node's", "send it")
         }
         "GET /api/v1/replicas" => typed::<ReplicaOverview>(overview()),
         "GET /api/v1/replicas/copies" => typed::<ReplicaCopyList>(copies(query)),

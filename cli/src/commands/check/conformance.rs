@@ -24,7 +24,7 @@ pub(super) struct Conformance<'a> {
 }
 
 /// The report on one table.
-struct Checked<'t> {
+struct CheckedTable<'t> {
     table: &'t Table,
     report: Report,
     /// Whether enough of its columns match the specification. A sheet of notes, for example, does
@@ -42,7 +42,7 @@ impl Conformance<'_> {
         let aliases = self.aliases.iter().map(|path| read_at_most(path, SCHEMA_BYTES_MAX));
         let aliases = aliases.collect::<Result<Vec<_>, _>>()?;
         let aliases: Vec<&[u8]> = aliases.iter().map(Vec::as_slice).collect();
-        let (definition, doubts) = Definition::import(&schema, &aliases)
+        let (definition, schema_warnings) = Definition::import(&schema, &aliases)
             .map_err(|refusal| Error::from_refusal(self.schema, &refusal, self.language))?;
 
         let shown = if self.file == "-" { "stdin".to_owned() } else { masked(self.file) };
@@ -58,20 +58,20 @@ impl Conformance<'_> {
         let checked = tables.iter().map(|table| self.check(&definition, table, &shown));
         let checked = checked.collect::<Result<Vec<_>, _>>()?;
 
-        let fault = fault(&checked, &shown);
+        let nonconformance = nonconformance(&checked, &shown);
         if output.is_json() {
             let all = json!({
-                "conforms": fault.is_none(),
-                "tables": checked.iter().map(Checked::json).collect::<Vec<_>>(),
-                "schema_warnings": doubts,
+                "conforms": nonconformance.is_none(),
+                "tables": checked.iter().map(CheckedTable::json).collect::<Vec<_>>(),
+                "schema_warnings": schema_warnings,
                 "findings": privacy.findings,
                 "warnings": privacy.warnings,
                 "no_table": null,
             });
             output.json(&all.to_string())?;
         } else {
-            for doubt in &doubts {
-                output.warning(&format!("{}: {}", self.schema, self.text(&doubt.message)));
+            for warning in &schema_warnings {
+                output.warning(&format!("{}: {}", self.schema, self.text(&warning.message)));
             }
             for one in &checked {
                 self.show(one, &shown, output)?;
@@ -79,7 +79,7 @@ impl Conformance<'_> {
             show_privacy(&shown, &privacy, self.language, output)?;
         }
         require_no_findings(&shown, &privacy)?;
-        fault.map_or(Ok(()), Err)
+        nonconformance.map_or(Ok(()), Err)
     }
 
     fn check<'t>(
@@ -87,14 +87,14 @@ impl Conformance<'_> {
         definition: &Definition,
         table: &'t Table,
         shown: &str,
-    ) -> Result<Checked<'t>, Error> {
+    ) -> Result<CheckedTable<'t>, Error> {
         let bytes = table.encode();
         let range = 0..bytes.len() as u64;
         let file = TableFile::open(Arc::new(bytes), range).map_err(QueryError::from);
         match file.and_then(|file| definition.conform(&file)) {
             Ok(conformed) => {
                 let is_usable = conformed.report.mapping.is_usable(definition);
-                Ok(Checked { table, report: conformed.report, is_usable })
+                Ok(CheckedTable { table, report: conformed.report, is_usable })
             }
             Err(QueryError::Refused(refusal)) => {
                 Err(Error::from_refusal(shown, &refusal, self.language))
@@ -103,8 +103,8 @@ impl Conformance<'_> {
         }
     }
 
-    fn show(&self, checked: &Checked<'_>, name: &str, output: &mut Output) -> io::Result<()> {
-        let Checked { table, report, is_usable } = checked;
+    fn show(&self, checked: &CheckedTable<'_>, name: &str, output: &mut Output) -> io::Result<()> {
+        let CheckedTable { table, report, is_usable } = checked;
         let (mapping, rows) = (&report.mapping, count(report.rows, "row", "rows"));
         let (matched, all) = (mapping.matched.len(), mapping.matched.len() + mapping.absent.len());
         let is_one_of_several = !table.source().is_empty();
@@ -151,7 +151,7 @@ impl Conformance<'_> {
     }
 }
 
-impl Checked<'_> {
+impl CheckedTable<'_> {
     fn json(&self) -> Value {
         let mut json = body(self.table);
         json["is_usable"] = json!(self.is_usable);
@@ -165,7 +165,7 @@ fn in_system(system: &str) -> String {
 }
 
 /// Returns why the file does not conform, if it does not.
-fn fault(checked: &[Checked<'_>], name: &str) -> Option<Error> {
+fn nonconformance(checked: &[CheckedTable<'_>], name: &str) -> Option<Error> {
     let usable = || checked.iter().filter(|one| one.is_usable).map(|one| &one.report);
     if usable().next().is_none() {
         let error = Error::refused(format!("{name} has no table with the specification's columns"));

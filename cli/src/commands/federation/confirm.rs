@@ -65,7 +65,7 @@ impl ConfirmArgs {
         let ends = motion.ends.iter();
         let ends = ends
             .map(|ended| format!("it would cancel this decision: {}", show::ended(ended, output)));
-        let mut consequences = vec![show::what(motion, output)];
+        let mut consequences = vec![show::proposal(motion, output)];
         consequences.extend(datasets.into_iter().chain(ends).chain([decided]));
         self.ask(&consequences, foresight.and_then(|known| known.loses.as_deref()), output)
     }

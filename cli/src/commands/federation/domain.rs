@@ -3,7 +3,7 @@
 use clap::Args;
 use dela_protocol::api::{DomainAnswer, DomainOutcome, DomainProof};
 
-use super::whom;
+use super::resolve_agency;
 use crate::args::{Global, TokenArgs};
 use crate::error::Error;
 use crate::output::Output;
@@ -28,7 +28,7 @@ impl DomainArgs {
         let Some(agency) = self.agency else {
             return output.json_or(&global.client().domain_proof()?, show_proof);
         };
-        let agency = whom(&global.client(), &agency)?;
+        let agency = resolve_agency(&global.client(), &agency)?;
         let answer = global.writing_client(&self.token, output).check_domain(&agency)?;
         if output.is_json() {
             return Ok(output.json(&answer.json)?);
@@ -44,13 +44,13 @@ impl DomainArgs {
                 check.domain
             ))?;
         }
-        output.field("web", web.as_deref().unwrap_or(said(&check.web)))?;
-        output.field("dns", dns.as_deref().unwrap_or(said(&check.dns)))?;
+        output.field("web", web.as_deref().unwrap_or(outcome_text(&check.web)))?;
+        output.field("dns", dns.as_deref().unwrap_or(outcome_text(&check.dns)))?;
         Ok(output.field("checked", &check.at.to_string())?)
     }
 }
 
-fn said(answer: &DomainAnswer) -> &str {
+fn outcome_text(answer: &DomainAnswer) -> &str {
     match answer.outcome {
         DomainOutcome::Confirmed => "confirmed",
         _ => &answer.detail,

@@ -97,7 +97,7 @@ impl InviteArgs {
                 "the invitation lists no node: give this node an address with `listen` or \
                  `external_addresses` in delad.toml",
             );
-        } else if invitation.peers.iter().all(|peer| stays_here(peer)) {
+        } else if invitation.peers.iter().all(|peer| is_loopback(peer)) {
             output.suggest(
                 "the invitation has only loopback addresses: set `external_addresses` in \
                  delad.toml so that other machines can reach the node",
@@ -113,7 +113,7 @@ impl InviteArgs {
 
 /// Returns whether a multiaddress is a loopback address. A textual match is enough, since there are
 /// few forms.
-fn stays_here(peer: &str) -> bool {
+fn is_loopback(peer: &str) -> bool {
     peer.starts_with("/ip4/127.") || peer.starts_with("/ip6/::1/") || peer.contains("/localhost/")
 }
 
@@ -133,10 +133,10 @@ impl JoinArgs {
                 .map_err(|error| Error::usage(format!("cannot read stdin: {error}")))?,
             text => text.to_owned(),
         };
-        self.confirm.ask(&[MOVES], None, output)?;
+        self.confirm.ask(&[MOVE_CONSEQUENCE], None, output)?;
         let before = started_at(&global.client());
         let moving = global.writing_client(&self.token, output).join(&invitation)?;
-        moved(&moving, before, global, output)?;
+        await_restart(&moving, before, global, output)?;
         if !invitation.replace(|c: char| c.is_whitespace() || c == '>', "").contains("peer") {
             output.suggest(
                 "the invitation lists no node: unless this node already knows one in that \
@@ -153,10 +153,10 @@ impl FoundArgs {
             self;
         let cards = cards.iter().map(|path| read(path)).collect::<Result<Vec<_>, _>>()?;
         let new = NewFederation { name, purpose, cards, admit, revoke, amend, members_only };
-        confirm.ask(&[MOVES], None, output)?;
+        confirm.ask(&[MOVE_CONSEQUENCE], None, output)?;
         let before = started_at(&global.client());
         let moving = global.writing_client(&token, output).found(&new)?;
-        moved(&moving, before, global, output)?;
+        await_restart(&moving, before, global, output)?;
         if !new.cards.is_empty() {
             output.suggest(
                 "the other founders join with the invitation from `dela federation invite`, and \
@@ -168,15 +168,15 @@ impl FoundArgs {
 }
 
 /// The consequence of both `join` and `found`, for the confirmation prompt.
-const MOVES: &str = "the node leaves its current federation, restarts in the new one, and takes \
+const MOVE_CONSEQUENCE: &str = "the node leaves its current federation, restarts in the new one, and takes \
                      your agency's published records with it";
 
 /// The timeout for the node's restart, in which it flushes its store, disconnects from its peers
 /// and starts again.
-const MOVED_WITHIN: Duration = Duration::from_secs(90);
+const RESTART_TIMEOUT: Duration = Duration::from_secs(90);
 
 /// The polling interval while the node restarts.
-const POLL: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Returns the node's start time, or `None` if it does not respond.
 fn started_at(client: &Client) -> Option<Timestamp> {
@@ -185,7 +185,7 @@ fn started_at(client: &Client) -> Option<Timestamp> {
 
 /// Waits until the node has restarted in the new federation, and prints its membership status
 /// there. `before` is its start time before the move.
-fn moved(
+fn await_restart(
     moving: &Answer<Moving>,
     before: Option<Timestamp>,
     global: &Global,
@@ -193,16 +193,17 @@ fn moved(
 ) -> Result<(), Error> {
     let begun = Instant::now();
     let client = global.client();
-    let is_there = || {
+    let has_restarted = || {
         started_at(&client).is_some_and(|now| Some(now) != before)
             && client.invitation().is_ok_and(|at| at.value.federation == moving.value.to)
     };
-    while !is_there() {
-        if begun.elapsed() > MOVED_WITHIN {
-            let message = format!("the node did not restart within {} s", MOVED_WITHIN.as_secs());
+    while !has_restarted() {
+        if begun.elapsed() > RESTART_TIMEOUT {
+            let message =
+                format!("the node did not restart within {} s", RESTART_TIMEOUT.as_secs());
             return Err(Error::refused(message).hint("check the node's log for the cause"));
         }
-        sleep(POLL);
+        sleep(POLL_INTERVAL);
     }
     if output.is_json() {
         return Ok(output.json(&moving.json)?);

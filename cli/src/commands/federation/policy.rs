@@ -5,7 +5,7 @@ use clap::Args;
 use dela_protocol::api::NodePolicy;
 use dela_protocol::id::AgencyId;
 
-use super::fitting;
+use super::matching_agencies;
 use crate::args::{Global, TokenArgs};
 use crate::client::Client;
 use crate::error::Error;
@@ -75,8 +75,8 @@ impl UnblockArgs {
         let is_meant = |id: &AgencyId| !wanted.is_empty() && id.to_string().starts_with(&wanted);
         match policy.blocked.iter().filter(|id| is_meant(id)).count() {
             1 => policy.blocked.retain(|id| !is_meant(id)),
-            fitting => {
-                let message = format!("{fitting} blocked agencies match {}", self.agency);
+            count => {
+                let message = format!("{count} blocked agencies match {}", self.agency);
                 return Err(
                     Error::refused(message).hint("`dela federation policy` lists their ids")
                 );
@@ -105,7 +105,7 @@ fn named(client: &Client, name: &str) -> Result<AgencyId, Error> {
     }
     // The council's list comes first: two agencies may share a name, and the name must be reported
     // as ambiguous even if only one of them has records on this node.
-    match fitting(client, name)?.as_slice() {
+    match matching_agencies(client, name)?.as_slice() {
         [] => lookup::agency(client, name),
         [(id, _)] => Ok(*id),
         several => Err(lookup::ambiguous_agency(name, several)),

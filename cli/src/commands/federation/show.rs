@@ -27,7 +27,7 @@ pub(super) fn overview(report: &CouncilReport, output: &mut Output) -> Result<()
     output.field("federation", &report.federation.id.to_string())?;
     let own_member = report.members.iter().find(|one| one.agency == report.own.agency);
     let unknown = output.unknown(&own_member, "standing").map(|is| format!("its agency is {is}"));
-    output.field("this node", unknown.as_deref().unwrap_or(own(report)))?;
+    output.field("this node", unknown.as_deref().unwrap_or(own_status(report)))?;
     if let Some(reason) = &report.own.refused {
         output.warning(&format!("the council has refused its application: {reason}"));
     }
@@ -64,7 +64,7 @@ fn waiting(report: &CouncilReport, output: &mut Output) {
     output.suggest("`dela federation motions` lists them and the seats that have not voted");
 }
 
-fn own(report: &CouncilReport) -> &'static str {
+fn own_status(report: &CouncilReport) -> &'static str {
     let standing = report.members.iter().find(|one| one.agency == report.own.agency);
     match standing.map(|one| one.standing) {
         Some(StandingView::Suspended) => {
@@ -131,7 +131,10 @@ fn members(
             member.name.clone(),
             output.label(member, "standing", &standing(member, output)),
             if sits { "seat" } else { "" }.to_owned(),
-            sound(&member.organisation_number, member.organisation_number_is_sound),
+            organisation_number_cell(
+                &member.organisation_number,
+                member.organisation_number_is_sound,
+            ),
             domain(&member.domain, member.domain_check.as_ref(), output),
             number(member.records_max),
         ]);
@@ -155,7 +158,7 @@ fn applicants(applications: &[ApplicationView], output: &mut Output) -> Result<(
         table.row([
             one.agency.short(),
             one.name.clone(),
-            sound(&one.organisation_number, one.organisation_number_is_sound),
+            organisation_number_cell(&one.organisation_number, one.organisation_number_is_sound),
             domain(&one.domain, one.domain_check.as_ref(), output),
             moment(one.since),
             one.refused.as_deref().map(refused).unwrap_or_default(),
@@ -208,7 +211,7 @@ fn standing(member: &MemberView, output: &Output) -> String {
 }
 
 /// Formats an organisation number, marking it if its format is invalid.
-fn sound(text: &str, is_sound: bool) -> String {
+fn organisation_number_cell(text: &str, is_sound: bool) -> String {
     let text = clean(text).into_owned();
     if text.is_empty() || is_sound { text } else { format!("{text} (invalid format)") }
 }
@@ -234,7 +237,7 @@ pub(super) fn motions(report: &CouncilReport, all: bool, output: &mut Output) ->
     for one in shown {
         table.row([
             one.id.short(),
-            what(one, output),
+            proposal(one, output),
             progress(one, output),
             votes(one),
             number(one.votes_against.len() as u64),
@@ -249,7 +252,11 @@ pub(super) fn motions(report: &CouncilReport, all: bool, output: &mut Output) ->
 }
 
 /// Prints the details of the motion whose id starts with `text`.
-pub(super) fn one(report: &CouncilReport, text: &str, output: &mut Output) -> Result<(), Error> {
+pub(super) fn motion_by_id(
+    report: &CouncilReport,
+    text: &str,
+    output: &mut Output,
+) -> Result<(), Error> {
     let wanted = text.to_lowercase();
     let begins = |one: &&MotionView| one.id.to_string().starts_with(&wanted);
     let found: Vec<&MotionView> = report.motions.iter().filter(begins).collect();
@@ -273,8 +280,8 @@ pub(super) fn audit(report: &CouncilReport, output: &mut Output) -> Result<(), E
         terms(charter, output)?;
         for seat in &charter.seats {
             let signed = if seat.has_founded == Some(true) { ", signed" } else { "" };
-            let said = format!("{} ({}){signed}", clean(&seat.name), seat.agency.short());
-            output.field("seat", &said)?;
+            let seat_line = format!("{} ({}){signed}", clean(&seat.name), seat.agency.short());
+            output.field("seat", &seat_line)?;
         }
     }
     for one in &report.motions {
@@ -288,7 +295,7 @@ pub(super) fn audit(report: &CouncilReport, output: &mut Output) -> Result<(), E
 
 /// Prints one motion with its votes.
 pub(super) fn motion(one: &MotionView, output: &mut Output) -> Result<(), Error> {
-    output.heading(&format!("{}: {}", what(one, output), progress(one, output)))?;
+    output.heading(&format!("{}: {}", proposal(one, output), progress(one, output)))?;
     output.field("motion", &one.id.to_string())?;
     output.field("votes", &votes(one))?;
     output.field("waiting for", &awaited(one))?;
@@ -305,8 +312,8 @@ pub(super) fn motion(one: &MotionView, output: &mut Output) -> Result<(), Error>
         ("against", &one.votes_against),
     ] {
         for VoteView { name, agency, at } in seats {
-            let said = format!("{} ({}), {}", clean(name), agency.short(), moment(*at));
-            output.field(label, &said)?;
+            let seat_line = format!("{} ({}), {}", clean(name), agency.short(), moment(*at));
+            output.field(label, &seat_line)?;
         }
     }
     if let Some(charter) = &one.charter {
@@ -332,16 +339,16 @@ pub(in crate::commands) fn leaving(it: &Resignation) -> Vec<String> {
     let seat = it.amendment.as_ref().map(|motion| {
         format!("it gives up its seat on the council: {} must vote on that", awaited(motion))
     });
-    let told = [
+    let consequences = [
         format!("{name} leaves the federation; no vote is needed"),
         datasets,
         "it can return only if the council readmits it".to_owned(),
     ];
-    told.into_iter().chain(seat).collect()
+    consequences.into_iter().chain(seat).collect()
 }
 
 /// If the agency had a seat, prints a hint that the rest of the council must vote to release it.
-pub(in crate::commands) fn amendment_left(it: &Resignation, output: &mut Output) {
+pub(in crate::commands) fn hint_seat_release(it: &Resignation, output: &mut Output) {
     if let Some(motion) = &it.amendment {
         output.suggest(&format!(
             "its seat is released once the other council members vote for that; ask them to run \
@@ -363,7 +370,7 @@ pub(super) fn ended(ended: &EndedView, output: &Output) -> String {
 }
 
 /// Describes a motion's proposal, such as `admit NAME`.
-pub(super) fn what(one: &MotionView, output: &Output) -> String {
+pub(super) fn proposal(one: &MotionView, output: &Output) -> String {
     let name = clean(&one.name);
     if let Some(kind) = output.unknown(one, "kind") {
         return format!("{kind} {name}");

@@ -109,7 +109,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_format_is_told_from_a_comma_in_the_url() {
+    fn a_format_is_distinguished_from_a_comma_in_the_url() {
         for (end, url, format, warns) in [
             ("a", "a", None, false),
             ("a.csv,CSV", "a.csv", Some("CSV"), false),

@@ -51,7 +51,7 @@ impl ListArgs {
             let mut query = filters.to_vec();
             query.push(("limit", limit_text.as_str()));
             query.extend(after.as_deref().map(|after| ("after", after)));
-            query.extend(output.asked_language().map(|language| ("language", language)));
+            query.extend(output.request_language().map(|language| ("language", language)));
             let answer = request(&query).map_err(explain)?;
             let (total, page, next) = split(answer.value);
             items.extend(page);

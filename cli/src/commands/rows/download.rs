@@ -9,7 +9,7 @@ use std::path::Path;
 use clap::ValueEnum;
 use indicatif::{HumanBytes, ProgressBar};
 
-use super::{Doubts, RowsArgs, ask};
+use super::{Caveats, RowsArgs, with_query};
 use crate::client::{Client, ClientError, RowDownload, TableName};
 use crate::error::Error;
 use crate::output::{Output, count, write_file};
@@ -62,7 +62,7 @@ impl Format {
         matches!(self, Self::Csv | Self::CsvSemicolon | Self::Jsonl)
     }
 
-    fn of_path(path: &Path) -> Result<Self, Error> {
+    fn from_path(path: &Path) -> Result<Self, Error> {
         let extension = path.extension().unwrap_or_default().to_string_lossy().to_lowercase();
         match extension.as_str() {
             "csv" => Ok(Self::Csv),
@@ -83,7 +83,7 @@ impl RowsArgs {
         let flagged = flags.into_iter().find_map(|(is_set, format)| is_set.then_some(format));
         let format = match (self.format.or(flagged), &self.output) {
             (Some(format), _) => format,
-            (None, Some(path)) => Format::of_path(path)?,
+            (None, Some(path)) => Format::from_path(path)?,
             (None, None) => return Ok(None),
         };
         if !format.is_text() && self.path().is_none() && output.is_terminal() {
@@ -110,7 +110,7 @@ impl RowsArgs {
         let mut pages = Pages { args: self, client, table, format, page_rows: u64::MAX };
         let offset = self.offset.unwrap_or_default();
         let first = output.with_spinner("waiting for the node", || pages.first(offset))?;
-        let doubts = self.print_doubts(client, table, &first, output)?;
+        let caveats = self.print_caveats(client, table, &first, output)?;
         let RowDownload { stream, bytes, .. } = first;
         let (total, limit) = (stream.total, self.limit.unwrap_or(u64::MAX));
         let rows = total.map(|total| total.saturating_sub(offset).min(limit));
@@ -128,7 +128,7 @@ impl RowsArgs {
         let written = self.write(BufReader::with_capacity(READ_BYTES, all), format, output);
         bar.finish_and_clear();
         written?;
-        self.demand_rows(table, if doubts.has_no_rows() { 0 } else { total.unwrap_or(1) })?;
+        self.require_rows(table, if caveats.has_no_rows() { 0 } else { total.unwrap_or(1) })?;
         if let (Some(path), Some(rows)) = (self.path(), rows) {
             output.say(&format!("wrote {} to {}", count(rows, "row", "rows"), path.display()));
         }
@@ -136,23 +136,23 @@ impl RowsArgs {
     }
 
     /// Prints the caveats of a download that has started, and returns them.
-    fn print_doubts(
+    fn print_caveats(
         &self,
         client: &Client,
         table: TableName<'_>,
         download: &RowDownload,
         output: &mut Output,
-    ) -> Result<Doubts, Error> {
-        let may_be_of_no_rows =
+    ) -> Result<Caveats, Error> {
+        let may_have_no_rows =
             download.stream.total == Some(1) && self.grouping.parameters().next().is_some();
-        if !(download.has_warnings || may_be_of_no_rows || download.version.is_some()) {
-            return Ok(Doubts::default());
+        if !(download.has_warnings || may_have_no_rows || download.version.is_some()) {
+            return Ok(Caveats::default());
         }
-        let doubts = self.doubts(client, table)?;
-        let described = doubts.sources.as_ref().map(|it| (&it.version, it.partial));
+        let caveats = self.caveats(client, table)?;
+        let described = caveats.sources.as_ref().map(|it| (&it.version, it.partial));
         if described == download.version.as_ref().map(|version| (version, download.is_partial)) {
-            doubts.print(table, output);
-            return Ok(doubts);
+            caveats.print(table, output);
+            return Ok(caveats);
         }
         if download.is_partial {
             output.warning("The download is partial: some shared rows are missing.");
@@ -160,7 +160,7 @@ impl RowsArgs {
         output.warning(
             "The table has changed since the download began; repeat it to get its sources.",
         );
-        Ok(Doubts::default())
+        Ok(Caveats::default())
     }
 
     fn write(&self, body: impl Read, format: Format, output: &mut Output) -> Result<(), Error> {
@@ -194,8 +194,8 @@ impl Pages<'_> {
         let remaining = self.args.limit.map_or(u64::MAX, |_| self.end().saturating_sub(after));
         let limit = Some(remaining.min(self.page_rows)).filter(|limit| *limit < u64::MAX);
         // Without either, the node serves a whole table as Parquet from its cache.
-        let question = self.args.question(limit, Some(after).filter(|after| *after > 0));
-        ask(&question, |it| self.client.row_download(self.table, it, self.format.name()))
+        let parameters = self.args.parameters(limit, Some(after).filter(|after| *after > 0));
+        with_query(&parameters, |it| self.client.row_download(self.table, it, self.format.name()))
     }
 
     fn first(&mut self, after: u64) -> Result<RowDownload, ClientError> {

@@ -152,7 +152,7 @@ pub(super) fn run(report: &SourceReport, dry_run: bool, output: &mut Output) -> 
 }
 
 /// Prints the result of a source's first harvest.
-pub(super) fn first_reading(source: &Source, output: &mut Output) -> io::Result<()> {
+pub(super) fn first_harvest(source: &Source, output: &mut Output) -> io::Result<()> {
     if source.succeeded_at.is_some() {
         output.field("provides", &count(source.records, "record", "records"))?;
     }
