@@ -182,7 +182,7 @@ impl<'t: 'a, 'a> Planner<'t, 'a> {
             .collect();
         // The size of a table in memory already bounds the groups.
         let groups_max = if scan.is_stored() { CHART_GROUPS_MAX } else { usize::MAX };
-        let (measure, all_rows) = (Measure::new(measure, groups_max)?, Bits::all(scan.rows));
+        let (measure, all_rows) = (Measure::new(measure, groups_max), Bits::all(scan.rows));
         for dimension in dimensions.iter_mut().filter(|_| how != How::Count) {
             dimension.find_evident_totals(&all_rows, &measure);
             dimension.is_addable &=

@@ -346,7 +346,11 @@ impl<'s> Cells<'s> {
         codes.clear();
         codes.reserve(rows.len());
         let Some(extent) = self.extent else {
-            return codes.extend(rows.map(|row| self.column.code(row)));
+            let all = &self.column.codes;
+            codes.extend_from_slice(
+                all.get(rows.start..rows.end.min(all.len())).unwrap_or_default(),
+            );
+            return codes.resize(rows.len(), self.column.rest);
         };
         let (end, width) = (rows.end.min(extent.coded_rows as usize), extent.code_width());
         let at = |row: usize| extent.codes_at() + row as u64 * u64::from(width);

@@ -3,6 +3,8 @@
 //! They are computed like any grouped [`Request`](crate::Request). Their keys may also be classes
 //! that a URL cannot state, such as the steps of an axis, and their results are numbers, not text.
 
+use core::cell::OnceCell;
+
 use super::Input;
 use super::aggregate::Accumulator;
 use super::numbering::{Key, Numbering};
@@ -15,8 +17,8 @@ pub(crate) struct Measure<'s> {
     pub(crate) cells: Option<Cells<'s>>,
     /// The most groups of a result.
     pub(crate) groups_max: usize,
-    /// The state before any row is added.
-    empty: Accumulator<'s>,
+    /// The state before any row is added. It parses the column, so it is made on first use.
+    empty: OnceCell<Option<Accumulator<'s>>>,
 }
 
 /// The aggregates of one group.
@@ -35,10 +37,17 @@ pub(crate) struct Group {
 }
 
 impl<'s> Measure<'s> {
-    /// Returns `None` if the column is not read as numbers.
-    pub(crate) fn new(cells: Option<Cells<'s>>, groups_max: usize) -> Option<Self> {
-        let input = cells.and_then(|cells| Some(Input { field: cells.field()?, cells }));
-        Some(Self { cells, groups_max, empty: Accumulator::new(input, Function::Sum).ok()? })
+    pub(crate) const fn new(cells: Option<Cells<'s>>, groups_max: usize) -> Self {
+        Self { cells, groups_max, empty: OnceCell::new() }
+    }
+
+    /// Returns a sum without rows, or `None` if the column is not read as numbers.
+    fn start_sum(&self) -> Option<Accumulator<'s>> {
+        let prepare = || {
+            let input = self.cells.and_then(|cells| Some(Input { field: cells.field()?, cells }));
+            Accumulator::new(input, Function::Sum).ok()
+        };
+        self.empty.get_or_init(prepare).clone()
     }
 
     /// Groups rows by up to two keys. Returns the groups in the order of their first rows, or
@@ -53,7 +62,7 @@ impl<'s> Measure<'s> {
             self.cells.map(|it| (it.column.ranked, it.blanks())).unwrap_or_default();
         let has_texts = |cells: &Cells<'_>| cells.len() as usize > ranked as usize + blanks.len();
         let examined = self.cells.filter(|cells| wants_medians || has_texts(cells));
-        let (mut sums, mut groups) = (self.empty.clone(), Vec::new());
+        let (mut sums, mut groups) = (self.start_sum()?, Vec::new());
         let (mut codes, mut codes_by_group) = (Vec::new(), Vec::new());
         let numbering =
             Numbering::new(rows, keys, self.groups_max, |block, positions, ids, count| {
