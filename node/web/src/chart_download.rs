@@ -30,8 +30,6 @@ const MANDATORY_NOTE: &str = "mandatory-note";
 
 const HINT_ROWS: &str = "choose a chart with _measure, _along and _how, or use fewer filters";
 const HINT_GROUPS: &str = "a chart needs at least two groups, and an aggregate that is a number";
-const HINT_LARGE: &str = "the table is too large to chart row by row; group its rows, for example \
-    with COLUMN__groupby&__count";
 
 /// Returns the chart of a table as an SVG file. It takes the parameters of the table page.
 pub(crate) async fn chart_image(
@@ -61,8 +59,7 @@ pub(crate) async fn chart_image(
     } else {
         let chart = picture(&app, &shared, &sheet, query.clone()).await?.chart;
         let caption = chart.as_ref().and_then(|chart| Caption::new(language, chart, Some(query)));
-        let hint = if sheet.table.fits_in_memory() { HINT_ROWS } else { HINT_LARGE };
-        draw(&sheet, &source, &caption.ok_or_else(|| no_chart(hint))?, &[])
+        draw(&sheet, &source, &caption.ok_or_else(|| no_chart(HINT_ROWS))?, &[])
     };
     let headers = [
         (CONTENT_TYPE, "image/svg+xml; charset=utf-8"),

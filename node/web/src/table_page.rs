@@ -1,8 +1,6 @@
 //! The handler of the table page, and the choice of chart and map for a table of any size.
 //!
-//! Invariants:
-//! - A table is loaded into memory only for its chart, and only if it fits.
-//! - A chart or map is drawn from all matching rows, or not at all.
+//! Invariant: a chart or map is drawn from all matching rows of the stored table, or not at all.
 
 use std::sync::Arc;
 
@@ -26,7 +24,7 @@ use super::public::table::sheet::Sheet;
 use super::public::table::{self, Contents};
 use super::{PageRequest, respond};
 
-/// The largest table that is loaded like any query, in some milliseconds. Larger ones take turns.
+/// The largest table that is charted like any query, in some milliseconds. Larger ones take turns.
 const SMALL_BYTES_MAX: u64 = 2 * 1024 * 1024;
 
 /// Serves the page of a table in a dataset's file.
@@ -102,12 +100,7 @@ pub(super) async fn picture(
         && sheet.chart.pairs().next().is_none();
     let (reader, shared) = (app.clone(), shared.clone());
     let read_schema = move || reader.tables.schema(&shared);
-    if !file.fits_in_memory() {
-        let schema = if is_default { blocking(read_schema).await? } else { None };
-        let chart = schema.and_then(|it| it.chart);
-        return Ok(Picture { chart, map: None, is_adjustable: false });
-    }
-    let is_small = file.loaded_bytes() <= SMALL_BYTES_MAX;
+    let is_small = file.fits_in_memory() && file.loaded_bytes() <= SMALL_BYTES_MAX;
     // Paging and sorting do not change the chart. Only the newest edition has a signed one.
     if !is_small
         && is_default
@@ -118,10 +111,9 @@ pub(super) async fn picture(
     }
     let sheet = Arc::clone(sheet);
     let draw = move || {
-        let table = sheet.table.load()?;
-        let rows = table.matching(&query)?;
-        let chart = table.chart(&rows, &sheet.chart.wish());
-        Ok::<_, QueryError>(Picture { chart, map: None, is_adjustable: rows.len() > 1 })
+        let rows = sheet.table.matching_rows(&query)?;
+        let chart = sheet.table.chart(&rows, &sheet.chart.wish())?;
+        Ok::<_, QueryError>(Picture { chart, map: None, is_adjustable: rows.count() > 1 })
     };
     if is_small { blocking_query(draw).await } else { blocking_large(draw).await }
 }

@@ -18,7 +18,6 @@ use maud::{Markup, html};
 
 use super::chart::{self, Spacing, stretch};
 use super::layout::Frame;
-use crate::i18n::groups::TOO_LARGE;
 use crate::i18n::picture as say;
 
 /// The parameters that choose a chart.
@@ -138,16 +137,14 @@ pub(crate) fn of_rows(
     let caption = chart.and_then(|it| Caption::new(frame.language, it, query.as_ref()));
     let has_axis = table.outline().is_whole() && offered(table, is_axis).next().is_some();
     let can_draw = picture.is_adjustable && (caption.is_some() || has_axis);
-    let needs_groups = !table.fits_in_memory() && caption.is_none() && has_axis;
     let controls = html! {
         @if can_draw {
             @if caption.is_none() && !asked.choices.is_empty() { p { (frame.text(say::NO_CHART)) } }
             (form(frame, table, chart, asked, action, kept))
         }
-        @if needs_groups { p.quiet.rests { (frame.text(TOO_LARGE)) } }
     };
     html! {
-        @if picture.map.is_some() || caption.is_some() || can_draw || needs_groups {
+        @if picture.map.is_some() || caption.is_some() || can_draw {
             div.pictures #picture {
                 @if let Some(map) = &picture.map { section aria-label=(frame.text(say::MAP)) { (map) } }
                 @match caption {
