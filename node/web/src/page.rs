@@ -12,7 +12,7 @@ use dela_core::site::Site;
 use dela_http::app::App;
 use dela_http::error::{ApiError, HINT_PATHS, Kind};
 use dela_http::public_url::PublicAddress;
-use dela_http::request::{Parameters, blocking};
+use dela_http::request::{Parameters, Segment, blocking};
 use dela_protocol::id::AgencyId;
 use maud::Markup;
 
@@ -52,6 +52,14 @@ impl FromRequestParts<App> for PageRequest {
 }
 
 impl PageRequest {
+    /// Parses the query string.
+    pub(crate) fn parse<T>(
+        &self,
+        read: impl FnOnce(&mut Parameters) -> Result<T, ApiError>,
+    ) -> Result<T, ApiError> {
+        read(&mut Parameters::read(&self.query)?)
+    }
+
     /// Renders a page on the blocking thread pool, with access to the index.
     pub(crate) async fn show(
         self,
@@ -86,7 +94,7 @@ impl PageRequest {
         + Send
         + 'static,
     ) -> Response {
-        let agency = Parameters::read(&self.query).and_then(|mut asked| asked.one("agency"));
+        let agency = self.parse(|parameters| parameters.one("agency"));
         self.show_asked(app, agency, move |index, frame, agency| {
             let agency = agency.map(|name| index.agency_named(&name)).transpose()?;
             make(index, frame, agency.as_ref())
@@ -112,6 +120,9 @@ fn error_response(error: ApiError, language: Option<Language>) -> Response {
     response.extensions_mut().insert(error_page::AsPage(language));
     response
 }
+
+/// The id in a route's path. Handlers take its error too, in order to show it as a page.
+pub(crate) type PathId = Result<Segment, ApiError>;
 
 /// The result of a handler, or of one of its steps.
 pub(crate) type PageResult<T = Response> = Result<T, Rejection>;

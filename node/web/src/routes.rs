@@ -2,6 +2,7 @@
 
 use axum::Router;
 use axum::routing::{any, get};
+use dela_core::site::OwnPage;
 use dela_http::{App, WebUi};
 
 use crate::page::{PageRequest, not_found};
@@ -20,6 +21,7 @@ pub fn router(app: App) -> Router {
 }
 
 fn pages() -> Router<App> {
+    let about = |page: OwnPage| get(move |app, visit| handlers::about_site(app, visit, page));
     Router::new()
         .route("/", get(handlers::start))
         .route("/search", get(handlers::search))
@@ -42,9 +44,9 @@ fn pages() -> Router<App> {
         .route("/insight/sought", get(handlers::sought))
         .route("/quality", get(handlers::quality))
         .route("/sources", get(handlers::sources))
-        .route("/about", get(handlers::about))
-        .route("/accessibility", get(handlers::accessibility))
-        .route("/privacy", get(handlers::privacy))
+        .route("/about", about(OwnPage::About))
+        .route("/accessibility", about(OwnPage::Accessibility))
+        .route("/privacy", about(OwnPage::Privacy))
         .route("/style.css", get(assets::style))
         .route("/script.js", get(assets::script))
         .route("/icon.svg", get(assets::icon))

@@ -36,7 +36,7 @@ use crate::components::layout::Frame;
 use crate::components::text::one_line;
 use crate::i18n::language::Language;
 use crate::i18n::notes::{HEADING_ANSWERS, ask as say};
-use crate::page::{PageRequest, PageResult, with_status};
+use crate::page::{PageRequest, PageResult, PathId, with_status};
 use crate::public::dataset::date;
 use crate::public::notes::{follow, reply, standing, subject};
 
@@ -94,12 +94,8 @@ async fn send(
 }
 
 /// Shows the status of a submission. Anyone who knows its URL can see it.
-async fn answer(
-    State(app): State<App>,
-    segment: Result<Segment, ApiError>,
-    visit: PageRequest,
-) -> Response {
-    let found = segment.and_then(|Segment(id)| {
+async fn answer(State(app): State<App>, id: PathId, visit: PageRequest) -> Response {
+    let found = id.and_then(|Segment(id)| {
         let found = app.inbox.as_ref().and_then(|inbox| inbox.find(&id));
         found.ok_or_else(|| ApiError::new(Kind::NotFound, "submission not found", HINT_PATHS))
     });

@@ -12,7 +12,6 @@ use dela_core::membership::Invitation;
 use dela_core::query::{DatasetName, IndexError};
 use dela_core::reports::notices::motion_name;
 use dela_http::App;
-use dela_http::error::ApiError;
 use dela_http::request::Segment;
 use dela_os::clock::now;
 use dela_protocol::api::{
@@ -28,7 +27,7 @@ use super::layout::go;
 use super::{FormPage, Language, TYPED_CHARS_MAX};
 use crate::i18n::language::Localised as _;
 use crate::i18n::{admin, common, council as say};
-use crate::page::{PageResult, Rejection, page_not_found};
+use crate::page::{PageResult, PathId, Rejection, page_not_found};
 use crate::public::council as shown;
 
 /// The options for an expelled agency's records, by their values in the form.
@@ -57,17 +56,10 @@ enum Action {
     },
 }
 
-/// The reason why a form does not describe an action.
-enum Unclear {
-    /// No form has this name.
-    Unknown,
-    /// A field is missing or invalid. The value is the `fault` parameter for the governance page.
-    Field(&'static str),
-}
-
 impl Action {
-    /// Parses the fields of the form called `name`.
-    fn read(name: &str, fields: &Fields) -> Result<Self, Unclear> {
+    /// Parses the fields of the form called `name`. An invalid field redirects back to the form.
+    fn read(name: &str, fields: &Fields, language: Language) -> PageResult<Self> {
+        let invalid = |fault| Rejection::with(go(language, PATH, [("fault", fault)], ""));
         let agency = fields.one("agency").to_owned();
         let reason = fields.trimmed("reason", TYPED_CHARS_MAX);
         Ok(match name {
@@ -77,13 +69,13 @@ impl Action {
             "revoke" => {
                 let wanted = fields.one("records");
                 let found = DISPOSITIONS.into_iter().find(|(key, _)| *key == wanted);
-                let (_, disposition) = found.ok_or(Unclear::Field("records"))?;
+                let (_, disposition) = found.ok_or_else(|| invalid("records"))?;
                 Self::Motion(NewMotion::Revoke { agency, disposition, successor: None, reason })
             }
             "quota" => {
                 let digits = fields.one("records").chars().filter(|c| !c.is_whitespace());
                 let records_max = digits.collect::<String>().parse();
-                let records_max = records_max.map_err(|_| Unclear::Field("number"))?;
+                let records_max = records_max.map_err(|_| invalid("number"))?;
                 Self::Motion(NewMotion::Quota { agency, records_max, reason })
             }
             "amend" => Self::Motion(amendment(fields, reason)),
@@ -96,7 +88,7 @@ impl Action {
             "join" => Self::Join(fields.one("invitation").to_owned()),
             "resign" => Self::Resign,
             "hide" => Self::Hide { names: names(fields.one("dataset")), reason },
-            _ => return Err(Unclear::Unknown),
+            _ => return Err(page_not_found().into()),
         })
     }
 
@@ -173,32 +165,11 @@ impl Foreseen {
     }
 }
 
-/// Returns the form's name, its action and the council service, or else the response to send.
-fn begin(
-    app: &App,
-    name: Result<Segment, ApiError>,
-    fields: &Fields,
-    language: Language,
-) -> PageResult<(String, Action, Council)> {
-    let Segment(name) = name?;
-    let council = app.council()?;
-    match Action::read(&name, fields) {
-        Ok(deed) => Ok((name, deed, council)),
-        Err(Unclear::Field(fault)) => {
-            Err(Rejection::with(go(language, PATH, [("fault", fault)], "")))
-        }
-        Err(Unclear::Unknown) => Err(page_not_found().into()),
-    }
-}
-
 /// Shows an action's impact, and asks for confirmation.
-pub(super) async fn ask(
-    State(app): State<App>,
-    name: Result<Segment, ApiError>,
-    signed: SignedIn,
-) -> PageResult {
+pub(super) async fn ask(State(app): State<App>, id: PathId, signed: SignedIn) -> PageResult {
     let fields = Fields::of_address(&signed.visit.query);
-    let (name, deed, council) = begin(&app, name, &fields, signed.language())?;
+    let (Segment(name), council) = (id?, app.council()?);
+    let deed = Action::read(&name, &fields, signed.language())?;
     let signed = match &deed {
         Action::Join(text) => join::accept(&app, signed, text).await?.0,
         _ => signed,
@@ -224,12 +195,13 @@ pub(super) async fn ask(
 /// Executes a confirmed action.
 pub(super) async fn execute(
     State(app): State<App>,
-    name: Result<Segment, ApiError>,
+    id: PathId,
     submitted: Submitted,
 ) -> PageResult {
     let Submitted { signed, fields } = submitted;
     let language = signed.language();
-    let (name, deed, council) = begin(&app, name, &fields, language)?;
+    let (Segment(name), council) = (id?, app.council()?);
+    let deed = Action::read(&name, &fields, language)?;
     if let Action::Join(text) = &deed {
         return join::execute(app, signed, text).await;
     }
@@ -278,8 +250,7 @@ fn page(
     let main = html! {
         h1 { (told.title) }
         (told.text)
-        form method="post" action=(sheet.path(&format!("{PATH}/{name}"))) {
-            (sheet.csrf_field())
+        (sheet.form(&format!("{PATH}/{name}"), &[], &html! {
             @for (name, value) in asked { input type="hidden" name=(name) value=(value); }
             @if let Some(whose) = foreseen.typed() {
                 p.warning role="note" { "⚠ " (sheet.text(say::NOT_UNDONE)) }
@@ -297,7 +268,7 @@ fn page(
                 button.button #confirm type="submit" { (sheet.text(say::DO)) }
                 " " a href=(sheet.path(PATH)) { (sheet.text(admin::CANCEL)) }
             }
-        }
+        }))
     };
     sheet.around(&told.title, PATH, &main)
 }

@@ -21,6 +21,7 @@ use super::joining::Following;
 use super::waiting::WaitingFile;
 use super::{FormPage, review};
 use crate::i18n::admin::form as say;
+use crate::i18n::language::Localised as _;
 use crate::i18n::{admin as common, files, review as correct};
 use crate::public::dataset::files::rows;
 use crate::public::table::cut;
@@ -222,7 +223,7 @@ fn folded_sections(fields: &Fields<'_>, shown: &FormView<'_>, main: Language) ->
         files.chain(draft.distributions.iter().map(|it| &*it.access_url)).collect();
     let period = format!("{} – {}", draft.period_start, draft.period_end);
     let period = if period == " – " { "" } else { &period };
-    let (_, other) = both(main);
+    let other = main.other();
     let translation = if other == Language::Swedish { say::IN_SWEDISH } else { say::IN_ENGLISH };
     let publisher = sections::publisher(fields, draft, is_new, shown.has_fixed_publisher);
     html! {
@@ -278,7 +279,7 @@ fn name_of(fields: &Fields<'_>, draft: &Draft, fault: &FieldFault) -> String {
 }
 
 fn distribution_name(fields: &Fields<'_>, draft: &Draft, number: usize) -> String {
-    let (own, other) = both(fields.language);
+    let (own, other) = (fields.language, fields.language.other());
     let one = draft.distributions.get(number);
     let titles = one.map(|one| [own, other].map(|language| distribution_texts(one, language)[0]));
     let title = titles.into_iter().flatten().map(str::trim).find(|title| !title.is_empty());
@@ -327,14 +328,6 @@ fn label_of(field: &str, is_of_distribution: bool) -> Words {
     }
 }
 
-/// Returns a language, and the other one.
-fn both(language: Language) -> (Language, Language) {
-    match language {
-        Language::Swedish => (Language::Swedish, Language::English),
-        Language::English => (Language::English, Language::Swedish),
-    }
-}
-
 /// Returns the title and the description in a language.
 fn texts_of(draft: &Draft, language: Language) -> [&str; 2] {
     match language {
@@ -355,7 +348,7 @@ fn texts(
     let [title_name, description_name] =
         ["title", "description"].map(|name| format!("{name}_{}", language.tag()));
     let [title, description] = texts_of(draft, language);
-    let [other_title, other_description] = texts_of(draft, both(language).1);
+    let [other_title, other_description] = texts_of(draft, language.other());
     let line = |name, text, hint, elsewhere: &str| Line {
         hint: has_hints.then_some(hint),
         needed: is_main && elsewhere.trim().is_empty(),

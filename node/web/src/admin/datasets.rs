@@ -125,6 +125,9 @@ fn row(sheet: &FormPage<'_>, hit: &DatasetSummary, waiting: &[Postponed]) -> Mar
     let (title, spoken) = sheet.frame.title(&hit.title);
     let id = hit.id.to_string();
     let waits = waiting.iter().any(|one| one.id == hit.id);
+    let action = |path, key, label| {
+        sheet.link_button(&sheet.path_with(path, [(key, id.as_str())]), label, &title)
+    };
     html! {
         div {
             a href=(sheet.path(&format!("/dataset/{id}"))) lang=[spoken] { (title) }
@@ -134,17 +137,11 @@ fn row(sheet: &FormPage<'_>, hit: &DatasetSummary, waiting: &[Postponed]) -> Mar
         }
         div.actions {
             @if hit.kind == DatasetKind::Dataset {
-                a.button.second href=(sheet.path_with("/share/dataset", [("of", id.as_str())])) {
-                    (sheet.text(say::CHANGE)) span.hidden { " " (title) }
-                }
-                a.button.second href=(sheet.path_with("/share/files", [("dataset", id.as_str())])) {
-                    (sheet.text(files::FILES)) span.hidden { " " (title) }
-                }
+                (action("/share/dataset", "of", say::CHANGE))
+                (action("/share/files", "dataset", files::FILES))
             }
             @if !waits {
-                a.button.second href=(sheet.path_with("/share/withdraw", [("id", id.as_str())])) {
-                    (sheet.text(say::WITHDRAW)) span.hidden { " " (title) }
-                }
+                (action("/share/withdraw", "id", say::WITHDRAW))
             }
         }
     }
@@ -164,13 +161,9 @@ fn waiting(sheet: &FormPage<'_>, waiting: &[Postponed]) -> Markup {
 
 fn pending(sheet: &FormPage<'_>, one: &Postponed) -> Markup {
     let button = |path: &str, name: dela_catalogue::language::Words, class: &str| {
-        html! {
-            form method="post" action=(sheet.path(path)) {
-                (sheet.csrf_field())
-                input type="hidden" name="id" value=(one.id);
-                button class=(class) type="submit" { (sheet.text(name)) span.hidden { " " (one.title) } }
-            }
-        }
+        sheet.form(path, &[("id", &one.id)], &html! {
+            button class=(class) type="submit" { (sheet.text(name)) span.hidden { " " (one.title) } }
+        })
     };
     let stopped = html! {
         (button("/share/undo", say::KEEP, "button"))
@@ -229,21 +222,14 @@ pub(super) async fn confirm(State(app): State<App>, signed: SignedIn) -> Respons
                 @if shared > uploaded.len() { p.warning { (sheet.text(say::WITHDRAW_LINKED)) } }
                 @if shared > 0 { p { (sheet.text(say::WITHDRAW_COPIES)) } }
                 @if kept { p.warning { (sheet.text(say::KEPT_BY_SOURCE)) } }
-                form method="post" action=(sheet.path("/share/withdraw")) {
-                    (sheet.csrf_field())
-                    input type="hidden" name="id" value=(id);
-                    div.field {
-                        label for="reason" { (sheet.text(say::REASON)) }
-                        p.hint #reason-hint { (sheet.text(say::REASON_HINT)) }
+                (sheet.form("/share/withdraw", &[("id", &id)], &html! {
+                    (sheet.field("reason", say::REASON, Some(say::REASON_HINT), &html! {
                         input #reason name="reason" autocomplete="off" maxlength=(REASON_CHARS_MAX)
                             aria-describedby="reason-hint";
-                    }
+                    }))
                     p { (sheet.text(say::WITHDRAW_UNDO)) }
-                    p.buttons {
-                        button.button type="submit" { (sheet.text(say::WITHDRAW)) }
-                        " " a href=(sheet.path("/share/datasets")) { (sheet.text(say::CANCEL)) }
-                    }
-                }
+                    (sheet.submit_or_cancel(say::WITHDRAW, "/share/datasets"))
+                }))
             };
             Ok(sheet.around(sheet.text(say::WITHDRAW_TITLE), "/share/datasets", &main))
         })

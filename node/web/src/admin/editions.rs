@@ -39,15 +39,11 @@ pub(super) fn earlier(sheet: &FormPage<'_>, view: &DatasetView, file: &DataFile)
                     a href=(url::with_query(&address, [("edition", hash.as_str())])) { (moment(edition.issued_at)) }
                     @if let Some(size) = size(sheet.language(), &edition.bytes.to_string()) { div.quiet { (size) } }
                 }
-                form method="post" action=(sheet.path(CURRENT_PATH)) {
-                    (sheet.csrf_field())
-                    input type="hidden" name="dataset" value=(dataset);
-                    input type="hidden" name="name" value=(file.name);
-                    input type="hidden" name="edition" value=(hash);
-                    button.button.second type="submit" {
-                        (sheet.text(MAKE_CURRENT)) span.hidden { " " (moment(edition.issued_at)) }
-                    }
-                }
+                (sheet.form(
+                    CURRENT_PATH,
+                    &[("dataset", &dataset), ("name", &file.name), ("edition", &hash)],
+                    &sheet.button(MAKE_CURRENT, &moment(edition.issued_at)),
+                ))
             } } }
         } }
     }

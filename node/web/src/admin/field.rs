@@ -101,10 +101,19 @@ impl Fields<'_> {
         }
     }
 
-    fn label(&self, line: &Line<'_>) -> Markup {
+    /// Puts a field's label, hint and error above its control, unless the field is read-only.
+    fn labelled(&self, line: &Line<'_>, control: &Markup) -> Markup {
+        if let Some(kept) = self.kept(line.name) {
+            return self.unchanged(line.name, line.label, kept);
+        }
         html! {
-            label for=(line.name) {
-                (self.text(line.label)) @if line.needed { span aria-hidden="true" { " *" } }
+            div.field {
+                label for=(line.name) {
+                    (self.text(line.label))
+                    @if line.needed { span aria-hidden="true" { " *" } }
+                }
+                (self.beside(line.name, line.hint))
+                (control)
             }
         }
     }
@@ -112,66 +121,48 @@ impl Fields<'_> {
     /// Shows a single-line text input.
     pub(super) fn line(&self, line: Line<'_>) -> Markup {
         let name = line.name;
-        if let Some(kept) = self.kept(name) {
-            return self.unchanged(name, line.label, kept);
-        }
-        html! {
-            div.field {
-                (self.label(&line))
-                (self.beside(name, line.hint))
-                input id=(name) name=(name) type="text" inputmode=(line.kind) value=(line.value)
-                    autocomplete=(line.autocomplete)
-                    aria-required=[line.needed.then_some("true")]
-                    aria-invalid=[self.fault(name).map(|_| "true")]
-                    aria-describedby=[self.described_by(name, line.hint.is_some())];
-            }
-        }
+        let control = html! {
+            input id=(name) name=(name) type="text" inputmode=(line.kind) value=(line.value)
+                autocomplete=(line.autocomplete)
+                aria-required=[line.needed.then_some("true")]
+                aria-invalid=[self.fault(name).map(|_| "true")]
+                aria-describedby=[self.described_by(name, line.hint.is_some())];
+        };
+        self.labelled(&line, &control)
     }
 
     /// Shows a text area.
     pub(super) fn area(&self, line: Line<'_>, rows: u8) -> Markup {
         let name = line.name;
-        if let Some(kept) = self.kept(name) {
-            return self.unchanged(name, line.label, kept);
-        }
-        html! {
-            div.field {
-                (self.label(&line))
-                (self.beside(name, line.hint))
-                // Browsers drop the first line break of a text area.
-                textarea id=(name) name=(name) rows=(rows)
-                    aria-required=[line.needed.then_some("true")]
-                    aria-invalid=[self.fault(name).map(|_| "true")]
-                    aria-describedby=[self.described_by(name, line.hint.is_some())] {
-                    "\n" (line.value)
-                }
+        let control = html! {
+            // Browsers drop the first line break of a text area.
+            textarea id=(name) name=(name) rows=(rows)
+                aria-required=[line.needed.then_some("true")]
+                aria-invalid=[self.fault(name).map(|_| "true")]
+                aria-describedby=[self.described_by(name, line.hint.is_some())] {
+                "\n" (line.value)
             }
-        }
+        };
+        self.labelled(&line, &control)
     }
 
     /// Shows a drop-down list.
     pub(super) fn select(&self, line: Line<'_>, options: &[(&str, &str)]) -> Markup {
         let name = line.name;
-        if let Some(kept) = self.kept(name) {
-            return self.unchanged(name, line.label, kept);
-        }
         let is_listed = options.iter().any(|(value, _)| *value == line.value);
-        html! {
-            div.field {
-                (self.label(&line))
-                (self.beside(name, line.hint))
-                select id=(name) name=(name)
-                    aria-required=[line.needed.then_some("true")]
-                    aria-invalid=[self.fault(name).map(|_| "true")]
-                    aria-describedby=[self.described_by(name, line.hint.is_some())] {
-                    @for (value, label) in options {
-                        option value=(value) selected[*value == line.value] { (label) }
-                    }
-                    // A published value that is not among the options is preserved.
-                    @if !is_listed { option value=(line.value) selected { (line.value) } }
+        let control = html! {
+            select id=(name) name=(name)
+                aria-required=[line.needed.then_some("true")]
+                aria-invalid=[self.fault(name).map(|_| "true")]
+                aria-describedby=[self.described_by(name, line.hint.is_some())] {
+                @for (value, label) in options {
+                    option value=(value) selected[*value == line.value] { (label) }
                 }
+                // A published value that is not among the options is preserved.
+                @if !is_listed { option value=(line.value) selected { (line.value) } }
             }
-        }
+        };
+        self.labelled(&line, &control)
     }
 
     /// Shows radio buttons. Each option has a value, a label and an optional explanation.

@@ -198,14 +198,11 @@ fn shown(
 fn review_form(sheet: &FormPage<'_>, dataset: &str, file: &DataFile) -> Markup {
     html! {
         @if file.newest().is_some_and(|edition| !edition.tables.is_empty()) {
-            form method="post" action=(sheet.path(review::PATH)) {
-                (sheet.csrf_field())
-                input type="hidden" name="dataset" value=(dataset);
-                input type="hidden" name="name" value=(file.name);
+            (sheet.form(review::PATH, &[("dataset", &dataset), ("name", &file.name)], &html! {
                 button.button.second type="submit" name="do" value="begin" {
                     (sheet.text(correct::REVIEW)) span.hidden { " " (file.name) }
                 }
-            }
+            }))
         }
     }
 }
@@ -218,15 +215,11 @@ fn take_back_form(
     edition: Option<FileId>,
 ) -> Markup {
     let label = if edition.is_some() { say::DELETE_EDITION } else { say::TAKE_BACK_FOR_GOOD };
-    html! {
-        form method="post" action=(sheet.path("/share/files/take-back")) {
-            (sheet.csrf_field())
-            input type="hidden" name="dataset" value=(dataset);
-            input type="hidden" name="name" value=(file.name);
-            @if let Some(edition) = edition { input type="hidden" name="edition" value=(edition); }
-            button.button.second type="submit" { (sheet.text(label)) span.hidden { " " (file.name) } }
-        }
-    }
+    let content = html! {
+        @if let Some(edition) = edition { input type="hidden" name="edition" value=(edition); }
+        (sheet.button(label, &file.name))
+    };
+    sheet.form("/share/files/take-back", &[("dataset", &dataset), ("name", &file.name)], &content)
 }
 
 /// Lists datasets with their uploaded files under a lead sentence; nothing if there are none.

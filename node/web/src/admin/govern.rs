@@ -51,8 +51,8 @@ fn all(
     fault: &str,
 ) -> Markup {
     let (text, report) = (|words| sheet.text(words), &council.report());
-    let is_open = |one: &&MotionView| one.progress == MotionProgress::Open;
-    let open: Vec<&MotionView> = report.motions.iter().filter(is_open).collect();
+    let open = report.motions.iter().filter(|one| one.progress == MotionProgress::Open);
+    let open: Vec<&MotionView> = open.collect();
     // An amendment that was refused can still pass, so it counts as a rival.
     let present = report.charter.as_ref().map(|charter| charter.number);
     let may_follow = |one: &&MotionView| {
@@ -100,9 +100,12 @@ fn all(
                 (amend(sheet, report, charter, amendments > 0))
             }
             (hiding(sheet, hidden))
-            (key(sheet))
-            (elsewhere(sheet))
-            @if !report.is_open && report.own.is_member { (leaving(sheet)) }
+            (folded(sheet, say::KEY, &plain_action(sheet, "key", say::KEY_TEXT, say::ROTATE)))
+            (folded(sheet, say::ELSEWHERE, &join::form(sheet, "", None)))
+            @if !report.is_open && report.own.is_member {
+                @let form = plain_action(sheet, "resign", say::RESIGN_TEXT, say::RESIGN);
+                (folded(sheet, say::RESIGN, &form))
+            }
         }
     };
     sheet.around(text(say::GOVERN), PATH, &main)
@@ -182,14 +185,8 @@ fn ask(sheet: &FormPage<'_>, path: &str, pairs: &[(&str, &str)], inside: &Markup
 }
 
 /// Returns a POST form for a harmless action, which is executed without confirmation.
-fn form(sheet: &FormPage<'_>, path: &str, pairs: &[(&str, &str)], inside: &Markup) -> Markup {
-    html! {
-        form method="post" action=(sheet.path(&format!("{PATH}/{path}"))) {
-            (sheet.csrf_field())
-            @for (name, value) in pairs { input type="hidden" name=(name) value=(value); }
-            (inside)
-        }
-    }
+fn form(sheet: &FormPage<'_>, path: &str, (name, value): (&str, &str), inside: &Markup) -> Markup {
+    sheet.form(&format!("{PATH}/{path}"), &[(name, &value)], inside)
 }
 
 fn button(sheet: &FormPage<'_>, name: Words, about: &str, class: &str) -> Markup {
@@ -231,7 +228,7 @@ fn motion(
                     @if is_doubtful { (anyway(sheet, &id)) }
                     (button(sheet, say::VOTE_FOR, &one.name, "button"))
                 }))
-                (form(sheet, "vote", &[("motion", &id)],
+                (form(sheet, "vote", ("motion", &id),
                     &button(sheet, say::VOTE_AGAINST, &one.name, "button second")))
             }
         }
@@ -251,12 +248,10 @@ fn anyway(sheet: &FormPage<'_>, id: &str) -> Markup {
 
 fn reason(sheet: &FormPage<'_>, id: &str) -> Markup {
     let field = format!("reason-{id}");
-    html! {
-        div.field {
-            label for=(field) { (sheet.text(say::REASON)) }
-            input #(field) type="text" name="reason" autocomplete="off" maxlength="500";
-        }
-    }
+    let content = html! {
+        input #(field) type="text" name="reason" autocomplete="off" maxlength="500";
+    };
+    sheet.field(&field, say::REASON, None, &content)
 }
 
 fn applicant(sheet: &FormPage<'_>, one: &ApplicationView, may_move: bool) -> Markup {
@@ -277,11 +272,10 @@ fn applicant(sheet: &FormPage<'_>, one: &ApplicationView, may_move: bool) -> Mar
 
 fn refuse(sheet: &FormPage<'_>, one: &ApplicationView, id: &str) -> Markup {
     let inside = html! {
-        div.field {
-            @let field = format!("refuse-{id}");
-            label for=(field) { (sheet.text(say::REFUSE_REASON)) }
+        @let field = format!("refuse-{id}");
+        (sheet.field(&field, say::REFUSE_REASON, None, &html! {
             input #(field) type="text" name="reason" autocomplete="off" maxlength="500" required;
-        }
+        }))
         p { (button(sheet, say::REFUSE, &one.name, "button second")) }
     };
     html! {
@@ -294,7 +288,7 @@ fn refuse(sheet: &FormPage<'_>, one: &ApplicationView, id: &str) -> Markup {
 
 fn ask_domain(sheet: &FormPage<'_>, id: &str, domain: &str, name: &str) -> Markup {
     let ask = button(sheet, say::CHECK_DOMAIN, name, "button second");
-    html! { @if !domain.is_empty() { (form(sheet, "domain", &[("agency", id)], &ask)) } }
+    html! { @if !domain.is_empty() { (form(sheet, "domain", ("agency", id), &ask)) } }
 }
 
 fn member(sheet: &FormPage<'_>, one: &MemberView) -> Markup {
@@ -333,11 +327,10 @@ fn quota(sheet: &FormPage<'_>, one: &MemberView, id: &str) -> Markup {
     let field = format!("records-{id}");
     let inside = html! {
         h4 { (sheet.text(say::MOST_RECORDS)) }
-        div.field {
-            label for=(field) { (sheet.text(say::MOST_RECORDS)) }
+        (sheet.field(&field, say::MOST_RECORDS, None, &html! {
             input.short #(field) name="records" inputmode="numeric" autocomplete="off"
                 value=(one.records_max);
-        }
+        }))
         (reason(sheet, &format!("quota-{id}")))
         p { (button(sheet, say::MOVE, &one.name, "button second")) }
     };
@@ -375,14 +368,12 @@ fn amend(
     let members = report.members.iter().filter(may_sit);
     let inside = html! {
         p { (text(say::AMEND_TEXT)) }
-        div.field {
-            label for="charter-name" { (text(say::FEDERATION_NAME)) }
+        (sheet.field("charter-name", say::FEDERATION_NAME, None, &html! {
             input #charter-name type="text" name="name" value=(charter.name) autocomplete="off";
-        }
-        div.field {
-            label for="charter-purpose" { (text(say::PURPOSE)) }
+        }))
+        (sheet.field("charter-purpose", say::PURPOSE, None, &html! {
             input #charter-purpose type="text" name="purpose" value=(charter.purpose) autocomplete="off";
-        }
+        }))
         fieldset.field {
             legend { (text(say::SEATS)) }
             @for one in members {
@@ -398,14 +389,7 @@ fn amend(
         @if has_rivals { (anyway(sheet, "amendment")) }
         p { (button(sheet, say::MOVE, text(say::AMEND_HEAD), "button")) }
     };
-    html! {
-        section {
-            details {
-                summary { (text(say::AMEND_HEAD)) }
-                (ask(sheet, "amend", &[], &inside))
-            }
-        }
-    }
+    folded(sheet, say::AMEND_HEAD, &ask(sheet, "amend", &[], &inside))
 }
 
 /// Lists the entries that are hidden on this node, with the form that hides another.
@@ -413,14 +397,12 @@ fn hiding(sheet: &FormPage<'_>, hidden: &[HiddenEntry]) -> Markup {
     let text = |words| sheet.text(words);
     let inside = html! {
         p { (text(say::HIDE_ENTRY_MEANS)) }
-        div.field {
-            label for="hide-dataset" { (text(say::HIDE_WHICH)) }
+        (sheet.field("hide-dataset", say::HIDE_WHICH, None, &html! {
             input #hide-dataset type="text" name="dataset" autocomplete="off" required;
-        }
-        div.field {
-            label for="hide-reason" { (text(say::HIDE_REASON)) }
+        }))
+        (sheet.field("hide-reason", say::HIDE_REASON, None, &html! {
             input #hide-reason type="text" name="reason" autocomplete="off" maxlength="500" required;
-        }
+        }))
         p { (button(sheet, say::HIDE_ENTRY, "", "button second")) }
     };
     html! {
@@ -430,7 +412,7 @@ fn hiding(sheet: &FormPage<'_>, hidden: &[HiddenEntry]) -> Markup {
                 @for one in hidden {
                     div.actions {
                         p { strong { (named(one)) } ". " (one.reason) }
-                        (form(sheet, "show", &[("dataset", &one.id.to_string())],
+                        (form(sheet, "show", ("dataset", &one.id.to_string()),
                             &button(sheet, say::SHOW_AGAIN, named(one), "button second")))
                     }
                 }
@@ -440,45 +422,17 @@ fn hiding(sheet: &FormPage<'_>, hidden: &[HiddenEntry]) -> Markup {
     }
 }
 
-fn key(sheet: &FormPage<'_>) -> Markup {
-    let inside = html! {
-        p { (sheet.text(say::KEY_TEXT)) }
-        p { (button(sheet, say::ROTATE, "", "button second")) }
-    };
-    html! {
-        section {
-            details {
-                summary { (sheet.text(say::KEY)) }
-                (ask(sheet, "key", &[], &inside))
-            }
-        }
-    }
+fn folded(sheet: &FormPage<'_>, title: Words, content: &Markup) -> Markup {
+    html! { section { details { summary { (sheet.text(title)) } (content) } } }
 }
 
-fn elsewhere(sheet: &FormPage<'_>) -> Markup {
-    html! {
-        section {
-            details {
-                summary { (sheet.text(say::ELSEWHERE)) }
-                (join::form(sheet, "", None))
-            }
-        }
-    }
-}
-
-fn leaving(sheet: &FormPage<'_>) -> Markup {
+/// Returns the form for an action that has no fields.
+fn plain_action(sheet: &FormPage<'_>, path: &str, explanation: Words, label: Words) -> Markup {
     let inside = html! {
-        p { (sheet.text(say::RESIGN_TEXT)) }
-        p { (button(sheet, say::RESIGN, "", "button second")) }
+        p { (sheet.text(explanation)) }
+        p { (button(sheet, label, "", "button second")) }
     };
-    html! {
-        section {
-            details {
-                summary { (sheet.text(say::RESIGN)) }
-                (ask(sheet, "resign", &[], &inside))
-            }
-        }
-    }
+    ask(sheet, path, &[], &inside)
 }
 
 /// Unhides an entry on this node.

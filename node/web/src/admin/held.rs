@@ -99,7 +99,7 @@ async fn list(State(app): State<App>, signed: SignedIn) -> Response {
         };
         let main = html! {
             h1 { (sheet.text(NAME)) }
-            @if let Some(text) = result { p.done role="status" { "✓ " (sheet.text(text)) } }
+            @if let Some(text) = result { (sheet.success(text)) }
             @if done == "too-late" { p.warning role="alert" { (sheet.text(SUPERSEDED)) } }
             @if pending.is_empty() { p { (sheet.text(NONE)) } }
             @for one in pending.iter().take(LISTED) {
@@ -126,7 +126,7 @@ fn entry(sheet: &FormPage<'_>, pending: &PendingEdition, title: Option<&str>) ->
         }
     };
     let link = |href: String, label: Words| {
-        html! { a.button.second href=(href) { (sheet.text(label)) span.hidden { " " (name) } } " " }
+        html! { (sheet.link_button(&href, label, &name)) " " }
     };
     html! {
         section.preview {
@@ -143,9 +143,7 @@ fn entry(sheet: &FormPage<'_>, pending: &PendingEdition, title: Option<&str>) ->
                 li { (in_language(&concern.message, sheet.language())) }
             } }
             @if held.is_some_and(|held| !held.is_stored) { p.warning { (sheet.text(NOT_STORED)) } }
-            form method="post" action=(sheet.path("/share/held/review")) {
-                (sheet.csrf_field())
-                input type="hidden" name="id" value=(id);
+            (sheet.form("/share/held/review", &[("id", &id)], &html! {
                 p.buttons {
                     @if let Some(held) = held {
                         @if held.is_stored {
@@ -159,7 +157,7 @@ fn entry(sheet: &FormPage<'_>, pending: &PendingEdition, title: Option<&str>) ->
                         (button("discard", "button second", UNDO))
                     }
                 }
-            }
+            }))
         }
     }
 }
@@ -190,18 +188,13 @@ pub(super) fn of_dataset(
     let guard = html! {
         @if !view.files.is_empty() { details {
             summary { (sheet.text(GUARD)) }
-            form method="post" action=(sheet.path("/share/files/guard")) {
-                (sheet.csrf_field())
-                input type="hidden" name="dataset" value=(dataset);
+            (sheet.form("/share/files/guard", &[("dataset", &dataset)], &html! {
                 p { (sheet.text(GUARD_TEXT)) }
                 @for (name, label, is_on) in choices {
-                    div.choice {
-                        input id={ "guard-" (name) } type="checkbox" name=(name) value="yes" checked[is_on];
-                        label for={ "guard-" (name) } { (sheet.text(label)) }
-                    }
+                    (sheet.checkbox(&format!("guard-{name}"), name, label, is_on))
                 }
                 p { button.button.second type="submit" { (sheet.text(SAVE)) } }
-            }
+            }))
         } }
     };
     Ok(Sections { pending, guard })

@@ -130,30 +130,25 @@ fn form_page(
             h2 { (text(say::FROM_FILE)) }
             form method="post" enctype="multipart/form-data" action=(sheet.path("/share/import/file")) {
                 (sheet.csrf_field())
-                div.field {
-                    label for="file" { (text(say::FILE)) }
-                    p.hint #file-hint { (text(say::FILE_HINT)) }
+                (sheet.field("file", say::FILE, Some(say::FILE_HINT), &html! {
                     @if fault == "file" { p.error #file-error { "⚠ " (text(say::NO_FILE)) } }
                     input #file type="file" name="file" aria-invalid=[wrong("file")]
                         aria-describedby=(if fault == "file" { "file-hint file-error" } else { "file-hint" });
-                }
+                }))
                 p { button.button type="submit" { (text(say::COMPARE)) } }
             }
         }
         section {
             h2 { (text(say::FROM_ADDRESS)) }
-            form method="post" action=(sheet.path("/share/import/address")) {
-                (sheet.csrf_field())
-                div.field {
-                    label for="address" { (text(say::ADDRESS)) }
-                    p.hint #address-hint { (text(say::ADDRESS_HINT)) }
+            (sheet.form("/share/import/address", &[], &html! {
+                (sheet.field("address", say::ADDRESS, Some(say::ADDRESS_HINT), &html! {
                     @if fault == "address" { p.error #address-error { "⚠ " (text(say::NO_ADDRESS)) } }
                     input #address inputmode="url" name="address" value=(typed) autocomplete="off"
                         aria-invalid=[wrong("address")]
                         aria-describedby=(if fault == "address" { "address-hint address-error" } else { "address-hint" });
-                }
+                }))
                 p { button.button type="submit" { (text(say::COMPARE)) } }
-            }
+            }))
         }
         (inventory_links(sheet))
     };
@@ -371,8 +366,7 @@ fn difference_page(sheet: &FormPage<'_>, laid: &StagedImport, fault: &str) -> Ma
             p { a.button href=(sheet.path("/share/import")) { (text(say::BACK)) } }
         } @else {
             (changes(sheet, report))
-            form method="post" action=(sheet.path("/share/import/do")) {
-                (sheet.csrf_field())
+            (sheet.form("/share/import/do", &[], &html! {
                 @if shrinks {
                     div.errors {
                         h2 { (text(say::SHRINKS)) }
@@ -394,7 +388,7 @@ fn difference_page(sheet: &FormPage<'_>, laid: &StagedImport, fault: &str) -> Ma
                     " " a href=(sheet.path("/share/import")) { (text(say::CANCEL)) }
                 }
                 p.quiet { (text(say::IMPORT_KEPT)) }
-            }
+            }))
         }
         (more(sheet, laid))
     };
@@ -542,7 +536,7 @@ pub(super) async fn report(State(app): State<App>, signed: SignedIn) -> PageResu
     let make = move |_: &_, sheet: &FormPage<'_>| {
         let main = html! {
             h1 { (sheet.text(say::IMPORT)) }
-            p.done role="status" { "✓ " (sheet.text(say::IMPORT_DONE)) }
+            (sheet.success(say::IMPORT_DONE))
             p { (sheet.text(say::READ_FROM)) " " code { (laid.name) } }
             (counts(sheet, &laid.report))
             (files(sheet, &laid.report))

@@ -113,14 +113,12 @@ impl Candidates {
     /// The list from which a specification is chosen by hand. `form` is the id of its form, if
     /// the list is outside it.
     fn list(&self, sheet: &FormPage<'_>, id: &str, form: Option<&str>) -> Markup {
-        html! {
-            div.field {
-                label for=(id) { (sheet.text(say::SPECIFICATION)) }
-                select id=(id) name="specification" form=[form] {
-                    @for one in &self.offered { option value=(one.id) { (label(one)) } }
-                }
+        let content = html! {
+            select id=(id) name="specification" form=[form] {
+                @for one in &self.offered { option value=(one.id) { (label(one)) } }
             }
-        }
+        };
+        sheet.field(id, say::SPECIFICATION, None, &content)
     }
 }
 

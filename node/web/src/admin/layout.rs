@@ -1,5 +1,7 @@
 //! The layout of the admin pages, and the hidden fields that their forms carry.
 
+use core::fmt::Display;
+
 use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE, LOCATION};
 use axum::http::{HeaderValue, Method, StatusCode};
 use axum::response::{IntoResponse as _, Response};
@@ -9,7 +11,7 @@ use dela_http::paths::required_role;
 use dela_http::session::Secret;
 use dela_http::url;
 use dela_protocol::api::Role;
-use maud::{Markup, html};
+use maud::{Markup, Render, html};
 
 use crate::components::layout;
 use crate::components::layout::Frame;
@@ -53,6 +55,76 @@ impl FormPage<'_> {
     /// Returns the hidden field with the session's CSRF token.
     pub(super) fn csrf_field(&self) -> Markup {
         csrf_field(self.csrf_token)
+    }
+
+    /// Returns a POST form that begins with the CSRF token and the `hidden` fields.
+    pub(super) fn form(
+        &self,
+        path: &str,
+        hidden: &[(&str, &dyn Display)],
+        content: &Markup,
+    ) -> Markup {
+        html! {
+            form method="post" action=(self.path(path)) {
+                (self.csrf_field())
+                @for (name, value) in hidden { input type="hidden" name=(name) value=(value); }
+                (content)
+            }
+        }
+    }
+
+    /// Puts a label and a hint above the control with this `id`. The hint's id is `{id}-hint`.
+    pub(super) fn field(
+        &self,
+        id: &str,
+        label: Words,
+        hint: Option<Words>,
+        control: &Markup,
+    ) -> Markup {
+        html! {
+            div.field {
+                label for=(id) { (self.text(label)) }
+                @if let Some(hint) = hint { p.hint id={ (id) "-hint" } { (self.text(hint)) } }
+                (control)
+            }
+        }
+    }
+
+    /// Returns a checkbox that submits `yes`.
+    pub(super) fn checkbox(&self, id: &str, name: &str, label: Words, is_checked: bool) -> Markup {
+        html! {
+            div.choice {
+                input id=(id) type="checkbox" name=(name) value="yes" checked[is_checked];
+                label for=(id) { (self.text(label)) }
+            }
+        }
+    }
+
+    /// Returns a secondary submit button. Screen readers also announce the `subject` it acts on.
+    pub(super) fn button(&self, label: Words, subject: &impl Render) -> Markup {
+        html! {
+            button.button.second type="submit" { (self.text(label)) span.hidden { " " (subject) } }
+        }
+    }
+
+    /// Like [`Self::button`], as a link.
+    pub(super) fn link_button(&self, href: &str, label: Words, subject: &impl Render) -> Markup {
+        html! { a.button.second href=(href) { (self.text(label)) span.hidden { " " (subject) } } }
+    }
+
+    /// Returns a form's submit button, and a link that cancels by returning to `back`.
+    pub(super) fn submit_or_cancel(&self, label: Words, back: &str) -> Markup {
+        html! {
+            p.buttons {
+                button.button type="submit" { (self.text(label)) }
+                " " a href=(self.path(back)) { (self.text(say::CANCEL)) }
+            }
+        }
+    }
+
+    /// Confirms that an action succeeded.
+    pub(super) fn success(&self, message: Words) -> Markup {
+        html! { p.done role="status" { "✓ " (self.text(message)) } }
     }
 
     /// Returns whether the user's role allows viewing the page at `path`.

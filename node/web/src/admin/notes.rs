@@ -80,7 +80,7 @@ fn page(
     let text = |words| sheet.text(words);
     let main = html! {
         h1 { (text(say::NAME)) }
-        @if done { p.done role="status" { "✓ " (text(say::DONE)) } }
+        @if done { (sheet.success(say::DONE)) }
         p { a.button href=(sheet.path("/share/note")) { (text(say::WRITE)) } }
         @if sheet.holder.role >= SEES_SUBMISSIONS {
             section {
@@ -136,11 +136,9 @@ fn row(
             form.letter method="post" action=(sheet.path(PATH)) {
                 (hidden)
                 @if letter.kind != NoteKind::Use {
-                    div.field {
-                        label for=(answer) { (sheet.text(say::OWN_ANSWER)) }
-                        p.hint id={ (answer) "-hint" } { (sheet.text(say::OWN_ANSWER_HINT)) }
+                    (sheet.field(&answer, say::OWN_ANSWER, Some(say::OWN_ANSWER_HINT), &html! {
                         textarea id=(answer) name="answer" rows="3" aria-describedby={ (answer) "-hint" } {}
-                    }
+                    }))
                 }
                 div.actions {
                     @for (deed, name) in deeds {
@@ -151,10 +149,9 @@ fn row(
             // In a form of its own, so that Enter in the reason does not publish the message.
             form.letter method="post" action=(sheet.path(PATH)) {
                 (hidden)
-                div.field {
-                    label for=(reason) { (sheet.text(say::REASON)) }
+                (sheet.field(&reason, say::REASON, None, &html! {
                     input type="text" id=(reason) name="reason" autocomplete="off";
-                }
+                }))
                 div.actions {
                     button.button.second type="submit" name="deed" value="pass" { (sheet.text(say::PASS_OVER)) }
                     button.button.second type="submit" name="deed" value="delete" { (sheet.text(say::DELETE)) }
@@ -337,8 +334,7 @@ fn write(
                 (technical::english(sheet.language(), [why.detail.as_str()]))
             }
         }
-        form method="post" action=(sheet.path("/share/note")) {
-            (sheet.csrf_field())
+        (sheet.form("/share/note", &[], &html! {
             @if let Some(known) = known {
                 input type="hidden" name="anyway" value="yes";
                 @if !known.more.warnings.is_empty() {
@@ -358,7 +354,7 @@ fn write(
                     (text(if known.is_some() { say::ANYWAY } else { say::PUBLISH }))
                 }
             }
-        }
+        }))
     };
     Ok(sheet.around(text(say::NAME), PATH, &main))
 }

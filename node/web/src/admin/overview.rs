@@ -45,7 +45,7 @@ fn overview(app: &App, sheet: &FormPage<'_>, done: &str) -> Markup {
     let main = html! {
         h1 { (sheet.text(say::NAME)) }
         (tokens::reminder(sheet))
-        @if done == setup::DONE { (setup::saved(sheet)) }
+        @if done == setup::DONE { (sheet.success(steps::SAVED)) }
         @if let Some(council) = council { (federation(sheet, council)) }
         @if asked > 0 && sheet.opens(notes::PATH) {
             p.warning { a href=(sheet.path(notes::PATH)) { (sheet.text(desk::ASKED)) ": " (asked) } }

@@ -92,25 +92,17 @@ const IS_RESUMED: Words = words(
     "The link will be fetched again at its next check.",
 );
 
-fn fields(sheet: &FormPage<'_>, dataset: &str, name: &str) -> Markup {
-    html! {
-        (sheet.csrf_field())
-        input type="hidden" name="dataset" value=(dataset);
-        input type="hidden" name="name" value=(name);
-    }
-}
-
 /// The action that removes a file with personal data.
 pub(super) fn personal_data(sheet: &FormPage<'_>, dataset: &str, name: &str) -> Markup {
     html! {
         details {
             summary { (sheet.text(PERSONAL_DATA)) span.hidden { " " (name) } }
             p { (sheet.text(PERSONAL_DATA_TEXT)) }
-            form method="post" action=(sheet.path(PATH)) {
-                (fields(sheet, dataset, name))
-                input type="hidden" name="personal_data" value="yes";
-                button.button.second type="submit" { (sheet.text(REMOVE_EVERYWHERE)) span.hidden { " " (name) } }
-            }
+            (sheet.form(
+                PATH,
+                &[("dataset", &dataset), ("name", &name), ("personal_data", &"yes")],
+                &sheet.button(REMOVE_EVERYWHERE, &name),
+            ))
         }
     }
 }
@@ -142,8 +134,7 @@ pub(super) fn editions(sheet: &FormPage<'_>, view: &DatasetView, file: &DataFile
                 summary { (sheet.text(ONE_EDITION)) span.hidden { " " (file.name) } }
                 p { (sheet.text(ONE_EDITION_TEXT)) }
                 ul.own { @for (age, edition) in file.editions.iter().enumerate() { li {
-                    form method="post" action=(sheet.path(PATH)) {
-                        (fields(sheet, &dataset, &file.name))
+                    (sheet.form(PATH, &[("dataset", &dataset), ("name", &file.name)], &html! {
                         input type="hidden" name="edition" value=(edition.file);
                         p {
                             a href={ (address) "?edition=" (edition.file) } {
@@ -159,7 +150,7 @@ pub(super) fn editions(sheet: &FormPage<'_>, view: &DatasetView, file: &DataFile
                         p { button.button.second type="submit" {
                             (sheet.text(say::DELETE_EDITION)) span.hidden { " " (file.name) " " (edition.file.short()) }
                         } }
-                    }
+                    }))
                 } } }
             }
         }
@@ -176,13 +167,12 @@ pub(super) fn notices(
     let links = publisher.paused_links().links;
     html! {
         @if done == "removal-pending" { p.warning role="status" { (sheet.text(IS_PENDING)) } }
-        @if done == "link-resumed" { p.done role="status" { "✓ " (sheet.text(IS_RESUMED)) } }
+        @if done == "link-resumed" { (sheet.success(IS_RESUMED)) }
         @for link in links.iter().filter(|link| link.dataset == view.summary.id) {
-            form method="post" action=(sheet.path(RESUME_PATH)) {
-                (fields(sheet, &link.dataset.to_string(), &link.name))
+            (sheet.form(RESUME_PATH, &[("dataset", &link.dataset), ("name", &link.name)], &html! {
                 p.warning { strong { (link.name) } ": " (sheet.text(IS_PAUSED)) }
-                p { button.button.second type="submit" { (sheet.text(RESUME)) span.hidden { " " (link.name) } } }
-            }
+                p { (sheet.button(RESUME, &link.name)) }
+            }))
         }
     }
 }

@@ -48,11 +48,6 @@ fn own_details(app: &App) -> Result<OwnDetails, ApiError> {
     app.own_details.clone().ok_or_else(page_not_found)
 }
 
-/// Confirms that the details were saved.
-pub(super) fn saved(sheet: &FormPage<'_>) -> Markup {
-    html! { p.done role="status" { "✓ " (sheet.text(say::SAVED)) } }
-}
-
 /// Shows the form with the details in effect.
 pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> Response {
     let (is_saved, shown) = (signed.asked("done") == DONE, app.clone());
@@ -62,7 +57,7 @@ pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> Response {
         let form = DetailsForm { sheet, details, values, faults: &[], is_in_guide: false };
         let is_outdated = shown.council.as_ref().is_some_and(Council::has_outdated_card);
         let notices = html! {
-            @if is_saved { (saved(sheet)) }
+            @if is_saved { (sheet.success(say::SAVED)) }
             @if details.is_publishing_delayed() { p.notice role="note" { (sheet.text(say::DELAYED)) } }
             @if is_outdated { p.notice role="note" { (sheet.text(say::OUTDATED_CARD)) } }
         };

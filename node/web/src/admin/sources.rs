@@ -70,31 +70,26 @@ fn page(sheet: &FormPage<'_>, shown: &SourcesView) -> Markup {
     };
     let main = html! {
         h1 { (text(say::SOURCES)) }
-        @if let Some(told) = told { p.done role="status" { "✓ " (text(told)) } }
+        @if let Some(told) = told { (sheet.success(told)) }
         @if let Some(wrong) = wrong { div.errors role="alert" { p { (text(wrong)) } } }
         p { (text(say::SOURCES_LEAD)) }
         @if sources.is_empty() { p { (text(say::NO_SOURCES)) } }
         @for (source, is_incomplete) in sources { (one(sheet, source, *is_incomplete)) }
         section {
             h2 { (text(say::ADD_SOURCE)) }
-            form method="post" action=(sheet.path(PATH)) {
-                (sheet.csrf_field())
-                div.field {
-                    label for="address" { (text(say::ADDRESS)) }
-                    p.hint #address-hint { (text(say::ADDRESS_HINT)) }
+            (sheet.form(PATH, &[], &html! {
+                (sheet.field("address", say::ADDRESS, Some(say::ADDRESS_HINT), &html! {
                     input #address inputmode="url" name="address" value=(typed.address) autocomplete="off"
                         aria-describedby="address-hint"
                         aria-invalid=[(fault == "address").then_some("true")];
-                }
-                div.field {
-                    label for="owner" { (text(say::SOURCE_OWNER)) }
-                    p.hint #owner-hint { (text(say::SOURCE_OWNER_HINT)) }
+                }))
+                (sheet.field("owner", say::SOURCE_OWNER, Some(say::SOURCE_OWNER_HINT), &html! {
                     input #owner name="owner" value=(typed.owner) autocomplete="off"
                         aria-describedby="owner-hint";
-                }
+                }))
                 (times(sheet, "new", or(&typed.every, "360"), or(&typed.grace, "72")))
                 p { button.button type="submit" { (text(say::ADD)) } }
-            }
+            }))
         }
     };
     sheet.around(text(say::SOURCES), PATH, &main)
@@ -184,15 +179,12 @@ fn failure(sheet: &FormPage<'_>, error: &SourceError) -> Markup {
 
 fn buttons(sheet: &FormPage<'_>, source: &Source) -> Markup {
     let button = |path: &str, name, class: &str| {
-        html! {
-            form method="post" action=(sheet.path(path)) {
-                (sheet.csrf_field())
-                input type="hidden" name="id" value=(source.id);
-                button class=(class) type="submit" {
-                    (sheet.text(name)) span.hidden { ": " (source.address) }
-                }
+        let content = html! {
+            button class=(class) type="submit" {
+                (sheet.text(name)) span.hidden { ": " (source.address) }
             }
-        }
+        };
+        sheet.form(path, &[("id", &source.id)], &content)
     };
     html! {
         div.actions {
@@ -212,26 +204,19 @@ fn settings(sheet: &FormPage<'_>, source: &Source) -> Markup {
     html! {
         details {
             summary { (text(say::SOURCE_SETTINGS)) span.hidden { ": " (source.address) } }
-            form method="post" action=(sheet.path("/share/sources/change")) {
-                (sheet.csrf_field())
-                input type="hidden" name="id" value=(source.id);
+            (sheet.form("/share/sources/change", &[("id", &source.id)], &html! {
                 (times(sheet, &source.id, &source.every_minutes.to_string(), &source.grace_hours.to_string()))
-                div.choice {
-                    input id=(paused) type="checkbox" name="paused" value="yes" checked[source.paused];
-                    label for=(paused) { (text(say::PAUSED)) }
-                }
+                (sheet.checkbox(&paused, "paused", say::PAUSED, source.paused))
                 p { button.button type="submit" { (text(say::SAVE)) } }
-            }
-            form method="post" action=(sheet.path("/share/sources/remove")) {
-                (sheet.csrf_field())
-                input type="hidden" name="id" value=(source.id);
+            }))
+            (sheet.form("/share/sources/remove", &[("id", &source.id)], &html! {
                 p { (text(say::REMOVE_TEXT)) }
                 div.choice {
                     input id=(sure) type="checkbox" name="sure" value="yes" required;
                     label for=(sure) { (text(say::REMOVE_SURE)) }
                 }
                 p { button.button.second type="submit" { (text(say::REMOVE)) } }
-            }
+            }))
         }
     }
 }

@@ -165,16 +165,15 @@ fn followed_row(sheet: &FormPage<'_>, listed: &Listed) -> Markup {
 
 fn authored_row(sheet: &FormPage<'_>, listed: &Listed) -> Markup {
     let (id, title) = (listed.specification.id.to_string(), &listed.specification.title);
+    let action = |path, key, label| {
+        sheet.link_button(&sheet.path_with(path, [(key, id.as_str())]), label, &title)
+    };
     html! {
         div { (heading(sheet, listed)) }
         @if sheet.opens(draft::PATH) {
             div.actions {
-                a.button.second href=(sheet.path_with(draft::PATH, [("of", id.as_str())])) {
-                    (sheet.text(say::NEW_VERSION)) span.hidden { " " (title) }
-                }
-                a.button.second href=(sheet.path_with(WITHDRAW_PATH, [("id", id.as_str())])) {
-                    (sheet.text(admin::WITHDRAW)) span.hidden { " " (title) }
-                }
+                (action(draft::PATH, "of", say::NEW_VERSION))
+                (action(WITHDRAW_PATH, "id", admin::WITHDRAW))
             }
         }
     }
@@ -204,20 +203,13 @@ async fn confirm(State(app): State<App>, signed: SignedIn) -> PageResult {
             p { strong { (specification.title) } }
             (affected(sheet, &index.participants(&specification)?))
             p { (sheet.text(say::WITHDRAW_TEXT)) }
-            form method="post" action=(sheet.path(WITHDRAW_PATH)) {
-                (sheet.csrf_field())
-                input type="hidden" name="id" value=(specification.id);
-                div.field {
-                    label for="reason" { (sheet.text(admin::REASON)) }
-                    p.hint #reason-hint { (sheet.text(say::REASON_HINT)) }
+            (sheet.form(WITHDRAW_PATH, &[("id", &specification.id)], &html! {
+                (sheet.field("reason", admin::REASON, Some(say::REASON_HINT), &html! {
                     input #reason name="reason" autocomplete="off" maxlength=(REASON_CHARS_MAX)
                         aria-describedby="reason-hint";
-                }
-                p.buttons {
-                    button.button type="submit" { (sheet.text(admin::WITHDRAW)) }
-                    " " a href=(sheet.path(PATH)) { (sheet.text(admin::CANCEL)) }
-                }
-            }
+                }))
+                (sheet.submit_or_cancel(admin::WITHDRAW, PATH))
+            }))
         };
         Ok(sheet.around(sheet.text(say::WITHDRAW_TITLE), PATH, &main))
     };

@@ -188,13 +188,12 @@ fn show(sheet: &FormPage<'_>, view: &AccessView<'_>, audit_log: &Markup) -> Mark
                 p { (text(words("Det finns inga nycklar utöver operatörens.", "There are no tokens apart from the operator's."))) }
             } @else { (table_of_tokens(sheet, &tokens, view.tokens)) }
             @if view.unused_links > 0 {
-                form method="post" action=(sheet.path(REVOKE_LINKS_PATH)) {
-                    (sheet.csrf_field())
+                (sheet.form(REVOKE_LINKS_PATH, &[], &html! {
                     p {
                         (text(say::UNUSED_LINKS)) " " (view.unused_links) ". "
                         button.plain type="submit" { (text(say::REVOKE_LINKS)) }
                     }
-                }
+                }))
             }
         }
         (form(sheet, view.tokens.latest_expiry(view.user, now()).as_deref()))
@@ -214,16 +213,12 @@ fn own_token_form(sheet: &FormPage<'_>, has_sign_on: bool) -> Markup {
                 (text(say::OWN_TOKEN_TEXT))
                 @if has_sign_on { " " (text(say::OWN_TOKEN_OR_SIGN_ON)) }
             }
-            form method="post" action=(sheet.path(PATH)) {
-                (sheet.csrf_field())
-                input type="hidden" name="own" value="yes";
-                input type="hidden" name="role" value=(Role::Govern);
-                div.field {
-                    label for="own-name" { (text(say::YOUR_NAME)) }
+            (sheet.form(PATH, &[("own", &"yes"), ("role", &Role::Govern)], &html! {
+                (sheet.field("own-name", say::YOUR_NAME, None, &html! {
                     input #own-name name="name" required maxlength=(NAME_CHARS_MAX) autocomplete="name";
-                }
+                }))
                 p { button.button type="submit" { (text(say::CREATE_OWN_TOKEN)) } }
-            }
+            }))
         }
     }
 }
@@ -269,8 +264,7 @@ fn form(sheet: &FormPage<'_>, latest_expiry: Option<&str>) -> Markup {
     html! {
         section #add {
             h2 { (text(words("Gör en nyckel", "Create a token"))) }
-            form method="post" action=(sheet.path(PATH)) {
-                (sheet.csrf_field())
+            (sheet.form(PATH, &[], &html! {
                 div.field {
                     label for="name" { (text(words("För vem eller vad", "Who or what is it for?"))) }
                     p.hint #name-hint {
@@ -300,7 +294,7 @@ fn form(sheet: &FormPage<'_>, latest_expiry: Option<&str>) -> Markup {
                     }
                 }
                 p { button.button type="submit" { (text(words("Gör en nyckel", "Create a token"))) } }
-            }
+            }))
         }
     }
 }
@@ -334,11 +328,9 @@ fn table_of_tokens(sheet: &FormPage<'_>, tokens: &[NamedToken], stored: &Tokens)
                                 @if one.has_ended { " " (text(words("(har gått ut)", "(expired)"))) }
                             }
                             td {
-                                form method="post" action=(sheet.path("/share/access/revoke")) {
-                                    (sheet.csrf_field())
-                                    input type="hidden" name="name" value=(one.name);
+                                (sheet.form("/share/access/revoke", &[("name", &one.name)], &html! {
                                     button.plain type="submit" { (text(revoke)) span.hidden { " " (one.name) } }
-                                }
+                                }))
                             }
                         }
                     }

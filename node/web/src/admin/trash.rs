@@ -67,7 +67,7 @@ fn page(sheet: &FormPage<'_>, files: &[TrashedFile], done: &str, id: &str) -> Ma
     };
     let main = html! {
         h1 { (sheet.text(NAME)) }
-        @if let Some(text) = success { p.done role="status" { "✓ " (sheet.text(text)) } }
+        @if let Some(text) = success { (sheet.success(text)) }
         p { (sheet.text(if files.is_empty() { EMPTY } else { TEXT })) }
         @for file in files { (entry(sheet, file, if file.id == id { done } else { "" })) }
     };
@@ -113,7 +113,6 @@ fn entry(sheet: &FormPage<'_>, file: &TrashedFile, failure: &str) -> Markup {
         "taken" => Some(NAME_TAKEN),
         _ => None,
     };
-    let fields = html! { (sheet.csrf_field()) input type="hidden" name="id" value=(file.id); };
     html! {
         section.preview id={ "file-" (file.id) } tabindex="-1" {
             h2 { (name) }
@@ -125,30 +124,24 @@ fn entry(sheet: &FormPage<'_>, file: &TrashedFile, failure: &str) -> Markup {
             }
             p { (sheet.text(reason(file))) }
             @if let Some(text) = failure_text { p.error role="alert" { "⚠ " (sheet.text(text)) } }
-            form method="post" action=(sheet.path("/share/trash/restore")) {
-                (fields)
+            (sheet.form("/share/trash/restore", &[("id", &file.id)], &html! {
                 @if failure == "findings" {
-                    div.choice {
-                        input #anyway type="checkbox" name="anyway" value="yes";
-                        label for="anyway" { (sheet.text(say::SHARE_ANYWAY)) }
-                    }
+                    (sheet.checkbox("anyway", "anyway", say::SHARE_ANYWAY, false))
                 }
                 p.buttons {
                     @if file.dataset.is_some() {
                         button.button type="submit" { (sheet.text(RESTORE)) span.hidden { " " (name) } } " "
                     }
-                    a.button.second href=(sheet.path_with("/share/trash/file", [("id", file.id.as_str())])) {
-                        (sheet.text(say::DOWNLOAD)) span.hidden { " " (name) }
-                    }
+                    @let href = sheet.path_with("/share/trash/file", [("id", file.id.as_str())]);
+                    (sheet.link_button(&href, say::DOWNLOAD, &name))
                 }
-            }
+            }))
             details {
                 summary { (sheet.text(DELETE)) span.hidden { " " (name) } }
-                form method="post" action=(sheet.path("/share/trash/delete")) {
-                    (fields)
+                (sheet.form("/share/trash/delete", &[("id", &file.id)], &html! {
                     p { (sheet.text(DELETE_TEXT)) }
                     p { button.button.second type="submit" { (sheet.text(DELETE_FOR_GOOD)) } }
-                }
+                }))
             }
             @if let Some((dataset, name)) = file.dataset.zip(file.name.as_ref()) {
                 (super::removal::personal_data(sheet, &dataset.to_string(), name))

@@ -17,7 +17,6 @@ use maud::{Markup, html};
 use crate::components::layout::{search_form, sentence};
 use crate::i18n::common;
 use crate::i18n::errors::{self as say, ErrorText};
-use crate::i18n::language::Localised as _;
 
 /// An error, with the request that caused it.
 #[derive(Debug, Clone)]

@@ -8,6 +8,8 @@ use dela_protocol::api::{AgencyState, DatasetKind, Sort};
 use dela_protocol::dcat::Text;
 use dela_search::{Term, kind_words};
 
+use super::common;
+
 /// Language negotiation, number formats and labels for a page's language.
 pub(crate) trait Localised: Sized + Copy {
     /// Chooses the language by the `lang` parameter, then by `Accept-Language`, and defaults to
@@ -70,7 +72,7 @@ impl Localised for Language {
     }
 
     fn words(self) -> Fallbacks {
-        Fallbacks { untitled: super::common::UNTITLED.text(self) }
+        Fallbacks { untitled: common::UNTITLED.text(self) }
     }
 
     fn choose_text(self, texts: &[Text]) -> Option<(&str, Option<&str>)> {
@@ -109,29 +111,27 @@ impl Localised for Language {
     }
 
     fn state(self, state: AgencyState) -> &'static str {
-        match (self, state) {
-            (Self::Swedish, AgencyState::Complete) => "Hela katalogen finns här",
-            (Self::Swedish, AgencyState::CatchingUp) => "Uppdateras",
-            (Self::Swedish, AgencyState::Stale) => "Inte bekräftad i tid",
-            (Self::Swedish, AgencyState::Withheld) => "Ändringar går inte att hämta",
-            (Self::Swedish, AgencyState::Conflicting) => "Två versioner säger emot varandra",
-            (Self::English, AgencyState::Complete) => "Catalogue complete",
-            (Self::English, AgencyState::CatchingUp) => "Updating",
-            (Self::English, AgencyState::Stale) => "Confirmation overdue",
-            (Self::English, AgencyState::Withheld) => "Changes cannot be fetched",
-            (Self::English, AgencyState::Conflicting) => "Conflicting versions",
-        }
+        let label = match state {
+            AgencyState::Complete => words("Hela katalogen finns här", "Catalogue complete"),
+            AgencyState::CatchingUp => words("Uppdateras", "Updating"),
+            AgencyState::Stale => common::STALE,
+            AgencyState::Withheld => {
+                words("Ändringar går inte att hämta", "Changes cannot be fetched")
+            }
+            AgencyState::Conflicting => {
+                words("Två versioner säger emot varandra", "Conflicting versions")
+            }
+        };
+        label.text(self)
     }
 
     fn sort(self, sort: Sort) -> &'static str {
-        match (self, sort) {
-            (Self::Swedish, Sort::Relevance) => "Bästa träff",
-            (Self::Swedish, Sort::Modified) => "Senast ändrad",
-            (Self::Swedish, Sort::Title) => "Titel",
-            (Self::English, Sort::Relevance) => "Best match",
-            (Self::English, Sort::Modified) => "Last updated",
-            (Self::English, Sort::Title) => "Title",
-        }
+        let label = match sort {
+            Sort::Relevance => words("Bästa träff", "Best match"),
+            Sort::Modified => words("Senast ändrad", "Last updated"),
+            Sort::Title => words("Titel", "Title"),
+        };
+        label.text(self)
     }
 
     fn facet(self, term: Term) -> &'static str {

@@ -5,7 +5,7 @@ use core::time::Duration;
 use axum::extract::State;
 use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE};
 use axum::http::{HeaderMap, HeaderValue};
-use axum::response::{IntoResponse, Response};
+use axum::response::{IntoResponse as _, Response};
 use dela_catalogue::calendar::Day;
 use dela_catalogue::rdf::Format;
 use dela_core::query::{DatasetName, Index, NotesRequest, SearchRequest};
@@ -17,9 +17,9 @@ use dela_http::app::App;
 use dela_http::error::{ApiError, Kind};
 use dela_http::middleware::usage::{UsageRecorder, Use};
 use dela_http::rdf;
-use dela_http::request::lists::{NotesQuery, agency_request, search_request};
+use dela_http::request::lists::{INSIGHT_SORTS, NotesQuery, agency_request, search_request};
 use dela_http::request::table::Question;
-use dela_http::request::{Parameters, Segment, blocking};
+use dela_http::request::{Segment, blocking};
 use dela_http::response::conditional::Preconditions;
 use dela_http::tables::Compared;
 use dela_os::clock::now;
@@ -37,7 +37,7 @@ use super::{
 use crate::admin;
 use crate::components::layout::Frame;
 use crate::i18n::language::Localised as _;
-use crate::page::{PageRequest, respond};
+use crate::page::{PageRequest, PageResult, PathId, Rejection};
 
 /// The parameters of a search, apart from its filters.
 const SEARCH_PARAMETERS: [&str; 4] = ["q", "sort", "limit", "after"];
@@ -79,22 +79,12 @@ pub(crate) async fn start(State(app): State<App>, visit: PageRequest) -> Respons
     visit.show(app, move |index, frame| Ok(start::page(frame, index, today)?)).await
 }
 
-/// Shows the About page.
-pub(crate) async fn about(State(app): State<App>, visit: PageRequest) -> Response {
-    about_site(app, visit, OwnPage::About).await
-}
-
-/// Shows the accessibility statement.
-pub(crate) async fn accessibility(State(app): State<App>, visit: PageRequest) -> Response {
-    about_site(app, visit, OwnPage::Accessibility).await
-}
-
-/// Shows the privacy notice.
-pub(crate) async fn privacy(State(app): State<App>, visit: PageRequest) -> Response {
-    about_site(app, visit, OwnPage::Privacy).await
-}
-
-async fn about_site(app: App, visit: PageRequest, page: OwnPage) -> Response {
+/// Shows the About page, the accessibility statement or the privacy notice.
+pub(crate) async fn about_site(
+    State(app): State<App>,
+    visit: PageRequest,
+    page: OwnPage,
+) -> Response {
     let features =
         about::Features { counts_usage: app.usage_counter.is_some(), has_sso: app.oidc.is_some() };
     visit
@@ -108,8 +98,7 @@ async fn about_site(app: App, visit: PageRequest, page: OwnPage) -> Response {
 
 /// Shows search results. Unknown parameters are ignored, because other sites add them to links.
 pub(crate) async fn search(State(app): State<App>, visit: PageRequest) -> Response {
-    let asked =
-        Parameters::read(&visit.query).and_then(|mut parameters| search_request(&mut parameters));
+    let asked = visit.parse(search_request);
     let slip = UsageRecorder::here();
     visit
         .show_asked(app, asked, move |index, frame, mut asked| {
@@ -129,28 +118,16 @@ pub(crate) async fn search(State(app): State<App>, visit: PageRequest) -> Respon
 /// Serves a dataset as a page or as RDF, by the URL's extension or else by the `Accept` header.
 pub(crate) async fn dataset_or_graph(
     State(app): State<App>,
-    segment: Result<Segment, ApiError>,
+    id: PathId,
     asked: Preconditions,
     visit: PageRequest,
-) -> Response {
-    let id = match segment {
-        Ok(Segment(id)) => id,
-        Err(refusal) => return respond(Err(refusal), &visit),
-    };
-    match form_of(&id, &visit.headers) {
-        Err(refusal) => refusal.into_response(),
-        Ok((id, Some(format))) => {
-            let answer = match id.parse::<DatasetName>() {
-                Ok(name) => rdf::dataset(app, name, format, asked).await,
-                Err(refusal) => Err(refusal.into()),
-            };
-            answer.unwrap_or_else(IntoResponse::into_response)
-        }
-        Ok((id, None)) => match id.parse::<DatasetName>() {
-            Ok(name) => Box::pin(dataset_page(app, name, visit)).await,
-            Err(refusal) => respond(Err(refusal.into()), &visit),
-        },
-    }
+) -> PageResult {
+    let Segment(id) = id?;
+    // Errors about the RDF formats are JSON, unless the client prefers HTML.
+    let (id, format) = form_of(&id, &visit.headers).map_err(Rejection::with)?;
+    let name = id.parse::<DatasetName>().map_err(ApiError::from);
+    let Some(format) = format else { return Ok(Box::pin(dataset_page(app, name?, visit)).await) };
+    rdf::dataset(app, name.map_err(Rejection::with)?, format, asked).await.map_err(Rejection::with)
 }
 
 /// Shows the page of a dataset or a note.
@@ -191,13 +168,9 @@ async fn dataset_page(app: App, name: DatasetName, visit: PageRequest) -> Respon
 }
 
 /// Shows the difference between an edition of a dataset's file and an earlier one.
-pub(crate) async fn changes(
-    State(app): State<App>,
-    segment: Result<Segment, ApiError>,
-    visit: PageRequest,
-) -> Response {
+pub(crate) async fn changes(State(app): State<App>, id: PathId, visit: PageRequest) -> Response {
     let asked = async {
-        let name = segment?.0.parse::<DatasetName>()?;
+        let name = id?.0.parse::<DatasetName>()?;
         let question = Question::read(&visit.query)?;
         Ok((app.compare_editions(name.clone(), &question).await?, name))
     };
@@ -230,7 +203,7 @@ fn form_of<'a>(id: &'a str, headers: &HeaderMap) -> Result<(&'a str, Option<Form
 
 /// Lists the notes, or shows their front page if there is no filter.
 pub(crate) async fn notes(State(app): State<App>, visit: PageRequest) -> Response {
-    let asked = Parameters::read(&visit.query).and_then(|mut asked| NotesQuery::read(&mut asked));
+    let asked = visit.parse(NotesQuery::read);
     visit
         .show_asked(app, asked, move |index, frame, asked| {
             let about = asked.about.clone();
@@ -251,12 +224,8 @@ pub(crate) async fn notes(State(app): State<App>, visit: PageRequest) -> Respons
 }
 
 /// Shows one note.
-pub(crate) async fn note(
-    State(app): State<App>,
-    segment: Result<Segment, ApiError>,
-    visit: PageRequest,
-) -> Response {
-    let name = segment.and_then(|Segment(id)| Ok(id.parse::<DatasetName>()?));
+pub(crate) async fn note(State(app): State<App>, id: PathId, visit: PageRequest) -> Response {
+    let name = id.and_then(|Segment(id)| Ok(id.parse::<DatasetName>()?));
     let may_answer = admin::csrf_token_of(&app, &visit.headers).is_some();
     let make = move |index: &Index, frame: &Frame, name| {
         Ok(notes::page(frame, &index.note(&name)?, may_answer))
@@ -277,8 +246,7 @@ pub(crate) async fn council(State(app): State<App>, visit: PageRequest) -> Respo
 
 /// Lists the agencies.
 pub(crate) async fn agency_list(State(app): State<App>, visit: PageRequest) -> Response {
-    let asked = Parameters::read(&visit.query)
-        .and_then(|mut asked| agency_request(&mut asked, AGENCIES_SHOWN));
+    let asked = visit.parse(|parameters| agency_request(parameters, AGENCIES_SHOWN));
     visit
         .show_asked(app, asked, move |index, frame, request| {
             Ok(agency::list(frame, &index.agencies(&request)?, request.after.is_none()))
@@ -287,13 +255,9 @@ pub(crate) async fn agency_list(State(app): State<App>, visit: PageRequest) -> R
 }
 
 /// Shows one agency.
-pub(crate) async fn agency(
-    State(app): State<App>,
-    segment: Result<Segment, ApiError>,
-    visit: PageRequest,
-) -> Response {
+pub(crate) async fn agency(State(app): State<App>, id: PathId, visit: PageRequest) -> Response {
     visit
-        .show_asked(app, segment.map(|Segment(id)| id), move |index, frame, id| {
+        .show_asked(app, id, move |index, frame, Segment(id)| {
             let id = index.agency_named(&id)?;
             let agency = index.agency(&id)?;
             let newest = SearchRequest {
@@ -329,13 +293,9 @@ pub(crate) async fn agency(
 }
 
 /// Shows an agency's annual report.
-pub(crate) async fn year(
-    State(app): State<App>,
-    segment: Result<Segment, ApiError>,
-    visit: PageRequest,
-) -> Response {
+pub(crate) async fn year(State(app): State<App>, id: PathId, visit: PageRequest) -> Response {
     visit
-        .show_asked(app, segment.map(|Segment(id)| id), |index, frame, id| {
+        .show_asked(app, id, |index, frame, Segment(id)| {
             let id = index.agency_named(&id)?;
             Ok(annual_report::page(frame, &AnnualReport::new(index, &id, frame.language)?))
         })
@@ -361,8 +321,7 @@ pub(crate) async fn year_picture(
 
 /// Shows the status of the federation.
 pub(crate) async fn federation(State(app): State<App>, visit: PageRequest) -> Response {
-    let asked = Parameters::read(&visit.query)
-        .and_then(|mut asked| agency_request(&mut asked, MEMBERS_SHOWN));
+    let asked = visit.parse(|parameters| agency_request(parameters, MEMBERS_SHOWN));
     visit
         .show_asked(app, asked, move |index, frame, request| {
             let report = index.federation()?;
@@ -393,7 +352,7 @@ pub(crate) async fn insight(State(app): State<App>, visit: PageRequest) -> Respo
 
 /// Shows the usage counts of all agencies, one agency or one dataset.
 pub(crate) async fn uses(State(app): State<App>, visit: PageRequest) -> Response {
-    let asked = Parameters::read(&visit.query).and_then(|mut asked| {
+    let asked = visit.parse(|asked| {
         let dataset = asked.one("dataset")?.map(|name| name.parse::<DatasetName>()).transpose()?;
         Ok((asked.one("agency")?, dataset))
     });
@@ -419,24 +378,19 @@ pub(crate) async fn sought(State(app): State<App>, visit: PageRequest) -> Respon
 }
 
 /// Compares the statistics of all agencies.
-pub(crate) async fn side_by_side(State(app): State<App>, visit: PageRequest) -> Response {
-    let asked = Parameters::read(&visit.query).and_then(|mut asked| {
-        let sort =
-            asked.word("sort", &dela_http::request::lists::INSIGHT_SORTS)?.unwrap_or_default();
+pub(crate) async fn side_by_side(State(app): State<App>, visit: PageRequest) -> PageResult {
+    let asked = visit.parse(|asked| {
+        let sort = asked.word("sort", &INSIGHT_SORTS)?.unwrap_or_default();
         let after: Option<AgencyId> =
             asked.parsed("after", "the `next` value from the previous page")?;
         Ok((sort, after))
     });
-    let (sort, after) = match asked {
-        Ok(asked) => asked,
-        Err(refusal) => return respond(Err(refusal), &visit),
-    };
-    visit
-        .show(app, move |index, frame| {
-            let list = index.insight_of_agencies(sort, COMPARED_SHOWN, after.as_ref())?;
-            Ok(statistics::side_by_side(frame, &list, sort, after.is_none()))
-        })
-        .await
+    let (sort, after) = asked?;
+    let shown = visit.show(app, move |index, frame| {
+        let list = index.insight_of_agencies(sort, COMPARED_SHOWN, after.as_ref())?;
+        Ok(statistics::side_by_side(frame, &list, sort, after.is_none()))
+    });
+    Ok(shown.await)
 }
 
 /// Shows the metadata quality of one agency, or of all.

@@ -5,9 +5,10 @@ use dela_catalogue::language::Language;
 use dela_protocol::edition::DataFile;
 use maud::{Markup, html};
 
-use super::{both, label_of};
+use super::label_of;
 use crate::admin::field::{Fields, Line};
 use crate::i18n::admin::form as say;
+use crate::i18n::language::Localised as _;
 
 /// The keys of the formats on offer, the most common first.
 const FORMATS: [&str; 24] = [
@@ -119,7 +120,7 @@ fn more_of_distribution(
         ("TEMPORARY", fields.text(say::TEMPORARY)),
         ("EXPERIMENTAL", fields.text(say::EXPERIMENTAL)),
     ];
-    let (own, other) = both(fields.language);
+    let (own, other) = (fields.language, fields.language.other());
     let [_, description] = distribution_texts(one, own);
     let [other_title, other_description] = distribution_texts(one, other);
     let parts = [

@@ -7,10 +7,10 @@ use dela_catalogue::vocabulary;
 use dela_protocol::dcat::term;
 use maud::{Markup, html};
 
-use super::both;
 use crate::admin::field::{Fields, Line, values};
 use crate::admin::findings::technical;
 use crate::i18n::admin::form as say;
+use crate::i18n::language::Localised as _;
 
 /// The choices of who can access the data.
 pub(super) const ACCESS_RIGHTS: [(&str, Words, Option<Words>); 4] = [
@@ -26,7 +26,7 @@ pub(super) fn about(fields: &Fields<'_>, draft: &Draft) -> Markup {
         |code: &str| code != "OP_DATPRO" || draft.themes.iter().any(|chosen| chosen == code);
     let themes = vocabulary::THEMES.iter().filter(|theme| is_offered(theme.code));
     let themes: Vec<_> = themes.copied().collect();
-    let (own, other) = both(fields.language);
+    let (own, other) = (fields.language, fields.language.other());
     let keywords = |language| match language {
         Language::Swedish => Line::new("keywords_sv", say::KEYWORDS_SV, &draft.keywords_sv),
         Language::English => Line::new("keywords_en", say::KEYWORDS_EN, &draft.keywords_en),

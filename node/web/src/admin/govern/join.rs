@@ -91,23 +91,18 @@ fn whole(sheet: &FormPage<'_>, text: &str, error: Option<Words>) -> Markup {
 pub(super) fn form(sheet: &FormPage<'_>, text: &str, error: Option<Words>) -> Markup {
     let described_by =
         if error.is_some() { "invitation-hint invitation-error" } else { "invitation-hint" };
-    html! {
-        form method="post" action=(sheet.path(PATH)) {
-            (sheet.csrf_field())
-            div.field {
-                label for="invitation" { (sheet.text(say::INVITATION)) }
-                p.hint #invitation-hint { (sheet.text(say::INVITATION_HINT)) }
-                @if let Some(error) = error {
-                    p.error #invitation-error role="alert" { span aria-hidden="true" { "⚠ " } (sheet.text(error)) }
-                }
-                // Browsers drop the first line break of a text area.
-                textarea #invitation name="invitation" rows="5" autocomplete="off" spellcheck="false"
-                    aria-required="true" aria-invalid=[error.map(|_| "true")]
-                    aria-describedby=(described_by) { "\n" (text) }
+    sheet.form(PATH, &[], &html! {
+        (sheet.field("invitation", say::INVITATION, Some(say::INVITATION_HINT), &html! {
+            @if let Some(error) = error {
+                p.error #invitation-error role="alert" { span aria-hidden="true" { "⚠ " } (sheet.text(error)) }
             }
-            p { button.button #check-invitation type="submit" { (sheet.text(say::CONTINUE)) } }
-        }
-    }
+            // Browsers drop the first line break of a text area.
+            textarea #invitation name="invitation" rows="5" autocomplete="off" spellcheck="false"
+                aria-required="true" aria-invalid=[error.map(|_| "true")]
+                aria-describedby=(described_by) { "\n" (text) }
+        }))
+        p { button.button #check-invitation type="submit" { (sheet.text(say::CONTINUE)) } }
+    })
 }
 
 /// Warns if the addresses in a received invitation may be unreachable.

@@ -137,12 +137,11 @@ impl Membership {
                     @if !self.candidates.offered.is_empty() {
                         details {
                             summary { (sheet.text(say::CHOOSE)) }
-                            form method="post" action=(sheet.path(action)) {
-                                (self.hidden_fields(sheet))
+                            (sheet.form(action, &[("dataset", &self.dataset)], &html! {
                                 input type="hidden" name="name" value=[first];
                                 (self.candidates.list(sheet, "other-specification", None))
                                 p { button.button.second type="submit" name="do" value="begin" { (sheet.text(text)) } }
-                            }
+                            }))
                         }
                     }
                 }
@@ -170,11 +169,11 @@ impl Membership {
                 @if !self.is_kept_by_source { details {
                     summary { (sheet.text(say::LEAVE)) span.hidden { " " (one.title) } }
                     p { (sheet.text(say::LEAVE_TEXT)) }
-                    form method="post" action=(sheet.path(LEAVE_PATH)) {
-                        (self.hidden_fields(sheet))
-                        input type="hidden" name="specification" value=(one.id);
-                        p { button.button.second type="submit" { (sheet.text(say::LEAVE)) span.hidden { " " (one.title) } } }
-                    }
+                    (sheet.form(
+                        LEAVE_PATH,
+                        &[("dataset", &self.dataset), ("specification", &one.id)],
+                        &html! { p { (sheet.button(say::LEAVE, &one.title)) } },
+                    ))
                 } }
             }
         }
@@ -183,18 +182,12 @@ impl Membership {
     /// The button that opens the mapping of a shared file.
     fn open(&self, sheet: &FormPage<'_>, one: &Specification, file: &str, text: Words) -> Markup {
         html! {
-            form method="post" action=(sheet.path(page::PATH)) {
-                (self.hidden_fields(sheet))
-                input type="hidden" name="specification" value=(one.id);
+            (sheet.form(page::PATH, &[("dataset", &self.dataset), ("specification", &one.id)], &html! {
                 input type="hidden" name="name" value=(file);
                 button.button.second type="submit" name="do" value="begin" {
                     (sheet.text(text)) span.hidden { " " (file) ", " (one.title) }
                 }
-            }
+            }))
         }
-    }
-
-    fn hidden_fields(&self, sheet: &FormPage<'_>) -> Markup {
-        html! { (sheet.csrf_field()) input type="hidden" name="dataset" value=(self.dataset); }
     }
 }

@@ -59,10 +59,9 @@ pub(super) fn guide(
                 (step(sheet, "step-data", say::STEP_DATA, steps.has_data, &data))
                 (step(sheet, "step-federation", say::STEP_COLLEAGUES, steps.has_colleagues, &colleagues))
             }
-            form method="post" action=(sheet.path(setup::DISMISS_PATH)) {
-                (sheet.csrf_field())
+            (sheet.form(setup::DISMISS_PATH, &[], &html! {
                 button.plain #dismiss-steps type="submit" { (sheet.text(say::DISMISS)) }
-            }
+            }))
         }
     }
 }

@@ -70,14 +70,14 @@ fn may_change(sheet: &FormPage<'_>) -> bool {
     sheet.holder.role >= required_role(&Method::POST, RULE_PATH)
 }
 
-/// Returns the fields of a form whose subject, a scope and an id, is already known.
-fn hidden_fields(sheet: &FormPage<'_>, (scope, id): (&str, &str), rule: &str) -> Markup {
-    html! {
-        (sheet.csrf_field())
-        input type="hidden" name="scope" value=(scope);
-        input type="hidden" name="subject" value=(id);
-        input type="hidden" name="rule" value=(rule);
-    }
+/// Returns a form whose subject, a scope and an id, is already known.
+fn rule_form(
+    sheet: &FormPage<'_>,
+    (scope, id): (&str, &str),
+    rule: &str,
+    content: &Markup,
+) -> Markup {
+    sheet.form(RULE_PATH, &[("scope", &scope), ("subject", &id), ("rule", &rule)], content)
 }
 
 /// Returns a disclosure that explains an exclusion and has the button for it.
@@ -91,11 +91,10 @@ pub(super) fn exclude_form(
         @if may_change(sheet) {
             details {
                 summary { (sheet.text(label)) span.hidden { " " (name) } }
-                form method="post" action=(sheet.path(RULE_PATH)) {
-                    (hidden_fields(sheet, subject, "exclude"))
+                (rule_form(sheet, subject, "exclude", &html! {
                     p { (sheet.text(say::EXCLUDE_TEXT)) }
-                    button.button.second type="submit" { (sheet.text(say::EXCLUDE_NOW)) span.hidden { " " (name) } }
-                }
+                    (sheet.button(say::EXCLUDE_NOW, &name))
+                }))
             }
         }
     }
@@ -123,12 +122,11 @@ pub(super) fn section(
                         }
                     }
                     @if may_change(sheet) {
-                        form method="post" action=(sheet.path(RULE_PATH)) {
-                            (hidden_fields(sheet, (&subject.scope, &subject.id), rule))
+                        (rule_form(sheet, (&subject.scope, &subject.id), rule, &html! {
                             button.button.second type="submit" name="do" value="undo" {
                                 (sheet.text(say::UNDO)) span.hidden { " " (name_of(subject)) }
                             }
-                        }
+                        }))
                     }
                 } } }
             }
@@ -156,14 +154,12 @@ fn new_rule_form(sheet: &FormPage<'_>, outcome: &Outcome) -> Markup {
         form #new-rule method="post" action=(sheet.path(RULE_PATH)) {
             (sheet.csrf_field())
             (fields.radios("scope", say::APPLIES_TO, None, scope, &scopes))
-            div.field {
-                label for="subject" { (sheet.text(say::SUBJECT)) }
-                p.hint #subject-hint { (sheet.text(say::SUBJECT_HINT)) }
+            (sheet.field("subject", say::SUBJECT, Some(say::SUBJECT_HINT), &html! {
                 @if let Some(error) = error { p.error #subject-error role="alert" { "⚠ " (sheet.text(error)) } }
                 input #subject type="text" name="subject" value=(subject) autocomplete="off"
                     aria-required="true" aria-invalid=[error.map(|_| "true")]
                     aria-describedby=(if error.is_some() { "subject-hint subject-error" } else { "subject-hint" });
-            }
+            }))
             (fields.radios("rule", say::RULE, None, rule, &rules))
             p { button.button type="submit" { (sheet.text(say::SAVE)) } }
         }

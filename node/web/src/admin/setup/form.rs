@@ -102,10 +102,7 @@ impl DetailsForm<'_> {
         html! {
             @if site.logo.is_some() {
                 img.present-logo src=(site.logo_path()) alt=(self.sheet.text(say::PRESENT_LOGO));
-                div.choice {
-                    input id=(REMOVE_LOGO) type="checkbox" name=(REMOVE_LOGO) value="yes";
-                    label for=(REMOVE_LOGO) { (self.sheet.text(say::REMOVE_LOGO)) }
-                }
+                (self.sheet.checkbox(REMOVE_LOGO, REMOVE_LOGO, say::REMOVE_LOGO, false))
             }
         }
     }

@@ -16,7 +16,7 @@ use crate::admin::findings::technical;
 use crate::admin::{FormPage, Workspaces as _};
 use crate::i18n::admin::form;
 use crate::i18n::language::Localised as _;
-use crate::i18n::{admin, own_specifications as say};
+use crate::i18n::own_specifications as say;
 use crate::page::PageResult;
 use crate::public::table::cut;
 
@@ -99,10 +99,7 @@ impl Form<'_> {
                 (self.text("version", (say::VERSION, say::VERSION_HINT), &staged.version, None))
                 (self.text("iris", (say::ADDRESSES, say::ADDRESSES_HINT), &staged.iris, Some(2)))
                 (self.columns(tables))
-                p.buttons {
-                    button.button type="submit" { (sheet.text(form::PREVIEW)) }
-                    " " a href=(sheet.path(super::PATH)) { (sheet.text(admin::CANCEL)) }
-                }
+                (sheet.submit_or_cancel(form::PREVIEW, super::PATH))
             }
         };
         sheet.around(heading, super::PATH, &main)

@@ -76,14 +76,12 @@ pub(super) async fn show(State(app): State<App>, signed: SignedIn) -> PageResult
                 }
             }
             (content(sheet, &staged))
-            form method="post" action=(sheet.path(PUBLISH_PATH)) {
-                (sheet.csrf_field())
-                input type="hidden" name="shown" value=(staged.fingerprint());
+            (sheet.form(PUBLISH_PATH, &[("shown", &staged.fingerprint())], &html! {
                 p.buttons {
                     button.button type="submit" { (sheet.text(form::PUBLISH)) }
                     a.button.second href=(sheet.path_with(draft::PATH, [("again", "1")])) { (sheet.text(form::CHANGE)) }
                 }
-            }
+            }))
         };
         Ok(sheet.around(sheet.text(say::PREVIEW_TITLE), super::PATH, &main))
     };

@@ -42,7 +42,7 @@ pub(super) fn section(
     html! {
         section #users {
             h2 { (sheet.text(say::USERS)) }
-            @if has_ended { p.done role="status" { "✓ " (sheet.text(say::ACCESS_ENDED)) } }
+            @if has_ended { (sheet.success(say::ACCESS_ENDED)) }
             p { (sheet.text(say::USERS_TEXT)) }
             ul.plain { @for user in users { li { (item(sheet, user, viewer)) } } }
         }
@@ -72,9 +72,7 @@ fn item(sheet: &FormPage<'_>, user: &UserAccess, viewer: Actor<'_>) -> Markup {
         }
         details {
             summary { (text(say::END_ACCESS)) span.hidden { ": " (name) } }
-            form method="post" action=(sheet.path(END_PATH)) {
-                (sheet.csrf_field())
-                input type="hidden" name="user" value=(user.id);
+            (sheet.form(END_PATH, &[("user", &user.id)], &html! {
                 p {
                     @if matches!(actor, Actor::Person { .. }) { (text(say::END_ACCOUNT_TEXT)) " " }
                     (text(say::END_SESSIONS_TEXT))
@@ -83,7 +81,7 @@ fn item(sheet: &FormPage<'_>, user: &UserAccess, viewer: Actor<'_>) -> Markup {
                     @if is_own { " " strong { (text(say::END_OWN_TEXT)) } }
                 }
                 p { button.button.second type="submit" { (text(say::END_NOW)) span.hidden { ": " (name) } } }
-            }
+            }))
         }
     }
 }

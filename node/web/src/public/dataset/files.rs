@@ -31,7 +31,6 @@ use super::{changes, date, holders, reading, url};
 use crate::components::data_table::{Cell, Column, DataTable, Flow};
 use crate::components::layout::Frame;
 use crate::components::{external_link, map, visualisation};
-use crate::i18n::language::Localised as _;
 use crate::i18n::links::{FROM, READ};
 use crate::i18n::reading::{SHOW_CHANGES, SINCE_PREVIOUS};
 use crate::i18n::table::COPY_CITATION;

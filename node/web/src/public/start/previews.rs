@@ -23,7 +23,6 @@ use maud::{Markup, html};
 
 use crate::components::layout::Frame;
 use crate::components::visualisation;
-use crate::i18n::language::Localised as _;
 use crate::i18n::{common, start as say};
 use crate::public::agency::in_words;
 use crate::public::dataset::decimals::Decimals;
