@@ -356,7 +356,7 @@ fn raise_file_limit() {
     if current.is_some_and(|current| current < wanted)
         && let Err(error) = setrlimit(Resource::Nofile, Rlimit { current: Some(wanted), maximum })
     {
-        tracing::warn!(%error, "could not raise the open-file limit(RLIMIT_NOFILE)");
+        tracing::warn!(%error, "could not raise the open-file limit (RLIMIT_NOFILE)");
     }
 }
 

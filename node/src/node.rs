@@ -131,8 +131,7 @@ impl Node {
         let settings = network_config(&config, &starting.identity, &starting.home)?;
         let (mut opening, beginning) =
             first_publication::prepare(&config, &starting, &settings, &mut store, beginning)?;
-        let confirming = ConfirmationNeed::of(&starting, &opening, &settings);
-        let mut replica = open_replica(&config, store, &starting, confirming, beginning)?;
+        let mut replica = open_replica(&config, store, &starting, &opening, &settings, beginning)?;
         let (agency, StartupIdentity { identity, home, .. }) =
             (starting.identity.agency.id(), starting);
         opening.publish(&mut replica, &reader, now())?;
@@ -515,8 +514,9 @@ fn start_driver(
 fn open_replica(
     config: &Config,
     store: SledStore,
-    StartupIdentity { identity, home, .. }: &StartupIdentity,
-    confirming: ConfirmationNeed,
+    StartupIdentity { identity, home, has_published }: &StartupIdentity,
+    opening: &StartupPublication,
+    network: &NetworkConfig,
     beginning: Beginning,
 ) -> Result<Replica<SledStore>, StartError> {
     let own = (identity.agency.clone(), identity.signer.clone());
@@ -533,38 +533,19 @@ fn open_replica(
         Err(PolicyError::Store(error)) => return Err(error.into()),
         Err(error) => tracing::warn!(%error, "cannot apply this node's policy"),
     }
-    let is_first = confirming.has_founded && is_alone(replica.federation(), &identity.agency.id());
-    if confirming.must_confirm && !is_first {
+    // The node has just moved to a federation without bootstrap peers, in which this folder has
+    // published nothing.
+    let has_founded = opening.has_moved() && !has_published && home.peers.is_empty();
+    let is_first = has_founded && is_alone(replica.federation(), &identity.agency.id());
+    // Another node may have more of the agency's catalogue, so a peer must confirm it. After a
+    // move, these keys may have published here before, from another folder.
+    if (*has_published || opening.has_moved()) && network.knows_others() && !is_first {
         replica.confirm();
     }
     if beginning == Beginning::Anew {
         replica.begin_anew()?;
     }
     Ok(replica)
-}
-
-/// The facts that decide whether a peer must confirm the agency's catalogue before it may publish.
-#[derive(Debug, Clone, Copy)]
-struct ConfirmationNeed {
-    must_confirm: bool,
-    /// Whether the node has just moved to a federation without bootstrap peers, in which this
-    /// folder has published nothing.
-    has_founded: bool,
-}
-
-impl ConfirmationNeed {
-    fn of(
-        starting: &StartupIdentity,
-        opening: &StartupPublication,
-        settings: &NetworkConfig,
-    ) -> Self {
-        let (has_published, has_moved) = (starting.has_published, opening.has_moved());
-        // Another node may have more of the agency's catalogue. After a move, these keys may have
-        // published here before, from another folder.
-        let must_confirm = (has_published || has_moved) && settings.knows_others();
-        let has_founded = has_moved && !has_published && starting.home.peers.is_empty();
-        Self { must_confirm, has_founded }
-    }
 }
 
 /// Returns whether the agency founded the federation and is its only member, so that no other node

@@ -12,9 +12,9 @@ use std::ffi::{OsStr, OsString};
 use std::net::SocketAddr;
 use std::{env, io};
 
-use dela_core::control::command::Command;
+use dela_core::control::command::{Command, request};
 use dela_core::control::status::DriverStatus;
-use tokio::sync::{oneshot, watch};
+use tokio::sync::watch;
 
 use crate::node::Node;
 
@@ -62,8 +62,7 @@ impl Supervisor {
         async move {
             while self.socket.is_some() {
                 tokio::time::sleep(every.min(STATUS_INTERVAL)).await;
-                let (reply, turned) = oneshot::channel();
-                if commands.send(Command::Turn { reply }).await.is_err() || turned.await.is_err() {
+                if request(&commands, |reply| Command::Turn { reply }).await.is_none() {
                     break;
                 }
                 self.report_status(&status_line(http, &live));

@@ -21,7 +21,7 @@ use dela_os::data_folder;
 use dela_protocol::id::{AgencyId, EntityId};
 use dela_tables::QueryError;
 use dela_tables::specification::{Definition, Report};
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use tokio::sync::{Notify, Semaphore, watch};
 use tokio::task::JoinError;
@@ -194,7 +194,7 @@ impl Combiner {
 
     /// Returns the table if it is up to date. This takes one system call.
     pub fn current(&self, specification: &Specification) -> Option<Arc<CombinedTable>> {
-        let entry = self.0.entries().get(&specification.id).cloned()?;
+        let entry = self.0.entries.lock().get(&specification.id).cloned()?;
         entry.mark_used();
         entry.current(&self.0.index)
     }
@@ -254,7 +254,7 @@ impl Combiner {
     /// Returns the figures for the metrics.
     pub fn figures(&self) -> CombinedFigures {
         let (services, bytes) = (&self.0, self.0.bytes());
-        let entries = services.entries();
+        let entries = services.entries.lock();
         CombinedFigures {
             tables: entries.values().filter(|entry| entry.folder.bytes() > 0).count() as u64,
             bytes,
@@ -271,13 +271,9 @@ impl Services {
         self.tasks.get().expect("all work begins with `Combiner::start_in`")
     }
 
-    fn entries(&self) -> MutexGuard<'_, BTreeMap<EntityId, Arc<TableEntry>>> {
-        self.entries.lock()
-    }
-
     fn entry(&self, id: EntityId) -> Arc<TableEntry> {
         let new = || Arc::new(TableEntry::new(id, self.root.join(id.to_string())));
-        Arc::clone(self.entries().entry(id).or_insert_with(new))
+        Arc::clone(self.entries.lock().entry(id).or_insert_with(new))
     }
 
     /// Brings a table as far towards `goal` as is possible without waiting for files.

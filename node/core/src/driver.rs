@@ -693,7 +693,6 @@ impl Driver {
         self.is_status_stale = false;
         let begun = Instant::now();
         let last_change = self.reader.last_change()?;
-        let count = |count: usize| u64::try_from(count).unwrap_or(u64::MAX);
         let recovery = self.replica.recovery();
         if self.council.digest() != self.replica.federation().digest() {
             self.council = Arc::new(self.replica.federation().clone());
@@ -715,7 +714,7 @@ impl Driver {
                 bytes: self.network.bytes_total(),
                 dropped: self.network.dropped(),
             },
-            behind: count(self.replica.behind()),
+            behind: self.replica.behind() as u64,
             withheld: self.replica.withheld(),
             recovery,
             arrival: self.opening.arrival(),
@@ -723,7 +722,7 @@ impl Driver {
             council: Arc::clone(&self.council),
             applications: Arc::new(self.applications()),
             policy: Arc::clone(&self.policy),
-            catalogues: count(self.replica.catalogues().count()),
+            catalogues: self.replica.catalogues().count() as u64,
             last_change,
         });
         self.status_sent_at = Instant::now();

@@ -322,6 +322,12 @@ fn create(
     Ok(key_file::write(&folder.join(INCEPTION), &statement, 0o644)?)
 }
 
+/// Returns bytes from the operating system's secure random number generator.
+pub(crate) fn random_bytes<const N: usize>() -> io::Result<[u8; N]> {
+    let mut bytes = [0; N];
+    getrandom::fill(&mut bytes).map(|()| bytes).map_err(io::Error::other)
+}
+
 fn at(path: &Path) -> impl FnOnce(io::Error) -> IdentityError {
     move |source| IdentityError::File { path: path.to_owned(), source }
 }

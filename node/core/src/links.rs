@@ -19,6 +19,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use dela_os::atomic_file::unless_missing;
 use dela_os::state_file;
 use dela_protocol::api::{LinkList, LinkState};
 use dela_protocol::id::{EntityId, FileId};
@@ -285,11 +286,9 @@ impl Links {
     pub(crate) fn forget(&self, gone: &[LinkEntry], retired: &[FormerFile]) -> io::Result<()> {
         let mut state = self.state();
         for entry in gone {
-            match std::fs::remove_file(self.inner.folder.join(&entry.id)) {
-                Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
-                // A file that reappears after a crash is deleted again.
-                _ => drop(state.entries.remove(&entry.id)),
-            }
+            // A file that reappears after a crash is deleted again.
+            unless_missing(std::fs::remove_file(self.inner.folder.join(&entry.id)))?;
+            state.entries.remove(&entry.id);
         }
         for entry in state.entries.values_mut().filter(|entry| entry.shared_at.is_some()) {
             if entry.former.take_if(|former| retired.contains(former)).is_some() {

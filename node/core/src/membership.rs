@@ -8,6 +8,7 @@
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
+use dela_os::atomic_file::unless_missing;
 use dela_p2p::NetworkError;
 use dela_protocol::federation::Federation;
 use dela_protocol::federation::card::CardError;
@@ -207,11 +208,8 @@ impl CurrentFederation {
     }
 
     fn read(path: &Path) -> Result<Option<Self>, MembershipError> {
-        let text = match fs::read_to_string(path) {
-            Ok(text) => text,
-            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
-            Err(source) => return Err(MembershipError::File { path: path.to_owned(), source }),
-        };
+        let text = unless_missing(fs::read_to_string(path)).map_err(at(path))?;
+        let Some(text) = text else { return Ok(None) };
         let mut lines = text.lines().map(str::trim).filter(|line| !line.is_empty());
         let federation = Membership::parse(lines.next().unwrap_or_default());
         Ok(Some(Self { federation, peers: lines.map(str::to_owned).collect() }))
@@ -220,9 +218,12 @@ impl CurrentFederation {
     fn write(&self, path: &Path) -> Result<(), MembershipError> {
         let lines = core::iter::once(self.federation.to_string()).chain(self.peers.clone());
         let text: String = lines.map(|line| line + "\n").collect();
-        dela_os::atomic_file::replace(path, text.as_bytes())
-            .map_err(|source| MembershipError::File { path: path.to_owned(), source })
+        dela_os::atomic_file::replace(path, text.as_bytes()).map_err(at(path))
     }
+}
+
+fn at(path: &Path) -> impl FnOnce(io::Error) -> MembershipError {
+    move |source| MembershipError::File { path: path.to_owned(), source }
 }
 
 #[cfg(test)]

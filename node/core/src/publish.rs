@@ -439,12 +439,10 @@ impl Publisher {
         let task = self.task(place, options.language, check);
         let reading = self.readers.file(task, bytes).await?;
         if has_rows(&reading) {
-            return Err(PublishError::Dataset {
-                message: "the file is an inventory, and not the description of one entry"
-                    .to_owned(),
-                hint: "use `dela import --add-only` (POST /api/v1/imports?add_only=true)"
-                    .to_owned(),
-            });
+            return Err(refused(
+                "the file is an inventory, and not the description of one entry",
+                "use `dela import --add-only` (POST /api/v1/imports?add_only=true)",
+            ));
         }
         let Reading { statements, account } = reading;
         refuse_errors(account.findings(), options.profile)?;
@@ -561,12 +559,8 @@ impl Publisher {
     /// Fails while the agency's catalogue is being recovered. A plan based on an incomplete
     /// catalogue would treat entries that have yet to arrive as absent.
     pub(crate) fn refuse_while_recovering(&self) -> Result<(), PublishRefused> {
-        let live = self.index.live();
-        let live = live.borrow();
-        match live.reason() {
-            Some(reason) => Err(PublishRefused::Recovering { reason }),
-            None => Ok(()),
-        }
+        let reason = self.index.driver_status().reason();
+        reason.map_or(Ok(()), |reason| Err(PublishRefused::Recovering { reason }))
     }
 }
 
@@ -586,6 +580,11 @@ fn default_publisher(index: &Index) -> Result<Option<compose::Publisher>, IndexE
         kind: profile.agent_type,
     };
     Ok(Some(publisher).filter(|publisher| !publisher.name.is_empty()))
+}
+
+/// Returns the error for a request that cannot be carried out, with a hint about what to do.
+fn refused(message: impl Into<String>, hint: impl Into<String>) -> PublishError {
+    PublishError::Dataset { message: message.into(), hint: hint.into() }
 }
 
 /// Converts a form error to a [`PublishError`] whose hint names the invalid field.

@@ -20,7 +20,6 @@ use dela_protocol::api::{
 use dela_protocol::head::Head;
 use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::record::Position;
-use dela_protocol::replica::GateState;
 use dela_protocol::time::Timestamp;
 use dela_search::indexer::Notifier;
 use dela_search::{Search, SearchError};
@@ -73,7 +72,7 @@ pub use notes::NotesRequest;
 pub use search_source::SearchSource;
 pub use start_page::{AgencyNews, News, StartPage};
 pub use usage::UsageTotals;
-use versioned_cache::VersionedCache;
+pub(crate) use versioned_cache::{VersionedCache, get_or_try_insert};
 pub use visible::VisibleReader;
 
 /// The components of an [`Index`].
@@ -314,6 +313,11 @@ impl Index {
         self.parts.live.clone()
     }
 
+    /// Borrows the driver's latest status. The driver cannot update it until the borrow ends.
+    pub(crate) fn driver_status(&self) -> watch::Ref<'_, DriverStatus> {
+        self.parts.live.borrow()
+    }
+
     /// Returns the number of changes that have not been indexed yet.
     pub fn search_behind(&self) -> Result<u64, IndexError> {
         let last = self.parts.reader.last_change()?;
@@ -365,11 +369,8 @@ impl Index {
 
     /// Fails while the node is recovering lost data, since a missing entry may still arrive.
     pub(crate) fn ensure_recovered(&self) -> Result<(), IndexError> {
-        let live = self.parts.live.borrow();
-        match live.lacks_its_own() {
-            Some(reason) => Err(IndexError::Recovering { reason }),
-            None => Ok(()),
-        }
+        let reason = self.driver_status().lacks_its_own();
+        reason.map_or(Ok(()), |reason| Err(IndexError::Recovering { reason }))
     }
 
     /// Returns the node's status.
@@ -415,7 +416,7 @@ impl Index {
         live: &DriverStatus,
         search_behind: u64,
     ) -> Result<(NodeState, Option<String>), IndexError> {
-        if live.recovery.is_some_and(|recovery| recovery.state == GateState::Recovering) {
+        if live.is_recovering() {
             return Ok((NodeState::Recovering, live.reason()));
         }
         if let Some(reason) = live.lacks_its_own() {
@@ -441,8 +442,7 @@ impl Index {
 
     /// Returns the position of this agency's head, or `None` if it has not published.
     pub fn own_position(&self) -> Result<Option<Position>, IndexError> {
-        let own = self.parts.reader.catalogue(&self.parts.own);
-        Ok(own.and_then(|own| own.head.as_ref().map(Head::position)))
+        Ok(self.parts.reader.position_of(&self.parts.own))
     }
 
     /// Returns the connected peers, ordered by id.

@@ -32,8 +32,9 @@ use parking_lot::{Condvar, Mutex, MutexGuard};
 use tokio::sync::{Notify, mpsc, oneshot, watch};
 use tokio_util::sync::CancellationToken;
 
-use crate::control::command::Command;
+use crate::control::command::{Command, request};
 use crate::files::cache::FileCache;
+use crate::identity::random_bytes;
 use crate::membership::moving::former::LeftFederation;
 use crate::publish::Publisher;
 use crate::query::Index;
@@ -203,9 +204,7 @@ impl Shared {
 
     /// Sends a question to a node. Returns `None` if it is not reached.
     async fn ask(&self, node: NodeId, question: Question) -> Option<Answer> {
-        let (reply, answer) = oneshot::channel();
-        self.requests.send(ReplicaRequest { node, question, reply }).await.ok()?;
-        answer.await.ok()
+        request(&self.requests, |reply| ReplicaRequest { node, question, reply }).await
     }
 
     /// Stores a rule and applies it. The result completes when its deletions are done.
@@ -239,11 +238,10 @@ impl Replicas {
         let tasks: Tasks = tasks.into();
         let ReplicasParts { settings, files, index, publisher, cache, commands, requests } = parts;
         let mut rules = rules::read(&data.join(data_folder::REPLICA_RULES))?;
-        let is_open = index.live().borrow().council.is_open();
+        let is_open = index.driver_status().council.is_open();
         rules.room_bytes = settings.room_bytes;
         rules.is_for_everyone = settings.everyone.unwrap_or(!is_open);
-        let mut seed = [0; 32];
-        getrandom::fill(&mut seed).map_err(|error| io::Error::other(error.to_string()))?;
+        let seed = random_bytes()?;
         let mut planner = Planner::new(index.own(), rules, settings.timing(), seed, now());
         let storage = ReplicaStorage::new(files);
         for (key, bytes, role) in storage.load()? {

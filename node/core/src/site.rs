@@ -11,12 +11,13 @@ pub mod profile;
 mod tiles;
 
 use core::fmt;
-use std::fs::{self, File};
-use std::io::{self, Read as _};
+use std::fs::{self};
+use std::io;
 use std::path::{Path, PathBuf};
 
 use dela_catalogue::calendar::Day;
 use dela_catalogue::language::Language;
+use dela_os::atomic_file::read_prefix;
 use serde::{Deserialize, Serialize};
 
 pub use self::authority::{AccessibilitySettings, Authority};
@@ -319,10 +320,8 @@ fn is_page(text: &str) -> bool {
 /// Reads a file, and fails if it exceeds `bytes_max`.
 fn read_file(setting: &'static str, path: &Path, bytes_max: u64) -> Result<Vec<u8>, SiteError> {
     let unreadable = |source| SiteError::Unreadable { setting, path: path.to_owned(), source };
-    let mut bytes = Vec::new();
-    let file = File::open(path).map_err(unreadable)?;
-    let read = file.take(bytes_max + 1).read_to_end(&mut bytes).map_err(unreadable)?;
-    if u64::try_from(read).unwrap_or(u64::MAX) > bytes_max {
+    let bytes = read_prefix(path, bytes_max + 1).map_err(unreadable)?;
+    if bytes.len() as u64 > bytes_max {
         return Err(SiteError::Large { setting, path: path.to_owned(), bytes_max });
     }
     Ok(bytes)

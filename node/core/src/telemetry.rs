@@ -32,7 +32,7 @@ mod problems;
 pub mod replicas;
 mod samples;
 
-use combined::{CombinedFigures, CombinedMetrics};
+use combined::CombinedFigures;
 use problems::ProblemMetrics;
 use replicas::{ReplicaFigures, ReplicaMetrics};
 use samples::{Sample, SampledMetrics, register};
@@ -99,30 +99,11 @@ struct RequestLabels {
     status: u16,
 }
 
-/// The label of an alert; see [`TroubleKind::ALL`].
-#[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct AlertLabels {
-    kind: &'static str,
-}
+/// A single label, as its name and value. Each has few values: alert kinds, health checks, routes,
+/// kinds of use, reasons for a shortfall, or sources.
+type Label = [(&'static str, String); 1];
 
-/// The label of a health check; see [`HealthPart::ALL`](dela_protocol::api::HealthPart::ALL).
-#[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct HealthLabels {
-    part: String,
-}
-
-#[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct PathLabels {
-    path: String,
-}
-
-/// The label of a kind of use; see [`UsageKind`](crate::usage::UsageKind).
-#[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct UseLabels {
-    way: &'static str,
-}
-
-type Seconds = Family<PathLabels, Histogram, fn() -> Histogram>;
+type Seconds = Family<Label, Histogram, fn() -> Histogram>;
 
 /// Returns a histogram of response times, with buckets from a millisecond to a minute.
 fn histogram() -> Histogram {
@@ -189,30 +170,24 @@ pub struct Metrics {
     registry: Arc<Mutex<Registry>>,
     requests: Family<RequestLabels, Counter>,
     seconds: Seconds,
-    uses: Family<UseLabels, Counter>,
+    uses: Family<Label, Counter>,
     status: SampledMetrics,
-    alerts: Family<AlertLabels, Gauge>,
-    health: Family<HealthLabels, Gauge>,
+    alerts: Family<Label, Gauge>,
+    health: Family<Label, Gauge>,
     traffic: SampledMetrics,
     sources: SourceGauges,
     replicas: ReplicaMetrics,
-    combined: CombinedMetrics,
+    combined: SampledMetrics,
     problems: ProblemMetrics,
-}
-
-/// The label of a source; there are at most [`crate::harvest::source::SOURCES_MAX`].
-#[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct SourceLabels {
-    source: String,
 }
 
 /// The gauges of the harvest sources, which are set at each scrape.
 #[derive(Debug, Clone)]
 struct SourceGauges {
-    age: Family<SourceLabels, Gauge>,
-    failures: Family<SourceLabels, Gauge>,
-    missing: Family<SourceLabels, Gauge>,
-    suspicious: Family<SourceLabels, Gauge>,
+    age: Family<Label, Gauge>,
+    failures: Family<Label, Gauge>,
+    missing: Family<Label, Gauge>,
+    suspicious: Family<Label, Gauge>,
 }
 
 impl SourceGauges {
@@ -237,8 +212,8 @@ impl SourceGauges {
             family.clear();
         }
         for source in sources {
-            let of = SourceLabels { source: source.id.clone() };
-            let set = |family: &Family<SourceLabels, Gauge>, value: u64| {
+            let of = [("source", source.id.clone())];
+            let set = |family: &Family<Label, Gauge>, value: u64| {
                 family.get_or_create(&of).set(i64::try_from(value).unwrap_or(i64::MAX));
             };
             let read_at = source.succeeded_at.unwrap_or(source.added_at);
@@ -297,6 +272,7 @@ impl Metrics {
         let uses = register(&mut registry, "data_uses", help);
         let status = SampledMetrics::register(&mut registry, &status_gauges(None), &[]);
         let alerts = register(&mut registry, "trouble", "1 while an alert of this kind is active");
+        let zero = CombinedFigures::default();
         let help = "Result of each health check: 0 good, 1 unknown, 2 warning, 3 bad";
         // The fields are registered, and so exported, in this order.
         Self {
@@ -309,7 +285,7 @@ impl Metrics {
             traffic: SampledMetrics::register(&mut registry, &[], &Counts::default().all()),
             sources: SourceGauges::register(&mut registry),
             replicas: ReplicaMetrics::register(&mut registry),
-            combined: CombinedMetrics::register(&mut registry),
+            combined: SampledMetrics::register(&mut registry, &zero.gauges(), &zero.counters()),
             problems: ProblemMetrics::register(&mut registry),
             registry: Arc::new(Mutex::new(registry)),
         }
@@ -323,7 +299,7 @@ impl Metrics {
 
     /// Sets the metrics of combined tables.
     pub fn set_combined(&self, figures: &CombinedFigures) {
-        self.combined.set(figures);
+        self.combined.set(&figures.gauges(), &figures.counters());
     }
 
     /// Sets the metrics of replicas.
@@ -333,7 +309,7 @@ impl Metrics {
 
     /// Sets the result of one health check.
     pub fn set_health(&self, part: &str, state: HealthState) {
-        let gauge = self.health.get_or_create(&HealthLabels { part: part.to_owned() });
+        let gauge = self.health.get_or_create(&[("part", part.to_owned())]);
         gauge.set(match state {
             HealthState::Good => 0,
             HealthState::Unknown => 1,
@@ -344,7 +320,7 @@ impl Metrics {
 
     /// Removes the result of a health check that is reported only while it has a problem.
     pub fn remove_health(&self, part: &str) {
-        self.health.remove(&HealthLabels { part: part.to_owned() });
+        self.health.remove(&[("part", part.to_owned())]);
     }
 
     /// Lets another part of the node register metrics of its own.
@@ -357,12 +333,12 @@ impl Metrics {
         let path = path.to_owned();
         let request = RequestLabels { method: method.to_owned(), path: path.clone(), status };
         self.requests.get_or_create(&request).inc();
-        self.seconds.get_or_create(&PathLabels { path }).observe(took.as_secs_f64());
+        self.seconds.get_or_create(&[("path", path)]).observe(took.as_secs_f64());
     }
 
     /// Counts a use of data.
     pub fn used(&self, way: &'static str) {
-        self.uses.get_or_create(&UseLabels { way }).inc();
+        self.uses.get_or_create(&[("way", way.to_owned())]).inc();
     }
 
     /// Updates the metrics from the node's current state, and encodes them as text.
@@ -376,7 +352,7 @@ impl Metrics {
         self.status.set(&status_gauges(Some(status)), &[]);
         for kind in TroubleKind::ALL {
             let is_there = status.troubles.iter().any(|trouble| trouble.kind == kind);
-            let gauge = self.alerts.get_or_create(&AlertLabels { kind: kind.name() });
+            let gauge = self.alerts.get_or_create(&[("kind", kind.name().to_owned())]);
             gauge.set(i64::from(is_there));
         }
         for PartHealth { part, state, .. } in &health.parts {

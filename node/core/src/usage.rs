@@ -15,13 +15,11 @@
 use core::net::IpAddr;
 use core::time::Duration;
 use std::collections::BTreeMap;
-use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
 
 use dela_catalogue::calendar::Day;
 use dela_os::clock::now;
-use dela_os::state_file::StateFileError;
 use dela_os::{atomic_file, data_folder, state_file};
 use dela_protocol::api::DayUses;
 use dela_protocol::counts::{Counts, DatasetCounts, Uses};
@@ -149,16 +147,10 @@ struct MonthUsage {
 impl UsageCounter {
     /// Loads the counts from `file`. If it is unreadable, logs a warning and starts from zero.
     pub fn open(file: PathBuf) -> Self {
-        let stored = match state_file::read(&file, FORM) {
-            Ok(stored) => stored,
-            Err(StateFileError::System(error)) if error.kind() == io::ErrorKind::NotFound => {
-                StoredUsage::default()
-            }
-            Err(error) => {
-                tracing::warn!(%error, file = %file.display(), "could not read the usage counts");
-                StoredUsage::default()
-            }
-        };
+        let stored = state_file::read_or_default(&file, FORM).unwrap_or_else(|error| {
+            tracing::warn!(%error, file = %file.display(), "could not read the usage counts");
+            StoredUsage::default()
+        });
         let state = Mutex::new(State { stored, ..State::default() });
         Self { inner: Arc::new(Inner { file: Some(file), state, writing: Mutex::default() }) }
     }

@@ -14,6 +14,7 @@ use std::sync::Arc;
 use std::{fs, io};
 
 use dela_files::Files;
+use dela_os::atomic_file::unless_missing;
 use dela_os::data_folder;
 use parking_lot::{Mutex, MutexGuard};
 use serde::{Deserialize, Serialize};
@@ -94,10 +95,7 @@ pub fn start(
 ) -> io::Result<()> {
     let folder = data.join(data_folder::VALUES);
     if settings.value_bytes == 0 {
-        return match fs::remove_dir_all(folder) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
-            removed => removed,
-        };
+        return unless_missing(fs::remove_dir_all(folder)).map(drop);
     }
     let ledger =
         Mutex::new(Ledger::new(folder, index.search_index().clone(), settings.value_bytes));

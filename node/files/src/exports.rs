@@ -13,7 +13,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
-use dela_os::atomic_file::unless_missing;
+use dela_os::atomic_file::{list_folder, unless_missing};
 use dela_os::data_folder;
 use dela_protocol::id::FileId;
 
@@ -109,9 +109,7 @@ impl Files {
 
     /// Returns the paths of all complete exports.
     fn exports(&self) -> io::Result<Vec<PathBuf>> {
-        let entries = unless_missing(fs::read_dir(folder(self.folder())))?.into_iter().flatten();
-        let paths = entries.map(|entry| entry.map(|entry| entry.path()));
-        let mut paths = paths.collect::<io::Result<Vec<_>>>()?;
+        let mut paths = list_folder(&folder(self.folder()))?;
         paths.retain(|path| path.extension().is_some_and(|extension| extension == EXTENSION));
         Ok(paths)
     }

@@ -7,6 +7,7 @@ use std::fs::File;
 use std::io::{self, Read as _, Seek as _, SeekFrom};
 use std::time::Duration;
 
+use dela_os::atomic_file::read_prefix;
 use dela_protocol::id::FileId;
 use dela_protocol::pieces::{self, Leaves, PIECE_BYTES, PIECES_MAX, PieceQuestion};
 
@@ -38,10 +39,9 @@ pub fn is_damage(error: &io::Error) -> bool {
 impl Files {
     /// Returns the verified piece hashes of a file.
     pub(crate) fn leaves(&self, file: &FileId) -> io::Result<Leaves> {
-        let (path, mut stored) = (self.place(file), Vec::new());
+        let path = self.place(file);
         let length = path.metadata()?.len();
-        let hashes = File::open(with_suffix(&path, PIECES))?;
-        hashes.take(PIECES_MAX * LEAF_BYTES + 1).read_to_end(&mut stored)?;
+        let stored = read_prefix(&with_suffix(&path, PIECES), PIECES_MAX * LEAF_BYTES + 1)?;
         Leaves::read(&stored, file, length).ok_or_else(|| self.mismatch(file))
     }
 

@@ -2,7 +2,7 @@
 //! content.
 
 use std::fs::{self, File};
-use std::io::{self, Write as _};
+use std::io::{self, Read as _, Write as _};
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 
@@ -76,4 +76,17 @@ pub fn unless_missing<T>(result: io::Result<T>) -> io::Result<Option<T>> {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
         other => other.map(Some),
     }
+}
+
+/// Returns the paths in a folder, in no particular order. A missing folder counts as empty.
+#[doc(hidden)]
+pub fn list_folder(folder: &Path) -> io::Result<Vec<PathBuf>> {
+    unless_missing(fs::read_dir(folder))?.into_iter().flatten().map(|it| Ok(it?.path())).collect()
+}
+
+/// Reads at most `bytes_max` bytes from the start of a file.
+#[doc(hidden)]
+pub fn read_prefix(path: &Path, bytes_max: u64) -> io::Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    File::open(path)?.take(bytes_max).read_to_end(&mut bytes).map(|_| bytes)
 }

@@ -45,6 +45,20 @@ pub fn read<T: DeserializeOwned>(path: &Path, form: &str) -> Result<T, StateFile
     read_limited(path, form, BYTES_MAX)
 }
 
+/// Like [`read`], but returns the default value if the file does not exist.
+#[doc(hidden)]
+pub fn read_or_default<T: Default + DeserializeOwned>(
+    path: &Path,
+    form: &str,
+) -> Result<T, StateFileError> {
+    match read(path, form) {
+        Err(StateFileError::System(error)) if error.kind() == io::ErrorKind::NotFound => {
+            Ok(T::default())
+        }
+        read => read,
+    }
+}
+
 /// Like [`read`], with another size limit.
 #[doc(hidden)]
 pub fn read_limited<T: DeserializeOwned>(

@@ -19,6 +19,7 @@ use dela_core::ops::backup::{self as receipts, BackupReceipt};
 use dela_core::publish::own_records::BackupRecords;
 use dela_core::{config, identity};
 use dela_files::has_hash;
+use dela_os::atomic_file::unless_missing;
 use dela_os::clock::now;
 use dela_os::subprocess::Program;
 use dela_os::{atomic_file, data_folder};
@@ -414,12 +415,9 @@ fn read_identity(data: &Path) -> Result<Files, BackupError> {
     copies.retain(|name| !all.contains(name) && !is_left_out(name));
     for name in all.into_iter().chain(copies) {
         let path = data.join(&name);
-        match fs::read(&path) {
-            Ok(content) => files.push((name, content.into())),
-            // A rotation has renamed it, and the next attempt finds it.
-            Err(error) if error.kind() == io::ErrorKind::NotFound => {}
-            Err(source) => return Err(BackupError::File { path, source }),
-        }
+        // If a rotation has renamed the file, the next attempt finds it.
+        let content = unless_missing(fs::read(&path)).map_err(at(&path))?;
+        files.extend(content.map(|content| (name, content.into())));
     }
     Ok(files)
 }
@@ -447,6 +445,7 @@ struct BackupContents<'a> {
 impl BackupContents<'_> {
     /// Writes the backup atomically to a file that only its owner can read.
     fn write_file(&self, file: &Path) -> Result<(), BackupError> {
+        // Another agency may be writing to the same name, or have a backup called `FILE.new`.
         let draft = atomic_file::with_suffix(file, &format!(".{}.new", self.label.agency.short()));
         let mut options = fs::OpenOptions::new();
         options.write(true).create(true).truncate(true).mode(0o600);
@@ -535,30 +534,23 @@ fn append<W: Write>(
     let path = data.join(name);
     // The folders at the top may be links to another disk. Deeper links are not followed.
     let is_top = name.components().count() == 1;
-    let kind = match if is_top { fs::metadata(&path) } else { fs::symlink_metadata(&path) } {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
-        found => found?.file_type(),
-    };
-    if kind.is_dir() {
+    let found = if is_top { fs::metadata(&path) } else { fs::symlink_metadata(&path) };
+    // It may have been deleted after the folder was listed.
+    let Some(found) = unless_missing(found)? else { return Ok(()) };
+    if found.is_dir() {
         archive.append_dir(name, &path)?;
         for inside in names(&path)? {
             if !is_unfinished(Path::new(&inside)) {
                 append(archive, data, keys, &name.join(inside))?;
             }
         }
-    } else if kind.is_file() {
-        match File::open(&path) {
-            // It was deleted after the folder was listed.
-            Err(error) if error.kind() == io::ErrorKind::NotFound => {}
-            file => {
-                let file = file?;
-                let found = file.metadata()?;
-                let mut header = Header::new_gnu();
-                header.set_metadata(&found);
-                // Anything appended meanwhile is left for the next backup.
-                archive.append_data(&mut header, name, file.take(found.len()))?;
-            }
-        }
+    } else if found.is_file() {
+        let Some(file) = unless_missing(File::open(&path))? else { return Ok(()) };
+        let found = file.metadata()?;
+        let mut header = Header::new_gnu();
+        header.set_metadata(&found);
+        // Anything appended meanwhile is left for the next backup.
+        archive.append_data(&mut header, name, file.take(found.len()))?;
     }
     Ok(())
 }

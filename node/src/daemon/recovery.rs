@@ -496,11 +496,7 @@ fn read_draft(path: &Path) -> Result<RecoveryDraft, RecoverError> {
 }
 
 fn read(path: &Path) -> Result<Vec<u8>, RecoverError> {
-    use std::io::Read as _;
-    let mut bytes = Vec::new();
-    let file = fs::File::open(path).map_err(at(path))?;
-    file.take(FILE_BYTES_MAX).read_to_end(&mut bytes).map_err(at(path))?;
-    Ok(bytes)
+    atomic_file::read_prefix(path, FILE_BYTES_MAX).map_err(at(path))
 }
 
 fn at(path: &Path) -> impl FnOnce(io::Error) -> RecoverError {

@@ -12,15 +12,13 @@ use std::sync::Arc;
 use std::time::Instant;
 use std::{fs, thread};
 
-use dela_os::atomic_file::{DRAFT, folder_of, sync_all, sync_folder};
-use dela_os::atomic_file::{unless_missing, with_suffix};
-use dela_os::disk::space;
+use dela_os::atomic_file::{DRAFT, folder_of, sync_all, sync_folder, unless_missing, with_suffix};
+use dela_os::disk::{folder_bytes, space};
 use dela_os::subprocess::{Program, Role};
 
 use crate::bundle::{Bundle, Bundler};
 use crate::compression::Packer;
-use crate::error::StoreError;
-use crate::error::at;
+use crate::error::{StoreError, at};
 use crate::folder::{Condition, Folder};
 use crate::fsync::EngineFiles;
 use crate::tables::{TableError, Trees};
@@ -81,7 +79,8 @@ pub fn compact(dir: &Path) -> Result<Compacted, StoreError> {
         drop(fs::remove_dir_all(&new));
         return Err(error.of(dir));
     }
-    let (before, now) = (size(dir).map_err(at(dir))?, size(&new).map_err(at(&new))?);
+    let (before, now) =
+        (folder_bytes(dir).map_err(at(dir))?, folder_bytes(&new).map_err(at(&new))?);
     let kept = if now < before { &new } else { dir };
     // Record the size, so that the next compaction waits until the store has grown.
     fs::write(kept.join(COMPACTED), format!("{}\n", now.min(before))).map_err(at(kept))?;
@@ -123,7 +122,7 @@ impl SledStore {
         let dir = self.shared.folder.dir();
         let real = fs::canonicalize(dir).map_err(at(dir))?;
         clear(dir)?;
-        let needed = size(&real).map_err(at(dir))?.saturating_add(REWRITE_SPARE_BYTES);
+        let needed = folder_bytes(&real).map_err(at(dir))?.saturating_add(REWRITE_SPARE_BYTES);
         if space(&real).is_ok_and(|(free, _)| free < needed) {
             return Err(StoreError::DiskFull { dir: dir.to_owned() });
         }
@@ -158,7 +157,7 @@ fn swap_in(dir: &Path, new: &Path) -> io::Result<()> {
 pub(crate) fn note_growth(dir: &Path, held: u64) -> io::Result<()> {
     let last = fs::read_to_string(dir.join(COMPACTED)).ok();
     let last = last.and_then(|text| text.trim().parse().ok());
-    if is_grown(size(dir)?, held, last) { fs::write(dir.join(GROWN), "") } else { Ok(()) }
+    if is_grown(folder_bytes(dir)?, held, last) { fs::write(dir.join(GROWN), "") } else { Ok(()) }
 }
 
 /// Returns whether compaction would free much space. A store in which nothing was replaced takes
@@ -177,7 +176,9 @@ pub fn compact_grown(program: Program, dir: &Path) {
     if !mark.exists() {
         return;
     }
-    let Ok((before, free)) = size(dir).and_then(|bytes| Ok((bytes, space(dir)?.0))) else { return };
+    let Ok((before, free)) = folder_bytes(dir).and_then(|bytes| Ok((bytes, space(dir)?.0))) else {
+        return;
+    };
     if free < before.saturating_add(SPARE_BYTES) || fs::remove_file(&mark).is_err() {
         return;
     }
@@ -189,7 +190,7 @@ pub fn compact_grown(program: Program, dir: &Path) {
         let _held = child.stdin.take();
         child.wait()
     });
-    match (written, size(dir)) {
+    match (written, folder_bytes(dir)) {
         (Ok(status), Ok(bytes)) if status.success() => {
             tracing::info!(bytes, before, took = ?begun.elapsed(), "compacted the store");
         }
@@ -326,16 +327,6 @@ fn exchange(one: &Path, other: &Path) -> io::Result<()> {
         let _ = (one, other);
         Err(io::ErrorKind::Unsupported.into())
     }
-}
-
-fn size(dir: &Path) -> io::Result<u64> {
-    let mut bytes = 0;
-    for entry in fs::read_dir(dir)? {
-        let entry = entry?;
-        let metadata = entry.metadata()?;
-        bytes += if metadata.is_dir() { size(&entry.path())? } else { metadata.len() };
-    }
-    Ok(bytes)
 }
 
 #[cfg(test)]

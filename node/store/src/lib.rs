@@ -381,12 +381,6 @@ impl Shared {
         self.directory.read().id(number)
     }
 
-    fn verify(&self) -> Result<Verified, StoreError> {
-        let directory = self.directory.read();
-        let mut again = Directory { ids: directory.ids.clone(), ..Directory::default() };
-        self.check_damage(self.tables.check(&mut again, &self.federation, true))
-    }
-
     /// Visits the records after `after`, until `visit` returns false.
     fn visit(
         &self,

@@ -15,7 +15,7 @@ use dela_protocol::time::Timestamp;
 use crate::bundle::PackedRecord;
 use crate::error::StoreError;
 use crate::removals::Removals;
-use crate::tables::{TableError, Verified};
+use crate::tables::{Directory, TableError, Verified};
 use crate::versions::Version;
 use crate::{Shared, tables, versions};
 
@@ -70,6 +70,12 @@ impl Reader {
     /// Returns the state of one agency's catalogue.
     pub fn catalogue(&self, agency: &AgencyId) -> Option<Arc<Catalogue>> {
         self.shared.directory.read().of(agency).cloned()
+    }
+
+    /// Returns the position of the head of an agency's stored catalogue.
+    #[doc(hidden)]
+    pub fn position_of(&self, agency: &AgencyId) -> Option<Position> {
+        Some(self.catalogue(agency)?.head.as_ref()?.position())
     }
 
     /// Returns the newest record about an entity, which may be a withdrawal.
@@ -291,7 +297,10 @@ impl Reader {
 
     /// Reads and checks the whole store. Returns its counts, or the first damage found.
     pub fn verify(&self) -> Result<Verified, StoreError> {
-        self.shared.verify()
+        let shared = &*self.shared;
+        let directory = shared.directory.read();
+        let mut again = Directory { ids: directory.ids.clone(), ..Directory::default() };
+        shared.check_damage(shared.tables.check(&mut again, &shared.federation, true))
     }
 
     /// Returns the record at a position.

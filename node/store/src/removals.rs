@@ -254,8 +254,7 @@ impl State {
 
 fn read(folder: &Path) -> io::Result<State> {
     let mut state = State::default();
-    for entry in atomic_file::unless_missing(fs::read_dir(folder))?.into_iter().flatten() {
-        let path = entry?.path();
+    for path in atomic_file::list_folder(folder)? {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         if let Some(Ok(agency)) = name.strip_suffix(MARKER).map(str::parse) {
             state.marked.insert(agency, 0);

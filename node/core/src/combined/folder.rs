@@ -12,6 +12,7 @@ use std::time::SystemTime;
 
 use blake3::Hash;
 use dela_files::{CheckedFile, Draft};
+use dela_os::atomic_file::{list_folder, unless_missing};
 use dela_tables::Storage;
 use tokio_util::sync::CancellationToken;
 
@@ -41,20 +42,6 @@ fn parse(path: &Path) -> Option<(Hash, &str)> {
         _ => return None,
     };
     Some((Hash::from_hex(key).ok()?, kind))
-}
-
-/// Treats a missing file as success: another thread may have removed it.
-fn unless_missing<T>(result: io::Result<T>) -> io::Result<Option<T>> {
-    match result {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-        other => other.map(Some),
-    }
-}
-
-/// Returns the paths in a folder, which need not exist.
-pub(super) fn list(folder: &Path) -> io::Result<Vec<PathBuf>> {
-    let entries = unless_missing(fs::read_dir(folder))?.into_iter().flatten();
-    entries.map(|entry| entry.map(|entry| entry.path())).collect()
 }
 
 impl Folder {
@@ -89,7 +76,7 @@ impl Folder {
         &self,
         is_kept: impl Fn(&Hash, &str, &Path) -> bool,
     ) -> io::Result<HashMap<Hash, PathBuf>> {
-        let (mut kept, mut bytes, mut paths) = (HashMap::new(), 0, list(&self.path)?);
+        let (mut kept, mut bytes, mut paths) = (HashMap::new(), 0, list_folder(&self.path)?);
         paths.sort_by_key(|path| path.extension().is_some_and(|it| it == EXPORT));
         for path in &paths {
             let Some((key, kind)) = parse(path) else { continue };
@@ -108,7 +95,7 @@ impl Folder {
 
     /// Deletes the drafts and exports of an earlier process, and the files of earlier releases.
     pub(super) fn remove_leftovers(&self) -> io::Result<()> {
-        for path in list(&self.path)? {
+        for path in list_folder(&self.path)? {
             if parse(&path).is_none_or(|(_, kind)| kind == EXPORT) {
                 unless_missing(fs::remove_file(&path))?;
             }
@@ -199,7 +186,7 @@ impl SealedFile {
 
     pub(super) fn keep_export(&self, key: &Hash, draft: &Draft) -> io::Result<PathBuf> {
         let path = self.export_path(key);
-        for other in list(self.path.parent().unwrap_or(&self.path))? {
+        for other in list_folder(self.path.parent().unwrap_or(&self.path))? {
             if parse(&other).is_some_and(|(_, kind)| kind == EXPORT) {
                 unless_missing(fs::remove_file(&other))?;
             }

@@ -7,11 +7,12 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use dela_os::atomic_file::list_folder;
 use dela_os::disk::Disk;
 use tokio::time::sleep;
 
 use super::entry::{TableEntry, UpdateGoal};
-use super::{CombineError, Services, folder};
+use super::{CombineError, Services};
 use crate::tasks::blocking;
 
 /// How long after its last request a table is still updated in the background.
@@ -45,7 +46,7 @@ impl Services {
     /// Runs until the node stops.
     pub(super) async fn follow(self: Arc<Self>) {
         let root = self.root.clone();
-        for path in blocking(move || folder::list(&root)).await.unwrap_or_default() {
+        for path in blocking(move || list_folder(&root)).await.unwrap_or_default() {
             if let Some(id) = path.file_name().and_then(|name| name.to_str()?.parse().ok()) {
                 self.entry(id);
             }
@@ -70,7 +71,7 @@ impl Services {
 
     /// Returns the tables, the most recently used first.
     fn by_last_use(&self) -> Vec<Arc<TableEntry>> {
-        let mut entries: Vec<_> = self.entries().values().cloned().collect();
+        let mut entries: Vec<_> = self.entries.lock().values().cloned().collect();
         entries.sort_by_cached_key(|entry| Reverse(entry.used_at()));
         entries
     }
@@ -102,7 +103,7 @@ impl Services {
             Ok(()) => {}
             Err(CombineError::Gone) => {
                 // Only the list and this task have it, so no request can add files to its folder.
-                let mut entries = self.entries();
+                let mut entries = self.entries.lock();
                 if Arc::strong_count(&entry) == 2 && entry.used_at().is_none() {
                     entries.remove(&entry.id);
                 }
@@ -122,7 +123,7 @@ impl Services {
 
     /// Returns the disk space of all tables.
     pub(super) fn bytes(&self) -> u64 {
-        self.entries().values().map(|entry| entry.folder.bytes()).sum()
+        self.entries.lock().values().map(|entry| entry.folder.bytes()).sum()
     }
 
     /// Evicts other tables, the least recently used first, until there is room for `bytes` more.

@@ -8,7 +8,7 @@ use dela_protocol::key::SecretKey;
 use dela_protocol::pieces::PieceQuestion;
 use dela_protocol::record::{Position, Statement};
 use dela_protocol::replica::Policy;
-use tokio::sync::oneshot;
+use tokio::sync::{mpsc, oneshot};
 
 /// A command for the driver loop.
 #[derive(Debug)]
@@ -122,4 +122,16 @@ pub enum PublishRefused {
     /// The store failed; nothing was published.
     #[error("the store failed: {0}")]
     Store(String),
+}
+
+/// Sends a message that carries a reply channel, and waits for the reply. Returns `None` if the
+/// receiver has stopped or drops the channel.
+#[doc(hidden)]
+pub async fn request<M, T>(
+    to: &mpsc::Sender<M>,
+    message: impl FnOnce(oneshot::Sender<T>) -> M,
+) -> Option<T> {
+    let (reply, response) = oneshot::channel();
+    to.send(message(reply)).await.ok()?;
+    response.await.ok()
 }

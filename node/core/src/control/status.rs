@@ -126,6 +126,11 @@ impl DriverStatus {
         })
     }
 
+    /// Returns whether the agency's catalogue is complete, and confirmed to be the newest.
+    pub(crate) fn is_whole(&self) -> bool {
+        self.recovery.is_none() && self.lacks_its_own().is_none()
+    }
+
     /// Returns whether the agency has published more than the node holds.
     pub fn is_recovering(&self) -> bool {
         self.recovery.is_some_and(|recovery| recovery.state == GateState::Recovering)

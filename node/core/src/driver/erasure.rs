@@ -9,9 +9,10 @@
 
 use std::collections::BTreeMap;
 use std::error::Error;
+use std::fs;
 use std::time::Duration;
-use std::{fs, io};
 
+use dela_os::atomic_file::unless_missing;
 use dela_os::data_folder;
 use dela_protocol::federation::Federation;
 use dela_protocol::id::{AgencyId, EntityId};
@@ -241,9 +242,7 @@ impl Driver {
         replica.flush()?;
         replica.store().rewrite()??;
         // The index is built again if the node returns.
-        match fs::remove_dir_all(left.folder.join(data_folder::SEARCH)) {
-            Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error.into()),
-            _ => Ok(()),
-        }
+        unless_missing(fs::remove_dir_all(left.folder.join(data_folder::SEARCH)))?;
+        Ok(())
     }
 }

@@ -5,7 +5,6 @@
 //! in its current federation.
 
 use dela_protocol::agency::profile_iri;
-use dela_protocol::head::Head;
 use dela_protocol::id::{AgencyId, Digest, EntityId};
 use dela_protocol::record::{Position, RecordKind, Statement};
 use dela_protocol::replica::{Output, PublishError, Replica};
@@ -86,8 +85,7 @@ impl StartupPublication {
         if self.is_said() || replica.recovery().is_some() {
             return Ok(Vec::new());
         }
-        let own = here.catalogue(&self.agency);
-        let published = own.and_then(|own| own.head.as_ref().map(Head::position));
+        let published = here.position_of(&self.agency);
         let decided = (replica.federation().digest(), published.unwrap_or(Position::START));
         if self.refused.as_ref().is_some_and(|(_, then)| *then == decided) {
             return Ok(Vec::new());

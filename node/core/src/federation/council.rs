@@ -30,7 +30,7 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::task::{JoinError, spawn_blocking};
 
 use super::domain::{DomainError, Domains};
-use crate::control::command::{Command, CommandRefused};
+use crate::control::command::{Command, CommandRefused, request};
 use crate::erased::Erased;
 use crate::identity::key_file::Passphrase;
 use crate::identity::{IdentityError, Rotation};
@@ -464,9 +464,7 @@ impl Council {
         &self,
         command: impl FnOnce(oneshot::Sender<T>) -> Command,
     ) -> Result<T, CouncilError> {
-        let (reply, answer) = oneshot::channel();
-        self.commands.send(command(reply)).await.map_err(|_| CouncilError::Stopped)?;
-        answer.await.map_err(|_| CouncilError::Stopped)
+        request(&self.commands, command).await.ok_or(CouncilError::Stopped)
     }
 
     /// Submits acts to the driver.

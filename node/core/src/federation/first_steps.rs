@@ -32,9 +32,9 @@ impl OwnDetails {
     pub fn first_steps(&self, has_sources: bool) -> Option<FirstSteps> {
         let state = fs::read_to_string(self.folder().join(data_folder::FIRST_STEPS)).ok();
         let is_open = state.as_deref().map(|state| state.trim() == OPEN);
-        let (index, live) = (self.index(), self.index().live());
+        let index = self.index();
         let (is_member, is_incomplete) = {
-            let live = live.borrow();
+            let live = index.driver_status();
             (live.is_member, live.lacks_its_own().is_some())
         };
         if is_open == Some(false) || is_incomplete {

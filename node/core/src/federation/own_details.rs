@@ -142,7 +142,7 @@ impl OwnDetails {
 
     /// Returns whether changes wait because the node cannot publish at the moment.
     pub fn is_publishing_delayed(&self) -> bool {
-        self.index().live().borrow().recovery.is_some()
+        self.index().driver_status().recovery.is_some()
     }
 
     /// Validates and saves details, and applies them. Fields that `typed` lacks stay as they are.

@@ -177,12 +177,12 @@ impl Downloader {
     /// Returns the other nodes that may have a file, the likeliest first: the publisher's, those
     /// that offer room, and then the connected peers, which may have cached it.
     pub(super) fn sources(&self, key: &FileKey) -> Vec<NodeId> {
-        let (offers, live) = (self.offers(), self.0.index.live());
+        let offers = self.offers();
         let mut known = self.0.index.nodes().nodes;
         known.retain(|node| node.agency == Some(key.agency));
         known.sort_by_key(|node| !node.connected);
         let claimants = || known.iter().map(|known| known.node);
-        let live = live.borrow();
+        let live = self.0.index.driver_status();
         let mut seen = BTreeSet::from([live.node]);
         let publisher = offers.get(&key.agency).map(|offer| offer.node);
         publisher

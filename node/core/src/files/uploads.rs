@@ -21,11 +21,13 @@ use std::time::Duration;
 
 use data_encoding::HEXLOWER;
 use dela_files::{Draft, Files, Received};
+use dela_os::atomic_file::unless_missing;
 use dela_protocol::id::FileId;
 use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
 use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 
+use crate::identity::random_bytes;
 use crate::tasks;
 
 /// The limit on all pending uploads. It allows several for each of the people who share an agency's
@@ -192,11 +194,8 @@ impl Uploads {
 
     /// Returns the number of bytes that have been received.
     pub fn arrived(&self, id: &UploadId) -> Result<u64, UploadError> {
-        match self.place(id).metadata() {
-            Ok(is) => Ok(is.len().min(id.bytes)),
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Err(UploadError::NotFound),
-            Err(error) => Err(error.into()),
-        }
+        let metadata = unless_missing(self.place(id).metadata())?.ok_or(UploadError::NotFound)?;
+        Ok(metadata.len().min(id.bytes))
     }
 
     /// Stores the client's metadata with an upload. The caller limits its size.
@@ -207,10 +206,7 @@ impl Uploads {
 
     /// Returns the client's metadata of an upload, which is empty if it sent none.
     pub fn metadata(&self, id: &UploadId) -> Result<Vec<u8>, UploadError> {
-        match fs::read(self.metadata_path(id)) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Vec::new()),
-            other => Ok(other?),
-        }
+        Ok(unless_missing(fs::read(self.metadata_path(id)))?.unwrap_or_default())
     }
 
     /// Opens an upload for writing at `offset`, which must equal the number of bytes received.
@@ -295,9 +291,7 @@ impl Uploads {
 
 /// Generates a random name.
 fn random_name() -> io::Result<String> {
-    let mut bytes = [0; NAME_BYTES];
-    getrandom::fill(&mut bytes).map_err(io::Error::other)?;
-    Ok(HEXLOWER.encode(&bytes))
+    Ok(HEXLOWER.encode(&random_bytes::<NAME_BYTES>()?))
 }
 
 #[cfg(test)]

@@ -333,11 +333,9 @@ fn declared_links(index: &Index) -> Result<Vec<DeclaredLink>, PublishError> {
         }
     }
     let (marks, mut all) = (Marks::new(above), Vec::new());
-    for record in index.reader().records(&index.own()) {
+    for record in index.reader().records_of_kind(&index.own(), RecordKind::Dataset) {
         let record = record?;
-        if record.kind() == RecordKind::Dataset
-            && let Ok(description) = Description::decode(record.body())
-        {
+        if let Ok(description) = Description::decode(record.body()) {
             add_links(record.entity(), &description, &marks, &mut all);
         }
     }

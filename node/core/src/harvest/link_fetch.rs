@@ -7,13 +7,14 @@ mod pxweb;
 mod successor;
 
 use std::fs::File;
-use std::io::{self, Read as _};
+use std::io::{self};
 use std::sync::Arc;
 use std::time::Duration;
 
 use dela_catalogue::fetch::{Answer, Document, FetchError, Request, Validators};
 use dela_catalogue::links::LeadsTo;
 use dela_files::{Draft, Files, Received};
+use dela_os::atomic_file::read_prefix;
 use dela_protocol::time::Timestamp;
 
 use self::pxweb::PxWebClient;
@@ -121,8 +122,7 @@ impl LinkRequest {
 
 /// Returns the beginning of a file, in lower case and without leading white space.
 fn beginning(draft: &Draft) -> io::Result<String> {
-    let mut beginning = Vec::new();
-    File::open(draft.path())?.take(BEGINNING_BYTES).read_to_end(&mut beginning)?;
+    let beginning = read_prefix(draft.path(), BEGINNING_BYTES)?;
     let text = String::from_utf8_lossy(&beginning).to_lowercase();
     Ok(text.trim_start_matches(|c: char| c.is_whitespace() || c == '\u{feff}').to_owned())
 }

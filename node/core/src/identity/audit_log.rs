@@ -14,7 +14,8 @@ use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use dela_os::{atomic_file, data_folder};
+use dela_os::atomic_file::unless_missing;
+use dela_os::data_folder;
 use dela_protocol::api::{Deed, Extended, Trace as Answer};
 use dela_protocol::bucket::Bucket;
 use parking_lot::Mutex;
@@ -161,10 +162,7 @@ impl AuditLog {
         // Keep one extra entry, to detect a next page.
         let mut found = VecDeque::with_capacity(limit.saturating_add(1));
         for segment in segments {
-            let segment = match segment {
-                Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
-                segment => segment?,
-            };
+            let Some(segment) = unless_missing(segment)? else { continue };
             for deed in deeds(segment) {
                 let deed = deed?;
                 if before.is_some_and(|before| deed.number >= before) {
@@ -203,13 +201,8 @@ impl LogSegment {
     /// Returns the number of the last entry, or 0.
     fn last(&self) -> io::Result<u64> {
         for path in [self.path.clone(), self.before()] {
-            match File::open(path) {
-                Err(error) if error.kind() == io::ErrorKind::NotFound => {}
-                file => {
-                    if let Some(last) = deeds(file?).last() {
-                        return Ok(last?.number);
-                    }
-                }
+            if let Some(last) = unless_missing(File::open(path))?.and_then(|it| deeds(it).last()) {
+                return Ok(last?.number);
             }
         }
         Ok(0)
@@ -259,7 +252,7 @@ mod tests {
         assert_eq!(trace.read(None, 10).unwrap(), Answer::default());
         (1..=4).for_each(|number| trace.note(deed(number.to_string())));
         // Simulate a crash halfway through the fifth entry.
-        let mut file = OpenOptions::new().append(true).open(folder.path().join("trace")).unwrap();
+        let mut file = File::options().append(true).open(folder.path().join("trace")).unwrap();
         file.write_all(b"\n{\"number\":5,\"at").unwrap();
         let trace = AuditLog::open(folder.path()).unwrap();
         trace.note(deed("5".to_owned()));

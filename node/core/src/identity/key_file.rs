@@ -14,6 +14,7 @@ use std::path::{Path, PathBuf};
 
 use data_encoding::HEXLOWER_PERMISSIVE as HEX;
 use dela_os::atomic_file;
+use dela_os::atomic_file::unless_missing;
 use dela_protocol::key::SecretKey;
 use pkcs8::der::asn1::OctetStringRef;
 use pkcs8::der::pem::LineEnding;
@@ -304,9 +305,7 @@ pub fn draw() -> Result<SecretKey, KeyFileError> {
 
 /// Returns random bytes from the operating system.
 pub(crate) fn random<const N: usize>() -> Result<[u8; N], KeyFileError> {
-    let mut bytes = [0; N];
-    getrandom::fill(&mut bytes).map_err(|_| KeyFileError::NoRandomness)?;
-    Ok(bytes)
+    super::random_bytes().map_err(|_| KeyFileError::NoRandomness)
 }
 
 /// Returns whether the key in a file is encrypted.
@@ -316,11 +315,7 @@ pub fn is_encrypted(path: &Path) -> Result<bool, KeyFileError> {
 
 /// Returns the sorted names of the `.key` files in a folder.
 pub fn names(folder: &Path) -> Result<Vec<String>, KeyFileError> {
-    let entries = match fs::read_dir(folder) {
-        Ok(entries) => entries,
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
-        Err(source) => return Err(KeyFileError::File { path: folder.to_owned(), source }),
-    };
+    let entries = unless_missing(fs::read_dir(folder)).map_err(at(folder))?.into_iter().flatten();
     let names = entries.filter_map(|entry| entry.ok()?.file_name().into_string().ok());
     let is_key = |name: &String| Path::new(name).extension().is_some_and(|it| it == "key");
     let mut names: Vec<String> = names.filter(is_key).collect();

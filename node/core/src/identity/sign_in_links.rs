@@ -13,7 +13,10 @@ use std::{fs, io};
 
 use data_encoding::HEXLOWER;
 use dela_os::atomic_file;
+use dela_os::atomic_file::{list_folder, unless_missing};
 use dela_protocol::time::Timestamp;
+
+use super::random_bytes;
 
 /// The name of the links' folder in the data folder.
 pub const FOLDER: &str = "sign-in-links";
@@ -48,9 +51,7 @@ impl SignInLinks {
                 remove(file)?;
             }
         }
-        let mut secret = [0; 32];
-        getrandom::fill(&mut secret).map_err(|error| io::Error::other(error.to_string()))?;
-        let code = HEXLOWER.encode(&secret);
+        let code = HEXLOWER.encode(&random_bytes::<32>()?);
         let expires_at = now.after(LIFETIME).to_string();
         atomic_file::replace_private(&self.folder.join(hash(&code)), expires_at.as_bytes())?;
         Ok(code)
@@ -89,13 +90,8 @@ impl SignInLinks {
 
     /// Returns each link's expiry time and file, the oldest first.
     fn files(&self) -> io::Result<Vec<(Timestamp, PathBuf)>> {
-        let entries = match fs::read_dir(&self.folder) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
-            entries => entries?,
-        };
         let mut files = Vec::new();
-        for entry in entries {
-            let file = entry?.path();
+        for file in list_folder(&self.folder)? {
             // A file with an extension is still being written.
             if file.extension().is_none() {
                 files.push((expiry(&file)?, file));
@@ -112,19 +108,13 @@ fn hash(code: &str) -> String {
 
 /// Returns a link's expiry time, which is in the past if its file is missing or damaged.
 fn expiry(file: &Path) -> io::Result<Timestamp> {
-    let bytes = match fs::read(file) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
-        bytes => bytes?,
-    };
+    let bytes = unless_missing(fs::read(file))?.unwrap_or_default();
     Ok(Timestamp::parse_rfc3339(&String::from_utf8_lossy(&bytes)).unwrap_or_default())
 }
 
 /// Deletes a file, and returns whether it existed.
 fn remove(file: &Path) -> io::Result<bool> {
-    match fs::remove_file(file) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(false),
-        removed => removed.map(|()| true),
-    }
+    Ok(unless_missing(fs::remove_file(file))?.is_some())
 }
 
 #[cfg(test)]

@@ -23,6 +23,7 @@ use parking_lot::{Mutex, RwLock};
 use serde::{Deserialize, Serialize};
 
 use super::actor::Actor;
+use super::random_bytes;
 use super::sign_in_links::SignInLinks;
 use crate::policy;
 use crate::policy::PolicyFileError;
@@ -217,9 +218,7 @@ impl Tokens {
                 .ok_or_else(|| TokenFault::BadEnd(typed.chars().take(NAME_CHARS_MAX).collect()))
         });
         let until = until.transpose()?;
-        let mut secret = [0; 32];
-        getrandom::fill(&mut secret).map_err(|error| io::Error::other(error.to_string()))?;
-        let token = HEXLOWER.encode(&secret);
+        let token = HEXLOWER.encode(&random_bytes::<32>()?);
         let hash = blake3::hash(token.as_bytes());
         let named = self.change(|stored| {
             // The creator's token may have been revoked since the request began.

@@ -24,13 +24,12 @@ use dela_os::data_folder;
 use dela_os::data_folder::{ELSEWHERE, HIGH_WATER};
 use dela_protocol::agency::profile_iri;
 use dela_protocol::file_replicas::Offer;
-use dela_protocol::head::Head;
 use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::record::{Position, Record, RecordKind, Statement};
 use dela_protocol::store::Store as _;
 use dela_store::{Options, Reader, SledStore, StoreError};
 
-use super::{CurrentFederation, Membership, MembershipError};
+use super::{CurrentFederation, Membership, MembershipError, at};
 
 pub(crate) mod former;
 
@@ -206,9 +205,7 @@ impl Carry {
         if self.since.is_some() {
             return Ok(());
         }
-        let held = here.catalogue(&agency);
-        let since =
-            held.and_then(|held| held.head.as_ref().map(Head::position)).unwrap_or(Position::START);
+        let since = here.position_of(&agency).unwrap_or(Position::START);
         let line = format!("{} {}", since.epoch, since.seq);
         CurrentFederation { federation: self.from.clone(), peers: vec![line] }.write(&self.mark)?;
         self.since = Some(since);
@@ -242,9 +239,7 @@ impl Carry {
         }
         let there = opened.store.reader();
         let published = opened.store.high_water()?.published;
-        let held = there.catalogue(&agency);
-        let head = held.as_ref().and_then(|held| held.head.as_ref());
-        if head.map_or(Position::START, Head::position) < published {
+        if there.position_of(&agency).unwrap_or(Position::START) < published {
             tracing::warn!(
                 from = %self.from,
                 "the node held only some of the agency's records in the previous federation; only \
@@ -304,10 +299,6 @@ fn position(line: &str) -> Option<Position> {
 
 fn archive_folder(folder: &Path, federation: &Membership) -> PathBuf {
     folder.join(ELSEWHERE).join(federation.id().to_string())
-}
-
-fn at(path: &Path) -> impl FnOnce(io::Error) -> MembershipError {
-    move |source| MembershipError::File { path: path.to_owned(), source }
 }
 
 #[cfg(test)]

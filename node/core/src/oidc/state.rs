@@ -9,12 +9,14 @@
 use core::fmt;
 use core::time::Duration;
 use std::collections::VecDeque;
+use std::io;
 
 use data_encoding::{BASE64URL_NOPAD, HEXLOWER};
 use dela_protocol::time::Timestamp;
 use parking_lot::Mutex;
 
 use super::SignInError;
+use crate::identity::random_bytes;
 
 /// How long a person has to sign in at the provider, including a second factor.
 pub const STATE_LIFETIME: Duration = Duration::from_secs(10 * 60);
@@ -43,10 +45,8 @@ impl fmt::Debug for States {
 }
 
 impl States {
-    pub(super) fn new() -> Result<Self, getrandom::Error> {
-        let mut key = [0; 32];
-        getrandom::fill(&mut key)?;
-        Ok(Self { key, used: Mutex::default() })
+    pub(super) fn new() -> io::Result<Self> {
+        Ok(Self { key: random_bytes()?, used: Mutex::default() })
     }
 
     /// Begins a sign-in for the browser with this secret.
@@ -55,10 +55,9 @@ impl States {
         browser: &str,
         return_to: &str,
         now: Timestamp,
-    ) -> Result<PendingSignIn, getrandom::Error> {
-        let mut id = [0; 16];
-        getrandom::fill(&mut id)?;
-        let (id, page) = (HEXLOWER.encode(&id), BASE64URL_NOPAD.encode(return_to.as_bytes()));
+    ) -> io::Result<PendingSignIn> {
+        let id = HEXLOWER.encode(&random_bytes::<16>()?);
+        let page = BASE64URL_NOPAD.encode(return_to.as_bytes());
         Ok(self.pending(browser, &format!("{id}.{}.{page}", now.as_millis())))
     }
 

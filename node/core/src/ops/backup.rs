@@ -44,10 +44,7 @@ impl BackupReceipt {
 
     /// Records that the backup is complete.
     pub fn save(&self, folder: &Path) -> io::Result<()> {
-        match fs::remove_file(folder.join(FAILURE)) {
-            Err(error) if error.kind() != ErrorKind::NotFound => return Err(error),
-            _ => {}
-        }
+        atomic_file::unless_missing(fs::remove_file(folder.join(FAILURE)))?;
         atomic_file::replace(&folder.join(RECEIPT), &serde_json::to_vec(self)?)?;
         let made_at = format!("{}\n", self.made_at);
         atomic_file::replace(&folder.join(data_folder::BACKED_UP), made_at.as_bytes())

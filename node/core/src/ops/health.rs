@@ -5,14 +5,15 @@
 
 use core::time::Duration;
 use std::fs;
-use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use dela_catalogue::language::Language;
+use dela_os::atomic_file::unless_missing;
 use dela_os::{data_folder, disk};
 use dela_protocol::agency::Agency;
 use dela_protocol::api::{
-    HealthPart, HealthReport, HealthState, NodeState, PartHealth, Peer, Status, TroubleKind,
+    HealthCheck, HealthPart, HealthReport, HealthState, NodeState, PartHealth, Peer, Status,
+    TroubleKind,
 };
 use dela_protocol::time::Timestamp;
 
@@ -79,14 +80,9 @@ impl DataFolder {
     pub fn note_reload(&self, has_succeeded: bool) {
         let path = self.0.join(data_folder::RELOAD_FAILED);
         let noted = if has_succeeded { fs::remove_file(path) } else { fs::write(path, "") };
-        if let Some(error) = noted.err().filter(|error| error.kind() != ErrorKind::NotFound) {
+        if let Err(error) = unless_missing(noted) {
             tracing::warn!(%error, "could not record the result of reloading the settings");
         }
-    }
-
-    /// Returns the free and total bytes of its disk, if the system reports them.
-    fn space(&self) -> Option<(u64, u64)> {
-        disk::space(&self.0).ok()
     }
 
     /// Returns whether all keys of the agency are encrypted.
@@ -218,14 +214,12 @@ impl Examined<'_> {
             return found;
         }
         if self.peers.is_empty() {
-            let text = say.of(
+            return say.unknown(
                 "Ingen annan nod är ansluten att jämföra klockan med.",
                 "The clock cannot be checked, because no other node is connected.",
             );
-            return (HealthState::Unknown, text, None);
         }
-        let text = say.of("Klockan går rätt.", "The clock is correct.");
-        (HealthState::Good, text, None)
+        say.good("Klockan går rätt.", "The clock is correct.")
     }
 
     /// Returns the active alert of this kind as a result. Alerts are in English, so `swedish`
@@ -245,12 +239,11 @@ impl Examined<'_> {
         if let Some(found) = self.trouble(say, TroubleKind::Disk, swedish) {
             return found;
         }
-        let Some((free, total)) = self.folder.space() else {
-            let text = say.of(
+        let Ok((free, total)) = disk::space(&self.folder.0) else {
+            return say.unknown(
                 "Det går inte att ta reda på hur mycket diskutrymme som är ledigt.",
                 "The operating system does not report the free disk space.",
             );
-            return (HealthState::Unknown, text, None);
         };
         let percent = free.saturating_mul(100) / total.max(1);
         let gigabytes = free / 1_000_000_000;
@@ -297,19 +290,16 @@ impl Examined<'_> {
             return (HealthState::Warning, text, Some(hint));
         }
         let count = self.peers.len();
-        let text =
-            say.of(format!("Anslutna noder: {count}."), format!("Connected nodes: {count}."));
-        (HealthState::Good, text, None)
+        say.good(format!("Anslutna noder: {count}."), format!("Connected nodes: {count}."))
     }
 
     fn reach(&self, say: Localiser) -> PartStatus {
         let inbound = self.peers.iter().filter(|peer| !peer.outbound).count();
         if inbound > 0 {
-            let text = say.of(
+            return say.good(
                 format!("Andra noder når den här ({inbound} har anslutit själva)."),
                 format!("Other nodes can reach this node (inbound connections: {inbound})."),
             );
-            return (HealthState::Good, text, None);
         }
         let text = say.of(
             "Ingen ansluten nod har nått den här utifrån. Den deltar ändå, så länge den själv når \
@@ -329,11 +319,10 @@ impl Examined<'_> {
     /// Checks how many peers have confirmed the agency's latest records.
     fn copies(&self, say: Localiser, now: Timestamp) -> PartStatus {
         let Some(published) = self.published_at else {
-            let text = say.of(
+            return say.good(
                 "Organisationen har inte publicerat något än.",
                 "The agency has not published anything yet.",
             );
-            return (HealthState::Good, text, None);
         };
         let known = self.peers.iter().filter_map(|peer| peer.knew_own_at);
         let newest = known.clone().max();
@@ -341,7 +330,7 @@ impl Examined<'_> {
         let ago = newest.map(|at| say.ago(now.since(at)));
         if since > 0 {
             let ago = ago.unwrap_or_default();
-            let text = say.of(
+            return say.good(
                 format!(
                     "{since} av {} anslutna noder har det senaste vi publicerat; en \
                      bekräftade det för {ago} sedan.",
@@ -353,7 +342,6 @@ impl Examined<'_> {
                     self.peers.len()
                 ),
             );
-            return (HealthState::Good, text, None);
         }
         let text = match ago {
             Some(ago) => say.of(
@@ -388,16 +376,11 @@ impl Examined<'_> {
         let look = Some(say.of("Se `dela sources`.", "See `dela sources`."));
         let ill = sources.failing + sources.refused + sources.suspicious;
         match (sources.total, ill) {
-            (0, _) => {
-                (HealthState::Good, say.of("Det finns inga källor.", "There are no sources."), None)
-            }
-            (total, 0) => {
-                let text = say.of(
-                    format!("Källor som läses som de ska: {total}."),
-                    format!("Sources harvested without problems: {total}."),
-                );
-                (HealthState::Good, text, None)
-            }
+            (0, _) => say.good("Det finns inga källor.", "There are no sources."),
+            (total, 0) => say.good(
+                format!("Källor som läses som de ska: {total}."),
+                format!("Sources harvested without problems: {total}."),
+            ),
             (total, ill) => {
                 let text = say.of(
                     format!("{ill} av {total} källor behöver åtgärdas."),
@@ -440,11 +423,10 @@ impl Examined<'_> {
             return (HealthState::Warning, problems::backup::never(say), Some(hint));
         };
         let ago = say.ago(now.since(at));
-        let text = say.of(
+        say.good(
             format!("Datamappen säkerhetskopierades för {ago} sedan."),
             format!("The data folder was backed up {ago} ago."),
-        );
-        (HealthState::Good, text, None)
+        )
     }
 
     fn version(&self, say: Localiser) -> PartStatus {
@@ -455,11 +437,10 @@ impl Examined<'_> {
         let newer = newer.filter(|other| *other > own).count();
         let version = &self.status.version;
         if newer == 0 {
-            let text = say.of(
+            return say.good(
                 format!("Noden kör version {version}. Ingen ansluten nod har en nyare."),
                 format!("The node runs version {version}. No connected node has a newer one."),
             );
-            return (HealthState::Good, text, None);
         }
         let text = say.of(
             format!(
@@ -480,11 +461,9 @@ impl Examined<'_> {
 
     fn questions(&self, say: Localiser, now: Timestamp) -> PartStatus {
         let Some(first) = self.asked.first() else {
-            let text = say.of("Ingen väntar på svar.", "No questions are waiting for a reply.");
-            return (HealthState::Good, text, None);
+            return say.good("Ingen väntar på svar.", "No questions are waiting for a reply.");
         };
-        let (asked, days) =
-            (self.asked.len(), now.as_millis().saturating_sub(first.as_millis()) / 1_000 / DAY);
+        let (asked, days) = (self.asked.len(), now.since(*first).as_secs() / DAY);
         let text = say.of(
             format!(
                 "{asked} väntar på organisationens svar; den äldsta har väntat i {days} dagar."
@@ -508,11 +487,10 @@ impl Examined<'_> {
     fn council(&self, say: Localiser) -> PartStatus {
         let (awaiting, applications) = (self.awaiting, self.applications);
         if awaiting == 0 {
-            let text = say.of(
+            return say.good(
                 "Inget väntar på organisationens röst.",
                 "No motions are waiting for the agency's vote.",
             );
-            return (HealthState::Good, text, None);
         }
         let text = say.of(
             format!(
@@ -530,6 +508,11 @@ impl Examined<'_> {
         );
         (HealthState::Warning, text, Some(hint))
     }
+}
+
+/// Returns the result of a check under the check's name.
+fn named(name: &str, (state, message, hint): PartStatus) -> HealthCheck {
+    HealthCheck::new(name, state, message, hint)
 }
 
 /// Returns the result of a check that has problems of this kind, with the worst one first.
@@ -556,6 +539,16 @@ impl Localiser {
             Language::Swedish => swedish.into(),
             Language::English => english.into(),
         }
+    }
+
+    /// Returns the result of a check that has passed.
+    fn good(self, swedish: impl Into<String>, english: impl Into<String>) -> PartStatus {
+        (HealthState::Good, self.of(swedish, english), None)
+    }
+
+    /// Returns the result of a check that cannot be made.
+    fn unknown(self, swedish: impl Into<String>, english: impl Into<String>) -> PartStatus {
+        (HealthState::Unknown, self.of(swedish, english), None)
     }
 
     /// Formats a duration in its largest unit.

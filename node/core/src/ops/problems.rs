@@ -11,11 +11,10 @@
 use core::cmp::Reverse;
 use core::time::Duration;
 use std::collections::{BTreeMap, BTreeSet};
-use std::io::ErrorKind;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use dela_os::state_file::{self, StateFileError};
+use dela_os::state_file::{self};
 use dela_protocol::api::{HealthState, NodeProblem};
 use dela_protocol::id::EntityId;
 use dela_protocol::time::Timestamp;
@@ -187,17 +186,11 @@ impl ProblemTracker {
     /// Loads the start times from a data folder. If they are lost, they start again.
     pub fn open(folder: &DataFolder) -> Self {
         let file = folder.path().map(|folder| folder.join(FILE_NAME));
-        let entries = match file.as_deref().map(|file| state_file::read(file, FORM)) {
-            Some(Ok(entries)) => entries,
-            Some(Err(StateFileError::System(error))) if error.kind() == ErrorKind::NotFound => {
-                BTreeMap::new()
-            }
-            Some(Err(error)) => {
-                tracing::warn!(%error, "could not read the start times of the node's problems");
-                BTreeMap::new()
-            }
-            None => BTreeMap::new(),
-        };
+        let read = file.as_deref().map(|file| state_file::read_or_default(file, FORM));
+        let entries = read.unwrap_or(Ok(BTreeMap::new())).unwrap_or_else(|error| {
+            tracing::warn!(%error, "could not read the start times of the node's problems");
+            BTreeMap::new()
+        });
         let ledger = Ledger { file, saved: entries.clone(), entries };
         Self { ledger: Arc::new(Mutex::new(ledger)), deadlines: Arc::default() }
     }

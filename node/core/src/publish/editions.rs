@@ -11,7 +11,7 @@ use dela_protocol::limits::{EDITIONS_PER_FILE_MAX, FILES_PER_DATASET_MAX};
 use dela_protocol::record::{Record, RecordKind, Statement};
 
 use super::own_files::{DatasetVisibility, hashes, restricts};
-use super::{PublishError, PublishGuard, Publisher, ReadFile};
+use super::{PublishError, PublishGuard, Publisher, ReadFile, refused};
 use crate::files::uploads::Uploads;
 use crate::query::DatasetName;
 
@@ -91,13 +91,10 @@ impl PublishGuard {
 
 /// The error for a file of a dataset with restricted access.
 fn restricted() -> PublishError {
-    PublishError::Dataset {
-        message:
-            "the dataset's access rights are restricted or non-public, but shared files are public"
-                .to_owned(),
-        hint: "nothing was shared; if the data are open, set the access rights to PUBLIC first"
-            .to_owned(),
-    }
+    refused(
+        "the dataset's access rights are restricted or non-public, but shared files are public",
+        "nothing was shared; if the data are open, set the access rights to PUBLIC first",
+    )
 }
 
 /// Returns the earlier editions of a file that had privacy findings when they were shared.

@@ -18,7 +18,6 @@ use futures::StreamExt as _;
 use tokio::sync::Mutex;
 use tokio::time::sleep;
 
-use super::file_upkeep::is_whole;
 use super::own_files::{BadFile, Depth, FileCheck, RecoveryFailure};
 use super::{PublishError, Publisher};
 use crate::control::status::DriverStatus;
@@ -71,7 +70,7 @@ struct KnownSources {
 impl KnownSources {
     fn of(live: &DriverStatus) -> Self {
         let connections = live.peers.iter().map(|peer| (peer.node, peer.connected_at)).collect();
-        Self { connections, last_change: live.last_change, is_whole: is_whole(live) }
+        Self { connections, last_change: live.last_change, is_whole: live.is_whole() }
     }
 
     fn lacks_a_peer_of(&self, live: &DriverStatus) -> bool {
@@ -108,7 +107,7 @@ impl Publisher {
             let rest = REST_PER_FILE.saturating_mul(failed.len().try_into().unwrap_or(u32::MAX));
             // The catalogue may have been replaced by a newer one from peers or a backup.
             let was_whole = sources.is_whole;
-            let has_changed = |live: &DriverStatus| is_whole(live) != was_whole;
+            let has_changed = |live: &DriverStatus| live.is_whole() != was_whole;
             let gate_changed = async { live.wait_for(has_changed).await.map(drop) };
             has_new_sources = tokio::select! {
                 () = sleep(pause) => false,

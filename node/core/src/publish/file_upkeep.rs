@@ -8,7 +8,6 @@ use tokio_util::sync::CancellationToken;
 use super::own_files::OwnFiles;
 use super::transaction::withdraw_editions;
 use super::{PublishError, Publisher, blocking};
-use crate::control::status::DriverStatus;
 use crate::files::cache::FileCache;
 
 /// How often the upkeep runs. Publications update their own files at once.
@@ -43,7 +42,7 @@ impl Publisher {
     async fn run_upkeep(&self) {
         let mut live = self.index.live();
         loop {
-            let was_whole = is_whole(&live.borrow_and_update());
+            let was_whole = live.borrow_and_update().is_whole();
             let done = self.upkeep(was_whole).await;
             let pause = done.map_or_else(
                 |error| {
@@ -52,7 +51,7 @@ impl Publisher {
                 },
                 |()| UPKEEP_EVERY,
             );
-            let changed = live.wait_for(|live| is_whole(live) != was_whole);
+            let changed = live.wait_for(|live| live.is_whole() != was_whole);
             if matches!(tokio::time::timeout(pause, changed).await, Ok(Err(_))) {
                 return;
             }
@@ -82,9 +81,4 @@ impl Publisher {
         }
         Ok(())
     }
-}
-
-/// Returns whether the agency's catalogue is complete, and confirmed to be the newest.
-pub(super) fn is_whole(live: &DriverStatus) -> bool {
-    live.recovery.is_none() && live.lacks_its_own().is_none()
 }

@@ -15,7 +15,7 @@ use super::concerns::{self, Intended, Shape};
 use super::guards::{Baseline, GuardSettings};
 use super::{
     CommitError, Concern, EditionOptions, EditionPlan, EditionSource, FileOptions, PublishError,
-    Publisher, Submitter, UploadReport, blocking, dataset_state, title_of,
+    Publisher, Submitter, UploadReport, blocking, dataset_state, refused, title_of,
 };
 use crate::files::cache::DatasetRef;
 use crate::files::tables::edition_schema;
@@ -198,10 +198,10 @@ impl Publisher {
                 Ok((held, path))
             }
             PendingEdition::Held(held) => Err(not_stored(&held.name).into()),
-            PendingEdition::Published(change) => Err(CommitError::from(PublishError::Dataset {
-                message: format!("this edition of \"{}\" is public, not held", change.name),
-                hint: "the dataset's page shows it and its changes".to_owned(),
-            })),
+            PendingEdition::Published(change) => Err(CommitError::from(refused(
+                format!("this edition of \"{}\" is public, not held", change.name),
+                "the dataset's page shows it and its changes",
+            ))),
         }
     }
 
@@ -351,8 +351,8 @@ impl Publisher {
 pub(super) type Tables = (Vec<TableOutline>, Vec<TableSchema>);
 
 fn not_stored(name: &str) -> PublishError {
-    PublishError::Dataset {
-        message: format!("the held edition of \"{name}\" is damaged, or there was no room for it"),
-        hint: "discard it; then upload the file again, or check the links again".to_owned(),
-    }
+    refused(
+        format!("the held edition of \"{name}\" is damaged, or there was no room for it"),
+        "discard it; then upload the file again, or check the links again",
+    )
 }

@@ -28,6 +28,7 @@ use parking_lot::{Mutex, MutexGuard};
 use serde::{Deserialize, Serialize};
 use tokio_util::sync::CancellationToken;
 
+use crate::identity::random_bytes;
 use crate::tasks;
 
 /// The maximum number of pending submissions: more than staff read in a week.
@@ -165,8 +166,7 @@ impl Inbox {
         let key = if let Some(key) = known {
             key
         } else {
-            let mut key = [0; 32];
-            getrandom::fill(&mut key).map_err(io::Error::other)?;
+            let key = random_bytes()?;
             atomic_file::replace_private(&key_file, &key)?;
             key
         };
@@ -229,9 +229,7 @@ impl Inbox {
         if letters.values().filter(waits).filter(|one| same(one)).count() >= OF_NETWORK_MAX {
             return Err(InboxError::TooMany);
         }
-        let mut id = [0; 16];
-        getrandom::fill(&mut id).map_err(io::Error::other)?;
-        let id = HEXLOWER.encode(&id);
+        let id = HEXLOWER.encode(&random_bytes::<16>()?);
         let received = Received { id: id.clone(), at: now, letter, outcome: None, from };
         let evicted = if letters.values().filter(waits).count() < WAITING_MAX {
             None
@@ -318,7 +316,7 @@ impl Inbox {
     fn delete_expired(&self, letters: &mut BTreeMap<LetterId, Received>, now: Timestamp) {
         let is_old = |one: &&Received| {
             let kept = if one.outcome.is_none() { PENDING_KEPT_FOR } else { HANDLED_KEPT_FOR };
-            since(one.at, now) > kept
+            now.since(one.at) > kept
         };
         let mut old: BTreeSet<_> =
             letters.values().filter(is_old).map(|one| one.id.clone()).collect();
@@ -358,10 +356,6 @@ impl Inbox {
         hasher.update(domain.as_bytes()).update(&[0]).update(bytes);
         hasher.finalize().as_bytes().first_chunk().map_or(0, |bytes| u64::from_be_bytes(*bytes))
     }
-}
-
-fn since(then: Timestamp, now: Timestamp) -> Duration {
-    Duration::from_millis(now.as_millis().saturating_sub(then.as_millis()))
 }
 
 fn read(path: &Path) -> io::Result<Received> {

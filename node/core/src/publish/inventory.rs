@@ -13,7 +13,7 @@ use dela_catalogue::reading::Reading;
 use dela_protocol::api::DatasetKind;
 use dela_protocol::record::RecordKind;
 
-use super::{PublishError, Publisher, default_publisher, title_of};
+use super::{PublishError, Publisher, default_publisher, refused, title_of};
 use crate::query::{Index, IndexError, dataset_kind, description};
 use crate::sandbox::ReadError;
 
@@ -56,10 +56,10 @@ impl Publisher {
         let mut datasets = entries(&self.index)?;
         datasets.retain(|entry| entry.kind == RecordKind::Dataset);
         if datasets.len() > ROWS_MAX {
-            return Err(PublishError::Dataset {
-                message: format!("an inventory can have at most {ROWS_MAX} datasets"),
-                hint: "export the catalogue as RDF instead".to_owned(),
-            });
+            return Err(refused(
+                format!("an inventory can have at most {ROWS_MAX} datasets"),
+                "export the catalogue as RDF instead",
+            ));
         }
         datasets.sort_by_cached_key(|entry| title_of(&entry.description).to_lowercase());
         Ok(datasets.iter().map(|entry| inventory::export(&entry.description, language)).collect())

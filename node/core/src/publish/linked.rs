@@ -78,8 +78,7 @@ impl Publisher {
     ) -> Result<u64, PublishError> {
         let name = name.to_owned();
         self.blocking(move |this| {
-            let editions = this.index.signed_editions(&this.index.own(), &dataset)?;
-            let shared = editions.into_iter().flat_map(|editions| editions.files);
+            let shared = this.own_files.signed(&dataset)?.into_iter();
             let editions = shared.filter(|file| file.name == name).flat_map(|file| file.editions);
             Ok(editions.map(|edition| this.files.bytes_of(&edition.file)).sum())
         })

@@ -14,7 +14,7 @@ use dela_protocol::id::EntityId;
 use dela_protocol::note::Note;
 use dela_protocol::record::{RecordKind, Statement};
 
-use super::{PublishError, Publisher, identity_numbers, plan, refused_form};
+use super::{PublishError, Publisher, identity_numbers, plan, refused, refused_form};
 use crate::query::Index;
 
 /// The report of a note, with its warnings.
@@ -53,10 +53,10 @@ fn plan_note(mut new: NewNote, index: &Index) -> Result<(NoteReport, Description
     let held = index.reader().newest(&id)?;
     let held = held.filter(|record| record.kind() != RecordKind::Withdrawal);
     if held.as_ref().is_some_and(|record| record.kind() != RecordKind::Note) {
-        return Err(PublishError::Dataset {
-            message: format!("{} is not a note", note.iri),
-            hint: "omit `iri`, or give the IRI of one of the agency's notes".to_owned(),
-        });
+        return Err(refused(
+            format!("{} is not a note", note.iri),
+            "omit `iri`, or give the IRI of one of the agency's notes",
+        ));
     }
     let before = held.and_then(|record| Note::of(&record.description().ok()??));
     note.created = match before {

@@ -10,7 +10,7 @@ use dela_protocol::api::{NewDataset, NewDatasetDetails};
 use dela_protocol::dcat::Text;
 use dela_protocol::description::Description;
 
-use super::{PublishError, default_publisher, refused_form};
+use super::{PublishError, default_publisher, refused, refused_form};
 use crate::query::Index;
 
 /// The longest name of a publisher. It is repeated in every row of a combined table.
@@ -56,10 +56,10 @@ fn publisher_type(code: Option<&str>, name: &str) -> Result<Option<String>, Publ
     let codes: Vec<&str> = PUBLISHER_TYPES.iter().map(|one| one.code).collect();
     match codes.iter().find(|known| known.eq_ignore_ascii_case(code.trim())) {
         Some(known) => Ok(publisher_type_iri(known)),
-        None => Err(PublishError::Dataset {
-            message: "the publisher's type is unknown".to_owned(),
-            hint: format!("use one of {}", codes.join(", ")),
-        }),
+        None => Err(refused(
+            "the publisher's type is unknown",
+            format!("use one of {}", codes.join(", ")),
+        )),
     }
 }
 
@@ -74,10 +74,10 @@ fn publisher_name(details: &NewDatasetDetails) -> Result<Option<String>, Publish
     let words: Vec<&str> = details.publisher.iter().flat_map(|it| it.split_whitespace()).collect();
     let name = words.join(" ");
     if name.is_empty() || name.chars().count() > NAME_CHARS_MAX || name.contains(char::is_control) {
-        return Err(PublishError::Dataset {
-            message: "the publisher's name is missing or invalid".to_owned(),
-            hint: format!("set `publisher` to a name of at most {NAME_CHARS_MAX} characters"),
-        });
+        return Err(refused(
+            "the publisher's name is missing or invalid",
+            format!("set `publisher` to a name of at most {NAME_CHARS_MAX} characters"),
+        ));
     }
     Ok(Some(name))
 }

@@ -114,15 +114,13 @@ impl OwnFiles {
     /// Returns the signed files of all the agency's datasets. Reads all its records.
     pub(crate) fn all_signed(&self) -> Result<BTreeMap<EntityId, Vec<DataFile>>, IndexError> {
         let mut all = BTreeMap::new();
-        for record in self.index.reader().records(&self.index.own()) {
+        for record in self.index.reader().records_of_kind(&self.index.own(), RecordKind::Editions) {
             let record = record?;
-            if record.kind() == RecordKind::Editions {
-                let mut editions = decoded(&record, Editions::decode(record.body()))?;
-                if let Some(removals) = self.index.reader().removals().of(&record.agency()) {
-                    removals.strip(&mut editions);
-                }
-                all.insert(editions.dataset, without_outlines(editions.files));
+            let mut editions = decoded(&record, Editions::decode(record.body()))?;
+            if let Some(removals) = self.index.reader().removals().of(&record.agency()) {
+                removals.strip(&mut editions);
             }
+            all.insert(editions.dataset, without_outlines(editions.files));
         }
         Ok(all)
     }

@@ -16,6 +16,7 @@ use std::fs::File;
 use std::io::{self, BufReader, Seek, Write};
 use std::path::{Path, PathBuf};
 
+use dela_os::atomic_file::unless_missing;
 use dela_os::clock::now;
 use dela_os::{data_folder, state_file};
 use dela_protocol::agency::Agency;
@@ -165,10 +166,7 @@ impl Restored {
         federation: FederationId,
     ) -> io::Result<Option<Self>> {
         let path = data.join(data_folder::RESTORED_RECORDS);
-        let file = match File::open(&path) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
-            file => file?,
-        };
+        let Some(file) = unless_missing(File::open(&path))? else { return Ok(None) };
         let backup = BackupRecords::read(&file, agency)?;
         if backup.is_damaged {
             tracing::error!("skipped damaged records in the restored backup");

@@ -17,6 +17,7 @@ use std::sync::Arc;
 
 use dela_catalogue::language::Language;
 use dela_os::atomic_file;
+use dela_os::atomic_file::unless_missing;
 use dela_protocol::id::EntityId;
 use dela_protocol::time::Timestamp;
 use parking_lot::Mutex;
@@ -169,14 +170,11 @@ impl Withdrawals {
     /// Cancels a pending withdrawal. Returns `false` if there is none, or it is already being
     /// signed. Writes to the disk.
     pub fn undo(&self, id: &EntityId) -> Result<bool, PostponeError> {
-        let mut undone = false;
         self.change(|waiting| {
             let before = waiting.len();
             waiting.retain(|one| one.id != *id || one.state == PostponedState::Signing);
-            undone = waiting.len() < before;
-            Ok(())
-        })?;
-        Ok(undone)
+            Ok(waiting.len() < before)
+        })
     }
 
     /// Signs the withdrawals that are due.
@@ -250,26 +248,23 @@ impl Withdrawals {
     }
 
     /// Changes the pending withdrawals. The change takes effect only after it has been saved.
-    fn change(
+    fn change<T>(
         &self,
-        change: impl FnOnce(&mut Vec<Postponed>) -> Result<(), PostponeError>,
-    ) -> Result<(), PostponeError> {
+        change: impl FnOnce(&mut Vec<Postponed>) -> Result<T, PostponeError>,
+    ) -> Result<T, PostponeError> {
         let mut waiting = self.inner.waiting.lock();
         let mut changed = waiting.clone();
-        change(&mut changed)?;
+        let result = change(&mut changed)?;
         write(&self.inner.file, &changed)?;
         *waiting = changed;
         drop(waiting);
         self.inner.changed.notify_one();
-        Ok(())
+        Ok(result)
     }
 }
 
 fn read(file: &Path) -> io::Result<Vec<Postponed>> {
-    let opened = match File::open(file) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
-        opened => opened?,
-    };
+    let Some(opened) = unless_missing(File::open(file))? else { return Ok(Vec::new()) };
     let mut text = String::new();
     opened.take(FILE_BYTES_MAX).read_to_string(&mut text)?;
     let mut waiting: Vec<Postponed> = serde_json::from_str(&text)?;

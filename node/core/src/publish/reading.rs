@@ -19,10 +19,9 @@ use dela_tables::schema::{Status, TableSchema};
 use dela_tables::{PARTIAL_TABLE, Sentence, Table, TableFile, Warning};
 
 use super::editions::add;
-use super::{PublishError, Publisher, blocking, file_warnings};
+use super::{PublishError, Publisher, blocking, file_warnings, refused};
 use crate::files::cache::DatasetRef;
 use crate::files::tables::{file_schemas, instructions};
-
 use crate::sandbox::{Contents, MISFIT};
 
 /// How many warnings about the tables of one file a report lists.
@@ -154,32 +153,30 @@ impl ReadFile {
         if reasons.is_empty() {
             return Ok(());
         }
-        Err(PublishError::Dataset {
-            message: format!("the schema does not fit {}: {}", self.name, reasons.join(" ")),
-            hint: "nothing was changed; a dry run without the schema shows how the file is read"
-                .to_owned(),
-        })
+        Err(refused(
+            format!("the schema does not fit {}: {}", self.name, reasons.join(" ")),
+            "nothing was changed; a dry run without the schema shows how the file is read",
+        ))
     }
 
     /// Enters the file among a dataset's editions. Returns whether it is a new edition.
     pub(super) fn enter(&self, editions: &mut Editions) -> Result<bool, PublishError> {
         if let Some(former) = &self.replaces {
             if editions.files.iter().any(|file| file.name == self.name) {
-                return Err(PublishError::Dataset {
-                    message: format!("the dataset has both \"{}\" and \"{former}\"", self.name),
-                    hint: "share the file under another name, or remove one of the two first"
-                        .to_owned(),
-                });
+                return Err(refused(
+                    format!("the dataset has both \"{}\" and \"{former}\"", self.name),
+                    "share the file under another name, or remove one of the two first",
+                ));
             }
             let file = editions.files.iter_mut().find(|file| file.name == *former);
             file.ok_or_else(|| PublishError::NoFile(former.clone()))?.name.clone_from(&self.name);
         }
         let is_new = add(editions, &self.name, self.edition.clone())?;
         if is_new && self.is_shared {
-            return Err(PublishError::Dataset {
-                message: format!("\"{}\" was replaced or removed meanwhile", self.name),
-                hint: "nothing was changed; look at the file again".to_owned(),
-            });
+            return Err(refused(
+                format!("\"{}\" was replaced or removed meanwhile", self.name),
+                "nothing was changed; look at the file again",
+            ));
         }
         let file = editions.files.iter_mut().find(|file| file.name == self.name);
         let newest = file.and_then(|file| file.editions.first_mut());
@@ -268,10 +265,10 @@ impl Publisher {
             path.map(|path| this.files.receive_from(&path)).transpose().map_err(PublishError::Disk)
         });
         stored.await?.filter(|received| received.file == hash).ok_or_else(|| {
-            PublishError::Dataset {
-                message: format!("\"{name}\" is missing or damaged on this node"),
-                hint: "upload the file again".to_owned(),
-            }
+            refused(
+                format!("\"{name}\" is missing or damaged on this node"),
+                "upload the file again",
+            )
         })
     }
 

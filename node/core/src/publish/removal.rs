@@ -19,12 +19,11 @@ use dela_protocol::record::{RecordKind, Statement};
 use dela_protocol::removal::{Removal, RemovalSet, name_hash};
 use dela_protocol::table_schema::FileSchemas;
 use dela_store::CoveredRecords;
-use tokio::sync::oneshot;
 
 use super::editions::without_files;
 use super::own_files::{FileIntent, TrashEntry, hashes};
 use super::{PublishError, PublishGuard, Publisher, blocking};
-use crate::control::command::Command;
+use crate::control::command::{Command, request};
 use crate::membership::moving::former::LeftFederation;
 use crate::query::{DatasetName, IndexError};
 
@@ -142,9 +141,7 @@ impl Publisher {
 
     /// Waits until the driver has signed and stored the removals.
     async fn save_removals(&self) -> Result<(), PublishError> {
-        let (reply, done) = oneshot::channel();
-        self.commands.send(Command::Turn { reply }).await.map_err(|_| PublishError::Stopped)?;
-        done.await.map_err(|_| PublishError::Stopped)
+        request(&self.commands, |reply| Command::Turn { reply }).await.ok_or(PublishError::Stopped)
     }
 
     /// Returns the editions that a request removes, among the shared files and in the trash.
@@ -236,7 +233,7 @@ impl Publisher {
         let Some((set, mut editions)) = set.zip(Editions::decode(&statement.body).ok()) else {
             return Ok(());
         };
-        let recorded = self.recorded_files(&editions.dataset)?;
+        let recorded = self.index.recorded_files(&editions.dataset)?;
         for DataFile { name, editions: listed } in &mut editions.files {
             let before = recorded.iter().filter(|file| file.name == *name);
             for edition in listed {
@@ -252,16 +249,6 @@ impl Publisher {
         }
         *statement = editions.statement();
         Ok(())
-    }
-
-    /// Returns the files in a dataset's record, including editions that are removed but still listed.
-    pub(super) fn recorded_files(&self, dataset: &EntityId) -> Result<Vec<DataFile>, IndexError> {
-        let own = self.index.own();
-        let record =
-            self.index.reader().newest_of(&own, &EntityId::of(&own, &Editions::iri(dataset)))?;
-        let record = record.filter(|record| record.kind() == RecordKind::Editions);
-        let editions = record.and_then(|record| Editions::decode(record.body()).ok());
-        Ok(editions.map(|editions| editions.files).unwrap_or_default())
     }
 }
 
@@ -298,10 +285,9 @@ impl PublishGuard {
             let datasets: BTreeSet<EntityId> =
                 chosen.iter().map(|(dataset, ..)| *dataset).collect();
             for entity in datasets {
-                let (reply, done) = oneshot::channel();
-                let command = Command::Shown { agency: publisher.index.own(), entity, reply };
-                publisher.commands.send(command).await.map_err(|_| PublishError::Stopped)?;
-                drop(done.await.map_err(|_| PublishError::Stopped)?);
+                let command =
+                    |reply| Command::Shown { agency: publisher.index.own(), entity, reply };
+                drop(request(&publisher.commands, command).await.ok_or(PublishError::Stopped)?);
             }
             // The deleted bytes may have made room for it.
             publisher.save_removals().await?;

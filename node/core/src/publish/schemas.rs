@@ -80,7 +80,7 @@ pub(super) fn removals(
         let after = Some(statement).filter(|statement| statement.kind == RecordKind::Editions);
         let after = after.and_then(|statement| Editions::decode(&statement.body).ok());
         let after = after.map_or_else(Vec::new, |editions| editions.files);
-        for before in publisher.recorded_files(&dataset)? {
+        for before in publisher.index.recorded_files(&dataset)? {
             let iri = FileSchemas::iri(&dataset, &before.name);
             let now = after.iter().find(|file| file.name == before.name);
             let is_restated = |one: &Statement| one.kind == FileSchemas::KIND && one.iri == iri;

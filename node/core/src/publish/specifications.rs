@@ -22,7 +22,7 @@ use dela_tables::specification::{Definition, iri_key};
 use oxiri::Iri;
 
 use super::messages::finding;
-use super::{PublishError, Publisher, identity_numbers, plan};
+use super::{PublishError, Publisher, identity_numbers, plan, refused};
 use crate::query::specifications::{Specification, SpecificationError};
 use crate::query::{Index, IndexError, printable};
 
@@ -227,10 +227,6 @@ fn absolute_iri(typed: &str) -> Result<String, PublishError> {
             "give one IRI without spaces, such as https://example.org/specifications/beaches/1.0",
         )
     })
-}
-
-fn refused(message: impl Into<String>, hint: impl Into<String>) -> PublishError {
-    PublishError::Dataset { message: message.into(), hint: hint.into() }
 }
 
 fn invalid(field: Field) -> PublishError {

@@ -11,12 +11,12 @@ use dela_protocol::api::Extended;
 use dela_protocol::edition::Editions;
 use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::record::{Position, RecordKind, Statement};
-use tokio::sync::{OwnedMutexGuard, oneshot};
+use tokio::sync::OwnedMutexGuard;
 
 use super::own_files::{FileIntent, restricts};
 use super::plan::{Held, ImportPlan, ImportScope, Withdraw, is_marked};
 use super::{ImportOutcome, PublishError, Publisher, schemas};
-use crate::control::command::{Command, Published};
+use crate::control::command::{Command, Published, request};
 
 /// Holds the publishing lock until it is dropped.
 #[derive(Debug)]
@@ -98,10 +98,9 @@ impl PublishGuard {
             self.blocking(move |this| PreparedPublication::new(this, statements, &before));
         let PreparedPublication { statements, datasets, mut lost, is_redescribed } =
             prepared.await?;
-        let (reply, answer) = oneshot::channel();
-        let command = Command::Publish { statements, reply };
-        self.publisher.commands.send(command).await.map_err(|_| PublishError::Stopped)?;
-        let published = answer.await.map_err(|_| PublishError::Stopped)??;
+        let sent =
+            request(&self.publisher.commands, |reply| Command::Publish { statements, reply });
+        let published = sent.await.ok_or(PublishError::Stopped)??;
         if is_redescribed {
             self.publisher.index.links().refresh();
         }

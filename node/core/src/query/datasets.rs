@@ -1,7 +1,6 @@
 //! Dataset lookup by search query, id, id prefix or IRI.
 
 use std::collections::BTreeMap;
-use std::collections::btree_map::Entry;
 use std::str::FromStr;
 use std::sync::Arc;
 
@@ -26,7 +25,7 @@ use dela_search::{
 use dela_store::{Reader, Version};
 
 use super::agencies::{description, is_stale};
-use super::{Index, IndexError, decoded, printable};
+use super::{Index, IndexError, decoded, get_or_try_insert, printable};
 
 /// The shortest accepted id prefix, which is the length shown in tables.
 const PREFIX_DIGITS_MIN: usize = 8;
@@ -278,6 +277,16 @@ impl Index {
         editions_in(self.reader(), agency, dataset)
     }
 
+    /// Returns the files in the record of one of this agency's datasets, including editions that
+    /// are removed but still listed.
+    pub(crate) fn recorded_files(&self, dataset: &EntityId) -> Result<Vec<DataFile>, IndexError> {
+        let own = self.own();
+        let record = self.reader().newest_of(&own, &EntityId::of(&own, &Editions::iri(dataset)))?;
+        let record = record.filter(|record| record.kind() == RecordKind::Editions);
+        let editions = record.and_then(|record| Editions::decode(record.body()).ok());
+        Ok(editions.map(|editions| editions.files).unwrap_or_default())
+    }
+
     /// Returns the record of a live entry and its description.
     pub fn described(&self, name: &DatasetName) -> Result<Described, IndexError> {
         let record = self.record(name)?;
@@ -289,12 +298,7 @@ impl Index {
 
     /// Returns the newest record of a live entry, as it was signed.
     pub fn record(&self, name: &DatasetName) -> Result<Record, IndexError> {
-        let record = match name {
-            DatasetName::Id(id) => self.parts.reader.newest(id)?,
-            DatasetName::Prefix(digits) => only(name, self.beginning_with(digits)?)?,
-            DatasetName::Iri(iri) => only(name, self.records_about(iri)?)?,
-        };
-        let Some(record) = record else {
+        let Some(record) = only(name, self.records_named(name)?)? else {
             self.ensure_visible(name)?;
             self.ensure_recovered()?;
             return Err(IndexError::NotFound(shown(name)));
@@ -364,21 +368,20 @@ impl Index {
 
     /// Returns the newest records of all agencies about `iri`.
     pub(super) fn records_about(&self, iri: &str) -> Result<Vec<Record>, IndexError> {
-        let mut found = Vec::new();
-        for catalogue in self.catalogues() {
-            let entity = EntityId::of(&catalogue.id(), iri);
-            found.extend(self.parts.reader.newest(&entity)?);
-        }
-        Ok(found)
+        let entities = self.catalogues().into_iter().map(|it| EntityId::of(&it.id(), iri));
+        Ok(self.parts.reader.newest_of_each(entities)?)
     }
 
-    /// Returns the newest records about entities whose id begins with `digits`.
-    pub(super) fn beginning_with(&self, digits: &str) -> Result<Vec<Record>, IndexError> {
-        let mut found = Vec::new();
-        for id in self.parts.reader.beginning_with(digits, AMBIGUOUS_SHOWN_MAX + 1) {
-            found.extend(self.parts.reader.newest(&id)?);
-        }
-        Ok(found)
+    /// Returns the records that a name may mean; for a prefix, just enough to report an ambiguity.
+    pub(super) fn records_named(&self, name: &DatasetName) -> Result<Vec<Record>, IndexError> {
+        let entities = match name {
+            DatasetName::Id(id) => vec![*id],
+            DatasetName::Prefix(digits) => {
+                self.reader().beginning_with(digits, AMBIGUOUS_SHOWN_MAX + 1)
+            }
+            DatasetName::Iri(iri) => return self.records_about(iri),
+        };
+        Ok(self.parts.reader.newest_of_each(entities)?)
     }
 
     fn context(&self, agency: &AgencyId) -> Result<AgencyContext, IndexError> {
@@ -392,10 +395,7 @@ impl Index {
     ) -> Result<Option<DatasetSummary>, IndexError> {
         let Some(description) = description(record)? else { return Ok(None) };
         let agency = record.agency();
-        let context = match contexts.entry(agency) {
-            Entry::Occupied(known) => known.into_mut(),
-            Entry::Vacant(place) => place.insert(self.context(&agency)?),
-        };
+        let context = get_or_try_insert(contexts, agency, || self.context(&agency))?;
         let editions = self.editions(&agency, &record.entity())?;
         let summary = summary(record, &Resource::of(&description), context, editions.as_ref());
         Ok(summary.map(|mut summary| {

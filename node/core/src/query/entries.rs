@@ -17,7 +17,10 @@ use dela_search::{Condition, Refinement, Selected, Selection, Term};
 
 use super::agencies::description;
 use super::datasets::{refused, with_harvested_kinds};
-use super::{DatasetName, Index, IndexError, Profile, SearchRequest, dataset_kind, printable};
+use super::{
+    DatasetName, Index, IndexError, Profile, SearchRequest, dataset_kind, get_or_try_insert,
+    printable,
+};
 
 /// The maximum number of values returned for one term. It covers every keyword of a national
 /// catalogue.
@@ -193,10 +196,8 @@ impl Index {
         let Some(kind) = dataset_kind(record.kind()) else { return Ok(None) };
         let Some(description) = description(record)? else { return Ok(None) };
         let id = record.agency();
-        let agency = match agencies.get(&id) {
-            Some(known) => Arc::clone(known),
-            None => Arc::clone(agencies.entry(id).or_insert(Arc::new(self.agency_of(&id)?))),
-        };
+        let agency =
+            Arc::clone(get_or_try_insert(agencies, id, || self.agency_of(&id).map(Arc::new))?);
         Ok(Some(Entry {
             id: record.entity(),
             kind,

@@ -118,14 +118,11 @@ struct HistoryLine {
 impl History {
     /// Reads the history from `file`, if it exists. Unreadable lines are logged and skipped.
     pub fn open(file: &Path) -> Self {
-        let bytes = match fs::read(file) {
-            Ok(bytes) => bytes,
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
-            Err(error) => {
-                tracing::warn!(%error, file = %file.display(), "could not read the history file");
-                Vec::new()
-            }
-        };
+        let bytes = atomic_file::unless_missing(fs::read(file)).unwrap_or_else(|error| {
+            tracing::warn!(%error, file = %file.display(), "could not read the history file");
+            None
+        });
+        let bytes = bytes.unwrap_or_default();
         let mut days = Days::new();
         let mut lines = 0_usize;
         let mut reached = None;

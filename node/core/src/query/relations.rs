@@ -83,11 +83,8 @@ impl Index {
             limit: EACH_MAX,
             counted: Vec::new(),
         };
-        let mut found = Vec::new();
-        for id in self.parts.search.select(&selection).map_err(refused)?.ids {
-            found.extend(self.parts.reader.newest(&id)?);
-        }
-        Ok(found)
+        let ids = self.parts.search.select(&selection).map_err(refused)?.ids;
+        Ok(self.parts.reader.newest_of_each(ids)?)
     }
 }
 

@@ -4,7 +4,6 @@
 //! by [`iri_key`].
 
 use std::cmp::Reverse;
-use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -19,7 +18,7 @@ use dela_protocol::time::Timestamp;
 use dela_tables::specification::{Definition, iri_key};
 
 use super::agencies::description;
-use super::{DatasetName, Index, IndexError, printable};
+use super::{DatasetName, Index, IndexError, get_or_try_insert, printable};
 
 mod directory;
 
@@ -183,11 +182,7 @@ impl Index {
 
     /// Fails if a specification is absent because it is withdrawn, hidden or not yet recovered.
     fn explain_absence(&self, name: &DatasetName) -> Result<(), IndexError> {
-        let records = match name {
-            DatasetName::Id(id) => Vec::from_iter(self.parts.reader.newest(id)?),
-            DatasetName::Prefix(digits) => self.beginning_with(digits)?,
-            DatasetName::Iri(iri) => self.records_about(iri)?,
-        };
+        let records = self.records_named(name)?;
         for record in records.iter().filter(|record| record.kind() == RecordKind::Withdrawal) {
             if let Ok(Withdrawal { iri, reason }) = Withdrawal::decode(record.body())
                 && SpecificationBody::is_iri(&iri)
@@ -240,10 +235,8 @@ impl Index {
             if !specification.is_among(&keys) {
                 continue;
             }
-            let agency_name = match names.entry(agency) {
-                Entry::Occupied(known) => String::clone(known.get()),
-                Entry::Vacant(place) => place.insert(self.profile(&agency)?.name).clone(),
-            };
+            let agency_name =
+                get_or_try_insert(&mut names, agency, || self.profile(&agency))?.name.clone();
             let named = DatasetKey { agency, dataset };
             participants.push(participant(named, agency_name, Resource::of(&description)));
         }

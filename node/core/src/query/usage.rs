@@ -21,7 +21,7 @@ use dela_protocol::record::RecordKind;
 use dela_search::Matching;
 
 use super::months::months_before;
-use super::{DatasetName, Described, Index, IndexError, SearchRequest};
+use super::{DatasetName, Described, Index, IndexError, SearchRequest, get_or_try_insert};
 
 /// The number of months that totals cover.
 const MONTHS: usize = 12;
@@ -257,11 +257,8 @@ impl Index {
         cached.months.retain(|name, _| names.contains(name) && !changed.contains(name));
         let (mut months, mut publishers) = (Vec::with_capacity(MONTHS), BTreeMap::new());
         for name in names {
-            let month = match cached.months.get(&name) {
-                Some(month) => Arc::clone(month),
-                None => Arc::new(self.sum_month(&name, &mut publishers)?),
-            };
-            cached.months.insert(name.clone(), Arc::clone(&month));
+            let sum = || self.sum_month(&name, &mut publishers).map(Arc::new);
+            let month = Arc::clone(get_or_try_insert(&mut cached.months, name.clone(), sum)?);
             months.push((name, month));
         }
         Ok(months)

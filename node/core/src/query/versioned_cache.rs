@@ -1,12 +1,13 @@
 //! A cache for query results, which a change to the index invalidates all at once.
 
 use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 
 use parking_lot::Mutex;
 
 /// The values that were computed for the latest version. Callers must limit the number of keys.
 #[derive(Debug)]
-pub(super) struct VersionedCache<Version, K, V>(Mutex<(Option<Version>, BTreeMap<K, V>)>);
+pub(crate) struct VersionedCache<Version, K, V>(Mutex<(Option<Version>, BTreeMap<K, V>)>);
 
 impl<Version, K, V> Default for VersionedCache<Version, K, V> {
     fn default() -> Self {
@@ -17,7 +18,7 @@ impl<Version, K, V> Default for VersionedCache<Version, K, V> {
 impl<Version: PartialEq, K: Ord, V: Clone> VersionedCache<Version, K, V> {
     /// Returns the value for `key`, computing it unless it is cached for `version`. The lock is
     /// held meanwhile, so that concurrent requests share the result. Errors are not cached.
-    pub(super) fn get<E>(
+    pub(crate) fn get<E>(
         &self,
         version: Version,
         key: K,
@@ -27,11 +28,20 @@ impl<Version: PartialEq, K: Ord, V: Clone> VersionedCache<Version, K, V> {
         if known.as_ref() != Some(&version) {
             (*known, *values) = (Some(version), BTreeMap::new());
         }
-        if let Some(value) = values.get(&key) {
-            return Ok(value.clone());
-        }
-        Ok(values.entry(key).or_insert(compute()?).clone())
+        get_or_try_insert(values, key, compute).cloned()
     }
+}
+
+/// Returns the value for a key, computing and inserting it first if it is missing.
+pub(crate) fn get_or_try_insert<K: Ord, V, E>(
+    map: &mut BTreeMap<K, V>,
+    key: K,
+    compute: impl FnOnce() -> Result<V, E>,
+) -> Result<&V, E> {
+    Ok(match map.entry(key) {
+        Entry::Occupied(known) => known.into_mut(),
+        Entry::Vacant(place) => place.insert(compute()?),
+    })
 }
 
 #[cfg(test)]

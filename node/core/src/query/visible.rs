@@ -36,6 +36,14 @@ impl VisibleReader {
         if self.hidden.hides(entity) { Ok(None) } else { self.reader.newest(entity) }
     }
 
+    /// Returns the newest records about these entities, skipping unknown and hidden ones.
+    pub(super) fn newest_of_each(
+        &self,
+        entities: impl IntoIterator<Item = EntityId>,
+    ) -> Result<Vec<Record>, StoreError> {
+        entities.into_iter().filter_map(|entity| self.newest(&entity).transpose()).collect()
+    }
+
     /// Returns an agency's visible records in order of position. The iterator ends after an error.
     pub(super) fn records(
         &self,

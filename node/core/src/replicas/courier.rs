@@ -17,6 +17,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::exchange::ask;
 use crate::fetch::Outbound;
+use crate::identity::random_bytes;
 use crate::membership::moving::former::LeftFederation;
 use crate::query::Index;
 use crate::tasks::Tasks;
@@ -75,9 +76,7 @@ async fn deliver(
     outbound: &Outbound,
     discover: bool,
 ) -> Result<(), Box<dyn Error + Send + Sync>> {
-    let mut secret = [0; 32];
-    getrandom::fill(&mut secret).map_err(|error| error.to_string())?;
-    let (mut config, copy) = (left.network(secret), left.folder.join(BOOK_COPY));
+    let (mut config, copy) = (left.network(random_bytes()?), left.folder.join(BOOK_COPY));
     config.book = config.book.and_then(|book| fs::copy(book, &copy).ok()).map(|_| copy.clone());
     config.discover = discover;
     let (mut network, _) = Network::start_with_policy(config, outbound.peers())?;

@@ -13,11 +13,12 @@ use std::time::Duration;
 use dela_p2p::{Network, RemovalRequest, RemovalService};
 use dela_protocol::id::{AgencyId, NodeId};
 use dela_protocol::removal::wire::{Bundle, Message};
-use tokio::sync::{mpsc, oneshot, watch};
+use tokio::sync::{mpsc, watch};
 use tokio::time::{sleep, timeout};
 
 use super::listings::signed_offer;
 use super::runner::connected;
+use crate::control::command;
 use crate::query::Index;
 use crate::tasks::Tasks;
 
@@ -55,9 +56,7 @@ pub(super) async fn ask(
     node: NodeId,
     message: Message,
 ) -> Option<Message> {
-    let (reply, response) = oneshot::channel();
-    requests.send(RemovalRequest { node, message, reply }).await.ok()?;
-    response.await.ok()
+    command::request(requests, |reply| RemovalRequest { node, message, reply }).await
 }
 
 impl RemovalService for Exchange {

@@ -128,11 +128,8 @@ pub(super) struct Ledger {
 impl Ledger {
     /// Reads the list. A damaged one is replaced: holders delete removed files without it.
     pub(super) fn read(path: &Path) -> io::Result<Self> {
-        match state_file::read(path, FORM) {
+        match state_file::read_or_default(path, FORM) {
             Ok(ledger) => Ok(ledger),
-            Err(StateFileError::System(error)) if error.kind() == io::ErrorKind::NotFound => {
-                Ok(Self::default())
-            }
             Err(StateFileError::System(error)) if error.kind() != io::ErrorKind::InvalidData => {
                 Err(io::Error::new(error.kind(), format!("{}: {error}", path.display())))
             }

@@ -107,7 +107,7 @@ impl Version {
             behind: live.behind,
             council: live.council.digest(),
             policy: Arc::clone(&live.policy),
-            is_own_whole: live.recovery.is_none() && live.lacks_its_own().is_none(),
+            is_own_whole: live.is_whole(),
         }
     }
 }
@@ -156,8 +156,7 @@ pub(super) fn refresh_for_peer(shared: &Shared) {
 /// acts do not mention is not out: those acts may still be arriving.
 pub(super) fn is_out(index: &Index, agency: &AgencyId) -> bool {
     let is_decided = {
-        let live = index.live();
-        let live = live.borrow();
+        let live = index.driver_status();
         live.policy.blocks(agency) || live.council.member(agency).is_some()
     };
     is_decided && !is_served(index, agency)
@@ -165,7 +164,7 @@ pub(super) fn is_out(index: &Index, agency: &AgencyId) -> bool {
 
 impl Follower {
     fn refresh(&mut self, shared: &Shared) -> bool {
-        let version = Version::of(&shared.index.live().borrow());
+        let version = Version::of(&shared.index.driver_status());
         if self.version.as_ref() == Some(&version)
             && self.through == shared.index.last_change().ok()
         {
@@ -320,8 +319,7 @@ impl Follower {
     /// Replaces the offers of the agencies that this follower covers.
     fn update_offers(&self, shared: &Shared) {
         let (council, policy) = {
-            let live = shared.index.live();
-            let live = live.borrow();
+            let live = shared.index.driver_status();
             (Arc::clone(&live.council), Arc::clone(&live.policy))
         };
         let counts = |agency: &AgencyId| {
@@ -413,11 +411,8 @@ fn all_datasets(
         datasets.extend(shared.ledger().datasets());
     }
     if is_served {
-        for record in shared.index.reader().records(agency) {
-            let record = record?;
-            if record.kind() == RecordKind::Editions {
-                datasets.extend(Editions::decode(record.body()).ok().map(|it| it.dataset));
-            }
+        for record in shared.index.reader().records_of_kind(agency, RecordKind::Editions) {
+            datasets.extend(Editions::decode(record?.body()).ok().map(|it| it.dataset));
         }
     }
     Ok(datasets)

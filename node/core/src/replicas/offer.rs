@@ -10,11 +10,10 @@ use dela_protocol::api::TroubleKind;
 use dela_protocol::federation::Admittance;
 use dela_protocol::file_replicas::{Offer, Scope};
 use dela_protocol::id::AgencyId;
-use tokio::sync::oneshot;
 use tokio::time::Instant;
 
 use super::{Shared, listings};
-use crate::control::command::{Command, PublishRefused};
+use crate::control::command::{Command, PublishRefused, request};
 
 /// The wait before the same offer is sent to the driver again. It grows fourfold each time.
 const RETRY_MIN: Duration = Duration::from_secs(60);
@@ -64,12 +63,10 @@ pub(super) async fn publish(shared: Arc<Shared>) {
             }
             continue;
         }
-        let (reply, answer) = oneshot::channel();
-        let command = Command::Publish { statements: vec![offer.statement()], reply };
-        shared.commands.send(command).await.ok();
-        match answer.await {
-            Ok(Ok(_)) => tracing::info!(offer.room_bytes, "published the offer to hold replicas"),
-            Ok(Err(
+        let command = |reply| Command::Publish { statements: vec![offer.statement()], reply };
+        match request(&shared.commands, command).await {
+            Some(Ok(_)) => tracing::info!(offer.room_bytes, "published the offer to hold replicas"),
+            Some(Err(
                 PublishRefused::Recovering { .. }
                 | PublishRefused::Clock(_)
                 | PublishRefused::NoRoom,
@@ -77,8 +74,8 @@ pub(super) async fn publish(shared: Arc<Shared>) {
                 tokio::time::sleep(REFUSED_RETRY).await;
                 continue;
             }
-            Ok(Err(error)) => tracing::warn!(%error, "cannot publish the offer to hold replicas"),
-            Err(_) => return,
+            Some(Err(error)) => tracing::warn!(%error, "cannot publish the offer to hold replicas"),
+            None => return,
         }
         signed = Some(Signed::after(signed, offer, Instant::now()));
     }
@@ -86,10 +83,10 @@ pub(super) async fn publish(shared: Arc<Shared>) {
 
 /// Returns the offer that the node should sign now, unless it is signed already.
 fn unsigned_offer(shared: &Shared) -> Option<Offer> {
-    let live = shared.index.live().borrow().clone();
+    let live = shared.index.driver_status().clone();
     let is_admitted =
         |agency: &AgencyId| matches!(live.council.admittance(agency), Admittance::Full);
-    if live.recovery.is_some() || live.lacks_its_own().is_some() || !is_admitted(&shared.own) {
+    if !live.is_whole() || !is_admitted(&shared.own) {
         return None;
     }
     let offer = shared.state().planner.rules().offer(live.node);

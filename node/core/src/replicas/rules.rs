@@ -6,7 +6,7 @@
 use std::io;
 use std::path::Path;
 
-use dela_os::state_file::{self, StateFileError};
+use dela_os::state_file::{self};
 use dela_protocol::file_replicas::{Rules, Scope};
 use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::limits::REPLICA_RULES_MAX;
@@ -34,19 +34,13 @@ struct StoredRules {
 
 /// Reads the pins and exclusions. The other fields of the result have their defaults.
 pub(super) fn read(path: &Path) -> io::Result<Rules> {
-    let stored: StoredRules = match state_file::read(path, FORM) {
-        Ok(stored) => stored,
-        Err(StateFileError::System(error)) if error.kind() == io::ErrorKind::NotFound => {
-            StoredRules::default()
-        }
-        Err(error) => {
-            return Err(io::Error::other(format!(
-                "cannot read {}: {error}; restore it from a backup, or remove it to drop all pins \
-                 and exclusions",
-                path.display()
-            )));
-        }
-    };
+    let stored: StoredRules = state_file::read_or_default(path, FORM).map_err(|error| {
+        io::Error::other(format!(
+            "cannot read {}: {error}; restore it from a backup, or remove it to drop all pins \
+             and exclusions",
+            path.display()
+        ))
+    })?;
     let agencies = stored.agencies.into_iter().map(|(id, rule)| (Scope::Agency(id), rule));
     let datasets = stored.datasets.into_iter().map(|(id, rule)| (Scope::Dataset(id), rule));
     let mut rules = Rules::default();

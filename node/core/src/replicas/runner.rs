@@ -14,7 +14,6 @@ use dela_os::clock::now;
 use dela_os::disk::Disk;
 use dela_protocol::file_replicas::wire::{Answer, Question};
 use dela_protocol::file_replicas::{Action, FetchOutcome, FileKey};
-use dela_protocol::head::Head;
 use dela_protocol::id::{AgencyId, NodeId};
 use dela_protocol::time::Timestamp;
 use futures::future::BoxFuture;
@@ -173,8 +172,7 @@ impl Runner {
                 let needed = running.fold(bytes, u64::saturating_add);
                 let cancel = shared.stop.child_token();
                 self.downloads.insert(key, (bytes, cancel.clone()));
-                let catalogue = shared.index.reader().catalogue(&key.agency);
-                let position = catalogue.and_then(|it| it.head.as_ref().map(Head::position));
+                let position = shared.index.reader().position_of(&key.agency);
                 let holding = Holding { role, dataset, position: position.unwrap_or_default() };
                 let (done, result) = oneshot::channel();
                 self.shared.tasks.spawn("replica download", async move {

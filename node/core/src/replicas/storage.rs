@@ -13,6 +13,7 @@ use std::time::{Duration, SystemTime};
 use std::{fs, io};
 
 use dela_files::Files;
+use dela_os::atomic_file::unless_missing;
 use dela_os::data_folder;
 use dela_protocol::file_replicas::{FileKey, Role};
 use dela_protocol::id::{AgencyId, EntityId, FileId};
@@ -205,12 +206,8 @@ impl ReplicaStorage {
             let key = FileKey { file: file.parse().ok()?, agency: agency.parse().ok()? };
             Some((metadata.modified().ok()?, key, metadata.len()))
         };
-        let entries = match fs::read_dir(self.partial_folder()) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
-            entries => entries?,
-        };
         let mut partials = Vec::new();
-        for entry in entries {
+        for entry in unless_missing(fs::read_dir(self.partial_folder()))?.into_iter().flatten() {
             partials.extend(describe(&entry?));
         }
         partials.sort_unstable_by(|one, other| other.cmp(one));

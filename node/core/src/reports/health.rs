@@ -193,7 +193,7 @@ impl HealthReporter<'_> {
             applications: self.index.applications().len(),
             asked: self.unanswered_since(SEES_SUBMISSIONS),
         };
-        let is_recovering = self.index.live().borrow().is_recovering();
+        let is_recovering = self.index.driver_status().is_recovering();
         let own_files = self.publisher.own_files().check(depth);
         let mut checks = files::checks(&own_files, is_recovering, language);
         if let Some(figures) = self.replica_figures() {

@@ -28,23 +28,24 @@ pub(super) enum FetchResponse {
 
 /// The type of a frame.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[repr(u8)]
 pub(super) enum FrameKind {
     /// To the worker: the task (JSON).
-    Task,
+    Task = b'T',
     /// To the worker: a file, or the body of a document.
-    Body,
+    Body = b'B',
     /// To the worker: a [`FetchResponse`] (JSON).
-    Answer,
+    Answer = b'A',
     /// To the node: a [`FetchRequest`] (JSON).
-    Want,
+    Want = b'W',
     /// To the node: one entity's record kind and description.
-    Statement,
+    Statement = b'S',
     /// To the node, final: parsing succeeded, with this report (JSON).
-    Done,
+    Done = b'D',
     /// To the node, final: the source is unchanged.
-    Unchanged,
+    Unchanged = b'N',
     /// To the node, final: the input is unreadable (JSON).
-    Unreadable,
+    Unreadable = b'U',
 }
 
 impl FrameKind {
@@ -58,19 +59,6 @@ impl FrameKind {
         Self::Unchanged,
         Self::Unreadable,
     ];
-
-    const fn letter(self) -> u8 {
-        match self {
-            Self::Task => b'T',
-            Self::Body => b'B',
-            Self::Answer => b'A',
-            Self::Want => b'W',
-            Self::Statement => b'S',
-            Self::Done => b'D',
-            Self::Unchanged => b'N',
-            Self::Unreadable => b'U',
-        }
-    }
 
     /// Returns the size limit of the body.
     const fn bytes_max(self) -> usize {
@@ -93,13 +81,13 @@ pub(super) const HEADER_BYTES: usize = 5;
 pub(super) fn header(kind: FrameKind, body: &[u8]) -> [u8; HEADER_BYTES] {
     let length = u32::try_from(body.len()).unwrap_or(u32::MAX).to_be_bytes();
     let [a, b, c, d] = length;
-    [kind.letter(), a, b, c, d]
+    [kind as u8, a, b, c, d]
 }
 
 /// Parses a header into the kind and the body's length. Returns `None` if the kind is unknown or
 /// the length exceeds its limit.
 pub(super) fn read_header([letter, a, b, c, d]: [u8; HEADER_BYTES]) -> Option<(FrameKind, usize)> {
-    let kind = FrameKind::ALL.into_iter().find(|kind| kind.letter() == letter)?;
+    let kind = FrameKind::ALL.into_iter().find(|kind| *kind as u8 == letter)?;
     let length = usize::try_from(u32::from_be_bytes([a, b, c, d])).ok()?;
     Some((kind, length)).filter(|_| length <= kind.bytes_max())
 }

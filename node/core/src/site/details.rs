@@ -9,7 +9,6 @@ use std::io;
 use std::path::Path;
 
 use dela_catalogue::vocabulary::{self, names};
-use dela_os::state_file::StateFileError;
 use dela_os::{atomic_file, data_folder, state_file};
 use dela_protocol::federation::card;
 use dela_protocol::limits::CARD_TEXT_BYTES_MAX;
@@ -127,15 +126,11 @@ impl Details {
     /// Reads the details that are saved in a data folder. A damaged file is logged and ignored.
     pub fn load(folder: &Path) -> Self {
         let path = folder.join(data_folder::AGENCY_DETAILS);
-        state_file::read(&path, FORMAT).unwrap_or_else(|error| {
-            let is_absent =
-                matches!(&error, StateFileError::System(it) if it.kind() == io::ErrorKind::NotFound);
-            if !is_absent {
-                tracing::error!(
-                    file = %path.display(), %error,
-                    "ignoring the agency's saved details; enter them again at /share/setup"
-                );
-            }
+        state_file::read_or_default(&path, FORMAT).unwrap_or_else(|error| {
+            tracing::error!(
+                file = %path.display(), %error,
+                "ignoring the agency's saved details; enter them again at /share/setup"
+            );
             Self::default()
         })
     }

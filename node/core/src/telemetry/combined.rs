@@ -1,8 +1,6 @@
 //! The metrics of combined tables.
 
-use prometheus_client::registry::Registry;
-
-use super::samples::{Sample, SampledMetrics};
+use super::samples::Sample;
 
 /// The state of combined tables in numbers.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -23,7 +21,7 @@ pub struct CombinedFigures {
 }
 
 impl CombinedFigures {
-    const fn gauges(&self) -> [Sample; 3] {
+    pub(super) const fn gauges(&self) -> [Sample; 3] {
         [
             ("combined_tables", "Specifications with a combined table on the disk", self.tables),
             ("combined_bytes", "Disk space of combined tables and their parts", self.bytes),
@@ -35,7 +33,7 @@ impl CombinedFigures {
         ]
     }
 
-    const fn counters(&self) -> [Sample; 3] {
+    pub(super) const fn counters(&self) -> [Sample; 3] {
         [
             ("combined_files_read", "Files conformed to a specification", self.parts_made),
             ("combined_merges", "Merges of combined tables", self.merges),
@@ -45,21 +43,5 @@ impl CombinedFigures {
                 self.failures,
             ),
         ]
-    }
-}
-
-/// The registered metrics.
-#[derive(Debug, Clone)]
-pub(super) struct CombinedMetrics(SampledMetrics);
-
-impl CombinedMetrics {
-    /// Registers the metrics, all at zero.
-    pub(super) fn register(registry: &mut Registry) -> Self {
-        let zero = CombinedFigures::default();
-        Self(SampledMetrics::register(registry, &zero.gauges(), &zero.counters()))
-    }
-
-    pub(super) fn set(&self, figures: &CombinedFigures) {
-        self.0.set(&figures.gauges(), &figures.counters());
     }
 }

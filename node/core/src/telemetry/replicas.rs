@@ -3,11 +3,11 @@
 //! Invariant: the only label is the reason for a shortfall, which has a fixed set of values.
 
 use dela_protocol::file_replicas::Shortfall;
-use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::Registry;
 
+use super::Label;
 use super::samples::{Sample, SampledMetrics, register};
 
 /// The state of replicas in numbers. Each edition counts as a file.
@@ -102,16 +102,11 @@ impl ReplicaFigures {
     }
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct Reason {
-    reason: &'static str,
-}
-
 /// The registered metrics.
 #[derive(Debug, Clone)]
 pub(super) struct ReplicaMetrics {
     sampled: SampledMetrics,
-    below_target: Family<Reason, Gauge>,
+    below_target: Family<Label, Gauge>,
 }
 
 impl ReplicaMetrics {
@@ -132,7 +127,7 @@ impl ReplicaMetrics {
         self.sampled.set(&figures.gauges(), &figures.counters());
         for shortfall in Shortfall::ALL {
             let files = figures.shortfalls.iter().find(|(known, _)| *known == shortfall);
-            let gauge = self.below_target.get_or_create(&Reason { reason: shortfall.word() });
+            let gauge = self.below_target.get_or_create(&[("reason", shortfall.word().to_owned())]);
             gauge.set(files.map_or(0, |(_, files)| signed(*files)));
         }
     }

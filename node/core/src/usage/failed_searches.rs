@@ -16,6 +16,8 @@ use dela_protocol::counts::SearchCount;
 use dela_protocol::limits::{COUNTED_SEARCHES_MAX, SEARCH_WORDS_BYTES_MAX};
 use serde::{Deserialize, Serialize};
 
+use crate::identity::random_bytes;
+
 /// The number of days on which search terms must be used before they are stored.
 const DAYS_MIN: u32 = 5;
 
@@ -82,9 +84,7 @@ impl FailedSearches {
 
     fn hash(&mut self, words: &str) -> Option<u64> {
         if self.key.is_none() {
-            let mut key = [0; 32];
-            getrandom::fill(&mut key).ok()?;
-            self.key = Some(key);
+            self.key = random_bytes().ok();
         }
         let hash = blake3::keyed_hash(&self.key?, words.as_bytes());
         hash.as_bytes().first_chunk().copied().map(u64::from_le_bytes)

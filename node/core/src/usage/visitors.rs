@@ -8,6 +8,9 @@
 
 use core::net::IpAddr;
 use std::collections::{HashMap, HashSet};
+use std::io;
+
+use crate::identity::random_bytes;
 
 /// The most distinct visits recorded in a day, which take a few megabytes.
 const VISITS_MAX: usize = 200_000;
@@ -25,9 +28,8 @@ pub(super) struct Visitors {
 
 impl Visitors {
     /// Starts a day with a new key. Each visitor counts at most `visitor_max` times.
-    pub(super) fn new(visitor_max: u16) -> Result<Self, getrandom::Error> {
-        let mut key = [0; 32];
-        getrandom::fill(&mut key)?;
+    pub(super) fn new(visitor_max: u16) -> io::Result<Self> {
+        let key = random_bytes()?;
         Ok(Self { key, visitor_max, counted: HashMap::new(), visits: HashSet::new() })
     }
 

@@ -79,8 +79,7 @@ impl Follower {
             return Ok(false);
         }
         let (revision, has_same_rules) = {
-            let live = index.live();
-            let live = live.borrow();
+            let live = index.driver_status();
             (Revision::of(&live), self.seen.as_ref().is_some_and(|seen| seen.has_same_rules(&live)))
         };
         let is_current = index.search_behind()? == 0;

@@ -11,6 +11,7 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 use std::{fs, io};
 
+use dela_os::atomic_file::unless_missing;
 use dela_os::state_file;
 use dela_protocol::id::{AgencyId, EntityId, FileId};
 use dela_search::{FileValues, Search};
@@ -263,11 +264,8 @@ fn cost_bytes(columns: &[ColumnValues]) -> u64 {
 }
 
 fn remove(path: PathBuf) {
-    match fs::remove_file(path) {
-        Err(error) if error.kind() != io::ErrorKind::NotFound => {
-            tracing::warn!(%error, "cannot delete a file's searchable values");
-        }
-        _ => {}
+    if let Err(error) = unless_missing(fs::remove_file(path)) {
+        tracing::warn!(%error, "cannot delete a file's searchable values");
     }
 }
 

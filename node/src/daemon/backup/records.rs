@@ -14,9 +14,9 @@ use dela_core::membership::CurrentFederation;
 use dela_core::membership::moving::Carry;
 use dela_core::ops::backup::spool;
 use dela_core::publish::own_records;
+use dela_os::disk::folder_bytes;
 use dela_os::subprocess::Program;
 use dela_os::{data_folder, disk};
-use dela_protocol::head::Head;
 use dela_protocol::id::{AgencyId, FederationId};
 use dela_protocol::limits::BYTES_PER_AGENCY_MAX;
 use dela_protocol::record::Position;
@@ -121,8 +121,7 @@ fn from_store(
         CurrentFederation::of(data)?.map_or(FederationId::open(""), |home| home.federation.id());
     let options = Options { examiner: program, ..Options::default() };
     let reader = SledStore::open_with(&store, &mark, federation, options)?.store.reader();
-    let head = reader.catalogue(&agency).and_then(|catalogue| catalogue.head.clone());
-    if head.as_ref().map_or(Position::START, Head::position) < published {
+    if reader.position_of(&agency).unwrap_or(Position::START) < published {
         return Err("the store lacks records that the agency has published; start the node, and \
                     wait until it is ready"
             .into());
@@ -146,15 +145,6 @@ fn folder_for_copy(store: &Path, scratch: &[PathBuf]) -> Result<tempfile::TempDi
         )
         .into()
     })
-}
-
-fn folder_bytes(folder: &Path) -> io::Result<u64> {
-    let bytes = |entry: io::Result<fs::DirEntry>| {
-        let entry = entry?;
-        let found = entry.metadata()?;
-        if found.is_dir() { folder_bytes(&entry.path()) } else { Ok(found.len()) }
-    };
-    fs::read_dir(folder)?.map(bytes).sum()
 }
 
 fn copy_folder(from: &Path, to: &Path) -> io::Result<()> {

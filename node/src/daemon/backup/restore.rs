@@ -48,10 +48,7 @@ pub(crate) fn restore(config: &Config, args: &RestoreArgs) -> Result<String, Bac
         Box::new(File::open(&args.file).map_err(at(&args.file))?)
     };
     let draft = data.join(RESTORING);
-    let clear = || match fs::remove_dir_all(&draft) {
-        Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
-        _ => Ok(()),
-    };
+    let clear = || atomic_file::unless_missing(fs::remove_dir_all(&draft)).map(drop);
     clear().and_then(|()| fs::create_dir_all(&draft)).map_err(at(&draft))?;
     let unpacked = unpack(input, &draft).and_then(|label| {
         let agency = identity::stated(&draft).map_err(|error| error.to_string())?;

@@ -73,7 +73,7 @@ impl Council {
         let is_ordinary =
             member.standing == Standing::Member && member.records_max == charter.records_max;
         // A node that is still recovering may not know the council's latest decisions.
-        let is_current = self.index.live().borrow().recovery.is_none();
+        let is_current = self.index.driver_status().recovery.is_none();
         if seat.agency != own || !is_ordinary || !is_current {
             return Ok(());
         }

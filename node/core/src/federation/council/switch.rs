@@ -61,7 +61,7 @@ impl Council {
     /// Returns an invitation to this federation. It lists this node's addresses, and then those of
     /// its configured peers while there is room.
     pub fn invitation(&self) -> InvitationText {
-        let own = self.index.live().borrow().addresses.clone();
+        let own = self.index.driver_status().addresses.clone();
         let mut peers = dela_p2p::widest_first(own);
         // Loopback addresses only mislead when there is one that others can reach.
         if peers.first().is_some_and(|first| !dela_p2p::stays_on_this_machine(first)) {
@@ -96,7 +96,7 @@ impl Council {
         let to = &invitation.home.federation;
         let is_here = *to == self.place.federation;
         // A node with peers discovers others through them, and need not restart for that.
-        if is_here && !self.index.live().borrow().peers.is_empty() {
+        if is_here && !self.index.driver_status().peers.is_empty() {
             return Err(MembershipError::There(to.clone()).into());
         }
         // Records that have not been republished here are still in the previous federation.
@@ -121,13 +121,13 @@ impl Council {
 
     /// Returns whether the node is connected to another one.
     pub fn is_connected(&self) -> bool {
-        !self.index.live().borrow().peers.is_empty()
+        !self.index.driver_status().peers.is_empty()
     }
 
     /// Returns an invitation to the previous federation, while the agency's records wait there to
     /// be republished. Reads the disk.
     pub fn way_back(&self) -> Option<Invitation> {
-        let has_arrived = self.index.live().borrow().arrival == Arrival::Complete;
+        let has_arrived = self.index.driver_status().arrival == Arrival::Complete;
         let carry = Carry::pending(&self.place.folder).ok().flatten().filter(|_| !has_arrived)?;
         Some(Invitation { home: CurrentFederation::new(carry.from().clone()), name: String::new() })
     }
@@ -159,8 +159,7 @@ impl Council {
     /// Fails if the agency's catalogue may be incomplete, because missing records would be left
     /// behind. An agency with no known publications need not wait for confirmation.
     fn ensure_complete(&self) -> Result<(), CouncilError> {
-        let live = self.index.live();
-        let live = live.borrow();
+        let live = self.index.driver_status();
         let is_blank = live.recovery.is_some_and(|recovery| {
             recovery.state == GateState::Confirming
                 && [recovery.held, recovery.newest] == [Position::START; 2]

@@ -56,8 +56,7 @@ impl WithdrawalWatch {
     /// Fails if the edition may no longer be served. Reads the store only after a change.
     pub(super) async fn check(&mut self) -> Result<(), CacheError> {
         let revision = {
-            let live = self.index.live();
-            let live = live.borrow();
+            let live = self.index.driver_status();
             if self.checked.as_ref().is_some_and(|checked| checked.is_current(&live)) {
                 return Ok(());
             }

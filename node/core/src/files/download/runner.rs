@@ -133,8 +133,7 @@ impl<'a> Runner<'a> {
         if self.priority == Priority::Visitor {
             return Allowance::Unlimited;
         }
-        let live = self.downloader.0.index.live();
-        let live = live.borrow();
+        let live = self.downloader.0.index.driver_status();
         self.downloader.0.throttle.allowance(live.behind > 0, live.last_change, Instant::now())
     }
 

@@ -8,6 +8,7 @@ use std::path::Path;
 use std::{fs, io};
 
 use dela_os::atomic_file;
+use dela_os::atomic_file::unless_missing;
 
 use super::{KeyFileError, at};
 
@@ -57,13 +58,10 @@ impl FileSet {
             if is_replaced_key(&copy) {
                 continue;
             }
-            match fs::read(&path).map(zeroize::Zeroizing::new) {
-                Ok(before) if before != *content && !before.is_empty() => {
-                    kept.push((copy, before, 0o600));
-                }
-                Ok(_) => {}
-                Err(error) if error.kind() == io::ErrorKind::NotFound => {}
-                Err(source) => return Err(KeyFileError::File { path, source }),
+            let before = unless_missing(fs::read(&path)).map_err(at(&path))?.unwrap_or_default();
+            let before = zeroize::Zeroizing::new(before);
+            if before != *content && !before.is_empty() {
+                kept.push((copy, before, 0o600));
             }
         }
         self.files.extend(kept);
@@ -124,10 +122,8 @@ fn move_into_place(folder: &Path) -> Result<(), KeyFileError> {
                 fs::rename(entry.path(), target)?;
                 continue;
             }
-            match fs::remove_file(target) {
-                Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
-                _ => fs::remove_file(entry.path())?,
-            }
+            unless_missing(fs::remove_file(target))?;
+            fs::remove_file(entry.path())?;
         }
         atomic_file::sync_folder(folder)?;
         fs::remove_dir(&coming)?;

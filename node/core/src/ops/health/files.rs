@@ -4,7 +4,7 @@ use dela_catalogue::language::Language;
 use dela_files::Condition;
 use dela_protocol::api::{HealthCheck, HealthState};
 
-use super::Localiser;
+use super::{Localiser, PartStatus, named};
 use crate::publish::PublishError;
 use crate::publish::own_files::{BadFile, FileCheck, RecoveryFailure, RecoveryState};
 
@@ -19,7 +19,10 @@ pub fn checks(
 ) -> Vec<HealthCheck> {
     let say = Localiser(language);
     match check {
-        Ok(check) => vec![files(check, is_recovering, say), trash(check, say)],
+        Ok(check) => vec![
+            named("files", files(check, is_recovering, say)),
+            named("trash", trash(check, say)),
+        ],
         Err(error) => {
             let text = say.of(
                 format!("Filerna kan inte kontrolleras: `{error}`."),
@@ -34,8 +37,7 @@ pub fn checks(
     }
 }
 
-fn files(check: &FileCheck, is_recovering: bool, say: Localiser) -> HealthCheck {
-    let result = |state, text, hint| HealthCheck::new("files", state, text, hint);
+fn files(check: &FileCheck, is_recovering: bool, say: Localiser) -> PartStatus {
     let (all, unchecked, bad) = (check.editions, check.unchecked, check.bad.len());
     if bad > 0 {
         let names: Vec<String> = check.bad.iter().take(NAMED_MAX).map(|it| name(it, say)).collect();
@@ -48,21 +50,19 @@ fn files(check: &FileCheck, is_recovering: bool, say: Localiser) -> HealthCheck 
         let text = format!("{text}{recovery}");
         let is_urgent = check.bad.iter().any(|it| it.is_newest);
         let state = if is_urgent { HealthState::Bad } else { HealthState::Warning };
-        return result(state, text, Some(hint));
+        return (state, text, Some(hint));
     }
     if is_recovering {
-        let text = say.of(
+        return say.unknown(
             "Filerna kontrolleras när katalogen har kommit tillbaka.",
             "The files will be checked once the catalogue has been recovered.",
         );
-        return result(HealthState::Unknown, text, None);
     }
     if unchecked > 0 {
-        let text = say.of(
+        return say.unknown(
             format!("{unchecked} av {all} delade filer är inte kontrollerade än."),
             format!("{unchecked} of {all} shared files have not been checked yet."),
         );
-        return result(HealthState::Unknown, text, None);
     }
     let text = if all == 0 {
         say.of("Organisationen delar inga filer.", "The agency shares no files.")
@@ -72,7 +72,7 @@ fn files(check: &FileCheck, is_recovering: bool, say: Localiser) -> HealthCheck 
             format!("All shared files match their signed hashes. Editions: {all}."),
         )
     };
-    result(HealthState::Good, text, None)
+    (HealthState::Good, text, None)
 }
 
 /// Returns the sentences about the recovery of these files, each after a space, and the hint.
@@ -149,10 +149,9 @@ fn name(bad: &BadFile, say: Localiser) -> String {
     )
 }
 
-fn trash(check: &FileCheck, say: Localiser) -> HealthCheck {
+fn trash(check: &FileCheck, say: Localiser) -> PartStatus {
     if check.trashed == 0 {
-        let text = say.of("Papperskorgen är tom.", "The trash is empty.");
-        return HealthCheck::new("trash", HealthState::Good, text, None);
+        return say.good("Papperskorgen är tom.", "The trash is empty.");
     }
     let (count, kilobytes) = (check.trashed, check.trashed_bytes.div_ceil(1_000));
     let text = say.of(
@@ -164,5 +163,5 @@ fn trash(check: &FileCheck, say: Localiser) -> HealthCheck {
         "`dela trash` lists them, `dela trash restore` recovers one, and `dela trash empty` \
          deletes them.",
     );
-    HealthCheck::new("trash", HealthState::Warning, text, Some(hint))
+    (HealthState::Warning, text, Some(hint))
 }

@@ -9,7 +9,7 @@ use dela_protocol::api::{HealthCheck, HealthState};
 use dela_protocol::file_replicas::Shortfall;
 use dela_protocol::limits::REPLICAS_TARGET;
 
-use super::Localiser;
+use super::{Localiser, PartStatus, named};
 use crate::telemetry::replicas::ReplicaFigures;
 
 /// The days that other agencies have to confirm a removal. A week covers an outage over a holiday.
@@ -88,25 +88,23 @@ pub(crate) fn checks(
     language: Language,
 ) -> [HealthCheck; 3] {
     let say = Localiser(language);
-    [own_files(figures, is_listed, say), holding(figures, say), removals(figures, say)]
+    let own = named("replicas", own_files(figures, is_listed, say));
+    [own, named("holding", holding(figures, say)), named("removals", removals(figures, say))]
 }
 
-fn own_files(figures: &ReplicaFigures, is_listed: bool, say: Localiser) -> HealthCheck {
-    let result = |state, text, hint| HealthCheck::new("replicas", state, text, hint);
+fn own_files(figures: &ReplicaFigures, is_listed: bool, say: Localiser) -> PartStatus {
     let (all, short, none) = (figures.own_files, figures.below_target(), figures.without_replica);
     if !is_listed {
-        let text = say.of(
+        return say.unknown(
             "Kopiorna av organisationens filer är inte kontrollerade än.",
             "The copies of the agency's files have not been checked yet.",
         );
-        return result(HealthState::Unknown, text, None);
     }
     if all == 0 {
-        let text = say.of("Det finns inga filer att kopiera.", "There are no files to replicate.");
-        return result(HealthState::Good, text, None);
+        return say.good("Det finns inga filer att kopiera.", "There are no files to replicate.");
     }
     if short == 0 {
-        let text = say.of(
+        return say.good(
             format!(
                 "Varje delad fil finns hos minst {REPLICAS_TARGET} andra organisationer. Utgåvor: \
                  {all}."
@@ -116,7 +114,6 @@ fn own_files(figures: &ReplicaFigures, is_listed: bool, say: Localiser) -> Healt
                  Editions: {all}."
             ),
         );
-        return result(HealthState::Good, text, None);
     }
     let mut sentences = vec![say.of(
         format!(
@@ -149,7 +146,7 @@ fn own_files(figures: &ReplicaFigures, is_listed: bool, say: Localiser) -> Healt
         "`dela replicas shortfalls` lists the files.",
     );
     hints.push(list.text(say.0));
-    result(state, sentences.join(" "), Some(hints.join(" ")))
+    (state, sentences.join(" "), Some(hints.join(" ")))
 }
 
 /// Returns a size in the largest unit in which it has at least two digits.
@@ -159,7 +156,7 @@ fn size(bytes: u64) -> String {
     format!("{} {name}", bytes / unit)
 }
 
-fn holding(figures: &ReplicaFigures, say: Localiser) -> HealthCheck {
+fn holding(figures: &ReplicaFigures, say: Localiser) -> PartStatus {
     let ReplicaFigures { held, waiting, leaving, .. } = *figures;
     let (used, room) = (size(figures.used_bytes), size(figures.room_bytes));
     let mut sentences = vec![if held == 0 {
@@ -202,17 +199,16 @@ fn holding(figures: &ReplicaFigures, say: Localiser) -> HealthCheck {
         None
     };
     let state = if hint.is_some() { HealthState::Warning } else { HealthState::Good };
-    HealthCheck::new("holding", state, sentences.join(" "), hint)
+    (state, sentences.join(" "), hint)
 }
 
-fn removals(figures: &ReplicaFigures, say: Localiser) -> HealthCheck {
+fn removals(figures: &ReplicaFigures, say: Localiser) -> PartStatus {
     let (unconfirmed, overdue) = (figures.unconfirmed_removals, figures.overdue_removals);
     if unconfirmed == 0 {
-        let text = say.of(
+        return say.good(
             "Ingen borttagen fil väntar på bekräftelse.",
             "No removed file is waiting for confirmation.",
         );
-        return HealthCheck::new("removals", HealthState::Good, text, None);
     }
     let text = say.of(
         format!(
@@ -229,7 +225,7 @@ fn removals(figures: &ReplicaFigures, say: Localiser) -> HealthCheck {
         "`dela replicas removals` names the agencies. Contact them if the file was sensitive.",
     );
     let state = if overdue > 0 { HealthState::Warning } else { HealthState::Unknown };
-    HealthCheck::new("removals", state, text, Some(hint))
+    (state, text, Some(hint))
 }
 
 #[cfg(test)]
@@ -240,7 +236,7 @@ mod tests {
         let shortfalls = shortfalls.to_vec();
         let figures =
             ReplicaFigures { offers, own_files: 9, shortfalls, ..ReplicaFigures::default() };
-        own_files(&figures, true, Localiser(Language::English))
+        named("replicas", own_files(&figures, true, Localiser(Language::English)))
     }
 
     #[test]

@@ -8,15 +8,14 @@ use std::sync::Arc;
 use dela_catalogue::shared_files::with_files;
 use dela_catalogue::vocabulary;
 use dela_protocol::dcat::{Resource, Text};
-use dela_protocol::edition::{DataFile, Editions};
+use dela_protocol::edition::DataFile;
 use dela_protocol::id::{Digest, EntityId};
 use dela_protocol::record::RecordKind;
 use dela_protocol::time::Timestamp;
-use parking_lot::Mutex;
 
 use super::{Problem, day, quoted};
 use crate::ops::health::Localiser;
-use crate::query::{Index, IndexError};
+use crate::query::{Index, IndexError, VersionedCache};
 
 pub(crate) const KIND: &str = "overdue";
 
@@ -111,41 +110,28 @@ struct ScheduledDataset {
 
 /// The deadlines of the agency's datasets, with the digest of the catalogue that they are from.
 #[derive(Debug, Default)]
-pub(crate) struct DeadlineCache(Mutex<Option<(Digest, Arc<[ScheduledDataset]>)>>);
+pub(crate) struct DeadlineCache(VersionedCache<Digest, (), Arc<[ScheduledDataset]>>);
 
 impl DeadlineCache {
     fn get(&self, index: &Index) -> Result<Arc<[ScheduledDataset]>, IndexError> {
         let Some(catalogue) = index.reader().catalogue(&index.own()) else {
             return Ok(Arc::default());
         };
-        let digest = catalogue.set.digest();
-        let mut cached = self.0.lock();
-        if let Some((_, datasets)) = cached.as_ref().filter(|(of, _)| *of == digest) {
-            return Ok(Arc::clone(datasets));
-        }
-        let datasets: Arc<[ScheduledDataset]> = read_deadlines(index)?.into();
-        *cached = Some((digest, Arc::clone(&datasets)));
-        Ok(datasets)
+        self.0.get(catalogue.set.digest(), (), || read_deadlines(index).map(Arc::from))
     }
 }
 
 fn read_deadlines(index: &Index) -> Result<Vec<ScheduledDataset>, IndexError> {
     let (own, mut datasets) = (index.own(), Vec::new());
-    for record in index.reader().records(&own) {
+    for record in index.reader().records_of_kind(&own, RecordKind::Dataset) {
         let record = record?;
-        if record.kind() != RecordKind::Dataset {
-            continue;
-        }
         let Ok(Some(description)) = record.description() else { continue };
         let resource = Resource::of(&description);
         if vocabulary::frequencies_of(&resource).is_empty() {
             continue;
         }
         let id = record.entity();
-        let editions = index.reader().newest(&EntityId::of(&own, &Editions::iri(&id)))?;
-        let editions = editions.filter(|record| record.kind() == RecordKind::Editions);
-        let editions = editions.and_then(|record| Editions::decode(record.body()).ok());
-        let files = editions.map(|editions| editions.files).unwrap_or_default();
+        let files = index.recorded_files(&id)?;
         if let Some(deadline) = UpdateDeadline::of(&resource, &files) {
             datasets.push(ScheduledDataset { id, title: resource.title, deadline });
         }

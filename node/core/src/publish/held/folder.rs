@@ -6,6 +6,7 @@
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
+use dela_os::atomic_file::list_folder;
 use dela_os::{atomic_file, state_file};
 use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
@@ -13,8 +14,8 @@ use dela_protocol::time::Timestamp;
 use dela_tables::schema::TableSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::publish::Concern;
 use crate::publish::own_files::create_private;
-use crate::publish::{Concern, dataset_state};
 
 const FORM: &str = "dela held 1";
 const LABEL: &str = "label";
@@ -93,7 +94,7 @@ impl HeldFolder {
 
     /// Returns all held editions, oldest first.
     pub(in crate::publish) fn all(&self) -> io::Result<Vec<HeldEdition>> {
-        let labels = dataset_state::paths(&self.0)?.into_iter().map(|folder| folder.join(LABEL));
+        let labels = list_folder(&self.0)?.into_iter().map(|folder| folder.join(LABEL));
         let mut all: Vec<HeldEdition> =
             labels.filter_map(|label| state_file::read(&label, FORM).ok()).collect();
         all.sort_by(|a, b| (a.since, &a.name).cmp(&(b.since, &b.name)));

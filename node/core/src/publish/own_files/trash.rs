@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use dela_files::{Files, contents_beside};
+use dela_os::atomic_file::{list_folder, unless_missing};
 use dela_os::clock::now;
 use dela_os::{atomic_file, state_file};
 use dela_protocol::api::TrashedFile;
@@ -17,7 +18,7 @@ use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::time::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use crate::publish::{dataset_state, title_of};
+use crate::publish::title_of;
 
 const FORM: &str = "dela trash 1";
 const LABEL: &str = "label";
@@ -151,12 +152,9 @@ impl Trash {
     /// Returns all entries, newest first.
     pub(crate) fn entries(&self) -> io::Result<Vec<TrashEntry>> {
         let mut entries = Vec::new();
-        for folder in dataset_state::paths(&self.0)? {
+        for folder in list_folder(&self.0)? {
             if folder.is_dir() && !folder.is_symlink() {
-                match TrashEntry::read(folder) {
-                    Err(error) if error.kind() == io::ErrorKind::NotFound => {}
-                    entry => entries.push(entry?),
-                }
+                entries.extend(unless_missing(TrashEntry::read(folder))?);
             }
         }
         entries.retain(|entry| !entry.editions.is_empty());

@@ -13,7 +13,6 @@ use dela_protocol::removal::{Removal, RemovalSet, name_hash};
 use tokio::time::{Instant, sleep};
 
 use crate::publish::editions::without_files;
-use crate::publish::file_upkeep::is_whole;
 use crate::publish::own_files::{FileIntent, TrashEntry};
 use crate::publish::{HeldEdition, PublishError, PublishGuard, Publisher};
 
@@ -29,7 +28,7 @@ impl Publisher {
         let (live, mut seen, mut retry_at) = (self.index.live(), None, None::<Instant>);
         loop {
             let revision = self.index.reader().removals().revision_of(&self.index.own());
-            let may_publish = is_whole(&live.borrow());
+            let may_publish = live.borrow().is_whole();
             let state = (revision, may_publish, self.is_incomplete());
             let is_due = seen.replace(state) != Some(state)
                 || retry_at.is_some_and(|at| at <= Instant::now());
@@ -52,8 +51,7 @@ impl Publisher {
 
     /// Returns whether the store lacks some of the agency's records.
     pub(super) fn is_incomplete(&self) -> bool {
-        let live = self.index.live();
-        let live = live.borrow();
+        let live = self.index.driver_status();
         live.is_recovering() || live.lacks_its_own().is_some()
     }
 

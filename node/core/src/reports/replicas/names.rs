@@ -3,7 +3,6 @@
 //! Hidden datasets are named too, because the operator manages their copies and rules.
 
 use std::collections::BTreeMap;
-use std::collections::btree_map::Entry;
 
 use dela_catalogue::language::Language;
 use dela_protocol::api::ReplicaScope;
@@ -12,7 +11,7 @@ use dela_protocol::file_replicas::{FileKey, Scope};
 use dela_protocol::id::{AgencyId, EntityId, FileId};
 use dela_protocol::record::{Record, RecordKind, Withdrawal};
 
-use crate::query::{Index, IndexError};
+use crate::query::{Index, IndexError, get_or_try_insert};
 
 /// The names that a report has read so far.
 #[derive(Debug)]
@@ -38,28 +37,24 @@ impl<'a> Names<'a> {
 
     /// Returns an agency's name, or its short id if it has published none.
     pub(super) fn agency(&mut self, agency: &AgencyId) -> Result<String, IndexError> {
-        Ok(match self.agencies.entry(*agency) {
-            Entry::Occupied(known) => known.get().clone(),
-            Entry::Vacant(place) => {
-                let profile = self.index.profile(agency)?;
-                let translated = Text::in_languages(&profile.names, &self.language.preferred());
-                let translated = translated.map(str::trim).filter(|name| !name.is_empty());
-                place.insert(translated.unwrap_or(&profile.name).to_owned()).clone()
-            }
-        })
+        let name = || {
+            let profile = self.index.profile(agency)?;
+            let translated = Text::in_languages(&profile.names, &self.language.preferred());
+            let translated = translated.map(str::trim).filter(|name| !name.is_empty());
+            Ok(translated.unwrap_or(&profile.name).to_owned())
+        };
+        get_or_try_insert(&mut self.agencies, *agency, name).cloned()
     }
 
     /// Returns a dataset's title, or its IRI if it has none or is withdrawn. It is empty if the
     /// dataset is unknown.
     pub(super) fn title(&mut self, dataset: EntityId) -> Result<String, IndexError> {
-        Ok(match self.titles.entry(dataset) {
-            Entry::Occupied(known) => known.get().clone(),
-            Entry::Vacant(place) => {
-                let record = self.index.reader().newest(&dataset)?;
-                let title = record.and_then(|record| title_of(&record, self.language));
-                place.insert(title.unwrap_or_default()).clone()
-            }
-        })
+        let title = || {
+            let record = self.index.reader().newest(&dataset)?;
+            let title = record.and_then(|record| title_of(&record, self.language));
+            Ok(title.unwrap_or_default())
+        };
+        get_or_try_insert(&mut self.titles, dataset, title).cloned()
     }
 
     /// Returns the file name of an edition, and whether it is the file's newest.
@@ -68,23 +63,20 @@ impl<'a> Names<'a> {
         dataset: EntityId,
         key: &FileKey,
     ) -> Result<(String, bool), IndexError> {
-        let names = match self.files.entry(dataset) {
-            Entry::Occupied(known) => known.into_mut(),
-            Entry::Vacant(place) => {
-                let editions = self.index.signed_editions(&key.agency, &dataset)?;
-                let mut names = BTreeMap::new();
-                for file in editions.map(|editions| editions.files).unwrap_or_default() {
-                    for (age, edition) in file.editions.iter().enumerate() {
-                        // The same bytes may be the newest edition of one file and an older one
-                        // of another.
-                        if age == 0 || !names.contains_key(&edition.file) {
-                            names.insert(edition.file, (file.name.clone(), age == 0));
-                        }
+        let names = get_or_try_insert(&mut self.files, dataset, || {
+            let editions = self.index.signed_editions(&key.agency, &dataset)?;
+            let mut names = BTreeMap::new();
+            for file in editions.map(|editions| editions.files).unwrap_or_default() {
+                for (age, edition) in file.editions.iter().enumerate() {
+                    // The same bytes may be the newest edition of one file and an older one of
+                    // another.
+                    if age == 0 || !names.contains_key(&edition.file) {
+                        names.insert(edition.file, (file.name.clone(), age == 0));
                     }
                 }
-                place.insert(names)
             }
-        };
+            Ok::<_, IndexError>(names)
+        })?;
         Ok(names.get(&key.file).cloned().unwrap_or_default())
     }
 
