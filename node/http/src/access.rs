@@ -36,7 +36,7 @@ struct Inner {
     token: blake3::Hash,
     token_file: PathBuf,
     tokens: Tokens,
-    trace: AuditLog,
+    audit_log: AuditLog,
     hosts: Vec<String>,
     public_url: Option<String>,
     proxies: Networks,
@@ -51,7 +51,7 @@ impl Access {
             token: hash(token),
             token_file,
             tokens: Tokens::default(),
-            trace: AuditLog::default(),
+            audit_log: AuditLog::default(),
             hosts: hosts.into_iter().map(|host| host.to_ascii_lowercase()).collect(),
             public_url: None,
             proxies: Networks::default(),
@@ -61,9 +61,9 @@ impl Access {
 
     /// Also accepts these named tokens, and records the use of any token in the audit log.
     #[must_use]
-    pub fn shared_by(mut self, tokens: Tokens, trace: AuditLog) -> Self {
+    pub fn shared_by(mut self, tokens: Tokens, audit_log: AuditLog) -> Self {
         let inner = Arc::make_mut(&mut self.inner);
-        (inner.tokens, inner.trace) = (tokens, trace);
+        (inner.tokens, inner.audit_log) = (tokens, audit_log);
         self
     }
 
@@ -107,8 +107,8 @@ impl Access {
     }
 
     /// Returns the audit log.
-    pub(crate) fn trace(&self) -> &AuditLog {
-        &self.inner.trace
+    pub(crate) fn audit_log(&self) -> &AuditLog {
+        &self.inner.audit_log
     }
 
     /// Returns the holder of the token with this hash. Hashes are compared in constant time, to
@@ -130,7 +130,7 @@ impl Access {
 
     /// Records a sign-in to the web UI, or its refusal, in the audit log.
     pub fn note_sign_in(&self, who: &str, method: &Method, path: &str, status: StatusCode) {
-        self.trace().note(Deed {
+        self.audit_log().note(Deed {
             number: 0,
             at: now(),
             who: who.to_owned(),
@@ -168,14 +168,14 @@ impl Access {
     }
 
     /// Authenticates a request, and checks that its token has at least this role.
-    pub(crate) fn demand(&self, headers: &HeaderMap, role: Role) -> ApiResult<TokenHolder> {
+    pub(crate) fn authorise(&self, headers: &HeaderMap, role: Role) -> ApiResult<TokenHolder> {
         let holder = self.who(headers)?;
         if holder.role >= role { Ok(holder) } else { Err(lacks(&holder, role)) }
     }
 
     /// Returns whether `host`, with or without a port, is an accepted host name. Every IP address
     /// is accepted, because DNS rebinding needs a name.
-    pub(crate) fn is_known(&self, host: &str) -> bool {
+    pub(crate) fn is_known_host(&self, host: &str) -> bool {
         let name = without_port(host);
         let bare = name.strip_prefix('[').and_then(|name| name.strip_suffix(']')).unwrap_or(name);
         if bare.parse::<IpAddr>().is_ok() {
@@ -226,7 +226,7 @@ mod tests {
     }
 
     #[test]
-    fn addresses_and_configured_names_are_the_nodes_and_nothing_else_is() {
+    fn only_ip_addresses_and_configured_names_are_accepted_hosts() {
         for host in [
             "localhost",
             "LOCALHOST:4800",
@@ -237,10 +237,10 @@ mod tests {
             "data.example.org",
             "data.example.org.:80",
         ] {
-            assert!(access().is_known(host), "{host}");
+            assert!(access().is_known_host(host), "{host}");
         }
         for host in ["example.org", "localhost.example.org", "", "127.0.0.1.example.org:4800"] {
-            assert!(!access().is_known(host), "{host}");
+            assert!(!access().is_known_host(host), "{host}");
         }
     }
 
@@ -251,7 +251,7 @@ mod tests {
             if let Some(value) = value {
                 headers.insert(AUTHORIZATION, value.parse().unwrap());
             }
-            let holder = access().demand(&headers, Role::Govern);
+            let holder = access().authorise(&headers, Role::Govern);
             holder.map(|holder| holder.name).map_err(|refusal| refusal.problem.status)
         };
         assert_eq!(status(Some("Bearer hemlig")).unwrap(), OPERATOR);

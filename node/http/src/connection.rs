@@ -46,7 +46,7 @@ const STOP_WITHIN: Duration = Duration::from_secs(10);
 /// Serves `app` on `listener` until `stop` is cancelled. Requests in progress then have ten seconds
 /// to finish.
 pub async fn serve(listener: TcpListener, app: Router, stop: CancellationToken) -> io::Result<()> {
-    let listener = Bounded { listener, open: Arc::default(), stop: stop.clone() };
+    let listener = LimitedListener { listener, open: Arc::default(), stop: stop.clone() };
     let service = app.into_make_service_with_connect_info::<Peer>();
     let stopping = stop.clone();
     let serving = axum::serve(listener, service)
@@ -68,7 +68,7 @@ pub async fn serve(listener: TcpListener, app: Router, stop: CancellationToken) 
 #[derive(Debug, Clone)]
 pub(crate) struct Peer {
     pub(crate) address: SocketAddr,
-    pub(crate) doing: Arc<Activity>,
+    pub(crate) activity: Arc<Activity>,
 }
 
 /// Marks a response that holds a scarce permit until its last byte, and so has a minimum rate.
@@ -116,14 +116,14 @@ pub(crate) struct Activity {
 
 /// Keeps one of a connection's counters incremented until it is dropped.
 pub(crate) struct ActivityGuard {
-    doing: Arc<Activity>,
-    what: fn(&Activity) -> &AtomicUsize,
+    activity: Arc<Activity>,
+    counter: fn(&Activity) -> &AtomicUsize,
 }
 
 impl Drop for ActivityGuard {
     fn drop(&mut self) {
-        self.doing.serve();
-        (self.what)(&self.doing).fetch_sub(1, Ordering::Relaxed);
+        self.activity.serve();
+        (self.counter)(&self.activity).fetch_sub(1, Ordering::Relaxed);
     }
 }
 
@@ -142,22 +142,22 @@ impl Activity {
 
     /// Marks a request as in progress.
     pub(crate) fn work(self: &Arc<Self>) -> ActivityGuard {
-        self.go_on(|doing| &doing.working)
+        self.track(|activity| &activity.working)
     }
 
     /// Marks a request as waiting for the client.
     pub(crate) fn wait(self: &Arc<Self>) -> ActivityGuard {
-        self.go_on(|doing| &doing.waiting)
+        self.track(|activity| &activity.waiting)
     }
 
     /// Marks a [`Paced`] response as being sent.
     pub(crate) fn pace(self: &Arc<Self>) -> ActivityGuard {
-        self.go_on(|doing| &doing.paced)
+        self.track(|activity| &activity.paced)
     }
 
-    fn go_on(self: &Arc<Self>, what: fn(&Self) -> &AtomicUsize) -> ActivityGuard {
-        what(self).fetch_add(1, Ordering::Relaxed);
-        ActivityGuard { doing: Arc::clone(self), what }
+    fn track(self: &Arc<Self>, counter: fn(&Self) -> &AtomicUsize) -> ActivityGuard {
+        counter(self).fetch_add(1, Ordering::Relaxed);
+        ActivityGuard { activity: Arc::clone(self), counter }
     }
 
     /// Records progress, which restarts the idle timeout.
@@ -168,7 +168,7 @@ impl Activity {
 
     /// Returns the time since which the connection has been idle, or `None` while the node is
     /// working on a request.
-    fn waits_since(&self) -> Option<Instant> {
+    fn idle_since(&self) -> Option<Instant> {
         let (working, waiting) =
             (self.working.load(Ordering::Relaxed), self.waiting.load(Ordering::Relaxed));
         let served_at = Duration::from_millis(self.served_at.load(Ordering::Relaxed));
@@ -178,34 +178,34 @@ impl Activity {
 
 /// The open connections.
 #[derive(Debug, Default)]
-struct Open {
+struct OpenConnections {
     next: u64,
     connections: BTreeMap<u64, Arc<Activity>>,
 }
 
-type Shared = Arc<Mutex<Open>>;
+type SharedConnections = Arc<Mutex<OpenConnections>>;
 
-impl Open {
+impl OpenConnections {
     /// Registers a connection and returns its number. At a limit, an idle connection is closed
     /// first; if there is none, this returns `None`.
-    fn add(&mut self, doing: &Arc<Activity>) -> Option<u64> {
-        let client = doing.client;
+    fn add(&mut self, activity: &Arc<Activity>) -> Option<u64> {
+        let client = activity.client;
         let own = self.connections.values().filter(|open| open.client == client).count();
         if own >= CONNECTIONS_PER_CLIENT_MAX {
-            self.make_room(|open| open.client == client)?;
+            self.evict_idlest(|open| open.client == client)?;
         } else if self.connections.len() >= CONNECTIONS_MAX {
-            self.make_room(|_| true)?;
+            self.evict_idlest(|_| true)?;
         }
         let number = self.next;
         self.next += 1;
-        self.connections.insert(number, Arc::clone(doing));
+        self.connections.insert(number, Arc::clone(activity));
         Some(number)
     }
 
     /// Closes the connection that has been idle longest, among those that `may` selects.
-    fn make_room(&mut self, may: impl Fn(&Activity) -> bool) -> Option<()> {
+    fn evict_idlest(&mut self, may: impl Fn(&Activity) -> bool) -> Option<()> {
         let waiting = self.connections.iter().filter(|(_, open)| may(open));
-        let waiting = waiting.filter_map(|(number, open)| Some((open.waits_since()?, *number)));
+        let waiting = waiting.filter_map(|(number, open)| Some((open.idle_since()?, *number)));
         let (_, longest) = waiting.min()?;
         self.connections.remove(&longest)?.end.cancel();
         Some(())
@@ -213,13 +213,13 @@ impl Open {
 }
 
 /// A listener that enforces the connection limits.
-struct Bounded {
+struct LimitedListener {
     listener: TcpListener,
-    open: Shared,
+    open: SharedConnections,
     stop: CancellationToken,
 }
 
-impl Listener for Bounded {
+impl Listener for LimitedListener {
     type Io = Connection;
     type Addr = SocketAddr;
 
@@ -232,18 +232,21 @@ impl Listener for Bounded {
                 () = self.stop.cancelled() => core::future::pending().await,
                 accepted = Listener::accept(&mut self.listener) => accepted,
             };
-            let doing = Arc::new(Activity::new(Client::at(address.ip())));
-            let Some(number) = self.open.lock().add(&doing) else {
+            let activity = Arc::new(Activity::new(Client::at(address.ip())));
+            let Some(number) = self.open.lock().add(&activity) else {
                 tracing::debug!(%address, "rejected a connection: all open connections are busy");
                 continue;
             };
             if let Err(error) = stream.set_nodelay(true) {
                 tracing::debug!(%error, "could not set TCP_NODELAY on a connection");
             }
-            let ended = Box::pin(doing.end.clone().cancelled_owned());
-            let look = Box::pin(tokio::time::sleep(WAIT_MAX));
+            let ended = Box::pin(activity.end.clone().cancelled_owned());
+            let idle_timer = Box::pin(tokio::time::sleep(WAIT_MAX));
             let (open, lag) = (Arc::clone(&self.open), Lag::default());
-            return (Connection { stream, doing, ended, look, lag, number, open }, address);
+            return (
+                Connection { stream, activity, ended, idle_timer, lag, number, open },
+                address,
+            );
         }
     }
 
@@ -252,21 +255,21 @@ impl Listener for Bounded {
     }
 }
 
-impl Connected<IncomingStream<'_, Bounded>> for Peer {
-    fn connect_info(stream: IncomingStream<'_, Bounded>) -> Self {
-        Self { address: *stream.remote_addr(), doing: Arc::clone(&stream.io().doing) }
+impl Connected<IncomingStream<'_, LimitedListener>> for Peer {
+    fn connect_info(stream: IncomingStream<'_, LimitedListener>) -> Self {
+        Self { address: *stream.remote_addr(), activity: Arc::clone(&stream.io().activity) }
     }
 }
 
 /// A connection that closes when it has been idle too long, or is evicted for a new one.
 struct Connection {
     stream: TcpStream,
-    doing: Arc<Activity>,
+    activity: Arc<Activity>,
     ended: Pin<Box<WaitForCancellationFutureOwned>>,
-    look: Pin<Box<Sleep>>,
+    idle_timer: Pin<Box<Sleep>>,
     lag: Lag,
     number: u64,
-    open: Shared,
+    open: SharedConnections,
 }
 
 impl Drop for Connection {
@@ -277,19 +280,19 @@ impl Drop for Connection {
 
 impl Connection {
     /// Fails if the connection has been evicted or has timed out.
-    fn may_go_on(&mut self, context: &mut Context<'_>) -> io::Result<()> {
+    fn check_alive(&mut self, context: &mut Context<'_>) -> io::Result<()> {
         if self.ended.as_mut().poll(context).is_ready() {
             return Err(io::ErrorKind::ConnectionAborted.into());
         }
-        while self.look.as_mut().poll(context).is_ready() {
-            let until = match self.doing.waits_since() {
+        while self.idle_timer.as_mut().poll(context).is_ready() {
+            let until = match self.activity.idle_since() {
                 Some(since) if since.elapsed() >= WAIT_MAX => {
                     return Err(io::ErrorKind::TimedOut.into());
                 }
                 Some(since) => since + WAIT_MAX,
                 None => Instant::now() + WAIT_MAX,
             };
-            self.look.as_mut().reset(until);
+            self.idle_timer.as_mut().reset(until);
         }
         Ok(())
     }
@@ -300,7 +303,7 @@ impl Connection {
         context: &mut Context<'_>,
         written: Poll<io::Result<usize>>,
     ) -> Poll<io::Result<usize>> {
-        if self.doing.paced.load(Ordering::Relaxed) == 0 {
+        if self.activity.paced.load(Ordering::Relaxed) == 0 {
             self.lag = Lag::default();
         } else if let Poll::Ready(Ok(bytes)) = &written {
             self.lag.advance(*bytes, Instant::now());
@@ -308,10 +311,10 @@ impl Connection {
             return Poll::Ready(Err(io::ErrorKind::TimedOut.into()));
         }
         if written.is_ready() {
-            self.doing.serve();
+            self.activity.serve();
             return written;
         }
-        self.may_go_on(context).map_or_else(|error| Poll::Ready(Err(error)), |()| Poll::Pending)
+        self.check_alive(context).map_or_else(|error| Poll::Ready(Err(error)), |()| Poll::Pending)
     }
 }
 
@@ -323,7 +326,7 @@ impl AsyncRead for Connection {
     ) -> Poll<io::Result<()>> {
         // The timeout also applies when data has arrived, so that a client cannot hold the
         // connection by sending one byte at a time.
-        if let Err(error) = self.may_go_on(context) {
+        if let Err(error) = self.check_alive(context) {
             return Poll::Ready(Err(error));
         }
         Pin::new(&mut self.stream).poll_read(context, buffer)
@@ -366,18 +369,18 @@ impl AsyncWrite for Connection {
 mod tests {
     use super::*;
 
-    fn doing(address: &str) -> Arc<Activity> {
+    fn activity(address: &str) -> Arc<Activity> {
         Arc::new(Activity::new(Client::at(address.parse().unwrap())))
     }
 
     #[tokio::test(start_paused = true)]
     async fn who_has_waited_longest_gives_way_and_who_is_served_stays() {
-        let mut open = Open::default();
-        let busy = doing("192.0.2.1");
+        let mut open = OpenConnections::default();
+        let busy = activity("192.0.2.1");
         let work = busy.work();
         open.add(&busy).unwrap();
         let idle: Vec<_> =
-            (0..CONNECTIONS_PER_CLIENT_MAX + 10).map(|_| doing("192.0.2.1")).collect();
+            (0..CONNECTIONS_PER_CLIENT_MAX + 10).map(|_| activity("192.0.2.1")).collect();
         for one in &idle {
             tokio::time::advance(Duration::from_millis(1)).await;
             open.add(one).unwrap();
@@ -387,7 +390,7 @@ mod tests {
         let ended = idle.iter().take_while(|one| one.end.is_cancelled()).count();
         assert_eq!(ended, 11, "the oldest gave way");
         // Other clients are unaffected, and are admitted however many there are.
-        let other = doing("192.0.2.2");
+        let other = activity("192.0.2.2");
         open.add(&other).unwrap();
         for number in 0..2_000_u32 {
             tokio::time::advance(Duration::from_millis(1)).await;
@@ -404,7 +407,8 @@ mod tests {
     async fn a_stopping_server_leaves_new_connections_in_the_queue() {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let client = TcpStream::connect(listener.local_addr().unwrap()).await.unwrap();
-        let mut server = Bounded { listener, open: Arc::default(), stop: CancellationToken::new() };
+        let mut server =
+            LimitedListener { listener, open: Arc::default(), stop: CancellationToken::new() };
         server.stop.cancel();
         assert!(tokio::time::timeout(STOP_WITHIN, server.accept()).await.is_err());
         let (_, queued) = server.listener.accept().await.unwrap();
@@ -430,17 +434,17 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_connection_waits_where_the_work_waits_for_its_client() {
-        let doing = doing("192.0.2.1");
-        assert!(doing.waits_since().is_some());
-        let work = doing.work();
-        assert!(doing.waits_since().is_none());
-        let wait = doing.wait();
-        assert!(doing.waits_since().is_some());
+    async fn a_connection_is_idle_while_its_request_waits_for_the_client() {
+        let activity = activity("192.0.2.1");
+        assert!(activity.idle_since().is_some());
+        let work = activity.work();
+        assert!(activity.idle_since().is_none());
+        let wait = activity.wait();
+        assert!(activity.idle_since().is_some());
         drop(wait);
-        assert!(doing.waits_since().is_none());
+        assert!(activity.idle_since().is_none());
         tokio::time::advance(Duration::from_secs(5)).await;
         drop(work);
-        assert!(doing.waits_since().unwrap().elapsed() < Duration::from_millis(2));
+        assert!(activity.idle_since().unwrap().elapsed() < Duration::from_millis(2));
     }
 }

@@ -611,7 +611,7 @@ pub(crate) async fn explain(request: Request, next: Next) -> Response {
     let method = request.method().clone();
     let response = next.run(request).await;
     let status = response.status();
-    if !(status.is_client_error() || status.is_server_error()) || is_told(&response) {
+    if !(status.is_client_error() || status.is_server_error()) || is_explained(&response) {
         return response;
     }
     let mut refusal = Kind::of_status(status);
@@ -619,16 +619,16 @@ pub(crate) async fn explain(request: Request, next: Next) -> Response {
         let shown: String = path.chars().take(200).collect();
         refusal.problem.detail = format!("{}: {method} {shown}", refusal.problem.detail);
     }
-    let mut told = refusal.into_response();
+    let mut explained = refusal.into_response();
     for (name, value) in response.headers() {
         if name != CONTENT_TYPE && name != axum::http::header::CONTENT_LENGTH {
-            told.headers_mut().insert(name, value.clone());
+            explained.headers_mut().insert(name, value.clone());
         }
     }
-    told
+    explained
 }
 
-fn is_told(response: &Response) -> bool {
+fn is_explained(response: &Response) -> bool {
     if response.extensions().get::<SelfExplained>().is_some() {
         return true;
     }

@@ -20,8 +20,8 @@ pub fn http_query(data: &[u8]) {
     assert!(shown(text).chars().count() <= 80);
     let headers = HeaderMap::new();
     if let Ok(parameters) = Parameters::read(text) {
-        let mut asked = parameters.clone();
-        if let Ok(request) = search_request(&mut asked) {
+        let mut taken = parameters.clone();
+        if let Ok(request) = search_request(&mut taken) {
             assert!((1..=lists::LIMIT_MAX).contains(&request.limit));
             // An unknown parameter is rejected and never ignored.
             let known = form_urlencoded::parse(data).all(|(name, value)| {
@@ -29,11 +29,11 @@ pub fn http_query(data: &[u8]) {
                 let lists = ["agency", "theme", "licence", "format", "kind"];
                 value.is_empty() || names.contains(&&*name) || lists.contains(&&*name)
             });
-            assert_eq!(asked.finish().is_ok(), known);
+            assert_eq!(taken.finish().is_ok(), known);
         }
-        let mut asked = parameters.clone();
-        drop((asked.flag("dry_run"), asked.flag("allow_shrink")));
-        if let Ok((_, Some(base))) = imports::format_and_base(&mut asked, &headers) {
+        let mut taken = parameters.clone();
+        drop((taken.flag("dry_run"), taken.flag("allow_shrink")));
+        if let Ok((_, Some(base))) = imports::format_and_base(&mut taken, &headers) {
             assert!(oxiri::Iri::parse(base).is_ok());
         }
         drop(rdf::chosen(&mut parameters.clone(), &headers));
@@ -69,7 +69,7 @@ pub fn http_headers(data: &[u8]) {
     let access = Access::new("hemlig", "token".into(), Vec::new());
     let text = value.to_str().unwrap_or_default();
     assert_eq!(access.who(&headers).is_ok(), carries(text, "hemlig"));
-    access.is_known(text);
+    access.is_known_host(text);
 }
 
 /// An independent check of whether an `Authorization` header carries the token.

@@ -157,10 +157,10 @@ pub struct Limits {
     pub(crate) checks: ConcurrencyLimit,
     /// Kibibytes of request bodies, from the first byte until the request is handled. The limit is
     /// one and a half files of the maximum size.
-    pub(crate) sent: ConcurrencyLimit,
+    pub(crate) request_memory: ConcurrencyLimit,
     /// Kibibytes of large responses that are being sent. A response that several clients share
     /// counts once.
-    pub(crate) answered: ConcurrencyLimit,
+    pub(crate) response_memory: ConcurrencyLimit,
     /// Event streams. Each costs a connection, and one read of the change log for each change.
     pub(crate) followers: ConcurrencyLimit,
     /// Large table downloads, from their start to their last byte. Each holds a cursor and a batch
@@ -176,8 +176,8 @@ impl Default for Limits {
             large: ConcurrencyLimit::new(1, 1),
             queries: ConcurrencyLimit::new(4, 2),
             checks: ConcurrencyLimit::new(2, 1),
-            sent: ConcurrencyLimit::new(mebibytes(96), mebibytes(65)),
-            answered: ConcurrencyLimit::new(mebibytes(96), mebibytes(65)),
+            request_memory: ConcurrencyLimit::new(mebibytes(96), mebibytes(65)),
+            response_memory: ConcurrencyLimit::new(mebibytes(96), mebibytes(65)),
             followers: ConcurrencyLimit::new(256, 64),
             downloads: ConcurrencyLimit::new(8, 3),
         }
@@ -185,7 +185,7 @@ impl Default for Limits {
 }
 
 /// How long a request waits for a permit. After that it gets status 503, and can be retried.
-const TURN_WITHIN: Duration = Duration::from_secs(20);
+const PERMIT_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// The client of the request that a task is handling.
 #[derive(Debug, Clone)]
@@ -215,16 +215,18 @@ impl RequestContext {
 
 /// Waits for a permit of the limit that `of` selects. Returns `None` outside a request, where no
 /// limit applies.
-pub(crate) async fn turn(of: impl Fn(&Limits) -> &ConcurrencyLimit) -> ApiResult<Option<Permit>> {
+pub(crate) async fn acquire_permit(
+    of: impl Fn(&Limits) -> &ConcurrencyLimit,
+) -> ApiResult<Option<Permit>> {
     let Some(context) = RequestContext::here() else { return Ok(None) };
     let waiting = of(&context.limits).wait(context.client);
-    let permit = tokio::time::timeout(TURN_WITHIN, waiting).await;
+    let permit = tokio::time::timeout(PERMIT_TIMEOUT, waiting).await;
     permit.map_err(|_| busy("the node is busy with other requests"))
 }
 
 /// Waits until this client may start a large download.
 pub(crate) async fn wait_for_download() -> ApiResult<Option<Permit>> {
-    turn(|all| &all.downloads).await.map_err(|_| {
+    acquire_permit(|all| &all.downloads).await.map_err(|_| {
         let hint = "retry when one has finished, and run at most three at a time";
         ApiError::unavailable("too many large downloads are in progress", hint)
     })
@@ -260,31 +262,31 @@ mod tests {
 
     #[tokio::test]
     async fn who_takes_its_share_leaves_the_others_theirs() {
-        let allowance = ConcurrencyLimit::new(4, 2);
+        let limit = ConcurrencyLimit::new(4, 2);
         let (greedy, other) = (client("192.0.2.1"), client("192.0.2.2"));
-        let held = [allowance.take(greedy, 1).unwrap(), allowance.take(greedy, 1).unwrap()];
-        assert!(allowance.take(greedy, 1).is_none());
+        let held = [limit.take(greedy, 1).unwrap(), limit.take(greedy, 1).unwrap()];
+        assert!(limit.take(greedy, 1).is_none());
         // A request above the client's limit takes the whole limit. Otherwise a very large response
         // could never be sent.
-        let all = allowance.take(other, 100).unwrap();
-        assert!(allowance.take(client("192.0.2.3"), 1).is_none(), "there is no more");
-        assert!(allowance.take(Client::Agency, 1).is_some(), "the agency has its own");
+        let all = limit.take(other, 100).unwrap();
+        assert!(limit.take(client("192.0.2.3"), 1).is_none(), "there is no more");
+        assert!(limit.take(Client::Agency, 1).is_some(), "the agency has its own");
         drop(held);
-        assert!(allowance.wait(greedy).await.is_some());
+        assert!(limit.wait(greedy).await.is_some());
         drop(all);
     }
 
     #[test]
     fn clients_that_hold_nothing_are_forgotten() {
-        let allowance = ConcurrencyLimit::new(4, 2);
-        let held = allowance.take(client("198.51.100.1"), 1);
+        let limit = ConcurrencyLimit::new(4, 2);
+        let held = limit.take(client("198.51.100.1"), 1);
         for number in 0..5_000_u32 {
-            drop(allowance.take(Client::at(core::net::Ipv4Addr::from(number).into()), 1));
+            drop(limit.take(Client::at(core::net::Ipv4Addr::from(number).into()), 1));
         }
-        let all = allowance.take(client("198.51.100.2"), 2);
-        assert!(allowance.take(client("198.51.100.3"), 2).is_none());
-        assert_eq!(allowance.clients.lock().len(), 2);
+        let all = limit.take(client("198.51.100.2"), 2);
+        assert!(limit.take(client("198.51.100.3"), 2).is_none());
+        assert_eq!(limit.clients.lock().len(), 2);
         drop((held, all));
-        assert!(allowance.clients.lock().is_empty());
+        assert!(limit.clients.lock().is_empty());
     }
 }

@@ -13,8 +13,8 @@ pub fn is_behind_sign_in(path: &str) -> bool {
 }
 
 /// Returns whether an admin form changes more than the session's own drafts.
-pub(crate) fn changes_something(path: &str) -> bool {
-    const ON_THE_DESK: [&str; 11] = [
+pub(crate) fn is_audited_form(path: &str) -> bool {
+    const DRAFT_FORMS: [&str; 11] = [
         "/share/held/review",
         "/share/sign-in",
         "/share/federation/invitation",
@@ -27,13 +27,13 @@ pub(crate) fn changes_something(path: &str) -> bool {
         "/share/files/specification",
         "/share/specifications/draft",
     ];
-    is_behind_sign_in(path) && !ON_THE_DESK.contains(&path)
+    is_behind_sign_in(path) && !DRAFT_FORMS.contains(&path)
 }
 
 /// Returns the role that is needed to view an admin page or submit its form. An unlisted path needs
 /// the highest role.
 pub fn required_role(method: &Method, path: &str) -> Role {
-    const SEEN: [&str; 9] = [
+    const READABLE: [&str; 9] = [
         "/share",
         "/share/datasets",
         "/share/sources",
@@ -63,7 +63,7 @@ pub fn required_role(method: &Method, path: &str) -> Role {
         path.strip_prefix(*begin).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
     };
     let is_session = path == "/share/sign-out" || is_within(&"/share/sign-in");
-    if is_session || method.is_safe() && SEEN.contains(&path) {
+    if is_session || method.is_safe() && READABLE.contains(&path) {
         Role::Read
     } else if PUBLISHING.iter().any(is_within) {
         Role::Publish
@@ -91,7 +91,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_not_known_takes_the_most() {
+    fn an_unlisted_path_needs_the_highest_role() {
         let (get, post) = (Method::GET, Method::POST);
         for (method, path, role) in [
             (&get, "/share", Role::Read),

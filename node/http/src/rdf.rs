@@ -117,14 +117,14 @@ pub fn profile(parameters: &mut Parameters) -> ApiResult<Profile> {
 pub async fn catalogue(
     app: App,
     agency: AgencyId,
-    asked: Preconditions,
+    request: Preconditions,
     (format, profile): (Format, Profile),
 ) -> ApiResult<Response> {
     let context = RequestContext::here();
     blocking_large(move || {
         let version = version_in(&app, &agency, "catalogue", (format, profile))?;
         let shared = (&app.response_cache, context.as_ref());
-        version.answer_shared(&asked, media_type(format), shared, || {
+        version.answer_shared(&request, media_type(format), shared, || {
             let descriptions = app.index.descriptions(&agency)?;
             Ok(Document::of(&descriptions).in_profile(profile).write(format))
         })
@@ -162,9 +162,9 @@ pub async fn dataset(
     app: App,
     name: DatasetName,
     format: Format,
-    asked: Preconditions,
+    request: Preconditions,
 ) -> ApiResult<Response> {
-    let mut parameters = Parameters::read(&asked.query)?;
+    let mut parameters = Parameters::read(&request.query)?;
     let profile = profile(&mut parameters)?;
     // Links from the web UI carry the page's language, which is ignored here.
     parameters.one("lang")?;
@@ -177,7 +177,7 @@ pub async fn dataset(
             .with(format.name())
             .with(profile.name())
             .signed_at(record.issued_at());
-        version.answer(&asked, media_type(format), || {
+        version.answer(&request, media_type(format), || {
             let described = [described.description];
             Ok(Document::of(&described).in_profile(profile).write(format))
         })

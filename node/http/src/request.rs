@@ -29,7 +29,7 @@ pub use crate::error::shown;
 use crate::error::{
     ApiError, ApiResult, Cause, HINT_API, HINT_SPLIT, Kind, ParameterFault, Situation,
 };
-use crate::limits::{ConcurrencyLimit, JSON_BYTES_MAX, Limits, busy, turn};
+use crate::limits::{ConcurrencyLimit, JSON_BYTES_MAX, Limits, acquire_permit, busy};
 
 /// The maximum number of query parameters. Selecting every value of a facet takes about a hundred.
 const PARAMETERS_MAX: usize = 256;
@@ -302,11 +302,11 @@ async fn body_if_any(headers: &HeaderMap, body: Body, bytes_max: usize) -> ApiRe
     let mut pieces = body.into_data_stream();
     let mut bytes: Vec<u8> = Vec::new();
     while let Some(piece) = pieces.next().await {
-        let piece = piece.map_err(|error| not_taken(&error))?;
+        let piece = piece.map_err(|error| body_error(&error))?;
         if bytes.len() + piece.len() > bytes_max {
             return Err(too_large());
         }
-        if bytes.len() > BELIEVED_BYTES && bytes.capacity() < declared {
+        if bytes.len() > PREALLOCATE_AFTER_BYTES && bytes.capacity() < declared {
             bytes.reserve_exact(declared - bytes.len());
         }
         bytes.extend_from_slice(&piece);
@@ -316,19 +316,19 @@ async fn body_if_any(headers: &HeaderMap, body: Body, bytes_max: usize) -> ApiRe
 
 /// After this many bytes have arrived, `Content-Length` is trusted and the whole buffer is
 /// allocated at once.
-const BELIEVED_BYTES: usize = 4 * 1024 * 1024;
+const PREALLOCATE_AFTER_BYTES: usize = 4 * 1024 * 1024;
 
 /// Returns the error for a request body that could not be read to its end.
-pub(crate) fn not_taken(error: &(dyn std::error::Error + 'static)) -> ApiError {
+pub(crate) fn body_error(error: &(dyn std::error::Error + 'static)) -> ApiError {
     let mut cause = Some(error);
     while let Some(error) = cause {
-        match error.downcast_ref::<SendError>() {
-            Some(error @ SendError::NoRoom) => return busy(&error.to_string()),
-            Some(error @ SendError::Slow) => {
+        match error.downcast_ref::<BodyError>() {
+            Some(error @ BodyError::NoRoom) => return busy(&error.to_string()),
+            Some(error @ BodyError::Slow) => {
                 return ApiError::bad_request(error.to_string(), "send it again")
                     .because(Situation::Interrupted);
             }
-            Some(SendError::Broken(_)) | None => cause = error.source(),
+            Some(BodyError::Broken(_)) | None => cause = error.source(),
         }
     }
     ApiError::bad_request("the request body is incomplete", "send it again")
@@ -346,7 +346,7 @@ pub async fn sent<T: DeserializeOwned>(
 }
 
 /// Like [`sent`], but returns the default value for an empty body.
-pub(crate) async fn sent_or_default<T: DeserializeOwned + Default>(
+pub(crate) async fn json_body_or_default<T: DeserializeOwned + Default>(
     parameters: Parameters,
     headers: &HeaderMap,
     stream: Body,
@@ -381,7 +381,7 @@ async fn run_blocking<T: Send + 'static, E: Into<ApiError> + Send + 'static>(
     limit: fn(&Limits) -> &ConcurrencyLimit,
     work: impl FnOnce() -> Result<T, E> + Send + 'static,
 ) -> ApiResult<T> {
-    let permit = turn(limit).await?;
+    let permit = acquire_permit(limit).await?;
     let done = tokio::task::spawn_blocking(move || {
         let done = work();
         // The permit is released on this thread, because the request's future is dropped if the
@@ -400,7 +400,7 @@ pub async fn to_the_end<T: Send + 'static, E: Into<ApiError> + Send + 'static>(
 }
 
 /// Runs work with a timeout, and returns status 408 if it expires.
-pub(crate) async fn in_time<T>(
+pub(crate) async fn with_timeout<T>(
     limit: Duration,
     work: impl Future<Output = ApiResult<T>>,
 ) -> ApiResult<T> {
@@ -434,13 +434,13 @@ pub fn json<T: DeserializeOwned>(bytes: &[u8]) -> ApiResult<T> {
 }
 
 /// The timeout for each chunk of a request body.
-pub(crate) const PIECE_WITHIN: Duration = Duration::from_secs(30);
+pub(crate) const CHUNK_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The reason that a request body could not be read to its end.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum SendError {
+pub(crate) enum BodyError {
     /// The client was too slow.
-    #[error("the request body stalled for {} seconds", PIECE_WITHIN.as_secs())]
+    #[error("the request body stalled for {} seconds", CHUNK_TIMEOUT.as_secs())]
     Slow,
     /// The memory limit for request bodies is reached.
     #[error("the node has reached its memory limit for request bodies")]
@@ -482,7 +482,7 @@ mod tests {
     }
 
     #[test]
-    fn limits_and_flags_say_what_was_expected() {
+    fn errors_of_limits_and_flags_state_the_expected_value() {
         let mut query = Parameters::read("limit=0&dry_run&allow_shrink=maybe").unwrap();
         assert!(query.flag("dry_run").unwrap());
         assert_eq!(

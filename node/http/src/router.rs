@@ -100,7 +100,7 @@ fn api_routes() -> OpenApiRouter<App> {
         .routes(routes!(council::policy, council::set_policy))
         .routes(routes!(council::join))
         .routes(routes!(council::found))
-        .merge(figures())
+        .merge(statistics_routes())
         .merge(tokens::api())
         .routes(routes!(description::openapi))
         .routes(routes!(rdf::own_catalogue))
@@ -111,7 +111,7 @@ fn api_routes() -> OpenApiRouter<App> {
         .routes(routes!(operations::readyz))
         .routes(routes!(operations::metrics))
         .layer(timeout(REQUEST_TIMEOUT));
-    OpenApiRouter::with_openapi(openapi::frame()).merge(slow).merge(quick)
+    OpenApiRouter::with_openapi(openapi::base_document()).merge(slow).merge(quick)
 }
 
 /// Returns the routes of the tus protocol.
@@ -124,7 +124,7 @@ fn resumable_uploads() -> OpenApiRouter<App> {
             uploads::abort_upload,
             uploads::override_method
         ))
-        .layer(from_fn(uploads::speak_tus))
+        .layer(from_fn(uploads::require_tus_version))
 }
 
 /// Returns the routes that may have to read a shared file.
@@ -142,7 +142,7 @@ fn shared_files() -> OpenApiRouter<App> {
 }
 
 /// Returns the routes of statistics and usage counts.
-fn figures() -> OpenApiRouter<App> {
+fn statistics_routes() -> OpenApiRouter<App> {
     OpenApiRouter::new()
         .routes(routes!(statistics::insight))
         .routes(routes!(statistics::agencies))
@@ -181,7 +181,7 @@ pub fn router(app: App, web: WebUi) -> Router {
         .layer(timeout(REQUEST_TIMEOUT))
         .merge(web.slow_pages.layer(timeout(RUN_TIMEOUT)));
     let roles: auth::RoleLookup = description::requirement;
-    let outside = ServiceBuilder::new()
+    let middleware_stack = ServiceBuilder::new()
         .layer(from_fn_with_state(app.clone(), request_log::trace))
         .layer(from_fn_with_state(app.clone(), security_headers::set))
         .layer(from_fn(cors::allow_public_reads))
@@ -192,12 +192,12 @@ pub fn router(app: App, web: WebUi) -> Router {
         .layer(from_fn_with_state(app.clone(), request_context::limit_per_client))
         .layer(from_fn_with_state((app.clone(), roles), auth::authorise))
         .layer(from_fn_with_state(app.clone(), middleware::usage::count))
-        .layer(from_fn_with_state(app.clone(), websocket::take_calls));
+        .layer(from_fn_with_state(app.clone(), websocket::accept_peers));
     let others = ckan::routes()
         .merge(atom::routes())
         .route(paths::MCP, post(mcp::post))
         .layer(timeout(REQUEST_TIMEOUT));
-    api.merge(page).merge(others).fallback(web.not_found).layer(outside).with_state(app)
+    api.merge(page).merge(others).fallback(web.not_found).layer(middleware_stack).with_state(app)
 }
 
 /// Returns the description of the API.

@@ -33,13 +33,13 @@ pub(crate) const SESSIONS_MAX: usize = 32;
 /// The idle timeout of a session. It outlasts a lunch break, but not a night.
 pub(crate) const IDLE_MAX: Duration = Duration::from_secs(4 * 60 * 60);
 
-/// The maximum number of failed sign-ins of one client within [`TRIES_WITHIN`], which allows for a
+/// The maximum number of failed sign-ins of one client within [`FAILURE_WINDOW`], which allows for a
 /// few copying mistakes. A token has 256 bits, so the limit protects the log and the processor and
 /// not the token.
-pub(crate) const TRIES_MAX: u32 = 10;
+pub(crate) const FAILURES_MAX: u32 = 10;
 
 /// The window in which failed sign-ins are counted.
-pub(crate) const TRIES_WITHIN: Duration = Duration::from_secs(10 * 60);
+pub(crate) const FAILURE_WINDOW: Duration = Duration::from_secs(10 * 60);
 
 /// The maximum number of clients whose failed sign-ins are tracked. At the limit, the oldest window
 /// is evicted.
@@ -165,7 +165,7 @@ impl<Workspace> Clone for Sessions<Workspace> {
 
 impl<Workspace> Default for Sessions<Workspace> {
     fn default() -> Self {
-        let state = State { open: BTreeMap::new(), wrong: BTreeMap::new() };
+        let state = State { open: BTreeMap::new(), failures: BTreeMap::new() };
         Self { state: Arc::new(Mutex::new(state)) }
     }
 }
@@ -173,7 +173,7 @@ impl<Workspace> Default for Sessions<Workspace> {
 #[derive(Debug)]
 struct State<Workspace> {
     open: BTreeMap<SessionKey, Session<Workspace>>,
-    wrong: BTreeMap<(Attempt, Client), Wrong>,
+    failures: BTreeMap<(Attempt, Client), Failures>,
 }
 
 #[derive(Debug)]
@@ -196,7 +196,7 @@ pub struct OpenSession {
 
 /// The failed sign-ins of one client in the current window.
 #[derive(Debug, Clone, Copy)]
-struct Wrong {
+struct Failures {
     since: Timestamp,
     tries: u32,
 }
@@ -210,7 +210,7 @@ impl<Workspace: Default> Sessions<Workspace> {
     ) -> Result<Secret, getrandom::Error> {
         let (secret, csrf_token) = (Secret::new()?, Secret::new()?);
         let mut state = self.state.lock();
-        state.forget_ended(now);
+        state.evict_ended(now);
         if state.open.len() >= SESSIONS_MAX {
             let idlest = state.open.iter().min_by_key(|(_, session)| {
                 let all = state.open.values();
@@ -237,7 +237,7 @@ impl<Workspace: Default> Sessions<Workspace> {
     pub fn find(&self, secret: &str, now: Timestamp) -> Option<(SessionKey, Secret, Credential)> {
         let key = SessionKey::of(secret);
         let mut state = self.state.lock();
-        state.forget_ended(now);
+        state.evict_ended(now);
         let session = state.open.get_mut(&key)?;
         session.used_at = session.used_at.max(now);
         Some((key, session.csrf_token.clone(), session.credential.clone()))
@@ -246,7 +246,7 @@ impl<Workspace: Default> Sessions<Workspace> {
     /// Returns all sessions, oldest first. The token of one may no longer be valid.
     pub fn list(&self, now: Timestamp) -> Vec<OpenSession> {
         let mut state = self.state.lock();
-        state.forget_ended(now);
+        state.evict_ended(now);
         let open = state.open.iter().map(|(key, session)| OpenSession {
             key: *key,
             credential: session.credential.clone(),
@@ -275,19 +275,19 @@ impl<Workspace: Default> Sessions<Workspace> {
         self.state.lock().open.remove(key);
     }
 
-    /// Calls `look` with a session's workspace. Returns `None` if the session has ended.
+    /// Calls `visit` with a session's workspace. Returns `None` if the session has ended.
     pub fn with_workspace<T>(
         &self,
         key: &SessionKey,
-        look: impl FnOnce(&mut Workspace) -> T,
+        visit: impl FnOnce(&mut Workspace) -> T,
     ) -> Option<T> {
-        self.state.lock().open.get_mut(key).map(|session| look(&mut session.workspace))
+        self.state.lock().open.get_mut(key).map(|session| visit(&mut session.workspace))
     }
 
-    /// Calls `look` with every workspace, for example to enforce a limit on their total size.
-    pub fn for_each_workspace(&self, mut look: impl FnMut(&mut Workspace)) {
+    /// Calls `visit` with every workspace, for example to enforce a limit on their total size.
+    pub fn for_each_workspace(&self, mut visit: impl FnMut(&mut Workspace)) {
         for session in self.state.lock().open.values_mut() {
-            look(&mut session.workspace);
+            visit(&mut session.workspace);
         }
     }
 
@@ -300,29 +300,31 @@ impl<Workspace: Default> Sessions<Workspace> {
         now: Timestamp,
     ) -> Result<(), Duration> {
         let state = self.state.lock();
-        let Some(wrong) = state.wrong.get(&(attempt, client_at(client))) else { return Ok(()) };
-        let wait = TRIES_WITHIN.saturating_sub(now.since(wrong.since));
-        if wrong.tries < TRIES_MAX || wait.is_zero() { Ok(()) } else { Err(wait) }
+        let Some(failures) = state.failures.get(&(attempt, client_at(client))) else {
+            return Ok(());
+        };
+        let wait = FAILURE_WINDOW.saturating_sub(now.since(failures.since));
+        if failures.tries < FAILURES_MAX || wait.is_zero() { Ok(()) } else { Err(wait) }
     }
 
     /// Counts a failed sign-in.
     pub fn was_wrong(&self, attempt: Attempt, client: Option<IpAddr>, now: Timestamp) {
         let mut state = self.state.lock();
-        state.wrong.retain(|_, wrong| now.since(wrong.since) < TRIES_WITHIN);
+        state.failures.retain(|_, failures| now.since(failures.since) < FAILURE_WINDOW);
         let client = (attempt, client_at(client));
-        if !state.wrong.contains_key(&client) && state.wrong.len() >= CLIENTS_MAX {
-            let first = state.wrong.iter().min_by_key(|(_, wrong)| wrong.since);
+        if !state.failures.contains_key(&client) && state.failures.len() >= CLIENTS_MAX {
+            let first = state.failures.iter().min_by_key(|(_, failures)| failures.since);
             if let Some(first) = first.map(|(client, _)| *client) {
-                state.wrong.remove(&first);
+                state.failures.remove(&first);
             }
         }
-        let wrong = state.wrong.entry(client).or_insert(Wrong { since: now, tries: 0 });
-        wrong.tries = wrong.tries.saturating_add(1);
+        let failures = state.failures.entry(client).or_insert(Failures { since: now, tries: 0 });
+        failures.tries = failures.tries.saturating_add(1);
     }
 }
 
 impl<Workspace> State<Workspace> {
-    fn forget_ended(&mut self, now: Timestamp) {
+    fn evict_ended(&mut self, now: Timestamp) {
         self.open.retain(|_, session| {
             now.since(session.used_at) < IDLE_MAX && !session.credential.has_ended(now)
         });
@@ -362,7 +364,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_idle_too_long_ends_and_what_is_used_does_not() {
+    fn an_idle_session_ends_and_an_active_one_does_not() {
         let sessions = Sessions::<()>::default();
         let hours = IDLE_MAX.as_secs();
         let (idle, used) = [(); 2].map(|()| sessions.begin(TOKEN, at(0)).unwrap()).into();
@@ -403,13 +405,13 @@ mod tests {
     fn wrong_tries_run_out_by_client_and_come_back_with_time() {
         let sessions = Sessions::<()>::default();
         let client = |text: &str| Some(text.parse().unwrap());
-        for _ in 0..TRIES_MAX {
+        for _ in 0..FAILURES_MAX {
             assert_eq!(sessions.may_try(Attempt::Token, client("2001:db8::1"), at(0)), Ok(()));
             sessions.was_wrong(Attempt::Token, client("2001:db8::1"), at(0));
         }
         assert_eq!(
             sessions.may_try(Attempt::Token, client("2001:db8::1"), at(60)),
-            Err(TRIES_WITHIN.saturating_sub(Duration::from_secs(60)))
+            Err(FAILURE_WINDOW.saturating_sub(Duration::from_secs(60)))
         );
         assert!(sessions.may_try(Attempt::SignOn, client("2001:db8::1"), at(60)).is_ok());
         // Another address in the same network is the same client.
@@ -419,18 +421,18 @@ mod tests {
         assert!(sessions.may_try(Attempt::Token, None, at(60)).is_ok());
         assert!(
             sessions
-                .may_try(Attempt::Token, client("2001:db8::1"), at(TRIES_WITHIN.as_secs()))
+                .may_try(Attempt::Token, client("2001:db8::1"), at(FAILURE_WINDOW.as_secs()))
                 .is_ok()
         );
     }
 
     #[test]
-    fn no_more_clients_are_remembered_than_there_may_be() {
+    fn the_number_of_tracked_clients_is_bounded() {
         let sessions = Sessions::<()>::default();
         for number in 0..u32::try_from(CLIENTS_MAX).unwrap() + 5 {
             let client = core::net::Ipv4Addr::from_bits(number).into();
             sessions.was_wrong(Attempt::Token, Some(client), at(u64::from(number) / 10));
         }
-        assert!(sessions.state.lock().wrong.len() <= CLIENTS_MAX);
+        assert!(sessions.state.lock().failures.len() <= CLIENTS_MAX);
     }
 }

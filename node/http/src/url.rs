@@ -67,7 +67,7 @@ mod tests {
     }
 
     #[test]
-    fn the_link_to_the_other_language_keeps_what_was_searched_for() {
+    fn the_link_to_the_other_language_keeps_the_query() {
         assert_eq!(in_language("/?q=luft+kvalitet&lang=sv", "en"), "/?q=luft+kvalitet&lang=en");
         assert_eq!(in_language("/agencies", "en"), "/agencies?lang=en");
     }

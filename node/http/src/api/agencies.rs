@@ -79,11 +79,11 @@ pub(crate) async fn agency(
 pub(crate) async fn catalogue(
     app: App,
     Segment(id): Segment,
-    asked: Preconditions,
+    request: Preconditions,
     mut parameters: Parameters,
 ) -> ApiResult<Response> {
-    let chosen = rdf::chosen(&mut parameters, &asked.headers)?;
+    let chosen = rdf::chosen(&mut parameters, &request.headers)?;
     let index = app.index.clone();
     let agency = blocking(move || index.agency_named(&id)).await?;
-    rdf::catalogue(app, agency, asked, chosen).await
+    rdf::catalogue(app, agency, request, chosen).await
 }

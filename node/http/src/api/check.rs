@@ -11,10 +11,10 @@ use dela_protocol::limits::FILE_BYTES_MAX;
 use super::imports::format_and_base;
 use crate::app::App;
 use crate::error::ApiResult;
-use crate::limits::{IMPORT_TIMEOUT, turn};
+use crate::limits::{IMPORT_TIMEOUT, acquire_permit};
 use crate::rdf;
 use crate::request::openapi::LanguageParameter;
-use crate::request::{Parameters, body, in_time};
+use crate::request::{Parameters, body, with_timeout};
 
 /// Validate a catalogue file
 ///
@@ -50,7 +50,7 @@ pub(crate) async fn check(
     if let Some(address) = parameters.one("address")? {
         parameters.finish()?;
         // Without a token, anyone could make the node fetch any URL that it can reach (SSRF).
-        app.access.demand(&headers, Role::Publish)?;
+        app.access.authorise(&headers, Role::Publish)?;
         let read = app.scheduler()?.read_once(&address, Some(options)).await??;
         return Ok(Json(read.account.check.unwrap_or_default()));
     }
@@ -60,11 +60,11 @@ pub(crate) async fn check(
         let bytes = body(&headers, stream, FILE_BYTES_MAX).await?;
         // The permit is taken after the upload, so that a slow client does not block others'
         // checks.
-        let _turn = turn(|all| &all.checks).await?;
+        let _permit = acquire_permit(|all| &all.checks).await?;
         let place = Place::File { form, base, is_whole: true };
         Ok(app.publisher.check(place, bytes, options).await?)
     };
-    in_time(IMPORT_TIMEOUT, sent).await.map(Json)
+    with_timeout(IMPORT_TIMEOUT, sent).await.map(Json)
 }
 
 /// Parses the profile to validate against, and the language of the findings.

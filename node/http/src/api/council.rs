@@ -16,7 +16,7 @@ use crate::app::App;
 use crate::error::{ApiError, ApiResult};
 use crate::middleware::auth::About;
 use crate::request::openapi::DryRunParameter;
-use crate::request::{JsonBody, NoParameters, Parameters, blocking, sent, sent_or_default};
+use crate::request::{JsonBody, NoParameters, Parameters, blocking, json_body_or_default, sent};
 
 /// Get the charter, the members and the council's motions
 ///
@@ -101,8 +101,8 @@ pub(crate) async fn motion(
     let new: NewMotion = sent(parameters, &headers, stream).await?;
     let council = app.council()?;
     if dry_run {
-        let foreseen = blocking(move || council.foresee_motion(new, now()));
-        return Ok((StatusCode::OK, Json(foreseen.await?)));
+        let preview = blocking(move || council.foresee_motion(new, now()));
+        return Ok((StatusCode::OK, Json(preview.await?)));
     }
     let voted = council.move_motion(new, now()).await?;
     voted.motion.iter().for_each(|motion| about.is(motion.id));
@@ -138,8 +138,8 @@ pub(crate) async fn vote(
     let new: NewVote = sent(parameters, &headers, stream).await?;
     let council = app.council()?;
     if dry_run {
-        let foreseen = blocking(move || council.foresee_vote(&new, now()));
-        return Ok((StatusCode::OK, Json(foreseen.await?)));
+        let preview = blocking(move || council.foresee_vote(&new, now()));
+        return Ok((StatusCode::OK, Json(preview.await?)));
     }
     let voted = council.vote(new, now()).await?;
     voted.motion.iter().for_each(|motion| about.is(motion.id));
@@ -175,11 +175,11 @@ pub(crate) async fn resignation(
     stream: Body,
 ) -> ApiResult<(StatusCode, Json<Resignation>)> {
     let dry_run = parameters.flag("dry_run")?;
-    let new: NewResignation = sent_or_default(parameters, &headers, stream).await?;
+    let new: NewResignation = json_body_or_default(parameters, &headers, stream).await?;
     let council = app.council()?;
     if dry_run {
-        let foreseen = blocking(move || council.foresee_resignation(new, now()));
-        return Ok((StatusCode::OK, Json(foreseen.await?)));
+        let preview = blocking(move || council.foresee_resignation(new, now()));
+        return Ok((StatusCode::OK, Json(preview.await?)));
     }
     Ok((StatusCode::CREATED, Json(council.resign(new, now()).await?)))
 }
@@ -205,7 +205,7 @@ pub(crate) async fn key(
     parameters: Parameters,
     stream: Body,
 ) -> ApiResult<(StatusCode, Json<KeyChange>)> {
-    let new: NewKey = sent_or_default(parameters, &headers, stream).await?;
+    let new: NewKey = json_body_or_default(parameters, &headers, stream).await?;
     Ok((StatusCode::CREATED, Json(app.council()?.rotate(new, now()).await?)))
 }
 

@@ -32,7 +32,7 @@ use crate::url::{followable, query_of};
 const ROWS_MAX: usize = 10_000;
 
 /// The number of rows that are read from the index in one batch.
-const ROWS_AT_A_TIME: usize = 500;
+const BATCH_ROWS: usize = 500;
 
 /// The size after which a page ends. Ten thousand typical rows take 8 MiB.
 const BYTES_MAX: usize = 32 * 1024 * 1024;
@@ -85,7 +85,7 @@ const COLUMNS: [&str; 18] = [
 pub(crate) async fn table(
     app: App,
     here: PublicAddress,
-    asked: Preconditions,
+    request: Preconditions,
     mut parameters: Parameters,
 ) -> ApiResult<Response> {
     let search = filters(&mut parameters)?;
@@ -94,17 +94,18 @@ pub(crate) async fn table(
     parameters.finish()?;
     blocking_large(move || {
         app.index.demand_ready()?;
-        let version =
-            Version::of("datasets.csv").with(here.of(&asked.query)).with_index_state(&app.index)?;
+        let version = Version::of("datasets.csv")
+            .with(here.of(&request.query))
+            .with_index_state(&app.index)?;
         let mut next = None;
-        let mut response = version.answer(&asked, csv::MEDIA_TYPE, || {
-            let mut rows = Rows::new(&app, &here);
+        let mut response = version.answer(&request, csv::MEDIA_TYPE, || {
+            let mut rows = RowWriter::new(&app, &here);
             next = rows.read(search, rows_max, after)?;
             Ok(rows.table.into_string().into_bytes())
         })?;
         set_header(&mut response, CONTENT_DISPOSITION, "attachment; filename=\"datasets.csv\"");
         if next.is_some() {
-            let url = here.of(&format!("{}{}", asked.path, query_of(&asked.query, 1, next)));
+            let url = here.of(&format!("{}{}", request.path, query_of(&request.query, 1, next)));
             set_header(&mut response, LINK, &format!("<{url}>; rel=\"next\""));
         }
         Ok::<_, ApiError>(response)
@@ -113,7 +114,7 @@ pub(crate) async fn table(
 }
 
 /// Writes datasets as CSV rows.
-struct Rows<'a> {
+struct RowWriter<'a> {
     app: &'a App,
     here: &'a PublicAddress,
     table: Table,
@@ -121,7 +122,7 @@ struct Rows<'a> {
     names: BTreeMap<AgencyId, String>,
 }
 
-impl<'a> Rows<'a> {
+impl<'a> RowWriter<'a> {
     fn new(app: &'a App, here: &'a PublicAddress) -> Self {
         Self { app, here, table: Table::new(&COLUMNS), names: BTreeMap::new() }
     }
@@ -137,7 +138,7 @@ impl<'a> Rows<'a> {
         let mut request = ListRequest { search, after, ..ListRequest::default() };
         let mut left = rows_max;
         loop {
-            request.search.limit = left.min(ROWS_AT_A_TIME);
+            request.search.limit = left.min(BATCH_ROWS);
             let part = self.app.index.list(&request)?;
             for entry in &part.entries {
                 self.write(entry)?;
@@ -224,7 +225,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_cell_has_as_many_whole_addresses_as_a_spreadsheet_holds() {
+    fn a_cell_has_as_many_whole_urls_as_a_spreadsheet_holds() {
         let form = |number: usize| Distribution {
             access_url: vec![format!("https://data.provby.example/{number:04}")],
             ..Distribution::default()

@@ -204,9 +204,9 @@ pub(crate) struct TableChanges {
 pub(crate) async fn changes(
     app: App,
     Segment(id): Segment,
-    asked: Preconditions,
+    request: Preconditions,
 ) -> ApiResult<Json<TableChanges>> {
-    let question = Question::read(&asked.query)?;
+    let question = Question::read(&request.query)?;
     question.allow_only(&["_edition", "_since"])?;
     let Compared { name, old, new, difference } =
         Box::pin(app.compare_editions(id.parse::<DatasetName>()?, &question)).await?;

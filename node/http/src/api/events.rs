@@ -55,10 +55,10 @@ pub(crate) async fn events(
     headers: HeaderMap,
     mut parameters: Parameters,
 ) -> ApiResult<Response> {
-    let asked: Option<u64> = parameters.parsed("after", "an event number")?;
+    let requested: Option<u64> = parameters.parsed("after", "an event number")?;
     parameters.finish()?;
-    let after = last_event_id(&headers)?.or(asked);
-    let place = RequestContext::here().map(|context| {
+    let after = last_event_id(&headers)?.or(requested);
+    let permit = RequestContext::here().map(|context| {
         context.limits.followers.take(context.client, 1).ok_or_else(|| {
             ApiError::unavailable(
                 "the node has reached its limit of event streams",
@@ -66,7 +66,7 @@ pub(crate) async fn events(
             )
         })
     });
-    let place = place.transpose()?;
+    let permit = permit.transpose()?;
     // Subscribing before the first read ensures that no change is missed.
     let live = app.index.live();
     let index = app.index.clone();
@@ -80,8 +80,8 @@ pub(crate) async fn events(
         index.with_details(events).map(|events| (events, through, more))
     })
     .await?;
-    let follower = Follower { app, live, through, more, _place: place };
-    let messages = stream_of(first, follower);
+    let subscription = Subscription { app, live, through, more, _permit: permit };
+    let messages = stream_of(first, subscription);
     Ok(Sse::new(messages).keep_alive(KeepAlive::new().interval(KEEP_ALIVE)).into_response())
 }
 
@@ -140,15 +140,15 @@ fn last_event_id(headers: &HeaderMap) -> ApiResult<Option<u64>> {
 }
 
 /// The state of one client's event stream.
-struct Follower {
+struct Subscription {
     app: App,
     live: watch::Receiver<DriverStatus>,
     through: u64,
     more: bool,
-    _place: Option<Permit>,
+    _permit: Option<Permit>,
 }
 
-impl Follower {
+impl Subscription {
     /// Waits for the next events. Returns `None` if the node stops, or if the change log no longer
     /// reaches back to the client's position.
     async fn next(&mut self) -> Option<Vec<FullEvent>> {
@@ -178,14 +178,17 @@ impl Follower {
 
 fn stream_of(
     first: Vec<FullEvent>,
-    follower: Follower,
+    subscription: Subscription,
 ) -> impl Stream<Item = Result<Message, Infallible>> {
-    let batches = stream::unfold((Some(first), follower), |(first, mut follower)| async {
+    let batches = stream::unfold((Some(first), subscription), |(first, mut subscription)| async {
         let events = match first {
             Some(events) => events,
-            None => follower.next().await?,
+            None => subscription.next().await?,
         };
-        Some((stream::iter(events.into_iter().map(|event| Ok(message(&event)))), (None, follower)))
+        Some((
+            stream::iter(events.into_iter().map(|event| Ok(message(&event)))),
+            (None, subscription),
+        ))
     });
     futures::StreamExt::flatten(batches)
 }

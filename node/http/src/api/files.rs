@@ -130,7 +130,7 @@ pub(crate) async fn receive(
     body: Body,
 ) -> ApiResult<Received> {
     if let Some(upload) = upload {
-        return uploads::whole(app, upload).await;
+        return uploads::completed(app, upload).await;
     }
     let declared = number(headers, &CONTENT_LENGTH).unwrap_or_default();
     write(app.publisher.files(), body.into_data_stream(), declared).await

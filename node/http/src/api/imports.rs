@@ -15,7 +15,7 @@ use crate::error::{ApiError, ApiResult, HINT_FORMATS, Kind};
 use crate::inventory;
 use crate::limits::IMPORT_TIMEOUT;
 use crate::request::openapi::{DryRunParameter, LanguageParameter, WithdrawFilesParameter};
-use crate::request::{Parameters, body, in_time, media_type, shown, to_the_end};
+use crate::request::{Parameters, body, media_type, shown, to_the_end, with_timeout};
 
 /// Import a catalogue file
 ///
@@ -102,7 +102,7 @@ pub(crate) async fn import(
         let publisher = app.publisher.clone();
         to_the_end(async move { publisher.import_with(bytes, request, uploads).await }).await
     };
-    Ok(Json(app.without_read_links(in_time(IMPORT_TIMEOUT, sent).await?)))
+    Ok(Json(app.without_read_links(with_timeout(IMPORT_TIMEOUT, sent).await?)))
 }
 
 /// Fetches a catalogue from a URL and imports it.
@@ -112,11 +112,11 @@ async fn import_from(
     request: ImportRequest,
     uploads: UploadPolicy,
 ) -> ApiResult<ImportOutcome> {
-    let keeper = app.scheduler()?.clone();
+    let scheduler = app.scheduler()?.clone();
     let publisher = app.publisher.clone();
     to_the_end(async move {
         let check = Some(request.check).filter(|_| request.strict);
-        let read = keeper.read_once(&address, check).await??;
+        let read = scheduler.read_once(&address, check).await??;
         refuse_errors(read.account.findings(), request.check.profile)?;
         Ok::<_, ApiError>(publisher.import_read_with(read, &request, uploads).await?)
     })

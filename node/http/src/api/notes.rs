@@ -52,9 +52,9 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
     responses((status = 200, body = NoteList, description = "A page of notes"))
 )]
 pub(crate) async fn notes(app: App, mut parameters: Parameters) -> ApiResult<Json<NoteList>> {
-    let asked = NotesQuery::read(&mut parameters)?;
+    let query = NotesQuery::read(&mut parameters)?;
     parameters.finish()?;
-    blocking(move || app.index.notes(&asked.request(&app.index)?)).await.map(Json)
+    blocking(move || app.index.notes(&query.request(&app.index)?)).await.map(Json)
 }
 
 /// Get a note and its answers

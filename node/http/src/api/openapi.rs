@@ -27,7 +27,7 @@ use utoipa::openapi::{
 mod extensions;
 
 /// Returns the document without its paths.
-pub(crate) fn frame() -> OpenApi {
+pub(crate) fn base_document() -> OpenApi {
     let licence =
         LicenseBuilder::new().name("MIT OR Apache-2.0").identifier(Some("MIT OR Apache-2.0"));
     let info = InfoBuilder::new()

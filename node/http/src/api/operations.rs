@@ -59,7 +59,7 @@ pub(crate) async fn readyz(app: App) -> ApiResult<&'static str> {
 pub(crate) async fn metrics(app: App) -> ApiResult<Response> {
     let text = blocking(move || {
         let status = app.reporter().status()?;
-        let sources = app.scheduler.as_ref().map(|keeper| keeper.sources().list());
+        let sources = app.scheduler.as_ref().map(|scheduler| scheduler.sources().list());
         let sources = sources.unwrap_or_default();
         let (health, problems) = app.reporter().health_with(&status, Language::English);
         app.metrics.set_problems(&KINDS, &problems.counts);

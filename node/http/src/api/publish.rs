@@ -88,7 +88,7 @@ pub(crate) async fn publish(
                 let supplied = Supplied::uploaded(&app, schema, language).await?;
                 let mut edition = EditionOptions::new(None, &name, PROGRAM, language);
                 (edition.anyway, edition.conforms_to) = (anyway, names);
-                let received = uploads::whole(&app, upload).await?;
+                let received = uploads::completed(&app, upload).await?;
                 let (mut plan, more) = supplied.prepare(&app, received, edition).await?;
                 let joining = core::mem::take(&mut plan.joining);
                 (Some(plan), joining, more)

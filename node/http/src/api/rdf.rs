@@ -36,23 +36,23 @@ use crate::response::openapi::{NotModified, RdfCatalogue};
 pub(crate) async fn own_catalogue(
     app: App,
     here: PublicAddress,
-    asked: Preconditions,
+    request: Preconditions,
     mut parameters: Parameters,
 ) -> ApiResult<Response> {
-    let (format, profile) = chosen(&mut parameters, &asked.headers)?;
+    let (format, profile) = chosen(&mut parameters, &request.headers)?;
     let context = RequestContext::here();
     blocking_large(move || {
         let own = app.index.own();
         let address = here.of("/datasets/dcat");
         let version = version_in(&app, &own, "portal", (format, profile))?.with(&address);
         let shared = (&app.response_cache, context.as_ref());
-        version.answer_shared(&asked, media_type(format), shared, || {
-            let said = app.index.profile(&own)?;
+        version.answer_shared(&request, media_type(format), shared, || {
+            let own_profile = app.index.profile(&own)?;
             let agency = portal::Agency {
                 id: own,
                 iri: profile_iri(&own),
-                name: said.names,
-                kind: said.agent_type,
+                name: own_profile.names,
+                kind: own_profile.agent_type,
                 address,
             };
             let descriptions = descriptions(&app.index, &here, &own)?;

@@ -114,7 +114,7 @@ impl Supplied {
         language: Language,
     ) -> ApiResult<Self> {
         let Some(upload) = upload else { return Ok(Self::default()) };
-        let received = uploads::whole(app, upload).await?;
+        let received = uploads::completed(app, upload).await?;
         if received.bytes > SCHEMA_BYTES_MAX as u64 {
             let detail = format!("the schema is larger than {} MiB", SCHEMA_BYTES_MAX >> 20);
             return Err(ApiError::bad_request(detail, "is it the data file?"));
@@ -159,9 +159,9 @@ impl Supplied {
 pub(crate) async fn get(
     app: App,
     Segment(id): Segment,
-    asked: Preconditions,
+    request: Preconditions,
 ) -> ApiResult<Json<Value>> {
-    let question = Question::read(&asked.query)?;
+    let question = Question::read(&request.query)?;
     question.allow_only(&["_edition"])?;
     let shared = app.edition(id.parse::<DatasetName>()?, &question).await?;
     let table = Box::pin(app.table(&shared, question.table)).await?;

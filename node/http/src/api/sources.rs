@@ -194,8 +194,8 @@ pub(crate) async fn run(
     let dry_run = parameters.flag("dry_run")?;
     let uploads = UploadPolicy::from_flag(parameters.flag("withdraw_files")?);
     parameters.finish()?;
-    let keeper = app.scheduler()?.clone();
-    to_the_end(async move { keeper.run_with(&id, dry_run, uploads).await }).await.map(Json)
+    let scheduler = app.scheduler()?.clone();
+    to_the_end(async move { scheduler.run_with(&id, dry_run, uploads).await }).await.map(Json)
 }
 
 /// Cancel a source's run
@@ -241,6 +241,6 @@ pub(crate) async fn accept(
 ) -> ApiResult<Json<Extended<SourceReport, ImportFiles>>> {
     let uploads = UploadPolicy::from_flag(parameters.flag("withdraw_files")?);
     parameters.finish()?;
-    let keeper = app.scheduler()?.clone();
-    to_the_end(async move { keeper.accept_with(&id, uploads).await }).await.map(Json)
+    let scheduler = app.scheduler()?.clone();
+    to_the_end(async move { scheduler.accept_with(&id, uploads).await }).await.map(Json)
 }

@@ -135,8 +135,8 @@ pub(crate) async fn table(
         _ => parameters.one("agency")?,
     };
     // Links from the web UI give the language as `lang`.
-    let asked = parameters.one("lang")?;
-    let language = match asked.as_deref().and_then(Language::of_tag) {
+    let lang = parameters.one("lang")?;
+    let language = match lang.as_deref().and_then(Language::of_tag) {
         Some(language) => language,
         None => parameters.language()?,
     };
@@ -312,10 +312,14 @@ fn of_history(history: &[HistoryPoint]) -> Table {
         "withdrawn",
     ]);
     for day in history {
-        table.row().text(&day.date).maybe(day.agencies).number(day.datasets);
-        table.number(day.distributions).number(day.open_licence).maybe(day.without_licence);
-        table.maybe(day.machine_readable).number(day.high_value).decimal(day.points);
-        table.maybe(day.records).maybe(day.created).maybe(day.changed).maybe(day.withdrawn);
+        table.row().text(&day.date).optional(day.agencies).number(day.datasets);
+        table.number(day.distributions).number(day.open_licence).optional(day.without_licence);
+        table.optional(day.machine_readable).number(day.high_value).decimal(day.points);
+        table
+            .optional(day.records)
+            .optional(day.created)
+            .optional(day.changed)
+            .optional(day.withdrawn);
     }
     table
 }

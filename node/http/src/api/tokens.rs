@@ -25,10 +25,10 @@ use crate::middleware::signed_in::{end_access, users};
 use crate::request::{JsonBody, NoParameters, Parameters, Segment, blocking};
 
 /// The default number of audit entries on a page.
-const DEEDS: usize = 100;
+const LIMIT: usize = 100;
 
 /// The maximum number of audit entries on a page, as in other lists.
-const DEEDS_MAX: usize = 100;
+const LIMIT_MAX: usize = 100;
 
 /// The fields that were added to an audit log entry after its release.
 #[derive(Debug, Serialize, ToSchema)]
@@ -241,7 +241,7 @@ pub(crate) async fn end_sessions(
     responses((status = 200, body = Trace, description = "A page of audit entries"))
 )]
 pub(crate) async fn trace(app: App, mut parameters: Parameters) -> ApiResult<Json<AuditPage>> {
-    let limit = parameters.limit(DEEDS, DEEDS_MAX)?;
+    let limit = parameters.limit(LIMIT, LIMIT_MAX)?;
     let after = parameters.parsed("after", "the `next` value of the previous page")?;
     parameters.finish()?;
     let (entries, next) = blocking(move || read_log(&app, after, limit)).await?;

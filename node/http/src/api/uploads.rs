@@ -16,7 +16,7 @@ use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
 
 use crate::app::App;
 use crate::error::{ApiError, ApiResult, Kind};
-use crate::request::upload::{number, pour};
+use crate::request::upload::{number, write_chunks};
 use crate::request::{Parameters, Segment, blocking, media_type};
 
 const VERSION: &str = "1.0.0";
@@ -35,7 +35,7 @@ const MEDIA_TYPE: &str = "application/offset+octet-stream";
 
 /// Middleware that adds the tus version to every response, and rejects requests for another
 /// version.
-pub(crate) async fn speak_tus(request: Request, next: Next) -> Response {
+pub(crate) async fn require_tus_version(request: Request, next: Next) -> Response {
     let wanted = request.headers().get(TUS);
     let mut response = if wanted.is_some_and(|wanted| wanted != VERSION) {
         (StatusCode::PRECONDITION_FAILED, [("tus-version", VERSION)]).into_response()
@@ -191,7 +191,7 @@ pub(crate) async fn append_upload(
     }
     let uploads = app.publisher.uploads().clone();
     let file = blocking(move || uploads.go_on(&id, offset)).await?;
-    let sent = pour(stream.into_data_stream(), file.into(), missing, too_many).await?;
+    let sent = write_chunks(stream.into_data_stream(), file.into(), missing, too_many).await?;
     Ok((StatusCode::NO_CONTENT, [(OFFSET, (offset + sent).to_string())]).into_response())
 }
 
@@ -263,12 +263,12 @@ pub(crate) async fn override_method(
     )
 )]
 pub(crate) async fn tus_options() -> Response {
-    let said = [
+    let headers = [
         ("tus-version", VERSION.to_owned()),
         ("tus-extension", "creation,termination".to_owned()),
         ("tus-max-size", SHARED_FILE_BYTES_MAX.to_string()),
     ];
-    (StatusCode::NO_CONTENT, said).into_response()
+    (StatusCode::NO_CONTENT, headers).into_response()
 }
 
 /// Returns the `upload` parameter, which names a completed upload in place of a request body.
@@ -277,7 +277,7 @@ pub(crate) fn named(parameters: &mut Parameters) -> ApiResult<Option<UploadId>> 
 }
 
 /// Returns the file of a completed upload.
-pub(crate) async fn whole(app: &App, id: UploadId) -> ApiResult<Received> {
+pub(crate) async fn completed(app: &App, id: UploadId) -> ApiResult<Received> {
     let uploads = app.publisher.uploads().clone();
     blocking(move || -> Result<_, UploadError> { uploads.whole(&id) }).await
 }

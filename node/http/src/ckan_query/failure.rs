@@ -29,7 +29,7 @@ pub(crate) enum Failure {
     /// The search query is invalid.
     Query(String),
     /// The node cannot serve the request: the status and the message.
-    Unready(u16, String),
+    Server(u16, String),
 }
 
 impl Failure {
@@ -42,7 +42,10 @@ impl Failure {
     pub(crate) fn respond(self, help: &str) -> Response {
         let (status, error) = match self {
             Self::BadRequest(message) => {
-                return told(StatusCode::BAD_REQUEST, &json!(format!("Bad request: {message}")));
+                return json_response(
+                    StatusCode::BAD_REQUEST,
+                    &json!(format!("Bad request: {message}")),
+                );
             }
             Self::Denied(message) => (
                 StatusCode::FORBIDDEN,
@@ -58,12 +61,13 @@ impl Failure {
                 StatusCode::BAD_REQUEST,
                 typed("Search Query Error", &format!("Search Query is invalid: {message}")),
             ),
-            Self::Unready(status, message) => (
+            Self::Server(status, message) => (
                 StatusCode::from_u16(status).unwrap_or(StatusCode::SERVICE_UNAVAILABLE),
                 typed("Search Error", &format!("Search error: {message}")),
             ),
         };
-        let mut response = told(status, &json!({ "help": help, "success": false, "error": error }));
+        let mut response =
+            json_response(status, &json!({ "help": help, "success": false, "error": error }));
         if status == StatusCode::SERVICE_UNAVAILABLE {
             response.headers_mut().insert(RETRY_AFTER, crate::error::RETRY_AFTER_SECONDS);
         }
@@ -76,7 +80,7 @@ fn typed(kind: &str, message: &str) -> Value {
 }
 
 /// Returns a JSON response that the middleware does not convert to a problem.
-fn told(status: StatusCode, body: &Value) -> Response {
+fn json_response(status: StatusCode, body: &Value) -> Response {
     let mut response = (status, [(CONTENT_TYPE, JSON)], body.to_string()).into_response();
     response.extensions_mut().insert(SelfExplained);
     response
@@ -88,7 +92,7 @@ impl From<ApiError> for Failure {
         match problem.status {
             404 | 410 => Self::NotFound(problem.detail.clone()),
             400 => Self::Query(problem.detail.clone()),
-            status => Self::Unready(status, problem.detail.clone()),
+            status => Self::Server(status, problem.detail.clone()),
         }
     }
 }

@@ -13,7 +13,7 @@ use dela_protocol::time::Timestamp;
 use dela_search::{Condition, Key, Order, Refinement, SortKey, Term};
 
 use super::failure::Failure;
-use super::lucene::{End, Expression, Value};
+use super::lucene::{Expression, RangeBound, Value};
 use super::{date_math, lucene};
 use crate::request::shown;
 
@@ -122,7 +122,7 @@ impl<'a> Fields<'a> {
     }
 
     /// Returns the condition for the agencies whose CKAN name has this prefix.
-    fn agencies(&self, beginning: &str) -> Result<Condition, Failure> {
+    fn agencies(&self, prefix: &str) -> Result<Condition, Failure> {
         let all = if let Some(all) = self.agencies.get() {
             all
         } else {
@@ -130,7 +130,7 @@ impl<'a> Fields<'a> {
             self.agencies.get_or_init(|| all)
         };
         Ok(begins_in(Term::Agency, all.iter(), |agency| {
-            agency.package_name().starts_with(beginning).then(|| agency.id.to_string())
+            agency.package_name().starts_with(prefix).then(|| agency.id.to_string())
         }))
     }
 
@@ -197,7 +197,7 @@ impl<'a> Fields<'a> {
     fn of(&self, expression: &Expression) -> Result<Condition, Failure> {
         Ok(match expression {
             Expression::Everything => Condition::Everything,
-            Expression::Term(None, value) => self.anywhere(value, false)?,
+            Expression::Term(None, value) => self.text_condition(value, false)?,
             Expression::Term(Some(name), value) => self.term(name, value)?,
             Expression::Not(not) => Condition::Not(Box::new(self.of(not)?)),
             Expression::Any(any) => {
@@ -253,11 +253,13 @@ impl<'a> Fields<'a> {
             });
         }
         match field {
-            Field::Title => self.anywhere(value, true),
-            Field::Text => self.anywhere(value, false),
+            Field::Title => self.text_condition(value, true),
+            Field::Text => self.text_condition(value, false),
             _ => match value {
-                Value::Word(text) | Value::Phrase(text) => Ok(self.exactly(field, text.trim())),
-                Value::Beginning(text) => self.beginning(field, text),
+                Value::Word(text) | Value::Phrase(text) => {
+                    Ok(self.exact_condition(field, text.trim()))
+                }
+                Value::Beginning(text) => self.prefix_condition(field, text),
                 Value::Range(..) | Value::Anything => Err(Failure::Query(format!(
                     "{name} does not support ranges; only metadata_modified and {CREATED} do"
                 ))),
@@ -265,7 +267,7 @@ impl<'a> Fields<'a> {
         }
     }
 
-    fn exactly(&self, field: Field, text: &str) -> Condition {
+    fn exact_condition(&self, field: Field, text: &str) -> Condition {
         match field {
             Field::Id => match ckan::digits_of(text).and_then(|digits| digits.parse().ok()) {
                 Some(id) => Condition::Id(id),
@@ -291,7 +293,7 @@ impl<'a> Fields<'a> {
         }
     }
 
-    fn beginning(&self, field: Field, text: &str) -> Result<Condition, Failure> {
+    fn prefix_condition(&self, field: Field, text: &str) -> Result<Condition, Failure> {
         Self::count(&self.searched, 1, SEARCHED_MAX)?;
         let begins = |term| Condition::Begins(term, text.to_owned());
         Ok(match field {
@@ -321,7 +323,7 @@ impl<'a> Fields<'a> {
     }
 
     /// Returns the condition for a value that is searched for as words.
-    fn anywhere(&self, value: &Value, in_title: bool) -> Result<Condition, Failure> {
+    fn text_condition(&self, value: &Value, in_title: bool) -> Result<Condition, Failure> {
         if let Value::Word(text) | Value::Phrase(text) | Value::Beginning(text) = value {
             Self::count(&self.searched, text.split_whitespace().count().max(1), SEARCHED_MAX)?;
         }
@@ -338,7 +340,7 @@ impl<'a> Fields<'a> {
     }
 
     fn period(&self, value: &Value) -> Result<Period, Failure> {
-        let bound = |end: &End| -> Result<Bound<Timestamp>, Failure> {
+        let bound = |end: &RangeBound| -> Result<Bound<Timestamp>, Failure> {
             let Some(text) = &end.value else { return Ok(Bound::Unbounded) };
             let at = date_math::moment(text, self.now)?;
             Ok(if end.inclusive { Bound::Included(at) } else { Bound::Excluded(at) })
@@ -421,7 +423,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_order_is_read_or_refused() {
+    fn a_sort_order_is_parsed_or_rejected() {
         let two = order("score desc, metadata_modified desc").unwrap();
         assert_eq!(two.len(), 2);
         assert_eq!(order("id asc").unwrap(), [(SortKey::Basic(Key::Id), false)]);

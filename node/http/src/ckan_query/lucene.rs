@@ -74,12 +74,12 @@ pub(crate) enum Value {
     /// Any value.
     Anything,
     /// A range.
-    Range(End, End),
+    Range(RangeBound, RangeBound),
 }
 
 /// A bound of a range.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct End {
+pub(crate) struct RangeBound {
     /// The value, or `None` if the range is unbounded on this side.
     pub(crate) value: Option<String>,
     /// Whether the value itself belongs to the range.
@@ -103,7 +103,7 @@ pub(crate) fn parse(text: &str) -> Result<Option<Expression>, LuceneError> {
         return Err(LuceneError::TooManyTerms);
     }
     let mut parser = Parser { tokens: tokens.into_iter().peekable(), depth: 0 };
-    let found = parser.alternatives(None)?;
+    let found = parser.disjunction(None)?;
     match parser.tokens.next() {
         None => Ok(Some(found)),
         Some(token) => Err(LuceneError::Unexpected(token.shown())),
@@ -167,7 +167,7 @@ impl Lexer<'_> {
                 '-' | '!' => self.sign(Token::Not),
                 '"' => Token::Value(Value::Phrase(self.phrase()?)),
                 '[' | '{' => Token::Value(self.range()?),
-                '&' | '|' => self.doubled(c)?,
+                '&' | '|' => self.binary_operator(c)?,
                 '^' if tokens
                     .last()
                     .is_some_and(|last| last.is_value() || *last == Token::Close) =>
@@ -189,7 +189,7 @@ impl Lexer<'_> {
     }
 
     /// Reads `&&` or `||`. A single `&` or `|` cannot start a token.
-    fn doubled(&mut self, c: char) -> Result<Token, LuceneError> {
+    fn binary_operator(&mut self, c: char) -> Result<Token, LuceneError> {
         self.chars.next();
         if self.chars.next_if_eq(&c).is_none() {
             return Err(LuceneError::Unexpected(c.to_string()));
@@ -234,8 +234,8 @@ impl Lexer<'_> {
             Some(text) => Ok(Some(text).filter(|text| text != "*")),
         };
         Ok(Value::Range(
-            End { value: value(from)?, inclusive: opened == Some('[') },
-            End { value: value(to)?, inclusive: closed == ']' },
+            RangeBound { value: value(from)?, inclusive: opened == Some('[') },
+            RangeBound { value: value(to)?, inclusive: closed == ']' },
         ))
     }
 
@@ -308,36 +308,36 @@ struct Parser<I: Iterator<Item = Token>> {
 
 impl<I: Iterator<Item = Token>> Parser<I> {
     /// Parses operands that are joined by OR.
-    fn alternatives(&mut self, field: Option<&str>) -> Result<Expression, LuceneError> {
+    fn disjunction(&mut self, field: Option<&str>) -> Result<Expression, LuceneError> {
         self.depth += 1;
         if self.depth > DEPTH_MAX {
             return Err(LuceneError::TooDeep);
         }
-        let mut any = vec![self.together(field)?];
+        let mut any = vec![self.conjunction(field)?];
         while self.tokens.next_if_eq(&Token::Or).is_some() {
-            any.push(self.together(field)?);
+            any.push(self.conjunction(field)?);
         }
         self.depth -= 1;
-        Ok(one_or(any, Expression::Any))
+        Ok(combine(any, Expression::Any))
     }
 
     /// Parses operands that are adjacent or joined by AND.
-    fn together(&mut self, field: Option<&str>) -> Result<Expression, LuceneError> {
-        let mut all = vec![self.signed(field)?];
+    fn conjunction(&mut self, field: Option<&str>) -> Result<Expression, LuceneError> {
+        let mut all = vec![self.unary(field)?];
         loop {
             match self.tokens.peek() {
-                None | Some(Token::Or | Token::Close) => return Ok(one_or(all, Expression::All)),
+                None | Some(Token::Or | Token::Close) => return Ok(combine(all, Expression::All)),
                 Some(Token::And) => {
                     self.tokens.next();
-                    all.push(self.signed(field)?);
+                    all.push(self.unary(field)?);
                 }
-                Some(_) => all.push(self.signed(field)?),
+                Some(_) => all.push(self.unary(field)?),
             }
         }
     }
 
     /// Parses a term with its prefix operators (`+`, `-` and NOT).
-    fn signed(&mut self, field: Option<&str>) -> Result<Expression, LuceneError> {
+    fn unary(&mut self, field: Option<&str>) -> Result<Expression, LuceneError> {
         let mut negative = false;
         while let Some(sign) =
             self.tokens.next_if(|token| matches!(token, Token::Not | Token::Must))
@@ -352,11 +352,11 @@ impl<I: Iterator<Item = Token>> Parser<I> {
         let missing = || LuceneError::Missing(field.unwrap_or("an operator").to_owned());
         match self.tokens.next().ok_or_else(missing)? {
             Token::Open => {
-                let found = self.alternatives(field)?;
+                let found = self.disjunction(field)?;
                 self.tokens.next_if_eq(&Token::Close).ok_or(LuceneError::Unclosed)?;
                 Ok(found)
             }
-            Token::Field(name) if field.is_none() => self.term_in(&name),
+            Token::Field(name) if field.is_none() => self.field_value(&name),
             Token::Value(value) => Ok(Expression::Term(field.map(str::to_owned), value)),
             Token::Star => Ok(match field {
                 None => Expression::Everything,
@@ -367,9 +367,9 @@ impl<I: Iterator<Item = Token>> Parser<I> {
     }
 
     /// Parses the value after `field:`.
-    fn term_in(&mut self, field: &str) -> Result<Expression, LuceneError> {
+    fn field_value(&mut self, field: &str) -> Result<Expression, LuceneError> {
         if field != "*" {
-            return self.signed(Some(field));
+            return self.unary(Some(field));
         }
         match self.tokens.next() {
             Some(Token::Star) => Ok(Expression::Everything),
@@ -380,7 +380,7 @@ impl<I: Iterator<Item = Token>> Parser<I> {
 }
 
 /// Returns a single expression unchanged, and combines several with `join`.
-fn one_or(mut found: Vec<Expression>, join: fn(Vec<Expression>) -> Expression) -> Expression {
+fn combine(mut found: Vec<Expression>, join: fn(Vec<Expression>) -> Expression) -> Expression {
     match (found.pop(), found.is_empty()) {
         (Some(only), true) => only,
         (last, _) => {
@@ -407,7 +407,7 @@ mod tests {
                     Value::Beginning(text) => format!("{field}{text}…"),
                     Value::Anything => format!("{field}…"),
                     Value::Range(from, to) => {
-                        let end = |end: &End| end.value.clone().unwrap_or_default();
+                        let end = |end: &RangeBound| end.value.clone().unwrap_or_default();
                         let signs = (
                             if from.inclusive { '[' } else { '{' },
                             if to.inclusive { ']' } else { '}' },
@@ -427,7 +427,7 @@ mod tests {
     }
 
     #[test]
-    fn queries_are_read_as_clients_write_them() {
+    fn queries_from_real_clients_are_parsed() {
         for (text, tree) in [
             ("*:*", "*"),
             ("*", "*"),
@@ -470,7 +470,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_understood_is_refused() {
+    fn unsupported_syntax_is_rejected() {
         for text in [
             "(luft",
             "luft)",

@@ -134,8 +134,8 @@ async fn answer(
         _ => None,
     };
     let answer = move || {
-        let desk = Context { index: &app.index, address: &address, table: table.as_deref() };
-        Ok::<_, IndexError>(desk.answer(action, &arguments))
+        let context = Context { index: &app.index, address: &address, table: table.as_deref() };
+        Ok::<_, IndexError>(context.answer(action, &arguments))
     };
     let done = if is_large {
         blocking_large(answer).await
@@ -173,7 +173,7 @@ pub(crate) fn is_callback(name: &str) -> bool {
 }
 
 /// Returns a JSONP response.
-pub(crate) fn called_back(callback: &str, mut json: Vec<u8>) -> Response {
+pub(crate) fn jsonp_response(callback: &str, mut json: Vec<u8>) -> Response {
     // The leading comment prevents the response from being sniffed as another file type.
     json.splice(0..0, format!("/**/{callback}(").into_bytes());
     json.extend_from_slice(b");");
@@ -189,7 +189,7 @@ fn succeed(help: &str, result: &[u8], callback: Option<&str>) -> Response {
     body.extend_from_slice(result);
     body.push(b'}');
     match callback {
-        Some(callback) => called_back(callback, body),
+        Some(callback) => jsonp_response(callback, body),
         None => ([(CONTENT_TYPE, JSON)], body).into_response(),
     }
 }

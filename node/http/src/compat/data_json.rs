@@ -30,7 +30,7 @@ use crate::response::openapi::NotModified;
 pub(crate) async fn data_json(
     app: App,
     here: PublicAddress,
-    asked: Preconditions,
+    request: Preconditions,
     _: NoParameters,
 ) -> ApiResult<Response> {
     let context = RequestContext::here();
@@ -40,7 +40,7 @@ pub(crate) async fn data_json(
         let name = app.index.profile(&own)?.name;
         let version = version_of(&app, &own, "data.json")?.with(&address).with(&name);
         let shared = (&app.response_cache, context.as_ref());
-        version.answer_shared(&asked, "application/json", shared, || {
+        version.answer_shared(&request, "application/json", shared, || {
             Ok(export::data_json(
                 &distributions::descriptions(&app.index, &here, &own)?,
                 &name,

@@ -21,7 +21,7 @@ use dela_core::reports::rowstore::{ResolveError, resolve};
 use dela_tables::{Comparison, Filter, Query, Request, Table, TableFile};
 use serde_json::{Value, json};
 
-use super::ckan::{called_back, is_callback};
+use super::ckan::{is_callback, jsonp_response};
 use super::export::{Export, Layout};
 use crate::app::App;
 use crate::error::{ApiError, ApiResult, Kind};
@@ -43,7 +43,7 @@ const EXPRESSION_SIGNS: [char; 10] = ['^', '$', '(', '|', '[', '*', '+', '{', '?
 
 /// The parameters of a RowStore request.
 #[derive(Debug, Default, PartialEq, Eq)]
-struct Asking {
+struct RowStoreQuery {
     limit: Option<usize>,
     offset: usize,
     callback: Option<String>,
@@ -54,24 +54,24 @@ struct Asking {
     columns: Vec<(String, String)>,
 }
 
-impl Asking {
+impl RowStoreQuery {
     fn read(query: &str) -> ApiResult<Self> {
-        let mut asking = Self::default();
+        let mut parameters = Self::default();
         for (name, value) in form_urlencoded::parse(query.as_bytes()) {
             let (name, value) = (name.trim(), value.trim());
             match name {
                 "" => {}
                 // HTML forms also submit their empty fields.
                 "_limit" | "_offset" | "_callback" | "_file" | "_sort" if value.is_empty() => {}
-                "_limit" => asking.limit = number(name, value)?.filter(|limit| *limit > 0),
-                "_offset" => asking.offset = number(name, value)?.unwrap_or_default(),
-                "_callback" if is_callback(value) => asking.callback = Some(value.to_owned()),
+                "_limit" => parameters.limit = number(name, value)?.filter(|limit| *limit > 0),
+                "_offset" => parameters.offset = number(name, value)?.unwrap_or_default(),
+                "_callback" if is_callback(value) => parameters.callback = Some(value.to_owned()),
                 "_callback" => {
                     let hint = "give the name of a function, such as callback";
                     let detail = "_callback is not a valid function name";
                     return Err(ApiError::bad_request(detail, hint));
                 }
-                "_file" => asking.file = Some(value.to_owned()),
+                "_file" => parameters.file = Some(value.to_owned()),
                 "_sort" => {
                     let value = value.to_lowercase();
                     let (column, descending) = match value.rsplit_once(',') {
@@ -79,12 +79,12 @@ impl Asking {
                         Some((column, order)) if order.trim() == "asc" => (column, false),
                         _ => (value.as_str(), false),
                     };
-                    asking.sort = Some((column.trim().to_owned(), descending));
+                    parameters.sort = Some((column.trim().to_owned(), descending));
                 }
-                _ => asking.columns.push((name.to_lowercase(), value.to_owned())),
+                _ => parameters.columns.push((name.to_lowercase(), value.to_owned())),
             }
         }
-        Ok(asking)
+        Ok(parameters)
     }
 
     /// Converts the parameters to a table query.
@@ -183,11 +183,11 @@ pub(crate) async fn rows(
     Segment(id): Segment,
     here: PublicAddress,
     version: Version,
-    asked: Preconditions,
+    request: Preconditions,
 ) -> ApiResult<Response> {
-    let accept = asked.headers.get(ACCEPT).and_then(|accept| accept.to_str().ok());
+    let accept = request.headers.get(ACCEPT).and_then(|accept| accept.to_str().ok());
     let is_browser = accept.is_some_and(|accept| accept.contains("text/html"));
-    answer(app, id, if is_browser { "html" } else { "json" }, here, asked, version).await
+    answer(app, id, if is_browser { "html" } else { "json" }, here, request, version).await
 }
 
 /// Get a table's rows or metadata through the RowStore API
@@ -220,10 +220,10 @@ pub(crate) async fn form(
     Segments(segments): Segments,
     here: PublicAddress,
     version: Version,
-    asked: Preconditions,
+    request: Preconditions,
 ) -> ApiResult<Response> {
     let [id, form] = <[String; 2]>::try_from(segments).unwrap_or_default();
-    answer(app, id, &form, here, asked, version).await
+    answer(app, id, &form, here, request, version).await
 }
 
 async fn answer(
@@ -231,11 +231,11 @@ async fn answer(
     id: String,
     form: &str,
     here: PublicAddress,
-    asked: Preconditions,
+    request: Preconditions,
     version: Version,
 ) -> ApiResult<Response> {
-    let asking = Asking::read(&asked.query)?;
-    let (index, wanted, named) = (app.index.clone(), id.clone(), asking.file.clone());
+    let parameters = RowStoreQuery::read(&request.query)?;
+    let (index, wanted, named) = (app.index.clone(), id.clone(), parameters.file.clone());
     let (dataset, file) = blocking(move || {
         resolve(&index, &wanted, named).map_err(|error| unresolved(error, &wanted))
     })
@@ -243,15 +243,15 @@ async fn answer(
     let question = Question { file, ..Question::default() };
     let (shared, table) = app.find_table(DatasetName::Id(dataset), &question).await?;
     let path = format!("/rowstore/dataset/{}", url::segment(&id));
-    let (callback, warnings) = (asking.callback.clone(), warning_header(&table));
-    let told = match form {
+    let (callback, warnings) = (parameters.callback.clone(), warning_header(&table));
+    let body = match form {
         "export" => {
-            let export = export::export(&app, &id, table, &asking, &asked.headers, version);
+            let export = export::export(&app, &id, table, &parameters, &request.headers, version);
             return Ok((warnings, Box::pin(export).await?).into_response());
         }
         "aliases" => json!(aliases(&id)),
         "json" => {
-            let make = move || json(&asking, &table, &here.of(&path), &asked.query);
+            let make = move || json(&parameters, &table, &here.of(&path), &request.query);
             return Ok((warnings, blocking_query(make).await?).into_response());
         }
         "html" => {
@@ -275,8 +275,8 @@ async fn answer(
         }
     };
     Ok(match callback {
-        Some(name) => called_back(&name, told.to_string().into_bytes()),
-        None => ([(CONTENT_TYPE, "application/json")], told.to_string()).into_response(),
+        Some(name) => jsonp_response(&name, body.to_string().into_bytes()),
+        None => ([(CONTENT_TYPE, "application/json")], body.to_string()).into_response(),
     })
 }
 
@@ -286,9 +286,14 @@ fn aliases(id: &str) -> Vec<&str> {
 }
 
 /// Responds with a page of rows.
-fn json(asking: &Asking, table: &TableFile, path: &str, query: &str) -> ApiResult<Response> {
+fn json(
+    parameters: &RowStoreQuery,
+    table: &TableFile,
+    path: &str,
+    query: &str,
+) -> ApiResult<Response> {
     let names = names(table.outline());
-    let request = Request::from(asking.query(&names, table.outline())?);
+    let request = Request::from(parameters.query(&names, table.outline())?);
     let began = Instant::now();
     let cursor = table.run(&request)?;
     let (limit, offset) = (request.query.limit, request.query.after);
@@ -317,8 +322,8 @@ fn json(asking: &Asking, table: &TableFile, path: &str, query: &str) -> ApiResul
     write!(body, "{},\"results\":", head.strip_suffix('}').unwrap_or(&head)).map_err(full)?;
     Export::new(cursor, json_objects(&names)).write_to(&mut body)?.map_err(full)?;
     body.write_all(b"}").map_err(full)?;
-    Ok(match &asking.callback {
-        Some(name) => called_back(name, body.0),
+    Ok(match &parameters.callback {
+        Some(name) => jsonp_response(name, body.0),
         None => ([(CONTENT_TYPE, "application/json")], body.0).into_response(),
     })
 }
@@ -425,12 +430,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_question_is_read_as_the_original_reads_it() {
-        let asking = Asking::read("_limit=500&_offset=-1&%C3%85r=+2024&tom").unwrap();
-        assert_eq!((asking.limit, asking.offset), (Some(500), 0));
+    fn parameters_are_parsed_as_in_rowstore() {
+        let parameters = RowStoreQuery::read("_limit=500&_offset=-1&%C3%85r=+2024&tom").unwrap();
+        assert_eq!((parameters.limit, parameters.offset), (Some(500), 0));
         let columns = [("år".to_owned(), "2024".to_owned()), ("tom".to_owned(), String::new())];
-        assert_eq!(asking.columns, columns);
-        assert_eq!(Asking::read("_limit=0").unwrap(), Asking::default());
-        assert!(Asking::read("_limit=many").is_err());
+        assert_eq!(parameters.columns, columns);
+        assert_eq!(RowStoreQuery::read("_limit=0").unwrap(), RowStoreQuery::default());
+        assert!(RowStoreQuery::read("_limit=many").is_err());
     }
 }

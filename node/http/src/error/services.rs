@@ -23,7 +23,8 @@ const HINT_ANYWAY: &str = "to proceed regardless, repeat with --force (`anyway` 
 const HINT_INVITATION: &str =
     "`dela federation` (GET /api/v1/federation/invitation) shows the node's current federation";
 
-const HINT_ASK: &str = "the sender can print the invitation with `dela federation invite`";
+const HINT_RESEND_INVITATION: &str =
+    "the sender can print the invitation with `dela federation invite`";
 
 const HINT_DOMAIN: &str =
     "the agency must set its domain in its configuration and apply with a new card";
@@ -166,7 +167,7 @@ impl From<CouncilError> for ApiError {
             ) => (Kind::NoSay, HINT_INVITATION),
             CouncilError::Belonging(
                 MembershipError::CutInvitation { .. } | MembershipError::NoInvitation { .. },
-            ) => (Kind::BadContent, HINT_ASK),
+            ) => (Kind::BadContent, HINT_RESEND_INVITATION),
             CouncilError::Domain(_) => (Kind::BadContent, HINT_DOMAIN),
             CouncilError::Card(_)
             | CouncilError::Belonging(_)

@@ -124,8 +124,8 @@ async fn tag(Segment(name): Segment, request: FeedRequest) -> Answer {
     let name = without_extension(&name)?.to_owned();
     feed(request, move |_, _| {
         let tag = ckan::tag(&name).unwrap_or_default();
-        let its = Condition::Is(Term::Tag, tag);
-        let condition = Condition::All(vec![packages(), its]);
+        let topic_condition = Condition::Is(Term::Tag, tag);
+        let condition = Condition::All(vec![packages(), topic_condition]);
         let page = with_query("/search", [("q", name.as_str())]);
         Ok(Topic { key: format!("tag {name}"), title: name, condition, page })
     })
@@ -137,10 +137,10 @@ async fn organization(Segment(name): Segment, request: FeedRequest) -> Answer {
     feed(request, move |index, _| {
         let agency = index.agency_entry(&name)?;
         let id = agency.id.to_string();
-        let its = Condition::Is(Term::Agency, id.clone());
+        let topic_condition = Condition::Is(Term::Agency, id.clone());
         Ok(Topic {
             title: agency.profile.name,
-            condition: Condition::All(vec![packages(), its]),
+            condition: Condition::All(vec![packages(), topic_condition]),
             key: format!("organization {id}"),
             page: format!("/agency/{id}"),
         })
@@ -151,11 +151,11 @@ async fn organization(Segment(name): Segment, request: FeedRequest) -> Answer {
 async fn group(Segment(name): Segment, request: FeedRequest) -> Answer {
     let name = without_extension(&name)?.to_owned();
     feed(request, move |_, _| {
-        let theme = vocabulary::theme(&name).ok_or_else(|| nothing_there(&name))?;
-        let its = Condition::Is(Term::Theme, theme.code.to_owned());
+        let theme = vocabulary::theme(&name).ok_or_else(|| no_such_feed(&name))?;
+        let topic_condition = Condition::Is(Term::Theme, theme.code.to_owned());
         Ok(Topic {
             title: theme.swedish.to_owned(),
-            condition: Condition::All(vec![packages(), its]),
+            condition: Condition::All(vec![packages(), topic_condition]),
             key: format!("group {}", theme.code),
             page: with_query("/search", [("theme", theme.code)]),
         })
@@ -164,17 +164,17 @@ async fn group(Segment(name): Segment, request: FeedRequest) -> Answer {
 }
 
 /// Serves the feed of the votes and applications that await the council.
-async fn council(app: App, address: PublicAddress, asked: Preconditions) -> Answer {
+async fn council(app: App, address: PublicAddress, request: Preconditions) -> Answer {
     blocking(move || {
-        let language = language(&asked.query);
+        let language = language(&request.query);
         let notices = app.reporter().waiting_for_council(language);
         let own = app.index.profile(&app.index.own())?.name;
         // Decided matters disappear from the feed, so there is no time for `Last-Modified`.
-        let mut version = Version::of("council").with(address.of(&asked.path)).with(&own);
+        let mut version = Version::of("council").with(address.of(&request.path)).with(&own);
         for notice in &notices {
             version = version.with(&notice.id).with(&notice.title).with(&notice.text);
         }
-        version.answer(&asked, ATOM, || {
+        version.answer(&request, ATOM, || {
             let page = || {
                 let page = with_query("/federation/council", [("lang", language.tag())]);
                 Link::new("alternate", "text/html", address.of(&page))
@@ -194,7 +194,7 @@ async fn council(app: App, address: PublicAddress, asked: Preconditions) -> Answ
                 categories: vec![notice.kind.to_owned()],
                 links: vec![page()],
             };
-            let itself = address.of(&with_query(&asked.path, [("lang", language.tag())]));
+            let itself = address.of(&with_query(&request.path, [("lang", language.tag())]));
             let feed = Feed {
                 id: feed_id(&app, "council"),
                 title: format!("{} – Dela", COUNCIL.text(language)),
@@ -258,12 +258,12 @@ impl Update {
 
 /// Responds with a page of a feed. `topic` derives the feed's subject from the query string.
 async fn feed(
-    (app, address, asked): FeedRequest,
+    (app, address, request): FeedRequest,
     topic: impl FnOnce(&Index, &str) -> ApiResult<Topic> + Send + 'static,
 ) -> Answer {
     blocking(move || {
-        let page = page_number(&asked.query)?;
-        let topic = topic(&app.index, &asked.query)?;
+        let page = page_number(&request.query)?;
+        let topic = topic(&app.index, &request.query)?;
         let selection = Selection {
             condition: topic.condition.clone(),
             order: vec![Order { key: Key::Signed, descending: true }],
@@ -275,8 +275,8 @@ async fn feed(
         let updates = found.entries.into_iter().map(|entry| Update::new(&app.index, entry));
         let updates = updates.collect::<Result<Vec<_>, _>>()?;
         let mut version = Version::of("atom")
-            .with(address.of(&asked.path))
-            .with(&asked.query)
+            .with(address.of(&request.path))
+            .with(&request.query)
             .with(found.total.to_be_bytes())
             .modified_at(updates.iter().map(Update::at).max());
         for Update { entry, file } in &updates {
@@ -288,21 +288,21 @@ async fn feed(
         }
         let own = app.index.profile(&app.index.own())?.name;
         version = version.with(&own);
-        let reader = Reader { app: &app, address: &address, asked: &asked, page };
-        version.answer(&asked, ATOM, || reader.written(&topic, &own, found.total, &updates))
+        let feed_page = FeedPage { app: &app, address: &address, request: &request, page };
+        version.answer(&request, ATOM, || feed_page.written(&topic, &own, found.total, &updates))
     })
     .await
 }
 
 /// The request for one page of a feed.
-struct Reader<'a> {
+struct FeedPage<'a> {
     app: &'a App,
     address: &'a PublicAddress,
-    asked: &'a Preconditions,
+    request: &'a Preconditions,
     page: usize,
 }
 
-impl Reader<'_> {
+impl FeedPage<'_> {
     fn written(
         &self,
         topic: &Topic,
@@ -334,12 +334,12 @@ impl Reader<'_> {
 
     /// Returns the URL of another page of the same feed.
     fn address_of(&self, page: usize) -> String {
-        let kept = form_urlencoded::parse(self.asked.query.as_bytes());
+        let kept = form_urlencoded::parse(self.request.query.as_bytes());
         let kept: Vec<_> = kept.filter(|(name, _)| name != "page").collect();
         let number = page.to_string();
         let pairs = kept.iter().map(|(name, value)| (&**name, &**value));
         let pairs = pairs.chain((page > 1).then_some(("page", number.as_str())));
-        self.address.of(&with_query(&self.asked.path, pairs))
+        self.address.of(&with_query(&self.request.path, pairs))
     }
 
     fn paging(&self, total: u64) -> Vec<Link> {
@@ -380,7 +380,7 @@ impl Reader<'_> {
             author_uri: homepage.and_then(followable).map(Cow::into_owned),
             published: issued.filter(|issued| *issued <= entry.signed_at),
             updated: update.at(),
-            summary: update.summary(language(&self.asked.query)),
+            summary: update.summary(language(&self.request.query)),
             categories: ckan::tags_of(resource).into_iter().collect(),
             links,
         }
@@ -433,10 +433,10 @@ fn page_number(query: &str) -> ApiResult<usize> {
 }
 
 fn without_extension(name: &str) -> ApiResult<&str> {
-    name.strip_suffix(".atom").filter(|name| !name.is_empty()).ok_or_else(|| nothing_there(name))
+    name.strip_suffix(".atom").filter(|name| !name.is_empty()).ok_or_else(|| no_such_feed(name))
 }
 
-fn nothing_there(name: &str) -> ApiError {
+fn no_such_feed(name: &str) -> ApiError {
     ApiError::new(
         Kind::NotFound,
         format!("there is no feed {}", shown(name)),
@@ -450,7 +450,7 @@ impl From<Failure> for ApiError {
         let hint = "docs/reference/ckan.md describes the query language; /feeds/search.atom \
             accepts plain search terms";
         match failure {
-            Failure::Unready(status, detail) => {
+            Failure::Server(status, detail) => {
                 let kind = if status == 503 { Kind::Unavailable } else { Kind::Internal };
                 Self::new(kind, detail, "retry in a few seconds")
             }

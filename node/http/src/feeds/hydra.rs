@@ -43,7 +43,7 @@ pub(crate) const EXTENSIONS: [&str; 9] =
     ["rdf", "xml", "ttl", "n3", "jsonld", "json", "nt", "nq", "trig"];
 
 /// The predicates of the paging links, in the current Hydra vocabulary and in the older one.
-const PLACES: [[&str; 2]; 4] = [
+const PAGING_PREDICATES: [[&str; 2]; 4] = [
     ["http://www.w3.org/ns/hydra/core#first", "http://www.w3.org/ns/hydra/core#firstPage"],
     ["http://www.w3.org/ns/hydra/core#previous", "http://www.w3.org/ns/hydra/core#previousPage"],
     ["http://www.w3.org/ns/hydra/core#next", "http://www.w3.org/ns/hydra/core#nextPage"],
@@ -79,29 +79,29 @@ const PLACES: [[&str; 2]; 4] = [
 pub(crate) async fn pages(
     app: App,
     here: PublicAddress,
-    asked: Preconditions,
+    request: Preconditions,
     mut parameters: Parameters,
 ) -> ApiResult<Response> {
-    let format = match asked.path.rsplit_once('.') {
+    let format = match request.path.rsplit_once('.') {
         Some((_, extension)) => rdf::format_named(extension)?,
-        None => rdf::negotiate(&asked.headers, Some(Format::RdfXml))?.unwrap_or(Format::RdfXml),
+        None => rdf::negotiate(&request.headers, Some(Format::RdfXml))?.unwrap_or(Format::RdfXml),
     };
     let page = Page::read(&mut parameters)?;
     parameters.finish()?;
     blocking_large(move || {
         app.index.demand_ready()?;
         let version = Version::of("harvest")
-            .with(here.of(&asked.path))
-            .with(&asked.query)
+            .with(here.of(&request.path))
+            .with(&request.query)
             .with(format.name())
             .with_index_state(&app.index)?;
-        version.answer(&asked, rdf::media_type(format), || {
+        version.answer(&request, rdf::media_type(format), || {
             let mut listing = app.index.list(&page.request)?;
             for entry in &mut listing.entries {
                 add_files(&app.index, &here, &entry.agency, &mut entry.description)?;
             }
-            let document = page.document(&app, &here, &asked, &listing)?;
-            Ok(document.with_blanks_of(&asked.query).write(format))
+            let document = page.document(&app, &here, &request, &listing)?;
+            Ok(document.with_blanks_of(&request.query).write(format))
         })
     })
     .await
@@ -137,7 +137,7 @@ impl Page {
         &self,
         app: &App,
         here: &PublicAddress,
-        asked: &Preconditions,
+        request: &Preconditions,
         listing: &'a Listing,
     ) -> ApiResult<Document<'a>> {
         let entries = &listing.entries;
@@ -148,7 +148,7 @@ impl Page {
             document = document.identified_by_iri(entries);
         }
         let whole = here.of("/catalog");
-        introduce(&mut document, app, here, &whole)?;
+        describe_catalogue(&mut document, app, here, &whole)?;
         for entry in entries {
             let predicate = match entry.kind {
                 DatasetKind::Dataset | DatasetKind::DatasetSeries => term::DCAT_DATASET,
@@ -160,7 +160,7 @@ impl Page {
             let iri = entry.description.iri().to_owned();
             document.say(&whole, predicate, Object::Iri(iri));
         }
-        self.paginate(&mut document, here, asked, listing);
+        self.paginate(&mut document, here, request, listing);
         Ok(document)
     }
 
@@ -169,11 +169,11 @@ impl Page {
         &self,
         document: &mut Document<'_>,
         here: &PublicAddress,
-        asked: &Preconditions,
+        request: &Preconditions,
         listing: &Listing,
     ) {
-        let query = if asked.query.is_empty() { "" } else { "?" };
-        let page = here.of(&format!("{}{query}{}", asked.path, asked.query));
+        let query = if request.query.is_empty() { "" } else { "?" };
+        let page = here.of(&format!("{}{query}{}", request.path, request.query));
         for class in ["PagedCollection", "PartialCollectionView"] {
             document.say(&page, term::RDF_TYPE, Object::Iri(format!("{HYDRA}{class}")));
         }
@@ -183,7 +183,7 @@ impl Page {
         document.say(&page, "http://www.w3.org/ns/hydra/core#totalItems", number(listing.total));
         document.say(&page, "http://www.w3.org/ns/hydra/core#itemsPerPage", number(limit));
         let address = |page: u64, after: Option<EntityId>| {
-            here.of(&format!("{}{}", asked.path, query_of(&asked.query, page, after)))
+            here.of(&format!("{}{}", request.path, query_of(&request.query, page, after)))
         };
         let last = listing.total.div_ceil(limit).max(1);
         let places = [
@@ -192,7 +192,7 @@ impl Page {
             listing.next.map(|next| address(self.number.saturating_add(1), Some(next))),
             Some(address(last, None)),
         ];
-        for (predicates, place) in PLACES.iter().zip(places) {
+        for (predicates, place) in PAGING_PREDICATES.iter().zip(places) {
             for predicate in predicates {
                 if let Some(place) = &place {
                     document.say(&page, predicate, Object::Iri(place.clone()));
@@ -204,7 +204,7 @@ impl Page {
 
 /// Describes the catalogue that contains the whole index. It has no licence, because each agency
 /// states its own.
-fn introduce(
+fn describe_catalogue(
     document: &mut Document<'_>,
     app: &App,
     here: &PublicAddress,
@@ -249,7 +249,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_address_of_another_page_keeps_what_was_asked() {
+    fn the_link_to_another_page_keeps_the_other_parameters() {
         let after = EntityId::from_bytes([0xab; 16]);
         let id = after.to_string();
         assert_eq!(query_of("", 1, None), "");

@@ -35,10 +35,10 @@ const PAGE_CHANGES: u64 = 100;
 
 /// The number of changes in a range. A range links to a hundred pages, and the root links to a
 /// hundred ranges when the log is full.
-const STRETCH_CHANGES: u64 = 100 * PAGE_CHANGES;
+const RANGE_CHANGES: u64 = 100 * PAGE_CHANGES;
 
 /// The formats that support named graphs, which the feed needs.
-const FORMS: [Format; 3] = [Format::TriG, Format::JsonLd, Format::NQuads];
+const FORMATS: [Format; 3] = [Format::TriG, Format::JsonLd, Format::NQuads];
 
 const SHAPE: &str = "https://semiceu.github.io/LDES-DCAT-AP-feeds/shape.ttl#ActivityShape";
 
@@ -62,10 +62,10 @@ const SHAPE: &str = "https://semiceu.github.io/LDES-DCAT-AP-feeds/shape.ttl#Acti
 pub(crate) async fn root(
     app: App,
     here: PublicAddress,
-    asked: Preconditions,
+    request: Preconditions,
     _: NoParameters,
 ) -> ApiResult<Response> {
-    answer(app, here, asked, None).await
+    answer(app, here, request, None).await
 }
 
 /// Serves a node of the feed's tree, other than the root.
@@ -73,35 +73,35 @@ pub(crate) async fn part(
     app: App,
     Segment(name): Segment,
     here: PublicAddress,
-    asked: Preconditions,
+    request: Preconditions,
     _: NoParameters,
 ) -> ApiResult<Response> {
-    answer(app, here, asked, Some(name)).await
+    answer(app, here, request, Some(name)).await
 }
 
 async fn answer(
     app: App,
     here: PublicAddress,
-    asked: Preconditions,
+    request: Preconditions,
     name: Option<String>,
 ) -> ApiResult<Response> {
-    let format = negotiate_among(&asked.headers, Some(Format::TriG), &FORMS)?;
+    let format = negotiate_among(&request.headers, Some(Format::TriG), &FORMATS)?;
     let format = format.unwrap_or(Format::TriG);
     blocking_large(move || {
         let reach = app.index.reach()?;
         let part = match &name {
-            None => Part::Root,
-            Some(name) => Part::named(name, &reach)?,
+            None => FeedNode::Root,
+            Some(name) => FeedNode::named(name, &reach)?,
         };
         let state = app.index.now()?;
         let version = Version::of("feed")
-            .with(here.of(&asked.path))
+            .with(here.of(&request.path))
             .with(format.name())
             .with(reach.origin.to_be_bytes())
             .with(reach.last.to_be_bytes())
             .modified_at(state.changed_at);
-        let version = if part.is_full(&reach) { version.for_ever() } else { version };
-        version.answer(&asked, media_type(format), || {
+        let version = if part.is_full(&reach) { version.immutable() } else { version };
+        version.answer(&request, media_type(format), || {
             let mut feed = Feed::new(&here, reach, &part);
             feed.write(&app.index, &part)?;
             Ok(feed.into_bytes(format))
@@ -112,18 +112,18 @@ async fn answer(
 
 /// A node of the feed's tree.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Part {
+enum FeedNode {
     /// The entry point, which links to ranges.
     Root,
     /// A range of changes, which links to pages.
-    Stretch(u64),
+    Range(u64),
     /// A page of activities.
     Page(u64),
     /// A page of the entries that last changed before the start of the log, after the given id.
     Before(Option<EntityId>),
 }
 
-impl Part {
+impl FeedNode {
     /// Parses a node's name, which identifies the change log and a position in it.
     fn named(name: &str, reach: &Reach) -> ApiResult<Self> {
         let nothing = || {
@@ -136,7 +136,7 @@ impl Part {
         let (origin, part) = name.split_once('.').ok_or_else(nothing)?;
         let number = |text: &str| text.parse::<u64>().map_err(|_| nothing());
         let part = match part.split_at_checked(1).ok_or_else(nothing)? {
-            ("s", text) => Self::Stretch(number(text)?),
+            ("s", text) => Self::Range(number(text)?),
             ("p", text) => Self::Page(number(text)?),
             ("b", "") => Self::Before(None),
             ("b", text) => Self::Before(Some(text.parse().map_err(|_| nothing())?)),
@@ -144,7 +144,7 @@ impl Part {
         };
         let is_gone = match part {
             Self::Root | Self::Before(_) => false,
-            Self::Stretch(_) | Self::Page(_) => {
+            Self::Range(_) | Self::Page(_) => {
                 let (first, last) = part.changes();
                 if first > reach.last.max(1) {
                     return Err(nothing());
@@ -166,7 +166,7 @@ impl Part {
     const fn changes(self) -> (u64, u64) {
         let (number, changes) = match self {
             Self::Root | Self::Before(_) => return (1, u64::MAX),
-            Self::Stretch(number) => (number, STRETCH_CHANGES),
+            Self::Range(number) => (number, RANGE_CHANGES),
             Self::Page(number) => (number, PAGE_CHANGES),
         };
         let first = number.saturating_mul(changes).saturating_add(1);
@@ -182,7 +182,7 @@ impl Part {
         let origin = origin_of(reach);
         match self {
             Self::Root => String::new(),
-            Self::Stretch(number) => format!("/{origin}.s{number}"),
+            Self::Range(number) => format!("/{origin}.s{number}"),
             Self::Page(number) => format!("/{origin}.p{number}"),
             Self::Before(None) => format!("/{origin}.b"),
             Self::Before(Some(after)) => format!("/{origin}.b{after}"),
@@ -200,47 +200,47 @@ struct Feed {
     stream: String,
     reach: Reach,
     /// The triples of the default graph, which describe the feed and its activities.
-    outside: Vec<Triple>,
+    default_graph: Vec<Triple>,
     /// The named graph of each activity.
-    inside: Vec<(String, Vec<Triple>)>,
+    named_graphs: Vec<(String, Vec<Triple>)>,
     blanks: u32,
 }
 
 impl Feed {
-    fn new(here: &PublicAddress, reach: Reach, part: &Part) -> Self {
+    fn new(here: &PublicAddress, reach: Reach, part: &FeedNode) -> Self {
         let root = here.of("/feed");
         let stream = format!("{root}#stream");
         // Blank nodes are numbered from a different offset on each page; see
         // `Document::with_blanks_of`.
         let hash = blake3::hash(part.name(&reach).as_bytes());
         let blanks = hash.as_bytes().first_chunk().map_or(0, |bytes| u32::from_be_bytes(*bytes));
-        Self { root, stream, reach, outside: Vec::new(), inside: Vec::new(), blanks }
+        Self { root, stream, reach, default_graph: Vec::new(), named_graphs: Vec::new(), blanks }
     }
 
     /// Adds the feed's description, and the node's relations or activities.
-    fn write(&mut self, index: &Index, part: &Part) -> ApiResult<()> {
-        self.introduce();
+    fn write(&mut self, index: &Index, part: &FeedNode) -> ApiResult<()> {
+        self.describe_stream();
         let page = self.address(*part);
         match *part {
-            Part::Root => {
-                let stretch = |change: u64| change.saturating_sub(1) / STRETCH_CHANGES;
+            FeedNode::Root => {
+                let range = |change: u64| change.saturating_sub(1) / RANGE_CHANGES;
                 if self.reach.first > 1 {
                     let end = index.change_at(self.reach.first)?;
-                    self.relation(&page, Part::Before(None), None, end);
+                    self.relation(&page, FeedNode::Before(None), None, end);
                 }
-                self.branches(index, &page, stretch, Part::Stretch, (1, u64::MAX))?;
+                self.branches(index, &page, range, FeedNode::Range, (1, u64::MAX))?;
             }
-            Part::Stretch(_) => {
+            FeedNode::Range(_) => {
                 let number = |change: u64| change.saturating_sub(1) / PAGE_CHANGES;
-                self.branches(index, &page, number, Part::Page, part.changes())?;
+                self.branches(index, &page, number, FeedNode::Page, part.changes())?;
             }
-            Part::Page(_) => {
+            FeedNode::Page(_) => {
                 let (first, last) = part.changes();
                 for activity in index.activities(first, last)? {
                     self.activity(activity);
                 }
             }
-            Part::Before(after) => {
+            FeedNode::Before(after) => {
                 let limit = usize::try_from(PAGE_CHANGES).unwrap_or(usize::MAX);
                 let (activities, next) = index.before_the_log(after, limit)?;
                 for activity in activities {
@@ -248,7 +248,7 @@ impl Feed {
                 }
                 if next.is_some() {
                     let end = index.change_at(self.reach.first)?;
-                    self.relation(&page, Part::Before(next), None, end);
+                    self.relation(&page, FeedNode::Before(next), None, end);
                 }
             }
         }
@@ -256,22 +256,22 @@ impl Feed {
     }
 
     /// Adds the feed's description, which every node must have.
-    fn introduce(&mut self) {
+    fn describe_stream(&mut self) {
         let (root, stream) = (self.root.clone(), self.stream.clone());
         let iri = |namespace: &str, name: &str| Object::Iri(format!("{namespace}{name}"));
-        self.say(&stream, term::RDF_TYPE, iri(LDES, "EventStream"));
-        self.say(&stream, term::DCTERMS_TITLE, Object::in_language("Ändringar i Dela", "sv"));
-        self.say(&stream, term::DCTERMS_TITLE, Object::in_language("Changes in Dela", "en"));
-        self.say(&stream, &format!("{TREE}shape"), iri(SHAPE, ""));
-        self.say(&stream, &format!("{TREE}view"), iri(&root, ""));
-        self.say(&stream, &format!("{LDES}timestampPath"), iri(AS, "published"));
-        self.say(&stream, &format!("{LDES}versionOfPath"), iri(AS, "object"));
+        self.add(&stream, term::RDF_TYPE, iri(LDES, "EventStream"));
+        self.add(&stream, term::DCTERMS_TITLE, Object::in_language("Ändringar i Dela", "sv"));
+        self.add(&stream, term::DCTERMS_TITLE, Object::in_language("Changes in Dela", "en"));
+        self.add(&stream, &format!("{TREE}shape"), iri(SHAPE, ""));
+        self.add(&stream, &format!("{TREE}view"), iri(&root, ""));
+        self.add(&stream, &format!("{LDES}timestampPath"), iri(AS, "published"));
+        self.add(&stream, &format!("{LDES}versionOfPath"), iri(AS, "object"));
         let policy = self.blank();
-        self.say(&root, term::RDF_TYPE, iri(TREE, "Node"));
-        self.say(&root, &format!("{LDES}retentionPolicy"), Object::Blank(policy));
-        self.say_of(policy, term::RDF_TYPE, iri(LDES, "LatestVersionSubset"));
+        self.add(&root, term::RDF_TYPE, iri(TREE, "Node"));
+        self.add(&root, &format!("{LDES}retentionPolicy"), Object::Blank(policy));
+        self.add_about_blank(policy, term::RDF_TYPE, iri(LDES, "LatestVersionSubset"));
         let one = Object::typed("1", format!("{}integer", term::XSD));
-        self.say_of(policy, &format!("{LDES}amount"), one);
+        self.add_about_blank(policy, &format!("{LDES}amount"), one);
     }
 
     /// Adds a relation to each child node that covers retained changes.
@@ -280,7 +280,7 @@ impl Feed {
         index: &Index,
         page: &str,
         number: impl Fn(u64) -> u64,
-        branch: impl Fn(u64) -> Part,
+        branch: impl Fn(u64) -> FeedNode,
         (first, last): (u64, u64),
     ) -> ApiResult<()> {
         let first = first.max(self.reach.first);
@@ -301,7 +301,7 @@ impl Feed {
     fn relation(
         &mut self,
         page: &str,
-        part: Part,
+        part: FeedNode,
         from: Option<Timestamp>,
         until: Option<Timestamp>,
     ) {
@@ -312,11 +312,15 @@ impl Feed {
         for (class, value) in bounds {
             let Some(value) = value else { continue };
             let relation = self.blank();
-            self.say(page, &format!("{TREE}relation"), Object::Blank(relation));
-            self.say_of(relation, term::RDF_TYPE, Object::Iri(format!("{TREE}{class}")));
-            self.say_of(relation, &format!("{TREE}node"), Object::Iri(node.clone()));
-            self.say_of(relation, &format!("{TREE}path"), Object::Iri(format!("{AS}published")));
-            self.say_of(relation, &format!("{TREE}value"), moment(value));
+            self.add(page, &format!("{TREE}relation"), Object::Blank(relation));
+            self.add_about_blank(relation, term::RDF_TYPE, Object::Iri(format!("{TREE}{class}")));
+            self.add_about_blank(relation, &format!("{TREE}node"), Object::Iri(node.clone()));
+            self.add_about_blank(
+                relation,
+                &format!("{TREE}path"),
+                Object::Iri(format!("{AS}published")),
+            );
+            self.add_about_blank(relation, &format!("{TREE}value"), moment(value));
         }
     }
 
@@ -334,10 +338,10 @@ impl Feed {
             Done::Deleted => ("Delete", None),
         };
         let stream = self.stream.clone();
-        self.say(&stream, &format!("{TREE}member"), Object::Iri(name.clone()));
-        self.say(&name, term::RDF_TYPE, Object::Iri(format!("{AS}{class}")));
-        self.say(&name, &format!("{AS}object"), Object::Iri(iri.clone()));
-        self.say(&name, &format!("{AS}published"), moment(at));
+        self.add(&stream, &format!("{TREE}member"), Object::Iri(name.clone()));
+        self.add(&name, term::RDF_TYPE, Object::Iri(format!("{AS}{class}")));
+        self.add(&name, &format!("{AS}object"), Object::Iri(iri.clone()));
+        self.add(&name, &format!("{AS}published"), moment(at));
         let Some(description) = description else { return };
         let mut document = Document::of([&description]);
         let entity = Node::Iri(iri.clone());
@@ -347,8 +351,8 @@ impl Feed {
             let class = Object::Iri(term::DCAT_CLASS_DATASET.to_owned());
             document.say(&iri, term::RDF_TYPE, class);
         }
-        let (mut said, blanks) = document.in_profile(Profile::DcatAp).into_parts();
-        for (subject, _, object) in &mut said {
+        let (mut triples, blanks) = document.in_profile(Profile::DcatAp).into_parts();
+        for (subject, _, object) in &mut triples {
             if let Node::Blank(number) = subject {
                 *number = number.wrapping_add(self.blanks);
             }
@@ -357,19 +361,19 @@ impl Feed {
             }
         }
         self.blanks = self.blanks.wrapping_add(blanks);
-        self.inside.push((name, said));
+        self.named_graphs.push((name, triples));
     }
 
     fn into_bytes(mut self, format: Format) -> Vec<u8> {
-        self.outside.sort_unstable();
-        let outside = self.outside.iter().map(|(s, p, o)| (s, p.as_str(), o, None));
-        let inside = self.inside.iter().flat_map(|(graph, said)| {
-            said.iter().map(|(s, p, o)| (s, p.as_str(), o, Some(graph.as_str())))
+        self.default_graph.sort_unstable();
+        let default_graph = self.default_graph.iter().map(|(s, p, o)| (s, p.as_str(), o, None));
+        let named_graphs = self.named_graphs.iter().flat_map(|(graph, triples)| {
+            triples.iter().map(|(s, p, o)| (s, p.as_str(), o, Some(graph.as_str())))
         });
-        rdf::write_graphs(outside.chain(inside), format)
+        rdf::write_graphs(default_graph.chain(named_graphs), format)
     }
 
-    fn address(&self, part: Part) -> String {
+    fn address(&self, part: FeedNode) -> String {
         format!("{}{}", self.root, part.name(&self.reach))
     }
 
@@ -379,12 +383,12 @@ impl Feed {
         number
     }
 
-    fn say(&mut self, subject: &str, predicate: &str, object: Object) {
-        self.outside.push((Node::Iri(subject.to_owned()), predicate.to_owned(), object));
+    fn add(&mut self, subject: &str, predicate: &str, object: Object) {
+        self.default_graph.push((Node::Iri(subject.to_owned()), predicate.to_owned(), object));
     }
 
-    fn say_of(&mut self, blank: u32, predicate: &str, object: Object) {
-        self.outside.push((Node::Blank(blank), predicate.to_owned(), object));
+    fn add_about_blank(&mut self, blank: u32, predicate: &str, object: Object) {
+        self.default_graph.push((Node::Blank(blank), predicate.to_owned(), object));
     }
 }
 
@@ -397,9 +401,9 @@ fn moment(at: Timestamp) -> Object {
 pub(crate) fn fuzz(name: &str) {
     let reach = Reach { origin: 0xab, first: 20_050, last: 1_000_000 };
     for name in [name.to_owned(), format!("{}.{name}", origin_of(&reach))] {
-        if let Ok(part) = Part::named(&name, &reach) {
+        if let Ok(part) = FeedNode::named(&name, &reach) {
             let again = part.name(&reach);
-            assert_eq!(Part::named(again.trim_start_matches('/'), &reach).ok(), Some(part));
+            assert_eq!(FeedNode::named(again.trim_start_matches('/'), &reach).ok(), Some(part));
         }
     }
 }
@@ -412,24 +416,24 @@ mod tests {
         Reach { origin: 0xab, first, last }
     }
 
-    fn named(part: &str, reach: &Reach) -> Result<Part, u16> {
+    fn named(part: &str, reach: &Reach) -> Result<FeedNode, u16> {
         let name = format!("{}.{part}", origin_of(reach));
-        Part::named(&name, reach).map_err(|refusal| refusal.problem.status)
+        FeedNode::named(&name, reach).map_err(|refusal| refusal.problem.status)
     }
 
     #[test]
-    fn a_part_is_read_by_the_name_it_has() {
+    fn node_names_round_trip() {
         let reach = reach(1, 25_000);
         let id = EntityId::from_bytes([7; 16]);
         for part in [
-            Part::Stretch(2),
-            Part::Page(249),
-            Part::Page(0),
-            Part::Before(None),
-            Part::Before(Some(id)),
+            FeedNode::Range(2),
+            FeedNode::Page(249),
+            FeedNode::Page(0),
+            FeedNode::Before(None),
+            FeedNode::Before(Some(id)),
         ] {
             let name = part.name(&reach);
-            assert_eq!(Part::named(name.trim_start_matches('/'), &reach).unwrap(), part);
+            assert_eq!(FeedNode::named(name.trim_start_matches('/'), &reach).unwrap(), part);
         }
         for nothing in ["", "x1", "p", "p-1", "p250", "s3", "bb", "é"] {
             assert_eq!(named(nothing, &reach), Err(404), "{nothing}");
@@ -437,21 +441,21 @@ mod tests {
     }
 
     #[test]
-    fn what_is_of_another_log_or_no_longer_kept_is_gone() {
+    fn nodes_of_another_log_or_of_pruned_changes_are_gone() {
         let reach = reach(20_050, 25_000);
         assert_eq!(named("p199", &reach), Err(410));
-        assert_eq!(named("p200", &reach), Ok(Part::Page(200)));
+        assert_eq!(named("p200", &reach), Ok(FeedNode::Page(200)));
         assert_eq!(named("s1", &reach), Err(410));
-        let other = Part::named("00000000000000cd.p1", &reach).unwrap_err();
+        let other = FeedNode::named("00000000000000cd.p1", &reach).unwrap_err();
         assert_eq!(other.problem.status, 410);
     }
 
     #[test]
     fn a_page_is_full_when_its_last_change_has_happened() {
-        assert_eq!(Part::Page(0).changes(), (1, 100));
-        assert_eq!(Part::Stretch(1).changes(), (10_001, 20_000));
-        assert!(!Part::Page(0).is_full(&reach(1, 99)));
-        assert!(Part::Page(0).is_full(&reach(1, 100)));
-        assert!(!Part::Root.is_full(&reach(1, u64::MAX - 1)));
+        assert_eq!(FeedNode::Page(0).changes(), (1, 100));
+        assert_eq!(FeedNode::Range(1).changes(), (10_001, 20_000));
+        assert!(!FeedNode::Page(0).is_full(&reach(1, 99)));
+        assert!(FeedNode::Page(0).is_full(&reach(1, 100)));
+        assert!(!FeedNode::Root.is_full(&reach(1, u64::MAX - 1)));
     }
 }

@@ -26,7 +26,7 @@ const NAMESPACE: &str = "http://www.sitemaps.org/schemas/sitemap/0.9";
 /// Serves `robots.txt`, which excludes the API and the endless number of search pages.
 pub(crate) async fn robots(
     here: PublicAddress,
-    asked: Preconditions,
+    request: Preconditions,
     _: NoParameters,
 ) -> ApiResult<Response> {
     let sitemap = here.of("/sitemap.xml");
@@ -37,19 +37,19 @@ pub(crate) async fn robots(
          Disallow: /api/\n\nSitemap: {sitemap}\n"
     );
     let version = Version::of("robots").with(&text);
-    version.answer(&asked, "text/plain; charset=utf-8", || Ok(text.into_bytes()))
+    version.answer(&request, "text/plain; charset=utf-8", || Ok(text.into_bytes()))
 }
 
 /// Serves the sitemap index.
 pub(crate) async fn index(
     app: App,
     here: PublicAddress,
-    asked: Preconditions,
+    request: Preconditions,
     _: NoParameters,
 ) -> ApiResult<Response> {
     blocking(move || {
-        let version = version_of(&app, &here, &asked)?;
-        version.answer(&asked, XML, || {
+        let version = version_of(&app, &here, &request)?;
+        version.answer(&request, XML, || {
             let (total, _) = app.index.signed_at(0, 0)?;
             let parts = usize::try_from(total).unwrap_or(usize::MAX).div_ceil(PART_PAGES).max(1);
             let mut text = begin("sitemapindex");
@@ -68,20 +68,20 @@ pub(crate) async fn part(
     app: App,
     Segment(name): Segment,
     here: PublicAddress,
-    asked: Preconditions,
+    request: Preconditions,
     _: NoParameters,
 ) -> ApiResult<Response> {
     let number = name.strip_suffix(".xml").and_then(|number| number.parse::<usize>().ok());
     let nothing = || ApiError::new(Kind::NotFound, "the sitemap has no such part", HINT_PATHS);
     let number = number.ok_or_else(nothing)?;
     blocking(move || {
-        let version = version_of(&app, &here, &asked)?;
+        let version = version_of(&app, &here, &request)?;
         let skip = number.saturating_mul(PART_PAGES);
         let (total, _) = app.index.signed_at(0, 0)?;
         if number > 0 && usize::try_from(total).is_ok_and(|total| total <= skip) {
             return Err(nothing());
         }
-        version.answer(&asked, XML, || {
+        version.answer(&request, XML, || {
             let (_, pages) = app.index.changed_at(skip, PART_PAGES)?;
             let mut text = begin("urlset");
             if number == 0 {
@@ -102,9 +102,9 @@ pub(crate) async fn part(
     .await
 }
 
-fn version_of(app: &App, here: &PublicAddress, asked: &Preconditions) -> ApiResult<Version> {
+fn version_of(app: &App, here: &PublicAddress, request: &Preconditions) -> ApiResult<Version> {
     app.index.demand_ready()?;
-    Version::of("sitemap").with(here.of(&asked.path)).with_index_state(&app.index)
+    Version::of("sitemap").with(here.of(&request.path)).with_index_state(&app.index)
 }
 
 fn begin(element: &str) -> String {

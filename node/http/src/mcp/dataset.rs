@@ -17,7 +17,7 @@ use super::server::{Server, read_only_tool};
 use super::source::{self, merge};
 use super::table::{self, Location};
 use crate::error::ApiResult;
-use crate::request::{blocking, blocking_query, in_time};
+use crate::request::{blocking, blocking_query, with_timeout};
 use crate::url;
 
 pub(super) const NAME: &str = "get_dataset";
@@ -104,7 +104,7 @@ async fn describe_table(
     index: usize,
     column_offset: usize,
 ) -> ApiResult<table::Description> {
-    match in_time(TABLE_WAIT, Box::pin(server.app.table(shared, index))).await {
+    match with_timeout(TABLE_WAIT, Box::pin(server.app.table(shared, index))).await {
         Ok(file) => blocking_query(move || table::describe(&file, index, column_offset)).await,
         Err(error) if table::is_temporary(&error) => {
             let (app, shared) = (server.app.clone(), shared.clone());

@@ -145,7 +145,7 @@ pub(super) struct PendingAuditEntry {
 impl PendingAuditEntry {
     pub(super) fn new(app: &App, about: &About, deed: Deed) -> Self {
         about.0.lock().deed = Some(deed);
-        Self { log: app.access.trace().clone(), about: about.clone() }
+        Self { log: app.access.audit_log().clone(), about: about.clone() }
     }
 
     /// Records the response's status, and for a form whether it took effect.
@@ -196,7 +196,7 @@ pub fn read_log(
     before: Option<u64>,
     limit: usize,
 ) -> ApiResult<(Vec<AuditEntry>, Option<u64>)> {
-    let page = app.access.trace().read_entries(before, limit);
+    let page = app.access.audit_log().read_entries(before, limit);
     let (mut entries, next) = page.map_err(|error| ApiError::internal(&error))?;
     for entry in entries.iter_mut().filter(|entry| entry.more.title.is_none()) {
         entry.more.title = title(app, entry);
@@ -262,7 +262,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn no_secret_of_an_address_is_noted() {
+    fn secrets_in_a_url_are_not_logged() {
         for (name, noted) in [
             ("3fa4b21c", "3fa4b21c"),
             ("https://data.example.org/d/1", "https://data.example.org/d/1"),

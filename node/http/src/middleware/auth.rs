@@ -22,7 +22,7 @@ use dela_protocol::time::Timestamp;
 
 pub use super::audit::About;
 use super::audit::PendingAuditEntry;
-use super::signed_in::who_is_signed_in;
+use super::signed_in::signed_in_user;
 use crate::access::{ClientAddress, lacks, without_port};
 use crate::app::App;
 use crate::error::{ApiError, Kind};
@@ -39,7 +39,7 @@ pub(crate) async fn check_host(State(app): State<App>, request: Request, next: N
         Some(host.to_str().unwrap_or("?"))
     });
     if let Some(host) = named
-        && !app.access.is_known(host)
+        && !app.access.is_known_host(host)
     {
         let name = shown(without_port(host));
         return ApiError::new(
@@ -93,22 +93,22 @@ pub(crate) async fn authorise(
 ) -> Response {
     let path = request.extensions().get::<MatchedPath>().map(|path| path.as_str().to_owned());
     let path = path.unwrap_or_default();
-    let demanded = roles(request.method(), &path);
+    let requirement = roles(request.method(), &path);
     let headers = request.headers();
-    let holder = match demanded {
+    let holder = match requirement {
         Some(_) => match app.access.who(headers) {
             Ok(holder) => Some(holder),
             Err(refusal) => return refusal.into_response(),
         },
         // A sign-in is recorded under the new user, by its handler.
         None if path.starts_with("/share/sign-in/") => None,
-        None if paths::changes_something(&path) => who_is_signed_in(&app, headers),
+        None if paths::is_audited_form(&path) => signed_in_user(&app, headers),
         None => None,
     };
     let about = About::default();
     request.extensions_mut().insert(about.clone());
     let (mut parts, body) = request.into_parts();
-    let mut noting = None;
+    let mut audit_entry = None;
     if let Some(holder) = holder.as_ref().filter(|_| !parts.method.is_safe()) {
         let named = RawPathParams::from_request_parts(&mut parts, &app).await;
         let named: Vec<&str> = named.iter().flatten().map(|(_, value)| value).collect();
@@ -119,21 +119,21 @@ pub(crate) async fn authorise(
             method: parts.method.to_string(),
             path,
             about: Some(named.join(" ")),
-            dry_run: demanded.is_some_and(|one| one.has_dry_run && is_dry_run(&parts)),
+            dry_run: requirement.is_some_and(|one| one.has_dry_run && is_dry_run(&parts)),
             status: None,
         };
-        noting = Some(PendingAuditEntry::new(&app, &about, deed));
+        audit_entry = Some(PendingAuditEntry::new(&app, &about, deed));
         about.read_parameters(parts.uri.query().unwrap_or_default());
         about.find_title(&app).await;
     }
-    let response = match (holder, demanded) {
+    let response = match (holder, requirement) {
         (Some(holder), Some(one)) if holder.role < one.role => {
             lacks(&holder, one.role).into_response()
         }
         _ => next.run(Request::from_parts(parts, body)).await,
     };
-    if let Some(noting) = noting {
-        noting.set_result(&response);
+    if let Some(audit_entry) = audit_entry {
+        audit_entry.set_result(&response);
         // A new target has a title only now.
         about.find_title(&app).await;
     }
@@ -141,8 +141,8 @@ pub(crate) async fn authorise(
 }
 
 fn is_dry_run(parts: &Parts) -> bool {
-    let asked = Parameters::read(parts.uri.query().unwrap_or_default());
-    asked.and_then(|mut asked| asked.flag("dry_run")).unwrap_or(false)
+    let parameters = Parameters::read(parts.uri.query().unwrap_or_default());
+    parameters.and_then(|mut parameters| parameters.flag("dry_run")).unwrap_or(false)
 }
 
 /// Returns whether the client is on this machine, and not behind a proxy that

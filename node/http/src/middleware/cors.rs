@@ -23,23 +23,23 @@ use crate::paths;
 
 /// The cross-origin policy of a path.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Reading {
+enum CorsPolicy {
     /// Allows GET and HEAD.
     Plain,
     /// Also allows POST and an API key header, which CKAN clients use.
     Ckan,
     /// Allows no cross-origin access. The path is for signed-in users or local clients.
-    HereOnly,
+    SameOriginOnly,
 }
 
-impl Reading {
+impl CorsPolicy {
     fn of(path: &str) -> Self {
         if paths::is_ckan_action(path) {
             Self::Ckan
         } else if paths::is_behind_sign_in(path)
             || matches!(path, "/api/v1/token-file" | "/metrics")
         {
-            Self::HereOnly
+            Self::SameOriginOnly
         } else {
             Self::Plain
         }
@@ -49,20 +49,20 @@ impl Reading {
         match self {
             Self::Plain => [Method::GET, Method::HEAD].contains(method),
             Self::Ckan => [Method::GET, Method::HEAD, Method::POST].contains(method),
-            Self::HereOnly => false,
+            Self::SameOriginOnly => false,
         }
     }
 }
 
 /// Middleware that responds to preflight requests, and adds CORS headers to public data.
 pub(crate) async fn allow_public_reads(request: Request, next: Next) -> Response {
-    let reading = Reading::of(request.uri().path());
-    let asks_first = request.method() == Method::OPTIONS
+    let policy = CorsPolicy::of(request.uri().path());
+    let is_preflight = request.method() == Method::OPTIONS
         && request.headers().contains_key(ACCESS_CONTROL_REQUEST_METHOD);
-    if asks_first && reading != Reading::HereOnly {
-        return may(reading);
+    if is_preflight && policy != CorsPolicy::SameOriginOnly {
+        return preflight_response(policy);
     }
-    let is_allowed = reading.allows(request.method());
+    let is_allowed = policy.allows(request.method());
     let mut response = next.run(request).await;
     let is_page = response
         .headers()
@@ -81,10 +81,10 @@ pub(crate) async fn allow_public_reads(request: Request, next: Next) -> Response
 }
 
 /// Returns the response to a preflight request.
-fn may(reading: Reading) -> Response {
-    let (methods, headers) = match reading {
-        Reading::Ckan => ("GET, HEAD, POST", "content-type, x-ckan-api-key, authorization"),
-        Reading::Plain | Reading::HereOnly => (
+fn preflight_response(policy: CorsPolicy) -> Response {
+    let (methods, headers) = match policy {
+        CorsPolicy::Ckan => ("GET, HEAD, POST", "content-type, x-ckan-api-key, authorization"),
+        CorsPolicy::Plain | CorsPolicy::SameOriginOnly => (
             "GET, HEAD",
             "content-type, if-none-match, if-modified-since, range, last-event-id, if-range, \
              if-match",

@@ -23,19 +23,19 @@ use http_body::{Frame, SizeHint};
 use parking_lot::Mutex;
 
 use super::auth::is_same_origin;
-use super::signed_in::who_is_signed_in;
+use super::signed_in::signed_in_user;
 use crate::access::ClientAddress;
 use crate::app::App;
 use crate::connection::{Activity, Paced, Peer};
 use crate::error::{ApiError, Kind};
 use crate::limits::{Client, Permit, RequestContext, busy, kibibytes};
 use crate::paths;
-use crate::request::{PIECE_WITHIN, SendError};
+use crate::request::{BodyError, CHUNK_TIMEOUT};
 use crate::response::Accounted;
 
 /// Smaller responses do not count against the memory limit, because the connection limit bounds
 /// their total.
-const LONG_ANSWER_BYTES: u64 = 64 * 1024;
+const LARGE_RESPONSE_BYTES: u64 = 64 * 1024;
 
 /// Middleware that identifies a request's client, and serves the request within that client's
 /// limits.
@@ -60,9 +60,9 @@ pub(crate) async fn limit_per_client(
     let has_token = app.access.who(headers).is_ok();
     // An assistant is always anonymous, so that it cannot use up the agency's own share.
     let is_of_agency = request.uri().path() != paths::MCP
-        && (has_token || who_is_signed_in(&app, headers).is_some());
+        && (has_token || signed_in_user(&app, headers).is_some());
     let (mut parts, body) = request.into_parts();
-    if !has_token && changes(&parts) && !is_same_origin(&mut parts, &app).await {
+    if !has_token && needs_csrf_check(&parts) && !is_same_origin(&mut parts, &app).await {
         return ApiError::new(
             Kind::Forbidden,
             "cross-site requests that can change data are not allowed",
@@ -82,7 +82,7 @@ pub(crate) async fn limit_per_client(
         Client::at(behind_proxies(address.ip(), request.headers(), app.access.proxies()))
     };
     let context = RequestContext { client, limits: Arc::clone(&app.limits) };
-    let doing = peer.map(|peer| peer.doing);
+    let activity = peer.map(|peer| peer.activity);
     // The body's memory is reserved until the response starts, by which time the body has been
     // processed.
     let held = Arc::new(Mutex::new(None));
@@ -90,24 +90,26 @@ pub(crate) async fn limit_per_client(
     let request = if request.body().is_end_stream() {
         request
     } else {
-        let (context, doing) = (context.clone(), doing.clone());
+        let (context, activity) = (context.clone(), activity.clone());
         // An uploaded file is streamed to the disk, so it reserves no memory.
         let held = (!is_file).then(|| Arc::clone(&held));
-        request.map(|body| received(body, context, held, doing))
+        request.map(|body| metered_body(body, context, held, activity))
     };
-    let working = doing.as_ref().map(Activity::work);
+    let working = activity.as_ref().map(Activity::work);
     let response = context.clone().serve(next.run(request)).await;
     drop((working, held));
-    let response = within_room(response, &context);
-    match doing.filter(|_| response.extensions().get::<Paced>().is_some()) {
-        Some(doing) => response.map(|body| Body::new(Holding { body, _taken: doing.pace() })),
+    let response = metered_response(response, &context);
+    match activity.filter(|_| response.extensions().get::<Paced>().is_some()) {
+        Some(activity) => {
+            response.map(|body| Body::new(GuardedBody { body, _guard: activity.pace() }))
+        }
         None => response,
     }
 }
 
 /// Returns whether a request needs the CSRF check, because it may change data or make the node read
 /// a file. The web UI's forms and the MCP endpoint check the origin themselves.
-fn changes(request: &Parts) -> bool {
+fn needs_csrf_check(request: &Parts) -> bool {
     let path = request.uri.path();
     let is_exempt =
         paths::is_ckan_action(path) || paths::is_behind_sign_in(path) || path == paths::MCP;
@@ -133,31 +135,32 @@ pub fn behind_proxies(peer: IpAddr, headers: &HeaderMap, proxies: &Networks) -> 
 }
 
 /// The memory permit for the part of a request body that has arrived.
-type Held = Arc<Mutex<Option<Permit>>>;
+type BodyPermit = Arc<Mutex<Option<Permit>>>;
 
 /// Wraps a request body, so that its chunks count against the client's memory limit and each must
 /// arrive in time.
-fn received(
+fn metered_body(
     body: Body,
     context: RequestContext,
-    held: Option<Held>,
-    doing: Option<Arc<Activity>>,
+    held: Option<BodyPermit>,
+    activity: Option<Arc<Activity>>,
 ) -> Body {
-    let pieces = body.into_data_stream().map_err(SendError::from);
+    let pieces = body.into_data_stream().map_err(BodyError::from);
     let taken = futures::stream::try_unfold(Box::pin(pieces), move |mut pieces| {
-        let (context, held, doing) = (context.clone(), held.clone(), doing.clone());
+        let (context, held, activity) = (context.clone(), held.clone(), activity.clone());
         async move {
-            let waiting = doing.as_ref().map(Activity::wait);
-            let next = tokio::time::timeout(PIECE_WITHIN, pieces.next()).await;
+            let waiting = activity.as_ref().map(Activity::wait);
+            let next = tokio::time::timeout(CHUNK_TIMEOUT, pieces.next()).await;
             drop(waiting);
-            let Some(piece) = next.map_err(|_| SendError::Slow)? else {
-                return Ok::<_, SendError>(None);
+            let Some(piece) = next.map_err(|_| BodyError::Slow)? else {
+                return Ok::<_, BodyError>(None);
             };
             let piece: Bytes = piece?;
             let Some(held) = held else { return Ok(Some((piece, pieces))) };
-            let sent = &context.limits.sent;
-            let more =
-                sent.take(context.client, kibibytes(piece.len())).ok_or(SendError::NoRoom)?;
+            let request_memory = &context.limits.request_memory;
+            let more = request_memory
+                .take(context.client, kibibytes(piece.len()))
+                .ok_or(BodyError::NoRoom)?;
             let mut held = held.lock();
             match held.as_mut() {
                 Some(held) => held.merge(more),
@@ -172,25 +175,25 @@ fn received(
 
 /// Counts a large response against the memory limit until it is sent, or replaces it with status
 /// 503 if the limit is reached.
-fn within_room(response: Response, context: &RequestContext) -> Response {
+fn metered_response(response: Response, context: &RequestContext) -> Response {
     let length = response.body().size_hint().lower();
-    if length < LONG_ANSWER_BYTES || response.extensions().get::<Accounted>().is_some() {
+    if length < LARGE_RESPONSE_BYTES || response.extensions().get::<Accounted>().is_some() {
         return response;
     }
     let length = usize::try_from(length).unwrap_or(usize::MAX);
-    match context.limits.answered.take(context.client, kibibytes(length)) {
-        Some(taken) => response.map(|body| Body::new(Holding { body, _taken: taken })),
+    match context.limits.response_memory.take(context.client, kibibytes(length)) {
+        Some(taken) => response.map(|body| Body::new(GuardedBody { body, _guard: taken })),
         None => busy("too many large responses are still being downloaded").into_response(),
     }
 }
 
 /// A body that holds a guard until it is sent or dropped.
-struct Holding<T> {
+struct GuardedBody<T> {
     body: Body,
-    _taken: T,
+    _guard: T,
 }
 
-impl<T: Unpin> HttpBody for Holding<T> {
+impl<T: Unpin> HttpBody for GuardedBody<T> {
     type Data = Bytes;
     type Error = axum::Error;
 
@@ -223,7 +226,7 @@ mod tests {
     }
 
     #[test]
-    fn a_client_is_where_a_trusted_proxy_says_and_nobody_elses_word_counts() {
+    fn only_trusted_proxies_can_report_the_client_address() {
         let proxies = Networks::read(&["127.0.0.1".to_owned(), "10.0.0.0/8".to_owned()]).unwrap();
         let client = |peer: &str, named: &[(&'static str, &str)]| {
             behind_proxies(peer.parse().unwrap(), &headers(named), &proxies).to_string()
@@ -239,15 +242,15 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_long_answer_holds_its_room_until_it_is_read() {
+    async fn a_large_response_holds_its_memory_until_it_is_sent() {
         let limits = Arc::new(crate::limits::Limits::default());
         let client = Client::at("192.0.2.1".parse().unwrap());
         let context = RequestContext { client, limits };
         let long = || Response::new(Body::from(vec![0; 60 * 1024 * 1024]));
-        let first = within_room(long(), &context);
+        let first = metered_response(long(), &context);
         assert_eq!(first.body().size_hint().exact(), Some(60 * 1024 * 1024));
-        assert_eq!(within_room(long(), &context).status(), 503);
+        assert_eq!(metered_response(long(), &context).status(), 503);
         drop(first);
-        assert_eq!(within_room(long(), &context).status(), 200);
+        assert_eq!(metered_response(long(), &context).status(), 200);
     }
 }

@@ -27,7 +27,7 @@ pub fn session_of(app: &App, headers: &HeaderMap) -> Option<(SessionKey, Secret,
 }
 
 /// Returns the signed-in user of a request, if there is one.
-pub(crate) fn who_is_signed_in(app: &App, headers: &HeaderMap) -> Option<TokenHolder> {
+pub(crate) fn signed_in_user(app: &App, headers: &HeaderMap) -> Option<TokenHolder> {
     session_of(app, headers).map(|(.., holder)| holder)
 }
 

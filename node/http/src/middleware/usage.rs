@@ -24,7 +24,7 @@ use crate::limits::{Client, RequestContext};
 
 /// Lower-case substrings of the user agents of crawlers. Most crawlers also include a URL
 /// (`+http`).
-const ROBOTS: [&str; 14] = [
+const CRAWLERS: [&str; 14] = [
     "bot",
     "crawl",
     "spider",
@@ -82,28 +82,28 @@ impl UsageRecorder {
 
 /// The kind of client, which determines the uses that are counted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Reader {
+enum Visitor {
     Person,
     /// A person who is still typing a search.
     Typing,
     /// A script or another program that is not a crawler.
     Program,
     /// A crawler, another node, a prefetch or a `HEAD` request.
-    Nobody,
+    Uncounted,
 }
 
-impl Reader {
+impl Visitor {
     fn of(method: &Method, headers: &HeaderMap) -> Self {
         let header = |name: &str| headers.get(name).and_then(|value| value.to_str().ok());
-        let looks_ahead = ["purpose", "sec-purpose", "x-moz"]
+        let is_prefetch = ["purpose", "sec-purpose", "x-moz"]
             .into_iter()
             .filter_map(header)
             .any(|purpose| purpose.contains("prefetch"));
         let name = header(USER_AGENT.as_str()).unwrap_or_default();
         let lower = name.to_ascii_lowercase();
-        let is_robot = ROBOTS.iter().any(|part| lower.contains(part)) || name.starts_with(NODE);
+        let is_robot = CRAWLERS.iter().any(|part| lower.contains(part)) || name.starts_with(NODE);
         match name.starts_with(BROWSER) {
-            _ if *method == Method::HEAD || looks_ahead || is_robot => Self::Nobody,
+            _ if *method == Method::HEAD || is_prefetch || is_robot => Self::Uncounted,
             true if headers.contains_key(TYPING) => Self::Typing,
             true => Self::Person,
             false => Self::Program,
@@ -113,26 +113,27 @@ impl Reader {
 
 /// Middleware that counts the use that a handler has recorded.
 pub async fn count(State(app): State<App>, request: Request, next: Next) -> Response {
-    let reader = Reader::of(request.method(), request.headers());
-    let (Some(counting), true) = (app.usage_counter.clone(), reader != Reader::Nobody) else {
+    let kind = Visitor::of(request.method(), request.headers());
+    let (Some(counting), true) = (app.usage_counter.clone(), kind != Visitor::Uncounted) else {
         return next.run(request).await;
     };
-    let slip = UsageRecorder::default();
-    let response = RECORDER.scope(slip.clone(), next.run(request)).await;
+    let recorder = UsageRecorder::default();
+    let response = RECORDER.scope(recorder.clone(), next.run(request)).await;
     let is_answered = matches!(response.status(), StatusCode::OK | StatusCode::PARTIAL_CONTENT);
     let client = RequestContext::here().map(|context| context.client);
-    let (Some(used), true, Some(Client::Network(visitor))) = (slip.0.get(), is_answered, client)
+    let (Some(used), true, Some(Client::Network(visitor))) =
+        (recorder.0.get(), is_answered, client)
     else {
         return response;
     };
     match used {
-        Use::Of(_, UsageKind::Opened) if reader == Reader::Program => {}
+        Use::Of(_, UsageKind::Opened) if kind == Visitor::Program => {}
         Use::Of(dataset, way) => {
             if counting.used(*dataset, *way, visitor, now()) {
                 app.metrics.used(way.name());
             }
         }
-        Use::InVain(words) if reader == Reader::Person => {
+        Use::InVain(words) if kind == Visitor::Person => {
             counting.searched_in_vain(words, visitor, now());
         }
         Use::InVain(_) => {}
@@ -145,22 +146,22 @@ mod tests {
     use super::*;
 
     #[test]
-    fn programs_that_go_through_everything_are_nobody() {
-        let reader = |name: &str, header: Option<(&'static str, &str)>| {
+    fn crawlers_prefetches_and_nodes_are_not_counted() {
+        let kind = |name: &str, header: Option<(&'static str, &str)>| {
             let mut headers = HeaderMap::new();
             headers.insert(USER_AGENT, name.parse().unwrap());
             if let Some((name, value)) = header {
                 headers.insert(name, value.parse().unwrap());
             }
-            Reader::of(&Method::GET, &headers)
+            Visitor::of(&Method::GET, &headers)
         };
         let firefox = "Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0";
-        assert_eq!(reader(firefox, None), Reader::Person);
-        assert_eq!(reader(firefox, Some((TYPING, "1"))), Reader::Typing);
-        assert_eq!(reader(firefox, Some(("sec-purpose", "prefetch"))), Reader::Nobody);
-        assert_eq!(Reader::of(&Method::HEAD, &HeaderMap::new()), Reader::Nobody);
+        assert_eq!(kind(firefox, None), Visitor::Person);
+        assert_eq!(kind(firefox, Some((TYPING, "1"))), Visitor::Typing);
+        assert_eq!(kind(firefox, Some(("sec-purpose", "prefetch"))), Visitor::Uncounted);
+        assert_eq!(Visitor::of(&Method::HEAD, &HeaderMap::new()), Visitor::Uncounted);
         for name in ["curl/8.14", "python-requests/2.32", "Microsoft.Data.Mashup", "dela/0.1", ""] {
-            assert_eq!(reader(name, None), Reader::Program, "{name}");
+            assert_eq!(kind(name, None), Visitor::Program, "{name}");
         }
         for name in [
             "Mozilla/5.0 (compatible; Googlebot/2.1; +http://www.google.com/bot.html)",
@@ -169,7 +170,7 @@ mod tests {
             "ckanext-harvest",
             "Dela/0.1 (+https://data.exempelby.example)",
         ] {
-            assert_eq!(reader(name, None), Reader::Nobody, "{name}");
+            assert_eq!(kind(name, None), Visitor::Uncounted, "{name}");
         }
     }
 }

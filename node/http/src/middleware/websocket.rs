@@ -27,7 +27,7 @@ const PIPE_BYTES: usize = 64 * 1024;
 
 /// Middleware that hands WebSocket connections from peers to the network, and passes other requests
 /// on.
-pub(crate) async fn take_calls(
+pub(crate) async fn accept_peers(
     State(app): State<App>,
     mut request: Request,
     next: Next,
@@ -37,11 +37,11 @@ pub(crate) async fn take_calls(
     }
     let mut handshake = Server::new();
     let is_browser = request.headers().contains_key(ORIGIN);
-    let answer = handshake.receive_request(&request).ok().filter(|_| !is_browser);
+    let response = handshake.receive_request(&request).ok().filter(|_| !is_browser);
     let upgrade = request.extensions_mut().remove::<OnUpgrade>();
     let peer = request.extensions_mut().remove::<ConnectInfo<Peer>>();
-    let (Some(calls), Some(answer), Some(upgrade), Some(ConnectInfo(peer))) =
-        (app.inbound_peers.clone(), answer, upgrade, peer)
+    let (Some(calls), Some(response), Some(upgrade), Some(ConnectInfo(peer))) =
+        (app.inbound_peers.clone(), response, upgrade, peer)
     else {
         let hint = "to follow changes, use /api/v1/events";
         let refusal = ApiError::bad_request("only nodes may open a WebSocket here", hint);
@@ -51,21 +51,21 @@ pub(crate) async fn take_calls(
     let from = behind_proxies(peer.address.ip(), request.headers(), proxies);
     let from = Some(from.to_canonical()).filter(|from| !proxies.contains(*from));
     tokio::spawn(async move {
-        let _working = peer.doing.work();
+        let _working = peer.activity.work();
         // The upgrade fails if the client has disconnected.
         let Ok(upgraded) = upgrade.await else { return };
         let (stream, pipe) = tokio::io::duplex(PIPE_BYTES);
         if calls.send(Call { from, stream }).await.is_ok()
-            && let Err(error) = carry(handshake, upgraded, pipe).await
+            && let Err(error) = relay(handshake, upgraded, pipe).await
         {
             tracing::debug!(%error, "a peer's WebSocket closed");
         }
     });
-    answer.map(|()| Body::empty())
+    response.map(|()| Body::empty())
 }
 
 /// Copies bytes in both directions between a WebSocket and a pipe, until either closes.
-async fn carry(handshake: Server, socket: Upgraded, pipe: DuplexStream) -> Result<(), Error> {
+async fn relay(handshake: Server, socket: Upgraded, pipe: DuplexStream) -> Result<(), Error> {
     let mut socket = handshake.into_builder(TokioIo::new(socket).compat());
     socket.set_max_message_size(MESSAGE_BYTES_MAX);
     socket.set_max_frame_size(MESSAGE_BYTES_MAX);

@@ -10,7 +10,7 @@ use futures::{Stream, StreamExt as _};
 use tokio::io::AsyncWriteExt as _;
 
 use crate::error::{ApiError, ApiResult};
-use crate::request::{blocking, not_taken};
+use crate::request::{blocking, body_error};
 
 /// Returns the number in a header, if there is one.
 pub fn number(headers: &HeaderMap, name: impl AsHeaderName) -> Option<u64> {
@@ -29,13 +29,13 @@ pub async fn write<E: std::error::Error + 'static>(
     files.demand_room(declared).map_err(UploadError::Disk)?;
     let draft = files.draft();
     let file = tokio::fs::File::create(draft.path()).await.map_err(UploadError::Disk)?;
-    pour(pieces, file, SHARED_FILE_BYTES_MAX, || UploadError::TooLarge.into()).await?;
+    write_chunks(pieces, file, SHARED_FILE_BYTES_MAX, || UploadError::TooLarge.into()).await?;
     blocking(move || Files::received(draft).map_err(UploadError::Disk)).await
 }
 
 /// Streams chunks to a file, and returns the number of bytes. Fails with `too_many` if they exceed
 /// `bytes_max`.
-pub(crate) async fn pour<E: std::error::Error + 'static>(
+pub(crate) async fn write_chunks<E: std::error::Error + 'static>(
     pieces: impl Stream<Item = Result<Bytes, E>>,
     mut file: tokio::fs::File,
     bytes_max: u64,
@@ -43,7 +43,7 @@ pub(crate) async fn pour<E: std::error::Error + 'static>(
 ) -> ApiResult<u64> {
     let (mut pieces, mut bytes) = (core::pin::pin!(pieces), 0_u64);
     while let Some(piece) = pieces.next().await {
-        let piece = piece.map_err(|error| not_taken(&error))?;
+        let piece = piece.map_err(|error| body_error(&error))?;
         bytes += u64::try_from(piece.len()).unwrap_or(u64::MAX);
         if bytes > bytes_max {
             return Err(too_many());

@@ -15,31 +15,31 @@ use crate::limits::{Permit, RequestContext, busy, kibibytes};
 
 /// How long an unused response stays cached. Harvesters on the same schedule arrive within a minute
 /// of each other.
-const KEPT_FOR: Duration = Duration::from_secs(60);
+const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The maximum number of cached responses: the catalogue in the formats that portals request.
-const KEPT_MAX: usize = 4;
+const RESPONSES_MAX: usize = 4;
 
 /// The cached responses. Clones share the same cache.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct ResponseCache {
-    kept: Arc<Mutex<Vec<CachedResponse>>>,
+    cached: Arc<Mutex<Vec<CachedResponse>>>,
 }
 
 #[derive(Debug)]
 struct CachedResponse {
     tag: String,
-    asked_at: Instant,
+    used_at: Instant,
     bytes: Bytes,
 }
 
 /// A response body with the memory permit that it holds.
-struct Made {
+struct CountedBytes {
     bytes: Vec<u8>,
-    _taken: Option<Permit>,
+    _permit: Option<Permit>,
 }
 
-impl AsRef<[u8]> for Made {
+impl AsRef<[u8]> for CountedBytes {
     fn as_ref(&self) -> &[u8] {
         &self.bytes
     }
@@ -54,46 +54,47 @@ impl ResponseCache {
         context: Option<&RequestContext>,
         make: impl FnOnce() -> ApiResult<Vec<u8>>,
     ) -> ApiResult<Bytes> {
-        if let Some(kept) = self.current().iter_mut().find(|kept| kept.tag == tag) {
-            kept.asked_at = Instant::now();
-            return Ok(kept.bytes.clone());
+        if let Some(cached) = self.current().iter_mut().find(|cached| cached.tag == tag) {
+            cached.used_at = Instant::now();
+            return Ok(cached.bytes.clone());
         }
         let bytes = make()?;
-        let taken = context.map(|context| {
-            let taken = context.limits.answered.take(context.client, kibibytes(bytes.len()));
-            taken.ok_or_else(|| busy("too many large responses are still being downloaded"))
+        let permit = context.map(|context| {
+            let permit =
+                context.limits.response_memory.take(context.client, kibibytes(bytes.len()));
+            permit.ok_or_else(|| busy("too many large responses are still being downloaded"))
         });
-        let bytes = Bytes::from_owner(Made { bytes, _taken: taken.transpose()? });
-        let mut kept = self.current();
-        if kept.len() >= KEPT_MAX {
-            kept.sort_by_key(|kept| kept.asked_at);
-            kept.remove(0);
+        let bytes = Bytes::from_owner(CountedBytes { bytes, _permit: permit.transpose()? });
+        let mut cached = self.current();
+        if cached.len() >= RESPONSES_MAX {
+            cached.sort_by_key(|cached| cached.used_at);
+            cached.remove(0);
         }
-        kept.push(CachedResponse {
+        cached.push(CachedResponse {
             tag: tag.to_owned(),
-            asked_at: Instant::now(),
+            used_at: Instant::now(),
             bytes: bytes.clone(),
         });
-        drop(kept);
-        self.forget_later();
+        drop(cached);
+        self.schedule_eviction();
         Ok(bytes)
     }
 
     /// Locks the cache, and evicts the expired responses.
     fn current(&self) -> MutexGuard<'_, Vec<CachedResponse>> {
-        let mut kept = self.kept.lock();
-        kept.retain(|kept| kept.asked_at.elapsed() < KEPT_FOR);
-        kept
+        let mut cached = self.cached.lock();
+        cached.retain(|cached| cached.used_at.elapsed() < IDLE_TIMEOUT);
+        cached
     }
 
     /// Spawns a task that evicts expired responses, so that their memory is freed even if no more
     /// requests arrive.
-    fn forget_later(&self) {
+    fn schedule_eviction(&self) {
         let Ok(runtime) = tokio::runtime::Handle::try_current() else { return };
-        let answers = self.clone();
+        let cache = self.clone();
         runtime.spawn(async move {
-            while !answers.current().is_empty() {
-                tokio::time::sleep(KEPT_FOR).await;
+            while !cache.current().is_empty() {
+                tokio::time::sleep(IDLE_TIMEOUT).await;
             }
         });
     }
@@ -111,20 +112,20 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn an_answer_is_made_once_and_its_room_is_given_back() {
-        let (answers, limits) = (ResponseCache::default(), Arc::new(Limits::default()));
+        let (cache, limits) = (ResponseCache::default(), Arc::new(Limits::default()));
         let (first, other) = (context(&limits, "192.0.2.1"), context(&limits, "192.0.2.2"));
         let long = || Ok(vec![1; 50 * 1024 * 1024]);
-        let unwanted = || -> Result<Vec<u8>, ApiError> { unreachable!("it was made") };
-        let read = answers.shared("a", Some(&first), long).unwrap();
-        let again = answers.shared("a", Some(&other), unwanted).unwrap();
+        let unwanted = || -> ApiResult<Vec<u8>> { unreachable!("it is cached") };
+        let read = cache.shared("a", Some(&first), long).unwrap();
+        let again = cache.shared("a", Some(&other), unwanted).unwrap();
         assert_eq!(read.as_ptr(), again.as_ptr());
         // The first client has reached its limit. The client that only read the cached body has
         // not.
-        assert_eq!(answers.shared("b", Some(&first), long).unwrap_err().problem.status, 503);
-        let small = answers.shared("c", Some(&other), || Ok(vec![1; 1024])).unwrap();
+        assert_eq!(cache.shared("b", Some(&first), long).unwrap_err().problem.status, 503);
+        let small = cache.shared("c", Some(&other), || Ok(vec![1; 1024])).unwrap();
         drop((read, again, small));
-        tokio::time::sleep(3 * KEPT_FOR).await;
-        assert!(answers.kept.lock().is_empty());
-        assert!(answers.shared("b", Some(&first), long).is_ok());
+        tokio::time::sleep(3 * IDLE_TIMEOUT).await;
+        assert!(cache.cached.lock().is_empty());
+        assert!(cache.shared("b", Some(&first), long).is_ok());
     }
 }

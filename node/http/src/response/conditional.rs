@@ -111,7 +111,7 @@ impl Version {
 
     /// Marks the response as immutable.
     #[must_use]
-    pub(crate) fn for_ever(mut self) -> Self {
+    pub(crate) fn immutable(mut self) -> Self {
         self.cache = "public, max-age=604800, immutable";
         self
     }
@@ -120,39 +120,40 @@ impl Version {
     /// client's copy is current.
     pub fn answer(
         self,
-        asked: &Preconditions,
+        request: &Preconditions,
         media_type: &'static str,
         make: impl FnOnce() -> ApiResult<Vec<u8>>,
     ) -> ApiResult<Response> {
-        self.answer_with(asked, media_type, |_| Ok(make()?.into()))
+        self.answer_with(request, media_type, |_| Ok(make()?.into()))
     }
 
     /// Like [`Self::answer`], but the body is built once and shared through the response cache.
     pub(crate) fn answer_shared(
         self,
-        asked: &Preconditions,
+        request: &Preconditions,
         media_type: &'static str,
-        (answers, context): (&ResponseCache, Option<&RequestContext>),
+        (cache, context): (&ResponseCache, Option<&RequestContext>),
         make: impl FnOnce() -> ApiResult<Vec<u8>>,
     ) -> ApiResult<Response> {
-        let shared = |tag: &str| answers.shared(tag, context, make);
-        let mut response = self.answer_with(asked, media_type, shared)?;
+        let shared = |tag: &str| cache.shared(tag, context, make);
+        let mut response = self.answer_with(request, media_type, shared)?;
         response.extensions_mut().insert(Accounted);
         Ok(response)
     }
 
     fn answer_with(
         self,
-        asked: &Preconditions,
+        request: &Preconditions,
         media_type: &'static str,
         make: impl FnOnce(&str) -> ApiResult<Bytes>,
     ) -> ApiResult<Response> {
         let hash = self.tag.finalize().to_hex();
         let tag = format!("\"{}\"", hash.get(..32).unwrap_or_default());
-        let has_it = self.is_held(&tag, &asked.headers);
-        let body = if has_it || asked.is_head { untold() } else { Body::from(make(&tag)?) };
+        let is_current = self.is_current(&tag, &request.headers);
+        let body =
+            if is_current || request.is_head { omitted_body() } else { Body::from(make(&tag)?) };
         let mut response = Response::new(body);
-        if has_it {
+        if is_current {
             *response.status_mut() = StatusCode::NOT_MODIFIED;
         }
         let mut set = |name, value: &str| set_header(&mut response, name, value);
@@ -168,7 +169,7 @@ impl Version {
 
     /// Returns whether the client has this version. `If-None-Match` takes precedence over
     /// `If-Modified-Since` (RFC 9110, section 13.2.2).
-    fn is_held(&self, tag: &str, headers: &HeaderMap) -> bool {
+    fn is_current(&self, tag: &str, headers: &HeaderMap) -> bool {
         if headers.contains_key(IF_NONE_MATCH) {
             return lists_tag(headers, &IF_NONE_MATCH, tag);
         }
@@ -207,7 +208,7 @@ fn lists_tag(headers: &HeaderMap, name: &HeaderName, tag: &str) -> bool {
 
 /// Returns an empty body of unknown length, for `HEAD` and status 304. `Content-Length: 0` would be
 /// taken for the length of the real body.
-pub(crate) fn untold() -> Body {
+pub(crate) fn omitted_body() -> Body {
     Body::from_stream(futures::stream::empty::<Result<&[u8], core::convert::Infallible>>())
 }
 
@@ -215,14 +216,14 @@ pub(crate) fn untold() -> Body {
 #[cfg(feature = "fuzz")]
 pub fn fuzz(headers: &HeaderMap) {
     let version = Version::of("fuzz").modified_at(Some(Timestamp::from_millis(1_000)));
-    version.is_held("\"tag\"", headers);
+    version.is_current("\"tag\"", headers);
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn asked(pairs: &[(axum::http::HeaderName, &str)]) -> Preconditions {
+    fn request(pairs: &[(axum::http::HeaderName, &str)]) -> Preconditions {
         let mut headers = HeaderMap::new();
         for (name, value) in pairs {
             headers.append(name.clone(), value.parse().unwrap());
@@ -231,23 +232,26 @@ mod tests {
     }
 
     fn status(version: Version, pairs: &[(axum::http::HeaderName, &str)]) -> u16 {
-        let response = version.answer(&asked(pairs), "text/plain", || Ok(b"x".to_vec())).unwrap();
+        let response = version.answer(&request(pairs), "text/plain", || Ok(b"x".to_vec())).unwrap();
         response.status().as_u16()
     }
 
     #[test]
-    fn what_a_client_has_is_not_made_again() {
+    fn the_body_is_not_built_for_a_client_that_has_it() {
         let version = Version::of("x").with("a").modified_at(Some(Timestamp::from_millis(1_000)));
-        let whole = version.clone().answer(&asked(&[]), "text/plain", || Ok(vec![])).unwrap();
+        let whole = version.clone().answer(&request(&[]), "text/plain", || Ok(vec![])).unwrap();
         let tag = whole.headers()[ETAG].to_str().unwrap().to_owned();
         assert_eq!(whole.headers()[LAST_MODIFIED], "Thu, 01 Jan 1970 00:00:01 GMT");
-        let unwanted = || -> Result<Vec<u8>, ApiError> { unreachable!("nobody wants it") };
-        let held = asked(&[(IF_NONE_MATCH, &format!("\"other\", W/{tag}"))]);
-        let told = version.clone().answer(&held, "text/plain", unwanted).unwrap();
-        assert_eq!(told.status(), StatusCode::NOT_MODIFIED);
-        let head = Preconditions { is_head: true, ..asked(&[]) };
-        let told = version.clone().answer(&head, "text/plain", unwanted).unwrap();
-        assert_eq!((told.status().as_u16(), &told.headers()[ETAG]), (200, &whole.headers()[ETAG]));
+        let unwanted = || -> ApiResult<Vec<u8>> { unreachable!("the body is not needed") };
+        let held = request(&[(IF_NONE_MATCH, &format!("\"other\", W/{tag}"))]);
+        let response = version.clone().answer(&held, "text/plain", unwanted).unwrap();
+        assert_eq!(response.status(), StatusCode::NOT_MODIFIED);
+        let head = Preconditions { is_head: true, ..request(&[]) };
+        let response = version.clone().answer(&head, "text/plain", unwanted).unwrap();
+        assert_eq!(
+            (response.status().as_u16(), &response.headers()[ETAG]),
+            (200, &whole.headers()[ETAG])
+        );
         let since = (IF_MODIFIED_SINCE, "Thu, 01 Jan 1970 00:00:01 GMT");
         assert_eq!(status(version.clone(), std::slice::from_ref(&since)), 304);
         let later = (IF_MODIFIED_SINCE, "Thu, 01 Jan 1970 00:00:02 GMT");
@@ -260,7 +264,7 @@ mod tests {
     }
 
     #[test]
-    fn a_time_is_told_only_when_its_second_is_over() {
+    fn last_modified_is_sent_only_when_its_second_is_over() {
         let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap();
         let now = u64::try_from(now.as_millis()).unwrap();
         for ahead in [0, 60_000] {

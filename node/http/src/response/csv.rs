@@ -44,7 +44,7 @@ impl Table {
     }
 
     /// Adds a cell with a number, or an empty cell for `None`.
-    pub(crate) fn maybe(&mut self, number: Option<u64>) -> &mut Self {
+    pub(crate) fn optional(&mut self, number: Option<u64>) -> &mut Self {
         self.cell(&number.map(|number| number.to_string()).unwrap_or_default())
     }
 
@@ -116,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_written_is_read_again() {
+    fn cells_round_trip() {
         for text in ["", "CC0 1.0", "a, b", "\"citat\"", "rad\r\nrad", "rad\nrad", "å \u{1f5fa}"] {
             assert_eq!(cell(text), text);
         }
@@ -143,11 +143,11 @@ mod tests {
     }
 
     #[test]
-    fn what_nobody_counted_is_empty() {
+    fn a_missing_number_is_an_empty_cell() {
         let mut table = Table::new(&["a", "b", "c"]);
         table.row();
-        table.maybe(None);
-        table.maybe(Some(0));
+        table.optional(None);
+        table.optional(Some(0));
         table.decimal(187.25);
         assert_eq!(table.into_string(), "a,b,c\r\n,0,187.2\r\n");
     }

@@ -21,22 +21,22 @@ static TEXT: LazyLock<String> =
 /// The requirement of each operation that needs a token, by path and method.
 static REQUIREMENTS: LazyLock<BTreeMap<(String, String), RouteRequirement>> = LazyLock::new(|| {
     let description = serde_json::to_value(api_description()).unwrap_or_default();
-    let mut demands = BTreeMap::new();
+    let mut requirements = BTreeMap::new();
     for (path, item) in description["paths"].as_object().into_iter().flatten() {
         for (method, operation) in item.as_object().into_iter().flatten() {
-            if let Some(demanded) = operation.get("security") {
-                let role = demanded[0]["token"][0].as_str().and_then(|role| role.parse().ok());
+            if let Some(security) = operation.get("security") {
+                let role = security[0]["token"][0].as_str().and_then(|role| role.parse().ok());
                 // A role that cannot be parsed counts as the highest.
                 let role = role.unwrap_or(Role::Govern);
                 let parameters = operation["parameters"].as_array();
                 let has_dry_run =
                     parameters.into_iter().flatten().any(|one| one["name"] == "dry_run");
-                demands
+                requirements
                     .insert((path.clone(), method.clone()), RouteRequirement { role, has_dry_run });
             }
         }
     }
-    demands
+    requirements
 });
 
 /// Returns a route's requirement, or `None` if the route is public.
@@ -133,17 +133,17 @@ mod tests {
         let roles: Vec<&str> = Role::ALL.iter().map(|role| role.name()).collect();
         for (path, item) in description["paths"].as_object().unwrap() {
             for (method, operation) in item.as_object().unwrap() {
-                let what = format!("{method} {path}");
+                let label = format!("{method} {path}");
                 let is_open = ["get", "head"].contains(&method.as_str())
                     || OPEN.contains(&(path.as_str(), method.as_str()));
-                let Some(demanded) = operation.get("security") else {
-                    assert!(is_open, "{what} takes no role: name one with `security`");
+                let Some(security) = operation.get("security") else {
+                    assert!(is_open, "{label} takes no role: name one with `security`");
                     continue;
                 };
-                let role = demanded[0]["token"][0].as_str().unwrap_or_default();
-                assert!(roles.contains(&role), "{what}: {role:?} is none of {roles:?}");
+                let role = security[0]["token"][0].as_str().unwrap_or_default();
+                assert!(roles.contains(&role), "{label}: {role:?} is none of {roles:?}");
                 let method = Method::from_bytes(method.to_ascii_uppercase().as_bytes()).unwrap();
-                assert_eq!(requirement(&method, path).unwrap().role.name(), role, "{what}");
+                assert_eq!(requirement(&method, path).unwrap().role.name(), role, "{label}");
             }
         }
         let health = requirement(&Method::HEAD, "/api/v1/health").unwrap();

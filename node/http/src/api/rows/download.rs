@@ -26,7 +26,7 @@ use crate::error::{ApiError, ApiResult};
 use crate::limits::wait_for_download;
 use crate::request::blocking_query;
 use crate::response::attachment::saved_as;
-use crate::response::conditional::untold;
+use crate::response::conditional::omitted_body;
 use crate::response::download::{Watchdog, chunked, spooled, stopping};
 use crate::response::set_header;
 use crate::response::workbook::{self, WorkbookWriter};
@@ -82,7 +82,7 @@ impl Download {
         .await?;
         let mut response = match small {
             Some(bytes) => Response::new(Body::from(bytes)),
-            None if parts.method == Method::HEAD => Response::new(untold()),
+            None if parts.method == Method::HEAD => Response::new(omitted_body()),
             // The cursor is not kept meanwhile, so a request that waits takes no memory.
             None => Arc::clone(&self).respond_large(parts.version).await?,
         };

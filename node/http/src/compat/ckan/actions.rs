@@ -57,7 +57,7 @@ pub(super) enum Action {
     TagSearch,
     TagShow,
     /// A list that is always empty here.
-    Nothing,
+    EmptyList,
 }
 
 /// Every supported action, with its name and help text.
@@ -119,7 +119,7 @@ const ACTIONS: &[(&str, Action, &str)] = &[
         "List the names of the organisations (the federation's agencies). Arguments: all_fields, \
          limit, offset, sort, q, organizations.",
     ),
-    ("organization_list_for_user", Action::Nothing, "Always empty: there are no users."),
+    ("organization_list_for_user", Action::EmptyList, "Always empty: there are no users."),
     (
         "organization_show",
         Action::OrganizationShow,
@@ -159,7 +159,7 @@ const ACTIONS: &[(&str, Action, &str)] = &[
     ),
     ("tag_search", Action::TagSearch, "Search tags. Arguments: query, limit, offset."),
     ("tag_show", Action::TagShow, "Show a tag. Arguments: id, include_datasets."),
-    ("vocabulary_list", Action::Nothing, "Always empty: there are no tag vocabularies."),
+    ("vocabulary_list", Action::EmptyList, "Always empty: there are no tag vocabularies."),
 ];
 
 /// The suffixes of the actions that change a CKAN site.
@@ -214,11 +214,11 @@ pub(super) struct Context<'a> {
 }
 
 /// The result of an action, as JSON.
-pub(super) type Answer = Result<Vec<u8>, Failure>;
+pub(super) type ActionResult = Result<Vec<u8>, Failure>;
 
 impl Context<'_> {
     /// Runs an action.
-    pub(super) fn answer(&self, action: Action, arguments: &Arguments) -> Answer {
+    pub(super) fn answer(&self, action: Action, arguments: &Arguments) -> ActionResult {
         match action {
             Action::CurrentPackages => self.current_packages(arguments),
             Action::DatastoreInfo => self.datastore_info(arguments),
@@ -229,8 +229,8 @@ impl Context<'_> {
             Action::GroupPackageShow => self.group_package_show(arguments),
             Action::GroupShow => self.group_show(arguments),
             Action::HelpShow => help_show(arguments),
-            Action::LicenseList => written(&licences()),
-            Action::Nothing => written(&[(); 0]),
+            Action::LicenseList => to_json(&licences()),
+            Action::EmptyList => to_json(&[(); 0]),
             Action::OrganizationAutocomplete => self.organization_autocomplete(arguments),
             Action::OrganizationList => self.organization_list(arguments),
             Action::OrganizationShow => self.organization_show(arguments),
@@ -240,7 +240,7 @@ impl Context<'_> {
             Action::PackageShow => self.package_show(arguments),
             Action::ResourceSearch => self.resource_search(arguments),
             Action::ResourceShow => self.resource_show(arguments),
-            Action::SiteRead => written(&true),
+            Action::SiteRead => to_json(&true),
             Action::StatusShow => self.status_show(),
             Action::TagAutocomplete => self.tag_autocomplete(arguments),
             Action::TagList => self.tag_list(arguments),
@@ -249,9 +249,9 @@ impl Context<'_> {
         }
     }
 
-    fn status_show(&self) -> Answer {
+    fn status_show(&self) -> ActionResult {
         let agency = self.index.profile(&self.index.own())?.name;
-        written(&json!({
+        to_json(&json!({
             "ckan_version": CKAN_VERSION,
             "site_title": format!("Dela – {agency}"),
             "site_description": "A federated catalogue of open data",
@@ -302,10 +302,10 @@ impl Context<'_> {
         self.index.public_files(&entry.agency.id, &entry.id)
     }
 
-    fn package_show(&self, arguments: &Arguments) -> Answer {
+    fn package_show(&self, arguments: &Arguments) -> ActionResult {
         let id =
             arguments.either("id", "name_or_id")?.ok_or_else(|| Failure::missing("name_or_id"))?;
-        written(&self.package(&self.entry(&id)?))
+        to_json(&self.package(&self.entry(&id)?))
     }
 
     /// Finds a package by its name.
@@ -317,8 +317,8 @@ impl Context<'_> {
         Err(Failure::NotFound(format!("{} is not a dataset", shown(name))))
     }
 
-    fn resource_show(&self, arguments: &Arguments) -> Answer {
-        written(&self.resource(&arguments.needed("id")?)?.1)
+    fn resource_show(&self, arguments: &Arguments) -> ActionResult {
+        to_json(&self.resource(&arguments.required("id")?)?.1)
     }
 
     /// Finds a resource by its id, with the entry it belongs to.
@@ -336,14 +336,14 @@ impl Context<'_> {
         Ok((entry, found.ok_or_else(nothing)?))
     }
 
-    fn package_list(&self, arguments: &Arguments) -> Answer {
+    fn package_list(&self, arguments: &Arguments) -> ActionResult {
         let limit = arguments.natural("limit")?.filter(|limit| *limit > 0);
         let offset = arguments.natural("offset")?.unwrap_or(0);
         let names = self.index.package_names(&packages(), offset, limit.unwrap_or(usize::MAX))?;
-        written(&names)
+        to_json(&names)
     }
 
-    fn current_packages(&self, arguments: &Arguments) -> Answer {
+    fn current_packages(&self, arguments: &Arguments) -> ActionResult {
         let limit = arguments.natural("limit")?.unwrap_or(LIMIT_MAX).min(LIMIT_MAX);
         let page = arguments.natural("page")?.unwrap_or(1).saturating_sub(1);
         let offset = arguments.natural("offset")?.filter(|offset| *offset > 0);
@@ -355,7 +355,7 @@ impl Context<'_> {
     }
 
     /// Returns the packages that match a condition, most recently changed first.
-    fn newest(&self, condition: Condition, offset: usize, limit: usize) -> Answer {
+    fn newest(&self, condition: Condition, offset: usize, limit: usize) -> ActionResult {
         let order = vec![Order { key: Key::Signed, descending: true }];
         let selection = Selection { condition, order, offset, limit, counted: Vec::new() };
         let mut list = PackageList::new();
@@ -369,7 +369,7 @@ impl Context<'_> {
         arguments: &Arguments,
         mut group: Vec<u8>,
         condition: Condition,
-    ) -> Answer {
+    ) -> ActionResult {
         if arguments.flag("include_datasets", false)? {
             let condition = Condition::All(vec![packages(), condition]);
             let packages = self.newest(condition, 0, LIMIT_MAX)?;
@@ -381,8 +381,8 @@ impl Context<'_> {
         Ok(group)
     }
 
-    fn package_autocomplete(&self, arguments: &Arguments) -> Answer {
-        let q = arguments.needed("q")?;
+    fn package_autocomplete(&self, arguments: &Arguments) -> ActionResult {
+        let q = arguments.required("q")?;
         let limit = arguments.natural("limit")?.unwrap_or(10).min(LIMIT_MAX);
         let begins = Condition::Any(vec![
             Condition::Begins(Term::Package, q.to_lowercase()),
@@ -410,19 +410,19 @@ impl Context<'_> {
                 "match_displayed": displayed,
             })
         });
-        written(&shown.collect::<Vec<_>>())
+        to_json(&shown.collect::<Vec<_>>())
     }
 
-    fn format_autocomplete(&self, arguments: &Arguments) -> Answer {
-        let q = arguments.needed("q")?.to_lowercase();
+    fn format_autocomplete(&self, arguments: &Arguments) -> ActionResult {
+        let q = arguments.required("q")?.to_lowercase();
         let limit = arguments.natural("limit")?.unwrap_or(5);
         let formats = self.index.values(packages(), Term::Format)?;
         let formats = formats.into_iter().map(|(format, _)| format.to_lowercase());
         let found: Vec<_> = formats.filter(|format| format.contains(&q)).take(limit).collect();
-        written(&found)
+        to_json(&found)
     }
 
-    fn organization_list(&self, arguments: &Arguments) -> Answer {
+    fn organization_list(&self, arguments: &Arguments) -> ActionResult {
         let all_fields = arguments.flag("all_fields", false)?;
         let most = if all_fields { ORGANIZATIONS_IN_FULL_MAX } else { ORGANIZATIONS_MAX };
         let limit = arguments.natural("limit")?.filter(|limit| *limit > 0);
@@ -440,11 +440,11 @@ impl Context<'_> {
         sort(&mut found, arguments, |one| (&one.brief.name, &one.brief.title, one.package_count))?;
         let page = found.into_iter().skip(offset).take(limit);
         if all_fields {
-            return written(
+            return to_json(
                 &page.map(|one| trimmed(&one, arguments)).collect::<Result<Vec<_>, _>>()?,
             );
         }
-        written(&page.map(|one| one.brief.name).collect::<Vec<_>>())
+        to_json(&page.map(|one| one.brief.name).collect::<Vec<_>>())
     }
 
     /// Returns all agencies, each with its number of datasets.
@@ -456,12 +456,12 @@ impl Context<'_> {
         Ok(agencies.iter().map(|agency| Organization::new(agency, count(agency))).collect())
     }
 
-    fn organization_show(&self, arguments: &Arguments) -> Answer {
-        let agency = self.index.agency_entry(&arguments.needed("id")?)?;
+    fn organization_show(&self, arguments: &Arguments) -> ActionResult {
+        let agency = self.index.agency_entry(&arguments.required("id")?)?;
         let own = Condition::Is(Term::Agency, agency.id.to_string());
         let count = self.count(own.clone())?;
         let organization = trimmed(&Organization::new(&agency, count), arguments)?;
-        self.with_packages(arguments, written(&organization)?, own)
+        self.with_packages(arguments, to_json(&organization)?, own)
     }
 
     /// Returns the number of packages that satisfy a condition.
@@ -472,14 +472,14 @@ impl Context<'_> {
         Ok(self.index.entries(&selection)?.total)
     }
 
-    fn organization_autocomplete(&self, arguments: &Arguments) -> Answer {
-        let q = arguments.needed("q")?.to_lowercase();
+    fn organization_autocomplete(&self, arguments: &Arguments) -> ActionResult {
+        let q = arguments.required("q")?.to_lowercase();
         let limit = arguments.natural("limit")?.unwrap_or(20);
         let all = self.organizations()?.into_iter().map(|one| one.brief);
         suggestions(all.map(|one| [one.id, one.name, one.title]), &q, limit)
     }
 
-    fn group_list(&self, arguments: &Arguments) -> Answer {
+    fn group_list(&self, arguments: &Arguments) -> ActionResult {
         let chosen = arguments.list("groups")?;
         let q = arguments.text("q")?.unwrap_or_default().to_lowercase();
         let limit = arguments.natural("limit")?.filter(|limit| *limit > 0).unwrap_or(THEMES.len());
@@ -499,31 +499,31 @@ impl Context<'_> {
         })?;
         let page = found.into_iter().skip(offset).take(limit);
         if arguments.flag("all_fields", false)? {
-            return written(
+            return to_json(
                 &page.map(|one| trimmed(&one, arguments)).collect::<Result<Vec<_>, _>>()?,
             );
         }
-        written(&page.map(|one| one.group.name).collect::<Vec<_>>())
+        to_json(&page.map(|one| one.group.name).collect::<Vec<_>>())
     }
 
-    fn group_show(&self, arguments: &Arguments) -> Answer {
-        let id = arguments.needed("id")?;
+    fn group_show(&self, arguments: &Arguments) -> ActionResult {
+        let id = arguments.required("id")?;
         let theme =
             theme_of(&id).ok_or_else(|| Failure::NotFound("Group was not found.".to_owned()))?;
-        let its = Condition::Is(Term::Theme, theme.code.to_owned());
-        let group = GroupInFull::new(theme, self.count(its.clone())?);
-        self.with_packages(arguments, written(&trimmed(&group, arguments)?)?, its)
+        let condition = Condition::Is(Term::Theme, theme.code.to_owned());
+        let group = GroupInFull::new(theme, self.count(condition.clone())?);
+        self.with_packages(arguments, to_json(&trimmed(&group, arguments)?)?, condition)
     }
 
     /// In CKAN, an organisation is a kind of group.
-    fn group_package_show(&self, arguments: &Arguments) -> Answer {
-        let id = arguments.needed("id")?;
-        let its = match theme_of(&id) {
+    fn group_package_show(&self, arguments: &Arguments) -> ActionResult {
+        let id = arguments.required("id")?;
+        let condition = match theme_of(&id) {
             Some(theme) => Condition::Is(Term::Theme, theme.code.to_owned()),
             None => Condition::Is(Term::Agency, self.index.agency_entry(&id)?.id.to_string()),
         };
         let limit = arguments.natural("limit")?.unwrap_or(LIMIT_MAX).min(LIMIT_MAX);
-        self.newest(Condition::All(vec![packages(), its]), 0, limit)
+        self.newest(Condition::All(vec![packages(), condition]), 0, limit)
     }
 }
 
@@ -541,26 +541,26 @@ fn trimmed<T: Serialize>(group: &T, arguments: &Arguments) -> Result<Value, Fail
     Ok(group)
 }
 
-fn help_show(arguments: &Arguments) -> Answer {
-    let name = arguments.needed("name")?;
+fn help_show(arguments: &Arguments) -> ActionResult {
+    let name = arguments.required("name")?;
     let found = ACTIONS.iter().find(|(known, ..)| *known == name);
     let (_, _, help) =
         found.ok_or_else(|| Failure::NotFound("Action function not found".to_owned()))?;
-    written(help)
+    to_json(help)
 }
 
-fn group_autocomplete(arguments: &Arguments) -> Answer {
-    let q = arguments.needed("q")?.to_lowercase();
+fn group_autocomplete(arguments: &Arguments) -> ActionResult {
+    let q = arguments.required("q")?.to_lowercase();
     let limit = arguments.natural("limit")?.unwrap_or(20);
     let all = THEMES.iter().map(Group::new);
     suggestions(all.map(|one| [one.id, one.name, one.title]), &q, limit)
 }
 
 /// Lists the groups or organisations whose name or title contains `q`.
-fn suggestions(all: impl Iterator<Item = [String; 3]>, q: &str, limit: usize) -> Answer {
+fn suggestions(all: impl Iterator<Item = [String; 3]>, q: &str, limit: usize) -> ActionResult {
     let found = all.filter(|[_, name, title]| contains(q, name, title)).take(limit);
     let found = found.map(|[id, name, title]| json!({ "id": id, "name": name, "title": title }));
-    written(&found.collect::<Vec<_>>())
+    to_json(&found.collect::<Vec<_>>())
 }
 
 fn contains(q: &str, name: &str, title: &str) -> bool {
@@ -585,8 +585,8 @@ fn sort<T>(
         "title" => found.sort_by_cached_key(|one| keys(one).1.to_lowercase()),
         "package_count" | "packages" => found.sort_by_key(|one| keys(one).2),
         other => {
-            let what = format!("Cannot sort by field `{}`", shown(other));
-            return Err(Failure::Validation("sort", what));
+            let why = format!("Cannot sort by field `{}`", shown(other));
+            return Err(Failure::Validation("sort", why));
         }
     }
     let by_count = matches!(name, "package_count" | "packages");
@@ -602,9 +602,9 @@ fn sort<T>(
 }
 
 /// Serialises a result as JSON.
-pub(super) fn written<T: Serialize + ?Sized>(result: &T) -> Answer {
+pub(super) fn to_json<T: Serialize + ?Sized>(result: &T) -> ActionResult {
     serde_json::to_vec(result)
-        .map_err(|error| Failure::Unready(500, format!("could not serialise the result: {error}")))
+        .map_err(|error| Failure::Server(500, format!("could not serialise the result: {error}")))
 }
 
 #[cfg(test)]

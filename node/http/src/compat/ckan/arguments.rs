@@ -111,7 +111,7 @@ impl Arguments {
     }
 
     /// Returns a required string argument.
-    pub(super) fn needed(&self, name: &'static str) -> Result<String, Failure> {
+    pub(super) fn required(&self, name: &'static str) -> Result<String, Failure> {
         self.text(name)?.ok_or_else(|| Failure::missing(name))
     }
 
@@ -177,12 +177,12 @@ impl Arguments {
     pub(super) fn natural(&self, name: &'static str) -> Result<Option<usize>, Failure> {
         let Some(text) = self.text(name)? else { return Ok(None) };
         let number = text.trim().parse().map_err(|_| {
-            let what = if text.trim().parse::<i64>().is_ok() {
+            let why = if text.trim().parse::<i64>().is_ok() {
                 "Must be a natural number".to_owned()
             } else {
                 format!("Invalid integer: {}", shown(&text))
             };
-            Failure::Validation(name, what)
+            Failure::Validation(name, why)
         });
         number.map(Some)
     }
@@ -194,8 +194,8 @@ impl Arguments {
             "true" | "yes" | "on" | "y" | "t" | "1" => Ok(true),
             "false" | "no" | "off" | "n" | "f" | "0" => Ok(false),
             _ => {
-                let what = format!("String is not true/false: {}", shown(&text));
-                Err(Failure::Validation(name, what))
+                let why = format!("String is not true/false: {}", shown(&text));
+                Err(Failure::Validation(name, why))
             }
         }
     }
@@ -245,7 +245,7 @@ mod tests {
     }
 
     #[test]
-    fn what_does_not_fit_is_named() {
+    fn an_invalid_argument_is_named_in_the_error() {
         let got = posted("application/json", "", r#"{"rows":-1,"start":"x","q":{},"facet":"?"}"#);
         let field = |failure: Failure| match failure {
             Failure::Validation(field, why) => (field, why),

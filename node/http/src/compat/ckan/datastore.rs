@@ -11,7 +11,7 @@ use dela_core::tables::OpenTable;
 use dela_tables::{PARTIAL_TABLE, TableFile, csv_field};
 use serde_json::{Value, json};
 
-use super::actions::{Answer, Context, written};
+use super::actions::{ActionResult, Context, to_json};
 use super::arguments::Arguments;
 use crate::app::App;
 use crate::ckan_query::failure::Failure;
@@ -53,10 +53,10 @@ pub(super) async fn table(
 ) -> Result<OpenTable, Failure> {
     let (index, here) = (app.index.clone(), address.clone());
     let find = move || {
-        let desk = Context { index: &index, address: &here, table: None };
-        let found = desk.resource(&id).and_then(|(entry, resource)| {
-            let files = desk.files(&entry)?;
-            let file = desk.files_by_url(&entry, &files).remove(&resource.url);
+        let context = Context { index: &index, address: &here, table: None };
+        let found = context.resource(&id).and_then(|(entry, resource)| {
+            let files = context.files(&entry)?;
+            let file = context.files_by_url(&entry, &files).remove(&resource.url);
             let file = file.filter(|file| file.has_table());
             let nothing =
                 || Failure::NotFound(format!("Resource \"{}\" has no table.", shown(&id)));
@@ -71,7 +71,7 @@ pub(super) async fn table(
 
 impl Context<'_> {
     /// Runs `datastore_info`.
-    pub(super) fn datastore_info(&self, arguments: &Arguments) -> Answer {
+    pub(super) fn datastore_info(&self, arguments: &Arguments) -> ActionResult {
         let table = self.table.ok_or_else(|| Failure::missing("id"))?;
         let fields = table.fields().iter().map(|field| Field::Column(field.column()).describe());
         let mut result = json!({ "fields": fields.collect::<Vec<_>>() });
@@ -79,16 +79,16 @@ impl Context<'_> {
             let id = arguments.either("resource_id", "id")?;
             result["meta"] = json!({ "id": id, "count": table.rows(), "table_type": "table" });
         }
-        written(&result)
+        to_json(&result)
     }
 
     /// Runs `datastore_search`.
-    pub(super) fn datastore_search(&self, arguments: &Arguments) -> Answer {
+    pub(super) fn datastore_search(&self, arguments: &Arguments) -> ActionResult {
         search(self.table.ok_or_else(|| Failure::missing("resource_id"))?, arguments)
     }
 }
 
-fn search(table: &TableFile, arguments: &Arguments) -> Answer {
+fn search(table: &TableFile, arguments: &Arguments) -> ActionResult {
     let format = records_format(arguments)?;
     let limit = arguments.natural("limit")?.unwrap_or(ROWS).min(ROWS_MAX);
     let offset = arguments.natural("offset")?.unwrap_or(0);
@@ -100,7 +100,7 @@ fn search(table: &TableFile, arguments: &Arguments) -> Answer {
     };
     let (mut export, mut body) =
         (Export::new(selection.page(offset, limit)?, layout), response::Answer::default());
-    let too_long = || Failure::Unready(409, too_long("limit").problem.detail);
+    let too_long = || Failure::Server(409, too_long("limit").problem.detail);
     export.write_to(&mut body)?.map_err(|_| too_long())?;
     if matches!(format, RecordsFormat::Text(_)) {
         let text = String::from_utf8(core::mem::take(&mut body.0));

@@ -28,11 +28,11 @@ impl PackageList {
             self.json.push(b',');
         }
         serde_json::to_writer(&mut self.json, package).map_err(|error| {
-            Failure::Unready(500, format!("could not serialise a package: {error}"))
+            Failure::Server(500, format!("could not serialise a package: {error}"))
         })?;
         if self.json.len() > PAGE_BYTES_MAX {
             let mebibytes = PAGE_BYTES_MAX / (1024 * 1024);
-            return Err(Failure::Unready(
+            return Err(Failure::Server(
                 409,
                 format!("the page is larger than {mebibytes} MiB; request fewer rows"),
             ));
@@ -61,6 +61,6 @@ mod tests {
         let mut list = PackageList::new();
         let large = "a".repeat(PAGE_BYTES_MAX / 2);
         list.push(&large).unwrap();
-        assert!(matches!(list.push(&large), Err(Failure::Unready(409, _))));
+        assert!(matches!(list.push(&large), Err(Failure::Server(409, _))));
     }
 }

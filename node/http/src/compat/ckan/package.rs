@@ -231,7 +231,7 @@ impl PackageResource {
 
 /// Returns a resource for each distribution that has a usable URL.
 fn resources(entry: &Entry) -> Vec<PackageResource> {
-    let mut turns = BTreeMap::new();
+    let mut occurrences = BTreeMap::new();
     let mut found = Vec::new();
     for form in entry.resource.distribution.iter().take(RESOURCES_MAX) {
         let addresses = form.download_url.iter().chain(&form.access_url);
@@ -244,9 +244,9 @@ fn resources(entry: &Entry) -> Vec<PackageResource> {
         let shared = format!("/dataset/{}/file/", entry.id);
         let name = name.split_once(&shared).map_or(name, |(_, file)| file);
         // Distributions with the same name are distinguished by their order.
-        let turn: &mut u64 = turns.entry(name.to_owned()).or_default();
-        let id = resource_id(&entry.id, name, *turn);
-        *turn += 1;
+        let occurrence: &mut u64 = occurrences.entry(name.to_owned()).or_default();
+        let id = resource_id(&entry.id, name, *occurrence);
+        *occurrence += 1;
         found.push(PackageResource::new(entry, found.len(), form, &url, id));
     }
     found
@@ -254,10 +254,10 @@ fn resources(entry: &Entry) -> Vec<PackageResource> {
 
 /// Returns a resource's id. Its first half is that of the package's id, so that the package can be
 /// found from it.
-fn resource_id(entity: &EntityId, name: &str, turn: u64) -> String {
+fn resource_id(entity: &EntityId, name: &str, occurrence: u64) -> String {
     let mut hasher = blake3::Hasher::new();
     hasher.update(entity.as_bytes());
-    hasher.update(&turn.to_be_bytes());
+    hasher.update(&occurrence.to_be_bytes());
     hasher.update(name.as_bytes());
     let hash = hasher.finalize();
     let (package, _) = entity.as_bytes().split_at(8);
@@ -387,7 +387,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn moments_are_written_without_an_offset_to_the_microsecond() {
+    fn times_have_microseconds_and_no_offset() {
         let at = |text| moment(Timestamp::parse_rfc3339(text).unwrap());
         assert_eq!(at("2026-08-20T10:11:12Z"), "2026-08-20T10:11:12.000000");
         assert_eq!(at("2026-08-20T10:11:12.12Z"), "2026-08-20T10:11:12.120000");
@@ -395,7 +395,7 @@ mod tests {
     }
 
     #[test]
-    fn what_clients_would_refuse_is_left_out() {
+    fn values_that_clients_would_reject_are_left_out() {
         let mail =
             |text: &str| email(&Contact { email: vec![text.to_owned()], ..Contact::default() });
         assert!(mail("miljo@provkoping.example").is_some());

@@ -56,7 +56,7 @@ const fn of(action: Action) -> &'static str {
         }
         Action::HelpShow => "name",
         Action::LicenseList | Action::SiteRead | Action::StatusShow => "",
-        Action::Nothing => "id permission include_dataset_count",
+        Action::EmptyList => "id permission include_dataset_count",
         Action::OrganizationList => {
             "q organizations type sort order_by limit offset all_fields include_dataset_count \
              include_extras"

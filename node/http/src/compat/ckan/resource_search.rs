@@ -11,7 +11,7 @@ use dela_catalogue::vocabulary;
 use dela_search::{LIMIT_MAX, Selection};
 use serde_json::Value;
 
-use super::actions::{Answer, Context, written};
+use super::actions::{ActionResult, Context, to_json};
 use super::arguments::{Arguments, as_text};
 use super::package::{PackageResource, moment};
 use crate::ckan_query::failure::Failure;
@@ -154,7 +154,7 @@ impl ResourceSearch {
             None if self.count <= self.offset || self.kept.len() >= self.limit => return Ok(()),
             None => SortValue::default(),
         };
-        let json = written(resource)?;
+        let json = to_json(resource)?;
         self.bytes += json.len();
         self.kept.push((key, json));
         if self.bytes > 2 * RESULT_BYTES_MAX { self.prune() } else { Ok(()) }
@@ -170,12 +170,12 @@ impl ResourceSearch {
                 "the result is larger than {} MiB; set a lower limit, or narrow the query",
                 RESULT_BYTES_MAX >> 20
             );
-            return Err(Failure::Unready(409, why));
+            return Err(Failure::Server(409, why));
         }
         Ok(())
     }
 
-    fn finish(mut self) -> Answer {
+    fn finish(mut self) -> ActionResult {
         self.prune()?;
         // Without an order, the matches before the page were never kept.
         let skipped = if self.order_by.is_some() { self.offset } else { 0 };
@@ -190,7 +190,7 @@ impl ResourceSearch {
 
 impl Context<'_> {
     /// Runs `resource_search`.
-    pub(super) fn resource_search(&self, arguments: &Arguments) -> Answer {
+    pub(super) fn resource_search(&self, arguments: &Arguments) -> ActionResult {
         let mut search = ResourceSearch::read(arguments)?;
         let began = Instant::now();
         let mut selection = Selection {
@@ -224,5 +224,5 @@ fn too_much_work() -> Failure {
          more; use package_search, for example with fq=res_format:CSV",
         DURATION_MAX.as_secs()
     );
-    Failure::Unready(409, why)
+    Failure::Server(409, why)
 }

@@ -8,7 +8,7 @@ use dela_protocol::api::DatasetKind;
 use dela_search::{LIMIT_MAX, Refinement, Selection, Term};
 use serde_json::{Map, Value, json};
 
-use super::actions::{Answer, Context};
+use super::actions::{ActionResult, Context};
 use super::area;
 use super::arguments::Arguments;
 use super::list::PackageList;
@@ -35,7 +35,7 @@ pub(super) fn is_package(kind: DatasetKind) -> bool {
 
 impl Context<'_> {
     /// Runs `package_search`.
-    pub(super) fn package_search(&self, arguments: &Arguments) -> Answer {
+    pub(super) fn package_search(&self, arguments: &Arguments) -> ActionResult {
         let facets = Facets::read(arguments)?;
         let sort = arguments.text("sort")?.filter(|sort| sort != "rank");
         let sort = sort.unwrap_or_else(|| SORT_DEFAULT.to_owned());
@@ -58,7 +58,11 @@ impl Context<'_> {
         let mut list = PackageList::new();
         let found = self.index.visit_refined(&selection, &refinement, |entry| {
             let package = self.package(&entry);
-            if is_whole { list.push(&package) } else { list.push(&only(&package, &wanted)) }
+            if is_whole {
+                list.push(&package)
+            } else {
+                list.push(&select_fields(&package, &wanted))
+            }
         })?;
         let counted = facets.shown(self, found.counts)?;
         let mut answer = format!("{{\"count\":{},\"results\":", found.total).into_bytes();
@@ -92,7 +96,7 @@ fn field_list(arguments: &Arguments) -> Result<Vec<String>, Failure> {
 }
 
 /// Returns only the requested fields of a package.
-fn only(package: &Package, wanted: &[String]) -> Value {
+fn select_fields(package: &Package, wanted: &[String]) -> Value {
     let Ok(Value::Object(mut fields)) = serde_json::to_value(package) else { return Value::Null };
     fields.retain(|name, _| wanted.iter().any(|one| one == name));
     Value::Object(fields)
@@ -153,7 +157,7 @@ impl Facets {
     /// Converts the counts to CKAN's forms.
     fn shown(
         self,
-        desk: &Context<'_>,
+        context: &Context<'_>,
         counts: Vec<Vec<(String, u64)>>,
     ) -> Result<FacetCounts, Failure> {
         let mut plain = Map::new();
@@ -162,7 +166,7 @@ impl Facets {
             if self.least == 0 {
                 // Solr then also lists the values that no hit has.
                 let found: BTreeSet<_> = counts.iter().map(|(value, _)| value.clone()).collect();
-                let all = desk.index.values(fields::packages(), term)?.into_iter();
+                let all = context.index.values(fields::packages(), term)?.into_iter();
                 let others = all.filter(|(value, _)| !found.contains(value));
                 counts.extend(others.map(|(value, _)| (value, 0)));
             }
@@ -170,7 +174,7 @@ impl Facets {
             let mut items = Vec::new();
             let shown = counts.into_iter().filter(|(_, count)| *count >= self.least);
             for (value, count) in shown.take(self.limit) {
-                let (name, label) = desk.called(term, &value, field == "owner_org")?;
+                let (name, label) = context.facet_names(term, &value, field == "owner_org")?;
                 items.push(json!({ "name": name, "display_name": label, "count": count }));
                 by_name.insert(name, json!(count));
             }
@@ -183,7 +187,12 @@ impl Facets {
 
 impl Context<'_> {
     /// Returns the CKAN name and the display name of a facet value.
-    fn called(&self, term: Term, value: &str, by_id: bool) -> Result<(String, String), Failure> {
+    fn facet_names(
+        &self,
+        term: Term,
+        value: &str,
+        by_id: bool,
+    ) -> Result<(String, String), Failure> {
         Ok(match term {
             Term::Agency => {
                 let Ok(id) = value.parse() else { return Ok((value.to_owned(), value.to_owned())) };

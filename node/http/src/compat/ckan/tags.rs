@@ -3,7 +3,7 @@
 use dela_search::{Condition, Term};
 use serde_json::json;
 
-use super::actions::{Answer, Context, written};
+use super::actions::{ActionResult, Context, to_json};
 use super::arguments::Arguments;
 use super::package::Tag;
 use crate::ckan_query::failure::Failure;
@@ -36,26 +36,26 @@ impl Context<'_> {
     }
 
     /// Runs `tag_list`.
-    pub(super) fn tag_list(&self, arguments: &Arguments) -> Answer {
+    pub(super) fn tag_list(&self, arguments: &Arguments) -> ActionResult {
         reject_vocabulary(arguments)?;
         let (_, page) = self.tags(arguments, &terms(arguments)?, usize::MAX)?;
         if arguments.flag("all_fields", false)? {
-            return written(&page.into_iter().map(Tag::new).collect::<Vec<_>>());
+            return to_json(&page.into_iter().map(Tag::new).collect::<Vec<_>>());
         }
-        written(&page)
+        to_json(&page)
     }
 
     /// Runs `tag_autocomplete`.
-    pub(super) fn tag_autocomplete(&self, arguments: &Arguments) -> Answer {
+    pub(super) fn tag_autocomplete(&self, arguments: &Arguments) -> ActionResult {
         let terms = terms(arguments)?;
         if terms.is_empty() {
             return Err(Failure::missing("query"));
         }
-        written(&self.tags(arguments, &terms, 10)?.1)
+        to_json(&self.tags(arguments, &terms, 10)?.1)
     }
 
     /// Runs `tag_search`. As in CKAN, a search without terms finds nothing.
-    pub(super) fn tag_search(&self, arguments: &Arguments) -> Answer {
+    pub(super) fn tag_search(&self, arguments: &Arguments) -> ActionResult {
         let mut terms = terms(arguments)?;
         terms.retain(|term| !term.is_empty());
         let (count, page) = if terms.is_empty() {
@@ -64,18 +64,18 @@ impl Context<'_> {
             self.tags(arguments, &terms, usize::MAX)?
         };
         let results: Vec<Tag> = page.into_iter().map(Tag::new).collect();
-        written(&json!({ "count": count, "results": results }))
+        to_json(&json!({ "count": count, "results": results }))
     }
 
     /// Runs `tag_show`.
-    pub(super) fn tag_show(&self, arguments: &Arguments) -> Answer {
+    pub(super) fn tag_show(&self, arguments: &Arguments) -> ActionResult {
         reject_vocabulary(arguments)?;
-        let name = arguments.needed("id")?;
-        let its = Condition::Is(Term::Tag, name.clone());
-        if self.count(its.clone())? == 0 {
+        let name = arguments.required("id")?;
+        let condition = Condition::Is(Term::Tag, name.clone());
+        if self.count(condition.clone())? == 0 {
             return Err(Failure::NotFound("Tag was not found.".to_owned()));
         }
-        self.with_packages(arguments, written(&Tag::new(name))?, its)
+        self.with_packages(arguments, to_json(&Tag::new(name))?, condition)
     }
 }
 

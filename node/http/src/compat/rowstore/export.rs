@@ -8,7 +8,7 @@ use axum::response::{IntoResponse as _, Response};
 use dela_core::tables::OpenTable;
 use dela_tables::{Field, TableFile, csv_field};
 
-use super::{Asking, json_objects, names};
+use super::{RowStoreQuery, json_objects, names};
 use crate::app::App;
 use crate::compat::delimited::write_line;
 use crate::compat::export::{Export, Layout};
@@ -24,11 +24,12 @@ pub(super) async fn export(
     app: &App,
     id: &str,
     table: OpenTable,
-    asking: &Asking,
+    parameters: &RowStoreQuery,
     headers: &HeaderMap,
     version: Version,
 ) -> ApiResult<Response> {
-    if *asking != (Asking { file: asking.file.clone(), ..Asking::default() }) {
+    if *parameters != (RowStoreQuery { file: parameters.file.clone(), ..RowStoreQuery::default() })
+    {
         let detail = "an export has all rows, and takes no parameter other than _file";
         let hint = "to filter, sort or page, replace /export with /json";
         return Err(ApiError::bad_request(detail, hint));

@@ -165,7 +165,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_agencies_write_stays_text() {
+    fn published_text_is_escaped() {
         let hostile = "</title><script>alert('1')</script>\u{0}\u{b}\u{ffff}]]>&amp;\"å";
         let feed = Feed {
             id: "urn:uuid:0".to_owned(),
