@@ -225,7 +225,8 @@ pub const CHART_COLUMNS_EXAMINED: usize = 200;
 /// bars from which the largest are chosen. Each takes about 100 bytes.
 pub(crate) const CHART_GROUPS_MAX: usize = 2_000_000;
 
-/// The most cells that are examined for one axis of a default chart, which takes a tenth of a second.
+/// The most cells that are examined for one axis of a default chart, which takes a tenth of a
+/// second.
 pub const CHART_CELLS_EXAMINED: usize = 40_000_000;
 
 /// The most columns that are tried as the axis of a default chart.

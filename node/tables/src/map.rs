@@ -1,6 +1,7 @@
 //! Places the rows of a table on a map, as points and outlines in WGS 84.
 //!
-//! [`columns`] finds the coordinates, [`locator`] reads them, and [`identity`] names the rows.
+//! [`columns`] finds the coordinates, [`coordinates`] checks and converts them, [`locator`] reads
+//! them for each row, and [`identity`] names the rows.
 //!
 //! Invariants: a row is placed only if [`locate`](crate::locate::locate) trusts its coordinates.
 //! Every matching row is counted, as placed or under the reason why it is not.

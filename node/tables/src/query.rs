@@ -1,4 +1,7 @@
-//! Table queries: filtering, sorting and pagination.
+//! Table queries: filtering, grouping, sorting and pagination.
+//!
+//! A query marks the matching rows in a bitmap, one column and one block of rows at a time. Only
+//! the cells of the rows that are returned are then read, in batches.
 //!
 //! Invariants: every result includes the total number of rows and the start of the next page. An
 //! invalid query is rejected with a hint about valid ones, and is never run in part.

@@ -1,7 +1,6 @@
 //! A table in its stored form, which is queried without being loaded.
 //!
-//! A query marks the matching rows in a bitmap, one column and one block of rows at a time. Only the
-//! cells of the rows that are returned are then read, in batches.
+//! [`format`](mod@format) defines the bytes, and [`scan`] reads the cells of a column in blocks.
 //!
 //! Invariants: the memory of a query is a few bits for each row, and otherwise independent of the
 //! table's size. If the storage fails, the query fails; it never returns a part as the whole.
