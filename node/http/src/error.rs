@@ -233,7 +233,7 @@ impl ApiError {
         Self::new(Kind::BadRequest, detail, hint)
     }
 
-    /// Creates an error with status 503, which tells the client when to retry.
+    /// Creates an error with status 503 and a `Retry-After` header.
     pub(crate) fn unavailable(detail: impl Into<String>, hint: impl Into<String>) -> Self {
         Self::new(Kind::Unavailable, detail, hint)
     }

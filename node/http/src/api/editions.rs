@@ -35,13 +35,13 @@ pub(crate) struct FileList {
     files: Vec<ListedFile>,
 }
 
-/// A file, with what is known about the tables of its newest edition.
+/// A file, with the status of the tables in its newest edition.
 #[derive(Debug, Serialize, ToSchema)]
 struct ListedFile {
     /// The file name.
     name: String,
-    /// Who answers for the way its main table is read: `confirmed` (the publisher), `declared`
-    /// (the file) or `inferred` (nobody).
+    /// The source of the schema of its main table: `confirmed` by the publisher, `declared` by the
+    /// file, or `inferred`.
     #[schema(value_type = Option<String>)]
     #[serde(skip_serializing_if = "Option::is_none")]
     schema_status: Option<Status>,

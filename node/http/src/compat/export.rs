@@ -3,7 +3,6 @@
 //! Invariant: an export is complete, or it fails visibly. One that is too large is refused before
 //! the response starts. Its memory does not depend on its size.
 
-use std::fs::File;
 use std::io::{self, Write};
 use std::sync::Arc;
 
@@ -17,7 +16,7 @@ use crate::app::App;
 use crate::error::{ApiError, ApiResult};
 use crate::limits::wait_for_download;
 use crate::request::blocking_query;
-use crate::response::download::{Watchdog, chunked, spooled, stopping};
+use crate::response::download::streamed;
 
 /// A chunk ends with the row that makes it this long.
 const CHUNK_BYTES: usize = 256 * 1024;
@@ -132,15 +131,6 @@ impl Export {
         let check =
             move || check_text_size(rows, Some(&table), name_bytes, file_bytes).map(|()| permit);
         let permit = tokio::task::spawn_blocking(check).await??;
-        // In HTTP/1.0, a stream that breaks off would look complete.
-        if version < Version::HTTP_11 {
-            let write = move |watchdog: &Watchdog, file: &File| {
-                self.write_to(&mut watchdog.watch(file))?.map_err(|error| watchdog.explain(&error))
-            };
-            return spooled(app.publisher.files().clone(), &app.stop, permit, write).await;
-        }
-        Ok(chunked((self, app.stop.clone(), permit), |(export, stop, _permit)| {
-            if stop.is_cancelled() { Err(stopping()) } else { export.next_chunk() }
-        }))
+        streamed(app.publisher.files(), &app.stop, permit, version, move || self.next_chunk()).await
     }
 }

@@ -14,7 +14,7 @@ use std::sync::{Arc, Weak};
 use axum::Extension;
 use axum::body::Body;
 use axum::http::header::{CACHE_CONTROL, CONTENT_LENGTH, ETAG};
-use axum::http::{HeaderMap, HeaderValue, StatusCode};
+use axum::http::{HeaderMap, HeaderValue, StatusCode, Version};
 use axum::response::{IntoResponse as _, Response};
 use dela_files::{CheckedFile, Files};
 use dela_os::disk::{Disk, DiskSpace};
@@ -44,9 +44,34 @@ const ROOM_BYTES: u64 = 16 * 1024 * 1024;
 /// The size of the reads from a file.
 const READ_BYTES: usize = 256 * 1024;
 
+/// Responds with the chunks that `next` returns, and holds `permit` until the last one is sent.
+/// HTTP/1.0 gets them through a temporary file, because there a stream that breaks off would look
+/// complete.
+pub(crate) async fn streamed(
+    files: &Files,
+    stop: &CancellationToken,
+    permit: Option<Permit>,
+    version: Version,
+    mut next: impl FnMut() -> ApiResult<Option<Vec<u8>>> + Send + 'static,
+) -> ApiResult<Response> {
+    if version >= Version::HTTP_11 {
+        return Ok(chunked((next, stop.clone(), permit), |(next, stop, _permit)| {
+            if stop.is_cancelled() { Err(stopping()) } else { next() }
+        }));
+    }
+    let write = move |watchdog: &Watchdog, file: &File| {
+        let mut out = watchdog.watch(file);
+        while let Some(chunk) = next()? {
+            out.write_all(&chunk).map_err(|error| watchdog.explain(&error))?;
+        }
+        Ok(())
+    };
+    spooled(files.clone(), stop, permit, write).await
+}
+
 /// Responds with chunks that are made by `next`, on a blocking thread. `state` is dropped when the
 /// body ends or the client leaves.
-pub(crate) fn chunked<S: Send + 'static>(
+fn chunked<S: Send + 'static>(
     state: S,
     next: fn(&mut S) -> ApiResult<Option<Vec<u8>>>,
 ) -> Response {
@@ -93,7 +118,7 @@ impl Watchdog {
 }
 
 /// Returns the error for work that ends because the node stops.
-pub(crate) fn stopping() -> ApiError {
+fn stopping() -> ApiError {
     ApiError::unavailable("the node is stopping", "retry when it has restarted")
 }
 

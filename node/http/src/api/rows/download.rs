@@ -27,7 +27,7 @@ use crate::limits::wait_for_download;
 use crate::request::blocking_query;
 use crate::response::attachment::saved_as;
 use crate::response::conditional::omitted_body;
-use crate::response::download::{Watchdog, chunked, spooled, stopping};
+use crate::response::download::{Watchdog, spooled, streamed};
 use crate::response::set_header;
 use crate::response::workbook::{self, WorkbookWriter};
 
@@ -125,7 +125,7 @@ impl Download {
     async fn respond_large(self: Arc<Self>, version: Version) -> ApiResult<Response> {
         let permit = wait_for_download().await?;
         let (files, stop) = (self.app.publisher.files().clone(), self.app.stop.clone());
-        let (Format::Rows(format), true) = (self.format, version >= Version::HTTP_11) else {
+        let Format::Rows(format) = self.format else {
             let write = move |watchdog: &Watchdog, file: &File| {
                 self.write_to(watchdog, watchdog.watch(file))
             };
@@ -133,12 +133,10 @@ impl Download {
         };
         let start = move || {
             let export = Export::new(self.open()?, format, &self.source.metadata())?;
-            Ok::<_, ApiError>((export, stop, permit))
+            Ok::<_, ApiError>((export, permit))
         };
-        let state = tokio::task::spawn_blocking(start).await??;
-        Ok(chunked(state, |(export, stop, _permit)| {
-            if stop.is_cancelled() { Err(stopping()) } else { Ok(export.next_chunk()?) }
-        }))
+        let (mut export, permit) = tokio::task::spawn_blocking(start).await??;
+        streamed(&files, &stop, permit, version, move || Ok(export.next_chunk()?)).await
     }
 
     /// Runs the query, unless its result is too large.
