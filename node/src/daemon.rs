@@ -370,8 +370,7 @@ async fn run_with_restarts(
     stop: &CancellationToken,
 ) -> Result<(), StartError> {
     let mut stopping = core::pin::pin!(stop_signal());
-    let (supervisor, mut hangup) =
-        (Supervisor::from_environment(), signal(SignalKind::hangup()).ok());
+    let (supervisor, mut hangup) = (Supervisor::from_environment(), signal(RELOAD_SIGNAL).ok());
     supervisor.report_status("opening the store");
     dela_store::compact_grown(program, &config.base.data.join(data_folder::STORE));
     let mut node = Node::start_with(program, config.clone(), beginning)?;
@@ -455,7 +454,10 @@ fn offer_sign_in(node: &Node, config: &FullConfig) {
     }
 }
 
-/// Waits for SIGHUP, which requests a reload of the settings. Without a handler, it never returns.
+/// The signal that requests a reload of the settings.
+const RELOAD_SIGNAL: SignalKind = SignalKind::hangup();
+
+/// Waits for [`RELOAD_SIGNAL`]. Without a handler, it never returns.
 async fn reload_requested(hangup: Option<&mut Signal>) {
     if let Some(hangup) = hangup
         && hangup.recv().await.is_some()
