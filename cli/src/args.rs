@@ -181,8 +181,8 @@ pub(crate) fn parse(arguments: impl IntoIterator<Item = OsString>) -> Invocation
     let text = text.split("\n\nFor more information").next().unwrap_or_default().trim_end();
     let mut stderr = anstream::stderr();
     let style = anstyle::AnsiColor::Cyan.on_default().bold();
-    let hint =
-        format!("{style}hint:{style:#} run `{} --help` for usage", subcommand_name(&arguments));
+    let command = subcommand_name(&arguments);
+    let hint = format!("{style}hint:{style:#} run `{command} --help` for usage");
     drop(std::io::Write::write_all(&mut stderr, format!("{text}\n{hint}\n").as_bytes()));
     Invocation::Exit(ExitCode::from(2))
 }

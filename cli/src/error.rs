@@ -249,8 +249,8 @@ impl From<ClientError> for Error {
     }
 }
 
-const SELECT_NODE_HINT: &str = "select the node with `--node URL` or DELA_NODE; by default a node listens \
-                         at http://127.0.0.1:4800";
+const SELECT_NODE_HINT: &str = "select the node with `--node URL` or DELA_NODE; by default a node \
+    listens at http://127.0.0.1:4800";
 
 impl Error {
     /// Converts a catalogue parsing error.

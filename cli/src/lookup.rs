@@ -144,8 +144,14 @@ fn is_id(text: &str, bytes: usize) -> bool {
         && text.bytes().all(|byte| byte.is_ascii_hexdigit())
 }
 
+/// Validates an IRI argument. The error message shows `example`.
+pub(crate) fn parse_iri(text: &str, example: &str) -> Result<String, String> {
+    let iri = is_iri(text).then(|| text.to_owned());
+    iri.ok_or_else(|| format!("expected an absolute IRI such as {example}"))
+}
+
 /// Returns whether the text has the form of an absolute IRI.
-pub(crate) fn is_iri(text: &str) -> bool {
+fn is_iri(text: &str) -> bool {
     let Some((scheme, rest)) = text.split_once(':') else { return false };
     scheme.starts_with(|c: char| c.is_ascii_alphabetic())
         && scheme.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"+-.".contains(&byte))

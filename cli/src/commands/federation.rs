@@ -291,7 +291,7 @@ impl FederationArgs {
             FederationSubcommand::Show(_) => return output.json_or(&council()?, show::overview),
             FederationSubcommand::Motions(args) => {
                 return output.json_or(&council()?, |report, output| match &args.motion {
-                    Some(text) => show::motion_by_id(report, text, output),
+                    Some(text) => show::details(report, text, output),
                     None => show::motions(report, args.all, output),
                 });
             }

@@ -62,10 +62,7 @@ pub(crate) struct ImportArgs {
 
 /// Parses the argument of `--base`.
 pub(super) fn parse_base(text: &str) -> Result<String, String> {
-    if lookup::is_iri(text) {
-        return Ok(text.to_owned());
-    }
-    Err("expected an absolute IRI such as https://data.example.org/".to_owned())
+    lookup::parse_iri(text, "https://data.example.org/")
 }
 
 impl ImportArgs {

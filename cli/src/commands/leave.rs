@@ -66,22 +66,22 @@ impl LeavePlan {
     fn consequences(&self, federation: &str) -> Vec<String> {
         let entries = count(self.entries, "entry", "entries");
         let sources = self.sources.len() as u64;
-        let mut consequences =
+        let mut lines =
             vec![format!("{entries} of {} will be withdrawn from all nodes", clean(&self.agency))];
         if self.entries > 0 {
-            consequences.push(
+            lines.push(
                 "their uploaded files are no longer served, and move to the trash".to_owned(),
             );
         }
-        consequences.extend(self.specifications.iter().cloned());
+        lines.extend(self.specifications.iter().cloned());
         if sources > 0 {
-            consequences.push(format!("{} removed", count(sources, "source is", "sources are")));
+            lines.push(format!("{} removed", count(sources, "source is", "sources are")));
         }
         match &self.resignation {
-            Some(resignation) => consequences.extend(show::leaving(resignation)),
-            None => consequences.push(format!("there is no membership of {federation} to resign")),
+            Some(resignation) => lines.extend(show::leaving(resignation)),
+            None => lines.push(format!("there is no membership of {federation} to resign")),
         }
-        consequences
+        lines
     }
 }
 

@@ -248,10 +248,7 @@ fn is_language(tag: &str) -> bool {
 }
 
 fn parse_iri(text: &str) -> Result<String, String> {
-    if lookup::is_iri(text) {
-        return Ok(text.to_owned());
-    }
-    Err("expected an absolute IRI such as https://data.example.org/dataset/1".to_owned())
+    lookup::parse_iri(text, "https://data.example.org/dataset/1")
 }
 
 fn parse_email(text: &str) -> Result<String, String> {

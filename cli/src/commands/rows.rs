@@ -358,9 +358,8 @@ fn with_query<T>(
     parameters: &[(&str, String)],
     request: impl FnOnce(&[(&str, &str)]) -> Result<T, ClientError>,
 ) -> Result<T, ClientError> {
-    let parameters: Vec<_> =
-        parameters.iter().map(|(name, value)| (*name, value.as_str())).collect();
-    request(&parameters)
+    let query: Vec<_> = parameters.iter().map(|(name, value)| (*name, value.as_str())).collect();
+    request(&query)
 }
 
 /// Formats a JSON value as a table cell. Numbers keep their digits exactly.

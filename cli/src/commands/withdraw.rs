@@ -8,8 +8,8 @@ use crate::lookup::DatasetName;
 use crate::output::Output;
 
 /// The remedies that work while a node cannot publish.
-const CANNOT_PUBLISH_HINT: &str = "to stop serving it now, remove its files with `dela put --remove`, or hide \
-                         the dataset on this node with `dela hide`";
+const CANNOT_PUBLISH_HINT: &str = "to stop serving it now, remove its files with `dela put \
+    --remove`, or hide the dataset on this node with `dela hide`";
 
 /// Withdraw a dataset from your agency's catalogue
 ///

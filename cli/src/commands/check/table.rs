@@ -81,8 +81,7 @@ impl<'a> DataFile<'a> {
         }
         let name = file_name(self.path);
         let tables = read(&self.bytes, Hint { name: Some(name), ..Hint::default() });
-        let is_json = self.bytes.trim_ascii_start().starts_with(b"[")
-            || self.bytes.trim_ascii_start().starts_with(b"{");
+        let is_json = matches!(self.bytes.trim_ascii_start().first(), Some(b'[' | b'{'));
         (is_json && tables.is_ok())
             || !check_privacy(&self.bytes, name, &tables).findings.is_empty()
     }

@@ -168,8 +168,8 @@ impl FoundArgs {
 }
 
 /// The consequence of both `join` and `found`, for the confirmation prompt.
-const MOVE_CONSEQUENCE: &str = "the node leaves its current federation, restarts in the new one, and takes \
-                     your agency's published records with it";
+const MOVE_CONSEQUENCE: &str = "the node leaves its current federation, restarts in the new one, \
+    and takes your agency's published records with it";
 
 /// The timeout for the node's restart, in which it flushes its store, disconnects from its peers
 /// and starts again.

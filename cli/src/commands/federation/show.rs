@@ -131,10 +131,7 @@ fn members(
             member.name.clone(),
             output.label(member, "standing", &standing(member, output)),
             if sits { "seat" } else { "" }.to_owned(),
-            organisation_number_cell(
-                &member.organisation_number,
-                member.organisation_number_is_sound,
-            ),
+            org_number(&member.organisation_number, member.organisation_number_is_sound),
             domain(&member.domain, member.domain_check.as_ref(), output),
             number(member.records_max),
         ]);
@@ -158,7 +155,7 @@ fn applicants(applications: &[ApplicationView], output: &mut Output) -> Result<(
         table.row([
             one.agency.short(),
             one.name.clone(),
-            organisation_number_cell(&one.organisation_number, one.organisation_number_is_sound),
+            org_number(&one.organisation_number, one.organisation_number_is_sound),
             domain(&one.domain, one.domain_check.as_ref(), output),
             moment(one.since),
             one.refused.as_deref().map(refused).unwrap_or_default(),
@@ -211,7 +208,7 @@ fn standing(member: &MemberView, output: &Output) -> String {
 }
 
 /// Formats an organisation number, marking it if its format is invalid.
-fn organisation_number_cell(text: &str, is_sound: bool) -> String {
+fn org_number(text: &str, is_sound: bool) -> String {
     let text = clean(text).into_owned();
     if text.is_empty() || is_sound { text } else { format!("{text} (invalid format)") }
 }
@@ -252,7 +249,7 @@ pub(super) fn motions(report: &CouncilReport, all: bool, output: &mut Output) ->
 }
 
 /// Prints the details of the motion whose id starts with `text`.
-pub(super) fn motion_by_id(
+pub(super) fn details(
     report: &CouncilReport,
     text: &str,
     output: &mut Output,
