@@ -55,7 +55,7 @@ mod trash;
 mod waiting;
 
 use files::Chosen;
-use layout::FormPage;
+use layout::AdminUi;
 use waiting::WaitingFile;
 
 /// The allowance for the rest of an upload form: the CSRF token and the multipart boundaries.
@@ -71,7 +71,7 @@ struct Workspace {
     import: Option<import::StagedImport>,
     /// The file under review for a published dataset, and that dataset's name in URLs.
     file: Option<(String, WaitingFile)>,
-    typed: Typed,
+    typed: RejectedInput,
     /// The specification that is being added or revised.
     specification: Option<specifications::draft::StagedSpecification>,
     /// A newly created token, kept until it has been shown once.
@@ -94,30 +94,30 @@ impl Workspace {
 
 /// Access to the unfinished work of each session.
 trait Workspaces {
-    /// Calls `visit` with the workspace of a session. Returns `None` if the session has ended.
+    /// Calls `action` with the workspace of a session. Returns `None` if the session has ended.
     fn with_workspace<T>(
         &self,
         key: &SessionKey,
-        visit: impl FnOnce(&mut Workspace) -> T,
+        action: impl FnOnce(&mut Workspace) -> T,
     ) -> Option<T>;
 
-    /// Calls `visit` with every workspace, to enforce the limits that apply to all together.
-    fn for_each_workspace(&self, visit: impl FnMut(&mut Workspace));
+    /// Calls `action` with every workspace, to enforce the limits that apply to all together.
+    fn for_each_workspace(&self, action: impl FnMut(&mut Workspace));
 }
 
 impl Workspaces for App {
     fn with_workspace<T>(
         &self,
         key: &SessionKey,
-        visit: impl FnOnce(&mut Workspace) -> T,
+        action: impl FnOnce(&mut Workspace) -> T,
     ) -> Option<T> {
-        self.sessions.with_workspace(key, |workspace| workspace.contents().map(visit)).flatten()
+        self.sessions.with_workspace(key, |workspace| workspace.contents().map(action)).flatten()
     }
 
-    fn for_each_workspace(&self, mut visit: impl FnMut(&mut Workspace)) {
+    fn for_each_workspace(&self, mut action: impl FnMut(&mut Workspace)) {
         self.sessions.for_each_workspace(|workspace| {
             if let Some(workspace) = workspace.contents() {
-                visit(workspace);
+                action(workspace);
             }
         });
     }
@@ -126,7 +126,7 @@ impl Workspaces for App {
 /// Rejected input from the forms for sources and imports, kept to fill the form in again. It is not
 /// passed in the page's URL, because the typed URL may be internal or contain a key.
 #[derive(Debug, Clone, Default)]
-struct Typed {
+struct RejectedInput {
     address: String,
     owner: String,
     every: String,

@@ -35,34 +35,34 @@ const ICON_COLOUR: &str = "#0b5563";
 const LOGO_POLICY: &str = "default-src 'none'; style-src 'unsafe-inline'; sandbox";
 
 pub(crate) async fn script() -> Response {
-    still("text/javascript; charset=utf-8", SCRIPT)
+    cacheable("text/javascript; charset=utf-8", SCRIPT)
 }
 
 /// Serves the style sheet, with the agency's accent colour.
 pub(crate) async fn style(State(app): State<App>) -> Response {
     let own = app.site.accent.map(Accent::style).unwrap_or_default();
-    still("text/css; charset=utf-8", format!("{STYLE}{own}"))
+    cacheable("text/css; charset=utf-8", format!("{STYLE}{own}"))
 }
 
 /// Serves the favicon, in the agency's accent colour.
 pub(crate) async fn icon(State(app): State<App>) -> Response {
     let colour = app.site.accent.map(|accent| accent.colour().to_string());
-    still("image/svg+xml", ICON.replace(ICON_COLOUR, colour.as_deref().unwrap_or(ICON_COLOUR)))
+    cacheable("image/svg+xml", ICON.replace(ICON_COLOUR, colour.as_deref().unwrap_or(ICON_COLOUR)))
 }
 
 /// Serves the agency's logo, if it has one.
-pub(crate) async fn logo(State(app): State<App>, visit: PageRequest) -> Response {
+pub(crate) async fn logo(State(app): State<App>, request: PageRequest) -> Response {
     let site = app.current_site();
     let Some(logo) = &site.logo else {
-        return not_found(&visit);
+        return not_found(&request);
     };
-    let mut response = still(logo.media_type, logo.bytes.clone());
+    let mut response = cacheable(logo.media_type, logo.bytes.clone());
     let policy = HeaderValue::from_static(LOGO_POLICY);
     response.headers_mut().insert(header::CONTENT_SECURITY_POLICY, policy);
     response
 }
 
 /// Responds with an asset that is the same for all visitors, and may be cached for an hour.
-fn still(media_type: &'static str, body: impl IntoResponse) -> Response {
+fn cacheable(media_type: &'static str, body: impl IntoResponse) -> Response {
     ([(CONTENT_TYPE, media_type), (CACHE_CONTROL, "max-age=3600")], body).into_response()
 }

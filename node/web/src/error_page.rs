@@ -63,27 +63,27 @@ const PAGES: [&str; 18] = [
 pub(super) struct AsPage(pub(super) Option<Language>);
 
 /// Replaces the JSON body of an error with a page, if the request was for one.
-pub(crate) async fn render(State(app): State<App>, request: Request, next: Next) -> Response {
-    let (parts, body) = request.into_parts();
-    let mut asked = parts.clone();
+pub(crate) async fn render(State(app): State<App>, http_request: Request, next: Next) -> Response {
+    let (parts, body) = http_request.into_parts();
+    let mut head = parts.clone();
     let mut response = next.run(Request::from_parts(parts, body)).await;
     let language = response.extensions().get::<AsPage>().map(|AsPage(language)| *language);
-    if language.is_none() && !is_for_page(&asked) {
+    if language.is_none() && !is_for_page(&head) {
         return response;
     }
     let Some(error) = response.extensions_mut().remove::<ApiError>() else { return response };
-    let Ok(mut visit) = PageRequest::from_request_parts(&mut asked, &app).await;
-    visit.language = language.flatten().unwrap_or(visit.language);
-    let request_id = asked.headers.get("x-request-id").and_then(|id| id.to_str().ok());
-    let is_staff = admin::csrf_token_of(&app, &visit.headers).is_some();
+    let Ok(mut request) = PageRequest::from_request_parts(&mut head, &app).await;
+    request.language = language.flatten().unwrap_or(request.language);
+    let request_id = head.headers.get("x-request-id").and_then(|id| id.to_str().ok());
+    let is_staff = admin::csrf_token_of(&app, &request.headers).is_some();
     let failure = Failure {
         error,
-        language: visit.language,
-        uri: asked.uri.clone(),
-        can_repeat: asked.method.is_safe(),
+        language: request.language,
+        uri: head.uri.clone(),
+        can_repeat: head.method.is_safe(),
         request_id: request_id.map(str::to_owned),
     };
-    let page = Box::pin(page(app, &visit, failure, is_staff)).await;
+    let page = Box::pin(page(app, &request, failure, is_staff)).await;
     *response.body_mut() = Body::from(visible(page.into_string()));
     response.headers_mut().remove(CONTENT_LENGTH);
     mark_as_html(&mut response);
@@ -92,20 +92,20 @@ pub(crate) async fn render(State(app): State<App>, request: Request, next: Next)
 
 /// Returns whether a request is for an admin page, or is a browser's visit to a public page or to
 /// one of its downloads.
-fn is_for_page(request: &Parts) -> bool {
-    let path = request.uri.path();
-    let accept = request.headers.get(ACCEPT);
+fn is_for_page(http_request: &Parts) -> bool {
+    let path = http_request.uri.path();
+    let accept = http_request.headers.get(ACCEPT);
     let prefers_html = accept.is_some_and(|accept| accept.as_bytes().starts_with(b"text/html"));
     let is_public = path.split('/').nth(1).is_some_and(|first| PAGES.contains(&first));
     is_behind_sign_in(path) || (is_public && prefers_html)
 }
 
-async fn page(app: App, visit: &PageRequest, failure: Failure, is_staff: bool) -> Markup {
+async fn page(app: App, request: &PageRequest, failure: Failure, is_staff: bool) -> Markup {
     let kind = failure.error.kind;
     let masthead = match kind {
-        Kind::WrongHost => Masthead::from(visit.language),
-        _ if failure.can_repeat => Masthead::from(visit),
-        _ => Masthead::from(visit).without_language_link(),
+        Kind::WrongHost => Masthead::from(request.language),
+        _ if failure.can_repeat => Masthead::from(request),
+        _ => Masthead::from(request).without_language_link(),
     };
     // The index is left alone if it may be the thing that failed or is overloaded.
     if failure.error.status().is_client_error() && !matches!(kind, Kind::WrongHost | Kind::Timeout)

@@ -37,11 +37,11 @@ impl FromRequestParts<App> for PageRequest {
 
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Self::Rejection> {
         let query = parts.uri.query().unwrap_or_default().to_owned();
-        let asked = Parameters::read(&query).and_then(|mut asked| asked.one("lang"));
-        let asked = asked.ok().flatten();
+        let lang = Parameters::read(&query).and_then(|mut parameters| parameters.one("lang"));
+        let lang = lang.ok().flatten();
         let here = parts.uri.path_and_query().map_or("/", |found| found.as_str()).to_owned();
         Ok(Self {
-            language: Language::choose(asked.as_deref(), &parts.headers),
+            language: Language::choose(lang.as_deref(), &parts.headers),
             here,
             query,
             headers: parts.headers.clone(),
@@ -80,10 +80,10 @@ impl PageRequest {
     pub(crate) async fn show_asked<T: Send + 'static>(
         self,
         app: App,
-        asked: Result<T, ApiError>,
+        parsed: Result<T, ApiError>,
         make: impl FnOnce(&Index, &Frame, T) -> Result<Markup, ApiError> + Send + 'static,
     ) -> Response {
-        self.show(app, move |index, frame| make(index, frame, asked?)).await
+        self.show(app, move |index, frame| make(index, frame, parsed?)).await
     }
 
     /// Renders a page for the agency in the `agency` parameter, or for all agencies without it.
@@ -175,10 +175,10 @@ pub(crate) fn visible(page: String) -> String {
 }
 
 /// Responds with 404: as a page if the client accepts HTML, and otherwise without a body.
-pub(crate) fn not_found(visit: &PageRequest) -> Response {
-    let accept = visit.headers.get(ACCEPT).and_then(|accept| accept.to_str().ok());
+pub(crate) fn not_found(request: &PageRequest) -> Response {
+    let accept = request.headers.get(ACCEPT).and_then(|accept| accept.to_str().ok());
     if accept.is_some_and(|accept| accept.contains("text/html")) {
-        return respond(Err(page_not_found()), visit);
+        return respond(Err(page_not_found()), request);
     }
     StatusCode::NOT_FOUND.into_response()
 }

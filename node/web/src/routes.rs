@@ -14,14 +14,14 @@ pub fn router(app: App) -> Router {
     let web = WebUi {
         pages: pages(),
         slow_pages: admin::slow_routes(),
-        not_found: any(async |visit: PageRequest| not_found(&visit)),
+        not_found: any(async |request: PageRequest| not_found(&request)),
         error_pages: |app, request, next| Box::pin(error_page::render(app, request, next)),
     };
     dela_http::router(app, web)
 }
 
 fn pages() -> Router<App> {
-    let about = |page: OwnPage| get(move |app, visit| handlers::about_site(app, visit, page));
+    let about = |page: OwnPage| get(move |app, request| handlers::about_site(app, request, page));
     Router::new()
         .route("/", get(handlers::start))
         .route("/search", get(handlers::search))
@@ -34,14 +34,14 @@ fn pages() -> Router<App> {
         .route("/note/{id}", get(handlers::note))
         .route("/agencies", get(handlers::agency_list))
         .route("/agency/{id}", get(handlers::agency))
-        .route("/agency/{id}/year", get(handlers::year))
-        .route("/agency/{id}/year.svg", get(handlers::year_picture))
+        .route("/agency/{id}/year", get(handlers::annual_report))
+        .route("/agency/{id}/year.svg", get(handlers::annual_report_chart))
         .route("/federation", get(handlers::federation))
         .route("/federation/council", get(handlers::council))
-        .route("/insight", get(handlers::insight))
-        .route("/insight/agencies", get(handlers::side_by_side))
+        .route("/insight", get(handlers::statistics))
+        .route("/insight/agencies", get(handlers::agency_comparison))
         .route("/insight/uses", get(handlers::uses))
-        .route("/insight/sought", get(handlers::sought))
+        .route("/insight/sought", get(handlers::failed_searches))
         .route("/quality", get(handlers::quality))
         .route("/sources", get(handlers::sources))
         .route("/about", about(OwnPage::About))

@@ -28,14 +28,14 @@ use dela_protocol::api::{NoteView, Subject};
 use dela_protocol::note::NoteKind;
 use maud::{Markup, html};
 
-use super::auth::{Fields, asked, run_blocking};
+use super::auth::{Fields, param, run_blocking};
 use super::field::{Fields as Form, Line};
-use super::layout::go;
+use super::layout::redirect;
 use super::mark_private;
 use crate::components::layout::Frame;
 use crate::components::text::one_line;
 use crate::i18n::language::Language;
-use crate::i18n::notes::{HEADING_ANSWERS, ask as say};
+use crate::i18n::notes::{HEADING_ANSWERS, ask as msg};
 use crate::page::{PageRequest, PageResult, PathId, with_status};
 use crate::public::dataset::date;
 use crate::public::notes::{follow, reply, standing, subject};
@@ -48,58 +48,58 @@ pub(crate) fn routes() -> Router<App> {
 }
 
 /// Shows the form, pre-filled from the query parameters.
-async fn form(State(app): State<App>, visit: PageRequest) -> Response {
-    let about = asked(&visit, "about");
-    let letter = Submission {
-        kind: kind_named(&asked(&visit, "kind")),
-        title: asked(&visit, "title").chars().take(LINE_CHARS_MAX).collect(),
+async fn form(State(app): State<App>, request: PageRequest) -> Response {
+    let about = param(&request, "about");
+    let submission = Submission {
+        kind: kind_named(&param(&request, "kind")),
+        title: param(&request, "title").chars().take(LINE_CHARS_MAX).collect(),
         text: String::new(),
         creator: String::new(),
         page: String::new(),
         about: Some(about).filter(|about| !about.is_empty()).into_iter().collect(),
-        language: visit.language.tag().to_owned(),
+        language: request.language.tag().to_owned(),
     };
-    show(app, visit, letter, None).await
+    show(app, request, submission, None).await
 }
 
 /// Validates a submission and stores it in the inbox.
 async fn send(
     State(app): State<App>,
-    visit: PageRequest,
+    request: PageRequest,
     headers: HeaderMap,
     stream: Body,
 ) -> PageResult {
     let fields = Fields::read(&headers, stream).await?;
-    let letter = letter(&fields, visit.language);
-    if let Some(fault) = fault(&letter) {
-        return Ok(show(app, visit, letter, Some(fault)).await);
+    let submission = read_submission(&fields, request.language);
+    if let Some(fault) = validate(&submission) {
+        return Ok(show(app, request, submission, Some(fault)).await);
     }
-    let (inbox, index, from) = (app.inbox.clone(), app.index.clone(), place());
-    let (sent, form) = (letter.clone(), fields.one("form").to_owned());
-    let taken = run_blocking(move || {
-        let inbox = inbox.ok_or_else(closed)?;
+    let (inbox, index, from) = (app.inbox.clone(), app.index.clone(), client_ip());
+    let (sent, form) = (submission.clone(), fields.one("form").to_owned());
+    let received = run_blocking(move || {
+        let inbox = inbox.ok_or_else(inbox_closed)?;
         // Subjects that are not in the index are dropped.
         let about = sent.about.iter().filter_map(|about| index.subject_named(about).ok());
         let sent = Submission { about: about.collect(), ..sent };
         Ok(inbox.receive(sent, &form, from, now()))
     });
-    let why = match taken.await? {
-        Ok(id) => return go(visit.language, &format!("/ask/{id}"), [], ""),
+    let error = match received.await? {
+        Ok(id) => return redirect(request.language, &format!("/ask/{id}"), [], ""),
         Err(InboxError::Disk(error)) => return Err(ApiError::internal(&error).into()),
-        Err(InboxError::TooMany) => say::TOO_MANY,
-        Err(InboxError::Full) => say::FULL,
-        Err(InboxError::Form) => say::FORM,
+        Err(InboxError::TooMany) => msg::TOO_MANY,
+        Err(InboxError::Full) => msg::FULL,
+        Err(InboxError::Form) => msg::FORM,
     };
-    Ok(show(app, visit, letter, Some(why)).await)
+    Ok(show(app, request, submission, Some(error)).await)
 }
 
 /// Shows the status of a submission. Anyone who knows its URL can see it.
-async fn answer(State(app): State<App>, id: PathId, visit: PageRequest) -> Response {
+async fn answer(State(app): State<App>, id: PathId, request: PageRequest) -> Response {
     let found = id.and_then(|Segment(id)| {
         let found = app.inbox.as_ref().and_then(|inbox| inbox.find(&id));
         found.ok_or_else(|| ApiError::new(Kind::NotFound, "submission not found", HINT_PATHS))
     });
-    let response = visit.show_asked(app, found, |index, frame, received| {
+    let response = request.show_asked(app, found, |index, frame, received| {
         let note = match received.outcome {
             // It may have been withdrawn since.
             Some(Outcome::Published(id)) => index.note(&DatasetName::Id(id)).ok(),
@@ -110,7 +110,7 @@ async fn answer(State(app): State<App>, id: PathId, visit: PageRequest) -> Respo
     mark_private(response.await)
 }
 
-fn closed() -> ApiError {
+fn inbox_closed() -> ApiError {
     ApiError::new(
         Kind::Unavailable,
         "this site does not accept submissions",
@@ -123,14 +123,14 @@ fn kind_named(name: &str) -> NoteKind {
 }
 
 /// Returns the client's IP address. Requests from the agency itself count as localhost.
-fn place() -> IpAddr {
+fn client_ip() -> IpAddr {
     match RequestContext::here().map(|context| context.client) {
         Some(Client::Network(address)) => address,
         Some(Client::Agency) | None => Ipv4Addr::LOCALHOST.into(),
     }
 }
 
-fn letter(fields: &Fields, language: Language) -> Submission {
+fn read_submission(fields: &Fields, language: Language) -> Submission {
     let line = |name| one_line(fields.one(name));
     let page = address_meant(&line("page"));
     Submission {
@@ -150,87 +150,92 @@ fn letter(fields: &Fields, language: Language) -> Submission {
 }
 
 /// Returns the validation error of a submission, if it has one.
-fn fault(letter: &Submission) -> Option<Words> {
+fn validate(submission: &Submission) -> Option<Words> {
     let is_long = |text: &String| text.chars().count() > LINE_CHARS_MAX;
-    let lines = [&letter.title, &letter.creator, &letter.page];
-    if letter.title.is_empty() {
-        Some(say::MISSING)
-    } else if lines.into_iter().any(is_long) || letter.text.chars().count() > TEXT_CHARS_MAX {
-        Some(say::TOO_LONG)
+    let lines = [&submission.title, &submission.creator, &submission.page];
+    if submission.title.is_empty() {
+        Some(msg::MISSING)
+    } else if lines.into_iter().any(is_long) || submission.text.chars().count() > TEXT_CHARS_MAX {
+        Some(msg::TOO_LONG)
     } else {
         None
     }
 }
 
 /// Shows the form with the submitted values. With an `error`, the status is 422.
-async fn show(app: App, visit: PageRequest, letter: Submission, why: Option<Words>) -> Response {
-    let proof = app.inbox.as_ref().map(|inbox: &Inbox| inbox.form(place(), now()));
-    let proof = proof.ok_or_else(closed);
-    let response = visit.show_asked(app, proof, move |index, frame, proof| {
-        let about = letter.about.first().and_then(|name| index.subject_named(name).ok());
+async fn show(
+    app: App,
+    request: PageRequest,
+    submission: Submission,
+    error: Option<Words>,
+) -> Response {
+    let proof = app.inbox.as_ref().map(|inbox: &Inbox| inbox.form(client_ip(), now()));
+    let proof = proof.ok_or_else(inbox_closed);
+    let response = request.show_asked(app, proof, move |index, frame, proof| {
+        let about = submission.about.first().and_then(|name| index.subject_named(name).ok());
         let about = about.map(|iri| index.subject_of(&iri)).transpose()?;
-        Ok(page(frame, &letter, about.as_ref(), &proof, why))
+        Ok(page(frame, &submission, about.as_ref(), &proof, error))
     });
     let response = mark_private(response.await);
-    if why.is_some() { with_status(response, StatusCode::UNPROCESSABLE_ENTITY) } else { response }
+    if error.is_some() { with_status(response, StatusCode::UNPROCESSABLE_ENTITY) } else { response }
 }
 
 fn page(
     frame: &Frame,
-    letter: &Submission,
+    submission: &Submission,
     about: Option<&Subject>,
     proof: &str,
-    why: Option<Words>,
+    error: Option<Words>,
 ) -> Markup {
     let fields = Form { language: frame.language, faults: &[], kept: &[] };
-    let kinds = KINDS.map(|kind| (kind.name(), say::choice(kind), None));
+    let kinds = KINDS.map(|kind| (kind.name(), msg::choice(kind), None));
     let main = html! {
         div.wide.narrow.share {
-            h1 { (frame.text(say::TITLE)) }
-            p { (frame.text(say::LEDE)) }
-            @if let Some(why) = why { p.error role="alert" { span aria-hidden="true" { "⚠ " } (frame.text(why)) } }
+            h1 { (frame.text(msg::TITLE)) }
+            p { (frame.text(msg::LEDE)) }
+            @if let Some(error) = error { p.error role="alert" { span aria-hidden="true" { "⚠ " } (frame.text(error)) } }
             form method="post" action=(frame.path("/ask")) {
                 input type="hidden" name="form" value=(proof);
                 @if let Some(about) = about {
                     input type="hidden" name="about" value=(about.iri);
-                    p { (frame.text(say::ABOUT)) ": " (subject(frame, about)) }
+                    p { (frame.text(msg::ABOUT)) ": " (subject(frame, about)) }
                 }
-                (fields.radios("kind", say::KIND, None, letter.kind.name(), &kinds))
-                (fields.line(Line::new("title", say::LINE, &letter.title).hint(say::LINE_HINT).needed()))
-                (fields.area(Line::new("text", say::TEXT, &letter.text).hint(say::TEXT_HINT), 6))
-                (fields.line(Line::new("page", say::PAGE, &letter.page).hint(say::PAGE_HINT).kind("url")))
-                (fields.line(Line::new("creator", say::CREATOR, &letter.creator).hint(say::CREATOR_HINT)))
-                p { button.button type="submit" { (frame.text(say::SEND)) } }
+                (fields.radios("kind", msg::KIND, None, submission.kind.name(), &kinds))
+                (fields.line(Line::new("title", msg::LINE, &submission.title).hint(msg::LINE_HINT).required()))
+                (fields.area(Line::new("text", msg::TEXT, &submission.text).hint(msg::TEXT_HINT), 6))
+                (fields.line(Line::new("page", msg::PAGE, &submission.page).hint(msg::PAGE_HINT).kind("url")))
+                (fields.line(Line::new("creator", msg::CREATOR, &submission.creator).hint(msg::CREATOR_HINT)))
+                p { button.button type="submit" { (frame.text(msg::SEND)) } }
             }
         }
     };
-    frame.around(frame.text(say::TITLE), &html! {}, &main)
+    frame.around(frame.text(msg::TITLE), &html! {}, &main)
 }
 
 fn outcome(frame: &Frame, received: &Received, note: Option<&NoteView>) -> Markup {
     let main = html! {
         div.wide.narrow {
             h1 { (received.letter.title) }
-            p.quiet { (frame.text(say::RECEIVED)) " " (date(&received.at.to_string())) }
+            p.quiet { (frame.text(msg::RECEIVED)) " " (date(&received.at.to_string())) }
             @match &received.outcome {
-                None => p { (frame.text(say::WAITS)) },
+                None => p { (frame.text(msg::WAITS)) },
                 Some(Outcome::PassedOver(reason)) => {
-                    p { (frame.text(say::PASSED_OVER)) }
+                    p { (frame.text(msg::PASSED_OVER)) }
                     p { (reason) }
                 },
                 Some(Outcome::Published(id)) => {
-                    p { (frame.text(say::PUBLISHED)) }
+                    p { (frame.text(msg::PUBLISHED)) }
                     @if let Some(note) = note {
                         p.tags { (standing(frame, &note.summary)) }
                         @if !note.answers.is_empty() { h2 { (frame.text(HEADING_ANSWERS)) } }
                         @for answer in &note.answers { (reply(frame, answer)) }
                         (follow(frame, &note.summary))
                     }
-                    p { a.button href=(frame.path(&format!("/note/{id}"))) { (frame.text(say::OPEN)) } }
+                    p { a.button href=(frame.path(&format!("/note/{id}"))) { (frame.text(msg::OPEN)) } }
                 },
             }
         }
     };
     let head = html! { meta name="robots" content="noindex"; };
-    frame.around(frame.text(say::TITLE), &head, &main)
+    frame.around(frame.text(msg::TITLE), &head, &main)
 }

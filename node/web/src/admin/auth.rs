@@ -24,11 +24,11 @@ use dela_http::session::{Secret, SessionKey};
 use dela_protocol::api::Role;
 use maud::Markup;
 
-use super::FormPage;
-use super::layout::{go, refuse};
+use super::AdminUi;
+use super::layout::{redirect, reject_with};
 use crate::components::layout::Frame;
 use crate::i18n::language::Language;
-use crate::i18n::{admin as say, sign_in};
+use crate::i18n::{admin as msg, sign_in};
 use crate::page::{PageRequest, PageResult, Rejection};
 
 /// The size of the largest form: a dataset with long descriptions in two languages and forty
@@ -47,7 +47,7 @@ pub(super) struct SignedIn {
     pub(super) holder: TokenHolder,
     /// The user's name in the audit log.
     pub(super) who: String,
-    pub(super) visit: PageRequest,
+    pub(super) request: PageRequest,
     /// The subject of the request, which handlers fill in for the audit log.
     pub(super) about: About,
 }
@@ -55,61 +55,61 @@ pub(super) struct SignedIn {
 impl SignedIn {
     /// Finds the session that a request belongs to.
     async fn find(parts: &mut Parts, app: &App) -> Result<Self, PageRequest> {
-        let Ok(visit) = PageRequest::from_request_parts(parts, app).await;
+        let Ok(request) = PageRequest::from_request_parts(parts, app).await;
         let about = parts.extensions.get::<About>().cloned().unwrap_or_default();
         let Some((key, csrf_token, TokenHolder { name: who, role })) =
             session_of(app, &parts.headers)
         else {
-            return Err(visit);
+            return Err(request);
         };
         let name = match Actor::parse(&who) {
             Actor::Person { name, .. } => name,
-            Actor::Link(_) => sign_in::LINK_USER.text(visit.language),
+            Actor::Link(_) => sign_in::LINK_USER.text(request.language),
             Actor::Operator | Actor::Token(_) => &who,
         };
         let holder = TokenHolder { name: name.to_owned(), role };
-        Ok(Self { key, csrf_token, holder, who, visit, about })
+        Ok(Self { key, csrf_token, holder, who, request, about })
     }
 
     /// Returns a 403 page if the user lacks the role that the route requires.
     fn lacks_role(&self, parts: &Parts) -> Option<Rejection> {
-        let needed = required_role(&parts.method, parts.uri.path());
-        if self.holder.role >= needed {
+        let required = required_role(&parts.method, parts.uri.path());
+        if self.holder.role >= required {
             return None;
         }
-        let text = match needed {
+        let text = match required {
             Role::Read | Role::Publish => sign_in::TAKES_PUBLISH,
             Role::Govern => sign_in::TAKES_GOVERN,
         };
-        Some(refuse(self.language(), StatusCode::FORBIDDEN, sign_in::LACKS_ROLE, text))
+        Some(reject_with(self.language(), StatusCode::FORBIDDEN, sign_in::LACKS_ROLE, text))
     }
 
     pub(super) fn language(&self) -> Language {
-        self.visit.language
+        self.request.language
     }
 
     /// Returns a query parameter, or an empty string if it is absent.
-    pub(super) fn asked(&self, name: &'static str) -> String {
-        asked(&self.visit, name)
+    pub(super) fn param(&self, name: &'static str) -> String {
+        param(&self.request, name)
     }
 
     /// Renders an admin page on the blocking thread pool.
     pub(super) async fn show(
         self,
         app: App,
-        make: impl FnOnce(&Index, &FormPage<'_>) -> Result<Markup, ApiError> + Send + 'static,
+        make: impl FnOnce(&Index, &AdminUi<'_>) -> Result<Markup, ApiError> + Send + 'static,
     ) -> Response {
-        let Self { csrf_token, holder, visit, .. } = self;
+        let Self { csrf_token, holder, request, .. } = self;
         let show = move |index: &Index, frame: &Frame| {
-            make(index, &FormPage { frame, csrf_token: &csrf_token, holder: &holder })
+            make(index, &AdminUi { frame, csrf_token: &csrf_token, holder: &holder })
         };
-        visit.show(app, show).await
+        request.show(app, show).await
     }
 }
 
 /// Returns the first value of a query parameter, or an empty string if it is absent.
-pub(super) fn asked(visit: &PageRequest, name: &str) -> String {
-    let mut pairs = form_urlencoded::parse(visit.query.as_bytes());
+pub(super) fn param(request: &PageRequest, name: &str) -> String {
+    let mut pairs = form_urlencoded::parse(request.query.as_bytes());
     pairs.find(|(key, _)| key == name).map(|(_, value)| value.into_owned()).unwrap_or_default()
 }
 
@@ -122,21 +122,21 @@ impl FromRequestParts<App> for SignedIn {
         let here = parts.uri.path_and_query().map(ToString::to_string).unwrap_or_default();
         match Self::find(parts, app).await {
             Ok(signed) => signed.lacks_role(parts).map_or(Ok(signed), Err),
-            Err(visit) if parts.method == Method::GET || parts.method == Method::HEAD => {
-                Err(Rejection::with(go(visit.language, "/share", [("to", here.as_str())], "")))
-            }
-            Err(visit) => Err(signed_out(visit.language)),
+            Err(request) if parts.method == Method::GET || parts.method == Method::HEAD => Err(
+                Rejection::with(redirect(request.language, "/share", [("to", here.as_str())], "")),
+            ),
+            Err(request) => Err(signed_out(request.language)),
         }
     }
 }
 
 fn signed_out(language: Language) -> Rejection {
-    refuse(language, StatusCode::FORBIDDEN, say::SIGNED_OUT, say::SIGNED_OUT_TEXT)
+    reject_with(language, StatusCode::FORBIDDEN, msg::SIGNED_OUT, msg::SIGNED_OUT_TEXT)
 }
 
 /// Returns the 403 page for a form that fails the CSRF checks or is malformed.
-pub(super) fn foreign(language: Language) -> Rejection {
-    refuse(language, StatusCode::FORBIDDEN, say::FOREIGN, say::FOREIGN_TEXT)
+pub(super) fn csrf_failure(language: Language) -> Rejection {
+    reject_with(language, StatusCode::FORBIDDEN, msg::FOREIGN, msg::FOREIGN_TEXT)
 }
 
 /// An extractor for a form that a signed-in user submitted, and that passed the CSRF checks.
@@ -150,10 +150,10 @@ impl FromRequest<App> for Submitted {
 
     async fn from_request(request: Request, app: &App) -> PageResult<Self> {
         let (mut parts, stream) = request.into_parts();
-        let signed = entitled(&mut parts, app).await?;
+        let signed = authorise_form(&mut parts, app).await?;
         let fields = Fields::read(&parts.headers, stream).await?;
         if !signed.csrf_token.is(fields.one("secret")) {
-            return Err(foreign(signed.language()));
+            return Err(csrf_failure(signed.language()));
         }
         // The session may have been ended while the form was being sent.
         if !app.sessions.is_open(&signed.key) {
@@ -171,13 +171,13 @@ impl FromRequest<App> for Submitted {
 
 /// Checks the origin, the session and the role of a submitted form. The caller must still check its
 /// CSRF token.
-pub(super) async fn entitled(parts: &mut Parts, app: &App) -> PageResult<SignedIn> {
+pub(super) async fn authorise_form(parts: &mut Parts, app: &App) -> PageResult<SignedIn> {
     let own = is_same_origin(parts, app).await;
     match SignedIn::find(parts, app).await {
         Ok(signed) if own => signed.lacks_role(parts).map_or(Ok(signed), Err),
-        Ok(signed) => Err(foreign(signed.language())),
-        Err(visit) if own => Err(signed_out(visit.language)),
-        Err(visit) => Err(foreign(visit.language)),
+        Ok(signed) => Err(csrf_failure(signed.language())),
+        Err(request) if own => Err(signed_out(request.language)),
+        Err(request) => Err(csrf_failure(request.language)),
     }
 }
 
@@ -185,10 +185,10 @@ pub(super) async fn entitled(parts: &mut Parts, app: &App) -> PageResult<SignedI
 /// for an unauthorised client.
 pub(super) async fn begin_upload(app: &App, request: Request) -> PageResult<(SignedIn, Multipart)> {
     let (mut parts, stream) = request.into_parts();
-    let signed = entitled(&mut parts, app).await?;
-    let foreign = |_| foreign(signed.language());
+    let signed = authorise_form(&mut parts, app).await?;
+    let csrf_failure = |_| csrf_failure(signed.language());
     let request = Request::from_parts(parts, stream);
-    let mut form = Multipart::from_request(request, app).await.map_err(foreign)?;
+    let mut form = Multipart::from_request(request, app).await.map_err(csrf_failure)?;
     let secret = match form.next_field().await {
         Ok(Some(field)) if field.name() == Some("secret") => field.text().await.ok(),
         _ => None,
@@ -196,7 +196,7 @@ pub(super) async fn begin_upload(app: &App, request: Request) -> PageResult<(Sig
     if secret.is_some_and(|secret| signed.csrf_token.is(&secret)) {
         Ok((signed, form))
     } else {
-        Err(self::foreign(signed.language()))
+        Err(self::csrf_failure(signed.language()))
     }
 }
 
@@ -206,7 +206,7 @@ pub(super) struct Fields(Vec<(String, String)>);
 
 impl Fields {
     /// Parses a query string, as submitted by a GET form.
-    pub(super) fn of_address(query: &str) -> Self {
+    pub(super) fn from_query(query: &str) -> Self {
         Self::of_pairs(form_urlencoded::parse(query.as_bytes()))
     }
 

@@ -23,10 +23,10 @@ use maud::{Markup, html};
 
 use super::auth::{Fields, SignedIn, Submitted, run_blocking};
 use super::govern::{PATH, invite, join};
-use super::layout::go;
-use super::{FormPage, Language, TYPED_CHARS_MAX};
+use super::layout::redirect;
+use super::{AdminUi, Language, TYPED_CHARS_MAX};
 use crate::i18n::language::Localised as _;
-use crate::i18n::{admin, common, council as say};
+use crate::i18n::{admin, common, council as msg};
 use crate::page::{PageResult, PathId, Rejection, page_not_found};
 use crate::public::council as shown;
 
@@ -35,7 +35,7 @@ pub(super) const DISPOSITIONS: [(&str, Disposition); 3] =
     [("keep", Disposition::Keep), ("hide", Disposition::Hide), ("purge", Disposition::Purge)];
 
 /// The form fields that belong to the confirmation page, and are not parameters of the action.
-const OF_THE_PAGE: [&str; 4] = ["lang", "secret", "typed", "fault"];
+const PAGE_FIELDS: [&str; 4] = ["lang", "secret", "typed", "fault"];
 
 /// A governance action that needs confirmation.
 #[derive(Debug, Clone)]
@@ -59,7 +59,7 @@ enum Action {
 impl Action {
     /// Parses the fields of the form called `name`. An invalid field redirects back to the form.
     fn read(name: &str, fields: &Fields, language: Language) -> PageResult<Self> {
-        let invalid = |fault| Rejection::with(go(language, PATH, [("fault", fault)], ""));
+        let invalid = |fault| Rejection::with(redirect(language, PATH, [("fault", fault)], ""));
         let agency = fields.one("agency").to_owned();
         let reason = fields.trimmed("reason", TYPED_CHARS_MAX);
         Ok(match name {
@@ -93,22 +93,20 @@ impl Action {
     }
 
     /// Computes the action's impact without executing it.
-    fn foresee(&self, council: &Council) -> Result<Foreseen, CouncilError> {
+    fn predict(&self, council: &Council) -> Result<Impact, CouncilError> {
         Ok(match self {
-            Self::Motion(new) => Foreseen::Voted(council.foresee_motion(new.clone(), now())?),
-            Self::Vote(new) => Foreseen::Voted(council.foresee_vote(new, now())?),
-            Self::Key => Foreseen::Key(council.own_name()),
-            Self::Join(text) => {
-                Foreseen::Moved(Invitation::parse(text)?, council.datasets_of_own())
-            }
+            Self::Motion(new) => Impact::Voted(council.foresee_motion(new.clone(), now())?),
+            Self::Vote(new) => Impact::Voted(council.foresee_vote(new, now())?),
+            Self::Key => Impact::Key(council.own_name()),
+            Self::Join(text) => Impact::Moved(Invitation::parse(text)?, council.datasets_of_own()),
             Self::Resign => {
-                Foreseen::Resigned(council.foresee_resignation(NewResignation::default(), now())?)
+                Impact::Resigned(council.foresee_resignation(NewResignation::default(), now())?)
             }
             Self::Hide { names, reason } => {
                 let mut found = names.iter().map(|name| council.to_hide(name, reason, now()));
                 let unknown = || IndexError::BadName(String::new()).into();
                 let first = found.next().unwrap_or_else(|| Err(unknown()));
-                Foreseen::Hidden(first.or_else(|error| found.find_map(Result::ok).ok_or(error))?)
+                Impact::Hidden(first.or_else(|error| found.find_map(Result::ok).ok_or(error))?)
             }
         })
     }
@@ -140,7 +138,7 @@ fn amendment(fields: &Fields, reason: String) -> NewMotion {
 }
 
 /// The predicted impact of an action.
-enum Foreseen {
+enum Impact {
     Voted(Voted),
     /// The key of the agency with this name is rotated.
     Key(String),
@@ -152,7 +150,7 @@ enum Foreseen {
     Hidden(HiddenEntry),
 }
 
-impl Foreseen {
+impl Impact {
     /// Returns the name that the user must type to confirm: that of the agency which suffers an
     /// irreversible loss.
     fn typed(&self) -> Option<&str> {
@@ -167,27 +165,25 @@ impl Foreseen {
 
 /// Shows an action's impact, and asks for confirmation.
 pub(super) async fn ask(State(app): State<App>, id: PathId, signed: SignedIn) -> PageResult {
-    let fields = Fields::of_address(&signed.visit.query);
+    let fields = Fields::from_query(&signed.request.query);
     let (Segment(name), council) = (id?, app.council()?);
-    let deed = Action::read(&name, &fields, signed.language())?;
-    let signed = match &deed {
+    let action = Action::read(&name, &fields, signed.language())?;
+    let signed = match &action {
         Action::Join(text) => join::accept(&app, signed, text).await?.0,
         _ => signed,
     };
     let of = app.clone();
-    let make = move |_: &_, sheet: &FormPage<'_>| {
-        let foreseen = deed.foresee(&council)?;
+    let make = move |_: &_, ui: &AdminUi<'_>| {
+        let impact = action.predict(&council)?;
         let before = council.report().charter;
-        let preview = match &foreseen {
-            Foreseen::Moved(to, _) if council.way_back().is_some_and(|back| back == *to) => {
-                Preview {
-                    title: format!("{}?", sheet.text(say::MOVE_BACK)),
-                    text: html! { p { (sheet.text(say::MOVE_BACK_TEXT)) } },
-                }
-            }
-            _ => told(sheet, &of, &foreseen, before.as_ref()),
+        let preview = match &impact {
+            Impact::Moved(to, _) if council.way_back().is_some_and(|back| back == *to) => Preview {
+                title: format!("{}?", ui.text(msg::MOVE_BACK)),
+                text: html! { p { (ui.text(msg::MOVE_BACK_TEXT)) } },
+            },
+            _ => explain(ui, &of, &impact, before.as_ref()),
         };
-        Ok(page(sheet, &name, &fields, &preview, &foreseen))
+        Ok(page(ui, &name, &fields, &preview, &impact))
     };
     Ok(signed.show(app, make).await)
 }
@@ -201,30 +197,35 @@ pub(super) async fn execute(
     let Submitted { signed, fields } = submitted;
     let language = signed.language();
     let (Segment(name), council) = (id?, app.council()?);
-    let deed = Action::read(&name, &fields, language)?;
-    if let Action::Join(text) = &deed {
+    let action = Action::read(&name, &fields, language)?;
+    if let Action::Join(text) = &action {
         return join::execute(app, signed, text).await;
     }
-    let (wanted, of) = (deed.clone(), council.clone());
-    let foreseen = run_blocking(move || Ok(wanted.foresee(&of)?)).await?;
-    if foreseen.typed().is_some_and(|name| !is_typed(name, fields.one("typed"))) {
-        let asked = fields.pairs().filter(|(name, _)| !OF_THE_PAGE.contains(name));
-        return go(language, &format!("{PATH}/{name}"), asked.chain([("fault", "typed")]), "");
+    let (wanted, of) = (action.clone(), council.clone());
+    let impact = run_blocking(move || Ok(wanted.predict(&of)?)).await?;
+    if impact.typed().is_some_and(|name| !is_typed(name, fields.one("typed"))) {
+        let parameters = fields.pairs().filter(|(name, _)| !PAGE_FIELDS.contains(name));
+        return redirect(
+            language,
+            &format!("{PATH}/{name}"),
+            parameters.chain([("fault", "typed")]),
+            "",
+        );
     }
-    if let Foreseen::Hidden(entry) = foreseen {
+    if let Impact::Hidden(entry) = impact {
         council.hide(entry).await?;
-        return go(language, PATH, [("done", "hidden")], "hidden");
+        return redirect(language, PATH, [("done", "hidden")], "hidden");
     }
-    let done = match deed {
+    let done = match action {
         Action::Motion(new) => of_motion(&council.move_motion(new, now()).await?),
         Action::Vote(new) => of_motion(&council.vote(new, now()).await?),
         Action::Key => council.rotate(NewKey::default(), now()).await.map(|_| "key".to_owned())?,
         Action::Resign => {
             council.resign(NewResignation::default(), now()).await.map(|_| "resigned".to_owned())?
         }
-        Action::Hide { .. } | Action::Join(_) => return go(language, PATH, [], ""),
+        Action::Hide { .. } | Action::Join(_) => return redirect(language, PATH, [], ""),
     };
-    go(language, PATH, [("done", done.as_str())], "")
+    redirect(language, PATH, [("done", done.as_str())], "")
 }
 
 /// Returns the `done` parameter for a vote: the motion's id, or `charter` for a founding signature.
@@ -239,25 +240,25 @@ struct Preview {
 }
 
 fn page(
-    sheet: &FormPage<'_>,
+    ui: &AdminUi<'_>,
     name: &str,
     fields: &Fields,
-    told: &Preview,
-    foreseen: &Foreseen,
+    preview: &Preview,
+    impact: &Impact,
 ) -> Markup {
     let is_wrong = fields.one("fault") == "typed";
-    let asked = fields.pairs().filter(|(name, _)| !OF_THE_PAGE.contains(name));
+    let parameters = fields.pairs().filter(|(name, _)| !PAGE_FIELDS.contains(name));
     let main = html! {
-        h1 { (told.title) }
-        (told.text)
-        (sheet.form(&format!("{PATH}/{name}"), &[], &html! {
-            @for (name, value) in asked { input type="hidden" name=(name) value=(value); }
-            @if let Some(whose) = foreseen.typed() {
-                p.warning role="note" { "⚠ " (sheet.text(say::NOT_UNDONE)) }
+        h1 { (preview.title) }
+        (preview.text)
+        (ui.form(&format!("{PATH}/{name}"), &[], &html! {
+            @for (name, value) in parameters { input type="hidden" name=(name) value=(value); }
+            @if let Some(whose) = impact.typed() {
+                p.warning role="note" { "⚠ " (ui.text(msg::NOT_UNDONE)) }
                 div.field {
-                    label for="typed" { (sheet.text(say::TYPE_NAME)) " " strong { (whose) } }
+                    label for="typed" { (ui.text(msg::TYPE_NAME)) " " strong { (whose) } }
                     @if is_wrong {
-                        p.error #typed-error { span aria-hidden="true" { "⚠ " } (sheet.text(say::TYPED_WRONG)) }
+                        p.error #typed-error { span aria-hidden="true" { "⚠ " } (ui.text(msg::TYPED_WRONG)) }
                     }
                     input #typed type="text" name="typed" autocomplete="off" required
                         aria-invalid=[is_wrong.then_some("true")]
@@ -265,64 +266,58 @@ fn page(
                 }
             }
             p.buttons {
-                button.button #confirm type="submit" { (sheet.text(say::DO)) }
-                " " a href=(sheet.path(PATH)) { (sheet.text(admin::CANCEL)) }
+                button.button #confirm type="submit" { (ui.text(msg::DO)) }
+                " " a href=(ui.path(PATH)) { (ui.text(admin::CANCEL)) }
             }
         }))
     };
-    sheet.around(&told.title, PATH, &main)
+    ui.around(&preview.title, PATH, &main)
 }
 
-fn told(
-    sheet: &FormPage<'_>,
-    app: &App,
-    foreseen: &Foreseen,
-    before: Option<&CharterView>,
-) -> Preview {
-    let text = |words| sheet.text(words);
-    match foreseen {
-        Foreseen::Voted(Voted { motion: Some(motion), foresight, .. }) => Preview {
+fn explain(ui: &AdminUi<'_>, app: &App, impact: &Impact, before: Option<&CharterView>) -> Preview {
+    let text = |words| ui.text(words);
+    match impact {
+        Impact::Voted(Voted { motion: Some(motion), foresight, .. }) => Preview {
             title: format!("{} {}?", text(motion_name(motion.kind)), motion.name),
-            text: of_vote(sheet, motion, foresight.as_ref(), before),
+            text: of_vote(ui, motion, foresight.as_ref(), before),
         },
-        Foreseen::Voted(voted) => Preview {
-            title: format!("{}?", text(say::SIGN)),
+        Impact::Voted(voted) => Preview {
+            title: format!("{}?", text(msg::SIGN)),
             text: html! {
-                p { (text(say::SIGN_MEANS)) }
-                p { (text(if voted.is_founded { say::FOUNDED_AT_ONCE } else { say::NOT_FOUNDED })) }
+                p { (text(msg::SIGN_MEANS)) }
+                p { (text(if voted.is_founded { msg::FOUNDED_AT_ONCE } else { msg::NOT_FOUNDED })) }
             },
         },
-        Foreseen::Hidden(entry) => Preview {
-            title: format!("{} {}?", text(say::HIDE_ENTRY), named(entry)),
+        Impact::Hidden(entry) => Preview {
+            title: format!("{} {}?", text(msg::HIDE_ENTRY), named(entry)),
             text: html! {
-                p { (text(say::HIDE_ENTRY_MEANS)) }
-                dl { dt { (text(say::HIDE_REASON)) } dd { (entry.reason) } }
+                p { (text(msg::HIDE_ENTRY_MEANS)) }
+                dl { dt { (text(msg::HIDE_REASON)) } dd { (entry.reason) } }
             },
         },
-        Foreseen::Key(_) => Preview {
-            title: format!("{}?", text(say::ROTATE)),
-            text: html! { p { (text(say::KEY_TEXT)) } },
+        Impact::Key(_) => Preview {
+            title: format!("{}?", text(msg::ROTATE)),
+            text: html! { p { (text(msg::KEY_TEXT)) } },
         },
-        Foreseen::Resigned(resigned) => Preview {
-            title: format!("{}?", text(say::RESIGN)),
-            text: of_resignation(sheet, resigned),
-        },
-        Foreseen::Moved(invitation, datasets) => Preview {
+        Impact::Resigned(resigned) => {
+            Preview { title: format!("{}?", text(msg::RESIGN)), text: of_resignation(ui, resigned) }
+        }
+        Impact::Moved(invitation, datasets) => Preview {
             title: match invitation.name.as_str() {
-                "" => format!("{}?", text(say::ELSEWHERE)),
-                name => format!("{} {name}?", text(say::JOIN)),
+                "" => format!("{}?", text(msg::ELSEWHERE)),
+                name => format!("{} {name}?", text(msg::JOIN)),
             },
             text: html! {
-                (invite::unnamed(sheet, app))
-                (join::reach_warning(sheet, invitation))
-                p { (text(say::ELSEWHERE_TEXT)) }
+                (invite::unnamed(ui, app))
+                (join::reach_warning(ui, invitation))
+                p { (text(msg::ELSEWHERE_TEXT)) }
                 dl {
-                    dt { (text(say::FEDERATION_NAME)) }
+                    dt { (text(msg::FEDERATION_NAME)) }
                     dd { (invitation.name) }
-                    (count(sheet, say::DATASETS_ALONG, *datasets))
+                    (count(ui, msg::DATASETS_ALONG, *datasets))
                 }
                 details.checkers {
-                    summary { (sheet.text(common::TECHNICAL)) }
+                    summary { (ui.text(common::TECHNICAL)) }
                     p { code.id { (invitation.home.federation) } }
                 }
             },
@@ -331,19 +326,19 @@ fn told(
 }
 
 /// Explains how a resignation affects the agency's datasets and its council seat.
-fn of_resignation(sheet: &FormPage<'_>, resigned: &Resignation) -> Markup {
+fn of_resignation(ui: &AdminUi<'_>, resigned: &Resignation) -> Markup {
     html! {
-        p { (sheet.text(say::RESIGN_MEANS)) }
+        p { (ui.text(msg::RESIGN_MEANS)) }
         dl {
-            dt { (sheet.text(say::AGENCY)) }
+            dt { (ui.text(msg::AGENCY)) }
             dd { strong { (resigned.name) } " " code { (resigned.agency.short()) } }
-            (count(sheet, say::DATASETS_GO, resigned.datasets))
-            dt { (sheet.text(say::WHO_DECIDES)) }
-            dd { (sheet.text(say::AT_ONCE)) }
+            (count(ui, msg::DATASETS_GO, resigned.datasets))
+            dt { (ui.text(msg::WHO_DECIDES)) }
+            dd { (ui.text(msg::AT_ONCE)) }
         }
         @if let Some(amendment) = &resigned.amendment {
             p.warning role="note" {
-                "⚠ " (sheet.text(say::RESIGN_SEAT)) " " (shown::awaited(sheet.frame, amendment))
+                "⚠ " (ui.text(msg::RESIGN_SEAT)) " " (shown::awaited(ui.frame, amendment))
             }
         }
     }
@@ -356,69 +351,69 @@ pub(super) fn named(entry: &HiddenEntry) -> &str {
 
 /// Explains a motion's effect, who is affected and who decides.
 fn of_vote(
-    sheet: &FormPage<'_>,
+    ui: &AdminUi<'_>,
     motion: &MotionView,
     foresight: Option<&Foresight>,
     before: Option<&CharterView>,
 ) -> Markup {
     let (means, datasets) = match (motion.kind, motion.disposition) {
-        (MotionKind::Admit, _) => (say::ADMIT_MEANS, None),
-        (MotionKind::Refuse, _) => (say::REFUSE_MEANS, None),
-        (MotionKind::Suspend, _) => (say::SUSPEND_MEANS, Some(say::DATASETS_STAY)),
+        (MotionKind::Admit, _) => (msg::ADMIT_MEANS, None),
+        (MotionKind::Refuse, _) => (msg::REFUSE_MEANS, None),
+        (MotionKind::Suspend, _) => (msg::SUSPEND_MEANS, Some(msg::DATASETS_STAY)),
         (MotionKind::Revoke, Some(Disposition::Purge)) => {
-            (say::PURGE_MEANS, Some(say::DATASETS_GO))
+            (msg::PURGE_MEANS, Some(msg::DATASETS_GO))
         }
         (MotionKind::Revoke, Some(Disposition::Hide)) => {
-            (say::HIDE_MEANS, Some(say::DATASETS_HIDDEN))
+            (msg::HIDE_MEANS, Some(msg::DATASETS_HIDDEN))
         }
-        (MotionKind::Revoke, _) => (say::KEEP_MEANS, Some(say::DATASETS_STAY)),
-        (MotionKind::Quota, _) => (say::QUOTA_MEANS, Some(say::DATASETS_NOW)),
-        (MotionKind::Amend, _) => (say::AMEND_MEANS, None),
+        (MotionKind::Revoke, _) => (msg::KEEP_MEANS, Some(msg::DATASETS_STAY)),
+        (MotionKind::Quota, _) => (msg::QUOTA_MEANS, Some(msg::DATASETS_NOW)),
+        (MotionKind::Amend, _) => (msg::AMEND_MEANS, None),
     };
     let changed = motion.charter.as_ref().zip(before);
     html! {
-        p { (sheet.text(means)) }
+        p { (ui.text(means)) }
         dl {
             @if let Some(agency) = motion.agency {
-                dt { (sheet.text(say::AGENCY)) }
+                dt { (ui.text(msg::AGENCY)) }
                 dd { strong { (motion.name) } " " code { (agency.short()) } }
             }
             @if let Some(records) = motion.records_max {
-                (count(sheet, say::MOST_RECORDS, Some(records)))
+                (count(ui, msg::MOST_RECORDS, Some(records)))
             }
             @if let Some(label) = datasets {
-                (count(sheet, label, foresight.and_then(|known| known.datasets)))
+                (count(ui, label, foresight.and_then(|known| known.datasets)))
             }
-            @if let Some((after, before)) = changed { (changes(sheet, before, after)) }
-            dt { (sheet.text(say::WHO_DECIDES)) }
-            dd { (deciding(sheet, motion)) }
+            @if let Some((after, before)) = changed { (changes(ui, before, after)) }
+            dt { (ui.text(msg::WHO_DECIDES)) }
+            dd { (deciding(ui, motion)) }
         }
-        @if !motion.ends.is_empty() { (shown::ends(sheet.frame, &motion.ends)) }
+        @if !motion.ends.is_empty() { (shown::ends(ui.frame, &motion.ends)) }
     }
 }
 
-fn count(sheet: &FormPage<'_>, label: Words, count: Option<u64>) -> Markup {
+fn count(ui: &AdminUi<'_>, label: Words, count: Option<u64>) -> Markup {
     html! {
-        dt { (sheet.text(label)) }
+        dt { (ui.text(label)) }
         dd {
             @match count {
-                Some(count) => strong { (sheet.language().number(count)) },
-                None => (sheet.text(say::UNKNOWN_NOW)),
+                Some(count) => strong { (ui.language().number(count)) },
+                None => (ui.text(msg::UNKNOWN_NOW)),
             }
         }
     }
 }
 
 /// States whether this vote passes the motion, or else who has yet to vote.
-fn deciding(sheet: &FormPage<'_>, motion: &MotionView) -> Markup {
+fn deciding(ui: &AdminUi<'_>, motion: &MotionView) -> Markup {
     html! {
-        @if motion.progress == MotionProgress::Passed { (sheet.text(say::AT_ONCE)) }
-        @else { (shown::awaited(sheet.frame, motion)) }
+        @if motion.progress == MotionProgress::Passed { (ui.text(msg::AT_ONCE)) }
+        @else { (shown::awaited(ui.frame, motion)) }
     }
 }
 
 /// Lists the differences between two charters.
-fn changes(sheet: &FormPage<'_>, before: &CharterView, after: &CharterView) -> Markup {
+fn changes(ui: &AdminUi<'_>, before: &CharterView, after: &CharterView) -> Markup {
     let lacking = |these: &CharterView, those: &CharterView| {
         let sits = |agency| these.seats.iter().any(|seat| seat.agency == agency);
         let names = those.seats.iter().filter(|seat| !sits(seat.agency));
@@ -431,15 +426,15 @@ fn changes(sheet: &FormPage<'_>, before: &CharterView, after: &CharterView) -> M
     let new = |before: &str, after: &str| if before == after { "" } else { after }.to_owned();
     let thresholds = new(&of(before), &of(after));
     let rows = [
-        (say::FEDERATION_NAME, new(&before.name, &after.name)),
-        (say::PURPOSE, new(&before.purpose, &after.purpose)),
-        (say::SEATS_NEW, lacking(before, after)),
-        (say::SEATS_GONE, lacking(after, before)),
-        (say::THRESHOLDS, thresholds),
+        (msg::FEDERATION_NAME, new(&before.name, &after.name)),
+        (msg::PURPOSE, new(&before.purpose, &after.purpose)),
+        (msg::SEATS_NEW, lacking(before, after)),
+        (msg::SEATS_GONE, lacking(after, before)),
+        (msg::THRESHOLDS, thresholds),
     ];
     html! {
         @for (label, value) in rows.into_iter().filter(|(_, value)| !value.is_empty()) {
-            dt { (sheet.text(label)) }
+            dt { (ui.text(label)) }
             dd { (value) }
         }
     }

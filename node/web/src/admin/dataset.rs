@@ -23,17 +23,17 @@ use maud::{Markup, html};
 
 use super::auth::{Fields, SignedIn, Submitted, run_blocking};
 use super::dataset_form::FormView;
-use super::draft::{BaseRevision, Closed, Outcome, SavedDraft, own_dataset};
+use super::draft::{BaseRevision, Outcome, ReadOnlyFields, SavedDraft, own_dataset};
 use super::field::Fields as FormFields;
 use super::files::Chosen;
 use super::findings::Form;
 use super::joining::{self, Following};
-use super::layout::{fragment, go, refuse};
+use super::layout::{fragment, redirect, reject_with};
 use super::waiting::{Acceptance, WaitingFile};
-use super::{FormPage, dataset_form, findings, preview, review};
+use super::{AdminUi, dataset_form, findings, preview, review};
 use crate::admin::Workspaces as _;
 use crate::admin::draft::{find_draft, save_draft};
-use crate::i18n::admin::form as say;
+use crate::i18n::admin::form as msg;
 use crate::page::{PageResult, Rejection};
 
 impl SavedDraft {
@@ -52,8 +52,8 @@ impl SavedDraft {
 /// Shows the form: empty, of a published dataset (`of`), or as it was left (`draft`). `check` shows
 /// its faults, and `open` unfolds the section that has a field.
 pub(super) async fn form(State(app): State<App>, signed: SignedIn) -> PageResult {
-    let (draft, of) = (signed.asked("draft"), signed.asked("of"));
-    let is_checked = !signed.asked("check").is_empty();
+    let (draft, of) = (signed.param("draft"), signed.param("of"));
+    let is_checked = !signed.param("check").is_empty();
     let kept = find_draft(&app, &signed, &draft);
     if kept.is_none() && !draft.is_empty() {
         return Err(gone(signed.language()));
@@ -62,12 +62,12 @@ pub(super) async fn form(State(app): State<App>, signed: SignedIn) -> PageResult
     let following = Following::load(&app, &signed, Chosen::Draft(&draft), file).await?;
     let shares = app.publisher.shares().clone();
     let uploads = app.publisher.uploads().clone();
-    let linked = signed.asked("open");
-    let make = move |index: &Index, sheet: &FormPage<'_>| {
-        let (sketch, existing) = match (kept, of.parse().ok()) {
-            (Some(sketch), _) => {
-                let existing = sketch.of.map(|of| own_dataset(index, of.id)).transpose()?;
-                (sketch, existing)
+    let linked = signed.param("open");
+    let make = move |index: &Index, ui: &AdminUi<'_>| {
+        let (saved, existing) = match (kept, of.parse().ok()) {
+            (Some(saved), _) => {
+                let existing = saved.of.map(|of| own_dataset(index, of.id)).transpose()?;
+                (saved, existing)
             }
             (None, Some(id)) => {
                 let (described, existing) = own_dataset(index, id)?;
@@ -76,28 +76,28 @@ pub(super) async fn form(State(app): State<App>, signed: SignedIn) -> PageResult
                 PublisherFields::of(&described.description).unwrap_or_default().fill(&mut draft);
                 (SavedDraft { draft, of, ..SavedDraft::default() }, Some((described, existing)))
             }
-            (None, None) => (SavedDraft::blank(index, sheet.frame.site())?, None),
+            (None, None) => (SavedDraft::blank(index, ui.frame.site())?, None),
         };
-        let outcome = is_checked.then(|| sketch.outcome(index, sheet.language())).transpose()?;
+        let outcome = is_checked.then(|| saved.outcome(index, ui.language())).transpose()?;
         let faults = match outcome {
             Some(Outcome::Faults(faults)) => faults,
             _ => Vec::new(),
         };
         let existing = existing.as_ref();
-        let kept = existing.map(|(_, one)| one.kept(&sketch.draft)).unwrap_or_default();
-        let upload = sketch.file.as_ref().and_then(WaitingFile::upload);
+        let kept = existing.map(|(_, one)| one.kept(&saved.draft)).unwrap_or_default();
+        let upload = saved.file.as_ref().and_then(WaitingFile::upload);
         Ok(dataset_form::page(
-            sheet,
+            ui,
             &FormView {
-                sketch: &sketch,
+                saved: &saved,
                 faults: &faults,
                 linked: &linked,
-                files: &sketch.files(index)?,
+                files: &saved.files(index)?,
                 has_fixed_publisher: existing
                     .is_some_and(|(one, _)| PublisherFields::of(&one.description).is_none()),
                 kept: &kept,
                 following: &following,
-                is_kept: sketch.of.is_some_and(|of| shares.keeper(&of.id).is_some()),
+                is_from_source: saved.of.is_some_and(|of| shares.keeper(&of.id).is_some()),
                 lacks_file: upload.is_some_and(|upload| uploads.arrived(upload).is_err()),
             },
         ))
@@ -109,9 +109,9 @@ pub(super) async fn form(State(app): State<App>, signed: SignedIn) -> PageResult
 pub(super) async fn submit(State(app): State<App>, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
     let language = signed.language();
-    let mut sketch = SavedDraft::from_fields(&fields);
+    let mut saved = SavedDraft::from_fields(&fields);
     let wanted = fields.one("do");
-    let parts = &mut sketch.draft.distributions;
+    let parts = &mut saved.draft.distributions;
     let mut place = None;
     if wanted == "add" && parts.len() < DISTRIBUTIONS_MAX {
         place = Some(format!("d{}", parts.len()));
@@ -123,63 +123,72 @@ pub(super) async fn submit(State(app): State<App>, submitted: Submitted) -> Page
         let previous = format!("d{}", usize::saturating_sub(number, 1));
         place = Some(if parts.is_empty() { "where".to_owned() } else { previous });
     }
-    let id = save_draft(&app, &signed, sketch.clone())?.ok_or_else(|| gone(language))?;
+    let id = save_draft(&app, &signed, saved.clone())?.ok_or_else(|| gone(language))?;
     if wanted == "correct" {
-        return go(language, review::PATH, [("draft", id.as_str())], "");
+        return redirect(language, review::PATH, [("draft", id.as_str())], "");
     }
     let chosen = (wanted == "specification").then(|| fields.one("specification"));
     if let Some(chosen) = chosen.or(wanted.strip_prefix("specification:")) {
         let pairs = [("draft", id.as_str()), ("specification", chosen)];
-        return go(language, joining::page::PATH, pairs, "");
+        return redirect(language, joining::page::PATH, pairs, "");
     }
     if let Some(place) = place {
-        return go(language, "/share/dataset", [("draft", id.as_str()), ("open", &place)], &place);
+        return redirect(
+            language,
+            "/share/dataset",
+            [("draft", id.as_str()), ("open", &place)],
+            &place,
+        );
     }
-    validate(&app, sketch, &id, language).await?;
-    go(language, "/share/dataset/preview", [("draft", id.as_str())], "")
+    validate(&app, saved, &id, language).await?;
+    redirect(language, "/share/dataset/preview", [("draft", id.as_str())], "")
 }
 
 /// Returns a draft's description. An invalid draft redirects to the form with its errors.
 async fn validate(
     app: &App,
-    sketch: SavedDraft,
+    saved: SavedDraft,
     id: &str,
     language: Language,
-) -> PageResult<(Box<Description>, Closed)> {
+) -> PageResult<(Box<Description>, ReadOnlyFields)> {
     let index = app.index.clone();
-    match run_blocking(move || sketch.outcome(&index, language)).await? {
-        Outcome::Made(description, closed) => Ok((description, closed)),
+    match run_blocking(move || saved.outcome(&index, language)).await? {
+        Outcome::Made(description, read_only) => Ok((description, read_only)),
         Outcome::Faults(_) => {
             let pairs = [("draft", id), ("check", "1")];
-            Err(Rejection::with(go(language, "/share/dataset", pairs, "errors")))
+            Err(Rejection::with(redirect(language, "/share/dataset", pairs, "errors")))
         }
-        Outcome::Moved => Err(refuse(language, StatusCode::CONFLICT, say::MOVED, say::MOVED_TEXT)),
+        Outcome::Moved => {
+            Err(reject_with(language, StatusCode::CONFLICT, msg::MOVED, msg::MOVED_TEXT))
+        }
     }
 }
 
 fn gone(language: Language) -> Rejection {
-    refuse(language, StatusCode::NOT_FOUND, say::GONE, say::GONE_TEXT)
+    reject_with(language, StatusCode::NOT_FOUND, msg::GONE, msg::GONE_TEXT)
 }
 
 /// Validates the form while the user types, and responds with an HTML fragment.
 pub(super) async fn check(State(app): State<App>, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
     let language = signed.language();
-    let mut sketch = SavedDraft::from_fields(&fields);
-    sketch.file = find_draft(&app, &signed, &sketch.id).and_then(|kept| kept.file);
-    let draft = sketch.draft.clone();
-    let judge = move || Ok((sketch.outcome(&app.index, language)?, sketch.files(&app.index)?));
-    let (outcome, files) = run_blocking(judge).await?;
+    let mut saved = SavedDraft::from_fields(&fields);
+    saved.file = find_draft(&app, &signed, &saved.id).and_then(|kept| kept.file);
+    let draft = saved.draft.clone();
+    let validation = move || Ok((saved.outcome(&app.index, language)?, saved.files(&app.index)?));
+    let (outcome, files) = run_blocking(validation).await?;
     Ok(fragment(match outcome {
-        Outcome::Made(description, closed) => {
-            findings::dataset(language, &description, &Form { address: "", closed, files: &files })
-        }
+        Outcome::Made(description, read_only) => findings::dataset(
+            language,
+            &description,
+            &Form { address: "", read_only, files: &files },
+        ),
         Outcome::Faults(faults) => html! {
-            h2 { (say::FAULTS.text(language)) }
+            h2 { (msg::FAULTS.text(language)) }
             (dataset_form::faults(&FormFields { language, faults: &faults, kept: &[] }, &draft))
         },
         Outcome::Moved => html! {
-            p.warning { (say::MOVED.text(language)) ". " (say::MOVED_TEXT.text(language)) }
+            p.warning { (msg::MOVED.text(language)) ". " (msg::MOVED_TEXT.text(language)) }
         },
     }))
 }
@@ -187,21 +196,21 @@ pub(super) async fn check(State(app): State<App>, submitted: Submitted) -> PageR
 /// Shows a draft as the public will see it.
 pub(super) async fn preview(State(app): State<App>, signed: SignedIn) -> PageResult {
     let language = signed.language();
-    let (draft, fault) = (signed.asked("draft"), signed.asked("fault"));
-    let sketch = find_draft(&app, &signed, &draft).ok_or_else(|| gone(language))?;
-    let (description, closed) = validate(&app, sketch.clone(), &draft, language).await?;
+    let (draft, fault) = (signed.param("draft"), signed.param("fault"));
+    let saved = find_draft(&app, &signed, &draft).ok_or_else(|| gone(language))?;
+    let (description, read_only) = validate(&app, saved.clone(), &draft, language).await?;
     let following =
-        Following::load(&app, &signed, Chosen::Draft(&draft), sketch.file.as_ref()).await?;
+        Following::load(&app, &signed, Chosen::Draft(&draft), saved.file.as_ref()).await?;
     let own_files = app.publisher.own_files().clone();
-    let make = move |index: &Index, sheet: &FormPage<'_>| -> Result<Markup, ApiError> {
+    let make = move |index: &Index, ui: &AdminUi<'_>| -> Result<Markup, ApiError> {
         let id = EntityId::of(&index.own(), description.iri());
         let named = DatasetFiles::new(id, title_of(&description), own_files.uploaded(&id)?);
         let trashed = Some(named).filter(|it| !it.files.is_empty() && is_restricted(&description));
-        let file = sketch.file.as_ref().map(|file| (file, fault.as_str(), &following));
+        let file = saved.file.as_ref().map(|file| (file, fault.as_str(), &following));
         // A restricted dataset is shown and scored without files.
-        let files = if is_restricted(&description) { Vec::new() } else { sketch.files(index)? };
+        let files = if is_restricted(&description) { Vec::new() } else { saved.files(index)? };
         let trashed = trashed.as_slice();
-        Ok(preview::page(sheet, &draft, &description, closed, file, &files, trashed))
+        Ok(preview::page(ui, &draft, &description, read_only, file, &files, trashed))
     };
     Ok(Box::pin(signed.show(app, make)).await)
 }
@@ -211,9 +220,9 @@ pub(super) async fn publish(State(app): State<App>, submitted: Submitted) -> Pag
     let Submitted { signed, fields } = submitted;
     let language = signed.language();
     let draft = fields.one("draft").to_owned();
-    let sketch = find_draft(&app, &signed, &draft).ok_or_else(|| gone(language))?;
-    let file = sketch.file.clone().filter(|_| fields.one("without_file") != "yes");
-    let (description, _) = validate(&app, sketch, &draft, language).await?;
+    let saved = find_draft(&app, &signed, &draft).ok_or_else(|| gone(language))?;
+    let file = saved.file.clone().filter(|_| fields.one("without_file") != "yes");
+    let (description, _) = validate(&app, saved, &draft, language).await?;
     if file.is_some() && is_restricted(&description) {
         return Err(super::files::not_public(language));
     }
@@ -232,7 +241,7 @@ pub(super) async fn publish(State(app): State<App>, submitted: Submitted) -> Pag
     let done = if report.change.is_some() { "published" } else { "unchanged" };
     let id = report.id.to_string();
     signed.about.is(&id);
-    go(language, "/share/datasets", [("done", done), ("id", id.as_str())], "")
+    redirect(language, "/share/datasets", [("done", done), ("id", id.as_str())], "")
 }
 
 /// Reads a draft's file by its confirmed schema, or returns the response that explains why not.
@@ -245,7 +254,7 @@ async fn accept(
     let (language, draft) = (signed.language(), fields.one("draft"));
     let back = |fault, place| {
         let pairs = [("draft", draft), ("fault", fault)];
-        Rejection::with(go(language, "/share/dataset/preview", pairs, place))
+        Rejection::with(redirect(language, "/share/dataset/preview", pairs, place))
     };
     if file.is_misfit() {
         return Err(back("misfit", "misfit"));
@@ -262,7 +271,7 @@ async fn accept(
         }
         // The form reports that the upload has expired, and offers to choose the file again.
         Err(PublishError::Upload(UploadError::NotFound)) => {
-            Err(Rejection::with(go(language, "/share/dataset", [("draft", draft)], "file")))
+            Err(Rejection::with(redirect(language, "/share/dataset", [("draft", draft)], "file")))
         }
         Err(error) => Err(error.into()),
     }

@@ -19,8 +19,8 @@ use super::field::{Fields, Line};
 use super::files::{Chosen, chooser};
 use super::joining::Following;
 use super::waiting::WaitingFile;
-use super::{FormPage, review};
-use crate::i18n::admin::form as say;
+use super::{AdminUi, review};
+use crate::i18n::admin::form as msg;
 use crate::i18n::language::Localised as _;
 use crate::i18n::{admin as common, files, review as correct};
 use crate::public::dataset::files::rows;
@@ -33,7 +33,7 @@ use distributions::distribution_texts;
 
 /// The contents of the form.
 pub(super) struct FormView<'a> {
-    pub(super) sketch: &'a SavedDraft,
+    pub(super) saved: &'a SavedDraft,
     pub(super) faults: &'a [FieldFault],
     /// The field or section that a link leads to, if any.
     pub(super) linked: &'a str,
@@ -44,7 +44,7 @@ pub(super) struct FormView<'a> {
     /// The properties that the form does not change.
     pub(super) kept: &'a [Kept],
     /// Whether the dataset comes from a source.
-    pub(super) is_kept: bool,
+    pub(super) is_from_source: bool,
     /// Whether its upload has expired.
     pub(super) lacks_file: bool,
     /// The specifications that concern its file.
@@ -52,107 +52,107 @@ pub(super) struct FormView<'a> {
 }
 
 /// Returns the page with the form.
-pub(super) fn page(sheet: &FormPage<'_>, shown: &FormView<'_>) -> Markup {
-    let FormView { sketch, faults, .. } = shown;
-    let fields = Fields { language: sheet.language(), faults, kept: shown.kept };
-    let (draft, file) = (&sketch.draft, sketch.file.as_ref());
-    let heading = sheet.text(if sketch.of.is_some() { say::EDIT_TITLE } else { say::NEW_TITLE });
-    let language = sketch.main_language(sheet.language());
+pub(super) fn page(ui: &AdminUi<'_>, shown: &FormView<'_>) -> Markup {
+    let FormView { saved, faults, .. } = shown;
+    let fields = Fields { language: ui.language(), faults, kept: shown.kept };
+    let (draft, file) = (&saved.draft, saved.file.as_ref());
+    let heading = ui.text(if saved.of.is_some() { msg::EDIT_TITLE } else { msg::NEW_TITLE });
+    let language = saved.main_language(ui.language());
     let buttons = html! {
         p.buttons {
-            button.button type="submit" name="do" value="preview" { (sheet.text(say::PREVIEW)) }
-            " " a href=(sheet.path("/share/datasets")) { (sheet.text(common::CANCEL)) }
+            button.button type="submit" name="do" value="preview" { (ui.text(msg::PREVIEW)) }
+            " " a href=(ui.path("/share/datasets")) { (ui.text(common::CANCEL)) }
         }
     };
     let main = html! {
         h1 { (heading) }
-        @if shown.is_kept { p.warning { (sheet.text(common::KEPT_BY_SOURCE)) } }
+        @if shown.is_from_source { p.warning { (ui.text(common::KEPT_BY_SOURCE)) } }
         @if !faults.is_empty() { (summary(&fields, draft)) }
-        @if let Some(file) = file { (file_notices(sheet, shown, file)) } @else { p { (sheet.text(say::LEAD)) } }
-        form.dataset-form #dataset-form method="post" action=(sheet.path("/share/dataset"))
-            data-live=(sheet.path("/share/dataset/check")) data-live-target="#check" data-short[file.is_some()] {
-            (sheet.csrf_field())
-            input type="hidden" name="draft" value=(sketch.id);
-            @if let Some(of) = sketch.of {
+        @if let Some(file) = file { (file_notices(ui, shown, file)) } @else { p { (ui.text(msg::LEAD)) } }
+        form.dataset-form #dataset-form method="post" action=(ui.path("/share/dataset"))
+            data-live=(ui.path("/share/dataset/check")) data-live-target="#check" data-short[file.is_some()] {
+            (ui.csrf_field())
+            input type="hidden" name="draft" value=(saved.id);
+            @if let Some(of) = saved.of {
                 input type="hidden" name="of" value=(of.id);
                 input type="hidden" name="record" value=(of.record);
             }
             // Enter activates the form's first button, which must not add or remove anything.
             button.hidden type="submit" name="do" value="preview" tabindex="-1" aria-hidden="true" {
-                (sheet.text(say::PREVIEW))
+                (ui.text(msg::PREVIEW))
             }
             div.essentials {
                 div #what { (texts(&fields, draft, language, true, file.is_none())) }
-                div #use { (licence(&fields, sketch)) }
+                div #use { (licence(&fields, saved)) }
             }
             @if shown.files.is_empty() {
                 section #where {
-                    h2 { (sheet.text(say::WHERE)) }
+                    h2 { (ui.text(msg::WHERE)) }
                     (distributions::show(&fields, draft, &[], shown.linked))
                 }
             } @else {
-                (access_rule(sheet, draft, file.is_some()))
+                (access_rule(ui, draft, file.is_some()))
                 (buttons)
             }
-            h2 { (sheet.text(say::FURTHER)) }
+            h2 { (ui.text(msg::FURTHER)) }
             (folded_sections(&fields, shown, language))
             (sections::unchanged(&fields))
             div #check {}
             (buttons)
         }
-        @if let Some(file) = file { (attached(sheet, shown, file)) }
+        @if let Some(file) = file { (attached(ui, shown, file)) }
     };
     let title = if faults.is_empty() {
         heading.to_owned()
     } else {
-        format!("{}{heading}", sheet.text(say::FAULTS_TITLE))
+        format!("{}{heading}", ui.text(msg::FAULTS_TITLE))
     };
-    let here = if sketch.of.is_some() { "/share/datasets" } else { "/share/dataset" };
-    sheet.around(&title, here, &main)
+    let here = if saved.of.is_some() { "/share/datasets" } else { "/share/dataset" };
+    ui.around(&title, here, &main)
 }
 
 /// Names the attached file, and shows everything about it that must not be missed.
-fn file_notices(sheet: &FormPage<'_>, shown: &FormView<'_>, file: &WaitingFile) -> Markup {
+fn file_notices(ui: &AdminUi<'_>, shown: &FormView<'_>, file: &WaitingFile) -> Markup {
     html! {
         p.attached {
-            (sheet.text(say::ATTACHED)) " " a href="#file-contents" { (file.name()) }
-            @if let Some(table) = file.read.edition.tables.first() { ", " (rows(sheet.frame, table.rows)) }
+            (ui.text(msg::ATTACHED)) " " a href="#file-contents" { (file.name()) }
+            @if let Some(table) = file.read.edition.tables.first() { ", " (rows(ui.frame, table.rows)) }
         }
         @if shown.lacks_file {
             p.warning {
-                (sheet.text(files::FILE_GONE)) ". " a href="#file" { (sheet.text(files::FILE_GONE_TEXT)) }
+                (ui.text(files::FILE_GONE)) ". " a href="#file" { (ui.text(files::FILE_GONE_TEXT)) }
             }
         }
-        (review::privacy_findings(sheet.frame, file))
-        (shown.following.notice(sheet))
+        (review::privacy_findings(ui.frame, file))
+        (shown.following.notice(ui))
     }
 }
 
 /// Shows the attached file, with ways to correct how it is read or to choose another. Reads the
 /// disk.
-fn attached(sheet: &FormPage<'_>, shown: &FormView<'_>, file: &WaitingFile) -> Markup {
-    let (id, is_gone) = (shown.sketch.id.as_str(), shown.lacks_file);
+fn attached(ui: &AdminUi<'_>, shown: &FormView<'_>, file: &WaitingFile) -> Markup {
+    let (id, is_gone) = (shown.saved.id.as_str(), shown.lacks_file);
     let has_table = !file.schemas.is_empty() && !is_gone;
     html! {
         section {
-            h2 { (sheet.text(say::THE_FILE)) }
+            h2 { (ui.text(msg::THE_FILE)) }
             details.fold #attached {
-                summary { (sheet.text(say::SHOW_FILE)) }
+                summary { (ui.text(msg::SHOW_FILE)) }
                 div.preview #file-contents {
-                    (review::contents(sheet.frame, file, file.table().as_ref()))
+                    (review::contents(ui.frame, file, file.table().as_ref()))
                     @if has_table {
                         // A button, unlike a link, saves what has been typed in the form.
                         p { button.button.second type="submit" form="dataset-form" name="do" value="correct" {
-                            (sheet.text(correct::CORRECT))
+                            (ui.text(correct::CORRECT))
                         } }
                     }
                 }
             }
             details.fold open[is_gone || shown.linked == "file"] {
-                summary { (sheet.text(files::CHOOSE_OTHER)) }
-                (chooser(sheet.frame, sheet.csrf_token, Chosen::Draft(id), false))
+                summary { (ui.text(files::CHOOSE_OTHER)) }
+                (chooser(ui.frame, ui.csrf_token, Chosen::Draft(id), false))
             }
-            @if has_table { (shown.following.panel(sheet, Chosen::Draft(id), Some("dataset-form"))) }
+            @if has_table { (shown.following.panel(ui, Chosen::Draft(id), Some("dataset-form"))) }
         }
     }
 }
@@ -162,12 +162,12 @@ fn is_restricted(draft: &Draft) -> bool {
 }
 
 /// States who can download the dataset's files, or that the chosen access excludes files.
-fn access_rule(sheet: &FormPage<'_>, draft: &Draft, is_upload: bool) -> Markup {
+fn access_rule(ui: &AdminUi<'_>, draft: &Draft, is_upload: bool) -> Markup {
     html! {
         @if is_restricted(draft) {
-            p.warning #access-rule { a href="#access_rights" { (sheet.text(files::NOT_PUBLIC_TEXT)) } }
+            p.warning #access-rule { a href="#access_rights" { (ui.text(files::NOT_PUBLIC_TEXT)) } }
         } @else if is_upload {
-            p #access-rule { (sheet.text(say::OPEN_TO_ALL)) }
+            p #access-rule { (ui.text(msg::OPEN_TO_ALL)) }
         }
     }
 }
@@ -193,8 +193,8 @@ fn section_of(field: &str, main: Language) -> &str {
 
 /// Shows the optional fields. Each section's heading repeats its main values, defaults included.
 fn folded_sections(fields: &Fields<'_>, shown: &FormView<'_>, main: Language) -> Markup {
-    let (draft, tag) = (&shown.sketch.draft, fields.language.tag());
-    let (is_new, has_files) = (shown.sketch.of.is_none(), !shown.files.is_empty());
+    let (draft, tag) = (&shown.saved.draft, fields.language.tag());
+    let (is_new, has_files) = (shown.saved.of.is_none(), !shown.files.is_empty());
     let mut wanted: Vec<&str> = fields.faults.iter().map(|fault| fault.field.as_str()).collect();
     wanted.push(shown.linked);
     wanted.extend((is_new && draft.publisher_name.trim().is_empty()).then_some("issuer"));
@@ -224,19 +224,19 @@ fn folded_sections(fields: &Fields<'_>, shown: &FormView<'_>, main: Language) ->
     let period = format!("{} – {}", draft.period_start, draft.period_end);
     let period = if period == " – " { "" } else { &period };
     let other = main.other();
-    let translation = if other == Language::Swedish { say::IN_SWEDISH } else { say::IN_ENGLISH };
+    let translation = if other == Language::Swedish { msg::IN_SWEDISH } else { msg::IN_ENGLISH };
     let publisher = sections::publisher(fields, draft, is_new, shown.has_fixed_publisher);
     html! {
-        (fold("about", say::ABOUT, &themes, sections::about(fields, draft)))
-        (fold("access", say::ACCESS_SHORT, &[access], sections::access(fields, draft, has_files)))
+        (fold("about", msg::ABOUT, &themes, sections::about(fields, draft)))
+        (fold("access", msg::ACCESS_SHORT, &[access], sections::access(fields, draft, has_files)))
         @if has_files {
-            (fold("where", say::WHERE, &places, distributions::show(fields, draft, shown.files, shown.linked)))
+            (fold("where", msg::WHERE, &places, distributions::show(fields, draft, shown.files, shown.linked)))
         }
-        (fold("when", say::WHEN, &[period, &draft.place_other], sections::time_and_place(fields, draft)))
-        (fold("who", say::CONTACT, &[&draft.contact_email], sections::contact(fields, draft)))
-        (fold("issuer", say::PUBLISHER, &[&draft.publisher_name, kind, &draft.publisher_number], publisher))
+        (fold("when", msg::WHEN, &[period, &draft.place_other], sections::time_and_place(fields, draft)))
+        (fold("who", msg::CONTACT, &[&draft.contact_email], sections::contact(fields, draft)))
+        (fold("issuer", msg::PUBLISHER, &[&draft.publisher_name, kind, &draft.publisher_number], publisher))
         (fold("translation", translation, &[texts_of(draft, other)[0]], texts(fields, draft, other, false, false)))
-        (fold("more", say::MORE, &[], sections::more(fields, draft)))
+        (fold("more", msg::MORE, &[], sections::more(fields, draft)))
     }
 }
 
@@ -244,7 +244,7 @@ fn folded_sections(fields: &Fields<'_>, shown: &FormView<'_>, main: Language) ->
 fn summary(fields: &Fields<'_>, draft: &Draft) -> Markup {
     html! {
         div.errors #errors tabindex="-1" role="alert" aria-labelledby="errors-title" {
-            h2 #errors-title { (fields.text(say::FAULTS)) }
+            h2 #errors-title { (fields.text(msg::FAULTS)) }
             (faults(fields, draft))
         }
     }
@@ -284,47 +284,47 @@ fn distribution_name(fields: &Fields<'_>, draft: &Draft, number: usize) -> Strin
     let titles = one.map(|one| [own, other].map(|language| distribution_texts(one, language)[0]));
     let title = titles.into_iter().flatten().map(str::trim).find(|title| !title.is_empty());
     title
-        .map_or_else(|| format!("{} {}", fields.text(say::DISTRIBUTION), number + 1), str::to_owned)
+        .map_or_else(|| format!("{} {}", fields.text(msg::DISTRIBUTION), number + 1), str::to_owned)
 }
 
 /// Returns the label of a field of the dataset, or of a distribution.
 fn label_of(field: &str, is_of_distribution: bool) -> Words {
     match field {
-        "access_url" => say::ACCESS_URL,
-        "download_url" => say::DOWNLOAD_URL,
-        "format" => say::FORMAT,
-        "availability" => say::AVAILABILITY,
-        "title_sv" if is_of_distribution => say::D_TITLE_SV,
-        "title_en" if is_of_distribution => say::D_TITLE_EN,
-        "description_sv" if is_of_distribution => say::D_DESCRIPTION_SV,
-        "description_en" if is_of_distribution => say::D_DESCRIPTION_EN,
-        "licence" if is_of_distribution => say::D_LICENCE,
-        "title_sv" => say::TITLE_SV,
-        "title_en" => say::TITLE_EN,
-        "description_sv" => say::DESCRIPTION_SV,
-        "description_en" => say::DESCRIPTION_EN,
-        "keywords_sv" => say::KEYWORDS_SV,
-        "keywords_en" => say::KEYWORDS_EN,
-        "themes" => say::THEMES,
-        "licence" => say::LICENCE,
-        "licence_other" => say::LICENCE_OTHER,
-        "access_rights" => say::ACCESS,
-        "frequency" => say::FREQUENCY,
-        "issued" => say::ISSUED,
-        "modified" => say::MODIFIED,
-        "period_start" | "period_end" => say::PERIOD,
-        "places" => say::PLACES,
-        "place_other" => say::PLACE_OTHER,
-        "languages" => say::LANGUAGES,
-        "high_value" => say::HIGH_VALUE,
-        "contact_name" => say::CONTACT_NAME,
-        "contact_email" => say::CONTACT_EMAIL,
-        "contact_telephone" => say::CONTACT_TELEPHONE,
-        "landing_page" => say::LANDING_PAGE,
-        "conforms_to" => say::CONFORMS_TO,
-        "publisher_name" => say::PUBLISHER_NAME,
-        "publisher_number" => say::PUBLISHER_NUMBER,
-        _ => say::PUBLISHER_TYPE,
+        "access_url" => msg::ACCESS_URL,
+        "download_url" => msg::DOWNLOAD_URL,
+        "format" => msg::FORMAT,
+        "availability" => msg::AVAILABILITY,
+        "title_sv" if is_of_distribution => msg::D_TITLE_SV,
+        "title_en" if is_of_distribution => msg::D_TITLE_EN,
+        "description_sv" if is_of_distribution => msg::D_DESCRIPTION_SV,
+        "description_en" if is_of_distribution => msg::D_DESCRIPTION_EN,
+        "licence" if is_of_distribution => msg::D_LICENCE,
+        "title_sv" => msg::TITLE_SV,
+        "title_en" => msg::TITLE_EN,
+        "description_sv" => msg::DESCRIPTION_SV,
+        "description_en" => msg::DESCRIPTION_EN,
+        "keywords_sv" => msg::KEYWORDS_SV,
+        "keywords_en" => msg::KEYWORDS_EN,
+        "themes" => msg::THEMES,
+        "licence" => msg::LICENCE,
+        "licence_other" => msg::LICENCE_OTHER,
+        "access_rights" => msg::ACCESS,
+        "frequency" => msg::FREQUENCY,
+        "issued" => msg::ISSUED,
+        "modified" => msg::MODIFIED,
+        "period_start" | "period_end" => msg::PERIOD,
+        "places" => msg::PLACES,
+        "place_other" => msg::PLACE_OTHER,
+        "languages" => msg::LANGUAGES,
+        "high_value" => msg::HIGH_VALUE,
+        "contact_name" => msg::CONTACT_NAME,
+        "contact_email" => msg::CONTACT_EMAIL,
+        "contact_telephone" => msg::CONTACT_TELEPHONE,
+        "landing_page" => msg::LANDING_PAGE,
+        "conforms_to" => msg::CONFORMS_TO,
+        "publisher_name" => msg::PUBLISHER_NAME,
+        "publisher_number" => msg::PUBLISHER_NUMBER,
+        _ => msg::PUBLISHER_TYPE,
     }
 }
 
@@ -351,36 +351,36 @@ fn texts(
     let [other_title, other_description] = texts_of(draft, language.other());
     let line = |name, text, hint, elsewhere: &str| Line {
         hint: has_hints.then_some(hint),
-        needed: is_main && elsewhere.trim().is_empty(),
+        required: is_main && elsewhere.trim().is_empty(),
         ..Line::new(name, label_of(name, false), text)
     };
     html! {
-        (fields.line(line(&title_name, title, say::TITLE_HINT, other_title)))
-        (fields.area(line(&description_name, description, say::DESCRIPTION_HINT, other_description), 4))
+        (fields.line(line(&title_name, title, msg::TITLE_HINT, other_title)))
+        (fields.area(line(&description_name, description, msg::DESCRIPTION_HINT, other_description), 4))
     }
 }
 
 /// Shows the licences, with their explanations folded. A new dataset has none preselected unless the
 /// agency has used one.
-fn licence(fields: &Fields<'_>, sketch: &SavedDraft) -> Markup {
-    let draft = &sketch.draft;
+fn licence(fields: &Fields<'_>, saved: &SavedDraft) -> Markup {
+    let draft = &saved.draft;
     let explained = [
-        ("CC0-1.0", say::CC0, say::CC0_HINT),
-        ("CC-BY-4.0", say::CC_BY, say::CC_BY_HINT),
-        ("CC-BY-SA-4.0", say::CC_BY_SA, say::CC_BY_SA_HINT),
-        (OTHER_LICENCE, say::OTHER_LICENCE, say::OTHER_LICENCE_HINT),
-        ("", say::NO_LICENCE, say::LICENCE_HINT),
+        ("CC0-1.0", msg::CC0, msg::CC0_HINT),
+        ("CC-BY-4.0", msg::CC_BY, msg::CC_BY_HINT),
+        ("CC-BY-SA-4.0", msg::CC_BY_SA, msg::CC_BY_SA_HINT),
+        (OTHER_LICENCE, msg::OTHER_LICENCE, msg::OTHER_LICENCE_HINT),
+        ("", msg::NO_LICENCE, msg::LICENCE_HINT),
     ];
     let choices = explained.map(|(key, label, _)| (key, label, None));
-    let is_unanswered = sketch.of.is_none() && draft.licence.is_empty();
+    let is_unanswered = saved.of.is_none() && draft.licence.is_empty();
     let chosen = if is_unanswered { "unanswered" } else { &draft.licence };
     html! {
-        (fields.radios("licence", say::LICENCE, None, chosen, &choices))
+        (fields.radios("licence", msg::LICENCE, None, chosen, &choices))
         div.other-licence {
-            (fields.line(Line::new("licence_other", say::LICENCE_OTHER, &draft.licence_other).kind("url")))
+            (fields.line(Line::new("licence_other", msg::LICENCE_OTHER, &draft.licence_other).kind("url")))
         }
         details {
-            summary { (fields.text(say::LICENCES_EXPLAINED)) }
+            summary { (fields.text(msg::LICENCES_EXPLAINED)) }
             dl { @for (_, label, meaning) in explained {
                 dt { (fields.text(label)) }
                 dd { (fields.text(meaning)) }

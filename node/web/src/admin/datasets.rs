@@ -17,13 +17,13 @@ use dela_protocol::time::Timestamp;
 use dela_search::{Filters, Matching, Term};
 use maud::{Markup, html};
 
-use super::FormPage;
+use super::AdminUi;
 use super::auth::{SignedIn, Submitted, run_blocking};
 use super::findings::technical;
 use super::joining::combined_link;
-use super::layout::go;
+use super::layout::redirect;
 use crate::i18n::language::Localised as _;
-use crate::i18n::{admin as say, files};
+use crate::i18n::{admin as msg, files};
 use crate::page::PageResult;
 use crate::public::dataset::date;
 
@@ -35,11 +35,11 @@ pub(super) const REASON_CHARS_MAX: usize = 1_000;
 
 /// Lists the agency's datasets and its pending withdrawals.
 pub(super) async fn list(State(app): State<App>, signed: SignedIn) -> Response {
-    let (words, after) = (signed.asked("q"), signed.asked("after"));
-    let (done, id) = (signed.asked("done"), signed.asked("id"));
+    let (words, after) = (signed.param("q"), signed.param("after"));
+    let (done, id) = (signed.param("done"), signed.param("id"));
     let waiting = app.withdrawals.as_ref().map(Withdrawals::list).unwrap_or_default();
     signed
-        .show(app, move |index, sheet| {
+        .show(app, move |index, ui| {
             let request = SearchRequest {
                 words: words.clone(),
                 matching: Matching::Most,
@@ -56,7 +56,7 @@ pub(super) async fn list(State(app): State<App>, signed: SignedIn) -> Response {
             let id: Option<EntityId> = id.parse().ok();
             let followed = id.map(|id| index.specifications_of(&index.own(), &id)).transpose()?;
             let followed = followed.unwrap_or_default();
-            Ok(page(sheet, &DatasetsView { words, done, id, followed, waiting, found }))
+            Ok(page(ui, &DatasetsView { words, done, id, followed, waiting, found }))
         })
         .await
 }
@@ -71,103 +71,102 @@ struct DatasetsView {
     found: Option<SearchPage>,
 }
 
-fn page(sheet: &FormPage<'_>, shown: &DatasetsView) -> Markup {
+fn page(ui: &AdminUi<'_>, shown: &DatasetsView) -> Markup {
     let hits = shown.found.as_ref().map_or(&[][..], |found| &found.datasets);
     let total = shown.found.as_ref().map_or(0, |found| found.total);
     let main = html! {
-        h1 { (sheet.text(say::OWN)) }
-        (done(sheet, shown))
-        (waiting(sheet, &shown.waiting))
+        h1 { (ui.text(msg::OWN)) }
+        (done(ui, shown))
+        (waiting(ui, &shown.waiting))
         form.search role="search" action="/share/datasets" {
-            input type="hidden" name="lang" value=(sheet.language().tag());
-            input type="search" name="q" value=(shown.words) aria-label=(sheet.text(say::SEARCH_OWN))
-                placeholder=(sheet.text(say::SEARCH_OWN));
-            button type="submit" { (sheet.text(say::SEARCH)) }
+            input type="hidden" name="lang" value=(ui.language().tag());
+            input type="search" name="q" value=(shown.words) aria-label=(ui.text(msg::SEARCH_OWN))
+                placeholder=(ui.text(msg::SEARCH_OWN));
+            button type="submit" { (ui.text(msg::SEARCH)) }
         }
         @if hits.is_empty() {
-            p { (sheet.text(if shown.words.is_empty() { say::NONE_OWN } else { say::NOTHING_OWN })) }
+            p { (ui.text(if shown.words.is_empty() { msg::NONE_OWN } else { msg::NOTHING_OWN })) }
         } @else {
-            p.count { (sheet.text(say::FOUND)) " " (sheet.language().number(total)) }
-            ul.own { @for hit in hits { li { (row(sheet, hit, &shown.waiting)) } } }
+            p.count { (ui.text(msg::FOUND)) " " (ui.language().number(total)) }
+            ul.own { @for hit in hits { li { (row(ui, hit, &shown.waiting)) } } }
         }
         @if let Some(next) = shown.found.as_ref().and_then(|found| found.next.as_deref()) {
             p {
-                a href=(sheet.path_with("/share/datasets", [("q", shown.words.as_str()), ("after", next)])) {
-                    (sheet.text(say::NEXT_PAGE))
+                a href=(ui.path_with("/share/datasets", [("q", shown.words.as_str()), ("after", next)])) {
+                    (ui.text(msg::NEXT_PAGE))
                 }
             }
         }
     };
-    sheet.around(sheet.text(say::OWN), "/share/datasets", &main)
+    ui.around(ui.text(msg::OWN), "/share/datasets", &main)
 }
 
-fn done(sheet: &FormPage<'_>, shown: &DatasetsView) -> Markup {
-    let told = match shown.done.as_str() {
-        "published" => say::PUBLISHED,
-        "unchanged" => say::UNCHANGED,
-        "undone" => say::UNDONE,
-        "too-late" => say::TOO_LATE,
+fn done(ui: &AdminUi<'_>, shown: &DatasetsView) -> Markup {
+    let notice = match shown.done.as_str() {
+        "published" => msg::PUBLISHED,
+        "unchanged" => msg::UNCHANGED,
+        "undone" => msg::UNDONE,
+        "too-late" => msg::TOO_LATE,
         _ => return html! {},
     };
     html! {
         p.done role="status" {
-            "✓ " (sheet.text(told))
+            "✓ " (ui.text(notice))
             @if let Some(id) = shown.id {
-                " " a href=(sheet.path(&format!("/dataset/{id}"))) { (sheet.text(say::VIEW)) }
+                " " a href=(ui.path(&format!("/dataset/{id}"))) { (ui.text(msg::VIEW)) }
             }
         }
-        @for one in &shown.followed { p { (combined_link(sheet, one)) } }
+        @for one in &shown.followed { p { (combined_link(ui, one)) } }
     }
 }
 
-fn row(sheet: &FormPage<'_>, hit: &DatasetSummary, waiting: &[Postponed]) -> Markup {
-    let language = sheet.language();
-    let (title, spoken) = sheet.frame.title(&hit.title);
+fn row(ui: &AdminUi<'_>, hit: &DatasetSummary, waiting: &[Postponed]) -> Markup {
+    let language = ui.language();
+    let (title, lang) = ui.frame.title(&hit.title);
     let id = hit.id.to_string();
     let waits = waiting.iter().any(|one| one.id == hit.id);
-    let action = |path, key, label| {
-        sheet.link_button(&sheet.path_with(path, [(key, id.as_str())]), label, &title)
-    };
+    let action =
+        |path, key, label| ui.link_button(&ui.path_with(path, [(key, id.as_str())]), label, &title);
     html! {
         div {
-            a href=(sheet.path(&format!("/dataset/{id}"))) lang=[spoken] { (title) }
+            a href=(ui.path(&format!("/dataset/{id}"))) lang=[lang] { (title) }
             div.quiet {
-                (language.kind(hit.kind)) " · " (sheet.text(say::CHANGED_AT)) " " (date(&hit.modified))
+                (language.kind(hit.kind)) " · " (ui.text(msg::CHANGED_AT)) " " (date(&hit.modified))
             }
         }
         div.actions {
             @if hit.kind == DatasetKind::Dataset {
-                (action("/share/dataset", "of", say::CHANGE))
+                (action("/share/dataset", "of", msg::CHANGE))
                 (action("/share/files", "dataset", files::FILES))
             }
             @if !waits {
-                (action("/share/withdraw", "id", say::WITHDRAW))
+                (action("/share/withdraw", "id", msg::WITHDRAW))
             }
         }
     }
 }
 
 /// Lists the pending withdrawals, with buttons to undo them.
-fn waiting(sheet: &FormPage<'_>, waiting: &[Postponed]) -> Markup {
+fn waiting(ui: &AdminUi<'_>, waiting: &[Postponed]) -> Markup {
     html! {
         @if !waiting.is_empty() {
             section.pending aria-labelledby="pending" {
-                h2 #pending { (sheet.text(say::PENDING)) }
-                ul.own { @for one in waiting { li { (pending(sheet, one)) } } }
+                h2 #pending { (ui.text(msg::PENDING)) }
+                ul.own { @for one in waiting { li { (pending(ui, one)) } } }
             }
         }
     }
 }
 
-fn pending(sheet: &FormPage<'_>, one: &Postponed) -> Markup {
+fn pending(ui: &AdminUi<'_>, one: &Postponed) -> Markup {
     let button = |path: &str, name: dela_catalogue::language::Words, class: &str| {
-        sheet.form(path, &[("id", &one.id)], &html! {
-            button class=(class) type="submit" { (sheet.text(name)) span.hidden { " " (one.title) } }
+        ui.form(path, &[("id", &one.id)], &html! {
+            button class=(class) type="submit" { (ui.text(name)) span.hidden { " " (one.title) } }
         })
     };
     let stopped = html! {
-        (button("/share/undo", say::KEEP, "button"))
-        (button("/share/resume", say::WITHDRAW_AFTER_ALL, "button second"))
+        (button("/share/undo", msg::KEEP, "button"))
+        (button("/share/resume", msg::WITHDRAW_AFTER_ALL, "button second"))
     };
     html! {
         div {
@@ -175,20 +174,20 @@ fn pending(sheet: &FormPage<'_>, one: &Postponed) -> Markup {
             div {
                 @match &one.state {
                     PostponedState::Due(at) => {
-                        (sheet.text(say::DUE)) " " (remaining(*at)) " " (sheet.text(say::SECONDS)) ". "
-                        noscript { span.quiet { (sheet.text(say::DUE_HINT)) } }
+                        (ui.text(msg::DUE)) " " (remaining(*at)) " " (ui.text(msg::SECONDS)) ". "
+                        noscript { span.quiet { (ui.text(msg::DUE_HINT)) } }
                     },
-                    PostponedState::Signing => (sheet.text(say::SIGNING)),
-                    PostponedState::Interrupted => (sheet.text(say::INTERRUPTED)),
+                    PostponedState::Signing => (ui.text(msg::SIGNING)),
+                    PostponedState::Interrupted => (ui.text(msg::INTERRUPTED)),
                     PostponedState::Failed(why) => {
-                        (sheet.text(say::FAILED)) (technical::english(sheet.language(), [why.as_str()]))
+                        (ui.text(msg::FAILED)) (technical::english(ui.language(), [why.as_str()]))
                     },
                 }
             }
         }
         div.actions {
             @match &one.state {
-                PostponedState::Due(_) => (button("/share/undo", say::UNDO, "button")),
+                PostponedState::Due(_) => (button("/share/undo", msg::UNDO, "button")),
                 PostponedState::Signing => {},
                 PostponedState::Interrupted | PostponedState::Failed(_) => (stopped),
             }
@@ -203,35 +202,35 @@ fn remaining(at: Timestamp) -> Markup {
 
 /// Asks for confirmation of a withdrawal.
 pub(super) async fn confirm(State(app): State<App>, signed: SignedIn) -> Response {
-    let name = signed.asked("id");
+    let name = signed.param("id");
     let (shares, own_files) = (app.publisher.shares().clone(), app.publisher.own_files().clone());
     signed
-        .show(app, move |index, sheet| {
+        .show(app, move |index, ui| {
             let (id, title) = own_entry(index, &name)?;
             let kept = shares.keeper(&id).is_some();
             let uploaded = own_files.uploaded(&id)?;
             let shared = index.editions(&index.own(), &id)?.map_or(0, |it| it.files.len());
             let main = html! {
-                h1 { (sheet.text(say::WITHDRAW_TITLE)) }
+                h1 { (ui.text(msg::WITHDRAW_TITLE)) }
                 p { strong { (title) } }
-                p { (sheet.text(say::WITHDRAW_TEXT)) }
+                p { (ui.text(msg::WITHDRAW_TEXT)) }
                 @if !uploaded.is_empty() {
-                    p.warning { (sheet.text(files::FILES_WILL_BE_TRASHED)) }
+                    p.warning { (ui.text(files::FILES_WILL_BE_TRASHED)) }
                     ul { @for name in &uploaded { li { (name) } } }
                 }
-                @if shared > uploaded.len() { p.warning { (sheet.text(say::WITHDRAW_LINKED)) } }
-                @if shared > 0 { p { (sheet.text(say::WITHDRAW_COPIES)) } }
-                @if kept { p.warning { (sheet.text(say::KEPT_BY_SOURCE)) } }
-                (sheet.form("/share/withdraw", &[("id", &id)], &html! {
-                    (sheet.field("reason", say::REASON, Some(say::REASON_HINT), &html! {
+                @if shared > uploaded.len() { p.warning { (ui.text(msg::WITHDRAW_LINKED)) } }
+                @if shared > 0 { p { (ui.text(msg::WITHDRAW_COPIES)) } }
+                @if kept { p.warning { (ui.text(msg::KEPT_BY_SOURCE)) } }
+                (ui.form("/share/withdraw", &[("id", &id)], &html! {
+                    (ui.field("reason", msg::REASON, Some(msg::REASON_HINT), &html! {
                         input #reason name="reason" autocomplete="off" maxlength=(REASON_CHARS_MAX)
                             aria-describedby="reason-hint";
                     }))
-                    p { (sheet.text(say::WITHDRAW_UNDO)) }
-                    (sheet.submit_or_cancel(say::WITHDRAW, "/share/datasets"))
+                    p { (ui.text(msg::WITHDRAW_UNDO)) }
+                    (ui.submit_or_cancel(msg::WITHDRAW, "/share/datasets"))
                 }))
             };
-            Ok(sheet.around(sheet.text(say::WITHDRAW_TITLE), "/share/datasets", &main))
+            Ok(ui.around(ui.text(msg::WITHDRAW_TITLE), "/share/datasets", &main))
         })
         .await
 }
@@ -259,7 +258,7 @@ pub(super) async fn withdraw(State(app): State<App>, submitted: Submitted) -> Pa
         Ok(withdrawals.postpone(id, &title, &reason, now())?)
     };
     run_blocking(postpone).await?;
-    go(signed.language(), "/share/datasets", [], "pending")
+    redirect(signed.language(), "/share/datasets", [], "pending")
 }
 
 /// Cancels a pending withdrawal.
@@ -268,7 +267,7 @@ pub(super) async fn undo(State(app): State<App>, submitted: Submitted) -> PageRe
     let id = id_of(fields.one("id"))?;
     let is_undone = run_blocking(move || Ok(withdrawals(&app)?.undo(&id)?)).await?;
     let done = if is_undone { "undone" } else { "too-late" };
-    go(signed.language(), "/share/datasets", [("done", done)], "")
+    redirect(signed.language(), "/share/datasets", [("done", done)], "")
 }
 
 /// Retries a withdrawal that was interrupted or failed.
@@ -276,7 +275,7 @@ pub(super) async fn resume(State(app): State<App>, submitted: Submitted) -> Page
     let Submitted { signed, fields } = submitted;
     let id = id_of(fields.one("id"))?;
     run_blocking(move || Ok(withdrawals(&app)?.resume(&id, now())?)).await?;
-    go(signed.language(), "/share/datasets", [], "pending")
+    redirect(signed.language(), "/share/datasets", [], "pending")
 }
 
 fn id_of(text: &str) -> Result<EntityId, ApiError> {

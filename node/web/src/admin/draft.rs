@@ -28,7 +28,7 @@ use super::waiting::WaitingFile;
 mod defaults;
 
 /// How many drafts a session keeps before it evicts the oldest. Each may take 512 KiB.
-const SKETCHES_MAX: usize = 4;
+const DRAFTS_MAX: usize = 4;
 
 /// A dataset that is being filled in.
 #[derive(Debug, Clone, Default)]
@@ -53,7 +53,7 @@ pub(super) struct BaseRevision {
 /// The result of validating a draft.
 pub(super) enum Outcome {
     /// The description to publish, and the fields that the form cannot edit.
-    Made(Box<Description>, Closed),
+    Made(Box<Description>, ReadOnlyFields),
     /// Some fields are invalid.
     Faults(Vec<FieldFault>),
     /// Somebody else changed the dataset after the draft was opened.
@@ -62,13 +62,13 @@ pub(super) enum Outcome {
 
 /// The fields that a dataset's form cannot edit, so that findings do not link to them.
 #[derive(Debug, Clone, Default)]
-pub(super) struct Closed {
+pub(super) struct ReadOnlyFields {
     kept: Vec<Kept>,
     /// Whether the dataset has publishers that the form cannot edit.
     has_fixed_publisher: bool,
 }
 
-impl Closed {
+impl ReadOnlyFields {
     /// Returns whether a field is read-only.
     pub(super) fn has(&self, field: &str) -> bool {
         let is_contact = field.starts_with("contact_");
@@ -87,21 +87,21 @@ pub(super) struct SavedDrafts(Vec<SavedDraft>);
 
 impl SavedDrafts {
     /// Saves a draft and returns its id. A draft with an unknown id gets a new, random one.
-    pub(super) fn keep(&mut self, mut sketch: SavedDraft) -> Result<String, getrandom::Error> {
-        if !self.0.iter().any(|known| known.id == sketch.id) || sketch.id.is_empty() {
+    pub(super) fn keep(&mut self, mut saved: SavedDraft) -> Result<String, getrandom::Error> {
+        if !self.0.iter().any(|known| known.id == saved.id) || saved.id.is_empty() {
             let mut bytes = [0; 8];
             getrandom::fill(&mut bytes)?;
-            sketch.id = HEXLOWER.encode(&bytes);
+            saved.id = HEXLOWER.encode(&bytes);
         }
-        let known = self.0.iter().position(|known| known.id == sketch.id);
+        let known = self.0.iter().position(|known| known.id == saved.id);
         let known = known.map(|place| self.0.remove(place));
         // The form does not include the file, so the one that was saved earlier is kept.
-        sketch.file = sketch.file.or(known.and_then(|known| known.file));
-        if self.0.len() >= SKETCHES_MAX {
+        saved.file = saved.file.or(known.and_then(|known| known.file));
+        if self.0.len() >= DRAFTS_MAX {
             self.0.remove(0);
         }
-        let id = sketch.id.clone();
-        self.0.push(sketch);
+        let id = saved.id.clone();
+        self.0.push(saved);
         Ok(id)
     }
 
@@ -155,14 +155,14 @@ impl SavedDraft {
     }
 
     /// Returns a new draft, pre-filled from the file's own metadata. Reads the disk.
-    pub(super) fn begun_with(
+    pub(super) fn from_file(
         index: &Index,
         site: &Site,
         file: WaitingFile,
         language: Language,
     ) -> Result<Self, ApiError> {
-        let mut sketch = Self::blank(index, site)?;
-        let (draft, about) = (&mut sketch.draft, &file.read.contents.about);
+        let mut saved = Self::blank(index, site)?;
+        let (draft, about) = (&mut saved.draft, &file.read.contents.about);
         // The file takes the place of the empty distribution.
         draft.distributions.clear();
         if about.is_swedish {
@@ -173,28 +173,28 @@ impl SavedDraft {
         } else {
             (&mut draft.title_en, &mut draft.description_en, &about.description.english)
         };
-        let (title, description, said) = texts;
+        let (title, description, suggested) = texts;
         title.clone_from(&about.title);
-        description.clone_from(said);
+        description.clone_from(suggested);
         if let Some((first, last)) = &about.period {
             (draft.period_start, draft.period_end) = (first.clone(), last.clone());
         }
-        sketch.file = Some(file);
-        Ok(sketch)
+        saved.file = Some(file);
+        Ok(saved)
     }
 
     /// Validates the draft and builds its description. Errors refer to the fields of a form in
     /// `language`. Reads the disk.
     pub(super) fn outcome(&self, index: &Index, language: Language) -> Result<Outcome, ApiError> {
         let (own, language) = (index.own(), self.main_language(language));
-        let mut closed = Closed::default();
+        let mut read_only = ReadOnlyFields::default();
         let made = if let Some(of) = self.of {
             let (described, existing) = own_dataset(index, of.id)?;
             if described.record.id() != of.record {
                 return Ok(Outcome::Moved);
             }
-            closed.kept = existing.kept(&self.draft);
-            closed.has_fixed_publisher = PublisherFields::of(&described.description).is_none();
+            read_only.kept = existing.kept(&self.draft);
+            read_only.has_fixed_publisher = PublisherFields::of(&described.description).is_none();
             existing.edited(&self.draft, None)
         } else {
             self.composed(index)?
@@ -203,7 +203,7 @@ impl SavedDraft {
         match made {
             Ok(description) => {
                 let joins = Vec::from_iter(self.file.as_ref().and_then(|file| file.joins.clone()));
-                Ok(Outcome::Made(Box::new(with_conforms_to(description, &joins)?), closed))
+                Ok(Outcome::Made(Box::new(with_conforms_to(description, &joins)?), read_only))
             }
             Err(EditError::Fields(faults)) => Ok(Outcome::Faults(in_fields_of(language, faults))),
             Err(EditError::Description(_)) => {
@@ -285,14 +285,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_desk_keeps_the_latest_few_sketches_and_names_them_itself() {
+    fn a_session_keeps_the_latest_drafts_and_assigns_their_ids() {
         let mut drafts = SavedDrafts::default();
         let named = |id: &str| SavedDraft { id: id.to_owned(), ..SavedDraft::default() };
         let first = drafts.keep(named("of somebody else")).unwrap();
         assert_ne!(first, "of somebody else");
         assert_eq!(drafts.keep(named(&first)).unwrap(), first, "what is changed stays the same");
         let others: Vec<String> =
-            (0..SKETCHES_MAX).map(|_| drafts.keep(named("")).unwrap()).collect();
+            (0..DRAFTS_MAX).map(|_| drafts.keep(named("")).unwrap()).collect();
         assert!(drafts.find(&first).is_none());
         assert!(others.iter().all(|id| drafts.find(id).is_some()));
         drafts.forget(&others[0]);

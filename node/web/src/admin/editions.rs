@@ -11,10 +11,10 @@ use dela_protocol::edition::DataFile;
 use dela_protocol::id::FileId;
 use maud::{Markup, html};
 
-use super::FormPage;
-use super::auth::{Submitted, foreign};
+use super::AdminUi;
+use super::auth::{Submitted, csrf_failure};
 use super::files::{PATH, own_dataset};
-use super::layout::go;
+use super::layout::redirect;
 use crate::page::PageResult;
 use crate::public::dataset::size;
 use crate::public::sources::moment;
@@ -25,24 +25,24 @@ const EARLIER: Words = words("Tidigare utgåvor", "Earlier editions");
 const MAKE_CURRENT: Words = words("Gå tillbaka till den här", "Go back to this one");
 
 /// Lists the earlier editions of a file, each once.
-pub(super) fn earlier(sheet: &FormPage<'_>, view: &DatasetView, file: &DataFile) -> Markup {
+pub(super) fn earlier(ui: &AdminUi<'_>, view: &DatasetView, file: &DataFile) -> Markup {
     let (dataset, mut seen) = (view.summary.id, BTreeSet::new());
     let distinct = file.editions.iter().filter(|edition| seen.insert(edition.file));
     let earlier: Vec<_> = distinct.skip(1).collect();
     let address = format!("/dataset/{dataset}/file/{}", url::segment(&file.name));
     html! {
         @if !earlier.is_empty() { details {
-            summary { (sheet.text(EARLIER)) span.hidden { " " (file.name) } }
+            summary { (ui.text(EARLIER)) span.hidden { " " (file.name) } }
             ul.own { @for edition in earlier { li {
                 @let hash = edition.file.to_string();
                 div {
                     a href=(url::with_query(&address, [("edition", hash.as_str())])) { (moment(edition.issued_at)) }
-                    @if let Some(size) = size(sheet.language(), &edition.bytes.to_string()) { div.quiet { (size) } }
+                    @if let Some(size) = size(ui.language(), &edition.bytes.to_string()) { div.quiet { (size) } }
                 }
-                (sheet.form(
+                (ui.form(
                     CURRENT_PATH,
                     &[("dataset", &dataset), ("name", &file.name), ("edition", &hash)],
-                    &sheet.button(MAKE_CURRENT, &moment(edition.issued_at)),
+                    &ui.button(MAKE_CURRENT, &moment(edition.issued_at)),
                 ))
             } } }
         } }
@@ -53,10 +53,10 @@ pub(super) fn earlier(sheet: &FormPage<'_>, view: &DatasetView, file: &DataFile)
 pub(super) async fn make_current(State(app): State<App>, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
     let (language, dataset) = (signed.language(), fields.one("dataset"));
-    let edition = fields.one("edition").parse::<FileId>().map_err(|_| foreign(language))?;
+    let edition = fields.one("edition").parse::<FileId>().map_err(|_| csrf_failure(language))?;
     let id = own_dataset(&app, dataset, language).await?;
     let name = fields.one("name").to_owned();
     let work = async move { app.publisher.make_current(id, &name, edition, language).await };
     to_the_end(Box::pin(work)).await?;
-    go(language, PATH, [("dataset", dataset), ("done", "current")], "")
+    redirect(language, PATH, [("dataset", dataset), ("done", "current")], "")
 }

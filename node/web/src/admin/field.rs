@@ -8,7 +8,7 @@ use dela_catalogue::language::Words;
 use dela_catalogue::vocabulary::Concept;
 use maud::{Markup, html};
 
-use crate::i18n::admin::form as say;
+use crate::i18n::admin::form as msg;
 use crate::i18n::language::Language;
 
 /// Renders form fields in one language, each with its validation error.
@@ -32,13 +32,13 @@ pub(super) struct Line<'a> {
     /// in their own language.
     pub(super) kind: &'static str,
     pub(super) autocomplete: &'static str,
-    pub(super) needed: bool,
+    pub(super) required: bool,
 }
 
 impl<'a> Line<'a> {
     /// Creates an optional text field.
     pub(super) const fn new(name: &'a str, label: Words, value: &'a str) -> Self {
-        Self { name, label, hint: None, value, kind: "text", autocomplete: "off", needed: false }
+        Self { name, label, hint: None, value, kind: "text", autocomplete: "off", required: false }
     }
 
     pub(super) const fn hint(self, hint: Words) -> Self {
@@ -53,8 +53,8 @@ impl<'a> Line<'a> {
         Self { autocomplete, ..self }
     }
 
-    pub(super) const fn needed(self) -> Self {
-        Self { needed: true, ..self }
+    pub(super) const fn required(self) -> Self {
+        Self { required: true, ..self }
     }
 }
 
@@ -78,7 +78,7 @@ impl Fields<'_> {
         html! {
             div.field id=(name) tabindex="-1" {
                 strong { (self.text(label)) }
-                p.quiet { (kept.values.len()) " " (self.text(say::KEPT_HERE)) }
+                p.quiet { (kept.values.len()) " " (self.text(msg::KEPT_HERE)) }
                 (values(kept))
             }
         }
@@ -110,7 +110,7 @@ impl Fields<'_> {
             div.field {
                 label for=(line.name) {
                     (self.text(line.label))
-                    @if line.needed { span aria-hidden="true" { " *" } }
+                    @if line.required { span aria-hidden="true" { " *" } }
                 }
                 (self.beside(line.name, line.hint))
                 (control)
@@ -124,7 +124,7 @@ impl Fields<'_> {
         let control = html! {
             input id=(name) name=(name) type="text" inputmode=(line.kind) value=(line.value)
                 autocomplete=(line.autocomplete)
-                aria-required=[line.needed.then_some("true")]
+                aria-required=[line.required.then_some("true")]
                 aria-invalid=[self.fault(name).map(|_| "true")]
                 aria-describedby=[self.described_by(name, line.hint.is_some())];
         };
@@ -137,7 +137,7 @@ impl Fields<'_> {
         let control = html! {
             // Browsers drop the first line break of a text area.
             textarea id=(name) name=(name) rows=(rows)
-                aria-required=[line.needed.then_some("true")]
+                aria-required=[line.required.then_some("true")]
                 aria-invalid=[self.fault(name).map(|_| "true")]
                 aria-describedby=[self.described_by(name, line.hint.is_some())] {
                 "\n" (line.value)
@@ -152,7 +152,7 @@ impl Fields<'_> {
         let is_listed = options.iter().any(|(value, _)| *value == line.value);
         let control = html! {
             select id=(name) name=(name)
-                aria-required=[line.needed.then_some("true")]
+                aria-required=[line.required.then_some("true")]
                 aria-invalid=[self.fault(name).map(|_| "true")]
                 aria-describedby=[self.described_by(name, line.hint.is_some())] {
                 @for (value, label) in options {
@@ -228,14 +228,14 @@ pub(super) fn values(kept: &Kept) -> Markup {
 /// Returns the message for a required field that is empty.
 fn missing(field: &str) -> Words {
     match Draft::in_distribution(field).map_or(field, |(_, part)| part) {
-        "title_sv" | "title_en" => say::MISSING_TITLE,
-        "description_sv" | "description_en" => say::MISSING_DESCRIPTION,
-        "access_url" => say::MISSING_ADDRESS,
-        "licence_other" => say::MISSING_LICENCE,
-        "contact_email" => say::MISSING_EMAIL,
-        "publisher_name" => say::MISSING_PUBLISHER,
-        "publisher_type" => say::MISSING_PUBLISHER_TYPE,
-        _ => say::MISSING,
+        "title_sv" | "title_en" => msg::MISSING_TITLE,
+        "description_sv" | "description_en" => msg::MISSING_DESCRIPTION,
+        "access_url" => msg::MISSING_ADDRESS,
+        "licence_other" => msg::MISSING_LICENCE,
+        "contact_email" => msg::MISSING_EMAIL,
+        "publisher_name" => msg::MISSING_PUBLISHER,
+        "publisher_type" => msg::MISSING_PUBLISHER_TYPE,
+        _ => msg::MISSING,
     }
 }
 
@@ -244,16 +244,16 @@ fn fault_text(language: Language, fault: &FieldFault) -> String {
     let text = |words: Words| words.text(language);
     match fault.fault {
         Fault::Missing => text(missing(&fault.field)).to_owned(),
-        Fault::WebAddress => text(say::WEB_ADDRESS).to_owned(),
-        Fault::Email => text(say::EMAIL).to_owned(),
-        Fault::Telephone => text(say::TELEPHONE).to_owned(),
-        Fault::Date => text(say::DATE).to_owned(),
-        Fault::EndsBeforeItBegins => text(say::ENDS_BEFORE).to_owned(),
-        Fault::Unknown => text(say::UNKNOWN).to_owned(),
-        Fault::OrganisationNumber => text(say::NUMBER).to_owned(),
-        Fault::TooLong(most) => format!("{} {most}", text(say::TOO_LONG)),
-        Fault::TooMany(most) => format!("{} {most}", text(say::TOO_MANY)),
-        Fault::Taken => text(say::TAKEN).to_owned(),
-        Fault::TooMuch => text(say::TOO_MUCH).to_owned(),
+        Fault::WebAddress => text(msg::WEB_ADDRESS).to_owned(),
+        Fault::Email => text(msg::EMAIL).to_owned(),
+        Fault::Telephone => text(msg::TELEPHONE).to_owned(),
+        Fault::Date => text(msg::DATE).to_owned(),
+        Fault::EndsBeforeItBegins => text(msg::ENDS_BEFORE).to_owned(),
+        Fault::Unknown => text(msg::UNKNOWN).to_owned(),
+        Fault::OrganisationNumber => text(msg::NUMBER).to_owned(),
+        Fault::TooLong(most) => format!("{} {most}", text(msg::TOO_LONG)),
+        Fault::TooMany(most) => format!("{} {most}", text(msg::TOO_MANY)),
+        Fault::Taken => text(msg::TAKEN).to_owned(),
+        Fault::TooMuch => text(msg::TOO_MUCH).to_owned(),
     }
 }

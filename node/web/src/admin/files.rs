@@ -19,18 +19,18 @@ use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
 use maud::{Markup, html};
 
-use super::auth::{SignedIn, Submitted, begin_upload, foreign, run_blocking};
+use super::auth::{SignedIn, Submitted, begin_upload, csrf_failure, run_blocking};
 use super::draft::SavedDraft;
 use super::joining::membership::Membership;
 use super::joining::{Following, combined_link};
-use super::layout::{csrf_field, go, refuse};
+use super::layout::{csrf_field, redirect, reject_with};
 use super::waiting::{Acceptance, Placement, WaitingFile};
-use super::{FormPage, held, placement, removal, review};
+use super::{AdminUi, held, placement, removal, review};
 use crate::admin::Workspaces as _;
 use crate::admin::draft::{find_draft, save_draft};
 use crate::components::layout::Frame;
 use crate::i18n::language::Language;
-use crate::i18n::{admin, files as say, joining, replicas, review as correct};
+use crate::i18n::{admin, files as msg, joining, replicas, review as correct};
 use crate::page::{PageResult, Rejection};
 use crate::public::dataset::files::{self, rows};
 
@@ -68,19 +68,19 @@ pub(super) fn chooser(frame: &Frame, secret: &Secret, chosen: Chosen<'_>, fault:
     let (field, id) = chosen.pair();
     html! {
         form.drop method="post" enctype="multipart/form-data" action=(frame.path("/share/files/send"))
-            data-drop data-bytes-max=(SHARED_FILE_BYTES_MAX) data-too-large=(frame.text(say::TOO_LARGE_TEXT)) {
+            data-drop data-bytes-max=(SHARED_FILE_BYTES_MAX) data-too-large=(frame.text(msg::TOO_LARGE_TEXT)) {
             (csrf_field(secret))
             input type="hidden" name=(field) value=(id);
             div.field {
-                label for="file" { (frame.text(say::CHOOSE_OR_DROP)) }
-                p.hint #file-hint { (frame.text(say::FILE_HINT)) }
-                @if fault { p.error #file-error { "⚠ " (frame.text(say::CHOOSE)) } }
+                label for="file" { (frame.text(msg::CHOOSE_OR_DROP)) }
+                p.hint #file-hint { (frame.text(msg::FILE_HINT)) }
+                @if fault { p.error #file-error { "⚠ " (frame.text(msg::CHOOSE)) } }
                 input #file type="file" name="file" aria-invalid=[fault.then_some("true")]
                     aria-describedby=(if fault { "file-hint file-error" } else { "file-hint" });
             }
-            p { button.button type="submit" { (frame.text(say::GO_ON)) } }
+            p { button.button type="submit" { (frame.text(msg::GO_ON)) } }
             p role="status" hidden {
-                progress aria-label=(frame.text(say::IS_SENT)) {} " " (frame.text(say::IS_SENT))
+                progress aria-label=(frame.text(msg::IS_SENT)) {} " " (frame.text(msg::IS_SENT))
             }
         }
     }
@@ -95,7 +95,7 @@ pub(crate) fn offer(frame: &Frame, secret: &Secret, view: &DatasetView) -> Marku
             p { a href=(dela_http::url::with_query(PATH, files)) { (frame.text(correct::CORRECT)) } }
         }
         details.offer {
-            summary { (frame.text(say::SHARE_FILE)) }
+            summary { (frame.text(msg::SHARE_FILE)) }
             (chooser(frame, secret, Chosen::Dataset(&dataset), false))
         }
     }
@@ -103,39 +103,39 @@ pub(crate) fn offer(frame: &Frame, secret: &Secret, view: &DatasetView) -> Marku
 
 /// Shows the page of a dataset's files.
 pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> PageResult {
-    let (dataset, done) = (signed.asked("dataset"), signed.asked("done"));
+    let (dataset, done) = (signed.param("dataset"), signed.param("done"));
     let waiting = review::find(&app, &signed, Chosen::Dataset(&dataset));
     let following =
         Following::load(&app, &signed, Chosen::Dataset(&dataset), waiting.as_ref()).await?;
     let publisher = app.publisher.clone();
-    let make = move |index: &Index, sheet: &FormPage<'_>| {
+    let make = move |index: &Index, ui: &AdminUi<'_>| {
         let view = index.dataset(&dataset.parse::<DatasetName>()?)?;
-        let is_kept = publisher.shares().keeper(&view.summary.id).is_some();
-        let membership = Membership::load(index, &view, is_kept)?;
+        let is_from_source = publisher.shares().keeper(&view.summary.id).is_some();
+        let membership = Membership::load(index, &view, is_from_source)?;
         let waiting = waiting.as_ref().map(|file| (file, &following));
-        let editions = held::of_dataset(sheet, &publisher, &view)?;
-        Ok(shown(sheet, (&view, &membership, &editions), &done, waiting, &publisher))
+        let editions = held::of_dataset(ui, &publisher, &view)?;
+        Ok(shown(ui, (&view, &membership, &editions), &done, waiting, &publisher))
     };
     Ok(signed.show(app, make).await)
 }
 
 fn shown(
-    sheet: &FormPage<'_>,
+    ui: &AdminUi<'_>,
     (view, membership, editions): (&DatasetView, &Membership, &held::Sections),
     done: &str,
     waiting: Option<(&WaitingFile, &Following)>,
     publisher: &Publisher,
 ) -> Markup {
-    let (title, spoken) = sheet.frame.title(&view.summary.title);
+    let (title, lang) = ui.frame.title(&view.summary.title);
     let id = view.summary.id.to_string();
-    let address = sheet.path(&format!("/dataset/{id}"));
-    let told = match done {
-        "shared" | "corrected" => Some(say::IS_SHARED),
-        "same" => Some(say::IS_SAME),
+    let address = ui.path(&format!("/dataset/{id}"));
+    let notice = match done {
+        "shared" | "corrected" => Some(msg::IS_SHARED),
+        "same" => Some(msg::IS_SAME),
         "accepted" => Some(correct::IS_ACCEPTED),
-        "taken-back" => Some(say::IS_TAKEN_BACK),
-        "edition-deleted" => Some(say::EDITION_DELETED),
-        "given-up" => Some(say::IS_GIVEN_UP),
+        "taken-back" => Some(msg::IS_TAKEN_BACK),
+        "edition-deleted" => Some(msg::EDITION_DELETED),
+        "given-up" => Some(msg::IS_GIVEN_UP),
         "current" => Some(held::IS_CURRENT),
         "guard" => Some(held::GUARD_SAVED),
         "joined" => Some(joining::IS_JOINED),
@@ -143,64 +143,64 @@ fn shown(
         _ => None,
     };
     let main = html! {
-        p.by { a href=(address) lang=[spoken] { (title) } }
-        h1 { (sheet.text(say::FILES)) }
-        @if let Some(told) = told {
-            p.done role="status" { "✓ " (sheet.text(told)) " " a href=(address) { (sheet.text(admin::VIEW)) } }
+        p.by { a href=(address) lang=[lang] { (title) } }
+        h1 { (ui.text(msg::FILES)) }
+        @if let Some(notice) = notice {
+            p.done role="status" { "✓ " (ui.text(notice)) " " a href=(address) { (ui.text(admin::VIEW)) } }
         }
         @if matches!(done, "shared" | "corrected" | "accepted" | "joined") {
-            @for one in &membership.followed { p { (combined_link(sheet, one)) } }
+            @for one in &membership.followed { p { (combined_link(ui, one)) } }
         }
         @if matches!(done, "taken-back" | "edition-deleted") {
-            p { a href={ (sheet.path(super::replicas::PATH)) "#removals" } { (sheet.text(replicas::FOLLOW_REMOVAL)) } }
+            p { a href={ (ui.path(super::replicas::PATH)) "#removals" } { (ui.text(replicas::FOLLOW_REMOVAL)) } }
         }
-        (removal::notices(sheet, publisher, view, done))
-        @if done == "corrected" { (removal::offer_after_correction(sheet, view)) }
+        (removal::notices(ui, publisher, view, done))
+        @if done == "corrected" { (removal::offer_after_correction(ui, view)) }
         @for file in &view.files {
             @for edition in earlier_with_findings(publisher.files(), file) {
                 div.errors role="alert" {
-                    p { strong { (file.name) } ": " (sheet.text(say::EARLIER_HAS_FINDINGS)) }
-                    (take_back_form(sheet, &id, file, Some(edition)))
+                    p { strong { (file.name) } ": " (ui.text(msg::EARLIER_HAS_FINDINGS)) }
+                    (take_back_form(ui, &id, file, Some(edition)))
                 }
             }
         }
-        @if let Some(file) = waiting { (decide(sheet, (&id, &view.files), file, done)) }
+        @if let Some(file) = waiting { (decide(ui, (&id, &view.files), file, done)) }
         @else { (editions.pending) }
-        @if view.files.is_empty() { p { (sheet.text(say::NO_FILES)) } } @else {
+        @if view.files.is_empty() { p { (ui.text(msg::NO_FILES)) } } @else {
             ul.own { @for file in &view.files { li {
                 div {
                     a href=(files::address(view, file)) { (file.name) }
                     @if let Some(table) = file.newest().and_then(|edition| edition.tables.first()) {
-                        div.quiet { (rows(sheet.frame, table.rows)) }
+                        div.quiet { (rows(ui.frame, table.rows)) }
                     }
                 }
-                (review_form(sheet, &id, file))
-                (super::editions::earlier(sheet, view, file))
+                (review_form(ui, &id, file))
+                (super::editions::earlier(ui, view, file))
                 details {
-                    summary { (sheet.text(say::TAKE_BACK)) span.hidden { " " (file.name) } }
-                    p { (sheet.text(say::TAKE_BACK_TEXT)) }
-                    (take_back_form(sheet, &id, file, None))
+                    summary { (ui.text(msg::TAKE_BACK)) span.hidden { " " (file.name) } }
+                    p { (ui.text(msg::TAKE_BACK_TEXT)) }
+                    (take_back_form(ui, &id, file, None))
                 }
-                (removal::editions(sheet, view, file))
-                (removal::personal_data(sheet, &id, &file.name))
+                (removal::editions(ui, view, file))
+                (removal::personal_data(ui, &id, &file.name))
             } } }
         }
         section {
-            h2 { (sheet.text(say::SHARE_FILE)) }
-            (chooser(sheet.frame, sheet.csrf_token, Chosen::Dataset(&id), done == "none"))
+            h2 { (ui.text(msg::SHARE_FILE)) }
+            (chooser(ui.frame, ui.csrf_token, Chosen::Dataset(&id), done == "none"))
         }
-        @if waiting.is_none() { (membership.section(sheet)) (editions.guard) }
+        @if waiting.is_none() { (membership.section(ui)) (editions.guard) }
     };
-    sheet.around(sheet.text(say::FILES), "/share/datasets", &main)
+    ui.around(ui.text(msg::FILES), "/share/datasets", &main)
 }
 
 /// The button that starts the review of a shared file, if it has a table.
-fn review_form(sheet: &FormPage<'_>, dataset: &str, file: &DataFile) -> Markup {
+fn review_form(ui: &AdminUi<'_>, dataset: &str, file: &DataFile) -> Markup {
     html! {
         @if file.newest().is_some_and(|edition| !edition.tables.is_empty()) {
-            (sheet.form(review::PATH, &[("dataset", &dataset), ("name", &file.name)], &html! {
+            (ui.form(review::PATH, &[("dataset", &dataset), ("name", &file.name)], &html! {
                 button.button.second type="submit" name="do" value="begin" {
-                    (sheet.text(correct::REVIEW)) span.hidden { " " (file.name) }
+                    (ui.text(correct::REVIEW)) span.hidden { " " (file.name) }
                 }
             }))
         }
@@ -209,26 +209,26 @@ fn review_form(sheet: &FormPage<'_>, dataset: &str, file: &DataFile) -> Markup {
 
 /// The button that deletes a file, or one edition of it.
 fn take_back_form(
-    sheet: &FormPage<'_>,
+    ui: &AdminUi<'_>,
     dataset: &str,
     file: &DataFile,
     edition: Option<FileId>,
 ) -> Markup {
-    let label = if edition.is_some() { say::DELETE_EDITION } else { say::TAKE_BACK_FOR_GOOD };
+    let label = if edition.is_some() { msg::DELETE_EDITION } else { msg::TAKE_BACK_FOR_GOOD };
     let content = html! {
         @if let Some(edition) = edition { input type="hidden" name="edition" value=(edition); }
-        (sheet.button(label, &file.name))
+        (ui.button(label, &file.name))
     };
-    sheet.form("/share/files/take-back", &[("dataset", &dataset), ("name", &file.name)], &content)
+    ui.form("/share/files/take-back", &[("dataset", &dataset), ("name", &file.name)], &content)
 }
 
 /// Lists datasets with their uploaded files under a lead sentence; nothing if there are none.
-pub(super) fn by_dataset(sheet: &FormPage<'_>, lead: Words, datasets: &[DatasetFiles]) -> Markup {
+pub(super) fn by_dataset(ui: &AdminUi<'_>, lead: Words, datasets: &[DatasetFiles]) -> Markup {
     html! {
         @if !datasets.is_empty() {
-            p.warning { (sheet.text(lead)) }
+            p.warning { (ui.text(lead)) }
             ul { @for dataset in datasets { li {
-                a href=(sheet.path(&format!("/dataset/{}", dataset.id))) { (dataset.title) }
+                a href=(ui.path(&format!("/dataset/{}", dataset.id))) { (dataset.title) }
                 ": " (dataset.files.join(", "))
             } } }
         }
@@ -247,13 +247,13 @@ pub(super) async fn own_dataset(
 
 /// Returns the page that explains why a restricted dataset cannot have files.
 pub(super) fn not_public(language: Language) -> Rejection {
-    refuse(language, StatusCode::UNPROCESSABLE_ENTITY, say::NOT_PUBLIC, say::NOT_PUBLIC_TEXT)
+    reject_with(language, StatusCode::UNPROCESSABLE_ENTITY, msg::NOT_PUBLIC, msg::NOT_PUBLIC_TEXT)
 }
 
 /// Shows a file as the public will see it, with the buttons that accept, correct or discard it.
 /// `dataset` has the dataset's id and its shared files. Reads the disk.
 fn decide(
-    sheet: &FormPage<'_>,
+    ui: &AdminUi<'_>,
     dataset: (&str, &[DataFile]),
     (file, following): (&WaitingFile, &Following),
     done: &str,
@@ -261,26 +261,26 @@ fn decide(
     let (target, is_decided) = (Chosen::Dataset(dataset.0), file.placement != Placement::Undecided);
     let (state, accept, discard) = match file.upload() {
         None => (correct::IS_SHARED, correct::ACCEPT, admin::CANCEL),
-        Some(_) if file.schemas.is_empty() => (say::NOT_YET, say::SHARE_IT, say::GIVE_UP),
-        Some(_) => (say::NOT_YET, correct::ACCEPT_AND_SHARE, say::GIVE_UP),
+        Some(_) if file.schemas.is_empty() => (msg::NOT_YET, msg::SHARE_IT, msg::GIVE_UP),
+        Some(_) => (msg::NOT_YET, correct::ACCEPT_AND_SHARE, msg::GIVE_UP),
     };
     let can_accept = is_decided && !file.is_misfit();
     html! {
         section.preview #waiting tabindex="-1" {
-            p { strong { (sheet.text(state)) } }
-            @if done == "look-again" { p.errors role="alert" { (sheet.text(correct::LOOK_AGAIN)) } }
-            (placement::question(sheet, dataset, file, done == "unanswered"))
-            p { (sheet.text(say::WILL_BE_SEEN)) }
-            (review::result(sheet.frame, file, file.table().as_ref()))
-            (review::misfit(sheet, target, file))
-            (following.panel(sheet, target, None))
-            form method="post" action=(sheet.path("/share/files/share")) {
-                (review::hidden_fields(sheet, target, file))
-                @if can_accept { (review::consent(sheet, file, done == "unsaid")) }
+            p { strong { (ui.text(state)) } }
+            @if done == "look-again" { p.errors role="alert" { (ui.text(correct::LOOK_AGAIN)) } }
+            (placement::question(ui, dataset, file, done == "unanswered"))
+            p { (ui.text(msg::WILL_BE_SEEN)) }
+            (review::result(ui.frame, file, file.table().as_ref()))
+            (review::misfit(ui, target, file))
+            (following.panel(ui, target, None))
+            form method="post" action=(ui.path("/share/files/share")) {
+                (review::hidden_fields(ui, target, file))
+                @if can_accept { (review::consent(ui, file, done == "unsaid")) }
                 p.buttons {
-                    @if can_accept { button.button type="submit" { (sheet.text(accept)) } }
-                    @if is_decided { (review::correct_link(sheet, target, file)) }
-                    button.button.second type="submit" name="do" value="give-up" { (sheet.text(discard)) }
+                    @if can_accept { button.button type="submit" { (ui.text(accept)) } }
+                    @if is_decided { (review::correct_link(ui, target, file)) }
+                    button.button.second type="submit" name="do" value="give-up" { (ui.text(discard)) }
                 }
             }
         }
@@ -296,25 +296,27 @@ pub(super) async fn send(State(app): State<App>, request: Request) -> PageResult
         Ok(Some(field)) if matches!(field.name(), Some("dataset" | "draft")) => {
             (field.name() == Some("draft"), field.text().await.unwrap_or_default())
         }
-        _ => return Err(foreign(language)),
+        _ => return Err(csrf_failure(language)),
     };
-    let Ok(Some(field)) = form.next_field().await else { return Err(foreign(language)) };
+    let Ok(Some(field)) = form.next_field().await else { return Err(csrf_failure(language)) };
     let name = field.file_name().unwrap_or_default().to_owned();
     if name.is_empty() {
         return match (is_draft, id.as_str()) {
-            (true, "") => go(language, "/share", [("done", "none")], "file"),
-            (true, id) => go(language, "/share/dataset", [("draft", id), ("open", "file")], "file"),
-            (false, id) => go(language, PATH, [("dataset", id), ("done", "none")], "file"),
+            (true, "") => redirect(language, "/share", [("done", "none")], "file"),
+            (true, id) => {
+                redirect(language, "/share/dataset", [("draft", id), ("open", "file")], "file")
+            }
+            (false, id) => redirect(language, PATH, [("dataset", id), ("done", "none")], "file"),
         };
     }
     let media_type = field.content_type().map(str::to_owned);
     let declared = length.saturating_sub(FORM_OVERHEAD_BYTES);
     let received = match upload::write(app.publisher.files(), field, declared).await {
         Ok(received) => received,
-        Err(refusal) if refusal.status() == StatusCode::PAYLOAD_TOO_LARGE => {
-            return Err(refuse(language, refusal.status(), say::TOO_LARGE, say::TOO_LARGE_TEXT));
+        Err(error) if error.status() == StatusCode::PAYLOAD_TOO_LARGE => {
+            return Err(reject_with(language, error.status(), msg::TOO_LARGE, msg::TOO_LARGE_TEXT));
         }
-        Err(refusal) => return Err(refusal.into()),
+        Err(error) => return Err(error.into()),
     };
     let target = if is_draft { Chosen::Draft(&id) } else { Chosen::Dataset(&id) };
     let (dataset, placement) = destination(&app, target, &name, language).await?;
@@ -324,8 +326,8 @@ pub(super) async fn send(State(app): State<App>, request: Request) -> PageResult
     if is_draft {
         return begin_with(&app, &signed, &id, file).await;
     }
-    put_aside(&app, &signed, &id, &file);
-    go(language, PATH, [("dataset", id.as_str())], "waiting")
+    begin_review(&app, &signed, &id, &file);
+    redirect(language, PATH, [("dataset", id.as_str())], "waiting")
 }
 
 /// Returns the published dataset that an upload is for, and whether it adds or replaces a file.
@@ -342,7 +344,7 @@ async fn destination(
 }
 
 /// Makes a file the one under review for a published dataset, in place of any other.
-pub(super) fn put_aside(app: &App, signed: &SignedIn, dataset: &str, file: &WaitingFile) {
+pub(super) fn begin_review(app: &App, signed: &SignedIn, dataset: &str, file: &WaitingFile) {
     let waiting = (dataset.to_owned(), file.clone());
     let before = app.with_workspace(&signed.key, |workspace| workspace.file.replace(waiting));
     forget_other(app, before.flatten().map(|(_, file)| file).as_ref(), file);
@@ -360,20 +362,20 @@ fn forget_other(app: &App, before: Option<&WaitingFile>, now: &WaitingFile) {
 /// its form.
 async fn begin_with(app: &App, signed: &SignedIn, id: &str, file: WaitingFile) -> PageResult {
     let language = signed.language();
-    let sketch = if let Some(sketch) = find_draft(app, signed, id) {
-        forget_other(app, sketch.file.as_ref(), &file);
-        SavedDraft { file: Some(file), ..sketch }
+    let saved = if let Some(saved) = find_draft(app, signed, id) {
+        forget_other(app, saved.file.as_ref(), &file);
+        SavedDraft { file: Some(file), ..saved }
     } else {
         let (index, site) = (app.index.clone(), app.current_site());
-        run_blocking(move || SavedDraft::begun_with(&index, &site, file, language)).await?
+        run_blocking(move || SavedDraft::from_file(&index, &site, file, language)).await?
     };
-    let id = save_draft(app, signed, sketch)?.ok_or_else(|| gone(language))?;
-    go(language, "/share/dataset", [("draft", id.as_str())], "")
+    let id = save_draft(app, signed, saved)?.ok_or_else(|| gone(language))?;
+    redirect(language, "/share/dataset", [("draft", id.as_str())], "")
 }
 
 /// The page for a file that is no longer under review.
 pub(super) fn gone(language: Language) -> Rejection {
-    refuse(language, StatusCode::NOT_FOUND, say::FILE_GONE, say::FILE_GONE_TEXT)
+    reject_with(language, StatusCode::NOT_FOUND, msg::FILE_GONE, msg::FILE_GONE_TEXT)
 }
 
 /// Accepts the file under review, or discards it.
@@ -383,7 +385,8 @@ pub(super) async fn share(State(app): State<App>, submitted: Submitted) -> PageR
     let target = Chosen::Dataset(dataset);
     let Some(file) = review::find(&app, &signed, target) else { return Err(gone(language)) };
     signed.about.file(file.name());
-    let back = |done, place| go(language, PATH, [("dataset", dataset), ("done", done)], place);
+    let back =
+        |done, place| redirect(language, PATH, [("dataset", dataset), ("done", done)], place);
     let finish = |done| {
         app.with_workspace(&signed.key, |workspace| workspace.file = None);
         back(done, "")

@@ -14,9 +14,9 @@ use dela_protocol::edition::DataFile;
 use dela_protocol::record::RecordKind;
 use maud::{Markup, html};
 
-use super::draft::Closed;
+use super::draft::ReadOnlyFields;
 use crate::components::text::capitalised;
-use crate::i18n::admin as say;
+use crate::i18n::admin as msg;
 use crate::i18n::admin::form as field;
 use crate::i18n::language::Language;
 
@@ -38,7 +38,7 @@ pub(super) struct Form<'a> {
     /// Its URL, or an empty string if the findings are shown inside it.
     pub(super) address: &'a str,
     /// The fields that it cannot edit.
-    pub(super) closed: Closed,
+    pub(super) read_only: ReadOnlyFields,
     /// The files that the dataset will share, which count in its score.
     pub(super) files: &'a [DataFile],
 }
@@ -49,7 +49,7 @@ impl Form<'_> {
         let (field, label) = anchor(Field::of(rule_or_indicator)?);
         let is_in_a_language = field.ends_with('_');
         let field = format!("{field}{}", if is_in_a_language { language.tag() } else { "" });
-        (!self.closed.has(&field)).then_some((field, label))
+        (!self.read_only.has(&field)).then_some((field, label))
     }
 }
 
@@ -57,7 +57,7 @@ impl Form<'_> {
 pub(super) fn dataset(language: Language, description: &Description, form: &Form<'_>) -> Markup {
     let findings = check::description(RecordKind::Dataset, description, options(language));
     html! {
-        h2 { (say::CHECKED.text(language)) }
+        h2 { (msg::CHECKED.text(language)) }
         (listed_by_severity(language, &findings, Some(form)))
         (score(language, description, form))
     }
@@ -65,7 +65,7 @@ pub(super) fn dataset(language: Language, description: &Description, form: &Form
 
 /// Warns that a text which is about to be published has a personal identity number.
 pub(super) fn identity_number(language: Language) -> Markup {
-    html! { p.warning role="alert" { (say::IDENTITY_NUMBER.text(language)) } }
+    html! { p.warning role="alert" { (msg::IDENTITY_NUMBER.text(language)) } }
 }
 
 /// Lists findings in a file, the errors first.
@@ -82,14 +82,14 @@ fn listed_by_severity(language: Language, findings: &[Finding], form: Option<&Fo
     };
     let (errors, warnings) = (of(Severity::Error), of(Severity::Warning));
     html! {
-        @if findings.is_empty() { p.done { "✓ " (say::NO_FINDINGS.text(language)) } }
+        @if findings.is_empty() { p.done { "✓ " (msg::NO_FINDINGS.text(language)) } }
         @if !errors.is_empty() {
-            h3.bad { "⚠ " (say::TO_MEND.text(language)) " (" (errors.len()) ")" }
+            h3.bad { "⚠ " (msg::TO_FIX.text(language)) " (" (errors.len()) ")" }
             (listed(language, &errors, form))
         }
         @if !warnings.is_empty() {
             details open[form.is_none()] {
-                summary { (say::TO_BETTER.text(language)) " (" (warnings.len()) ")" }
+                summary { (msg::TO_IMPROVE.text(language)) " (" (warnings.len()) ")" }
                 (listed(language, &warnings, form))
             }
         }
@@ -100,12 +100,12 @@ fn listed(language: Language, findings: &[&Finding], form: Option<&Form<'_>>) ->
     html! {
         ul.findings {
             @for found in findings.iter().take(FINDINGS_SHOWN) {
-                @let link = form.and_then(|form| Some(mend(language, form, &form.field(language, &found.rule)?)));
+                @let link = form.and_then(|form| Some(fix_link(language, form, &form.field(language, &found.rule)?)));
                 li { (remark(language, found, link)) }
             }
             @if findings.len() > FINDINGS_SHOWN {
                 li.quiet {
-                    "+ " (findings.len() - FINDINGS_SHOWN) " " (say::MORE_FINDINGS.text(language))
+                    "+ " (findings.len() - FINDINGS_SHOWN) " " (msg::MORE_FINDINGS.text(language))
                 }
             }
         }
@@ -125,7 +125,7 @@ pub(super) fn remark(language: Language, found: &Finding, link: Option<Markup>) 
         strong { (sentence(plain.message)) }
         @if let Some(link) = link { " " (link) }
         @if !plain_remedy.is_empty() { " " (sentence(plain_remedy)) }
-        @if let Some(line) = found.line { " " span.quiet { (say::LINE.text(language)) " " (line) } }
+        @if let Some(line) = found.line { " " span.quiet { (msg::LINE.text(language)) " " (line) } }
         @if !plain.why.is_empty() { br; span.quiet { (sentence(plain.why)) } }
         @if has_details {
             (technical::folded(language, &html! {
@@ -137,11 +137,11 @@ pub(super) fn remark(language: Language, found: &Finding, link: Option<Markup>) 
 }
 
 /// Links to the field in which something can be fixed.
-fn mend(language: Language, form: &Form<'_>, (anchor, label): &(String, Words)) -> Markup {
+fn fix_link(language: Language, form: &Form<'_>, (anchor, label): &(String, Words)) -> Markup {
     // On another page, `open` unfolds the field's section.
     let query = if form.address.is_empty() { String::new() } else { format!("&open={anchor}") };
     html! {
-        (say::FILL_IN.text(language)) " "
+        (msg::FILL_IN.text(language)) " "
         a href={ (form.address) (query) "#" (anchor) } { (label.text(language)) }
         // Some labels are questions.
         @if !label.text(language).ends_with('?') { "." }
@@ -193,28 +193,28 @@ fn score(language: Language, description: &Description, form: &Form<'_>) -> Mark
         |name: &str| has_format && ["machine_readable", "non_proprietary"].contains(&name);
     let rest: u32 = others.iter().map(|(indicator, _)| indicator.points).sum();
     html! {
-        h2 { (text(say::SCORE)) }
+        h2 { (text(msg::SCORE)) }
         p.score {
-            strong { (score.points) } " " (text(say::OF)) " " (POINTS_MAX) " " (text(say::POINTS))
+            strong { (score.points) } " " (text(msg::OF)) " " (POINTS_MAX) " " (text(msg::POINTS))
             " – " (score.rating().words().text(language))
         }
-        p { meter min="0" max=(POINTS_MAX) value=(score.points) aria-label=(text(say::SCORE)) {} }
+        p { meter min="0" max=(POINTS_MAX) value=(score.points) aria-label=(text(msg::SCORE)) {} }
         details {
-            summary { (text(say::GAINS)) }
+            summary { (text(msg::GAINS)) }
             ul.findings {
                 @for (indicator, field) in gains.iter().take(GAINS_SHOWN) {
                     li {
                         strong { "+" (indicator.points) " " (indicator.label.text(language)) } ". "
                         @if needs_other_format(indicator.name) {
-                            (text(say::OTHER_FORMAT))
+                            (text(msg::OTHER_FORMAT))
                         } @else if let Some(field) = field {
-                            (mend(language, form, field))
+                            (fix_link(language, form, field))
                         }
                     }
                 }
             }
-            @if score.unchecked > 0 { p.quiet { (score.unchecked) " " (text(say::UNCHECKED)) "." } }
-            @if rest > 0 { p.quiet { (rest) " " (text(say::REST)) "." } }
+            @if score.unchecked > 0 { p.quiet { (score.unchecked) " " (text(msg::UNCHECKED)) "." } }
+            @if rest > 0 { p.quiet { (rest) " " (text(msg::REST)) "." } }
         }
     }
 }
@@ -226,7 +226,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_leads_to_a_field_is_a_rule_or_an_indicator() {
+    fn rules_and_indicators_link_to_fields() {
         let led = INDICATORS.iter().filter(|indicator| Field::of(indicator.name).is_some());
         assert_eq!(led.count(), 15);
         assert!(Field::of("dcat_ap_compliance").is_none());
@@ -234,7 +234,7 @@ mod tests {
         assert_eq!(capitalised(""), "");
     }
     #[test]
-    fn what_keeps_others_from_using_the_data_comes_first_and_the_specification_last() {
+    fn findings_that_block_reuse_rank_first() {
         let mut rules =
             ["dataset-conforms-to", "contact-iri", "distribution-format", "distribution-licence"];
         rules.sort_by_key(|rule| rank(rule));

@@ -8,11 +8,11 @@ use dela_http::App;
 use dela_protocol::api::{HealthPart, HealthState};
 use maud::{Markup, html};
 
-use super::FormPage;
+use super::AdminUi;
 use super::auth::SignedIn;
 use super::findings::technical;
-use crate::i18n::admin::{self as say, failures};
-use crate::i18n::notes::desk;
+use crate::i18n::admin::{self as msg, failures};
+use crate::i18n::notes::moderation;
 use crate::i18n::{council, links, replicas};
 
 pub(super) mod problems;
@@ -37,35 +37,34 @@ const SEE: Words = words("Läs mer och åtgärda under", "For details and action
 
 pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> Response {
     let examined = app.clone();
-    let report = move |sheet: &FormPage<'_>| {
-        examined.reporter().health_for(sheet.holder.role, sheet.language())
-    };
-    Box::pin(signed.show(app, move |_, sheet| Ok(show(sheet, &report(sheet)?)))).await
+    let report =
+        move |ui: &AdminUi<'_>| examined.reporter().health_for(ui.holder.role, ui.language());
+    Box::pin(signed.show(app, move |_, ui| Ok(show(ui, &report(ui)?)))).await
 }
 
-fn show(sheet: &FormPage<'_>, report: &FullHealth) -> Markup {
+fn show(ui: &AdminUi<'_>, report: &FullHealth) -> Markup {
     let mut parts: Vec<_> = report.all().collect();
     // The most urgent checks come first.
     parts.sort_by_key(|part| core::cmp::Reverse(part.state));
     let main = html! {
-        h1 { (sheet.text(NAME)) }
-        (problems::all(sheet, &report.more.problems))
-        h2 { (sheet.text(CHECKS)) }
+        h1 { (ui.text(NAME)) }
+        (problems::all(ui, &report.more.problems))
+        h2 { (ui.text(CHECKS)) }
         dl.health {
             @for part in parts {
-                dt { (title(sheet, &part.part)) " " span class=(class(part.state)) { (sheet.text(state(part.state))) } }
-                dd { (details(sheet, &part.part, part.state, &part.message, part.hint.as_deref())) }
+                dt { (title(ui, &part.part)) " " span class=(class(part.state)) { (ui.text(state(part.state))) } }
+                dd { (details(ui, &part.part, part.state, &part.message, part.hint.as_deref())) }
             }
         }
-        (technical::folded(sheet.language(), &technical::with_code(sheet.text(ELSEWHERE))))
+        (technical::folded(ui.language(), &technical::with_code(ui.text(ELSEWHERE))))
     };
-    sheet.around(sheet.text(NAME), PATH, &main)
+    ui.around(ui.text(NAME), PATH, &main)
 }
 
 /// Shows the result of a check and who can act on it. The hints are written for `dela doctor`, so
 /// they are folded.
 fn details(
-    sheet: &FormPage<'_>,
+    ui: &AdminUi<'_>,
     check: &str,
     state: HealthState,
     message: &str,
@@ -79,17 +78,17 @@ fn details(
     html! {
         (plain) @if is_cut && !plain.is_empty() { "." }
         @if hint.is_some() {
-            @if let Some((path, name)) = page.filter(|(path, _)| sheet.opens(path)) {
+            @if let Some((path, name)) = page.filter(|(path, _)| ui.may_open(path)) {
                 p.quiet {
-                    (sheet.text(if check == "files" { UPLOAD_AGAIN } else { SEE })) " "
-                    a href=(sheet.path(path)) { (sheet.text(name)) } "."
+                    (ui.text(if check == "files" { UPLOAD_AGAIN } else { SEE })) " "
+                    a href=(ui.path(path)) { (ui.text(name)) } "."
                 }
             } @else if state != HealthState::Good && page.is_none() {
-                p.quiet { (sheet.text(failures::ASK_IT)) }
+                p.quiet { (ui.text(failures::ASK_IT)) }
             }
         }
         @if is_cut || hint.is_some() {
-            (technical::folded(sheet.language(), &html! {
+            (technical::folded(ui.language(), &html! {
                 @for text in is_cut.then_some(message).into_iter().chain(hint) { (technical::with_code(text)) }
             }))
         }
@@ -100,10 +99,10 @@ fn details(
 fn page_for(check: &str) -> Option<(&'static str, Words)> {
     let part = HealthPart::ALL.into_iter().find(|part| part.name() == check);
     Some(match (part, check) {
-        (Some(HealthPart::Sources), _) => ("/share/sources", say::SOURCES),
-        (Some(HealthPart::Questions), _) => (super::notes::PATH, desk::NAME),
+        (Some(HealthPart::Sources), _) => ("/share/sources", msg::SOURCES),
+        (Some(HealthPart::Questions), _) => (super::notes::PATH, moderation::NAME),
         (Some(HealthPart::Council), _) => ("/share/federation", council::GOVERN),
-        (None, "files") => ("/share/datasets", say::OWN),
+        (None, "files") => ("/share/datasets", msg::OWN),
         (None, "trash") => (super::trash::PATH, super::trash::NAME),
         (None, "links") => (super::links::PATH, links::LINKS),
         (None, "replicas" | "removals") => (super::replicas::PATH, replicas::NAME),
@@ -127,15 +126,15 @@ fn state(state: HealthState) -> Words {
     }
 }
 
-fn title<'a>(sheet: &FormPage<'_>, check: &'a str) -> &'a str {
+fn title<'a>(ui: &AdminUi<'_>, check: &'a str) -> &'a str {
     match HealthPart::ALL.into_iter().find(|part| part.name() == check) {
-        Some(part) => sheet.text(name(part)),
-        None if check == "files" => sheet.text(words("Delade filer", "Shared files")),
-        None if check == "trash" => sheet.text(super::trash::NAME),
-        None if check == "links" => sheet.text(links::LINKS),
-        None if check == "replicas" => sheet.text(replicas::OURS),
-        None if check == "holding" => sheet.text(replicas::THEIRS),
-        None if check == "removals" => sheet.text(replicas::REMOVALS),
+        Some(part) => ui.text(name(part)),
+        None if check == "files" => ui.text(words("Delade filer", "Shared files")),
+        None if check == "trash" => ui.text(super::trash::NAME),
+        None if check == "links" => ui.text(links::LINKS),
+        None if check == "replicas" => ui.text(replicas::OURS),
+        None if check == "holding" => ui.text(replicas::THEIRS),
+        None if check == "removals" => ui.text(replicas::REMOVALS),
         None => check,
     }
 }

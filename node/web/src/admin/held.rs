@@ -12,12 +12,12 @@ use dela_http::request::to_the_end;
 use dela_protocol::api::DatasetView;
 use maud::{Markup, html};
 
-use super::FormPage;
+use super::AdminUi;
 use super::auth::{SignedIn, Submitted};
-use super::files::{self, own_dataset, put_aside};
-use super::layout::go;
+use super::files::{self, begin_review, own_dataset};
+use super::layout::redirect;
 use super::waiting::{Placement, WaitingFile};
-use crate::i18n::files as say;
+use crate::i18n::files as msg;
 use crate::page::PageResult;
 use crate::public::sources::moment;
 
@@ -88,8 +88,8 @@ pub(super) fn routes() -> Router<App> {
 }
 
 async fn list(State(app): State<App>, signed: SignedIn) -> Response {
-    let (done, publisher) = (signed.asked("done"), app.publisher.clone());
-    let page = move |sheet: &FormPage<'_>| -> Result<Markup, ApiError> {
+    let (done, publisher) = (signed.param("done"), app.publisher.clone());
+    let page = move |ui: &AdminUi<'_>| -> Result<Markup, ApiError> {
         let pending = publisher.pending_editions()?;
         let result = match done.as_str() {
             "kept" => Some(KEPT),
@@ -98,21 +98,21 @@ async fn list(State(app): State<App>, signed: SignedIn) -> Response {
             _ => None,
         };
         let main = html! {
-            h1 { (sheet.text(NAME)) }
-            @if let Some(text) = result { (sheet.success(text)) }
-            @if done == "too-late" { p.warning role="alert" { (sheet.text(SUPERSEDED)) } }
-            @if pending.is_empty() { p { (sheet.text(NONE)) } }
+            h1 { (ui.text(NAME)) }
+            @if let Some(text) = result { (ui.success(text)) }
+            @if done == "too-late" { p.warning role="alert" { (ui.text(SUPERSEDED)) } }
+            @if pending.is_empty() { p { (ui.text(NONE)) } }
             @for one in pending.iter().take(LISTED) {
-                (entry(sheet, one, Some(&publisher.dataset_title(one.file().0))))
+                (entry(ui, one, Some(&publisher.dataset_title(one.file().0))))
             }
-            @if pending.len() > LISTED { p { (sheet.text(MORE)) } }
+            @if pending.len() > LISTED { p { (ui.text(MORE)) } }
         };
-        Ok(sheet.around(sheet.text(NAME), PATH, &main))
+        Ok(ui.around(ui.text(NAME), PATH, &main))
     };
-    signed.show(app, move |_, sheet| page(sheet)).await
+    signed.show(app, move |_, ui| page(ui)).await
 }
 
-fn entry(sheet: &FormPage<'_>, pending: &PendingEdition, title: Option<&str>) -> Markup {
+fn entry(ui: &AdminUi<'_>, pending: &PendingEdition, title: Option<&str>) -> Markup {
     let (id, (dataset, name)) = (pending.id(), pending.file());
     let held = match pending {
         PendingEdition::Held(held) => Some(held),
@@ -120,39 +120,39 @@ fn entry(sheet: &FormPage<'_>, pending: &PendingEdition, title: Option<&str>) ->
     };
     let button = |action: &str, class: &str, label: Words| {
         html! {
-            button class=(class) type="submit" formaction=(sheet.path(&format!("{PATH}/{action}"))) {
-                (sheet.text(label)) span.hidden { " " (name) }
+            button class=(class) type="submit" formaction=(ui.path(&format!("{PATH}/{action}"))) {
+                (ui.text(label)) span.hidden { " " (name) }
             } " "
         }
     };
     let link = |href: String, label: Words| {
-        html! { (sheet.link_button(&href, label, &name)) " " }
+        html! { (ui.link_button(&href, label, &name)) " " }
     };
     html! {
         section.preview {
             h2 { (name) }
             @if let Some(title) = title {
-                p { a href=(sheet.path(&format!("/dataset/{dataset}"))) { (title) } }
+                p { a href=(ui.path(&format!("/dataset/{dataset}"))) { (title) } }
             }
             p.quiet {
-                (sheet.text(if held.is_some_and(|held| held.is_linked) { FETCHED } else { UPLOADED }))
-                " · " (sheet.text(SINCE)) " " (moment(pending.since()))
+                (ui.text(if held.is_some_and(|held| held.is_linked) { FETCHED } else { UPLOADED }))
+                " · " (ui.text(SINCE)) " " (moment(pending.since()))
             }
-            p { strong { (sheet.text(if held.is_some() { IS_HELD } else { IS_PUBLISHED })) } }
+            p { strong { (ui.text(if held.is_some() { IS_HELD } else { IS_PUBLISHED })) } }
             ul { @for concern in pending.concerns() {
-                li { (in_language(&concern.message, sheet.language())) }
+                li { (in_language(&concern.message, ui.language())) }
             } }
-            @if held.is_some_and(|held| !held.is_stored) { p.warning { (sheet.text(NOT_STORED)) } }
-            (sheet.form("/share/held/review", &[("id", &id)], &html! {
+            @if held.is_some_and(|held| !held.is_stored) { p.warning { (ui.text(NOT_STORED)) } }
+            (ui.form("/share/held/review", &[("id", &id)], &html! {
                 p.buttons {
                     @if let Some(held) = held {
                         @if held.is_stored {
                             (button("review", "button", REVIEW))
-                            (link(sheet.path_with("/share/held/file", [("id", id.as_str())]), say::DOWNLOAD))
+                            (link(ui.path_with("/share/held/file", [("id", id.as_str())]), msg::DOWNLOAD))
                         }
                         (button("discard", "button second", DISCARD))
                     } @else {
-                        (link(sheet.path_with(&format!("/dataset/{dataset}/changes"), [("_file", name)]), SHOW_CHANGES))
+                        (link(ui.path_with(&format!("/dataset/{dataset}/changes"), [("_file", name)]), SHOW_CHANGES))
                         (button("accept", "button second", KEEP))
                         (button("discard", "button second", UNDO))
                     }
@@ -172,7 +172,7 @@ pub(super) struct Sections {
 
 /// Reads the disk.
 pub(super) fn of_dataset(
-    sheet: &FormPage<'_>,
+    ui: &AdminUi<'_>,
     publisher: &Publisher,
     view: &DatasetView,
 ) -> Result<Sections, ApiError> {
@@ -183,17 +183,17 @@ pub(super) fn of_dataset(
         ("shrink", MAY_SHRINK, settings.may_shrink),
     ];
     let pending = html! {
-        @for one in all.iter().filter(|one| one.file().0 == dataset) { (entry(sheet, one, None)) }
+        @for one in all.iter().filter(|one| one.file().0 == dataset) { (entry(ui, one, None)) }
     };
     let guard = html! {
         @if !view.files.is_empty() { details {
-            summary { (sheet.text(GUARD)) }
-            (sheet.form("/share/files/guard", &[("dataset", &dataset)], &html! {
-                p { (sheet.text(GUARD_TEXT)) }
+            summary { (ui.text(GUARD)) }
+            (ui.form("/share/files/guard", &[("dataset", &dataset)], &html! {
+                p { (ui.text(GUARD_TEXT)) }
                 @for (name, label, is_on) in choices {
-                    (sheet.checkbox(&format!("guard-{name}"), name, label, is_on))
+                    (ui.checkbox(&format!("guard-{name}"), name, label, is_on))
                 }
-                p { button.button.second type="submit" { (sheet.text(SAVE)) } }
+                p { button.button.second type="submit" { (ui.text(SAVE)) } }
             }))
         } }
     };
@@ -206,11 +206,11 @@ async fn set_guard(State(app): State<App>, submitted: Submitted) -> PageResult {
     let id = own_dataset(&app, dataset, language).await?;
     let [hold, shrink] = ["hold", "shrink"].map(|name| Some(fields.one(name) == "yes"));
     app.publisher.set_guard(id, hold, shrink).await?;
-    go(language, files::PATH, [("dataset", dataset), ("done", "guard")], "")
+    redirect(language, files::PATH, [("dataset", dataset), ("done", "guard")], "")
 }
 
 async fn download(State(app): State<App>, signed: SignedIn, request: Request) -> PageResult {
-    Ok(app.send_held(&signed.asked("id"), request).await?)
+    Ok(app.send_held(&signed.param("id"), request).await?)
 }
 
 /// Opens a held edition in the review that uploads get.
@@ -231,8 +231,8 @@ async fn review(State(app): State<App>, submitted: Submitted) -> PageResult {
     };
     match Box::pin(open).await {
         Ok((dataset, file)) => {
-            put_aside(&app, &signed, &dataset, &file);
-            go(language, files::PATH, [("dataset", dataset.as_str())], "waiting")
+            begin_review(&app, &signed, &dataset, &file);
+            redirect(language, files::PATH, [("dataset", dataset.as_str())], "waiting")
         }
         Err(error) => failed(&signed, error),
     }
@@ -264,7 +264,7 @@ fn decided(
     match outcome {
         Ok(pending) => {
             signed.about.file(pending.file().1);
-            go(signed.language(), PATH, [("done", done(&pending))], "")
+            redirect(signed.language(), PATH, [("done", done(&pending))], "")
         }
         Err(error) => failed(signed, error),
     }
@@ -272,7 +272,7 @@ fn decided(
 
 fn failed(signed: &SignedIn, error: CommitError) -> PageResult {
     match error {
-        CommitError::NotPending(_) => go(signed.language(), PATH, [("done", "too-late")], ""),
+        CommitError::NotPending(_) => redirect(signed.language(), PATH, [("done", "too-late")], ""),
         error => Err(error.into()),
     }
 }

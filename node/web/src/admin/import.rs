@@ -26,25 +26,25 @@ use dela_protocol::api::{ChangeKind, Finding, ImportReport};
 use dela_protocol::time::Timestamp;
 use maud::{Markup, html};
 
-use super::auth::{SignedIn, Submitted, begin_upload, foreign};
+use super::auth::{SignedIn, Submitted, begin_upload, csrf_failure};
 use super::dataset::wait_until_searchable;
 use super::files::by_dataset;
 use super::findings::technical;
-use super::layout::{go, refuse};
-use super::{FormPage, TYPED_CHARS_MAX, Typed, Workspace, findings, links};
+use super::layout::{redirect, reject_with};
+use super::{AdminUi, RejectedInput, TYPED_CHARS_MAX, Workspace, findings, links};
 use crate::admin::Workspaces as _;
-use crate::i18n::admin::{self as say, failures};
+use crate::i18n::admin::{self as msg, failures};
 use crate::i18n::files::{FILES_WILL_BE_TRASHED, KEPT_FOR_FILES, ROW};
 use crate::i18n::inventory;
 use crate::i18n::language::{Language, Localised as _};
 use crate::page::{PageResult, Rejection};
 
 /// How long a staged import is kept: long enough to review the changes and consult a colleague.
-const REMEMBERED_FOR: Duration = Duration::from_secs(15 * 60);
+const STAGED_LIFETIME: Duration = Duration::from_secs(15 * 60);
 
 /// How many catalogues are staged at once, across all sessions. In memory, each may take several
 /// times the 64 MiB of its file.
-const REMEMBERED_MAX: usize = 2;
+const STAGED_MAX: usize = 2;
 
 /// How many changes of each kind are listed. The counts cover all of them.
 const CHANGES_SHOWN: usize = 100;
@@ -62,20 +62,20 @@ pub(super) struct StagedImport {
     at: Timestamp,
     reading: Option<Arc<Reading>>,
     report: ImportOutcome,
-    findings: Found,
+    findings: ImportFindings,
     fault: Option<(String, Option<String>)>,
 }
 
 /// The validation findings of a staged import.
 #[derive(Debug, Clone, Default)]
-struct Found {
+struct ImportFindings {
     /// How many findings there are.
     total: u64,
     /// The first of them.
     first: Vec<Finding>,
 }
 
-impl Found {
+impl ImportFindings {
     fn of(account: &Account) -> Self {
         let Some(report) = &account.check else { return Self::default() };
         let first = report.findings.iter().take(FINDINGS_KEPT).cloned().collect();
@@ -96,63 +96,63 @@ fn fingerprint(report: &ImportReport) -> Fingerprint {
 
 /// Shows the forms for importing from a file or a URL.
 pub(super) async fn form(State(app): State<App>, signed: SignedIn) -> Response {
-    let fault = signed.asked("fault");
-    let told = app.with_workspace(&signed.key, |workspace| {
+    let fault = signed.param("fault");
+    let failed = app.with_workspace(&signed.key, |workspace| {
         workspace
             .import
             .as_ref()
-            .and_then(|laid| laid.fault.clone().map(|fault| (laid.name.clone(), fault)))
+            .and_then(|staged| staged.fault.clone().map(|fault| (staged.name.clone(), fault)))
     });
-    let told = told.flatten().filter(|_| fault == "unreadable");
+    let failed = failed.flatten().filter(|_| fault == "unreadable");
     let typed = app.with_workspace(&signed.key, |workspace| workspace.typed.address.clone());
     let typed = typed.filter(|_| fault == "address").unwrap_or_default();
-    signed.show(app, move |_, sheet| Ok(form_page(sheet, &fault, &typed, told))).await
+    signed.show(app, move |_, ui| Ok(form_page(ui, &fault, &typed, failed))).await
 }
 
 fn form_page(
-    sheet: &FormPage<'_>,
+    ui: &AdminUi<'_>,
     fault: &str,
     typed: &str,
-    told: Option<(String, (String, Option<String>))>,
+    failed: Option<(String, (String, Option<String>))>,
 ) -> Markup {
     let wrong = |name: &str| (fault == name).then_some("true");
-    let text = |words| sheet.text(words);
+    let text = |words| ui.text(words);
     let main = html! {
-        h1 { (text(say::IMPORT)) }
-        p { (text(say::IMPORT_LEAD)) }
-        @if let Some((name, (message, hint))) = told {
+        h1 { (text(msg::IMPORT)) }
+        p { (text(msg::IMPORT_LEAD)) }
+        @if let Some((name, (message, hint))) = failed {
             div.errors role="alert" {
-                h2 { (text(say::UNREADABLE)) ": " (name) }
-                (failure(sheet.language(), &message, hint.as_deref()))
+                h2 { (text(msg::UNREADABLE)) ": " (name) }
+                (failure(ui.language(), &message, hint.as_deref()))
             }
         }
         section {
-            h2 { (text(say::FROM_FILE)) }
-            form method="post" enctype="multipart/form-data" action=(sheet.path("/share/import/file")) {
-                (sheet.csrf_field())
-                (sheet.field("file", say::FILE, Some(say::FILE_HINT), &html! {
-                    @if fault == "file" { p.error #file-error { "⚠ " (text(say::NO_FILE)) } }
+            h2 { (text(msg::FROM_FILE)) }
+            form method="post" enctype="multipart/form-data" action=(ui.path("/share/import/file")) {
+                (ui.csrf_field())
+                (ui.field("file", msg::FILE, Some(msg::FILE_HINT), &html! {
+                    @if fault == "file" { p.error #file-error { "⚠ " (text(msg::NO_FILE)) } }
                     input #file type="file" name="file" aria-invalid=[wrong("file")]
                         aria-describedby=(if fault == "file" { "file-hint file-error" } else { "file-hint" });
                 }))
-                p { button.button type="submit" { (text(say::COMPARE)) } }
+                p { button.button type="submit" { (text(msg::COMPARE)) } }
             }
         }
         section {
-            h2 { (text(say::FROM_ADDRESS)) }
-            (sheet.form("/share/import/address", &[], &html! {
-                (sheet.field("address", say::ADDRESS, Some(say::ADDRESS_HINT), &html! {
-                    @if fault == "address" { p.error #address-error { "⚠ " (text(say::NO_ADDRESS)) } }
+            h2 { (text(msg::FROM_ADDRESS)) }
+            (ui.form("/share/import/address", &[], &html! {
+                (ui.field("address", msg::ADDRESS, Some(msg::ADDRESS_HINT), &html! {
+                    @if fault == "address" { p.error #address-error { "⚠ " (text(msg::NO_ADDRESS)) } }
                     input #address inputmode="url" name="address" value=(typed) autocomplete="off"
                         aria-invalid=[wrong("address")]
                         aria-describedby=(if fault == "address" { "address-hint address-error" } else { "address-hint" });
                 }))
-                p { button.button type="submit" { (text(say::COMPARE)) } }
+                p { button.button type="submit" { (text(msg::COMPARE)) } }
             }))
         }
-        (inventory_links(sheet))
+        (inventory_links(ui))
     };
-    sheet.around(text(say::IMPORT), "/share/import", &main)
+    ui.around(text(msg::IMPORT), "/share/import", &main)
 }
 
 /// Explains why a catalogue could not be read, and folds the parser's own message.
@@ -175,17 +175,17 @@ fn failure(language: Language, message: &str, hint: Option<&str>) -> Markup {
     }
 }
 
-fn inventory_links(sheet: &FormPage<'_>) -> Markup {
+fn inventory_links(ui: &AdminUi<'_>) -> Markup {
     let files =
         [("template", inventory::TEMPLATE), ("xlsx", inventory::WORKBOOK), ("csv", inventory::CSV)];
     html! {
         section {
-            h2 { (sheet.text(inventory::HEADING)) }
-            p { (sheet.text(inventory::LEAD)) }
+            h2 { (ui.text(inventory::HEADING)) }
+            p { (ui.text(inventory::LEAD)) }
             ul {
                 @for (file, name) in files {
-                    @let path = sheet.path_with(INVENTORY_PATH, [("file", file)]);
-                    li { p { a href=(path) download { (sheet.text(name)) } } }
+                    @let path = ui.path_with(INVENTORY_PATH, [("file", file)]);
+                    li { p { a href=(path) download { (ui.text(name)) } } }
                 }
             }
         }
@@ -194,7 +194,7 @@ fn inventory_links(sheet: &FormPage<'_>) -> Markup {
 
 /// Downloads the template, or the agency's datasets as a spreadsheet.
 pub(super) async fn download_inventory(State(app): State<App>, signed: SignedIn) -> PageResult {
-    let (file, language) = (signed.asked("file"), signed.language());
+    let (file, language) = (signed.param("file"), signed.language());
     let wanted = Download { is_csv: file == "csv", is_template: file == "template", language };
     Ok(download(&app, wanted).await?)
 }
@@ -210,15 +210,15 @@ pub(super) async fn read_file(State(app): State<App>, request: Request) -> PageR
                 Ok(bytes) => (name, bytes),
                 Err(error) if error.status() == StatusCode::PAYLOAD_TOO_LARGE => {
                     let status = error.status();
-                    return Err(refuse(language, status, say::TOO_LARGE, say::TOO_LARGE_TEXT));
+                    return Err(reject_with(language, status, msg::TOO_LARGE, msg::TOO_LARGE_TEXT));
                 }
-                Err(_) => return Err(foreign(language)),
+                Err(_) => return Err(csrf_failure(language)),
             }
         }
-        _ => return Err(foreign(language)),
+        _ => return Err(csrf_failure(language)),
     };
     if bytes.is_empty() {
-        return go(language, "/share/import", [("fault", "file")], "file");
+        return redirect(language, "/share/import", [("fault", "file")], "file");
     }
     // The extension is only a hint, because it may not match the content.
     let form = Format::from_file_name(&name).map(Into::into);
@@ -227,7 +227,7 @@ pub(super) async fn read_file(State(app): State<App>, request: Request) -> PageR
     let read = app.publisher.readers().file(task, bytes).await;
     match read {
         Err(error) => unreadable(&app, &signed, name, &PublishError::from(error).into()),
-        Ok(reading) => lay(&app, &signed, name, reading.into()).await,
+        Ok(reading) => stage(&app, &signed, name, reading.into()).await,
     }
 }
 
@@ -237,51 +237,53 @@ pub(super) async fn read_address(State(app): State<App>, submitted: Submitted) -
     let language = signed.language();
     let address = address_meant(fields.one("address"));
     if dela_core::fetch::check_address(&address).is_err() {
-        let typed =
-            Typed { address: address.chars().take(TYPED_CHARS_MAX).collect(), ..Typed::default() };
+        let typed = RejectedInput {
+            address: address.chars().take(TYPED_CHARS_MAX).collect(),
+            ..RejectedInput::default()
+        };
         app.with_workspace(&signed.key, |workspace| workspace.typed = typed);
-        return go(language, "/share/import", [("fault", "address")], "address");
+        return redirect(language, "/share/import", [("fault", "address")], "address");
     }
-    let keeper = app.scheduler()?.clone();
-    match keeper.read_once(&address, Some(findings::options(language))).await? {
+    let scheduler = app.scheduler()?.clone();
+    match scheduler.read_once(&address, Some(findings::options(language))).await? {
         Err(error) => unreadable(&app, &signed, address, &error.into()),
-        Ok(reading) => lay(&app, &signed, address, reading.into()).await,
+        Ok(reading) => stage(&app, &signed, address, reading.into()).await,
     }
 }
 
 /// Stores the parse error in the session, and redirects to the form that shows it.
-fn unreadable(app: &App, signed: &SignedIn, name: String, refusal: &ApiError) -> PageResult {
-    let problem = &refusal.problem;
+fn unreadable(app: &App, signed: &SignedIn, name: String, error: &ApiError) -> PageResult {
+    let problem = &error.problem;
     let line = problem.line.map(|line| format!("line {line}: ")).unwrap_or_default();
     let message = format!("{line}{}", problem.detail);
-    let laid = StagedImport {
+    let staged = StagedImport {
         name,
         at: now(),
         reading: None,
         report: ImportOutcome::default(),
-        findings: Found::default(),
+        findings: ImportFindings::default(),
         fault: Some((message, problem.hint.clone())),
     };
-    app.with_workspace(&signed.key, |workspace| workspace.import = Some(laid));
-    go(signed.language(), "/share/import", [("fault", "unreadable")], "")
+    app.with_workspace(&signed.key, |workspace| workspace.import = Some(staged));
+    redirect(signed.language(), "/share/import", [("fault", "unreadable")], "")
 }
 
 /// Computes the changes in a dry run, and stores them in the session with the catalogue.
-async fn lay(app: &App, signed: &SignedIn, name: String, reading: Arc<Reading>) -> PageResult {
+async fn stage(app: &App, signed: &SignedIn, name: String, reading: Arc<Reading>) -> PageResult {
     let language = signed.language();
     // The rows of an inventory are kept, and are merged again when they are published.
     let merged = app.publisher.merge_inventory(Arc::clone(&reading), findings::options(language));
     let findings = match merged.await {
-        Ok(merged) => Found::of(&merged.account),
+        Ok(merged) => ImportFindings::of(&merged.account),
         Err(error) => return unreadable(app, signed, name, &error.into()),
     };
     let report = dry_run(app, &reading, language).await?;
-    let laid =
+    let staged =
         StagedImport { name, at: now(), reading: Some(reading), report, findings, fault: None };
     app.with_workspace(&signed.key, |workspace| workspace.import = None);
-    make_room(app, now());
-    app.with_workspace(&signed.key, |workspace| workspace.import = Some(laid));
-    go(language, "/share/import/difference", [], "")
+    evict_imports(app, now());
+    app.with_workspace(&signed.key, |workspace| workspace.import = Some(staged));
+    redirect(language, "/share/import/difference", [], "")
 }
 
 async fn dry_run(
@@ -295,152 +297,156 @@ async fn dry_run(
 }
 
 /// Evicts expired imports from all sessions, and then the oldest until there is room for one more.
-fn make_room(app: &App, now: Timestamp) {
+fn evict_imports(app: &App, now: Timestamp) {
     let mut times = Vec::new();
     app.for_each_workspace(|workspace| {
-        if is_old(workspace, now) {
+        if is_expired(workspace, now) {
             workspace.import = None;
         }
         times.extend(
-            workspace.import.as_ref().filter(|laid| laid.reading.is_some()).map(|laid| laid.at),
+            workspace
+                .import
+                .as_ref()
+                .filter(|staged| staged.reading.is_some())
+                .map(|staged| staged.at),
         );
     });
     times.sort_unstable();
-    while times.len() >= REMEMBERED_MAX {
+    while times.len() >= STAGED_MAX {
         let oldest = times.remove(0);
         app.for_each_workspace(|workspace| {
-            if workspace.import.as_ref().is_some_and(|laid| laid.at == oldest) {
+            if workspace.import.as_ref().is_some_and(|staged| staged.at == oldest) {
                 workspace.import = None;
             }
         });
     }
 }
 
-fn is_old(workspace: &Workspace, now: Timestamp) -> bool {
-    workspace.import.as_ref().is_some_and(|laid| now.since(laid.at) >= REMEMBERED_FOR)
+fn is_expired(workspace: &Workspace, now: Timestamp) -> bool {
+    workspace.import.as_ref().is_some_and(|staged| now.since(staged.at) >= STAGED_LIFETIME)
 }
 
 /// Returns the session's staged import, unless it has expired or failed.
-fn laid(app: &App, signed: &SignedIn) -> Option<StagedImport> {
+fn staged(app: &App, signed: &SignedIn) -> Option<StagedImport> {
     let found = app.with_workspace(&signed.key, |workspace| {
-        if is_old(workspace, now()) {
+        if is_expired(workspace, now()) {
             workspace.import = None;
         }
-        workspace.import.clone().filter(|laid| laid.fault.is_none())
+        workspace.import.clone().filter(|staged| staged.fault.is_none())
     });
     found.flatten()
 }
 
 fn gone(language: Language) -> Rejection {
-    refuse(language, StatusCode::NOT_FOUND, say::IMPORT_GONE, say::IMPORT_GONE_TEXT)
+    reject_with(language, StatusCode::NOT_FOUND, msg::IMPORT_GONE, msg::IMPORT_GONE_TEXT)
 }
 
 /// Shows the changes that the staged import would make.
 pub(super) async fn difference(State(app): State<App>, signed: SignedIn) -> PageResult {
-    let fault = signed.asked("fault");
-    let laid = laid(&app, &signed).filter(|laid| laid.reading.is_some());
-    let laid = laid.ok_or_else(|| gone(signed.language()))?;
-    Ok(signed.show(app, move |_, sheet| Ok(difference_page(sheet, &laid, &fault))).await)
+    let fault = signed.param("fault");
+    let staged = staged(&app, &signed).filter(|staged| staged.reading.is_some());
+    let staged = staged.ok_or_else(|| gone(signed.language()))?;
+    Ok(signed.show(app, move |_, ui| Ok(difference_page(ui, &staged, &fault))).await)
 }
 
 fn shrinks(report: &ImportReport) -> bool {
     report.warnings.iter().any(|found| found.rule == "shrink")
 }
 
-fn difference_page(sheet: &FormPage<'_>, laid: &StagedImport, fault: &str) -> Markup {
-    let report = &laid.report;
-    let text = |words| sheet.text(words);
+fn difference_page(ui: &AdminUi<'_>, staged: &StagedImport, fault: &str) -> Markup {
+    let report = &staged.report;
+    let text = |words| ui.text(words);
     let nothing = report.created + report.changed + report.withdrawn == 0;
     let shrinks = shrinks(report);
     let main = html! {
-        h1 { (text(say::DIFFERENCE)) }
-        p { (text(say::READ_FROM)) " " code { (laid.name) } }
-        @if fault == "moved" { div.errors role="alert" { p { (text(say::IMPORT_MOVED)) } } }
+        h1 { (text(msg::DIFFERENCE)) }
+        p { (text(msg::READ_FROM)) " " code { (staged.name) } }
+        @if fault == "moved" { div.errors role="alert" { p { (text(msg::IMPORT_MOVED)) } } }
         @if fault == "shrink" {
-            div.errors role="alert" { p { a href="#allow_shrink" { (text(say::SHRINK_NEEDED)) } } }
+            div.errors role="alert" { p { a href="#allow_shrink" { (text(msg::SHRINK_NEEDED)) } } }
         }
-        (counts(sheet, report))
-        (files(sheet, report))
+        (counts(ui, report))
+        (files(ui, report))
         @if nothing {
-            p.done { "✓ " (text(say::NOTHING_DIFFERS)) }
-            p { a.button href=(sheet.path("/share/import")) { (text(say::BACK)) } }
+            p.done { "✓ " (text(msg::NOTHING_DIFFERS)) }
+            p { a.button href=(ui.path("/share/import")) { (text(msg::BACK)) } }
         } @else {
-            (changes(sheet, report))
-            (sheet.form("/share/import/do", &[], &html! {
+            (changes(ui, report))
+            (ui.form("/share/import/do", &[], &html! {
                 @if shrinks {
                     div.errors {
-                        h2 { (text(say::SHRINKS)) }
-                        p { (text(say::SHRINKS_TEXT)) }
+                        h2 { (text(msg::SHRINKS)) }
+                        p { (text(msg::SHRINKS_TEXT)) }
                         div.choice {
                             input #allow_shrink type="checkbox" name="allow_shrink" value="yes"
                                 aria-invalid=[(fault == "shrink").then_some("true")];
-                            label for="allow_shrink" { (text(say::SHRINK_MEANT)) }
+                            label for="allow_shrink" { (text(msg::SHRINK_MEANT)) }
                         }
                     }
                 }
                 p.buttons {
-                    button.button type="submit" { (text(say::DO_IT)) }
+                    button.button type="submit" { (text(msg::DO_IT)) }
                     @if report.withdrawn > 0 && report.created + report.changed > 0 {
                         " " button.button.second type="submit" name="keep" value="yes" {
-                            (text(say::ADD_ONLY))
+                            (text(msg::ADD_ONLY))
                         }
                     }
-                    " " a href=(sheet.path("/share/import")) { (text(say::CANCEL)) }
+                    " " a href=(ui.path("/share/import")) { (text(msg::CANCEL)) }
                 }
-                p.quiet { (text(say::IMPORT_KEPT)) }
+                p.quiet { (text(msg::IMPORT_KEPT)) }
             }))
         }
-        (more(sheet, laid))
+        (more(ui, staged))
     };
-    sheet.around(text(say::DIFFERENCE), "/share/import", &main)
+    ui.around(text(msg::DIFFERENCE), "/share/import", &main)
 }
 
 /// Lists the files that move to the trash, and the datasets that are kept for their files.
-fn files(sheet: &FormPage<'_>, report: &ImportOutcome) -> Markup {
+fn files(ui: &AdminUi<'_>, report: &ImportOutcome) -> Markup {
     html! {
-        (by_dataset(sheet, FILES_WILL_BE_TRASHED, &report.more.trashed_files))
-        (by_dataset(sheet, KEPT_FOR_FILES, &report.more.kept_for_files))
+        (by_dataset(ui, FILES_WILL_BE_TRASHED, &report.more.trashed_files))
+        (by_dataset(ui, KEPT_FOR_FILES, &report.more.kept_for_files))
     }
 }
 
-fn counts(sheet: &FormPage<'_>, report: &ImportReport) -> Markup {
+fn counts(ui: &AdminUi<'_>, report: &ImportReport) -> Markup {
     let rows = [
-        (say::CREATED, report.created),
-        (say::CHANGED, report.changed),
-        (say::WITHDRAWN, report.withdrawn),
-        (say::SAME, report.unchanged),
+        (msg::CREATED, report.created),
+        (msg::CHANGED, report.changed),
+        (msg::WITHDRAWN, report.withdrawn),
+        (msg::SAME, report.unchanged),
     ];
     html! {
         dl.counts {
             @for (name, count) in rows {
-                div { dt { (sheet.text(name)) } dd { (sheet.language().number(count)) } }
+                div { dt { (ui.text(name)) } dd { (ui.language().number(count)) } }
             }
         }
     }
 }
 
 /// Lists the changes by kind, withdrawals first.
-fn changes(sheet: &FormPage<'_>, report: &ImportReport) -> Markup {
+fn changes(ui: &AdminUi<'_>, report: &ImportReport) -> Markup {
     let kinds: [(ChangeKind, Words, u64); 3] = [
-        (ChangeKind::Withdrawn, say::WITHDRAWN, report.withdrawn),
-        (ChangeKind::Created, say::CREATED, report.created),
-        (ChangeKind::Changed, say::CHANGED, report.changed),
+        (ChangeKind::Withdrawn, msg::WITHDRAWN, report.withdrawn),
+        (ChangeKind::Created, msg::CREATED, report.created),
+        (ChangeKind::Changed, msg::CHANGED, report.changed),
     ];
     html! {
         @for (kind, name, count) in kinds.into_iter().filter(|(.., count)| *count > 0) {
             @let of_kind = report.changes.iter().filter(|change| change.change == kind);
             @let shown: Vec<_> = of_kind.take(CHANGES_SHOWN).collect();
             details open {
-                summary { (sheet.text(name)) " (" (sheet.language().number(count)) ")" }
+                summary { (ui.text(name)) " (" (ui.language().number(count)) ")" }
                 ul {
                     @for change in &shown {
                         li {
                             (if change.title.is_empty() { &change.iri } else { &change.title })
-                            " " span.quiet { (sheet.language().kind(change.kind)) }
+                            " " span.quiet { (ui.language().kind(change.kind)) }
                         }
                     }
                     @if u64::try_from(shown.len()).unwrap_or(u64::MAX) < count {
-                        li.quiet { (sheet.text(say::MORE_CHANGES)) }
+                        li.quiet { (ui.text(msg::MORE_CHANGES)) }
                     }
                 }
             }
@@ -449,14 +455,14 @@ fn changes(sheet: &FormPage<'_>, report: &ImportReport) -> Markup {
 }
 
 /// Shows the warnings, the statements that are not imported, and the validation findings.
-fn more(sheet: &FormPage<'_>, laid: &StagedImport) -> Markup {
-    let StagedImport { report, findings, .. } = laid;
+fn more(ui: &AdminUi<'_>, staged: &StagedImport) -> Markup {
+    let StagedImport { report, findings, .. } = staged;
     let kept = report.warnings.iter().filter(|found| found.rule == "kept-by-source");
     let private = report
         .warnings
         .iter()
         .filter(|found| found.rule == dela_core::publish::identity_numbers::RULE);
-    let warning = sheet.text(crate::i18n::admin::IDENTITY_NUMBER);
+    let warning = ui.text(crate::i18n::admin::IDENTITY_NUMBER);
     let left_out = report.warnings.iter().filter(|found| found.rule == "ckan-not-public");
     let unclear = report.warnings.iter().filter(|found| found.rule == RULE_UNCLEAR);
     let mut of_inventory: Vec<_> =
@@ -468,7 +474,7 @@ fn more(sheet: &FormPage<'_>, laid: &StagedImport) -> Markup {
         @for found in of_inventory.into_iter().take(INVENTORY_WARNINGS_SHOWN) {
             p.warning {
                 (found.message)
-                @if let Some(row) = found.line { " (" (sheet.text(ROW)) " " (row) ")" }
+                @if let Some(row) = found.line { " (" (ui.text(ROW)) " " (row) ")" }
                 ". " (found.remedy)
             }
         }
@@ -477,23 +483,23 @@ fn more(sheet: &FormPage<'_>, laid: &StagedImport) -> Markup {
             p.warning { (change.map_or(&found.subject, |change| &change.title)) ": " (warning) }
         }
         @for found in left_out { p.warning { (found.message) } }
-        @for found in kept { div.warning { (findings::remark(sheet.language(), found, None)) } }
+        @for found in kept { div.warning { (findings::remark(ui.language(), found, None)) } }
         @if report.not_carried.triples > 0 {
             details {
                 summary {
-                    (sheet.text(say::NOT_CARRIED)) " ("
-                    (sheet.language().number(report.not_carried.triples)) ")"
+                    (ui.text(msg::NOT_CARRIED)) " ("
+                    (ui.language().number(report.not_carried.triples)) ")"
                 }
-                p { (sheet.text(say::NOT_CARRIED_TEXT)) }
-                (technical::english(sheet.language(), report.not_carried.subjects.iter().map(String::as_str)))
+                p { (ui.text(msg::NOT_CARRIED_TEXT)) }
+                (technical::english(ui.language(), report.not_carried.subjects.iter().map(String::as_str)))
             }
         }
         @if findings.total > 0 {
             details {
                 summary {
-                    (sheet.text(say::CHECKED)) " (" (sheet.language().number(findings.total)) ")"
+                    (ui.text(msg::CHECKED)) " (" (ui.language().number(findings.total)) ")"
                 }
-                (findings::findings(sheet.language(), &findings.first))
+                (findings::findings(ui.language(), &findings.first))
             }
         }
     }
@@ -505,16 +511,16 @@ pub(super) async fn execute(State(app): State<App>, submitted: Submitted) -> Pag
     let language = signed.language();
     let allow_shrink = fields.one("allow_shrink") == "yes";
     let adds_only = fields.one("keep") == "yes";
-    let Some(shown) = laid(&app, &signed) else { return Err(gone(language)) };
+    let Some(shown) = staged(&app, &signed) else { return Err(gone(language)) };
     let Some(reading) = shown.reading.clone() else { return Err(gone(language)) };
     if shrinks(&shown.report) && !allow_shrink && !adds_only {
-        return go(language, "/share/import/difference", [("fault", "shrink")], "");
+        return redirect(language, "/share/import/difference", [("fault", "shrink")], "");
     }
     let again = dry_run(&app, &reading, language).await?;
     if fingerprint(&again) != fingerprint(&shown.report) {
         let moved = StagedImport { at: now(), report: again, ..shown };
         app.with_workspace(&signed.key, |workspace| workspace.import = Some(moved));
-        return go(language, "/share/import/difference", [("fault", "moved")], "");
+        return redirect(language, "/share/import/difference", [("fault", "moved")], "");
     }
     // The import continues even if the client disconnects.
     let publisher = app.publisher.clone();
@@ -526,26 +532,26 @@ pub(super) async fn execute(State(app): State<App>, submitted: Submitted) -> Pag
     let over = StagedImport { at: now(), reading: None, report, ..shown };
     wait_until_searchable(&app).await;
     app.with_workspace(&signed.key, |workspace| workspace.import = Some(over));
-    go(language, "/share/import/report", [], "")
+    redirect(language, "/share/import/report", [], "")
 }
 
 /// Shows the report of a completed import.
 pub(super) async fn report(State(app): State<App>, signed: SignedIn) -> PageResult {
-    let laid = laid(&app, &signed).filter(|laid| laid.reading.is_none());
-    let laid = laid.ok_or_else(|| gone(signed.language()))?;
-    let make = move |_: &_, sheet: &FormPage<'_>| {
+    let staged = staged(&app, &signed).filter(|staged| staged.reading.is_none());
+    let staged = staged.ok_or_else(|| gone(signed.language()))?;
+    let make = move |_: &_, ui: &AdminUi<'_>| {
         let main = html! {
-            h1 { (sheet.text(say::IMPORT)) }
-            (sheet.success(say::IMPORT_DONE))
-            p { (sheet.text(say::READ_FROM)) " " code { (laid.name) } }
-            (counts(sheet, &laid.report))
-            (files(sheet, &laid.report))
-            (changes(sheet, &laid.report))
-            (more(sheet, &laid))
-            (links::suggestion(sheet, &laid.report))
-            p { a.button href=(sheet.path("/share/datasets")) { (sheet.text(say::OWN)) } }
+            h1 { (ui.text(msg::IMPORT)) }
+            (ui.success(msg::IMPORT_DONE))
+            p { (ui.text(msg::READ_FROM)) " " code { (staged.name) } }
+            (counts(ui, &staged.report))
+            (files(ui, &staged.report))
+            (changes(ui, &staged.report))
+            (more(ui, &staged))
+            (links::suggestion(ui, &staged.report))
+            p { a.button href=(ui.path("/share/datasets")) { (ui.text(msg::OWN)) } }
         };
-        Ok(sheet.around(sheet.text(say::IMPORT), "/share/import", &main))
+        Ok(ui.around(ui.text(msg::IMPORT), "/share/import", &main))
     };
     Ok(signed.show(app, make).await)
 }

@@ -16,12 +16,12 @@ use dela_http::error::ApiError;
 use dela_tables::schema::TableSchema;
 use maud::{Markup, html};
 
-use super::FormPage;
+use super::AdminUi;
 use super::auth::{SignedIn, run_blocking};
 use super::files::Chosen;
 use super::waiting::{Placement, WaitingFile};
 use crate::admin::draft::find_draft;
-use crate::i18n::joining as say;
+use crate::i18n::joining as msg;
 use crate::i18n::language::Localised as _;
 use crate::page::PageResult;
 use crate::public::table::cut;
@@ -87,23 +87,19 @@ impl Candidates {
     }
 
     /// Shows each suggestion with the control that `action` returns for it.
-    fn suggestions(
-        &self,
-        sheet: &FormPage<'_>,
-        action: impl Fn(&Specification) -> Markup,
-    ) -> Markup {
+    fn suggestions(&self, ui: &AdminUi<'_>, action: impl Fn(&Specification) -> Markup) -> Markup {
         html! {
             @for Suggestion { specification, matched, datasets } in &self.suggested {
                 div.suggestion {
-                    h3 { (sheet.text(say::RESEMBLES)) " " (specification.title) }
+                    h3 { (ui.text(msg::RESEMBLES)) " " (specification.title) }
                     p.quiet {
-                        (sheet.text(say::BY)) " " (specification.agency_name) ". "
-                        (matched_columns(sheet, *matched, specification))
+                        (ui.text(msg::BY)) " " (specification.agency_name) ". "
+                        (matched_columns(ui, *matched, specification))
                         @if let Some(count) = datasets.filter(|count| *count > 0) {
-                            " " (sheet.text(say::FOLLOWED_BY)) " " (sheet.language().number(count)) "."
+                            " " (ui.text(msg::FOLLOWED_BY)) " " (ui.language().number(count)) "."
                         }
                     }
-                    p { (sheet.text(say::BENEFIT)) }
+                    p { (ui.text(msg::BENEFIT)) }
                     (action(specification))
                 }
             }
@@ -112,13 +108,13 @@ impl Candidates {
 
     /// The list from which a specification is chosen by hand. `form` is the id of its form, if
     /// the list is outside it.
-    fn list(&self, sheet: &FormPage<'_>, id: &str, form: Option<&str>) -> Markup {
+    fn list(&self, ui: &AdminUi<'_>, id: &str, form: Option<&str>) -> Markup {
         let content = html! {
             select id=(id) name="specification" form=[form] {
                 @for one in &self.offered { option value=(one.id) { (label(one)) } }
             }
         };
-        sheet.field(id, say::SPECIFICATION, None, &content)
+        ui.field(id, msg::SPECIFICATION, None, &content)
     }
 }
 
@@ -167,31 +163,26 @@ impl Following {
     }
 
     /// Links to the suggestions from above the table and its chart, which can fill several screens.
-    pub(super) fn notice(&self, sheet: &FormPage<'_>) -> Markup {
+    pub(super) fn notice(&self, ui: &AdminUi<'_>) -> Markup {
         html! {
             @if let Some(first) = self.candidates.suggested.first() {
-                p.suggestion { a href="#following" { (sheet.text(say::RESEMBLES)) " " (first.specification.title) } }
+                p.suggestion { a href="#following" { (ui.text(msg::RESEMBLES)) " " (first.specification.title) } }
             }
         }
     }
 
     /// Shows the checks and the suggestions. If `form` is the id of the dataset form, the controls
     /// submit that form, so that nothing typed in it is lost.
-    pub(super) fn panel(
-        &self,
-        sheet: &FormPage<'_>,
-        target: Chosen<'_>,
-        form: Option<&str>,
-    ) -> Markup {
+    pub(super) fn panel(&self, ui: &AdminUi<'_>, target: Chosen<'_>, form: Option<&str>) -> Markup {
         let Self { followed, candidates } = self;
         let open = |one: &Specification, text: Words| {
             let id = one.id.to_string();
-            let text = html! { (sheet.text(text)) span.hidden { " " (one.title) } };
+            let text = html! { (ui.text(text)) span.hidden { " " (one.title) } };
             html! { p {
                 @if let Some(form) = form {
                     button.button.second type="submit" form=(form) name="do" value={ "specification:" (id) } { (text) }
                 } @else {
-                    a.button.second href=(sheet.path_with(page::PATH, [target.pair(), ("specification", &id)])) { (text) }
+                    a.button.second href=(ui.path_with(page::PATH, [target.pair(), ("specification", &id)])) { (text) }
                 }
             } }
         };
@@ -200,25 +191,25 @@ impl Following {
             @if !followed.is_empty() || !candidates.offered.is_empty() {
                 div.following #following tabindex="-1" {
                     @for (one, check) in followed {
-                        h3 { (sheet.text(say::FOLLOWS)) " " (one.title) }
-                        (report::show(sheet, one, check))
-                        (open(one, say::MAP_COLUMNS))
+                        h3 { (ui.text(msg::FOLLOWS)) " " (one.title) }
+                        (report::show(ui, one, check))
+                        (open(one, msg::MAP_COLUMNS))
                     }
-                    (candidates.suggestions(sheet, |one| open(one, say::SEE_FIT)))
+                    (candidates.suggestions(ui, |one| open(one, msg::SEE_FIT)))
                     @if !candidates.offered.is_empty() {
                         details {
-                            summary { (sheet.text(say::CHOOSE)) }
+                            summary { (ui.text(msg::CHOOSE)) }
                             @if form.is_some() {
-                                (candidates.list(sheet, "specification", form))
+                                (candidates.list(ui, "specification", form))
                                 p { button.button.second type="submit" form=[form] name="do" value="specification" {
-                                    (sheet.text(say::SEE_FIT))
+                                    (ui.text(msg::SEE_FIT))
                                 } }
                             } @else {
                                 form action=(page::PATH) {
                                     input type="hidden" name=(field) value=(id);
-                                    input type="hidden" name="lang" value=(sheet.language().tag());
-                                    (candidates.list(sheet, "specification", None))
-                                    p { button.button.second type="submit" { (sheet.text(say::SEE_FIT)) } }
+                                    input type="hidden" name="lang" value=(ui.language().tag());
+                                    (candidates.list(ui, "specification", None))
+                                    p { button.button.second type="submit" { (ui.text(msg::SEE_FIT)) } }
                                 }
                             }
                         }
@@ -260,25 +251,25 @@ fn label(specification: &Specification) -> String {
 }
 
 /// States how many of a specification's columns a file has.
-fn matched_columns(sheet: &FormPage<'_>, matched: usize, specification: &Specification) -> String {
-    let (all, text) = (specification.definition.columns.len(), |words| sheet.text(words));
-    format!("{} {matched} {} {all}.", text(say::MATCHED_COLUMNS), text(say::OF))
+fn matched_columns(ui: &AdminUi<'_>, matched: usize, specification: &Specification) -> String {
+    let (all, text) = (specification.definition.columns.len(), |words| ui.text(words));
+    format!("{} {matched} {} {all}.", text(msg::MATCHED_COLUMNS), text(msg::OF))
 }
 
 /// Links to the combined table of a specification.
-pub(super) fn combined_link(sheet: &FormPage<'_>, specification: &Specification) -> Markup {
+pub(super) fn combined_link(ui: &AdminUi<'_>, specification: &Specification) -> Markup {
     html! {
-        a href=(sheet.path(&format!("/specification/{}", specification.id))) {
-            (sheet.text(say::SEE_COMBINED)) " " (specification.title)
+        a href=(ui.path(&format!("/specification/{}", specification.id))) {
+            (ui.text(msg::SEE_COMBINED)) " " (specification.title)
         }
     }
 }
 
 /// Links to the empty workbook of a specification.
-pub(super) fn template_link(sheet: &FormPage<'_>, specification: &Specification) -> Markup {
+pub(super) fn template_link(ui: &AdminUi<'_>, specification: &Specification) -> Markup {
     let path = format!("/api/v1/specifications/{}/template.xlsx", specification.id);
-    let path = format!("{path}?language={}", sheet.language().tag());
+    let path = format!("{path}?language={}", ui.language().tag());
     html! {
-        a href=(path) download { (sheet.text(say::TEMPLATE)) span.hidden { " " (specification.title) } }
+        a href=(path) download { (ui.text(msg::TEMPLATE)) span.hidden { " " (specification.title) } }
     }
 }

@@ -16,18 +16,18 @@ use maud::{Markup, Render, html};
 use crate::components::layout;
 use crate::components::layout::Frame;
 use crate::i18n::language::Language;
-use crate::i18n::notes::desk;
-use crate::i18n::{admin as say, council, links};
+use crate::i18n::notes::moderation;
+use crate::i18n::{admin as msg, council, links};
 use crate::page::{PageResult, Rejection, respond};
 
 /// The context for rendering an admin page: the layout, the user and the CSRF token.
-pub(super) struct FormPage<'a> {
+pub(super) struct AdminUi<'a> {
     pub(super) frame: &'a Frame,
     pub(super) csrf_token: &'a Secret,
     pub(super) holder: &'a TokenHolder,
 }
 
-impl FormPage<'_> {
+impl AdminUi<'_> {
     pub(super) fn language(&self) -> Language {
         self.frame.language
     }
@@ -117,7 +117,7 @@ impl FormPage<'_> {
         html! {
             p.buttons {
                 button.button type="submit" { (self.text(label)) }
-                " " a href=(self.path(back)) { (self.text(say::CANCEL)) }
+                " " a href=(self.path(back)) { (self.text(msg::CANCEL)) }
             }
         }
     }
@@ -128,7 +128,7 @@ impl FormPage<'_> {
     }
 
     /// Returns whether the user's role allows viewing the page at `path`.
-    pub(super) fn opens(&self, path: &str) -> bool {
+    pub(super) fn may_open(&self, path: &str) -> bool {
         self.holder.role >= required_role(&Method::GET, path)
     }
 
@@ -136,20 +136,20 @@ impl FormPage<'_> {
     /// item.
     pub(super) fn around(&self, title: &str, here: &str, main: &Markup) -> Markup {
         let tasks = [
-            ("/share", say::OVERVIEW),
-            ("/share/dataset", say::NEW),
-            ("/share/datasets", say::OWN),
-            ("/share/import", say::IMPORT),
-            ("/share/sources", say::SOURCES),
+            ("/share", msg::OVERVIEW),
+            ("/share/dataset", msg::NEW),
+            ("/share/datasets", msg::OWN),
+            ("/share/import", msg::IMPORT),
+            ("/share/sources", msg::SOURCES),
             (super::links::PATH, links::LINKS),
-            (super::notes::PATH, desk::NAME),
+            (super::notes::PATH, moderation::NAME),
             ("/share/federation", council::GOVERN),
         ];
         let whole = html! {
             div.wide.share {
                 div.tools {
-                    nav aria-label=(self.text(say::MENU)) {
-                        @for (path, name) in tasks.into_iter().filter(|(path, _)| self.opens(path)) {
+                    nav aria-label=(self.text(msg::MENU)) {
+                        @for (path, name) in tasks.into_iter().filter(|(path, _)| self.may_open(path)) {
                             a href=(self.path(path)) aria-current=[(path == here).then_some("page")] {
                                 (self.text(name))
                             }
@@ -158,17 +158,17 @@ impl FormPage<'_> {
                     form method="post" action=(self.path("/share/sign-out")) {
                         (self.csrf_field())
                         @if self.holder.name != OPERATOR { span.quiet { (self.holder.name) } " " }
-                        button.plain type="submit" { (self.text(say::SIGN_OUT)) }
+                        button.plain type="submit" { (self.text(msg::SIGN_OUT)) }
                     }
                 }
-                @if self.holder.role == Role::Read { p.warning role="note" { (self.text(say::ONLY_READS)) } }
+                @if self.holder.role == Role::Read { p.warning role="note" { (self.text(msg::ONLY_READS)) } }
                 (main)
             }
         };
         let title = if here == "/share" {
             title.to_owned()
         } else {
-            format!("{title} – {}", self.text(say::NAME))
+            format!("{title} – {}", self.text(msg::NAME))
         };
         self.frame.around(&title, &html! {}, &whole)
     }
@@ -180,7 +180,7 @@ pub(super) fn csrf_field(secret: &Secret) -> Markup {
 }
 
 /// Returns a page that explains, in the user's language, why a request was rejected.
-pub(super) fn refuse(
+pub(super) fn reject_with(
     language: Language,
     status: StatusCode,
     title: Words,
@@ -192,7 +192,7 @@ pub(super) fn refuse(
             p { (text.text(language)) }
             p {
                 a.button href=(url::with_query("/share", [("lang", language.tag())])) {
-                    (say::NAME.text(language))
+                    (msg::NAME.text(language))
                 }
             }
         }
@@ -202,7 +202,7 @@ pub(super) fn refuse(
 }
 
 /// Redirects to a path of this site with 303, and keeps the language.
-pub(super) fn go<'a>(
+pub(super) fn redirect<'a>(
     language: Language,
     path: &str,
     pairs: impl IntoIterator<Item = (&'a str, &'a str)>,

@@ -12,13 +12,13 @@ use maud::{Markup, html};
 
 use super::auth::{SignedIn, Submitted};
 use super::findings::technical;
-use super::layout::go;
-use super::{FormPage, held};
+use super::layout::redirect;
+use super::{AdminUi, held};
 use crate::components::external_link;
 use crate::components::headings::Heading::Plain;
 use crate::components::headings::headings;
 use crate::i18n::language::Localised as _;
-use crate::i18n::links as say;
+use crate::i18n::links as msg;
 use crate::page::PageResult;
 use crate::public::dataset::{date, size};
 
@@ -31,7 +31,7 @@ const LISTED: usize = 100;
 pub(super) async fn list(State(app): State<App>, signed: SignedIn) -> Response {
     let listed = app.links().map(Links::list).unwrap_or_default();
     let closed = app.links().map(Links::closed).unwrap_or_default();
-    signed.show(app, move |_, sheet| Ok(page(sheet, &listed, &closed))).await
+    signed.show(app, move |_, ui| Ok(page(ui, &listed, &closed))).await
 }
 
 /// Turns link checking on or off.
@@ -39,11 +39,11 @@ pub(super) async fn set_link_checking(State(app): State<App>, submitted: Submitt
     let Submitted { signed, fields } = submitted;
     let is_on = fields.one("is_on") == "yes";
     app.turn_links(is_on).await?;
-    go(signed.language(), PATH, [], "")
+    redirect(signed.language(), PATH, [], "")
 }
 
-fn page(sheet: &FormPage<'_>, list: &LinkList, closed: &[ClosedLink]) -> Markup {
-    let text = |words| sheet.text(words);
+fn page(ui: &AdminUi<'_>, list: &LinkList, closed: &[ClosedLink]) -> Markup {
+    let text = |words| ui.text(words);
     let mut counts: BTreeMap<LinkState, u64> = BTreeMap::new();
     for link in &list.links {
         *counts.entry(link.state).or_default() += 1;
@@ -55,47 +55,46 @@ fn page(sheet: &FormPage<'_>, list: &LinkList, closed: &[ClosedLink]) -> Markup 
         (needs_somebody(link.state) || closed.is_some()).then_some((link, closed))
     });
     let troubled: Vec<_> = troubled.collect();
-    let bytes =
-        |bytes: u64| size(sheet.language(), &bytes.to_string()).unwrap_or_else(|| "0".into());
+    let bytes = |bytes: u64| size(ui.language(), &bytes.to_string()).unwrap_or_else(|| "0".into());
     let main = html! {
-        h1 { (text(say::LINKS)) }
-        p { (text(say::LEAD)) }
+        h1 { (text(msg::LINKS)) }
+        p { (text(msg::LEAD)) }
         @if list.is_on {
-            p.done { "✓ " (text(say::IS_ON)) }
+            p.done { "✓ " (text(msg::IS_ON)) }
             dl.counts {
                 @for (state, count) in &counts {
-                    div { dt { (text(say::state(*state))) } dd { (sheet.language().number(*count)) } }
+                    div { dt { (text(msg::state(*state))) } dd { (ui.language().number(*count)) } }
                 }
                 div {
-                    dt { (text(say::ROOM)) }
-                    dd { (bytes(list.bytes)) " " (text(say::OF)) " " (bytes(list.bytes_max)) }
+                    dt { (text(msg::ROOM)) }
+                    dd { (bytes(list.bytes)) " " (text(msg::OF)) " " (bytes(list.bytes_max)) }
                 }
             }
             @if counts.contains_key(&LinkState::NoRoom) {
                 div.warning {
-                    (text(say::FULL))
-                    (technical::folded(sheet.language(), &technical::with_code(text(say::FULL_SETTING))))
+                    (text(msg::FULL))
+                    (technical::folded(ui.language(), &technical::with_code(text(msg::FULL_SETTING))))
                 }
             }
-            @if !troubled.is_empty() { (table(sheet, &troubled)) }
-            (button(sheet, true, "button second", text(say::AGAIN)))
+            @if !troubled.is_empty() { (table(ui, &troubled)) }
+            (button(ui, true, "button second", text(msg::AGAIN)))
             section {
-                h2 { (text(say::TURN_OFF)) }
-                p { (text(say::OFF_TEXT)) }
-                (button(sheet, false, "button second", text(say::TURN_OFF)))
+                h2 { (text(msg::TURN_OFF)) }
+                p { (text(msg::OFF_TEXT)) }
+                (button(ui, false, "button second", text(msg::TURN_OFF)))
             }
         } @else {
-            p { (text(say::IS_OFF)) }
-            (button(sheet, true, "button", text(say::TURN_ON)))
+            p { (text(msg::IS_OFF)) }
+            (button(ui, true, "button", text(msg::TURN_ON)))
         }
     };
-    sheet.around(text(say::LINKS), PATH, &main)
+    ui.around(text(msg::LINKS), PATH, &main)
 }
 
-fn button(sheet: &FormPage<'_>, is_on: bool, class: &str, text: &str) -> Markup {
+fn button(ui: &AdminUi<'_>, is_on: bool, class: &str, text: &str) -> Markup {
     html! {
-        form method="post" action=(sheet.path(PATH)) {
-            (sheet.csrf_field())
+        form method="post" action=(ui.path(PATH)) {
+            (ui.csrf_field())
             input type="hidden" name="is_on" value=(if is_on { "yes" } else { "no" });
             p { button class=(class) type="submit" { (text) } }
         }
@@ -103,35 +102,35 @@ fn button(sheet: &FormPage<'_>, is_on: bool, class: &str, text: &str) -> Markup 
 }
 
 /// Lists the links that need the publisher's attention.
-fn table(sheet: &FormPage<'_>, links: &[(&Link, Option<&ClosedLink>)]) -> Markup {
-    let text = |words| sheet.text(words);
+fn table(ui: &AdminUi<'_>, links: &[(&Link, Option<&ClosedLink>)]) -> Markup {
+    let text = |words| ui.text(words);
     html! {
-        h2 { (text(say::LOOK)) }
+        h2 { (text(msg::LOOK)) }
         div.scroll {
             table {
-                (headings(sheet.frame, [
-                    Plain(say::ADDRESS),
-                    Plain(say::DATASET),
-                    Plain(say::FOUND),
+                (headings(ui.frame, [
+                    Plain(msg::ADDRESS),
+                    Plain(msg::DATASET),
+                    Plain(msg::FOUND),
                 ]))
                 tbody {
                     @for (link, closed) in links.iter().take(LISTED) {
                         tr {
                             th scope="row" { (link.address) }
-                            td { a href=(sheet.path(&format!("/dataset/{}", link.dataset))) { (link.title) } }
+                            td { a href=(ui.path(&format!("/dataset/{}", link.dataset))) { (link.title) } }
                             td {
-                                (text(say::state(link.state)))
+                                (text(msg::state(link.state)))
                                 @if let Some(since) = link.failing_since {
-                                    " " (text(say::SINCE)) " " (date(&since.to_string()))
+                                    " " (text(msg::SINCE)) " " (date(&since.to_string()))
                                 }
                                 @if let Some(reason) = &link.reason {
                                     @if let Some(words) = technical::explanation(reason) { div.quiet { (text(words)) } }
-                                    (technical::english(sheet.language(), [reason.as_str()]))
+                                    (technical::english(ui.language(), [reason.as_str()]))
                                 }
-                                @if link.state == LinkState::Sensitive && sheet.opens(held::PATH) {
-                                    p { a href=(sheet.path(held::PATH)) { (text(held::NAME)) } }
+                                @if link.state == LinkState::Sensitive && ui.may_open(held::PATH) {
+                                    p { a href=(ui.path(held::PATH)) { (text(held::NAME)) } }
                                 }
-                                @if let Some(closed) = closed { (successor(sheet, closed)) }
+                                @if let Some(closed) = closed { (successor(ui, closed)) }
                             }
                         }
                     }
@@ -139,36 +138,36 @@ fn table(sheet: &FormPage<'_>, links: &[(&Link, Option<&ClosedLink>)]) -> Markup
             }
         }
         @if links.len() > LISTED {
-            p { (links.len() - LISTED) " " (text(say::MORE)) }
-            (technical::folded(sheet.language(), &html! { p { code { "dela links" } } }))
+            p { (links.len() - LISTED) " " (text(msg::MORE)) }
+            (technical::folded(ui.language(), &html! { p { code { "dela links" } } }))
         }
     }
 }
 
 /// Explains that a PxWeb version 1 link does not work, and offers its version 2 URL.
-fn successor(sheet: &FormPage<'_>, link: &ClosedLink) -> Markup {
+fn successor(ui: &AdminUi<'_>, link: &ClosedLink) -> Markup {
     html! {
         p {
-            (sheet.text(say::VERSION_1)) " "
+            (ui.text(msg::VERSION_1)) " "
             @if let Some(found) = &link.successor {
-                (sheet.text(if found.is_verified { say::VERIFIED } else { say::UNVERIFIED })) " "
+                (ui.text(if found.is_verified { msg::VERIFIED } else { msg::UNVERIFIED })) " "
                 (external_link::address(&found.address))
             } @else {
-                (sheet.text(say::NO_SUCCESSOR))
+                (ui.text(msg::NO_SUCCESSOR))
             }
         }
     }
 }
 
 /// Suggests turning on link checking after an import that has unchecked links.
-pub(super) fn suggestion(sheet: &FormPage<'_>, report: &ImportReport) -> Markup {
+pub(super) fn suggestion(ui: &AdminUi<'_>, report: &ImportReport) -> Markup {
     html! {
         @if report.unread_links > 0 {
             section {
-                h2 { (sheet.text(say::LINKS)) }
-                @let label = if report.unread_links == 1 { say::ONE_SUGGESTED } else { say::SUGGESTED };
-                p { (sheet.language().number(report.unread_links)) " " (sheet.text(label)) }
-                (button(sheet, true, "button second", sheet.text(say::TURN_ON)))
+                h2 { (ui.text(msg::LINKS)) }
+                @let label = if report.unread_links == 1 { msg::ONE_SUGGESTED } else { msg::SUGGESTED };
+                p { (ui.language().number(report.unread_links)) " " (ui.text(label)) }
+                (button(ui, true, "button second", ui.text(msg::TURN_ON)))
             }
         }
     }

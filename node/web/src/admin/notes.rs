@@ -26,11 +26,11 @@ use super::auth::{Fields, SignedIn, Submitted};
 use super::dataset::wait_until_searchable;
 use super::field::{Fields as Form, Line};
 use super::findings::technical;
-use super::layout::go;
-use super::{FormPage, findings};
+use super::layout::redirect;
+use super::{AdminUi, findings};
 use crate::components::external_link;
 use crate::i18n::notes as words;
-use crate::i18n::notes::desk as say;
+use crate::i18n::notes::moderation as msg;
 use crate::page::PageResult;
 use crate::public::dataset::date;
 use crate::public::notes::{rows, subject};
@@ -38,7 +38,7 @@ use crate::public::notes::{rows, subject};
 pub(super) const PATH: &str = "/share/notes";
 
 /// How many submissions, requests and notes the page shows, so that it stays below 100 kB.
-const LETTERS_SHOWN: usize = 20;
+const SUBMISSIONS_SHOWN: usize = 20;
 const NOTES_SHOWN: usize = 10;
 
 /// The kinds of note that staff can start. An answer always belongs to another note.
@@ -47,114 +47,115 @@ const KINDS: [NoteKind; 5] =
 
 /// Lists the pending submissions, the requests to the agency, and its own notes.
 pub(super) async fn list(State(app): State<App>, signed: SignedIn) -> Response {
-    let letters = app.reporter().submissions_for(signed.holder.role);
-    let done = !signed.asked("done").is_empty();
+    let submissions = app.reporter().submissions_for(signed.holder.role);
+    let done = !signed.param("done").is_empty();
     signed
-        .show(app, move |index, sheet| {
-            let asked = index.asked_of_own(NOTES_SHOWN)?;
+        .show(app, move |index, ui| {
+            let requests = index.asked_of_own(NOTES_SHOWN)?;
             let own = NotesRequest::newest(&NoteKind::ALL, NOTES_SHOWN).signed_by(&index.own());
             let own = index.notes(&own)?;
             let mut shown = Vec::new();
-            for letter in letters.iter().take(LETTERS_SHOWN) {
-                let about = letter.letter.about.first().map(|iri| index.subject_of(iri));
-                shown.push(row(sheet, letter, about.transpose()?.as_ref()));
+            for submission in submissions.iter().take(SUBMISSIONS_SHOWN) {
+                let about = submission.letter.about.first().map(|iri| index.subject_of(iri));
+                shown.push(row(ui, submission, about.transpose()?.as_ref()));
             }
-            let letters = Letters { shown, more: letters.len().saturating_sub(LETTERS_SHOWN) };
-            Ok(page(sheet, &letters, &asked, &own, done))
+            let submissions =
+                Submissions { shown, more: submissions.len().saturating_sub(SUBMISSIONS_SHOWN) };
+            Ok(page(ui, &submissions, &requests, &own, done))
         })
         .await
 }
 
-struct Letters {
+struct Submissions {
     shown: Vec<Markup>,
     more: usize,
 }
 
 fn page(
-    sheet: &FormPage<'_>,
-    letters: &Letters,
-    asked: &NoteList,
+    ui: &AdminUi<'_>,
+    submissions: &Submissions,
+    requests: &NoteList,
     own: &NoteList,
     done: bool,
 ) -> Markup {
-    let text = |words| sheet.text(words);
+    let text = |words| ui.text(words);
     let main = html! {
-        h1 { (text(say::NAME)) }
-        @if done { (sheet.success(say::DONE)) }
-        p { a.button href=(sheet.path("/share/note")) { (text(say::WRITE)) } }
-        @if sheet.holder.role >= SEES_SUBMISSIONS {
+        h1 { (text(msg::NAME)) }
+        @if done { (ui.success(msg::DONE)) }
+        p { a.button href=(ui.path("/share/note")) { (text(msg::WRITE)) } }
+        @if ui.holder.role >= SEES_SUBMISSIONS {
             section {
-                h2 { (text(say::LETTERS)) }
-                @if letters.shown.is_empty() { p { (text(say::NO_LETTERS)) } } @else {
-                    p { (text(say::LETTERS_TEXT)) }
+                h2 { (text(msg::LETTERS)) }
+                @if submissions.shown.is_empty() { p { (text(msg::NO_SUBMISSIONS)) } } @else {
+                    p { (text(msg::SUBMISSIONS_TEXT)) }
                 }
-                @for letter in &letters.shown { (letter) }
-                @if letters.more > 0 { p { "+ " (letters.more) " " (text(say::WAITING)) } }
+                @for submission in &submissions.shown { (submission) }
+                @if submissions.more > 0 { p { "+ " (submissions.more) " " (text(msg::WAITING)) } }
             }
         }
         section {
-            h2 { (text(say::ASKED)) }
-            @if asked.notes.is_empty() { p { (text(say::NOT_ASKED)) } }
-            (rows(sheet.frame, asked))
+            h2 { (text(msg::ASKED)) }
+            @if requests.notes.is_empty() { p { (text(msg::NOT_ASKED)) } }
+            (rows(ui.frame, requests))
         }
         @if !own.notes.is_empty() {
-            section { h2 { (text(say::OWN)) } (rows(sheet.frame, own)) }
+            section { h2 { (text(msg::OWN)) } (rows(ui.frame, own)) }
         }
     };
-    sheet.around(text(say::NAME), PATH, &main)
+    ui.around(text(msg::NAME), PATH, &main)
 }
 
 /// Shows a submission, with a button for each way to handle it.
 fn row(
-    sheet: &FormPage<'_>,
+    ui: &AdminUi<'_>,
     received: &Received,
     about: Option<&dela_protocol::api::Subject>,
 ) -> Markup {
-    let Received { id, at, letter, .. } = received;
+    let Received { id, at, letter: submission, .. } = received;
     // A request that has a subject is already addressed to that subject's agency.
-    let is_to_whom_it_may = letter.about.is_empty() && letter.kind != NoteKind::Use;
-    let deeds: &[(&str, Words)] = if is_to_whom_it_may {
-        &[("own", say::PUBLISH_OWN), ("open", say::PUBLISH_OPEN)]
+    let is_unaddressed = submission.about.is_empty() && submission.kind != NoteKind::Use;
+    let actions: &[(&str, Words)] = if is_unaddressed {
+        &[("own", msg::PUBLISH_OWN), ("open", msg::PUBLISH_OPEN)]
     } else {
-        &[("open", say::PUBLISH)]
+        &[("open", msg::PUBLISH)]
     };
     let (reason, answer) = (format!("reason-{id}"), format!("answer-{id}"));
-    let hidden = html! { (sheet.csrf_field()) input type="hidden" name="id" value=(id); };
-    let texts = [&letter.title, &letter.text, &letter.creator];
+    let hidden = html! { (ui.csrf_field()) input type="hidden" name="id" value=(id); };
+    let texts = [&submission.title, &submission.text, &submission.creator];
     let is_private = texts.into_iter().any(|text| has_identity_number(text));
     html! {
         article.hit {
-            h3 { (letter.title) }
+            h3 { (submission.title) }
             p.by {
-                (sheet.text(note_words(letter.kind))) " · " (date(&at.to_string()))
-                @if !letter.creator.is_empty() { " · " (letter.creator) }
-                @if let Some(about) = about { " · " (subject(sheet.frame, about)) }
+                (ui.text(note_words(submission.kind))) " · " (date(&at.to_string()))
+                @if !submission.creator.is_empty() { " · " (submission.creator) }
+                @if let Some(about) = about { " · " (subject(ui.frame, about)) }
             }
-            @if !letter.text.is_empty() { p.description lang=(letter.language) { (letter.text) } }
-            @if !letter.page.is_empty() { p { (external_link::address(&letter.page)) } }
-            @if is_private { (findings::identity_number(sheet.language())) }
-            form.letter method="post" action=(sheet.path(PATH)) {
+            @if !submission.text.is_empty() { p.description lang=(submission.language) { (submission.text) } }
+            @if !submission.page.is_empty() { p { (external_link::address(&submission.page)) } }
+            @if is_private { (findings::identity_number(ui.language())) }
+            form.letter method="post" action=(ui.path(PATH)) {
                 (hidden)
-                @if letter.kind != NoteKind::Use {
-                    (sheet.field(&answer, say::OWN_ANSWER, Some(say::OWN_ANSWER_HINT), &html! {
+                @if submission.kind != NoteKind::Use {
+                    (ui.field(&answer, msg::OWN_ANSWER, Some(msg::OWN_ANSWER_HINT), &html! {
                         textarea id=(answer) name="answer" rows="3" aria-describedby={ (answer) "-hint" } {}
                     }))
                 }
                 div.actions {
-                    @for (deed, name) in deeds {
-                        button.button type="submit" name="deed" value=(deed) { (sheet.text(*name)) }
+                    @for (action, name) in actions {
+                        button.button type="submit" name="deed" value=(action) { (ui.text(*name)) }
                     }
                 }
             }
             // In a form of its own, so that Enter in the reason does not publish the message.
-            form.letter method="post" action=(sheet.path(PATH)) {
+            form.letter method="post" action=(ui.path(PATH)) {
                 (hidden)
-                (sheet.field(&reason, say::REASON, None, &html! {
+                (ui.field(&reason, msg::REASON, None, &html! {
                     input type="text" id=(reason) name="reason" autocomplete="off";
                 }))
                 div.actions {
-                    button.button.second type="submit" name="deed" value="pass" { (sheet.text(say::PASS_OVER)) }
-                    button.button.second type="submit" name="deed" value="delete" { (sheet.text(say::DELETE)) }
+                    button.button.second type="submit" name="deed" value="pass" { (ui.text(msg::PASS_OVER)) }
+                    button.button.second type="submit" name="deed" value="delete" { (ui.text(msg::DELETE)) }
                 }
             }
         }
@@ -165,7 +166,7 @@ fn row(
 pub(super) async fn settle(State(app): State<App>, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
     let language = signed.language();
-    let (id, deed) = (fields.one("id").to_owned(), fields.one("deed").to_owned());
+    let (id, action) = (fields.one("id").to_owned(), fields.one("deed").to_owned());
     let reason = fields.trimmed("reason", 1_000);
     let services = app.clone();
     let done = to_the_end(async move {
@@ -175,11 +176,11 @@ pub(super) async fn settle(State(app): State<App>, submitted: Submitted) -> Page
         let inbox = services.inbox.clone().ok_or_else(gone)?;
         let waits = |one: &Received| one.outcome.is_none();
         let received = inbox.find(&id).filter(waits).ok_or_else(gone)?;
-        let outcome = match deed.as_str() {
+        let outcome = match action.as_str() {
             "delete" => None,
             "pass" => Some(Outcome::PassedOver(reason)),
             _ => {
-                let own = (deed == "own").then(|| profile_iri(&services.index.own()));
+                let own = (action == "own").then(|| profile_iri(&services.index.own()));
                 let new = note_of(received.letter, own);
                 Some(Outcome::Published(
                     services.publisher.note_with_warnings(new, false).await?.id,
@@ -203,22 +204,22 @@ pub(super) async fn settle(State(app): State<App>, submitted: Submitted) -> Page
         Some(note) if !answer.is_empty() => {
             let note = note.to_string();
             let query = dela_http::url::query([("answers", note.as_str()), ("text", answer)]);
-            Box::pin(publish(app, signed, Fields::of_address(&query))).await
+            Box::pin(publish(app, signed, Fields::from_query(&query))).await
         }
         _ => {
             wait_until_searchable(&app).await;
-            go(language, PATH, [("done", "yes")], "")
+            redirect(language, PATH, [("done", "yes")], "")
         }
     }
 }
 
 /// Converts a submission to a note. `own` is the agency's IRI, if the note is addressed to it.
-fn note_of(letter: Submission, own: Option<String>) -> NewNote {
-    let Submission { kind, title, text, creator, page, about, language } = letter;
-    let said = |text: String| vec![Text { text, language: Some(language.clone()) }];
+fn note_of(submission: Submission, own: Option<String>) -> NewNote {
+    let Submission { kind, title, text, creator, page, about, language } = submission;
+    let in_language = |text: String| vec![Text { text, language: Some(language.clone()) }];
     NewNote {
-        title: said(title),
-        text: said(text),
+        title: in_language(title),
+        text: in_language(text),
         creator: Some(creator),
         page: vec![page],
         about: about.into_iter().chain(own).collect(),
@@ -228,8 +229,8 @@ fn note_of(letter: Submission, own: Option<String>) -> NewNote {
 
 /// Shows the form for a note, or for an answer to one.
 pub(super) async fn form(State(app): State<App>, signed: SignedIn) -> Response {
-    let fields = Fields::of_address(&signed.visit.query);
-    signed.show(app, move |index, sheet| write(index, sheet, &fields, None, None)).await
+    let fields = Fields::from_query(&signed.request.query);
+    signed.show(app, move |index, ui| note_form(index, ui, &fields, None, None)).await
 }
 
 /// Handles the form for a note. If the form is shown again, the audit log records no change.
@@ -251,10 +252,9 @@ async fn publish(app: App, signed: SignedIn, fields: Fields) -> PageResult {
     let was_warned = fields.one("warned") == "yes";
     let publisher = app.publisher.clone();
     let done = to_the_end(async move {
-        let foreseen = publisher.note_with_warnings(new.clone(), true).await?;
-        if (is_known(&foreseen) && !is_meant) || (!foreseen.more.warnings.is_empty() && !was_warned)
-        {
-            return Ok::<_, ApiError>((foreseen, false));
+        let impact = publisher.note_with_warnings(new.clone(), true).await?;
+        if (is_known(&impact) && !is_meant) || (!impact.more.warnings.is_empty() && !was_warned) {
+            return Ok::<_, ApiError>((impact, false));
         }
         Ok((publisher.note_with_warnings(new, false).await?, true))
     });
@@ -263,15 +263,14 @@ async fn publish(app: App, signed: SignedIn, fields: Fields) -> PageResult {
             wait_until_searchable(&app).await;
             // An answer is shown below its question.
             let shown: EntityId = fields.one("answers").parse().unwrap_or(report.id);
-            return go(language, &format!("/note/{shown}"), [], "");
+            return redirect(language, &format!("/note/{shown}"), [], "");
         }
         Ok((report, false)) => (Some(report), None),
-        Err(refusal) if refusal.status().is_client_error() => (None, Some(refusal.problem)),
-        Err(refusal) => return Err(refusal.into()),
+        Err(error) if error.status().is_client_error() => (None, Some(error.problem)),
+        Err(error) => return Err(error.into()),
     };
-    let shown = signed.show(app, move |index, sheet| {
-        write(index, sheet, &fields, known.as_ref(), why.as_deref())
-    });
+    let shown = signed
+        .show(app, move |index, ui| note_form(index, ui, &fields, known.as_ref(), why.as_deref()));
     Ok(shown.await)
 }
 
@@ -280,7 +279,7 @@ fn is_known(report: &NoteReport) -> bool {
 }
 
 fn new_note(fields: &Fields, language: Language) -> NewNote {
-    let said = |name| {
+    let in_language = |name| {
         vec![Text { text: fields.one(name).to_owned(), language: Some(language.tag().to_owned()) }]
     };
     let some = |name| Some(fields.one(name).to_owned()).filter(|text| !text.trim().is_empty());
@@ -293,8 +292,8 @@ fn new_note(fields: &Fields, language: Language) -> NewNote {
     let address = |name| some(name).map(|address| address_meant(&address));
     let is_tool = kind == NoteKind::Tool;
     NewNote {
-        title: said("title"),
-        text: said("text"),
+        title: in_language("title"),
+        text: in_language("text"),
         about: answers.or_else(|| some("about")).into_iter().collect(),
         creator: some("creator"),
         page: address("page").filter(|_| !is_tool).into_iter().collect(),
@@ -311,52 +310,52 @@ fn kind_of(fields: &Fields) -> NoteKind {
 }
 
 /// Shows the form for a note, with its values, any similar notes and any error.
-fn write(
+fn note_form(
     index: &Index,
-    sheet: &FormPage<'_>,
+    ui: &AdminUi<'_>,
     fields: &Fields,
     known: Option<&NoteOutcome>,
     why: Option<&Problem>,
 ) -> Result<Markup, ApiError> {
-    let text = |words| sheet.text(words);
+    let text = |words| ui.text(words);
     let answers = fields.one("answers");
     let answered = match answers {
         "" => None,
         name => Some(index.subject_of(&index.subject_named(name)?)?),
     };
-    let form = Form { language: sheet.language(), faults: &[], kept: &[] };
+    let form = Form { language: ui.language(), faults: &[], kept: &[] };
     let main = html! {
-        h1 { (text(if answered.is_some() { say::ANSWER } else { say::WRITE })) }
-        @if let Some(answered) = &answered { p { (subject(sheet.frame, answered)) } }
+        h1 { (text(if answered.is_some() { msg::ANSWER } else { msg::WRITE })) }
+        @if let Some(answered) = &answered { p { (subject(ui.frame, answered)) } }
         @if let Some(why) = why {
             div.errors role="alert" {
-                p { strong { (text(say::CANNOT)) } " " (text(explanation(why))) }
-                (technical::english(sheet.language(), [why.detail.as_str()]))
+                p { strong { (text(msg::CANNOT)) } " " (text(explanation(why))) }
+                (technical::english(ui.language(), [why.detail.as_str()]))
             }
         }
-        (sheet.form("/share/note", &[], &html! {
+        (ui.form("/share/note", &[], &html! {
             @if let Some(known) = known {
                 input type="hidden" name="anyway" value="yes";
                 @if !known.more.warnings.is_empty() {
                     input type="hidden" name="warned" value="yes";
-                    (findings::identity_number(sheet.language()))
+                    (findings::identity_number(ui.language()))
                 }
-                @if is_known(known) { (resembling(sheet, known)) }
+                @if is_known(known) { (similar_entries(ui, known)) }
             }
             @if answered.is_some() {
                 input type="hidden" name="answers" value=(answers);
-                (answer_fields(sheet, &form, fields))
+                (answer_fields(ui, &form, fields))
             } @else {
-                (note_fields(sheet, &form, fields))
+                (note_fields(ui, &form, fields))
             }
             p {
                 button.button type="submit" {
-                    (text(if known.is_some() { say::ANYWAY } else { say::PUBLISH }))
+                    (text(if known.is_some() { msg::ANYWAY } else { msg::PUBLISH }))
                 }
             }
         }))
     };
-    Ok(sheet.around(text(say::NAME), PATH, &main))
+    Ok(ui.around(text(msg::NAME), PATH, &main))
 }
 
 /// Explains why a note was refused. The hint of the problem names the field.
@@ -364,53 +363,53 @@ fn explanation(problem: &Problem) -> Words {
     let field = problem.hint.as_deref().and_then(|hint| hint.strip_prefix("correct the field `"));
     let field = field.and_then(|rest| rest.split('`').next());
     match (field, problem.detail.ends_with("is missing")) {
-        (Some("title"), true) => say::TITLE_MISSING,
-        (Some("text"), true) => say::TEXT_MISSING,
-        (Some("title" | "text" | "creator" | "cost"), _) => say::TOO_LONG,
-        (Some("page" | "code_repository"), _) => say::BAD_ADDRESS,
-        _ => say::UNKNOWN_SUBJECT,
+        (Some("title"), true) => msg::TITLE_MISSING,
+        (Some("text"), true) => msg::TEXT_MISSING,
+        (Some("title" | "text" | "creator" | "cost"), _) => msg::TOO_LONG,
+        (Some("page" | "code_repository"), _) => msg::BAD_ADDRESS,
+        _ => msg::UNKNOWN_SUBJECT,
     }
 }
 
-fn note_fields(sheet: &FormPage<'_>, form: &Form<'_>, fields: &Fields) -> Markup {
+fn note_fields(ui: &AdminUi<'_>, form: &Form<'_>, fields: &Fields) -> Markup {
     let line = |name, label| Line::new(name, label, fields.one(name));
-    let kinds = KINDS.map(|kind| (kind.name(), sheet.text(note_words(kind))));
+    let kinds = KINDS.map(|kind| (kind.name(), ui.text(note_words(kind))));
     html! {
-        (form.select(Line::new("kind", say::KIND, kind_of(fields).name()), &kinds))
-        (form.line(line("title", say::TITLE).needed()))
-        (form.area(line("text", say::TEXT).hint(say::TEXT_HINT), 8))
-        (form.line(line("about", say::ABOUT).hint(say::ABOUT_HINT)))
-        (form.line(line("creator", say::CREATOR).hint(say::CREATOR_HINT)))
-        (form.line(line("page", say::PAGE).kind("url")))
-        (form.line(line("cost", say::COST).hint(say::COST_HINT)))
+        (form.select(Line::new("kind", msg::KIND, kind_of(fields).name()), &kinds))
+        (form.line(line("title", msg::TITLE).required()))
+        (form.area(line("text", msg::TEXT).hint(msg::TEXT_HINT), 8))
+        (form.line(line("about", msg::ABOUT).hint(msg::ABOUT_HINT)))
+        (form.line(line("creator", msg::CREATOR).hint(msg::CREATOR_HINT)))
+        (form.line(line("page", msg::PAGE).kind("url")))
+        (form.line(line("cost", msg::COST).hint(msg::COST_HINT)))
     }
 }
 
-fn answer_fields(sheet: &FormPage<'_>, form: &Form<'_>, fields: &Fields) -> Markup {
+fn answer_fields(ui: &AdminUi<'_>, form: &Form<'_>, fields: &Fields) -> Markup {
     let line = |name, label| Line::new(name, label, fields.one(name));
-    let mut states = vec![("", sheet.text(say::NO_STATE))];
-    states.extend(RequestState::ALL.map(|state| (state.name(), sheet.text(words::state(state)))));
+    let mut states = vec![("", ui.text(msg::NO_STATE))];
+    states.extend(RequestState::ALL.map(|state| (state.name(), ui.text(words::state(state)))));
     html! {
-        (form.area(line("text", say::TEXT).needed(), 8))
-        (form.select(line("state", say::STATE), &states))
-        (form.line(line("dataset", say::DATASET).hint(say::DATASET_HINT)))
+        (form.area(line("text", msg::TEXT).required(), 8))
+        (form.select(line("state", msg::STATE), &states))
+        (form.line(line("dataset", msg::DATASET).hint(msg::DATASET_HINT)))
     }
 }
 
 /// Lists the similar notes and datasets that already exist.
-fn resembling(sheet: &FormPage<'_>, known: &NoteReport) -> Markup {
+fn similar_entries(ui: &AdminUi<'_>, known: &NoteReport) -> Markup {
     let notes = NoteList { total: None, notes: known.similar.clone(), next: None };
     html! {
         section.warning {
-            h2 { (sheet.text(say::SIMILAR)) }
-            p { (sheet.text(say::SIMILAR_TEXT)) }
+            h2 { (ui.text(msg::SIMILAR)) }
+            p { (ui.text(msg::SIMILAR_TEXT)) }
             ul.plain {
                 @for dataset in &known.datasets {
                     @let title = Text::in_languages(&dataset.title, &["sv", "en"]).unwrap_or(&dataset.iri);
-                    li { a href=(sheet.path(&format!("/dataset/{}", dataset.id))) { (title) } " – " (dataset.agency_name) }
+                    li { a href=(ui.path(&format!("/dataset/{}", dataset.id))) { (title) } " – " (dataset.agency_name) }
                 }
             }
-            (rows(sheet.frame, &notes))
+            (rows(ui.frame, &notes))
         }
     }
 }

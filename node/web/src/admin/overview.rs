@@ -12,11 +12,11 @@ use maud::{Markup, html};
 use super::auth::SignedIn;
 use super::files::{Chosen, chooser};
 use super::{
-    FormPage, govern, health, links, notes, replicas, setup, sign_in, specifications, tokens, trash,
+    AdminUi, govern, health, links, notes, replicas, setup, sign_in, specifications, tokens, trash,
 };
-use crate::i18n::notes::desk;
+use crate::i18n::notes::moderation;
 use crate::i18n::{
-    admin as say, council, files as words, links as linked, own_specifications as specified,
+    admin as msg, council, files as words, links as linked, own_specifications as specified,
     replicas as copies, setup as steps, year,
 };
 use crate::page::{PageRequest, PageResult};
@@ -27,64 +27,64 @@ mod first_steps;
 pub(super) async fn page(
     State(app): State<App>,
     signed: PageResult<SignedIn>,
-    place: sign_in::Place,
-    visit: PageRequest,
+    place: sign_in::ClientInfo,
+    request: PageRequest,
 ) -> Response {
-    let Ok(signed) = signed else { return sign_in::page(app, visit, place, None).await };
-    let (done, shown) = (signed.asked("done"), app.clone());
-    signed.show(app, move |_, sheet| Ok(overview(&shown, sheet, &done))).await
+    let Ok(signed) = signed else { return sign_in::page(app, request, place, None).await };
+    let (done, shown) = (signed.param("done"), app.clone());
+    signed.show(app, move |_, ui| Ok(overview(&shown, ui, &done))).await
 }
 
-fn overview(app: &App, sheet: &FormPage<'_>, done: &str) -> Markup {
-    let council = app.council.as_ref().filter(|_| sheet.opens(govern::PATH));
-    let details = app.own_details.as_ref().filter(|_| sheet.opens(setup::PATH));
+fn overview(app: &App, ui: &AdminUi<'_>, done: &str) -> Markup {
+    let council = app.council.as_ref().filter(|_| ui.may_open(govern::PATH));
+    let details = app.own_details.as_ref().filter(|_| ui.may_open(setup::PATH));
     let steps = details.and_then(|it| it.first_steps(app.reporter().sources_status().total > 0));
-    let asked = app.reporter().unanswered_since(sheet.holder.role).len();
-    let file = chooser(sheet.frame, sheet.csrf_token, Chosen::Draft(""), done == "none");
-    let problems = app.reporter().problems(sheet.language());
+    let unanswered = app.reporter().unanswered_since(ui.holder.role).len();
+    let file = chooser(ui.frame, ui.csrf_token, Chosen::Draft(""), done == "none");
+    let problems = app.reporter().problems(ui.language());
     let main = html! {
-        h1 { (sheet.text(say::NAME)) }
-        (tokens::reminder(sheet))
-        @if done == setup::DONE { (sheet.success(steps::SAVED)) }
-        @if let Some(council) = council { (federation(sheet, council)) }
-        @if asked > 0 && sheet.opens(notes::PATH) {
-            p.warning { a href=(sheet.path(notes::PATH)) { (sheet.text(desk::ASKED)) ": " (asked) } }
+        h1 { (ui.text(msg::NAME)) }
+        (tokens::reminder(ui))
+        @if done == setup::DONE { (ui.success(steps::SAVED)) }
+        @if let Some(council) = council { (federation(ui, council)) }
+        @if unanswered > 0 && ui.may_open(notes::PATH) {
+            p.warning { a href=(ui.path(notes::PATH)) { (ui.text(moderation::ASKED)) ": " (unanswered) } }
         }
-        (health::problems::first(sheet, problems.as_ref().ok().map(|it| it.list.as_slice())))
+        (health::problems::first(ui, problems.as_ref().ok().map(|it| it.list.as_slice())))
         @if let Some((details, steps)) = details.zip(steps) {
-            (first_steps::guide(sheet, details, steps, &file))
+            (first_steps::guide(ui, details, steps, &file))
         }
         // Until there is data, the first steps have the file chooser.
-        @if sheet.opens("/share/dataset") && steps.is_none_or(|steps| steps.has_data) {
+        @if ui.may_open("/share/dataset") && steps.is_none_or(|steps| steps.has_data) {
             section.first {
-                h2 { (sheet.text(words::I_HAVE_A_FILE)) }
-                p { (sheet.text(words::I_HAVE_A_FILE_TEXT)) }
+                h2 { (ui.text(words::I_HAVE_A_FILE)) }
+                p { (ui.text(words::I_HAVE_A_FILE_TEXT)) }
                 (file)
             }
         }
-        (tasks(sheet))
+        (tasks(ui))
         p {
-            a href=(sheet.path(&format!("/agency/{}/year", app.index.own()))) { (sheet.text(year::LINK)) }
+            a href=(ui.path(&format!("/agency/{}/year", app.index.own()))) { (ui.text(year::LINK)) }
         }
     };
-    sheet.around(sheet.text(say::NAME), "/share", &main)
+    ui.around(ui.text(msg::NAME), "/share", &main)
 }
 
 /// Announces applications and motions, and the state of the agency's own application.
-fn federation(sheet: &FormPage<'_>, council: &Council) -> Markup {
+fn federation(ui: &AdminUi<'_>, council: &Council) -> Markup {
     let report = council.report();
     let notice = |id: &str, fragment: &str, text: Words, count: usize| {
-        let href = sheet.path(&format!("{}#{fragment}", govern::PATH));
-        html! { @if count > 0 { p.warning id=(id) { a href=(href) { (sheet.text(text)) ": " (count) } } } }
+        let href = ui.path(&format!("{}#{fragment}", govern::PATH));
+        html! { @if count > 0 { p.warning id=(id) { a href=(href) { (ui.text(text)) ": " (count) } } } }
     };
     html! {
         (notice("applications-waiting", "applications", council::APPLICATIONS_WAITING, new_applications(&report)))
         (notice("votes-waiting", "motions", council::AWAITING_OWN, council.awaiting_own()))
-        (govern::join::progress(sheet, council, &report))
+        (govern::join::progress(ui, council, &report))
         @if report.own.is_member && report.members.len() > 1 {
             p.quiet #membership {
-                (sheet.text(council::MEMBER_OF)) " "
-                a href=(sheet.path(govern::PATH)) { (report.federation.name) }
+                (ui.text(council::MEMBER_OF)) " "
+                a href=(ui.path(govern::PATH)) { (report.federation.name) }
             }
         }
     }
@@ -100,17 +100,17 @@ fn new_applications(report: &CouncilReport) -> usize {
     waiting.filter(|one| one.refused.is_none() && !has_motion(one.agency)).count()
 }
 
-fn tasks(sheet: &FormPage<'_>) -> Markup {
+fn tasks(ui: &AdminUi<'_>) -> Markup {
     let tasks = [
-        ("/share/dataset", say::NEW, say::NEW_TEXT),
-        ("/share/datasets", say::OWN, say::OWN_TEXT),
-        ("/share/import", say::IMPORT, say::IMPORT_TEXT),
-        ("/share/sources", say::SOURCES, say::SOURCES_TEXT),
+        ("/share/dataset", msg::NEW, msg::NEW_TEXT),
+        ("/share/datasets", msg::OWN, msg::OWN_TEXT),
+        ("/share/import", msg::IMPORT, msg::IMPORT_TEXT),
+        ("/share/sources", msg::SOURCES, msg::SOURCES_TEXT),
         (specifications::PATH, specified::NAME, specified::TEXT),
         (links::PATH, linked::LINKS, linked::LINKS_TEXT),
         (trash::PATH, trash::NAME, trash::TEXT),
         (replicas::PATH, copies::NAME, copies::TEXT),
-        (notes::PATH, desk::NAME, desk::NAME_TEXT),
+        (notes::PATH, moderation::NAME, moderation::NAME_TEXT),
         (govern::PATH, council::GOVERN, council::GOVERN_TASK),
         (setup::PATH, steps::TITLE, steps::TASK),
         (health::PATH, health::NAME, health::TEXT),
@@ -118,10 +118,10 @@ fn tasks(sheet: &FormPage<'_>) -> Markup {
     ];
     html! {
         ul.tasks {
-            @for (path, name, text) in tasks.into_iter().filter(|(path, ..)| sheet.opens(path)) {
+            @for (path, name, text) in tasks.into_iter().filter(|(path, ..)| ui.may_open(path)) {
                 li {
-                    h2 { a href=(sheet.path(path)) { (sheet.text(name)) } }
-                    p { (sheet.text(text)) }
+                    h2 { a href=(ui.path(path)) { (ui.text(name)) } }
+                    p { (ui.text(text)) }
                 }
             }
         }

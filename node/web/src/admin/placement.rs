@@ -9,8 +9,8 @@ use maud::{Markup, html};
 
 use super::files::Chosen;
 use super::waiting::{Placement, WaitingFile};
-use super::{FormPage, review};
-use crate::i18n::{files, review as say};
+use super::{AdminUi, review};
+use crate::i18n::{files, review as msg};
 
 impl Placement {
     /// Returns the placement of an upload among `files`, or `Undecided` if the publisher must
@@ -28,46 +28,46 @@ impl Placement {
 
 /// Asks the question, or states its answer.
 pub(super) fn question(
-    sheet: &FormPage<'_>,
+    ui: &AdminUi<'_>,
     (dataset, others): (&str, &[DataFile]),
     file: &WaitingFile,
     is_unanswered: bool,
 ) -> Markup {
     let (answer, was_asked) = match &file.placement {
         _ if file.upload().is_none() || others.is_empty() => return html! {},
-        Placement::Undecided => (choices(sheet, file.name(), others, is_unanswered), false),
-        Placement::Adds => (html! { p { strong { (sheet.text(say::ADDS)) } } }, true),
+        Placement::Undecided => (choices(ui, file.name(), others, is_unanswered), false),
+        Placement::Adds => (html! { p { strong { (ui.text(msg::ADDS)) } } }, true),
         Placement::Replaces(name) => {
             let text = html! {
-                p { strong { (sheet.text(say::REPLACES)) " " (name) "." } " " (sheet.text(say::REPLACES_HINT)) }
+                p { strong { (ui.text(msg::REPLACES)) " " (name) "." } " " (ui.text(msg::REPLACES_HINT)) }
             };
             (text, name != file.name())
         }
     };
     html! {
-        form.placement method="post" action=(sheet.path(review::PATH)) {
-            (review::hidden_fields(sheet, Chosen::Dataset(dataset), file))
+        form.placement method="post" action=(ui.path(review::PATH)) {
+            (review::hidden_fields(ui, Chosen::Dataset(dataset), file))
             (answer)
             @if was_asked {
-                button.plain type="submit" name="do" value="ask-again" { (sheet.text(say::CHANGE_ANSWER)) }
+                button.plain type="submit" name="do" value="ask-again" { (ui.text(msg::CHANGE_ANSWER)) }
             }
         }
     }
 }
 
-fn choices(sheet: &FormPage<'_>, name: &str, others: &[DataFile], is_unanswered: bool) -> Markup {
+fn choices(ui: &AdminUi<'_>, name: &str, others: &[DataFile], is_unanswered: bool) -> Markup {
     let mut names: Vec<&str> = others.iter().map(|other| other.name.as_str()).collect();
     names.sort_by_key(|other| Reverse((similarity(name, other), *other)));
     let replace = |other: &str| {
-        (format!("replaces:{other}"), format!("{} {other}", sheet.text(say::YES_REPLACES)))
+        (format!("replaces:{other}"), format!("{} {other}", ui.text(msg::YES_REPLACES)))
     };
-    let add = ("adds".to_owned(), sheet.text(say::NO_ADDS).to_owned());
+    let add = ("adds".to_owned(), ui.text(msg::NO_ADDS).to_owned());
     let described = if is_unanswered { "placement-hint placement-error" } else { "placement-hint" };
     html! {
         fieldset.field aria-describedby=(described) {
-            legend { (sheet.text(say::REPLACES_OR_ADDS)) }
-            p.hint #placement-hint { (sheet.text(say::REPLACES_HINT)) }
-            @if is_unanswered { p.error #placement-error { "⚠ " (sheet.text(say::ANSWER_NEEDED)) } }
+            legend { (ui.text(msg::REPLACES_OR_ADDS)) }
+            p.hint #placement-hint { (ui.text(msg::REPLACES_HINT)) }
+            @if is_unanswered { p.error #placement-error { "⚠ " (ui.text(msg::ANSWER_NEEDED)) } }
             @for (number, (value, label)) in names.into_iter().map(replace).chain([add]).enumerate() {
                 @let id = format!("placement-{number}");
                 div.choice {
@@ -76,7 +76,7 @@ fn choices(sheet: &FormPage<'_>, name: &str, others: &[DataFile], is_unanswered:
                 }
             }
         }
-        p { button.button type="submit" name="do" value="place" { (sheet.text(files::GO_ON)) } }
+        p { button.button type="submit" name="do" value="place" { (ui.text(files::GO_ON)) } }
     }
 }
 

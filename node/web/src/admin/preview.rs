@@ -9,24 +9,24 @@ use dela_protocol::description::Description;
 use dela_protocol::edition::DataFile;
 use maud::{Markup, html};
 
-use super::draft::Closed;
+use super::draft::ReadOnlyFields;
 use super::files::{Chosen, by_dataset};
 use super::findings::{Form, technical};
 use super::joining::Following;
 use super::waiting::WaitingFile;
-use super::{FormPage, findings, review};
+use super::{AdminUi, findings, review};
 use crate::components::external_link;
-use crate::i18n::admin::form as say;
+use crate::i18n::admin::form as msg;
 use crate::i18n::language::Language;
 use crate::i18n::{files, review as correct};
 
 /// Returns the page. `file` comes with the reason that publishing was refused, if it was, and with
 /// its specifications.
 pub(super) fn page(
-    sheet: &FormPage<'_>,
+    ui: &AdminUi<'_>,
     draft: &str,
     description: &Description,
-    closed: Closed,
+    read_only: ReadOnlyFields,
     file: Option<(&WaitingFile, &str, &Following)>,
     files: &[DataFile],
     trashed: &[DatasetFiles],
@@ -36,76 +36,76 @@ pub(super) fn page(
     let following = file.map(|(.., following)| following);
     let file = file.filter(|_| !drops_file).map(|(file, fault, _)| (file, fault));
     let resource = Resource::of(description);
-    let address = sheet.path_with("/share/dataset", [("draft", draft)]);
-    let form = Form { address: &address, closed, files };
+    let address = ui.path_with("/share/dataset", [("draft", draft)]);
+    let form = Form { address: &address, read_only, files };
     let has_no_licence =
         resource.license.is_empty() && resource.distribution.iter().all(|it| it.license.is_empty());
     // Publishing confirms the file's table and findings, so the button comes after them.
     let is_asked = file.is_some_and(|(file, _)| file.has_findings() || !file.schemas.is_empty());
     let main = html! {
-        h1 { (sheet.text(say::PREVIEW_TITLE)) }
-        p { (sheet.text(say::PREVIEW_LEAD)) }
-        @if identity_numbers::warning(description, sheet.language()).is_some() {
-            (findings::identity_number(sheet.language()))
+        h1 { (ui.text(msg::PREVIEW_TITLE)) }
+        p { (ui.text(msg::PREVIEW_LEAD)) }
+        @if identity_numbers::warning(description, ui.language()).is_some() {
+            (findings::identity_number(ui.language()))
         }
         @if drops_file {
             div.errors role="alert" {
-                h2 { (sheet.text(files::NOT_PUBLIC)) }
-                p { (sheet.text(files::NOT_PUBLIC_TEXT)) }
+                h2 { (ui.text(files::NOT_PUBLIC)) }
+                p { (ui.text(files::NOT_PUBLIC_TEXT)) }
             }
         }
-        (by_dataset(sheet, files::FILES_WILL_BE_TRASHED, trashed))
+        (by_dataset(ui, files::FILES_WILL_BE_TRASHED, trashed))
         @if file.is_some_and(|(_, fault)| fault == "look-again") {
-            p.errors role="alert" { (sheet.text(correct::LOOK_AGAIN)) }
+            p.errors role="alert" { (ui.text(correct::LOOK_AGAIN)) }
         }
         @if has_no_licence && !vocabulary::is_restricted(description) {
             p.warning #no-licence {
-                (sheet.text(say::LICENCE_MISSING)) " "
-                a href={ (address) "#licence" } { (sheet.text(say::CHOOSE_LICENCE)) }
+                (ui.text(msg::LICENCE_MISSING)) " "
+                a href={ (address) "#licence" } { (ui.text(msg::CHOOSE_LICENCE)) }
             }
         }
-        @if !is_asked { (buttons(sheet, draft, None, drops_file)) }
-        div.preview { (seen(sheet.language(), &resource, !files.is_empty())) }
+        @if !is_asked { (buttons(ui, draft, None, drops_file)) }
+        div.preview { (seen(ui.language(), &resource, !files.is_empty())) }
         @if let Some((file, _)) = file {
             div.preview {
-                (review::result(sheet.frame, file, file.table().as_ref()))
-                p { (review::correct_link(sheet, Chosen::Draft(draft), file)) }
-                @if let Some(following) = following { (following.panel(sheet, Chosen::Draft(draft), None)) }
+                (review::result(ui.frame, file, file.table().as_ref()))
+                p { (review::correct_link(ui, Chosen::Draft(draft), file)) }
+                @if let Some(following) = following { (following.panel(ui, Chosen::Draft(draft), None)) }
             }
-            (review::misfit(sheet, Chosen::Draft(draft), file))
+            (review::misfit(ui, Chosen::Draft(draft), file))
         }
-        (findings::dataset(sheet.language(), description, &form))
-        (buttons(sheet, draft, file, drops_file))
+        (findings::dataset(ui.language(), description, &form))
+        (buttons(ui, draft, file, drops_file))
     };
-    sheet.around(sheet.text(say::PREVIEW_TITLE), "/share/dataset", &main)
+    ui.around(ui.text(msg::PREVIEW_TITLE), "/share/dataset", &main)
 }
 
 fn buttons(
-    sheet: &FormPage<'_>,
+    ui: &AdminUi<'_>,
     draft: &str,
     file: Option<(&WaitingFile, &str)>,
     drops_file: bool,
 ) -> Markup {
     html! {
-        form method="post" action=(sheet.path("/share/dataset/publish")) {
+        form method="post" action=(ui.path("/share/dataset/publish")) {
             @if let Some((file, fault)) = file {
-                (review::hidden_fields(sheet, Chosen::Draft(draft), file))
-                (review::consent(sheet, file, fault == "unsaid"))
+                (review::hidden_fields(ui, Chosen::Draft(draft), file))
+                (review::consent(ui, file, fault == "unsaid"))
             } @else {
-                (sheet.csrf_field())
+                (ui.csrf_field())
                 input type="hidden" name="draft" value=(draft);
             }
             p.buttons {
                 @if drops_file {
                     button.button type="submit" name="without_file" value="yes" {
-                        (sheet.text(files::PUBLISH_WITHOUT_FILE))
+                        (ui.text(files::PUBLISH_WITHOUT_FILE))
                     }
                 } @else if !file.is_some_and(|(file, _)| file.is_misfit()) {
-                    button.button type="submit" { (sheet.text(say::PUBLISH)) }
+                    button.button type="submit" { (ui.text(msg::PUBLISH)) }
                 }
                 " "
-                a.button.second href=(sheet.path_with("/share/dataset", [("draft", draft)])) {
-                    (sheet.text(say::CHANGE))
+                a.button.second href=(ui.path_with("/share/dataset", [("draft", draft)])) {
+                    (ui.text(msg::CHANGE))
                 }
             }
         }
@@ -114,11 +114,11 @@ fn buttons(
 
 /// Shows the description as the public will see it.
 fn seen(language: Language, resource: &Resource, has_file: bool) -> Markup {
-    let spoken = |text: &&Text| text.language.as_deref() != Some(language.tag());
+    let is_foreign = |text: &&Text| text.language.as_deref() != Some(language.tag());
     let in_order = |texts: &[Text]| {
         // Texts in the language of the page come first.
         let mut texts = texts.to_vec();
-        texts.sort_by_key(|text| spoken(&text));
+        texts.sort_by_key(|text| is_foreign(&text));
         texts
     };
     html! {
@@ -127,7 +127,7 @@ fn seen(language: Language, resource: &Resource, has_file: bool) -> Markup {
             div.description lang=[text.language.as_deref()] { (text.text) }
         }
         @if resource.distribution.is_empty() && !has_file {
-            p.quiet { (say::NO_DISTRIBUTIONS.text(language)) }
+            p.quiet { (msg::NO_DISTRIBUTIONS.text(language)) }
         }
         ul.distributions {
             @for one in &resource.distribution { li { (distribution(language, one)) } }
@@ -140,7 +140,7 @@ fn seen(language: Language, resource: &Resource, has_file: bool) -> Markup {
                 }
             }
         }
-        (technical::folded(language, &html! { p { (say::IRI.text(language)) ": " code.id { (resource.iri) } } }))
+        (technical::folded(language, &html! { p { (msg::IRI.text(language)) ": " code.id { (resource.iri) } } }))
     }
 }
 
@@ -153,7 +153,7 @@ fn distribution(language: Language, one: &Distribution) -> Markup {
     html! {
         div.distribution {
             div {
-                h3 { (title.unwrap_or(say::DISTRIBUTION.text(language))) }
+                h3 { (title.unwrap_or(msg::DISTRIBUTION.text(language))) }
                 @if let Some(text) = Text::in_languages(&one.description, &preferred) { p { (text) } }
                 p.tags {
                     @for format in &one.format { span.tag { (vocabulary::format(format).label) } }
@@ -195,31 +195,31 @@ fn facts(language: Language, resource: &Resource) -> Vec<(Words, Vec<String>)> {
         format!("{} – {}", end(&one.start), end(&one.end))
     };
     vec![
-        (say::LICENCE, resource.license.iter().map(|raw| vocabulary::licence(raw).label).collect()),
-        (say::PUBLISHER, publishers.collect()),
-        (say::CONTACT, contacts.collect()),
-        (say::THEMES, each(&resource.theme, vocabulary::theme)),
-        (say::KEYWORDS, resource.keyword.iter().map(|word| word.text.clone()).collect()),
-        (say::ACCESS_SHORT, each(&resource.access_rights, vocabulary::access_right)),
-        (say::FREQUENCY_SHORT, each(&resource.accrual_periodicity, vocabulary::frequency)),
-        (say::ISSUED, day(&resource.issued)),
-        (say::MODIFIED, day(&resource.modified)),
-        (say::PERIOD_SHORT, resource.temporal.iter().map(period).collect()),
-        (say::PLACE, each(&resource.spatial, vocabulary::place)),
-        (say::HIGH_VALUE_SHORT, each(&resource.hvd_category, vocabulary::high_value_category)),
+        (msg::LICENCE, resource.license.iter().map(|raw| vocabulary::licence(raw).label).collect()),
+        (msg::PUBLISHER, publishers.collect()),
+        (msg::CONTACT, contacts.collect()),
+        (msg::THEMES, each(&resource.theme, vocabulary::theme)),
+        (msg::KEYWORDS, resource.keyword.iter().map(|word| word.text.clone()).collect()),
+        (msg::ACCESS_SHORT, each(&resource.access_rights, vocabulary::access_right)),
+        (msg::FREQUENCY_SHORT, each(&resource.accrual_periodicity, vocabulary::frequency)),
+        (msg::ISSUED, day(&resource.issued)),
+        (msg::MODIFIED, day(&resource.modified)),
+        (msg::PERIOD_SHORT, resource.temporal.iter().map(period).collect()),
+        (msg::PLACE, each(&resource.spatial, vocabulary::place)),
+        (msg::HIGH_VALUE_SHORT, each(&resource.hvd_category, vocabulary::high_value_category)),
         (
-            say::LANGUAGES_SHORT,
+            msg::LANGUAGES_SHORT,
             resource.language.iter().map(|raw| language_name(language, raw)).collect(),
         ),
-        (say::LANDING_PAGE, resource.landing_page.clone()),
-        (say::CONFORMS_TO, resource.conforms_to.clone()),
+        (msg::LANDING_PAGE, resource.landing_page.clone()),
+        (msg::CONFORMS_TO, resource.conforms_to.clone()),
     ]
 }
 
 fn language_name(language: Language, raw: &str) -> String {
     match raw.rsplit('/').next() {
-        Some("SWE") => say::SWE.text(language).to_owned(),
-        Some("ENG") => say::ENG.text(language).to_owned(),
+        Some("SWE") => msg::SWE.text(language).to_owned(),
+        Some("ENG") => msg::ENG.text(language).to_owned(),
         _ => raw.to_owned(),
     }
 }

@@ -13,11 +13,11 @@ use dela_protocol::id::FileId;
 use dela_tables::diff::Difference;
 use maud::{Markup, html};
 
-use super::auth::{SignedIn, Submitted, foreign};
-use super::layout::go;
-use super::{FormPage, files, replicas};
+use super::auth::{SignedIn, Submitted, csrf_failure};
+use super::layout::redirect;
+use super::{AdminUi, files, replicas};
 use crate::admin::Workspaces as _;
-use crate::i18n::files as say;
+use crate::i18n::files as msg;
 use crate::i18n::replicas::FOLLOW_REMOVAL;
 use crate::page::PageResult;
 use crate::public::dataset::size;
@@ -93,15 +93,15 @@ const IS_RESUMED: Words = words(
 );
 
 /// The action that removes a file with personal data.
-pub(super) fn personal_data(sheet: &FormPage<'_>, dataset: &str, name: &str) -> Markup {
+pub(super) fn personal_data(ui: &AdminUi<'_>, dataset: &str, name: &str) -> Markup {
     html! {
         details {
-            summary { (sheet.text(PERSONAL_DATA)) span.hidden { " " (name) } }
-            p { (sheet.text(PERSONAL_DATA_TEXT)) }
-            (sheet.form(
+            summary { (ui.text(PERSONAL_DATA)) span.hidden { " " (name) } }
+            p { (ui.text(PERSONAL_DATA_TEXT)) }
+            (ui.form(
                 PATH,
                 &[("dataset", &dataset), ("name", &name), ("personal_data", &"yes")],
-                &sheet.button(REMOVE_EVERYWHERE, &name),
+                &ui.button(REMOVE_EVERYWHERE, &name),
             ))
         }
     }
@@ -115,40 +115,40 @@ pub(super) fn deletes_text(difference: &Difference) -> bool {
 }
 
 /// Points out that the earlier editions of the file that was just corrected are still public.
-pub(super) fn offer_after_correction(sheet: &FormPage<'_>, view: &DatasetView) -> Markup {
+pub(super) fn offer_after_correction(ui: &AdminUi<'_>, view: &DatasetView) -> Markup {
     let latest = view.files.iter().max_by_key(|file| file.newest().map(|it| it.issued_at));
     html! {
         @if let Some(file) = latest {
-            div.warning { p { (sheet.text(TEXT_REMAINS)) } (editions(sheet, view, file)) }
+            div.warning { p { (ui.text(TEXT_REMAINS)) } (editions(ui, view, file)) }
         }
     }
 }
 
 /// A control for each edition of a file that has several.
-pub(super) fn editions(sheet: &FormPage<'_>, view: &DatasetView, file: &DataFile) -> Markup {
+pub(super) fn editions(ui: &AdminUi<'_>, view: &DatasetView, file: &DataFile) -> Markup {
     let dataset = view.summary.id.to_string();
     let address = crate::public::dataset::files::address(view, file);
     html! {
         @if file.editions.len() > 1 {
             details {
-                summary { (sheet.text(ONE_EDITION)) span.hidden { " " (file.name) } }
-                p { (sheet.text(ONE_EDITION_TEXT)) }
+                summary { (ui.text(ONE_EDITION)) span.hidden { " " (file.name) } }
+                p { (ui.text(ONE_EDITION_TEXT)) }
                 ul.own { @for (age, edition) in file.editions.iter().enumerate() { li {
-                    (sheet.form(PATH, &[("dataset", &dataset), ("name", &file.name)], &html! {
+                    (ui.form(PATH, &[("dataset", &dataset), ("name", &file.name)], &html! {
                         input type="hidden" name="edition" value=(edition.file);
                         p {
                             a href={ (address) "?edition=" (edition.file) } {
-                                (sheet.text(if age == 0 { say::NEWEST } else { say::EARLIER })) " " (edition.file.short())
+                                (ui.text(if age == 0 { msg::NEWEST } else { msg::EARLIER })) " " (edition.file.short())
                             }
                             " · " (moment(edition.issued_at))
-                            @if let Some(size) = size(sheet.language(), &edition.bytes.to_string()) { " · " (size) }
+                            @if let Some(size) = size(ui.language(), &edition.bytes.to_string()) { " · " (size) }
                         }
                         label.choice {
                             input type="checkbox" name="personal_data" value="yes";
-                            " " (sheet.text(HAS_PERSONAL_DATA))
+                            " " (ui.text(HAS_PERSONAL_DATA))
                         }
                         p { button.button.second type="submit" {
-                            (sheet.text(say::DELETE_EDITION)) span.hidden { " " (file.name) " " (edition.file.short()) }
+                            (ui.text(msg::DELETE_EDITION)) span.hidden { " " (file.name) " " (edition.file.short()) }
                         } }
                     }))
                 } } }
@@ -159,19 +159,19 @@ pub(super) fn editions(sheet: &FormPage<'_>, view: &DatasetView, file: &DataFile
 
 /// The notices on a dataset's page of files: a removal that is pending, and the paused links.
 pub(super) fn notices(
-    sheet: &FormPage<'_>,
+    ui: &AdminUi<'_>,
     publisher: &Publisher,
     view: &DatasetView,
     done: &str,
 ) -> Markup {
     let links = publisher.paused_links().links;
     html! {
-        @if done == "removal-pending" { p.warning role="status" { (sheet.text(IS_PENDING)) } }
-        @if done == "link-resumed" { (sheet.success(IS_RESUMED)) }
+        @if done == "removal-pending" { p.warning role="status" { (ui.text(IS_PENDING)) } }
+        @if done == "link-resumed" { (ui.success(IS_RESUMED)) }
         @for link in links.iter().filter(|link| link.dataset == view.summary.id) {
-            (sheet.form(RESUME_PATH, &[("dataset", &link.dataset), ("name", &link.name)], &html! {
-                p.warning { strong { (link.name) } ": " (sheet.text(IS_PAUSED)) }
-                p { (sheet.button(RESUME, &link.name)) }
+            (ui.form(RESUME_PATH, &[("dataset", &link.dataset), ("name", &link.name)], &html! {
+                p.warning { strong { (link.name) } ": " (ui.text(IS_PAUSED)) }
+                p { (ui.button(RESUME, &link.name)) }
             }))
         }
     }
@@ -179,16 +179,16 @@ pub(super) fn notices(
 
 /// The page after a removal of personal data, with the steps that are left to people.
 pub(super) async fn next_steps(State(app): State<App>, signed: SignedIn) -> Response {
-    let is_pending = signed.asked("done") == "removal-pending";
+    let is_pending = signed.param("done") == "removal-pending";
     signed
-        .show(app, move |_, sheet| {
+        .show(app, move |_, ui| {
             let main = html! {
-                h1 { (sheet.text(IS_REMOVED)) }
-                @if is_pending { p.warning role="status" { (sheet.text(IS_PENDING)) } }
-                ol { @for step in NEXT_STEPS { li { (sheet.text(step)) } } }
-                p { a href={ (sheet.path(replicas::PATH)) "#removals" } { (sheet.text(FOLLOW_REMOVAL)) } }
+                h1 { (ui.text(IS_REMOVED)) }
+                @if is_pending { p.warning role="status" { (ui.text(IS_PENDING)) } }
+                ol { @for step in NEXT_STEPS { li { (ui.text(step)) } } }
+                p { a href={ (ui.path(replicas::PATH)) "#removals" } { (ui.text(FOLLOW_REMOVAL)) } }
             };
-            Ok(sheet.around(sheet.text(IS_REMOVED), "/share/datasets", &main))
+            Ok(ui.around(ui.text(IS_REMOVED), "/share/datasets", &main))
         })
         .await
 }
@@ -199,7 +199,8 @@ pub(super) async fn remove(State(app): State<App>, submitted: Submitted) -> Page
     let (language, dataset) = (signed.language(), fields.one("dataset"));
     let id = dataset.parse::<DatasetName>()?;
     let edition = Some(fields.one("edition")).filter(|hash| !hash.is_empty());
-    let edition = edition.map(str::parse::<FileId>).transpose().map_err(|_| foreign(language))?;
+    let edition =
+        edition.map(str::parse::<FileId>).transpose().map_err(|_| csrf_failure(language))?;
     let (name, is_personal_data) = (fields.one("name"), fields.one("personal_data") == "yes");
     // A review of the shared file holds a copy of it.
     app.for_each_workspace(|workspace| {
@@ -214,7 +215,7 @@ pub(super) async fn remove(State(app): State<App>, submitted: Submitted) -> Page
         _ => "taken-back",
     };
     let page = if is_personal_data { PATH } else { files::PATH };
-    go(language, page, [("dataset", dataset), ("done", done)], "")
+    redirect(language, page, [("dataset", dataset), ("done", done)], "")
 }
 
 /// Resumes the link that delivered a removed file.
@@ -223,5 +224,5 @@ pub(super) async fn resume(State(app): State<App>, submitted: Submitted) -> Page
     let (language, dataset) = (signed.language(), fields.one("dataset"));
     let id = dataset.parse::<DatasetName>()?;
     app.publisher.resume_links(id, Some(fields.one("name").to_owned())).await?;
-    go(language, files::PATH, [("dataset", dataset), ("done", "link-resumed")], "")
+    redirect(language, files::PATH, [("dataset", dataset), ("done", "link-resumed")], "")
 }

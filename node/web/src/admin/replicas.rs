@@ -16,11 +16,11 @@ use dela_protocol::file_replicas::{Role, Shortfall};
 use dela_protocol::id::EntityId;
 use maud::{Markup, html};
 
-use super::FormPage;
+use super::AdminUi;
 use super::auth::SignedIn;
 use super::findings::technical;
 use crate::i18n::language::Localised as _;
-use crate::i18n::{files, replicas as say};
+use crate::i18n::{files, replicas as msg};
 use crate::public::dataset::{holders, size};
 use crate::public::sources::moment;
 
@@ -39,8 +39,8 @@ const COPIES_SHOWN: usize = 50;
 /// Shows the overview.
 pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> Response {
     let (services, outcome) = (app.clone(), rules::Outcome::of(&app, &signed));
-    let make = move |sheet: &FormPage<'_>| {
-        let mut reporter = services.replica_reporter(sheet.language())?;
+    let make = move |ui: &AdminUi<'_>| {
+        let mut reporter = services.replica_reporter(ui.language())?;
         let (overview, short) =
             (reporter.overview(now())?, reporter.worst_shortfalls(FILES_SHOWN)?);
         let request = PageRequest { after: None, limit: FILES_SHOWN };
@@ -51,114 +51,114 @@ pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> Response {
         removed.removals.retain(|it| unconfirmed.iter().all(|other| other.edition != it.edition));
         removed.removals = unconfirmed.into_iter().chain(removed.removals).collect();
         let main = html! {
-            h1 { (sheet.text(say::NAME)) }
-            (outcome.notice(sheet))
-            (own_files(sheet, &overview, &short))
-            (removals(sheet, &removed))
-            (held(sheet, &overview))
-            (rules::section(sheet, &overview, &outcome))
+            h1 { (ui.text(msg::NAME)) }
+            (outcome.notice(ui))
+            (own_files(ui, &overview, &short))
+            (removals(ui, &removed))
+            (held(ui, &overview))
+            (rules::section(ui, &overview, &outcome))
         };
-        Ok(sheet.around(sheet.text(say::NAME), PATH, &main))
+        Ok(ui.around(ui.text(msg::NAME), PATH, &main))
     };
-    Box::pin(signed.show(app, move |_, sheet| make(sheet))).await
+    Box::pin(signed.show(app, move |_, ui| make(ui))).await
 }
 
 fn bytes(language: Language, bytes: u64) -> String {
     size(language, &bytes.to_string()).unwrap_or_else(|| "0 B".to_owned())
 }
 
-fn figure(sheet: &FormPage<'_>, name: Words, value: u64) -> Markup {
-    html! { div { dt { (sheet.text(name)) } dd { (sheet.language().number(value)) } } }
+fn figure(ui: &AdminUi<'_>, name: Words, value: u64) -> Markup {
+    html! { div { dt { (ui.text(name)) } dd { (ui.language().number(value)) } } }
 }
 
-fn dataset_link(sheet: &FormPage<'_>, dataset: EntityId, title: &str) -> Markup {
+fn dataset_link(ui: &AdminUi<'_>, dataset: EntityId, title: &str) -> Markup {
     html! {
-        a href=(sheet.path(&format!("/dataset/{dataset}"))) {
+        a href=(ui.path(&format!("/dataset/{dataset}"))) {
             @if title.is_empty() { (dataset.short()) } @else { (title) }
         }
     }
 }
 
 /// States how many items a list omits, and names the command that lists them all.
-fn the_rest(sheet: &FormPage<'_>, (shown, total): (usize, u64), command: &str) -> Markup {
+fn the_rest(ui: &AdminUi<'_>, (shown, total): (usize, u64), command: &str) -> Markup {
     let left_out = total.saturating_sub(u64::try_from(shown).unwrap_or(u64::MAX));
     html! {
         @if left_out > 0 {
             p {
-                (sheet.language().number(left_out)) " " (sheet.text(say::MORE)) ". "
-                (sheet.text(say::THE_REST))
+                (ui.language().number(left_out)) " " (ui.text(msg::MORE)) ". "
+                (ui.text(msg::THE_REST))
             }
-            (technical::folded(sheet.language(), &html! { p { code { (command) } } }))
+            (technical::folded(ui.language(), &html! { p { code { (command) } } }))
         }
     }
 }
 
-fn own_files(sheet: &FormPage<'_>, overview: &ReplicaOverview, short: &ShortfallList) -> Markup {
+fn own_files(ui: &AdminUi<'_>, overview: &ReplicaOverview, short: &ShortfallList) -> Markup {
     let own = &overview.own;
     let reasons = Shortfall::ALL.into_iter().filter(|it| own.shortfalls.contains_key(it.word()));
     html! {
         section #ours {
-            h2 { (sheet.text(say::OURS)) }
-            @if own.files == 0 { p { (sheet.text(say::NO_FILES)) } } @else {
+            h2 { (ui.text(msg::OURS)) }
+            @if own.files == 0 { p { (ui.text(msg::NO_FILES)) } } @else {
                 dl.counts {
-                    (figure(sheet, say::EDITIONS, own.files))
-                    (figure(sheet, say::TARGET, overview.target))
-                    (figure(sheet, say::BELOW, own.below_target))
-                    (figure(sheet, say::WITHOUT, own.without_replica))
+                    (figure(ui, msg::EDITIONS, own.files))
+                    (figure(ui, msg::TARGET, overview.target))
+                    (figure(ui, msg::BELOW, own.below_target))
+                    (figure(ui, msg::WITHOUT, own.without_replica))
                 }
-                @if own.below_target == 0 { p.done { "✓ " (sheet.text(say::ALL_KEPT)) } }
+                @if own.below_target == 0 { p.done { "✓ " (ui.text(msg::ALL_KEPT)) } }
             }
-            @for reason in reasons { (advice(sheet, reason)) }
+            @for reason in reasons { (advice(ui, reason)) }
             @if !short.files.is_empty() {
-                ul.own { @for file in &short.files { li { (shortfall(sheet, file)) } } }
+                ul.own { @for file in &short.files { li { (shortfall(ui, file)) } } }
             }
-            (the_rest(sheet, (short.files.len(), short.total), "dela replicas shortfalls"))
+            (the_rest(ui, (short.files.len(), short.total), "dela replicas shortfalls"))
         }
     }
 }
 
 /// Suggests how the publisher can resolve a shortfall, and folds the commands and settings.
-fn advice(sheet: &FormPage<'_>, shortfall: Shortfall) -> Markup {
-    let Some(remedy) = remedy(shortfall).map(|remedy| sheet.text(remedy)) else { return html! {} };
+fn advice(ui: &AdminUi<'_>, shortfall: Shortfall) -> Markup {
+    let Some(remedy) = remedy(shortfall).map(|remedy| ui.text(remedy)) else { return html! {} };
     let plain = match shortfall {
-        Shortfall::TooFewOffers => say::ASK_TO_KEEP,
-        Shortfall::NoRoom => say::ASK_FOR_SPACE,
-        Shortfall::Unreachable => say::CONTACT_UNREACHABLE,
+        Shortfall::TooFewOffers => msg::ASK_TO_KEEP,
+        Shortfall::NoRoom => msg::ASK_FOR_SPACE,
+        Shortfall::Unreachable => msg::CONTACT_UNREACHABLE,
         _ => return technical::with_code(remedy),
     };
     html! {
-        p { (sheet.text(plain)) }
-        (technical::folded(sheet.language(), &technical::with_code(remedy)))
+        p { (ui.text(plain)) }
+        (technical::folded(ui.language(), &technical::with_code(remedy)))
     }
 }
 
-fn shortfall(sheet: &FormPage<'_>, file: &FileReplicas) -> Markup {
+fn shortfall(ui: &AdminUi<'_>, file: &FileReplicas) -> Markup {
     html! {
         div {
-            strong { (file.name) } " · " (dataset_link(sheet, file.dataset, &file.title))
+            strong { (file.name) } " · " (dataset_link(ui, file.dataset, &file.title))
             @if !file.is_newest {
-                span.quiet { " · " (sheet.text(files::EARLIER)) " " (file.edition.short()) }
+                span.quiet { " · " (ui.text(files::EARLIER)) " " (file.edition.short()) }
             }
-            div { (holders::summary(sheet.language(), file)) }
+            div { (holders::summary(ui.language(), file)) }
             @for other in file.others.iter().take(AGENCIES_SHOWN) {
-                div.quiet { (other.name) ": " (sheet.text(say::candidate_state(&other.state))) }
+                div.quiet { (other.name) ": " (ui.text(msg::candidate_state(&other.state))) }
             }
             @if file.others.len() > AGENCIES_SHOWN {
-                div.quiet { (file.others.len() - AGENCIES_SHOWN) " " (sheet.text(say::MORE)) }
+                div.quiet { (file.others.len() - AGENCIES_SHOWN) " " (ui.text(msg::MORE)) }
             }
         }
     }
 }
 
-fn removals(sheet: &FormPage<'_>, list: &RemovalList) -> Markup {
+fn removals(ui: &AdminUi<'_>, list: &RemovalList) -> Markup {
     html! {
         section #removals tabindex="-1" {
-            h2 { (sheet.text(say::REMOVALS)) }
-            @if list.removals.is_empty() { p { (sheet.text(say::NO_REMOVALS)) } } @else {
-                p { (sheet.text(say::REMOVALS_TEXT)) }
-                ul.own { @for removed in &list.removals { li { (removal(sheet, removed)) } } }
+            h2 { (ui.text(msg::REMOVALS)) }
+            @if list.removals.is_empty() { p { (ui.text(msg::NO_REMOVALS)) } } @else {
+                p { (ui.text(msg::REMOVALS_TEXT)) }
+                ul.own { @for removed in &list.removals { li { (removal(ui, removed)) } } }
             }
-            (the_rest(sheet, (list.removals.len(), list.total), "dela replicas removals"))
+            (the_rest(ui, (list.removals.len(), list.total), "dela replicas removals"))
         }
     }
 }
@@ -172,140 +172,140 @@ const FORMER_WAITING: Words = words(
     "A federation that you have left has not been reached yet, and may still show the file.",
 );
 
-fn removal(sheet: &FormPage<'_>, removal: &FileRemoval) -> Markup {
+fn removal(ui: &AdminUi<'_>, removal: &FileRemoval) -> Markup {
     let groups = [
-        (say::UNCONFIRMED, &removal.waiting),
-        (say::STILL_KEPT, &removal.kept),
-        (say::CONFIRMED, &removal.confirmed),
+        (msg::UNCONFIRMED, &removal.waiting),
+        (msg::STILL_KEPT, &removal.kept),
+        (msg::CONFIRMED, &removal.confirmed),
     ];
     html! {
         div {
-            strong { (removal.name) } " · " (dataset_link(sheet, removal.dataset, &removal.title))
+            strong { (removal.name) } " · " (dataset_link(ui, removal.dataset, &removal.title))
             div.quiet {
-                (sheet.text(say::REMOVED)) " " (moment(removal.removed_at)) " · "
-                (removal.edition.short()) " · " (bytes(sheet.language(), removal.bytes))
+                (ui.text(msg::REMOVED)) " " (moment(removal.removed_at)) " · "
+                (removal.edition.short()) " · " (bytes(ui.language(), removal.bytes))
             }
             @for (name, agencies) in groups.iter().filter(|(_, agencies)| !agencies.is_empty()) {
-                div { (sheet.text(*name)) " (" (agencies.len()) "): " (parties(sheet, agencies)) }
+                div { (ui.text(*name)) " (" (agencies.len()) "): " (parties(ui, agencies)) }
             }
             @for former in &removal.former_federations {
-                div { (sheet.text(if former.is_delivered { FORMER_REACHED } else { FORMER_WAITING })) }
+                div { (ui.text(if former.is_delivered { FORMER_REACHED } else { FORMER_WAITING })) }
             }
             @if removal.former_federations.is_empty() && groups.iter().all(|(_, it)| it.is_empty()) {
-                div { (sheet.text(say::NOBODY_TO_ASK)) }
+                div { (ui.text(msg::NOBODY_TO_ASK)) }
             }
         }
     }
 }
 
-fn parties(sheet: &FormPage<'_>, agencies: &[RemovalParty]) -> Markup {
+fn parties(ui: &AdminUi<'_>, agencies: &[RemovalParty]) -> Markup {
     let names: Vec<&str> = agencies.iter().take(AGENCIES_SHOWN).map(|it| &*it.name).collect();
     html! {
         (names.join(", "))
         @if agencies.len() > names.len() {
-            ", " (agencies.len() - names.len()) " " (sheet.text(say::MORE))
+            ", " (agencies.len() - names.len()) " " (ui.text(msg::MORE))
         }
     }
 }
 
-fn held(sheet: &FormPage<'_>, overview: &ReplicaOverview) -> Markup {
-    let (language, shown) = (sheet.language(), overview.agencies.iter().take(COPIES_SHOWN));
+fn held(ui: &AdminUi<'_>, overview: &ReplicaOverview) -> Markup {
+    let (language, shown) = (ui.language(), overview.agencies.iter().take(COPIES_SHOWN));
     let agencies = u64::try_from(overview.agencies.len()).unwrap_or(u64::MAX);
     html! {
         section #theirs {
-            h2 { (sheet.text(say::THEIRS)) }
+            h2 { (ui.text(msg::THEIRS)) }
             dl.counts {
-                (figure(sheet, say::FILES, overview.files))
+                (figure(ui, msg::FILES, overview.files))
                 div {
-                    dt { (sheet.text(say::SPACE)) }
+                    dt { (ui.text(msg::SPACE)) }
                     dd {
-                        (bytes(language, overview.used_bytes)) " " (sheet.text(files::OF)) " "
+                        (bytes(language, overview.used_bytes)) " " (ui.text(files::OF)) " "
                         (bytes(language, overview.room_bytes))
                     }
                 }
-                @if overview.waiting > 0 { (figure(sheet, say::TO_FETCH, overview.waiting)) }
-                @if overview.leaving > 0 { (figure(sheet, say::LEAVING, overview.leaving)) }
+                @if overview.waiting > 0 { (figure(ui, msg::TO_FETCH, overview.waiting)) }
+                @if overview.leaving > 0 { (figure(ui, msg::LEAVING, overview.leaving)) }
             }
-            @if overview.is_disk_full { p.warning { (sheet.text(say::DISK_FULL)) } }
+            @if overview.is_disk_full { p.warning { (ui.text(msg::DISK_FULL)) } }
             @if overview.room_bytes == 0 {
-                p { (sheet.text(say::NO_ROOM)) }
+                p { (ui.text(msg::NO_ROOM)) }
                 (technical::folded(language, &html! { p { code { "replicas.room_bytes" } } }))
             } @else if !overview.is_for_everyone {
-                p { (sheet.text(say::ONLY_PINS)) }
+                p { (ui.text(msg::ONLY_PINS)) }
             }
             @if !overview.agencies.is_empty() {
                 ul.own { @for agency in shown {
                     @let id = agency.agency.to_string();
                     li {
                         div {
-                            a href=(sheet.path_with(COPIES_PATH, [("agency", id.as_str())])) { (agency.name) }
+                            a href=(ui.path_with(COPIES_PATH, [("agency", id.as_str())])) { (agency.name) }
                             div.quiet {
-                                (sheet.text(say::FILES)) ": " (language.number(agency.files)) " · "
+                                (ui.text(msg::FILES)) ": " (language.number(agency.files)) " · "
                                 (bytes(language, agency.bytes))
                             }
                         }
-                        (rules::exclude_form(sheet, say::EXCLUDE, ("agency", &id), &agency.name))
+                        (rules::exclude_form(ui, msg::EXCLUDE, ("agency", &id), &agency.name))
                     }
                 } }
             }
-            (the_rest(sheet, (COPIES_SHOWN, agencies), "dela replicas"))
+            (the_rest(ui, (COPIES_SHOWN, agencies), "dela replicas"))
         }
     }
 }
 
 /// Lists the copies that this node holds, for one agency or for all.
 pub(super) async fn copies(State(app): State<App>, signed: SignedIn) -> Response {
-    let (services, agency, after) = (app.clone(), signed.asked("agency"), signed.asked("after"));
-    let shown = signed.show(app, move |index, sheet| {
+    let (services, agency, after) = (app.clone(), signed.param("agency"), signed.param("after"));
+    let shown = signed.show(app, move |index, ui| {
         let id = (!agency.is_empty()).then(|| index.agency_named(&agency)).transpose()?;
         let after = (!after.is_empty()).then(|| after.parse::<Cursor>()).transpose()?;
         let request = PageRequest { after, limit: COPIES_SHOWN };
-        let list = services.replica_reporter(sheet.language())?.copies(id, &request)?;
-        Ok(copies_page(sheet, &list, &agency))
+        let list = services.replica_reporter(ui.language())?.copies(id, &request)?;
+        Ok(copies_page(ui, &list, &agency))
     });
     Box::pin(shown).await
 }
 
-fn copies_page(sheet: &FormPage<'_>, list: &ReplicaCopyList, agency: &str) -> Markup {
+fn copies_page(ui: &AdminUi<'_>, list: &ReplicaCopyList, agency: &str) -> Markup {
     let main = html! {
-        p.by { a href=(sheet.path(PATH)) { (sheet.text(say::NAME)) } }
-        h1 { (sheet.text(say::THEIRS)) }
+        p.by { a href=(ui.path(PATH)) { (ui.text(msg::NAME)) } }
+        h1 { (ui.text(msg::THEIRS)) }
         section {
-            @if list.copies.is_empty() { p { (sheet.text(say::NO_COPIES)) } } @else {
-                dl.counts { (figure(sheet, say::FILES, list.total)) }
+            @if list.copies.is_empty() { p { (ui.text(msg::NO_COPIES)) } } @else {
+                dl.counts { (figure(ui, msg::FILES, list.total)) }
                 ul.own {
                     @for of_dataset in list.copies.chunk_by(|a, b| (a.agency, a.dataset) == (b.agency, b.dataset)) {
-                        li { (dataset_copies(sheet, of_dataset)) }
+                        li { (dataset_copies(ui, of_dataset)) }
                     }
                 }
             }
             @if let Some(next) = &list.next {
-                p { a rel="next" href=(sheet.path_with(COPIES_PATH, [("agency", agency), ("after", next.as_str())])) {
-                    (sheet.text(say::NEXT))
+                p { a rel="next" href=(ui.path_with(COPIES_PATH, [("agency", agency), ("after", next.as_str())])) {
+                    (ui.text(msg::NEXT))
                 } }
             }
         }
     };
-    sheet.around(sheet.text(say::THEIRS), PATH, &main)
+    ui.around(ui.text(msg::THEIRS), PATH, &main)
 }
 
-fn dataset_copies(sheet: &FormPage<'_>, copies: &[ReplicaCopy]) -> Markup {
+fn dataset_copies(ui: &AdminUi<'_>, copies: &[ReplicaCopy]) -> Markup {
     let Some(first) = copies.first() else { return html! {} };
     html! {
         div {
-            @if let Some(dataset) = first.dataset { (dataset_link(sheet, dataset, &first.title)) " · " }
+            @if let Some(dataset) = first.dataset { (dataset_link(ui, dataset, &first.title)) " · " }
             (first.agency_name)
             @for copy in copies {
                 div.quiet {
                     @if !copy.name.is_empty() { (copy.name) " · " }
-                    (copy.edition.short()) " · " (bytes(sheet.language(), copy.bytes))
-                    @if copy.role == Role::Pinned.word() { " · " (sheet.text(say::PINNED)) }
-                    @if copy.is_leaving { " · " (sheet.text(say::LEAVING)) }
+                    (copy.edition.short()) " · " (bytes(ui.language(), copy.bytes))
+                    @if copy.role == Role::Pinned.word() { " · " (ui.text(msg::PINNED)) }
+                    @if copy.is_leaving { " · " (ui.text(msg::LEAVING)) }
                 }
             }
         }
         @if let Some(dataset) = first.dataset {
-            (rules::exclude_form(sheet, say::EXCLUDE_DATASET, ("dataset", &dataset.to_string()), &first.title))
+            (rules::exclude_form(ui, msg::EXCLUDE_DATASET, ("dataset", &dataset.to_string()), &first.title))
         }
     }
 }

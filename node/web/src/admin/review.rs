@@ -11,14 +11,14 @@ use dela_http::App;
 use dela_tables::TableFile;
 use maud::{Markup, html};
 
-use super::FormPage;
+use super::AdminUi;
 use super::auth::{SignedIn, Submitted};
-use super::files::{Chosen, gone, own_dataset, put_aside, review_failed};
-use super::layout::go;
+use super::files::{Chosen, begin_review, gone, own_dataset, review_failed};
+use super::layout::redirect;
 use super::waiting::{Placement, WaitingFile, is_misfit};
 use crate::admin::Workspaces as _;
 use crate::components::layout::Frame;
-use crate::i18n::{files as words, reading as changed, review as say};
+use crate::i18n::{files as words, reading as changed, review as msg};
 use crate::page::PageResult;
 use crate::public::dataset::files::{Glance, kind, rows};
 use crate::public::dataset::{changes, reading, size};
@@ -70,7 +70,7 @@ pub(super) fn contents(frame: &Frame, file: &WaitingFile, table: Option<&TableFi
         }
         @if let Some(refusal) = &contents.refusal {
             (reading::no_table(frame, refusal))
-            p { (frame.text(words::CAN_BE_HAD)) }
+            p { (frame.text(words::CAN_BE_DOWNLOADED)) }
         }
         (difference(frame, file))
         @if let Some(outline) = glance.outline {
@@ -81,7 +81,7 @@ pub(super) fn contents(frame: &Frame, file: &WaitingFile, table: Option<&TableFi
                     span.tag { (column.name) ": " (frame.text(kind(&column.kind))) }
                 }
             }
-            @if file.chart.is_none() { p.quiet { (frame.text(say::NO_CHART)) } }
+            @if file.chart.is_none() { p.quiet { (frame.text(msg::NO_CHART)) } }
         }
         (other_tables(frame, file))
         (values::list(frame, file))
@@ -110,7 +110,7 @@ pub(super) fn privacy_findings(frame: &Frame, file: &WaitingFile) -> Markup {
 
 fn difference(frame: &Frame, file: &WaitingFile) -> Markup {
     html! {
-        @if file.read.is_too_large_to_compare { p.quiet { (frame.text(say::NOT_COMPARED)) } }
+        @if file.read.is_too_large_to_compare { p.quiet { (frame.text(msg::NOT_COMPARED)) } }
         @if let Some(difference) = &file.read.difference {
             div.difference {
                 p {
@@ -135,7 +135,7 @@ fn other_tables(frame: &Frame, file: &WaitingFile) -> Markup {
     html! {
         @if file.schemas.len() > 1 {
             p.tags {
-                span.quiet { (frame.text(say::OTHER_TABLES)) }
+                span.quiet { (frame.text(msg::OTHER_TABLES)) }
                 @for (index, _) in others().take(LISTED) {
                     span.tag { (layout::table_name(frame, file, index)) }
                 }
@@ -150,14 +150,10 @@ fn other_tables(frame: &Frame, file: &WaitingFile) -> Markup {
 }
 
 /// Returns the hidden fields that identify the file under review and how it is read.
-pub(super) fn hidden_fields(
-    sheet: &FormPage<'_>,
-    target: Chosen<'_>,
-    file: &WaitingFile,
-) -> Markup {
+pub(super) fn hidden_fields(ui: &AdminUi<'_>, target: Chosen<'_>, file: &WaitingFile) -> Markup {
     let (field, id) = target.pair();
     html! {
-        (sheet.csrf_field())
+        (ui.csrf_field())
         input type="hidden" name=(field) value=(id);
         input type="hidden" name="shown" value=(file.fingerprint());
     }
@@ -169,55 +165,55 @@ pub(super) fn is_current(file: &WaitingFile, shown: &str) -> bool {
 }
 
 /// Links to all rows and to the corrections, if the file has a table.
-pub(super) fn correct_link(sheet: &FormPage<'_>, target: Chosen<'_>, file: &WaitingFile) -> Markup {
+pub(super) fn correct_link(ui: &AdminUi<'_>, target: Chosen<'_>, file: &WaitingFile) -> Markup {
     html! {
         @if !file.schemas.is_empty() {
-            a.button.second href=(row_pages::path(sheet, target, row_pages::Place::default())) {
-                (sheet.text(say::READ_ALL))
+            a.button.second href=(row_pages::path(ui, target, row_pages::RowPage::default())) {
+                (ui.text(msg::READ_ALL))
             }
             " "
-            a.button.second href=(sheet.path_with(PATH, [target.pair()])) { (sheet.text(say::CORRECT)) }
+            a.button.second href=(ui.path_with(PATH, [target.pair()])) { (ui.text(msg::CORRECT)) }
         }
     }
 }
 
 /// Explains why a file that does not fit its schema cannot be accepted, and offers the new reading.
-pub(super) fn misfit(sheet: &FormPage<'_>, target: Chosen<'_>, file: &WaitingFile) -> Markup {
+pub(super) fn misfit(ui: &AdminUi<'_>, target: Chosen<'_>, file: &WaitingFile) -> Markup {
     html! {
         @if file.is_misfit() {
-            form.errors #misfit tabindex="-1" method="post" action=(sheet.path(PATH)) {
-                (hidden_fields(sheet, target, file))
-                h3 { (sheet.text(say::MISFIT)) }
-                p { (sheet.text(say::MISFIT_TEXT)) }
-                p { button.button type="submit" name="do" value="reread" { (sheet.text(say::USE_NEW_READING)) } }
+            form.errors #misfit tabindex="-1" method="post" action=(ui.path(PATH)) {
+                (hidden_fields(ui, target, file))
+                h3 { (ui.text(msg::MISFIT)) }
+                p { (ui.text(msg::MISFIT_TEXT)) }
+                p { button.button type="submit" name="do" value="reread" { (ui.text(msg::USE_NEW_READING)) } }
             }
         }
     }
 }
 
 /// Asks the publisher to confirm the privacy findings, and explains the effect of accepting.
-pub(super) fn consent(sheet: &FormPage<'_>, file: &WaitingFile, is_unsaid: bool) -> Markup {
+pub(super) fn consent(ui: &AdminUi<'_>, file: &WaitingFile, is_unsaid: bool) -> Markup {
     html! {
         @if file.has_findings() {
-            @if is_unsaid { p.error #anyway-error { "⚠ " (sheet.text(words::YES_NEEDED)) } }
+            @if is_unsaid { p.error #anyway-error { "⚠ " (ui.text(words::YES_NEEDED)) } }
             div.choice {
                 input #anyway type="checkbox" name="anyway" value="yes"
                     aria-invalid=[is_unsaid.then_some("true")]
                     aria-describedby=[is_unsaid.then_some("anyway-error")];
-                label for="anyway" { (sheet.text(words::SHARE_ANYWAY)) }
+                label for="anyway" { (ui.text(words::SHARE_ANYWAY)) }
             }
         }
-        @if !file.schemas.is_empty() { p.hint { (sheet.text(say::CONFIRMS)) } }
+        @if !file.schemas.is_empty() { p.hint { (ui.text(msg::CONFIRMS)) } }
     }
 }
 
 /// Returns the page on which the file is accepted, or its draft is edited.
-fn back(sheet: &FormPage<'_>, target: Chosen<'_>) -> String {
+fn back(ui: &AdminUi<'_>, target: Chosen<'_>) -> String {
     match target {
         Chosen::Dataset(_) => {
-            format!("{}#waiting", sheet.path_with(super::files::PATH, [target.pair()]))
+            format!("{}#waiting", ui.path_with(super::files::PATH, [target.pair()]))
         }
-        Chosen::Draft(_) => sheet.path_with("/share/dataset", [target.pair()]),
+        Chosen::Draft(_) => ui.path_with("/share/dataset", [target.pair()]),
     }
 }
 
@@ -239,18 +235,18 @@ pub(super) fn store(app: &App, signed: &SignedIn, target: Chosen<'_>, file: Wait
 
 /// The page with the corrections, or with the rows.
 pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> PageResult {
-    let (dataset, draft) = (signed.asked("dataset"), signed.asked("draft"));
+    let (dataset, draft) = (signed.param("dataset"), signed.param("draft"));
     let file = find(&app, &signed, Chosen::from_fields(&dataset, &draft));
     let file = file.ok_or_else(|| gone(signed.language()))?;
-    let (done, from) = (signed.asked("done"), signed.asked("from").parse().unwrap_or_default());
-    let place = row_pages::Place::asked(&signed);
-    let make = move |_: &_, sheet: &FormPage<'_>| {
+    let (done, from) = (signed.param("done"), signed.param("from").parse().unwrap_or_default());
+    let place = row_pages::RowPage::from_query(&signed);
+    let make = move |_: &_, ui: &AdminUi<'_>| {
         let target = Chosen::from_fields(&dataset, &draft);
         if let Some(place) = place {
-            return Ok(row_pages::page(sheet, target, &file, place));
+            return Ok(row_pages::page(ui, target, &file, place));
         }
         let table = file.table();
-        let forms = corrections::Forms { sheet, target, file: &file, table: table.as_ref() };
+        let forms = corrections::Forms { ui, target, file: &file, table: table.as_ref() };
         Ok(corrections::page(&forms, &done, from))
     };
     Ok(signed.show(app, make).await)
@@ -274,8 +270,8 @@ async fn begin(app: &App, submitted: &Submitted) -> PageResult {
     let id = own_dataset(app, dataset, language).await?;
     let file = WaitingFile::from_shared(&app.publisher, id, fields.one("name")).await;
     let file = file.map_err(|error| review_failed(error, language))?;
-    put_aside(app, signed, dataset, &file);
-    go(language, super::files::PATH, [("dataset", dataset)], "waiting")
+    begin_review(app, signed, dataset, &file);
+    redirect(language, super::files::PATH, [("dataset", dataset)], "waiting")
 }
 
 /// Records whether an upload replaces one of its dataset's files.
@@ -283,7 +279,12 @@ async fn place(app: &App, submitted: &Submitted, file: WaitingFile) -> PageResul
     let Submitted { signed, fields } = submitted;
     let dataset = fields.one("dataset");
     let back = |done| {
-        go(signed.language(), super::files::PATH, [("dataset", dataset), ("done", done)], "waiting")
+        redirect(
+            signed.language(),
+            super::files::PATH,
+            [("dataset", dataset), ("done", done)],
+            "waiting",
+        )
     };
     let answer = fields.one("placement");
     let placement = match answer.strip_prefix("replaces:") {

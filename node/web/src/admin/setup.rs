@@ -16,10 +16,10 @@ use dela_os::clock::now;
 use maud::{Markup, html};
 
 use self::form::DetailsForm;
-use super::FormPage;
+use super::AdminUi;
 use super::auth::{SignedIn, Submitted, begin_upload, run_blocking};
-use super::layout::{go, refuse};
-use crate::i18n::setup as say;
+use super::layout::{redirect, reject_with};
+use crate::i18n::setup as msg;
 use crate::page::{PageResult, page_not_found, with_status};
 
 pub(super) mod form;
@@ -50,16 +50,16 @@ fn own_details(app: &App) -> Result<OwnDetails, ApiError> {
 
 /// Shows the form with the details in effect.
 pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> Response {
-    let (is_saved, shown) = (signed.asked("done") == DONE, app.clone());
-    let make = move |_: &_, sheet: &FormPage<'_>| {
+    let (is_saved, shown) = (signed.param("done") == DONE, app.clone());
+    let make = move |_: &_, ui: &AdminUi<'_>| {
         let details = &own_details(&shown)?;
         let values = &details.current();
-        let form = DetailsForm { sheet, details, values, faults: &[], is_in_guide: false };
+        let form = DetailsForm { ui, details, values, faults: &[], is_in_guide: false };
         let is_outdated = shown.council.as_ref().is_some_and(Council::has_outdated_card);
         let notices = html! {
-            @if is_saved { (sheet.success(say::SAVED)) }
-            @if details.is_publishing_delayed() { p.notice role="note" { (sheet.text(say::DELAYED)) } }
-            @if is_outdated { p.notice role="note" { (sheet.text(say::OUTDATED_CARD)) } }
+            @if is_saved { (ui.success(msg::SAVED)) }
+            @if details.is_publishing_delayed() { p.notice role="note" { (ui.text(msg::DELAYED)) } }
+            @if is_outdated { p.notice role="note" { (ui.text(msg::OUTDATED_CARD)) } }
         };
         Ok(around(&form, &notices))
     };
@@ -67,14 +67,14 @@ pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> Response {
 }
 
 fn around(form: &DetailsForm<'_>, notices: &Markup) -> Markup {
-    let sheet = form.sheet;
+    let ui = form.ui;
     let main = html! {
-        h1 { (sheet.text(say::TITLE)) }
+        h1 { (ui.text(msg::TITLE)) }
         (notices)
-        p { (sheet.text(say::LEAD)) }
+        p { (ui.text(msg::LEAD)) }
         (form.markup())
     };
-    sheet.around(sheet.text(say::TITLE), PATH, &main)
+    ui.around(ui.text(msg::TITLE), PATH, &main)
 }
 
 /// Saves the details, or shows the form again with its errors.
@@ -85,42 +85,46 @@ pub(super) async fn save(State(app): State<App>, request: Request) -> PageResult
     let mut submission = Submission::default();
     // A file beyond the limit of a request ends the form early, and is reported as too large.
     if submission.read(parts).await.is_err() && !submission.has_oversized_logo() {
-        return Err(refuse(language, StatusCode::BAD_REQUEST, say::NOT_SAVED, say::INCOMPLETE));
+        return Err(reject_with(
+            language,
+            StatusCode::BAD_REQUEST,
+            msg::NOT_SAVED,
+            msg::INCOMPLETE,
+        ));
     }
     let Submission { typed, logo, is_from_guide } = submission;
     let had_logo = matches!(logo, LogoChange::Replace(_));
     let faults = match details.save(typed.clone(), logo, now()).await {
         Ok(()) => {
             let path = if is_from_guide { "/share" } else { PATH };
-            return go(language, path, [("done", DONE)], "");
+            return redirect(language, path, [("done", DONE)], "");
         }
         Err(SaveError::Invalid(faults)) => faults,
         Err(error) => return Err(ApiError::internal_for_operator(&error).into()),
     };
-    let make = move |_: &_, sheet: &FormPage<'_>| {
+    let make = move |_: &_, ui: &AdminUi<'_>| {
         let (details, values) = (&details, &typed.over(&details.current()));
-        let form =
-            DetailsForm { sheet, details, values, faults: &faults, is_in_guide: is_from_guide };
+        let form = DetailsForm { ui, details, values, faults: &faults, is_in_guide: is_from_guide };
         let is_logo_lost = had_logo && !faults.iter().any(|(field, _)| *field == Field::Logo);
-        Ok(around(&form, &errors(sheet, &faults, is_logo_lost)))
+        Ok(around(&form, &errors(ui, &faults, is_logo_lost)))
     };
     Ok(with_status(signed.show(app, make).await, StatusCode::UNPROCESSABLE_ENTITY))
 }
 
-fn errors(sheet: &FormPage<'_>, faults: &[(Field, Fault)], is_logo_lost: bool) -> Markup {
+fn errors(ui: &AdminUi<'_>, faults: &[(Field, Fault)], is_logo_lost: bool) -> Markup {
     html! {
         div.errors role="alert" {
-            h2 { (sheet.text(say::NOT_SAVED)) }
+            h2 { (ui.text(msg::NOT_SAVED)) }
             ul {
                 @for (field, fault) in faults {
                     li {
                         a href=(format!("#{}", form::id(*field))) {
-                            (sheet.text(form::label(*field))) ": " (sheet.text(form::message(*field, *fault)))
+                            (ui.text(form::label(*field))) ": " (ui.text(form::message(*field, *fault)))
                         }
                     }
                 }
             }
-            @if is_logo_lost { p { (sheet.text(say::LOGO_AGAIN)) } }
+            @if is_logo_lost { p { (ui.text(msg::LOGO_AGAIN)) } }
         }
     }
 }
@@ -182,5 +186,5 @@ pub(super) async fn dismiss(State(app): State<App>, submitted: Submitted) -> Pag
         dismissed.map_err(|error| ApiError::internal_for_operator(&error))
     });
     dismissed.await?;
-    go(language, "/share", [], "")
+    redirect(language, "/share", [], "")
 }

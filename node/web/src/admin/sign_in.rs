@@ -25,11 +25,11 @@ use dela_os::clock::now;
 
 pub(super) use self::form::page;
 use self::form::{Notice, page_to};
-use super::auth::{Fields, Submitted, foreign};
-use super::layout::go;
+use super::auth::{Fields, Submitted, csrf_failure};
+use super::layout::redirect;
 use super::tokens;
 use crate::i18n::language::Language;
-use crate::i18n::sign_in as say;
+use crate::i18n::sign_in as msg;
 use crate::page::{PageRequest, PageResult};
 
 mod form;
@@ -52,7 +52,7 @@ pub(super) fn routes() -> Router<App> {
 
 /// The client's network location, for rate limits and cookie attributes.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Place {
+pub(super) struct ClientInfo {
     /// Its address, as reported by trusted reverse proxies.
     client: Option<IpAddr>,
     is_local: bool,
@@ -60,7 +60,7 @@ pub(super) struct Place {
     is_secure: bool,
 }
 
-impl FromRequestParts<App> for Place {
+impl FromRequestParts<App> for ClientInfo {
     type Rejection = core::convert::Infallible;
 
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Self::Rejection> {
@@ -74,10 +74,10 @@ impl FromRequestParts<App> for Place {
 }
 
 /// Reads a sign-in form, which has no session yet but must come from this site.
-async fn read_form(app: &App, language: Language, request: Request) -> PageResult<Fields> {
-    let (mut parts, stream) = request.into_parts();
+async fn read_form(app: &App, language: Language, http_request: Request) -> PageResult<Fields> {
+    let (mut parts, stream) = http_request.into_parts();
     if !is_same_origin(&mut parts, app).await {
-        return Err(foreign(language));
+        return Err(csrf_failure(language));
     }
     Fields::read(&parts.headers, stream).await
 }
@@ -85,24 +85,24 @@ async fn read_form(app: &App, language: Language, request: Request) -> PageResul
 /// Signs in with a token.
 async fn sign_in(
     State(app): State<App>,
-    place: Place,
-    visit: PageRequest,
-    request: Request,
+    place: ClientInfo,
+    request: PageRequest,
+    http_request: Request,
 ) -> PageResult {
-    let language = visit.language;
-    let fields = read_form(&app, language, request).await?;
+    let language = request.language;
+    let fields = read_form(&app, language, http_request).await?;
     let to = fields.one("to").to_owned();
     if app.sessions.may_try(Attempt::Token, place.client, now()).is_err() {
-        return Ok(page_to(app, visit, place, Some(Notice::too_many()), to).await);
+        return Ok(page_to(app, request, place, Some(Notice::too_many()), to).await);
     }
     let token = hash(fields.one("token"));
     let Some(holder) = app.access.holder(&token) else {
         app.sessions.was_wrong(Attempt::Token, place.client, now());
         tracing::warn!("web UI sign-in failed: invalid token");
-        let notice = Notice::new(StatusCode::FORBIDDEN, say::WRONG_TOKEN, say::WRONG_TOKEN_TEXT);
-        return Ok(page_to(app, visit, place, Some(notice), to).await);
+        let notice = Notice::new(StatusCode::FORBIDDEN, msg::WRONG_TOKEN, msg::WRONG_TOKEN_TEXT);
+        return Ok(page_to(app, request, place, Some(notice), to).await);
     };
-    let session = begin_session(&app, &visit, place, Credential::Token(token))?;
+    let session = begin_session(&app, &request, place, Credential::Token(token))?;
     app.access.note_sign_in(&holder.name, &Method::POST, PATH, StatusCode::SEE_OTHER);
     Ok(with_cookie(Redirect::to(&destination(&to, language)).into_response(), &session))
 }
@@ -110,11 +110,11 @@ async fn sign_in(
 /// Begins a session in place of the browser's previous one, and returns its cookie.
 fn begin_session(
     app: &App,
-    visit: &PageRequest,
-    place: Place,
+    request: &PageRequest,
+    place: ClientInfo,
     credential: Credential,
 ) -> Result<String, ApiError> {
-    let before = cookie(&visit.headers, &cookie_name(app));
+    let before = cookie(&request.headers, &cookie_name(app));
     if let Some((key, ..)) = before.and_then(|secret| app.sessions.find(&secret, now())) {
         app.sessions.end(&key);
     }
@@ -145,7 +145,7 @@ fn own_path(to: &str) -> Option<&str> {
 }
 
 /// Returns the session cookie. An empty value deletes it.
-fn session_cookie(app: &App, value: &str, place: Place) -> String {
+fn session_cookie(app: &App, value: &str, place: ClientInfo) -> String {
     let name = cookie_name(app);
     let secure = if place.is_secure { "; Secure" } else { "" };
     let ends = if value.is_empty() { "; Max-Age=0" } else { "" };
@@ -161,9 +161,9 @@ fn with_cookie(mut response: Response, cookie: &str) -> Response {
 }
 
 /// Signs out.
-async fn sign_out(State(app): State<App>, place: Place, submitted: Submitted) -> PageResult {
+async fn sign_out(State(app): State<App>, place: ClientInfo, submitted: Submitted) -> PageResult {
     app.sessions.end(&submitted.signed.key);
-    let response = go(submitted.signed.language(), "/share", [("done", "signed-out")], "")?;
+    let response = redirect(submitted.signed.language(), "/share", [("done", "signed-out")], "")?;
     Ok(with_cookie(response, &session_cookie(&app, "", place)))
 }
 
@@ -172,7 +172,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nobody_is_sent_to_another_site() {
+    fn sign_in_never_redirects_to_another_site() {
         for own in ["/share", "/share/datasets?q=luft", "/share/withdraw?id=ab#x"] {
             assert_eq!(own_path(own), Some(own));
         }

@@ -20,9 +20,9 @@ use maud::{Markup, html};
 use super::auth::{SignedIn, Submitted};
 use super::datasets::REASON_CHARS_MAX;
 use super::joining::{combined_link, template_link};
-use super::layout::go;
-use super::{FormPage, files};
-use crate::i18n::{admin, joining, own_specifications as say};
+use super::layout::redirect;
+use super::{AdminUi, files};
+use crate::i18n::{admin, joining, own_specifications as msg};
 use crate::page::PageResult;
 use crate::public::sources::moment;
 
@@ -87,92 +87,91 @@ fn listed(index: &Index) -> Result<Vec<Listed>, ApiError> {
 }
 
 async fn list(State(app): State<App>, signed: SignedIn) -> Response {
-    let (done, id) = (signed.asked("done"), signed.asked("id").parse::<EntityId>().ok());
-    let make = move |index: &Index, sheet: &FormPage<'_>| {
+    let (done, id) = (signed.param("done"), signed.param("id").parse::<EntityId>().ok());
+    let make = move |index: &Index, ui: &AdminUi<'_>| {
         let listed = listed(index)?;
         let published = listed.iter().find(|one| Some(one.specification.id) == id);
-        let told = match done.as_str() {
-            "published" => Some(say::IS_PUBLISHED),
-            "unchanged" => Some(say::IS_UNCHANGED),
-            "withdrawn" => Some(say::IS_WITHDRAWN),
+        let notice = match done.as_str() {
+            "published" => Some(msg::IS_PUBLISHED),
+            "unchanged" => Some(msg::IS_UNCHANGED),
+            "withdrawn" => Some(msg::IS_WITHDRAWN),
             _ => None,
         };
         let authored: Vec<_> =
             listed.iter().filter(|one| one.specification.agency == index.own()).collect();
         let followed: Vec<_> = listed.iter().filter(|one| !one.own.is_empty()).collect();
         let main = html! {
-            h1 { (sheet.text(say::NAME)) }
-            @if let Some(told) = told {
+            h1 { (ui.text(msg::NAME)) }
+            @if let Some(notice) = notice {
                 p.done role="status" {
-                    "✓ " (sheet.text(told))
-                    @if let Some(one) = published { " " (combined_link(sheet, &one.specification)) }
+                    "✓ " (ui.text(notice))
+                    @if let Some(one) = published { " " (combined_link(ui, &one.specification)) }
                 }
             }
-            p { (sheet.text(say::LEAD)) " " a href=(sheet.path("/specifications")) { (sheet.text(say::SEE_ALL)) } }
+            p { (ui.text(msg::LEAD)) " " a href=(ui.path("/specifications")) { (ui.text(msg::SEE_ALL)) } }
             section #followed {
-                h2 { (sheet.text(say::FOLLOWED)) }
-                @if followed.is_empty() { p { (sheet.text(say::NONE_FOLLOWED)) } }
-                @else { ul.own { @for one in followed { li { (followed_row(sheet, one)) } } } }
+                h2 { (ui.text(msg::FOLLOWED)) }
+                @if followed.is_empty() { p { (ui.text(msg::NONE_FOLLOWED)) } }
+                @else { ul.own { @for one in followed { li { (followed_row(ui, one)) } } } }
             }
             section #authored {
-                h2 { (sheet.text(say::AUTHORED)) }
-                @if authored.is_empty() { p { (sheet.text(say::NONE_AUTHORED)) } }
-                @else { ul.own { @for one in authored { li { (authored_row(sheet, one)) } } } }
-                @if sheet.opens(draft::PATH) {
-                    p { a.button href=(sheet.path(draft::PATH)) { (sheet.text(say::NEW)) } }
+                h2 { (ui.text(msg::AUTHORED)) }
+                @if authored.is_empty() { p { (ui.text(msg::NONE_AUTHORED)) } }
+                @else { ul.own { @for one in authored { li { (authored_row(ui, one)) } } } }
+                @if ui.may_open(draft::PATH) {
+                    p { a.button href=(ui.path(draft::PATH)) { (ui.text(msg::NEW)) } }
                 }
             }
         };
-        Ok(sheet.around(sheet.text(say::NAME), PATH, &main))
+        Ok(ui.around(ui.text(msg::NAME), PATH, &main))
     };
     signed.show(app, make).await
 }
 
-fn heading(sheet: &FormPage<'_>, listed: &Listed) -> Markup {
+fn heading(ui: &AdminUi<'_>, listed: &Listed) -> Markup {
     let one = &listed.specification;
     html! {
-        a href=(sheet.path(&format!("/specification/{}", one.id))) { (one.title) }
+        a href=(ui.path(&format!("/specification/{}", one.id))) { (one.title) }
         @if let Some(version) = &one.version { " " span.tag { (version) } }
         div.quiet {
             (one.agency_name) " · " (moment(one.issued_at)) " · "
-            (sheet.text(joining::FOLLOWED_BY)) " " (listed.datasets)
+            (ui.text(joining::FOLLOWED_BY)) " " (listed.datasets)
         }
-        div { (template_link(sheet, one)) }
+        div { (template_link(ui, one)) }
     }
 }
 
-fn followed_row(sheet: &FormPage<'_>, listed: &Listed) -> Markup {
+fn followed_row(ui: &AdminUi<'_>, listed: &Listed) -> Markup {
     html! {
         div {
-            (heading(sheet, listed))
+            (heading(ui, listed))
             ul.datasets { @for one in listed.own.iter().take(NAMED_MAX) { li {
                 @let id = one.named.dataset.to_string();
-                @let (title, spoken) =
-                    sheet.frame.title(&one.title);
-                @let path = if sheet.opens(files::PATH) {
-                    format!("{}#specifications", sheet.path_with(files::PATH, [("dataset", id.as_str())]))
+                @let (title, lang) =
+                    ui.frame.title(&one.title);
+                @let path = if ui.may_open(files::PATH) {
+                    format!("{}#specifications", ui.path_with(files::PATH, [("dataset", id.as_str())]))
                 } else {
-                    sheet.path(&format!("/dataset/{id}"))
+                    ui.path(&format!("/dataset/{id}"))
                 };
-                a href=(path) lang=[spoken] { (title) }
+                a href=(path) lang=[lang] { (title) }
             } } }
             @if listed.own.len() > NAMED_MAX {
-                div.quiet { (sheet.text(say::FURTHER)) " " (listed.own.len() - NAMED_MAX) }
+                div.quiet { (ui.text(msg::FURTHER)) " " (listed.own.len() - NAMED_MAX) }
             }
         }
     }
 }
 
-fn authored_row(sheet: &FormPage<'_>, listed: &Listed) -> Markup {
+fn authored_row(ui: &AdminUi<'_>, listed: &Listed) -> Markup {
     let (id, title) = (listed.specification.id.to_string(), &listed.specification.title);
-    let action = |path, key, label| {
-        sheet.link_button(&sheet.path_with(path, [(key, id.as_str())]), label, &title)
-    };
+    let action =
+        |path, key, label| ui.link_button(&ui.path_with(path, [(key, id.as_str())]), label, &title);
     html! {
-        div { (heading(sheet, listed)) }
-        @if sheet.opens(draft::PATH) {
+        div { (heading(ui, listed)) }
+        @if ui.may_open(draft::PATH) {
             div.actions {
-                (action(draft::PATH, "of", say::NEW_VERSION))
+                (action(draft::PATH, "of", msg::NEW_VERSION))
                 (action(WITHDRAW_PATH, "id", admin::WITHDRAW))
             }
         }
@@ -180,14 +179,14 @@ fn authored_row(sheet: &FormPage<'_>, listed: &Listed) -> Markup {
 }
 
 /// Names the publishers whose datasets follow a specification.
-fn affected(sheet: &FormPage<'_>, participants: &[Participant]) -> Markup {
+fn affected(ui: &AdminUi<'_>, participants: &[Participant]) -> Markup {
     let names: BTreeSet<&str> = participants.iter().map(|one| one.publisher.as_str()).collect();
     let named: Vec<&str> = names.iter().copied().take(NAMED_MAX).collect();
     html! {
-        @if participants.is_empty() { p { (sheet.text(say::NOBODY_FOLLOWS)) } } @else {
+        @if participants.is_empty() { p { (ui.text(msg::NOBODY_FOLLOWS)) } } @else {
             p.warning role="note" {
-                (sheet.text(joining::FOLLOWED_BY)) " " (participants.len()) ". "
-                (sheet.text(say::THEIR_PUBLISHERS)) " " (named.join(", "))
+                (ui.text(joining::FOLLOWED_BY)) " " (participants.len()) ". "
+                (ui.text(msg::THEIR_PUBLISHERS)) " " (named.join(", "))
                 @if names.len() > NAMED_MAX { " …" } @else { "." }
             }
         }
@@ -196,22 +195,22 @@ fn affected(sheet: &FormPage<'_>, participants: &[Participant]) -> Markup {
 
 /// Explains the effect of a withdrawal, and asks for confirmation.
 async fn confirm(State(app): State<App>, signed: SignedIn) -> PageResult {
-    let specification = find_own(&app, &signed.asked("id")).await?;
-    let make = move |index: &Index, sheet: &FormPage<'_>| {
+    let specification = find_own(&app, &signed.param("id")).await?;
+    let make = move |index: &Index, ui: &AdminUi<'_>| {
         let main = html! {
-            h1 { (sheet.text(say::WITHDRAW_TITLE)) }
+            h1 { (ui.text(msg::WITHDRAW_TITLE)) }
             p { strong { (specification.title) } }
-            (affected(sheet, &index.participants(&specification)?))
-            p { (sheet.text(say::WITHDRAW_TEXT)) }
-            (sheet.form(WITHDRAW_PATH, &[("id", &specification.id)], &html! {
-                (sheet.field("reason", admin::REASON, Some(say::REASON_HINT), &html! {
+            (affected(ui, &index.participants(&specification)?))
+            p { (ui.text(msg::WITHDRAW_TEXT)) }
+            (ui.form(WITHDRAW_PATH, &[("id", &specification.id)], &html! {
+                (ui.field("reason", admin::REASON, Some(msg::REASON_HINT), &html! {
                     input #reason name="reason" autocomplete="off" maxlength=(REASON_CHARS_MAX)
                         aria-describedby="reason-hint";
                 }))
-                (sheet.submit_or_cancel(admin::WITHDRAW, PATH))
+                (ui.submit_or_cancel(admin::WITHDRAW, PATH))
             }))
         };
-        Ok(sheet.around(sheet.text(say::WITHDRAW_TITLE), PATH, &main))
+        Ok(ui.around(ui.text(msg::WITHDRAW_TITLE), PATH, &main))
     };
     Ok(signed.show(app, make).await)
 }
@@ -223,5 +222,5 @@ async fn withdraw(State(app): State<App>, submitted: Submitted) -> PageResult {
     let reason = fields.trimmed("reason", REASON_CHARS_MAX);
     let withdrawal = async move { app.publisher.withdraw_specification(id, &reason).await };
     to_the_end(withdrawal).await?;
-    go(language, PATH, [("done", "withdrawn")], "")
+    redirect(language, PATH, [("done", "withdrawn")], "")
 }

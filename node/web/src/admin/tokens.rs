@@ -15,13 +15,13 @@ use dela_os::clock::now;
 use dela_protocol::api::{MadeToken, NamedToken, NewToken, Role, UserAccess};
 use maud::{Markup, html};
 
-use super::FormPage;
+use super::AdminUi;
 use super::auth::{SignedIn, Submitted, run_blocking};
-use super::layout::go;
+use super::layout::redirect;
 use crate::admin::Workspaces as _;
 use crate::components::headings::Heading::Plain;
 use crate::components::headings::headings;
-use crate::i18n::sign_in as say;
+use crate::i18n::sign_in as msg;
 use crate::page::PageResult;
 use crate::public::dataset::date;
 use crate::public::sources::moment;
@@ -65,11 +65,11 @@ struct AccessView<'a> {
 
 /// Shows the tokens and the audit log.
 pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> Response {
-    let (fault, after) = (signed.asked("fault"), signed.asked("after").parse().ok());
-    let has_ended = signed.asked("done") == "ended";
+    let (fault, after) = (signed.param("fault"), signed.param("after").parse().ok());
+    let has_ended = signed.param("done") == "ended";
     let made = app.with_workspace(&signed.key, |workspace| workspace.made.take()).flatten();
     let (reader, who) = (Box::new(app.clone()), signed.who.clone());
-    let make = move |_: &_, sheet: &FormPage<'_>| {
+    let make = move |_: &_, ui: &AdminUi<'_>| {
         let (entries, next) = read_log(&reader, after, ENTRIES_SHOWN)?;
         let tokens = reader.access.tokens();
         let unused_links = tokens.sign_in_links().map_or(Ok(0), |links| links.count(now()));
@@ -83,7 +83,7 @@ pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> Response {
             user: Actor::parse(&who),
             has_sign_on: reader.oidc.is_some(),
         };
-        Ok(show(sheet, &view, &audit_log::section(sheet, &entries, after.is_some(), next)))
+        Ok(show(ui, &view, &audit_log::section(ui, &entries, after.is_some(), next)))
     };
     signed.show(app, make).await
 }
@@ -111,7 +111,7 @@ pub(super) async fn add(State(app): State<App>, submitted: Submitted) -> PageRes
                 is_own,
             };
             app.with_workspace(&signed.key, |workspace| workspace.made = Some(made));
-            return go(signed.language(), PATH, [], "made");
+            return redirect(signed.language(), PATH, [], "made");
         }
         Err(TokenFault::File(error)) => return Err(ApiError::internal(&error).into()),
         Err(TokenFault::BadEnd(_)) => "end",
@@ -119,7 +119,7 @@ pub(super) async fn add(State(app): State<App>, submitted: Submitted) -> PageRes
         Err(TokenFault::TooMany) => "many",
         Err(TokenFault::BadName | TokenFault::NotFound(_)) => "name",
     };
-    go(signed.language(), PATH, [("fault", fault)], "fault")
+    redirect(signed.language(), PATH, [("fault", fault)], "fault")
 }
 
 /// Revokes all unused one-time links.
@@ -129,7 +129,7 @@ pub(super) async fn revoke_links(State(app): State<App>, submitted: Submitted) -
         links.map_or(Ok(()), |links| links.revoke_all()).map_err(|error| ApiError::internal(&error))
     };
     run_blocking(revoke).await?;
-    go(language, PATH, [], "")
+    redirect(language, PATH, [], "")
 }
 
 /// Revokes a token.
@@ -139,25 +139,25 @@ pub(super) async fn revoke(State(app): State<App>, submitted: Submitted) -> Page
     signed.about.is(&name);
     let tokens = app.access.tokens().clone();
     run_blocking(move || Ok(tokens.revoke(&name, now())?)).await?;
-    go(signed.language(), PATH, [], "")
+    redirect(signed.language(), PATH, [], "")
 }
 
 /// Reminds the user of a one-time link to create a token. It is empty for other users.
-pub(super) fn reminder(sheet: &FormPage<'_>) -> Markup {
+pub(super) fn reminder(ui: &AdminUi<'_>) -> Markup {
     // No token and no person has parentheses in their name.
-    let came_by_link = sheet.holder.name == sheet.text(say::LINK_USER);
+    let came_by_link = ui.holder.name == ui.text(msg::LINK_USER);
     html! {
         @if came_by_link {
             p.done role="note" {
-                (sheet.text(say::REMINDER)) " "
-                a href=(sheet.path(PATH)) { (sheet.text(say::REMINDER_LINK)) }
+                (ui.text(msg::REMINDER)) " "
+                a href=(ui.path(PATH)) { (ui.text(msg::REMINDER_LINK)) }
             }
         }
     }
 }
 
-fn show(sheet: &FormPage<'_>, view: &AccessView<'_>, audit_log: &Markup) -> Markup {
-    let text = |words| sheet.text(words);
+fn show(ui: &AdminUi<'_>, view: &AccessView<'_>, audit_log: &Markup) -> Markup {
+    let text = |words| ui.text(words);
     let tokens = view.tokens.list(now()).tokens;
     let main = html! {
         h1 { (text(NAME)) }
@@ -168,9 +168,9 @@ fn show(sheet: &FormPage<'_>, view: &AccessView<'_>, audit_log: &Markup) -> Mark
             div.done #made role="status" {
                 p { "✓ " (text(words("Nyckeln är gjord för", "Token created for"))) " " strong { (name) } "." }
                 p { code { (token.reveal()) } }
-                @if let Some(until) = until { p { (text(say::VALID_UNTIL)) " " (until) "." } }
+                @if let Some(until) = until { p { (text(msg::VALID_UNTIL)) " " (until) "." } }
                 @if *is_own {
-                    p { (text(say::SAVE_OWN_TOKEN)) " " (sheet.frame.absolute("/share").unwrap_or_default()) }
+                    p { (text(msg::SAVE_OWN_TOKEN)) " " (ui.frame.absolute("/share").unwrap_or_default()) }
                 } @else {
                     p {
                         (text(words(
@@ -181,43 +181,43 @@ fn show(sheet: &FormPage<'_>, view: &AccessView<'_>, audit_log: &Markup) -> Mark
                 }
             }
         }
-        @if matches!(view.user, Actor::Link(_)) { (own_token_form(sheet, view.has_sign_on)) }
+        @if matches!(view.user, Actor::Link(_)) { (own_token_form(ui, view.has_sign_on)) }
         section {
-            h2 { (text(say::TOKENS)) }
+            h2 { (text(msg::TOKENS)) }
             @if tokens.is_empty() {
                 p { (text(words("Det finns inga nycklar utöver operatörens.", "There are no tokens apart from the operator's."))) }
-            } @else { (table_of_tokens(sheet, &tokens, view.tokens)) }
+            } @else { (table_of_tokens(ui, &tokens, view.tokens)) }
             @if view.unused_links > 0 {
-                (sheet.form(REVOKE_LINKS_PATH, &[], &html! {
+                (ui.form(REVOKE_LINKS_PATH, &[], &html! {
                     p {
-                        (text(say::UNUSED_LINKS)) " " (view.unused_links) ". "
-                        button.plain type="submit" { (text(say::REVOKE_LINKS)) }
+                        (text(msg::UNUSED_LINKS)) " " (view.unused_links) ". "
+                        button.plain type="submit" { (text(msg::REVOKE_LINKS)) }
                     }
                 }))
             }
         }
-        (form(sheet, view.tokens.latest_expiry(view.user, now()).as_deref()))
-        (users::section(sheet, &view.users, view.user, view.has_ended))
+        (form(ui, view.tokens.latest_expiry(view.user, now()).as_deref()))
+        (users::section(ui, &view.users, view.user, view.has_ended))
         (audit_log)
     };
-    sheet.around(text(NAME), PATH, &main)
+    ui.around(text(NAME), PATH, &main)
 }
 
 /// Returns the form with which the user of a one-time link creates a personal token.
-fn own_token_form(sheet: &FormPage<'_>, has_sign_on: bool) -> Markup {
-    let text = |words| sheet.text(words);
+fn own_token_form(ui: &AdminUi<'_>, has_sign_on: bool) -> Markup {
+    let text = |words| ui.text(words);
     html! {
         section #own {
-            h2 { (text(say::OWN_TOKEN)) }
+            h2 { (text(msg::OWN_TOKEN)) }
             p {
-                (text(say::OWN_TOKEN_TEXT))
-                @if has_sign_on { " " (text(say::OWN_TOKEN_OR_SIGN_ON)) }
+                (text(msg::OWN_TOKEN_TEXT))
+                @if has_sign_on { " " (text(msg::OWN_TOKEN_OR_SIGN_ON)) }
             }
-            (sheet.form(PATH, &[("own", &"yes"), ("role", &Role::Govern)], &html! {
-                (sheet.field("own-name", say::YOUR_NAME, None, &html! {
+            (ui.form(PATH, &[("own", &"yes"), ("role", &Role::Govern)], &html! {
+                (ui.field("own-name", msg::YOUR_NAME, None, &html! {
                     input #own-name name="name" required maxlength=(NAME_CHARS_MAX) autocomplete="name";
                 }))
-                p { button.button type="submit" { (text(say::CREATE_OWN_TOKEN)) } }
+                p { button.button type="submit" { (text(msg::CREATE_OWN_TOKEN)) } }
             }))
         }
     }
@@ -253,18 +253,18 @@ fn fault_text(fault: &str) -> Option<Words> {
             "Det finns för många nycklar. Ta bort någon.",
             "There are too many tokens. Revoke one first.",
         ),
-        "user" => say::UNKNOWN_USER,
+        "user" => msg::UNKNOWN_USER,
         _ => return None,
     })
 }
 
 /// Returns the form that creates a token, which must expire by `latest_expiry` if there is one.
-fn form(sheet: &FormPage<'_>, latest_expiry: Option<&str>) -> Markup {
-    let text = |words| sheet.text(words);
+fn form(ui: &AdminUi<'_>, latest_expiry: Option<&str>) -> Markup {
+    let text = |words| ui.text(words);
     html! {
         section #add {
             h2 { (text(words("Gör en nyckel", "Create a token"))) }
-            (sheet.form(PATH, &[], &html! {
+            (ui.form(PATH, &[], &html! {
                 div.field {
                     label for="name" { (text(words("För vem eller vad", "Who or what is it for?"))) }
                     p.hint #name-hint {
@@ -284,8 +284,8 @@ fn form(sheet: &FormPage<'_>, latest_expiry: Option<&str>) -> Markup {
                 }
                 div.field {
                     @if let Some(latest) = latest_expiry {
-                        label for="until" { (text(say::VALID_UNTIL)) }
-                        p.hint #until-hint { (text(say::OUTLIVES_ACCOUNT)) " " (latest) "." }
+                        label for="until" { (text(msg::VALID_UNTIL)) }
+                        p.hint #until-hint { (text(msg::OUTLIVES_ACCOUNT)) " " (latest) "." }
                         input #until type="date" name="until" required value=(latest) max=(latest)
                             aria-describedby="until-hint";
                     } @else {
@@ -299,17 +299,17 @@ fn form(sheet: &FormPage<'_>, latest_expiry: Option<&str>) -> Markup {
     }
 }
 
-fn table_of_tokens(sheet: &FormPage<'_>, tokens: &[NamedToken], stored: &Tokens) -> Markup {
-    let text = |words| sheet.text(words);
+fn table_of_tokens(ui: &AdminUi<'_>, tokens: &[NamedToken], stored: &Tokens) -> Markup {
+    let text = |words| ui.text(words);
     let revoke = words("Ta bort", "Revoke");
     html! {
         div.scroll {
             table {
-                (headings(sheet.frame, [
+                (headings(ui.frame, [
                     Plain(words("För", "For")),
                     Plain(words("Roll", "Role")),
                     Plain(words("Gjord", "Created")),
-                    Plain(say::VALID_UNTIL),
+                    Plain(msg::VALID_UNTIL),
                     Plain(revoke),
                 ]))
                 tbody {
@@ -320,15 +320,15 @@ fn table_of_tokens(sheet: &FormPage<'_>, tokens: &[NamedToken], stored: &Tokens)
                             td {
                                 (date(&one.made_at.to_string()))
                                 @if let Some(who) = stored.made_by(&one.name) {
-                                    div.quiet { (text(say::MADE_BY)) " " (audit_sentence::actor(&who, sheet.language())) }
+                                    div.quiet { (text(msg::MADE_BY)) " " (audit_sentence::actor(&who, ui.language())) }
                                 }
                             }
                             td {
-                                (one.until.as_deref().unwrap_or(text(say::NO_EXPIRY)))
+                                (one.until.as_deref().unwrap_or(text(msg::NO_EXPIRY)))
                                 @if one.has_ended { " " (text(words("(har gått ut)", "(expired)"))) }
                             }
                             td {
-                                (sheet.form("/share/access/revoke", &[("name", &one.name)], &html! {
+                                (ui.form("/share/access/revoke", &[("name", &one.name)], &html! {
                                     button.plain type="submit" { (text(revoke)) span.hidden { " " (one.name) } }
                                 }))
                             }

@@ -10,10 +10,10 @@ use dela_http::request::to_the_end;
 use dela_protocol::api::TrashedFile;
 use maud::{Markup, html};
 
-use super::FormPage;
+use super::AdminUi;
 use super::auth::{SignedIn, Submitted};
-use super::layout::go;
-use crate::i18n::files as say;
+use super::layout::redirect;
+use crate::i18n::files as msg;
 use crate::page::PageResult;
 use crate::public::dataset::size;
 use crate::public::sources::moment;
@@ -54,24 +54,24 @@ const NAME_TAKEN: Words = words(
 
 /// Lists the trash.
 pub(super) async fn list(State(app): State<App>, signed: SignedIn) -> Response {
-    let (done, id) = (signed.asked("done"), signed.asked("id"));
+    let (done, id) = (signed.param("done"), signed.param("id"));
     let publisher = app.publisher.clone();
-    signed.show(app, move |_, sheet| Ok(page(sheet, &publisher.trash()?.files, &done, &id))).await
+    signed.show(app, move |_, ui| Ok(page(ui, &publisher.trash()?.files, &done, &id))).await
 }
 
-fn page(sheet: &FormPage<'_>, files: &[TrashedFile], done: &str, id: &str) -> Markup {
+fn page(ui: &AdminUi<'_>, files: &[TrashedFile], done: &str, id: &str) -> Markup {
     let success = match done {
         "restored" => Some(RESTORED),
         "deleted" => Some(DELETED),
         _ => None,
     };
     let main = html! {
-        h1 { (sheet.text(NAME)) }
-        @if let Some(text) = success { (sheet.success(text)) }
-        p { (sheet.text(if files.is_empty() { EMPTY } else { TEXT })) }
-        @for file in files { (entry(sheet, file, if file.id == id { done } else { "" })) }
+        h1 { (ui.text(NAME)) }
+        @if let Some(text) = success { (ui.success(text)) }
+        p { (ui.text(if files.is_empty() { EMPTY } else { TEXT })) }
+        @for file in files { (entry(ui, file, if file.id == id { done } else { "" })) }
     };
-    sheet.around(sheet.text(NAME), PATH, &main)
+    ui.around(ui.text(NAME), PATH, &main)
 }
 
 fn reason(file: &TrashedFile) -> Words {
@@ -105,8 +105,8 @@ fn reason(file: &TrashedFile) -> Words {
     }
 }
 
-fn entry(sheet: &FormPage<'_>, file: &TrashedFile, failure: &str) -> Markup {
-    let name = file.name.as_deref().unwrap_or(sheet.text(UNNAMED));
+fn entry(ui: &AdminUi<'_>, file: &TrashedFile, failure: &str) -> Markup {
+    let name = file.name.as_deref().unwrap_or(ui.text(UNNAMED));
     let failure_text = match failure {
         "findings" => Some(HAS_FINDINGS),
         "restricted" => Some(STILL_RESTRICTED),
@@ -119,32 +119,32 @@ fn entry(sheet: &FormPage<'_>, file: &TrashedFile, failure: &str) -> Markup {
             @if let Some(title) = &file.title { p { (title) } }
             p.quiet {
                 (moment(file.trashed_at))
-                @if let Some(size) = size(sheet.language(), &file.bytes.to_string()) { " · " (size) }
+                @if let Some(size) = size(ui.language(), &file.bytes.to_string()) { " · " (size) }
                 @if !file.columns.is_empty() { " · " (file.columns.join(", ")) }
             }
-            p { (sheet.text(reason(file))) }
-            @if let Some(text) = failure_text { p.error role="alert" { "⚠ " (sheet.text(text)) } }
-            (sheet.form("/share/trash/restore", &[("id", &file.id)], &html! {
+            p { (ui.text(reason(file))) }
+            @if let Some(text) = failure_text { p.error role="alert" { "⚠ " (ui.text(text)) } }
+            (ui.form("/share/trash/restore", &[("id", &file.id)], &html! {
                 @if failure == "findings" {
-                    (sheet.checkbox("anyway", "anyway", say::SHARE_ANYWAY, false))
+                    (ui.checkbox("anyway", "anyway", msg::SHARE_ANYWAY, false))
                 }
                 p.buttons {
                     @if file.dataset.is_some() {
-                        button.button type="submit" { (sheet.text(RESTORE)) span.hidden { " " (name) } } " "
+                        button.button type="submit" { (ui.text(RESTORE)) span.hidden { " " (name) } } " "
                     }
-                    @let href = sheet.path_with("/share/trash/file", [("id", file.id.as_str())]);
-                    (sheet.link_button(&href, say::DOWNLOAD, &name))
+                    @let href = ui.path_with("/share/trash/file", [("id", file.id.as_str())]);
+                    (ui.link_button(&href, msg::DOWNLOAD, &name))
                 }
             }))
             details {
-                summary { (sheet.text(DELETE)) span.hidden { " " (name) } }
-                (sheet.form("/share/trash/delete", &[("id", &file.id)], &html! {
-                    p { (sheet.text(DELETE_TEXT)) }
-                    p { button.button.second type="submit" { (sheet.text(DELETE_FOR_GOOD)) } }
+                summary { (ui.text(DELETE)) span.hidden { " " (name) } }
+                (ui.form("/share/trash/delete", &[("id", &file.id)], &html! {
+                    p { (ui.text(DELETE_TEXT)) }
+                    p { button.button.second type="submit" { (ui.text(DELETE_FOR_GOOD)) } }
                 }))
             }
             @if let Some((dataset, name)) = file.dataset.zip(file.name.as_ref()) {
-                (super::removal::personal_data(sheet, &dataset.to_string(), name))
+                (super::removal::personal_data(ui, &dataset.to_string(), name))
             }
         }
     }
@@ -156,7 +156,7 @@ pub(super) async fn download(
     signed: SignedIn,
     request: Request,
 ) -> PageResult {
-    Ok(app.send_trashed(&signed.asked("id"), request).await?)
+    Ok(app.send_trashed(&signed.param("id"), request).await?)
 }
 
 /// Shares a file again.
@@ -178,8 +178,8 @@ pub(super) async fn restore(State(app): State<App>, submitted: Submitted) -> Pag
         }
     });
     match outcome.await? {
-        "restored" => go(language, PATH, [("done", "restored")], ""),
-        done => go(language, PATH, [("done", done), ("id", &id)], &format!("file-{id}")),
+        "restored" => redirect(language, PATH, [("done", "restored")], ""),
+        done => redirect(language, PATH, [("done", done), ("id", &id)], &format!("file-{id}")),
     }
 }
 
@@ -187,5 +187,5 @@ pub(super) async fn restore(State(app): State<App>, submitted: Submitted) -> Pag
 pub(super) async fn delete(State(app): State<App>, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
     app.publisher.delete_trashed(Some(fields.one("id"))).await?;
-    go(signed.language(), PATH, [("done", "deleted")], "")
+    redirect(signed.language(), PATH, [("done", "deleted")], "")
 }

@@ -5,27 +5,27 @@ use dela_tables::{
     Aggregate, Field, Filter, Function, GroupBy, Period, Request, TableFile, Value, ValueType,
 };
 
-use crate::i18n::groups as say;
+use crate::i18n::groups as msg;
 use crate::i18n::language::Language;
 use crate::i18n::picture::NUMBER_OF_ROWS;
 use crate::public::table::cut;
 
 pub(crate) const fn function_name(function: Function) -> Words {
     match function {
-        Function::Sum => say::SUM,
-        Function::Avg => say::AVERAGE,
-        Function::Min => say::MINIMUM,
-        Function::Max => say::MAXIMUM,
-        _ => say::COUNT,
+        Function::Sum => msg::SUM,
+        Function::Avg => msg::AVERAGE,
+        Function::Min => msg::MINIMUM,
+        Function::Max => msg::MAXIMUM,
+        _ => msg::COUNT,
     }
 }
 
 pub(crate) const fn period_name(period: Period) -> Words {
     match period {
-        Period::Year => say::YEAR,
-        Period::Quarter => say::QUARTER,
-        Period::Month => say::MONTH,
-        _ => say::DAY,
+        Period::Year => msg::YEAR,
+        Period::Quarter => msg::QUARTER,
+        Period::Month => msg::MONTH,
+        _ => msg::DAY,
     }
 }
 
@@ -36,8 +36,8 @@ pub(crate) fn name(language: Language, table: &TableFile, aggregate: &Aggregate)
     }
     let title = table.field(&aggregate.column).and_then(|field| field.column().title());
     let link = match aggregate.function {
-        Function::Count => say::IN,
-        _ => say::OF,
+        Function::Count => msg::IN,
+        _ => msg::OF,
     };
     let (function, link) = (function_name(aggregate.function).text(language), link.text(language));
     format!("{function} {link} {}", cut(title.unwrap_or(&aggregate.column)))

@@ -29,7 +29,7 @@ const RESULTS: &str = "id=\"results\"";
 const SEARCH_FORM: &str = "role=\"search\"";
 
 /// The longest description in a link preview, which is about as much as search engines show.
-const TEASER_CHARS_MAX: usize = 200;
+const PREVIEW_CHARS_MAX: usize = 200;
 
 /// The site's identity and the page's language: enough to render a page without the index.
 #[derive(Debug, Clone)]
@@ -48,19 +48,19 @@ impl From<Language> for Masthead {
 }
 
 impl From<&PageRequest> for Masthead {
-    fn from(visit: &PageRequest) -> Self {
+    fn from(request: &PageRequest) -> Self {
         Self {
-            language: visit.language,
-            site: Arc::clone(&visit.site),
-            here: Some(visit.here.clone()),
-            address: Some(visit.address.clone()),
+            language: request.language,
+            site: Arc::clone(&request.site),
+            here: Some(request.here.clone()),
+            address: Some(request.address.clone()),
         }
     }
 }
 
 /// The metadata for link previews and search engines.
 #[derive(Debug, Clone, Default)]
-struct Teaser {
+struct LinkPreview {
     description: Option<String>,
     /// The canonical path of the page, without a language.
     path: Option<String>,
@@ -73,7 +73,7 @@ pub(crate) struct Frame {
     masthead: Masthead,
     overview: Overview,
     sources: SourcesStatus,
-    teaser: Teaser,
+    preview: LinkPreview,
 }
 
 impl Frame {
@@ -88,7 +88,7 @@ impl Frame {
             masthead,
             overview,
             sources: SourcesStatus::default(),
-            teaser: Teaser::default(),
+            preview: LinkPreview::default(),
         })
     }
 
@@ -98,12 +98,12 @@ impl Frame {
     }
 
     /// Returns a copy with a description for link previews, and the page's canonical path.
-    pub(crate) fn telling(&self, description: &str, path: &str) -> Self {
+    pub(crate) fn with_preview(&self, description: &str, path: &str) -> Self {
         let description =
-            shorten_trimmed(&dela_catalogue::prose::plain(description), TEASER_CHARS_MAX);
+            shorten_trimmed(&dela_catalogue::prose::plain(description), PREVIEW_CHARS_MAX);
         let description = Some(description).filter(|text| !text.is_empty());
-        let teaser = Teaser { description, path: Some(path.to_owned()) };
-        Self { teaser, ..self.clone() }
+        let preview = LinkPreview { description, path: Some(path.to_owned()) };
+        Self { preview, ..self.clone() }
     }
 
     /// Returns a path of this site in the language of the page. The language is passed in the URL,
@@ -155,8 +155,8 @@ impl Frame {
 
     /// Returns the name of the site's agency, if it has set one.
     pub(crate) fn agency(&self) -> Option<&str> {
-        let said = self.language.choose_text(&self.overview.agency).map(|(name, _)| name.trim());
-        said.filter(|name| !name.is_empty()).or(self.site().agency.as_deref())
+        let stated = self.language.choose_text(&self.overview.agency).map(|(name, _)| name.trim());
+        stated.filter(|name| !name.is_empty()).or(self.site().agency.as_deref())
     }
 
     pub(crate) fn site_name(&self) -> String {
@@ -173,19 +173,19 @@ impl Frame {
             }
             (sources::footer(self, self.sources))
         };
-        self.masthead.whole(&Whole {
+        self.masthead.document(&PageParts {
             name: &self.site_name(),
             title,
             head,
             main,
             state: &state,
-            teaser: &self.teaser,
+            preview: &self.preview,
         })
     }
 }
 
 /// The parts of a page.
-struct Whole<'a> {
+struct PageParts<'a> {
     /// The site's name.
     name: &'a str,
     title: &'a str,
@@ -193,7 +193,7 @@ struct Whole<'a> {
     main: &'a Markup,
     /// The warnings about the node's state, for the footer.
     state: &'a Markup,
-    teaser: &'a Teaser,
+    preview: &'a LinkPreview,
 }
 
 impl Masthead {
@@ -207,7 +207,7 @@ impl Masthead {
         format!("{}{part}", url::with_query(path, [("lang", self.language.tag())]))
     }
 
-    fn whole(&self, page: &Whole<'_>) -> Markup {
+    fn document(&self, page: &PageParts<'_>) -> Markup {
         html! {
             (DOCTYPE)
             html lang=(self.language.tag()) {
@@ -225,18 +225,18 @@ impl Masthead {
         }
     }
 
-    fn head(&self, page: &Whole<'_>) -> Markup {
+    fn head(&self, page: &PageParts<'_>) -> Markup {
         let title = if page.title == page.name {
             page.title.to_owned()
         } else {
             format!("{} – {}", page.title, page.name)
         };
         let tagline = common::TAGLINE.text(self.language);
-        let description = page.teaser.description.as_deref().unwrap_or(tagline);
+        let description = page.preview.description.as_deref().unwrap_or(tagline);
         let absolute = |path: &str| self.address.as_ref().map(|address| address.of(path));
         // Link previews do not support SVG images.
-        let is_drawn = |media_type: &str| media_type == "image/svg+xml";
-        let logo = self.site.logo.as_ref().filter(|logo| !is_drawn(logo.media_type));
+        let is_svg = |media_type: &str| media_type == "image/svg+xml";
+        let logo = self.site.logo.as_ref().filter(|logo| !is_svg(logo.media_type));
         html! {
             head {
                 meta charset="utf-8";
@@ -251,7 +251,7 @@ impl Masthead {
                 @if let Some(image) = logo.and_then(|_| absolute(&self.site.logo_path())) {
                     meta property="og:image" content=(image);
                 }
-                @if let Some(path) = &page.teaser.path {
+                @if let Some(path) = &page.preview.path {
                     @if let Some(address) = absolute(&self.path(path)) {
                         link rel="canonical" href=(address);
                         meta property="og:url" content=(address);
@@ -319,7 +319,7 @@ impl Masthead {
         }
     }
 
-    fn footer(&self, page: &Whole<'_>) -> Markup {
+    fn footer(&self, page: &PageParts<'_>) -> Markup {
         let links = [
             ("/about", about::TITLE),
             ("/accessibility", about::ACCESSIBILITY),
@@ -361,13 +361,13 @@ pub(crate) fn search_form(language: Language, query: &str) -> Markup {
 pub(crate) fn bare(masthead: impl Into<Masthead>, title: &str, main: &Markup) -> Markup {
     let masthead = masthead.into();
     let none = html! {};
-    masthead.whole(&Whole {
+    masthead.document(&PageParts {
         name: &masthead.site.name(masthead.language, None),
         title,
         head: &none,
         main,
         state: &none,
-        teaser: &Teaser::default(),
+        preview: &LinkPreview::default(),
     })
 }
 

@@ -29,7 +29,7 @@ use self::links::{Links, PARAMETER};
 use self::view::{Area, View, project};
 use super::layout::Frame;
 use crate::i18n::language::Localised as _;
-use crate::i18n::map as say;
+use crate::i18n::map as msg;
 
 /// The most geometries of a dataset that are read. It has a few, and the map shows one box.
 const GEOMETRIES_MAX: usize = 50;
@@ -107,12 +107,12 @@ pub(crate) fn around(frame: &Frame, geometries: &[String]) -> Option<Markup> {
     let degree = |value: f64| frame.language.decimal(value, 2);
     let text = format!(
         "{}: {}–{} °N, {}–{} °{}",
-        frame.text(say::AREA),
+        frame.text(msg::AREA),
         degree(bounds.south),
         degree(bounds.north),
         degree(bounds.west),
         degree(bounds.east),
-        frame.text(say::EAST),
+        frame.text(msg::EAST),
     );
     let area =
         Area::around([(bounds.west, bounds.south), (bounds.east, bounds.north)].map(project))?;

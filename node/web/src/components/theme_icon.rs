@@ -5,7 +5,7 @@
 use maud::{Markup, html};
 
 /// The SVG path of each theme's icon, in a square of 24 by 24.
-const DRAWN: [(&str, &str); 14] = [
+const PATHS: [(&str, &str); 14] = [
     ("AGRI", "M12 21v-9m0 0c0-4-3-6-8-6 0 4 3 6 8 6Zm0-3c0-3 2.5-5 7-5 0 4-2.5 6-7 6"),
     ("ECON", "M4 20.5h16M7 17v-4m5 4V9m5 8V4"),
     ("EDUC", "M12 7C10 5.4 7 5 4 5v13c3 0 6 .4 8 2 2-1.6 5-2 8-2V5c-3 0-6 .4-8 2Zm0 0v13"),
@@ -42,7 +42,7 @@ const DRAWN: [(&str, &str); 14] = [
 
 /// Returns the icon of the theme with this code.
 pub(crate) fn picture(code: &str) -> Markup {
-    let drawn = DRAWN.iter().find(|(theme, _)| *theme == code);
+    let drawn = PATHS.iter().find(|(theme, _)| *theme == code);
     html! {
         @if let Some((_, path)) = drawn {
             svg.picture viewBox="0 0 24 24" aria-hidden="true" { path d=(path) {} }
@@ -59,6 +59,6 @@ mod tests {
     #[test]
     fn every_theme_has_a_picture() {
         let themes: Vec<&str> = THEMES.iter().map(|theme| theme.code).collect();
-        assert_eq!(DRAWN.map(|(code, _)| code).to_vec(), themes);
+        assert_eq!(PATHS.map(|(code, _)| code).to_vec(), themes);
     }
 }

@@ -16,7 +16,7 @@ use maud::{Markup, html};
 
 use crate::components::layout::{search_form, sentence};
 use crate::i18n::common;
-use crate::i18n::errors::{self as say, ErrorText};
+use crate::i18n::errors::{self as msg, ErrorText};
 
 /// An error, with the request that caused it.
 #[derive(Debug, Clone)]
@@ -52,9 +52,9 @@ impl Failure {
                 @if !is_removed { p { (self.text(text.explanation)) } }
                 @if let Some(cause) = cause { (self.specifics(cause, withdrawn)) }
                 @if let Some(line) = self.error.problem.line {
-                    p { (self.text(say::ON_LINE)) " " (line) "." }
+                    p { (self.text(msg::ON_LINE)) " " (line) "." }
                 }
-                h2 { (self.text(say::WHAT_TO_DO)) }
+                h2 { (self.text(msg::WHAT_TO_DO)) }
                 p { (self.text(text.next_step)) }
                 @if offers_search { (search_form(self.language, searched)) }
                 p.actions {
@@ -96,17 +96,17 @@ impl Failure {
     }
 
     fn texts(&self, cause: Option<&Cause>) -> ErrorText {
-        let general = say::of_kind(self.error.kind);
+        let general = msg::of_kind(self.error.kind);
         match cause {
-            Some(Cause::Known(situation)) => say::of_situation(*situation),
-            Some(Cause::Parameter { .. }) if self.can_repeat => say::PARAMETER,
+            Some(Cause::Known(situation)) => msg::of_situation(*situation),
+            Some(Cause::Parameter { .. }) if self.can_repeat => msg::PARAMETER,
             Some(Cause::Table(_)) if self.error.kind == Kind::NotFound => {
-                say::of_situation(Situation::NoTable)
+                msg::of_situation(Situation::NoTable)
             }
             Some(Cause::Withdrawn { .. }) if self.dataset().is_some() => {
-                ErrorText { title: say::DATASET_WITHDRAWN, ..general }
+                ErrorText { title: msg::DATASET_WITHDRAWN, ..general }
             }
-            Some(Cause::Withdrawn { .. }) => ErrorText { title: say::WITHDRAWN, ..general },
+            Some(Cause::Withdrawn { .. }) => ErrorText { title: msg::WITHDRAWN, ..general },
             _ => general,
         }
     }
@@ -120,31 +120,31 @@ impl Failure {
 
     /// States the parameter, the limit or the removal that caused the error.
     fn specifics(&self, cause: &Cause, withdrawn: Option<&WithdrawnEntry>) -> Markup {
-        let this = if self.dataset().is_some() { say::THE_DATASET } else { say::THIS };
+        let this = if self.dataset().is_some() { msg::THE_DATASET } else { msg::THIS };
         let agency =
-            withdrawn.map_or(self.text(say::THE_AGENCY), |entry| entry.agency_name.as_str());
+            withdrawn.map_or(self.text(msg::THE_AGENCY), |entry| entry.agency_name.as_str());
         html! {
             @match cause {
                 Cause::Withdrawn { at, reason, .. } => {
                     p {
-                        (agency) " " (self.text(say::WITHDREW)) " "
+                        (agency) " " (self.text(msg::WITHDREW)) " "
                         @if let Some(title) = withdrawn.and_then(|entry| entry.title.as_deref()) {
                             strong { (title) }
                         } @else {
                             (self.text(this))
                         }
-                        " " (self.text(say::ON)) " " (self.day(*at)) "."
+                        " " (self.text(msg::ON)) " " (self.day(*at)) "."
                     }
                     (self.reason(reason))
                 },
                 Cause::Hidden { at, reason } => {
-                    p { (self.text(say::HIDDEN_ON)) " " (self.day(*at)) "." }
+                    p { (self.text(msg::HIDDEN_ON)) " " (self.day(*at)) "." }
                     (self.reason(reason))
                 },
                 Cause::Parameter { name, fault } => {
-                    p { (self.text(say::OPTION)) " " code { (shown(name)) } " " (self.fault(fault)) }
+                    p { (self.text(msg::OPTION)) " " code { (shown(name)) } " " (self.fault(fault)) }
                 },
-                Cause::BodyLimit(bytes) => { p { (self.text(say::LIMIT_IS)) " " (size(*bytes)) "." } },
+                Cause::BodyLimit(bytes) => { p { (self.text(msg::LIMIT_IS)) " " (size(*bytes)) "." } },
                 Cause::Table(refusal) => {
                     @for message in [Some(&refusal.message), refusal.hint.as_ref()].into_iter().flatten() {
                         p { (sentence(&in_language(message, self.language))) }
@@ -157,14 +157,14 @@ impl Failure {
 
     fn fault(&self, fault: &ParameterFault) -> String {
         match fault {
-            ParameterFault::Invalid => self.text(say::IS_INVALID).to_owned(),
-            ParameterFault::Repeated => self.text(say::IS_REPEATED).to_owned(),
-            ParameterFault::Unknown => self.text(say::IS_UNKNOWN).to_owned(),
+            ParameterFault::Invalid => self.text(msg::IS_INVALID).to_owned(),
+            ParameterFault::Repeated => self.text(msg::IS_REPEATED).to_owned(),
+            ParameterFault::Unknown => self.text(msg::IS_UNKNOWN).to_owned(),
             ParameterFault::NotOneOf(values) => {
-                format!("{} {}.", self.text(say::MUST_BE_ONE_OF), values.join(", "))
+                format!("{} {}.", self.text(msg::MUST_BE_ONE_OF), values.join(", "))
             }
             ParameterFault::OutOfRange(most) => {
-                format!("{} {most}.", self.text(say::MUST_BE_UP_TO))
+                format!("{} {most}.", self.text(msg::MUST_BE_UP_TO))
             }
         }
     }
@@ -175,7 +175,7 @@ impl Failure {
     }
 
     fn reason(&self, reason: &str) -> Markup {
-        html! { @if !reason.is_empty() { p { (self.text(say::REASON)) " " (reason) } } }
+        html! { @if !reason.is_empty() { p { (self.text(msg::REASON)) " " (reason) } } }
     }
 
     /// Returns the links to the next step, the most useful first.
@@ -200,9 +200,9 @@ impl Failure {
         match cause {
             _ if !self.can_repeat => {}
             Some(Cause::Parameter { name, .. }) => {
-                links.push((here_without(Some(name)), say::WITHOUT_OPTION));
+                links.push((here_without(Some(name)), msg::WITHOUT_OPTION));
             }
-            _ if is_temporary => links.push((here_without(None), say::TRY_AGAIN)),
+            _ if is_temporary => links.push((here_without(None), msg::TRY_AGAIN)),
             _ => {}
         }
         let lacks_dataset = matches!(
@@ -214,17 +214,17 @@ impl Failure {
             )
         );
         if let Some((id, true)) = self.dataset().filter(|_| !lacks_dataset) {
-            links.push((to(&format!("/dataset/{id}")), say::TO_DATASET));
+            links.push((to(&format!("/dataset/{id}")), msg::TO_DATASET));
         }
         if let Some(entry) = withdrawn {
-            links.push((to(&format!("/agency/{}", entry.agency)), say::TO_AGENCY));
+            links.push((to(&format!("/agency/{}", entry.agency)), msg::TO_AGENCY));
         }
         if is_behind_sign_in(self.uri.path()) || kind == Kind::Unauthorized {
-            links.push((to("/share"), say::TO_OVERVIEW));
+            links.push((to("/share"), msg::TO_OVERVIEW));
         } else if is_temporary {
-            links.push((format!("{}#contact", to("/about")), say::CONTACT_US));
+            links.push((format!("{}#contact", to("/about")), msg::CONTACT_US));
         } else {
-            links.push((to("/"), say::TO_START));
+            links.push((to("/"), msg::TO_START));
         }
         links
     }

@@ -329,11 +329,11 @@ pub(crate) const IDENTITY_NUMBER: Words = words(
     "The text contains a personal identity number. Remove it unless it is meant to be public.",
 );
 pub(crate) const NO_FINDINGS: Words = words("Inga problem hittades.", "No problems found.");
-pub(crate) const TO_MEND: Words = words(
+pub(crate) const TO_FIX: Words = words(
     "Måste rättas för att följa den svenska standarden",
     "Must be fixed to meet the Swedish standard",
 );
-pub(crate) const TO_BETTER: Words = words("Kan bli bättre", "Suggested improvements");
+pub(crate) const TO_IMPROVE: Words = words("Kan bli bättre", "Suggested improvements");
 pub(crate) const SCORE: Words = words("Beskrivningens kvalitet", "Quality of the description");
 pub(crate) const OF: Words = words("av", "out of");
 pub(crate) const POINTS: Words = words("poäng", "points");

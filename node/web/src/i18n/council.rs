@@ -93,7 +93,7 @@ pub(crate) const INVITE_TEXT: Words = words(
      federation and paste it under Join another federation. The invitation is not secret, and the \
      council decides who becomes a member.",
 );
-pub(crate) const SQUARE: Words = words("QR-kod med inbjudan", "QR code for the invitation");
+pub(crate) const QR_CODE: Words = words("QR-kod med inbjudan", "QR code for the invitation");
 pub(crate) const FOLLOW: Words =
     words("Följ det som väntar (Atom)", "Follow pending decisions (Atom)");
 pub(crate) const AS_JSON: Words = words("Allt som JSON", "This page as JSON");
@@ -141,7 +141,7 @@ pub(crate) const ASK_FIRST: Words = words(
 );
 pub(crate) const MOVE: Words = words("Föreslå", "Propose");
 pub(crate) const ABOUT_MEMBER: Words = words("Lägg förslag om", "Make a proposal about");
-pub(crate) const WHAT_OF_RECORDS: Words = words(
+pub(crate) const CHOOSE_DISPOSITION: Words = words(
     "Vad ska hända med det medlemmen har publicerat?",
     "What should happen to the member's published records?",
 );

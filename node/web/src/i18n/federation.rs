@@ -69,13 +69,13 @@ pub(crate) const FORKS: Words = words(
     "Kataloger med två versioner som säger emot varandra",
     "Catalogues with conflicting versions",
 );
-pub(crate) const FORK_WHAT: Words = words(
+pub(crate) const FORK_EXPLANATION: Words = words(
     "Det beror oftast på att nyckeln används på två ställen, eller att en gammal säkerhetskopia \
      har tagits i bruk. Alla servrar väljer samma version, så alla ser samma sak.",
     "This usually happens when a key is used in two places or an old backup has been restored. All \
      servers choose the same version, so everyone sees the same data.",
 );
-pub(crate) const FORK_DO: Words = words(
+pub(crate) const FORK_REMEDY: Words = words(
     "Om du arbetar på organisationen: se till att bara en server har nyckeln och publicera sedan \
      på nytt. Då är problemet löst. Om du använder data: fråga organisationen vilken version som \
      gäller.",
@@ -119,7 +119,7 @@ pub(crate) const SHOW_ALL: Words = words("Visa alla datamängder", "Show all dat
 pub(crate) const AT_A_GLANCE: Words = words("Katalogen i korthet", "The catalogue at a glance");
 pub(crate) const MORE_INSIGHT: Words =
     words("Mer statistik om katalogen", "More statistics about the catalogue");
-pub(crate) const WHAT_TO_MEND: Words =
+pub(crate) const HOW_TO_IMPROVE: Words =
     words("Så kan beskrivningarna bli bättre", "How to improve the descriptions");
 pub(crate) const FRESHNESS: Words = words("Är katalogen aktuell?", "Is the catalogue up to date?");
 pub(crate) const CONFIRMED_AT: Words = words(

@@ -98,7 +98,7 @@ pub(crate) const NOT_YET: Words =
 pub(crate) const WILL_BE_SEEN: Words =
     words("Det här är vad alla får se:", "This is what everyone will see:");
 pub(crate) const READ_AS: Words = words("Kolumnerna läses som", "The columns are read as");
-pub(crate) const CAN_BE_HAD: Words =
+pub(crate) const CAN_BE_DOWNLOADED: Words =
     words("Den går att ladda ner som den är.", "People will be able to download it as it is.");
 pub(crate) const SHARE_IT: Words = words("Dela filen", "Share the file");
 pub(crate) const GIVE_UP: Words = words("Dela inte filen", "Discard the file");

@@ -11,7 +11,7 @@ pub(crate) const LEDE: Words = words(
 );
 pub(crate) const VIEWS: Words = words("Vyer", "Views");
 pub(crate) const OVERVIEW: Words = words("Översikt", "Overview");
-pub(crate) const SIDE_BY_SIDE: Words = words("Organisationer", "Agencies");
+pub(crate) const COMPARISON: Words = words("Organisationer", "Agencies");
 pub(crate) const QUALITY: Words = words("Kvalitet", "Quality");
 pub(crate) const KEY_FIGURES: Words = words("Nyckeltal", "Key figures");
 
@@ -140,7 +140,7 @@ pub(crate) const BY_POINTS: Words = words("Högst poäng", "Highest score");
 pub(crate) const BY_HIGH_VALUE: Words =
     words("Flest värdefulla datamängder", "Most high-value datasets");
 pub(crate) const BY_CHANGES: Words = words("Flest ändringar", "Most changes");
-pub(crate) const SIDE_BY_SIDE_NOTE: Words = words(
+pub(crate) const COMPARISON_NOTE: Words = words(
     "Jämför med försiktighet: organisationer har olika mycket att dela, och poängen mäter \
      beskrivningarna, inte datamängderna.",
     "Take care when comparing agencies. They have different amounts of data to share, and the \

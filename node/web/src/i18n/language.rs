@@ -14,7 +14,7 @@ use super::common;
 pub(crate) trait Localised: Sized + Copy {
     /// Chooses the language by the `lang` parameter, then by `Accept-Language`, and defaults to
     /// Swedish.
-    fn choose(asked: Option<&str>, headers: &HeaderMap) -> Self;
+    fn choose(requested: Option<&str>, headers: &HeaderMap) -> Self;
 
     /// Returns the other supported language.
     fn other(self) -> Self;
@@ -46,8 +46,8 @@ pub(crate) trait Localised: Sized + Copy {
 }
 
 impl Localised for Language {
-    fn choose(asked: Option<&str>, headers: &HeaderMap) -> Self {
-        match asked {
+    fn choose(requested: Option<&str>, headers: &HeaderMap) -> Self {
+        match requested {
             Some("sv") => return Self::Swedish,
             Some("en") => return Self::English,
             _ => {}
@@ -170,7 +170,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_address_decides_then_the_browser_then_swedish() {
+    fn the_url_overrides_the_browser_and_swedish_is_the_default() {
         let headers = |accept: &str| {
             let mut headers = HeaderMap::new();
             headers.insert(ACCEPT_LANGUAGE, accept.parse().unwrap());
@@ -184,7 +184,7 @@ mod tests {
     }
 
     #[test]
-    fn thousands_stand_apart() {
+    fn thousands_are_separated() {
         assert_eq!(Language::English.number(1_159), "1,159");
         assert_eq!(Language::English.number(999), "999");
         assert_eq!(Language::Swedish.number(1_000_000), "1\u{a0}000\u{a0}000");

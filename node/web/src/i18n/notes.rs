@@ -188,7 +188,7 @@ pub(crate) mod ask {
 }
 
 /// Texts for the staff who moderate submissions and write notes.
-pub(crate) mod desk {
+pub(crate) mod moderation {
     use super::{Words, words};
 
     pub(crate) const NAME: Words = words("Frågor och önskemål", "Questions and requests");
@@ -197,9 +197,9 @@ pub(crate) mod desk {
         "Read and answer messages from the public, and share what you have learnt.",
     );
     pub(crate) const LETTERS: Words = words("Från allmänheten", "Messages from the public");
-    pub(crate) const NO_LETTERS: Words =
+    pub(crate) const NO_SUBMISSIONS: Words =
         words("Inget väntar på att läsas.", "There are no unread messages.");
-    pub(crate) const LETTERS_TEXT: Words = words(
+    pub(crate) const SUBMISSIONS_TEXT: Words = words(
         "Bara ni kan se de här meddelandena. Om ni publicerar ett signeras det i \
          organisationens namn och visas i hela federationen.",
         "Only your agency can see these messages. If you publish one, it is signed in your \

@@ -36,16 +36,16 @@ pub(crate) const NOTE: Words = words(
      counts usage and downloads from an agency's own server are not included.",
 );
 
-pub(crate) const SOUGHT: Words = words("Efterfrågat", "In demand");
-pub(crate) const SOUGHT_TITLE: Words =
+pub(crate) const FAILED_SEARCHES: Words = words("Efterfrågat", "In demand");
+pub(crate) const FAILED_SEARCHES_TITLE: Words =
     words("Det många söker och ingen delar", "Data people search for but cannot find");
-pub(crate) const SOUGHT_LEDE: Words = words(
+pub(crate) const FAILED_SEARCHES_LEDE: Words = words(
     "Sökningar som inte hittar något, hos någon organisation. Har du sådana data? Då finns det de \
      som väntar på dem.",
     "These searches found no results at any agency. If you hold this data, there are people \
      waiting to use it.",
 );
-pub(crate) const SOUGHT_NOTHING: Words = words(
+pub(crate) const NO_FAILED_SEARCHES: Words = words(
     "Här finns inget än. Ord syns när flera har sökt på dem, på minst fem olika dagar under en \
      månad, och månaden är slut.",
     "There is nothing to show yet. A search term appears after the end of the month, if several \
@@ -55,7 +55,7 @@ pub(crate) const WORDS: Words = words("Sökt efter", "Search term");
 pub(crate) const ASK: Words = words("Be om sådana data", "Request this data");
 pub(crate) const DAYS: Words = words("Dagar", "Days");
 pub(crate) const LAST: Words = words("Senast", "Most recent");
-pub(crate) const SOUGHT_NOTE: Words = words(
+pub(crate) const FAILED_SEARCHES_NOTE: Words = words(
     "Dagar: på hur många dagar någon har sökt, hos alla organisationer sammanlagt.",
     "Days is the number of days on which someone searched for the term, added up across all \
      agencies.",

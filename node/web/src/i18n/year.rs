@@ -53,8 +53,9 @@ pub(crate) const ANSWER_WHY: Words = words(
     "Ett svar kostar lite och visar vad som behövs.",
     "Replying takes little time and shows what people need.",
 );
-pub(crate) const MEND: Words = words("Laga länkar som inte leder någonstans", "Fix broken links");
-pub(crate) const MEND_WHY: Words = words(
+pub(crate) const FIX_LINKS: Words =
+    words("Laga länkar som inte leder någonstans", "Fix broken links");
+pub(crate) const FIX_LINKS_WHY: Words = words(
     "Den som möts av en trasig länk kommer sällan tillbaka.",
     "People who hit a broken link rarely come back.",
 );
@@ -83,9 +84,9 @@ pub(crate) const TELL: Words =
     words("Fråga vad uppgifterna används till", "Ask people how they use the data");
 pub(crate) const TELL_WHY: Words =
     words("Varje exempel visar vad arbetet är värt.", "Each example shows the value of the work.");
-pub(crate) const SOUGHT: Words =
+pub(crate) const FAILED_SEARCHES: Words =
     words("Se vad folk söker och ingen delar", "See what people search for but cannot find");
-pub(crate) const SOUGHT_WHY: Words =
+pub(crate) const FAILED_SEARCHES_WHY: Words =
     words("Kanske finns det redan hos oss.", "We may already hold it.");
 pub(crate) const MORE: Words =
     words("Dela något som ofta efterfrågas", "Share data that people often ask for");

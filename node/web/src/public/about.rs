@@ -17,7 +17,7 @@ use super::dataset::contact;
 use crate::components::external_link;
 use crate::components::layout::Frame;
 use crate::i18n::map::{TILES_FROM, TILES_PRIVACY, TILES_PRIVACY_LEDE};
-use crate::i18n::{about as say, specification};
+use crate::i18n::{about as msg, specification};
 
 /// The date on which the built-in statement was last compared with the software and the results
 /// of its automated accessibility tests. Change it whenever that is done again.
@@ -41,14 +41,14 @@ pub(crate) fn page(
     features: Features,
 ) -> Markup {
     let (title, lede, text) = match page {
-        OwnPage::About => (say::TITLE, say::WHAT, about(frame, agency)),
+        OwnPage::About => (msg::TITLE, msg::WHAT, about(frame, agency)),
         OwnPage::Accessibility => {
-            (say::STATEMENT, say::STATEMENT_WHO, accessibility(frame, agency))
+            (msg::STATEMENT, msg::STATEMENT_WHO, accessibility(frame, agency))
         }
         OwnPage::Privacy if frame.site().tiles().is_some() => {
-            (say::PRIVACY, TILES_PRIVACY_LEDE, privacy(frame, agency, features))
+            (msg::PRIVACY, TILES_PRIVACY_LEDE, privacy(frame, agency, features))
         }
-        OwnPage::Privacy => (say::PRIVACY, say::PRIVACY_LEDE, privacy(frame, agency, features)),
+        OwnPage::Privacy => (msg::PRIVACY, msg::PRIVACY_LEDE, privacy(frame, agency, features)),
     };
     let main = html! {
         div.wide.narrow.prose {
@@ -62,11 +62,11 @@ pub(crate) fn page(
         }
     };
     let path = format!("/{}", page.name());
-    frame.telling(frame.text(lede), &path).around(frame.text(title), &html! {}, &main)
+    frame.with_preview(frame.text(lede), &path).around(frame.text(title), &html! {}, &main)
 }
 
 fn agency_name(frame: &Frame) -> &str {
-    frame.agency().unwrap_or(frame.text(say::AGENCY_UNNAMED))
+    frame.agency().unwrap_or(frame.text(msg::AGENCY_UNNAMED))
 }
 
 /// Shows a heading with a paragraph below it.
@@ -80,9 +80,9 @@ fn own_text(frame: &Frame, page: OwnPage) -> Markup {
         return html! {};
     };
     let text = text.replace("\r\n", "\n");
-    let spoken = (language != frame.language).then(|| language.tag());
+    let lang = (language != frame.language).then(|| language.tag());
     html! {
-        div lang=[spoken] {
+        div lang=[lang] {
             @for paragraph in text.split("\n\n").map(str::trim).filter(|part| !part.is_empty()) {
                 @match paragraph.strip_prefix('#') {
                     Some(heading) => h2 { (heading.trim_start_matches('#').trim()) },
@@ -106,39 +106,39 @@ fn linked(word: &str) -> Markup {
 
 fn about(frame: &Frame, agency: Option<&AgencySummary>) -> Markup {
     let interfaces = [
-        ("/api/v1/datasets?q=vatten", say::API_SEARCH),
-        ("/api/v1/datasets?has_table=true", say::API_TABLES),
-        ("/api/v1/specifications", say::API_COMBINED),
-        ("/api/v1/openapi.json", say::API_OPENAPI),
-        ("/catalog.ttl", say::API_DCAT),
-        ("/api/3/action/package_search?q=vatten", say::API_CKAN),
-        ("/feeds/dataset.atom", say::API_ATOM),
-        ("/feed", say::API_LDES),
+        ("/api/v1/datasets?q=vatten", msg::API_SEARCH),
+        ("/api/v1/datasets?has_table=true", msg::API_TABLES),
+        ("/api/v1/specifications", msg::API_COMBINED),
+        ("/api/v1/openapi.json", msg::API_OPENAPI),
+        ("/catalog.ttl", msg::API_DCAT),
+        ("/api/3/action/package_search?q=vatten", msg::API_CKAN),
+        ("/feeds/dataset.atom", msg::API_ATOM),
+        ("/feed", msg::API_LDES),
     ];
     html! {
-        h2 { (frame.text(say::WHO)) }
-        p { (agency_name(frame)) " " (frame.text(say::WHO_SITE)) }
-        h2 #contact { (frame.text(say::CONTACT)) }
+        h2 { (frame.text(msg::WHO)) }
+        p { (agency_name(frame)) " " (frame.text(msg::WHO_SITE)) }
+        h2 #contact { (frame.text(msg::CONTACT)) }
         (contacts(frame, agency))
-        (part(frame, say::HOW, say::HOW_LONG))
-        p { a href=(frame.path("/federation")) { (frame.text(say::STATE)) } }
-        (part(frame, say::COPIES, say::COPIES_LONG))
-        (part(frame, specification::TITLE, say::COMBINED_LONG))
+        (part(frame, msg::HOW, msg::HOW_LONG))
+        p { a href=(frame.path("/federation")) { (frame.text(msg::STATE)) } }
+        (part(frame, msg::COPIES, msg::COPIES_LONG))
+        (part(frame, specification::TITLE, msg::COMBINED_LONG))
         p { a href=(frame.path("/specifications")) { (frame.text(specification::SHOW_ALL)) } }
-        h2 #api { (frame.text(say::API)) }
-        p { (frame.text(say::API_LONG)) }
+        h2 #api { (frame.text(msg::API)) }
+        p { (frame.text(msg::API_LONG)) }
         dl.interfaces {
             @for (path, name) in interfaces {
                 dt { (frame.text(name)) }
                 dd { a href=(path) { code { (path) } } }
             }
-            dt { (frame.text(say::API_ROWS)) }
+            dt { (frame.text(msg::API_ROWS)) }
             dd { code { "/api/v1/datasets/{id}/rows" } }
-            dt { (frame.text(say::API_MCP)) }
+            dt { (frame.text(msg::API_MCP)) }
             dd { code { (MCP) } }
         }
-        h2 { (frame.text(say::SOFTWARE)) }
-        p { (frame.text(say::SOFTWARE_LONG)) " " (dela_os::VERSION) "." }
+        h2 { (frame.text(msg::SOFTWARE)) }
+        p { (frame.text(msg::SOFTWARE_LONG)) " " (dela_os::VERSION) "." }
     }
 }
 
@@ -157,33 +157,33 @@ fn contacts(frame: &Frame, agency: Option<&AgencySummary>) -> Markup {
     html! {
         @for one in named.iter().take(CONTACTS_SHOWN) { div.contact { (contact(one)) } }
         @if let Some(homepage) = homepage { p { (external_link::address(homepage)) } }
-        @if named.is_empty() && homepage.is_none() { p { (frame.text(say::NO_CONTACT)) } }
+        @if named.is_empty() && homepage.is_none() { p { (frame.text(msg::NO_CONTACT)) } }
     }
 }
 
 /// Returns the statement, with the sections of Digg's template in its order.
 fn accessibility(frame: &Frame, agency: Option<&AgencySummary>) -> Markup {
     let authority = frame.site().authority();
-    let shortcomings = [say::SHORTCOMING_LANGUAGE, say::SHORTCOMING_FILES, say::SHORTCOMING_ERRORS];
+    let shortcomings = [msg::SHORTCOMING_LANGUAGE, msg::SHORTCOMING_FILES, msg::SHORTCOMING_ERRORS];
     html! {
-        (part(frame, say::COMPLIANCE, say::COMPLIANCE_SHORT))
-        (part(frame, say::ALTERNATIVE, say::ALTERNATIVE_LONG))
+        (part(frame, msg::COMPLIANCE, msg::COMPLIANCE_SHORT))
+        (part(frame, msg::ALTERNATIVE, msg::ALTERNATIVE_LONG))
         (contacts(frame, agency))
-        (part(frame, say::REPORT, say::REPORT_LONG))
-        p { a href=(url::in_language("/ask?kind=question", frame.language.tag())) { (frame.text(say::REPORT_FORM)) } }
-        h2 { (frame.text(say::SUPERVISION)) }
-        p { (authority.name(frame.language)) " " (frame.text(say::SUPERVISION_LONG)) }
+        (part(frame, msg::REPORT, msg::REPORT_LONG))
+        p { a href=(url::in_language("/ask?kind=question", frame.language.tag())) { (frame.text(msg::REPORT_FORM)) } }
+        h2 { (frame.text(msg::SUPERVISION)) }
+        p { (authority.name(frame.language)) " " (frame.text(msg::SUPERVISION_LONG)) }
         p { (external_link::address(authority.complaints())) }
-        h2 { (frame.text(say::TECHNICAL)) }
+        h2 { (frame.text(msg::TECHNICAL)) }
         p {
-            (frame.text(say::THE_SITE)) " " strong { (frame.site_name()) } " "
-            (frame.text(say::COMPLIANCE_LONG))
+            (frame.text(msg::THE_SITE)) " " strong { (frame.site_name()) } " "
+            (frame.text(msg::COMPLIANCE_LONG))
         }
-        h2 { (frame.text(say::SHORTCOMINGS)) }
-        h3 { (frame.text(say::NON_COMPLIANCE)) }
+        h2 { (frame.text(msg::SHORTCOMINGS)) }
+        h3 { (frame.text(msg::NON_COMPLIANCE)) }
         ul { @for text in shortcomings { li { (frame.text(text)) } } }
-        h3 { (frame.text(say::EXEMPT)) }
-        ul { @for text in [say::EXEMPT_LINKED, say::EXEMPT_MAPS] { li { (frame.text(text)) } } }
+        h3 { (frame.text(msg::EXEMPT)) }
+        ul { @for text in [msg::EXEMPT_LINKED, msg::EXEMPT_MAPS] { li { (frame.text(text)) } } }
         (assessment(frame, Day::of(now())))
     }
 }
@@ -196,18 +196,18 @@ fn assessment(frame: &Frame, today: Day) -> Markup {
     let edited = frame.site().authority().updated().filter(|day| *day <= today);
     let updated = built_in.max(edited).max(review.map(|review| review.day));
     html! {
-        (part(frame, say::TESTED, say::TESTED_SOFTWARE))
+        (part(frame, msg::TESTED, msg::TESTED_SOFTWARE))
         @if let Some(review) = review {
             p {
-                (frame.text(say::REVIEWED)) " " (written(frame, review.day)) " "
-                (frame.text(say::REVIEWED_BY)) " "
+                (frame.text(msg::REVIEWED)) " " (written(frame, review.day)) " "
+                (frame.text(msg::REVIEWED_BY)) " "
                 (review.by.as_deref().unwrap_or_else(|| agency_name(frame))) "."
             }
         } @else {
-            p { (frame.text(say::NOT_REVIEWED)) }
-            @if let Some(day) = built_in { p { (frame.text(say::ESTIMATED)) " " (written(frame, day)) "." } }
+            p { (frame.text(msg::NOT_REVIEWED)) }
+            @if let Some(day) = built_in { p { (frame.text(msg::ESTIMATED)) " " (written(frame, day)) "." } }
         }
-        @if let Some(day) = updated { p { (frame.text(say::UPDATED)) " " (written(frame, day)) "." } }
+        @if let Some(day) = updated { p { (frame.text(msg::UPDATED)) " " (written(frame, day)) "." } }
     }
 }
 
@@ -216,25 +216,25 @@ fn written(frame: &Frame, day: Day) -> Markup {
 }
 
 fn privacy(frame: &Frame, agency: Option<&AgencySummary>, features: Features) -> Markup {
-    let counted = if features.counts_usage { say::COUNTED_LONG } else { say::NOT_COUNTED };
+    let counted = if features.counts_usage { msg::COUNTED_LONG } else { msg::NOT_COUNTED };
     html! {
-        (part(frame, say::COOKIES, say::COOKIES_LONG))
-        @if features.has_sso { p { (frame.text(say::COOKIES_SSO)) } }
-        p { (frame.text(say::TABLE_CHOICE)) }
-        (part(frame, say::LETTERS, say::LETTERS_LONG))
+        (part(frame, msg::COOKIES, msg::COOKIES_LONG))
+        @if features.has_sso { p { (frame.text(msg::COOKIES_SSO)) } }
+        p { (frame.text(msg::TABLE_CHOICE)) }
+        (part(frame, msg::LETTERS, msg::LETTERS_LONG))
         @if let Some(tiles) = frame.site().tiles() {
-            h2 { (frame.text(say::OTHERS)) }
+            h2 { (frame.text(msg::OTHERS)) }
             p { (frame.text(TILES_FROM)) " " (tiles.origin()) ". " (frame.text(TILES_PRIVACY)) }
         } @else {
-            (part(frame, say::OTHERS, say::OTHERS_LONG))
+            (part(frame, msg::OTHERS, msg::OTHERS_LONG))
         }
-        (part(frame, say::COUNTED, counted))
-        (part(frame, say::LOGS, say::LOGS_LONG))
-        p { (frame.text(say::LOGS_OTHER)) }
-        (part(frame, say::STAFF, say::STAFF_LONG))
-        @if features.has_sso { p { (frame.text(say::STAFF_SSO)) } }
-        (part(frame, say::NAMES, say::NAMES_LONG))
-        h2 { (frame.text(say::CONTACT)) }
+        (part(frame, msg::COUNTED, counted))
+        (part(frame, msg::LOGS, msg::LOGS_LONG))
+        p { (frame.text(msg::LOGS_OTHER)) }
+        (part(frame, msg::STAFF, msg::STAFF_LONG))
+        @if features.has_sso { p { (frame.text(msg::STAFF_SSO)) } }
+        (part(frame, msg::NAMES, msg::NAMES_LONG))
+        h2 { (frame.text(msg::CONTACT)) }
         (contacts(frame, agency))
     }
 }

@@ -18,14 +18,14 @@ use super::dataset::{beginning, date, updated};
 use super::federation::{meaning, paging};
 use super::notes;
 use super::quality::decimal;
-use super::statistics::{found, quietly, values};
+use super::statistics::{found, usage_link, values};
 use crate::components::external_link;
 use crate::components::headings::Heading::{Number, Optional, Plain};
 use crate::components::headings::headings;
 use crate::components::layout::Frame;
 use crate::i18n::language::{Language, Localised as _};
 use crate::i18n::notes::{BY_AGENCY, TO_AGENCY};
-use crate::i18n::{common, federation as say, insight, uses, year};
+use crate::i18n::{common, federation as msg, insight, uses, year};
 
 /// How many licences and formats the summary shows.
 const VALUES_SHOWN: usize = 5;
@@ -34,7 +34,7 @@ const VALUES_SHOWN: usize = 5;
 const NODES_SHOWN: usize = 3;
 
 /// Returns a page of the list of agencies, by name.
-pub(crate) fn list(frame: &Frame, list: &AgencyList, begins: bool) -> Markup {
+pub(crate) fn list(frame: &Frame, list: &AgencyList, is_first_page: bool) -> Markup {
     let page = |after: Option<&str>| frame.url("/agencies", after.map(|id| ("after", id)));
     let main = html! {
         div.wide {
@@ -64,7 +64,7 @@ pub(crate) fn list(frame: &Frame, list: &AgencyList, begins: bool) -> Markup {
                     }
                 }
             }
-            (paging(frame, begins, list.next.as_deref(), page))
+            (paging(frame, is_first_page, list.next.as_deref(), page))
         }
     };
     frame.around(frame.text(common::AGENCIES), &html! {}, &main)
@@ -92,8 +92,8 @@ pub(crate) fn when(language: Language, at: Timestamp, now: Timestamp) -> Markup 
 /// Formats a date in words: today, yesterday, 26 November 2026.
 pub(crate) fn in_words(language: Language, day: Day, today: Day) -> String {
     match today.number().saturating_sub(day.number()) {
-        0 => say::TODAY.text(language).to_owned(),
-        1 => say::YESTERDAY.text(language).to_owned(),
+        0 => msg::TODAY.text(language).to_owned(),
+        1 => msg::YESTERDAY.text(language).to_owned(),
         _ => day.long(language),
     }
 }
@@ -105,15 +105,15 @@ pub(crate) struct AgencyView {
     /// Its most recently changed datasets.
     pub(crate) newest: SearchPage,
     /// Its changes in the last 30 days.
-    pub(crate) lately: Churn,
+    pub(crate) recent_changes: Churn,
     /// The first day on which changes were counted.
     pub(crate) counted_since: Option<Day>,
     /// The nodes that claim to belong to it.
     pub(crate) nodes: Vec<KnownNode>,
     /// The requests and questions addressed to it.
-    pub(crate) asked: NoteList,
+    pub(crate) requests: NoteList,
     /// The lessons, uses and tools that it has published as notes.
-    pub(crate) told: NoteList,
+    pub(crate) published: NoteList,
     /// The usage counts of its data.
     pub(crate) used: UsageTotals,
 }
@@ -132,12 +132,12 @@ pub(crate) fn page(frame: &Frame, shown: &AgencyView, now: Timestamp) -> Markup 
         link rel="alternate" type="application/atom+xml" title=(agency.name) href=(feed);
     };
     let name = frame.language.choose_text(&profile.names);
-    let (name, spoken) = name.unwrap_or((&agency.name, None));
+    let (name, lang) = name.unwrap_or((&agency.name, None));
     let main = html! {
         div.wide.dataset {
             article {
                 p.by { a href=(frame.path("/agencies")) { (frame.text(common::AGENCIES)) } }
-                h1 lang=[spoken] { (name) }
+                h1 lang=[lang] { (name) }
                 p.tags {
                     (state(frame, agency.state))
                     @if agency.own { span.tag { (frame.text(common::OWN)) } }
@@ -147,8 +147,8 @@ pub(crate) fn page(frame: &Frame, shown: &AgencyView, now: Timestamp) -> Markup 
                 }
                 (description(frame, profile))
                 (newest(frame, &id, shown))
-                (notes::section(frame, TO_AGENCY, &[("about", &id)], &shown.asked))
-                (notes::section(frame, BY_AGENCY, &[("agency", &id)], &shown.told))
+                (notes::section(frame, TO_AGENCY, &[("about", &id)], &shown.requests))
+                (notes::section(frame, BY_AGENCY, &[("agency", &id)], &shown.published))
                 (at_a_glance(frame, &id, &shown.insight))
                 p { a href=(feed) rel="nofollow" { (frame.text(common::FOLLOW_AGENCY)) } }
                 (for_checkers(frame, &id, agency))
@@ -166,8 +166,8 @@ pub(crate) fn page(frame: &Frame, shown: &AgencyView, now: Timestamp) -> Markup 
 
 fn description(frame: &Frame, profile: &AgencyProfile) -> Markup {
     html! {
-        @if let Some((text, spoken)) = frame.language.choose_text(&profile.description) {
-            div.description lang=[spoken] {
+        @if let Some((text, lang)) = frame.language.choose_text(&profile.description) {
+            div.description lang=[lang] {
                 (beginning(text, DESCRIPTION_BYTES_MAX))
             }
         }
@@ -181,9 +181,9 @@ fn newest(frame: &Frame, id: &str, shown: &AgencyView) -> Markup {
     let all = frame.url("/search", [("agency", id)]);
     html! {
         section {
-            h2 { (frame.text(say::NEWEST)) }
+            h2 { (frame.text(msg::NEWEST)) }
             @if shown.newest.datasets.is_empty() {
-                p { (frame.text(say::NO_DATASETS)) }
+                p { (frame.text(msg::NO_DATASETS)) }
             } @else {
                 ul.plain.newest {
                     @for hit in &shown.newest.datasets {
@@ -195,7 +195,7 @@ fn newest(frame: &Frame, id: &str, shown: &AgencyView) -> Markup {
                 }
                 p {
                     a.button href=(all) {
-                        (frame.text(say::SHOW_ALL)) " (" (frame.language.number(shown.agency.datasets)) ")"
+                        (frame.text(msg::SHOW_ALL)) " (" (frame.language.number(shown.agency.datasets)) ")"
                     }
                 }
             }
@@ -222,7 +222,7 @@ fn at_a_glance(frame: &Frame, id: &str, report: &InsightReport) -> Markup {
     let rating = Rating::of(report.points.max(0.0).round() as u32).words().text(language);
     html! {
         section {
-            h2 { (frame.text(say::AT_A_GLANCE)) }
+            h2 { (frame.text(msg::AT_A_GLANCE)) }
             p {
                 (frame.text(insight::QUALITY)) ": "
                 strong { (points) } " " (frame.text(insight::OF)) " " (report.points_max) " "
@@ -232,7 +232,7 @@ fn at_a_glance(frame: &Frame, id: &str, report: &InsightReport) -> Markup {
                 meter min="0" max=(report.points_max) value=(report.points)
                     aria-label=(frame.text(insight::QUALITY)) {}
             }
-            p { a href=(url::with_query("/quality", agency)) { (frame.text(say::WHAT_TO_MEND)) } }
+            p { a href=(url::with_query("/quality", agency)) { (frame.text(msg::HOW_TO_IMPROVE)) } }
             div.halves {
                 @if !licences.is_empty() {
                     div {
@@ -256,7 +256,7 @@ fn at_a_glance(frame: &Frame, id: &str, report: &InsightReport) -> Markup {
                     (frame.text(insight::NO_LICENCE)) ": " (language.number(report.without_licence))
                 }
             }
-            p { a href=(url::with_query("/insight", agency)) { (frame.text(say::MORE_INSIGHT)) } }
+            p { a href=(url::with_query("/insight", agency)) { (frame.text(msg::MORE_INSIGHT)) } }
         }
     }
 }
@@ -266,37 +266,37 @@ fn freshness(frame: &Frame, shown: &AgencyView, now: Timestamp) -> Markup {
     let (language, agency) = (frame.language, &shown.agency);
     html! {
         section {
-            h2 { (frame.text(say::FRESHNESS)) }
+            h2 { (frame.text(msg::FRESHNESS)) }
             @match agency.confirmed_at {
-                None => p { (frame.text(say::NOT_CONFIRMED)) },
-                Some(at) => p { (frame.text(say::CONFIRMED_AT)) " " (when(language, at, now)) "." },
+                None => p { (frame.text(msg::NOT_CONFIRMED)) },
+                Some(at) => p { (frame.text(msg::CONFIRMED_AT)) " " (when(language, at, now)) "." },
             }
             @if let Some(by) = agency.confirm_by {
-                @let name = if by < now { say::CONFIRM_BY_PAST } else { say::CONFIRM_BY };
+                @let name = if by < now { msg::CONFIRM_BY_PAST } else { msg::CONFIRM_BY };
                 p { (frame.text(name)) " " (when(language, by, now)) "." }
             }
-            (lately(frame, shown, now))
+            (recent_changes(frame, shown, now))
         }
     }
 }
 
 /// Summarises the changes in the last 30 days, or since counting began if that is later.
-fn lately(frame: &Frame, shown: &AgencyView, now: Timestamp) -> Markup {
+fn recent_changes(frame: &Frame, shown: &AgencyView, now: Timestamp) -> Markup {
     let language = frame.language;
     let Some(since) = shown.counted_since else {
-        return html! { p.quiet { (frame.text(say::LATELY_UNKNOWN)) } };
+        return html! { p.quiet { (frame.text(msg::LATELY_UNKNOWN)) } };
     };
     let whole = Day::of(now).number().saturating_sub(since.number()) >= 30;
-    let churn = shown.lately;
+    let churn = shown.recent_changes;
     html! {
         p {
-            @if whole { (frame.text(say::LATELY)) ": " } @else {
-                (frame.text(say::LATELY_SINCE)) " " (since.long(language)) ": "
+            @if whole { (frame.text(msg::LATELY)) ": " } @else {
+                (frame.text(msg::LATELY_SINCE)) " " (since.long(language)) ": "
             }
-            @if churn.total() == 0 { (frame.text(say::LATELY_NOTHING)) } @else {
-                (frame.text(say::RECORDS_NEW)) " " (language.number(churn.created)) ", "
-                (frame.text(say::RECORDS_CHANGED)) " " (language.number(churn.changed)) ", "
-                (frame.text(say::RECORDS_WITHDRAWN)) " " (language.number(churn.withdrawn))
+            @if churn.total() == 0 { (frame.text(msg::LATELY_NOTHING)) } @else {
+                (frame.text(msg::RECORDS_NEW)) " " (language.number(churn.created)) ", "
+                (frame.text(msg::RECORDS_CHANGED)) " " (language.number(churn.changed)) ", "
+                (frame.text(msg::RECORDS_WITHDRAWN)) " " (language.number(churn.withdrawn))
             }
             "."
         }
@@ -308,39 +308,39 @@ fn used(frame: &Frame, id: &str, used: UsageTotals) -> Markup {
     html! {
         section {
             h2 { (frame.text(uses::TITLE)) }
-            @if used.uses.total() > 0 { p { (quietly(frame, used, ("agency", id))) "." } }
+            @if used.uses.total() > 0 { p { (usage_link(frame, used, ("agency", id))) "." } }
             p { a href=(frame.path(&format!("/agency/{id}/year"))) { (frame.text(year::LINK)) } }
         }
     }
 }
 
 fn contact(frame: &Frame, agency: &AgencySummary, profile: &AgencyProfile) -> Markup {
-    let says_something = |contact: &&Contact| {
+    let has_values = |contact: &&Contact| {
         let Contact { name, email, telephone, url } = contact;
         [name, email, telephone, url].iter().any(|values| !values.is_empty())
     };
     let contacts: Vec<_> =
-        profile.contact_point.iter().filter(says_something).take(CONTACTS_SHOWN).collect();
+        profile.contact_point.iter().filter(has_values).take(CONTACTS_SHOWN).collect();
     html! {
         section {
-            h2 { (frame.text(say::CONTACT)) }
-            @if contacts.is_empty() { p.quiet { (frame.text(say::NO_CONTACT)) } }
+            h2 { (frame.text(msg::CONTACT)) }
+            @if contacts.is_empty() { p.quiet { (frame.text(msg::NO_CONTACT)) } }
             @for contact in contacts {
                 div.contact { (super::dataset::contact(contact)) }
             }
             dl {
                 @if let Some(homepage) = &agency.homepage {
-                    dt { (frame.text(say::HOMEPAGE)) }
+                    dt { (frame.text(msg::HOMEPAGE)) }
                     dd { (external_link::address(homepage)) }
                 }
                 @if let Some(page) = &profile.landing_page {
-                    dt { (frame.text(say::LANDING_PAGE)) }
+                    dt { (frame.text(msg::LANDING_PAGE)) }
                     dd { (external_link::address(page)) }
                 }
                 @if let Some((begin, end)) =
                     profile.organisation_number.as_deref().and_then(|all| all.split_at_checked(6))
                 {
-                    dt { (frame.text(say::ORGANISATION_NUMBER)) }
+                    dt { (frame.text(msg::ORGANISATION_NUMBER)) }
                     dd { (begin) "-" (end) }
                 }
             }
@@ -355,14 +355,14 @@ const CONTACTS_SHOWN: usize = 3;
 fn nodes(frame: &Frame, shown: &AgencyView, now: Timestamp) -> Markup {
     html! {
         section {
-            h2 { (frame.text(say::ITS_NODE)) }
+            h2 { (frame.text(msg::ITS_NODE)) }
             @if shown.agency.own {
-                p { (frame.text(say::NODE_OWN)) }
+                p { (frame.text(msg::NODE_OWN)) }
             } @else if shown.nodes.is_empty() {
-                p { (frame.text(say::NODE_UNKNOWN)) }
+                p { (frame.text(msg::NODE_UNKNOWN)) }
             } @else {
                 @for node in shown.nodes.iter().take(NODES_SHOWN) { p { (node_state(frame, node, now)) } }
-                p.quiet { (frame.text(say::NODE_CLAIM)) }
+                p.quiet { (frame.text(msg::NODE_CLAIM)) }
             }
         }
     }
@@ -372,16 +372,16 @@ fn node_state(frame: &Frame, node: &KnownNode, now: Timestamp) -> Markup {
     let language = frame.language;
     html! {
         @if node.connected {
-            span.good { "✓ " (frame.text(say::NODE_CONNECTED)) }
+            span.good { "✓ " (frame.text(msg::NODE_CONNECTED)) }
         } @else {
             @match (node.reached_at, node.failed_at) {
-                (None, None) => (frame.text(say::NODE_UNREACHED)),
+                (None, None) => (frame.text(msg::NODE_UNREACHED)),
                 (reached, failed) => {
                     @if let Some(at) = reached {
-                        (frame.text(say::NODE_REACHED)) " " (when(language, at, now)) ". "
+                        (frame.text(msg::NODE_REACHED)) " " (when(language, at, now)) ". "
                     }
                     @if let Some(at) = failed.filter(|at| Some(*at) > reached) {
-                        (frame.text(say::NODE_FAILED)) " " (when(language, at, now)) "."
+                        (frame.text(msg::NODE_FAILED)) " " (when(language, at, now)) "."
                     }
                 },
             }
@@ -392,23 +392,23 @@ fn node_state(frame: &Frame, node: &KnownNode, now: Timestamp) -> Markup {
 fn for_checkers(frame: &Frame, id: &str, agency: &AgencySummary) -> Markup {
     html! {
         details.checkers {
-            summary { (frame.text(say::CHECKERS)) }
+            summary { (frame.text(msg::CHECKERS)) }
             dl {
                 dt { (frame.text(common::AGENCY_ID)) }
                 dd { code.id { (id) } }
                 dt { (frame.text(common::DIGEST)) }
                 dd { code.id { (agency.digest) } }
                 @if let Some(head) = agency.head {
-                    dt { (frame.text(say::HEAD)) }
+                    dt { (frame.text(msg::HEAD)) }
                     dd { code.id { (head) } }
                 }
-                dt { (frame.text(say::POSITION)) }
+                dt { (frame.text(msg::POSITION)) }
                 dd { (agency.position.epoch) ", " (frame.language.number(agency.position.seq)) }
                 dt { (frame.text(common::RECORDS)) }
                 dd { (frame.language.number(agency.records)) }
-                dt { (frame.text(say::BYTES)) }
+                dt { (frame.text(msg::BYTES)) }
                 dd { (frame.language.number(agency.bytes)) }
-                dt { (frame.text(say::AS_DATA)) }
+                dt { (frame.text(msg::AS_DATA)) }
                 dd {
                     @for (label, format) in
                         [("RDF/XML", "rdf-xml"), ("Turtle", "turtle"), ("JSON-LD", "json-ld")]

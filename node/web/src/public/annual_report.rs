@@ -23,7 +23,7 @@ use crate::components::chart;
 use crate::components::layout::Frame;
 use crate::i18n::language::{Language, Localised as _};
 use crate::i18n::notes::state;
-use crate::i18n::{common, insight, year as say};
+use crate::i18n::{common, insight, year as msg};
 
 /// How many years are drawn.
 const YEARS_SHOWN: usize = 10;
@@ -43,16 +43,16 @@ fn columns(year: &AnnualReport, language: Language) -> Option<(Words, Vec<Column
             let name = name.split(' ').next().unwrap_or_default().to_owned();
             (name, (one.counted_by > 0).then(|| one.uses.total()))
         });
-        (say::CHART_USES, months.collect())
+        (msg::CHART_USES, months.collect())
     } else {
         let years = &year.insight.changed_in;
         let last = years.get(years.len().saturating_sub(YEARS_SHOWN)..).unwrap_or_default();
         let years = last.iter().map(|one| (one.year.to_string(), Some(one.datasets)));
-        (say::CHART_YEARS, years.collect())
+        (msg::CHART_YEARS, years.collect())
     };
     let is_drawn = columns.iter().filter(|(_, value)| value.is_some_and(|value| value > 0));
-    let says_something = is_drawn.count() > 1 && !year.has_few();
-    (says_something || year.is_used()).then_some((title, columns))
+    let is_informative = is_drawn.count() > 1 && !year.has_few();
+    (is_informative || year.is_used()).then_some((title, columns))
 }
 
 /// A column's label and value. The value is `None` if nothing was counted.
@@ -65,7 +65,7 @@ pub(crate) fn picture(year: &AnnualReport, language: Language) -> Option<Markup>
     let count = u64::try_from(columns.len()).unwrap_or(1).max(1);
     let wide = WIDTH / count;
     let (room, ground) = (HEIGHT - 2 * LINE, HEIGHT - LINE);
-    let (mut drawn, mut said) = (String::new(), String::new());
+    let (mut drawn, mut alt_text) = (String::new(), String::new());
     let mut texts = Vec::new();
     for (place, (name, value)) in (0..).zip(&columns) {
         let middle = place * wide + wide / 2;
@@ -74,12 +74,12 @@ pub(crate) fn picture(year: &AnnualReport, language: Language) -> Option<Markup>
         let high = if *value == 0 { 0 } else { (value.saturating_mul(room) / highest).max(2) };
         let number = language.number(*value);
         write!(drawn, "M{} {ground}v-{high}h{}v{high}z", place * wide + GAP / 2, wide - GAP).ok();
-        write!(said, "{name}: {number}. ").ok();
+        write!(alt_text, "{name}: {number}. ").ok();
         texts.push((middle, ground - high - 5, "#1d2426", number));
     }
     Some(html! {
         svg.columns-of-year xmlns="http://www.w3.org/2000/svg" viewBox=(format!("0 0 {WIDTH} {HEIGHT}"))
-            role="img" aria-label=(format!("{}. {said}", title.text(language)))
+            role="img" aria-label=(format!("{}. {alt_text}", title.text(language)))
             font-family="system-ui, sans-serif" font-size="13" text-anchor="middle" {
             path fill="#0b5563" d=(drawn) {}
             path stroke="#566064" d=(format!("M0 {ground}h{WIDTH}")) {}
@@ -111,12 +111,12 @@ pub(crate) fn page(frame: &Frame, year: &AnnualReport) -> Markup {
             @if notes > 0 { div.pair-of-year { (known(frame, year)) (asked(frame, year)) } }
             (next(frame, year))
             footer.quiet {
-                (frame.text(say::AS_OF)) " " (year.today.long(frame.language)) ". "
-                @if year.is_used() { (frame.text(say::COUNTED)) }
+                (frame.text(msg::AS_OF)) " " (year.today.long(frame.language)) ". "
+                @if year.is_used() { (frame.text(msg::COUNTED)) }
             }
         }
     };
-    let title = format!("{} – {}", frame.text(say::TITLE), name(frame, year).0);
+    let title = format!("{} – {}", frame.text(msg::TITLE), name(frame, year).0);
     frame.around(&title, &html! {}, &main)
 }
 
@@ -132,16 +132,16 @@ fn tools(frame: &Frame, year: &AnnualReport, id: &str, has_picture: bool) -> Mar
     html! {
         div.wide.tools-of-year {
             p { a href=(frame.path(&format!("/agency/{id}"))) { (name(frame, year).0) } }
-            p { (frame.text(say::HINT)) }
+            p { (frame.text(msg::HINT)) }
             p {
-                button.button type="button" hidden data-print { (frame.text(say::PRINT)) } " "
-                @for (file, what) in [(numbers, say::NUMBERS), ("themes.csv", say::THEMES)] {
+                button.button type="button" hidden data-print { (frame.text(msg::PRINT)) } " "
+                @for (file, label) in [(numbers, msg::NUMBERS), ("themes.csv", msg::THEMES)] {
                     a.download href=(url::with_query(&format!("/insight/{file}"), pairs)) {
-                        (frame.text(what))
+                        (frame.text(label))
                     } " "
                 }
                 @if has_picture {
-                    a.download href=(frame.path(&format!("/agency/{id}/year.svg"))) { (frame.text(say::PICTURE)) }
+                    a.download href=(frame.path(&format!("/agency/{id}/year.svg"))) { (frame.text(msg::PICTURE)) }
                 }
             }
         }
@@ -150,29 +150,29 @@ fn tools(frame: &Frame, year: &AnnualReport, id: &str, has_picture: bool) -> Mar
 
 fn head(frame: &Frame, year: &AnnualReport) -> Markup {
     let language = frame.language;
-    let (name, spoken) = name(frame, year);
+    let (name, lang) = name(frame, year);
     let (datasets, uses) = (year.insight.datasets, year.uses.uses.total());
     let month = |place: Option<&dela_protocol::api::MonthUses>| {
         place.map(|one| month(language, &one.month)).unwrap_or_default()
     };
     let (first, last) = (month(year.uses.months.first()), month(year.uses.months.last()));
     let (shared, used) = match datasets {
-        1 => (say::DATASET, say::USED_ONE),
-        _ => (say::DATASETS, say::USED),
+        1 => (msg::DATASET, msg::USED_ONE),
+        _ => (msg::DATASETS, msg::USED),
     };
     html! {
         header {
-            p.quiet { (frame.text(say::OPEN_DATA)) ", " (first) " – " (last) }
-            h1 { (frame.text(say::TITLE)) }
+            p.quiet { (frame.text(msg::OPEN_DATA)) ", " (first) " – " (last) }
+            h1 { (frame.text(msg::TITLE)) }
             p.lead {
-                span lang=[spoken] { (name) } " "
-                @if datasets == 0 { (frame.text(say::NO_DATASETS)) } @else {
-                    (frame.text(say::SHARES)) " " strong { (language.number(datasets)) } " "
+                span lang=[lang] { (name) } " "
+                @if datasets == 0 { (frame.text(msg::NO_DATASETS)) } @else {
+                    (frame.text(msg::SHARES)) " " strong { (language.number(datasets)) } " "
                     (frame.text(shared))
                 }
                 @if datasets > 0 && uses > 0 {
                     " " (frame.text(used)) " " strong { (language.number(uses)) } " "
-                    (frame.text(if uses == 1 { say::ONCE } else { say::TIMES }))
+                    (frame.text(if uses == 1 { msg::ONCE } else { msg::TIMES }))
                 }
             }
         }
@@ -188,12 +188,12 @@ fn figures(frame: &Frame, year: &AnnualReport) -> Markup {
     html! {
         dl.figures {
             (figure(frame.text(insight::DATASETS), &language.number(report.datasets), &html! {}))
-            (share(say::FREE, report.open_licence))
-            (share(say::READABLE, report.machine_readable))
+            (share(msg::FREE, report.open_licence))
+            (share(msg::READABLE, report.machine_readable))
             @if report.high_value.datasets > 0 {
-                (figure(frame.text(say::HIGH_VALUE), &language.number(report.high_value.datasets), &html! {}))
+                (figure(frame.text(msg::HIGH_VALUE), &language.number(report.high_value.datasets), &html! {}))
             } @else if let Some(rating) = rating {
-                (figure(frame.text(say::DESCRIPTIONS), rating.words().text(language), &html! {}))
+                (figure(frame.text(msg::DESCRIPTIONS), rating.words().text(language), &html! {}))
             }
         }
     }
@@ -204,7 +204,7 @@ fn themes(frame: &Frame, report: &InsightReport) -> Markup {
     html! {
         @if most > 0 {
             section {
-                h2 { (frame.text(say::ABOUT)) }
+                h2 { (frame.text(msg::ABOUT)) }
                 ul {
                     @for one in report.themes.values.iter().take(DATASETS_SHOWN) {
                         li.theme {
@@ -221,13 +221,13 @@ fn themes(frame: &Frame, report: &InsightReport) -> Markup {
 /// Lists the most used datasets, or else the most recently updated.
 fn datasets(frame: &Frame, year: &AnnualReport) -> Markup {
     let row = |id: String, title: &[Text], beside: Markup, about: &[Text]| {
-        let (title, spoken) = frame.title(title);
+        let (title, lang) = frame.title(title);
         html! {
             li {
-                a href=(frame.path(&format!("/dataset/{id}"))) lang=[spoken] { (title) }
+                a href=(frame.path(&format!("/dataset/{id}"))) lang=[lang] { (title) }
                 span.number { (beside) }
-                @if let Some((about, spoken)) = frame.language.choose_text(about) {
-                    p lang=[spoken] { (about) }
+                @if let Some((about, lang)) = frame.language.choose_text(about) {
+                    p lang=[lang] { (about) }
                 }
             }
         }
@@ -235,7 +235,7 @@ fn datasets(frame: &Frame, year: &AnnualReport) -> Markup {
     html! {
         @if year.is_used() {
             section {
-                h2 { (frame.text(say::MOST_USED)) }
+                h2 { (frame.text(msg::MOST_USED)) }
                 ul {
                     @for one in &year.uses.datasets {
                         (row(one.dataset.to_string(), &one.title, html! { (frame.language.number(one.uses.total())) }, &[]))
@@ -244,7 +244,7 @@ fn datasets(frame: &Frame, year: &AnnualReport) -> Markup {
             }
         } @else {
             section {
-                h2 { (frame.text(say::NEWEST)) }
+                h2 { (frame.text(msg::NEWEST)) }
                 ul {
                     @for one in &year.newest.datasets {
                         @let about = if year.has_few() { &*one.description } else { &[] };
@@ -258,14 +258,14 @@ fn datasets(frame: &Frame, year: &AnnualReport) -> Markup {
 
 /// Shows a note's title on one line, followed by `beside`.
 fn note(frame: &Frame, one: &NoteSummary, beside: &str) -> Markup {
-    let (title, spoken) = frame
+    let (title, lang) = frame
         .language
         .choose_text(&one.note.title)
         .or_else(|| frame.language.choose_text(&one.note.text))
         .unwrap_or((frame.text(common::UNTITLED), None));
     html! {
         li {
-            a href=(frame.path(&format!("/note/{}", one.id))) lang=[spoken] { (title) }
+            a href=(frame.path(&format!("/note/{}", one.id))) lang=[lang] { (title) }
             span.quiet { (beside) }
         }
     }
@@ -279,7 +279,7 @@ fn known(frame: &Frame, year: &AnnualReport) -> Markup {
     html! {
         @if !year.known.is_empty() {
             section {
-                h2 { (frame.text(say::KNOWN)) }
+                h2 { (frame.text(msg::KNOWN)) }
                 ul { @for one in &year.known { (note(frame, one, &beside(one))) } }
             }
         }
@@ -288,15 +288,15 @@ fn known(frame: &Frame, year: &AnnualReport) -> Markup {
 
 fn asked(frame: &Frame, year: &AnnualReport) -> Markup {
     let beside = |one: &NoteSummary| match one.state {
-        Some(said) => frame.text(state(said)).to_lowercase(),
+        Some(alt_text) => frame.text(state(alt_text)).to_lowercase(),
         None => {
-            frame.text(if is_unanswered(one) { say::UNANSWERED } else { say::ANSWERED }).to_owned()
+            frame.text(if is_unanswered(one) { msg::UNANSWERED } else { msg::ANSWERED }).to_owned()
         }
     };
     html! {
         @if !year.asked.is_empty() {
             section {
-                h2 { (frame.text(say::ASKED)) }
+                h2 { (frame.text(msg::ASKED)) }
                 ul { @for one in &year.asked { (note(frame, one, &beside(one))) } }
             }
         }
@@ -309,35 +309,39 @@ type Step = (Words, Words, Option<(Words, u64)>);
 const fn step(recommendation: Recommendation) -> Step {
     match recommendation {
         Recommendation::AnswerRequests(count) => {
-            (say::ANSWER, say::ANSWER_WHY, Some((say::WAITING, count)))
+            (msg::ANSWER, msg::ANSWER_WHY, Some((msg::WAITING, count)))
         }
-        Recommendation::FixLinks(count) => (say::MEND, say::MEND_WHY, Some((say::BROKEN, count))),
+        Recommendation::FixLinks(count) => {
+            (msg::FIX_LINKS, msg::FIX_LINKS_WHY, Some((msg::BROKEN, count)))
+        }
         Recommendation::AddLicence(count) => {
-            (say::LICENCE, say::LICENCE_WHY, Some((say::MISSING, count)))
+            (msg::LICENCE, msg::LICENCE_WHY, Some((msg::MISSING, count)))
         }
         Recommendation::AddFormat(count) => {
-            (say::FORMAT, say::FORMAT_WHY, Some((say::MISSING, count)))
+            (msg::FORMAT, msg::FORMAT_WHY, Some((msg::MISSING, count)))
         }
         Recommendation::AddContact(count) => {
-            (say::CONTACT, say::CONTACT_WHY, Some((say::MISSING, count)))
+            (msg::CONTACT, msg::CONTACT_WHY, Some((msg::MISSING, count)))
         }
         Recommendation::AddKeywords(count) => {
-            (say::FIND, say::FIND_WHY, Some((say::MISSING, count)))
+            (msg::FIND, msg::FIND_WHY, Some((msg::MISSING, count)))
         }
-        Recommendation::AskAboutUses => (say::TELL, say::TELL_WHY, None),
-        Recommendation::ReviewFailedSearches => (say::SOUGHT, say::SOUGHT_WHY, None),
-        Recommendation::ShareMore => (say::MORE, say::MORE_WHY, None),
+        Recommendation::AskAboutUses => (msg::TELL, msg::TELL_WHY, None),
+        Recommendation::ReviewFailedSearches => {
+            (msg::FAILED_SEARCHES, msg::FAILED_SEARCHES_WHY, None)
+        }
+        Recommendation::ShareMore => (msg::MORE, msg::MORE_WHY, None),
     }
 }
 
 fn next(frame: &Frame, year: &AnnualReport) -> Markup {
     html! {
         section.next {
-            h2 { (frame.text(say::NEXT)) }
+            h2 { (frame.text(msg::NEXT)) }
             ol {
-                @for (what, why, of) in year.recommendations().into_iter().map(step) {
+                @for (label, why, of) in year.recommendations().into_iter().map(step) {
                     li {
-                        strong { (frame.text(what)) } ". " (frame.text(why))
+                        strong { (frame.text(label)) } ". " (frame.text(why))
                         @if let Some((of, count)) = of {
                             " " span.quiet { (frame.text(of)) " " (frame.language.number(count)) "." }
                         }

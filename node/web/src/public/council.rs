@@ -17,33 +17,33 @@ use crate::components::headings::Heading::Plain;
 use crate::components::headings::headings;
 use crate::components::layout::Frame;
 use crate::i18n::language::Localised as _;
-use crate::i18n::{common, council as say, federation};
+use crate::i18n::{common, council as msg, federation};
 
 /// Returns the page of the council.
 pub(crate) fn page(frame: &Frame, report: &CouncilReport, invitation: &InvitationText) -> Markup {
-    let (title, feed) = (frame.text(say::TITLE), frame.path("/feeds/council.atom"));
+    let (title, feed) = (frame.text(msg::TITLE), frame.path("/feeds/council.atom"));
     let main = html! {
         div.wide {
             h1 { (title) }
             (state(frame, report))
             @if let Some(charter) = &report.charter {
-                section { h2 { (frame.text(say::CHARTER)) } (self::charter(frame, charter)) }
+                section { h2 { (frame.text(msg::CHARTER)) } (self::charter(frame, charter)) }
                 section #motions {
-                    h2 { (frame.text(say::MOTIONS)) }
+                    h2 { (frame.text(msg::MOTIONS)) }
                     (open_motions(frame, report))
-                    p { a href=(frame.path("/share/federation")) { (frame.text(say::GOVERN_LINK)) } }
+                    p { a href=(frame.path("/share/federation")) { (frame.text(msg::GOVERN_LINK)) } }
                 }
                 (applicants(frame, &report.applications))
                 section { (members(frame, report, charter)) }
                 (decided(frame, report))
             }
             section #invite {
-                h2 { (frame.text(say::INVITE)) }
+                h2 { (frame.text(msg::INVITE)) }
                 (self::invitation(frame, &invitation.invitation, &html! {}))
             }
             p.quiet {
-                a href=(feed) rel="nofollow" { (frame.text(say::FOLLOW)) } ", "
-                a href="/api/v1/federation/council" { (frame.text(say::AS_JSON)) }
+                a href=(feed) rel="nofollow" { (frame.text(msg::FOLLOW)) } ", "
+                a href="/api/v1/federation/council" { (frame.text(msg::AS_JSON)) }
             }
         }
     };
@@ -57,48 +57,48 @@ pub(crate) fn page(frame: &Frame, report: &CouncilReport, invitation: &Invitatio
 /// rival charters.
 pub(crate) fn state(frame: &Frame, report: &CouncilReport) -> Markup {
     let text = match (&report.charter, report.is_open) {
-        (_, true) => say::OPEN,
-        (None, false) => say::UNKNOWN,
-        (Some(_), false) => say::LEDE,
+        (_, true) => msg::OPEN,
+        (None, false) => msg::UNKNOWN,
+        (Some(_), false) => msg::LEDE,
     };
     html! {
         p.lede { (frame.text(text)) }
         @if report.charter.is_some() && !report.is_founded {
-            p.warning role="note" { "⚠ " (frame.text(say::NOT_FOUNDED)) }
+            p.warning role="note" { "⚠ " (frame.text(msg::NOT_FOUNDED)) }
         }
         @if !report.rivals.is_empty() {
-            p.warning role="note" { "⚠ " (frame.text(say::RIVALS)) }
+            p.warning role="note" { "⚠ " (frame.text(msg::RIVALS)) }
         }
     }
 }
 
 fn charter(frame: &Frame, charter: &CharterView) -> Markup {
     let seats = charter.seats.len();
-    let unit = frame.text(if seats == 1 { say::OF_ONE_SEAT } else { say::OF_SEATS });
-    let of_seats = |needed: u16| format!("{needed} {} {seats} {unit}", frame.text(say::OF));
-    let readers = if charter.guests_read { say::ANYBODY } else { say::MEMBERS_ONLY };
+    let unit = frame.text(if seats == 1 { msg::OF_ONE_SEAT } else { msg::OF_SEATS });
+    let of_seats = |needed: u16| format!("{needed} {} {seats} {unit}", frame.text(msg::OF));
+    let readers = if charter.guests_read { msg::ANYBODY } else { msg::MEMBERS_ONLY };
     html! {
         p { strong { (charter.name) } }
         @if !charter.purpose.is_empty() {
-            p { (frame.text(say::PURPOSE)) ": " (charter.purpose) }
+            p { (frame.text(msg::PURPOSE)) ": " (charter.purpose) }
         }
         dl.counts {
-            (pair(frame, say::NUMBER, &format!("{} {} {}", charter.number, frame.text(say::OF_DAY), day(frame, charter.issued_at))))
-            (pair(frame, say::ADMITS, &of_seats(charter.admit)))
-            (pair(frame, say::REVOKES, &of_seats(charter.revoke)))
-            (pair(frame, say::AMENDS, &of_seats(charter.amend)))
-            (pair(frame, say::READERS, frame.text(readers)))
-            (pair(frame, say::RECORDS, &frame.language.number(charter.records_max)))
-            (pair(frame, say::REVIEW, &day(frame, charter.review_by)))
+            (pair(frame, msg::NUMBER, &format!("{} {} {}", charter.number, frame.text(msg::OF_DAY), day(frame, charter.issued_at))))
+            (pair(frame, msg::ADMITS, &of_seats(charter.admit)))
+            (pair(frame, msg::REVOKES, &of_seats(charter.revoke)))
+            (pair(frame, msg::AMENDS, &of_seats(charter.amend)))
+            (pair(frame, msg::READERS, frame.text(readers)))
+            (pair(frame, msg::RECORDS, &frame.language.number(charter.records_max)))
+            (pair(frame, msg::REVIEW, &day(frame, charter.review_by)))
         }
-        p { (frame.text(say::COUNCIL)) ":" }
+        p { (frame.text(msg::COUNCIL)) ":" }
         ul {
             @for seat in &charter.seats {
                 li {
                     (agency(frame, &seat.agency.to_string(), &seat.name))
                     @match seat.has_founded {
-                        Some(true) => { " · " (frame.text(say::SIGNED)) },
-                        Some(false) => { " · " (frame.text(say::NOT_SIGNED)) },
+                        Some(true) => { " · " (frame.text(msg::SIGNED)) },
+                        Some(false) => { " · " (frame.text(msg::NOT_SIGNED)) },
                         None => {},
                     }
                 }
@@ -116,9 +116,9 @@ fn agency(frame: &Frame, id: &str, name: &str) -> Markup {
 }
 
 fn members(frame: &Frame, report: &CouncilReport, charter: &CharterView) -> Markup {
-    let columns = [say::AGENCY, say::IS, say::ORGANISATION_NUMBER, say::DOMAIN];
+    let columns = [msg::AGENCY, msg::IS, msg::ORGANISATION_NUMBER, msg::DOMAIN];
     html! {
-        h2 { (frame.text(say::MEMBERS)) }
+        h2 { (frame.text(msg::MEMBERS)) }
         div.scroll {
             table {
                 (headings(frame, columns.map(Plain)))
@@ -129,7 +129,7 @@ fn members(frame: &Frame, report: &CouncilReport, charter: &CharterView) -> Mark
                             td {
                                 (standing(frame, member))
                                 @if charter.seats.iter().any(|seat| seat.agency == member.agency) {
-                                    ", " (frame.text(say::SEAT))
+                                    ", " (frame.text(msg::SEAT))
                                 }
                             }
                             td { (number(frame, &member.organisation_number, member.organisation_number_is_sound)) }
@@ -144,14 +144,14 @@ fn members(frame: &Frame, report: &CouncilReport, charter: &CharterView) -> Mark
 
 /// Shows a member's current standing.
 pub(crate) fn standing(frame: &Frame, member: &MemberView) -> Markup {
-    let (what, records) = match (member.standing, member.disposition) {
-        (StandingView::Member, _) => (say::MEMBER, None),
-        (StandingView::Suspended, _) => (say::SUSPENDED, None),
-        (StandingView::Resigned, _) => (say::RESIGNED, None),
-        (StandingView::Revoked, disposition) => (say::REVOKED, disposition.map(of_records)),
+    let (label, records) = match (member.standing, member.disposition) {
+        (StandingView::Member, _) => (msg::MEMBER, None),
+        (StandingView::Suspended, _) => (msg::SUSPENDED, None),
+        (StandingView::Resigned, _) => (msg::RESIGNED, None),
+        (StandingView::Revoked, disposition) => (msg::REVOKED, disposition.map(of_records)),
     };
     html! {
-        (frame.text(what))
+        (frame.text(label))
         @if let Some(records) = records { span.quiet { ". " (frame.text(records)) } }
         @if let Some(at) = member.resigned_at { " " (day(frame, at)) }
     }
@@ -160,16 +160,16 @@ pub(crate) fn standing(frame: &Frame, member: &MemberView) -> Markup {
 /// Describes the effect of a disposition on an expelled agency's records.
 pub(crate) const fn of_records(disposition: Disposition) -> Words {
     match disposition {
-        Disposition::Keep => say::KEEP,
-        Disposition::Hide => say::HIDE,
-        Disposition::Purge => say::PURGE,
+        Disposition::Keep => msg::KEEP,
+        Disposition::Hide => msg::HIDE,
+        Disposition::Purge => msg::PURGE,
     }
 }
 
 fn number(frame: &Frame, text: &str, is_sound: bool) -> Markup {
     html! {
         (text)
-        @if !text.is_empty() && !is_sound { " (" (frame.text(say::UNSOUND)) ")" }
+        @if !text.is_empty() && !is_sound { " (" (frame.text(msg::UNSOUND)) ")" }
     }
 }
 
@@ -178,10 +178,10 @@ pub(crate) fn domain(frame: &Frame, text: &str, check: Option<&DomainCheck>) -> 
     html! {
         (text)
         @if let Some(check) = check {
-            @let said = if check.holds() { say::DOMAIN_HOLDS } else { say::DOMAIN_FAILS };
+            @let verdict = if check.holds() { msg::DOMAIN_HOLDS } else { msg::DOMAIN_FAILS };
             span.quiet {
                 @if check.holds() { " ✓ " } @else { " – " }
-                (frame.text(said)) " " (day(frame, check.at))
+                (frame.text(verdict)) " " (day(frame, check.at))
             }
         }
     }
@@ -191,7 +191,7 @@ fn applicants(frame: &Frame, applications: &[ApplicationView]) -> Markup {
     html! {
         @if !applications.is_empty() {
             section #applicants {
-                h2 { (frame.text(say::APPLICANTS)) }
+                h2 { (frame.text(msg::APPLICANTS)) }
                 ul { @for one in applications { li { (applicant(frame, one)) } } }
             }
         }
@@ -204,8 +204,8 @@ pub(crate) fn applicant(frame: &Frame, one: &ApplicationView) -> Markup {
         strong { (one.name) } " "
         (number(frame, &one.organisation_number, one.organisation_number_is_sound)) " "
         (domain(frame, &one.domain, one.domain_check.as_ref()))
-        span.quiet { " " (frame.text(say::SINCE)) " " (day(frame, one.since)) }
-        @if let Some(reason) = &one.refused { ". " (frame.text(say::TURNED_DOWN)) " " (reason) }
+        span.quiet { " " (frame.text(msg::SINCE)) " " (day(frame, one.since)) }
+        @if let Some(reason) = &one.refused { ". " (frame.text(msg::TURNED_DOWN)) " " (reason) }
     }
 }
 
@@ -213,50 +213,50 @@ fn open_motions(frame: &Frame, report: &CouncilReport) -> Markup {
     let mut open = report.motions.iter().filter(|one| one.progress == MotionProgress::Open);
     let first = open.next();
     html! {
-        @if first.is_none() { p { (frame.text(say::NO_MOTIONS)) } }
+        @if first.is_none() { p { (frame.text(msg::NO_MOTIONS)) } }
         @for one in first.into_iter().chain(open) { (motion(frame, one)) }
     }
 }
 
 /// Shows a motion, its state and its votes.
 pub(crate) fn motion(frame: &Frame, one: &MotionView) -> Markup {
-    let what = motion_name(one.kind);
+    let label = motion_name(one.kind);
     let progress = match one.progress {
-        MotionProgress::Open => say::WAITS,
-        MotionProgress::Passed => say::PASSED,
-        MotionProgress::Refused => say::REFUSED,
+        MotionProgress::Open => msg::WAITS,
+        MotionProgress::Passed => msg::PASSED,
+        MotionProgress::Refused => msg::REFUSED,
     };
     html! {
         div.motion {
-            h3 { (frame.text(what)) " " (one.name) }
+            h3 { (frame.text(label)) " " (one.name) }
             p {
                 span.tag { (frame.text(progress)) } " "
                 span.quiet { (day(frame, one.issued_at)) }
             }
             @if let Some(disposition) = one.disposition { p { (frame.text(of_records(disposition))) } }
             @if let Some(records) = one.records_max {
-                p { (frame.text(say::MOST_RECORDS)) ": " (frame.language.number(records)) }
+                p { (frame.text(msg::MOST_RECORDS)) ": " (frame.language.number(records)) }
             }
             @if !one.reason.is_empty() { blockquote { (one.reason) } }
             @if !one.ends.is_empty() { (ends(frame, &one.ends)) }
-            (votes(frame, say::FOR, &one.votes_for, Some(one.needed)))
+            (votes(frame, msg::FOR, &one.votes_for, Some(one.needed)))
             @if let Some(needed) = one.needed_of_next {
-                (votes(frame, say::NEXT_COUNCIL, &one.votes_of_next, Some(needed)))
+                (votes(frame, msg::NEXT_COUNCIL, &one.votes_of_next, Some(needed)))
             }
             @if !one.votes_against.is_empty() {
-                (votes(frame, say::AGAINST, &one.votes_against, None))
+                (votes(frame, msg::AGAINST, &one.votes_against, None))
             }
             @if !one.awaited.is_empty() { p { (awaited(frame, one)) } }
             details.checkers {
                 summary { (frame.text(federation::CHECKERS)) }
                 p {
-                    (frame.text(say::MOTION_ID)) ": " code { (one.id.short()) }
-                    @if let Some(agency) = one.agency { ", " (frame.text(say::AGENCY_ID)) ": " code { (agency.short()) } }
+                    (frame.text(msg::MOTION_ID)) ": " code { (one.id.short()) }
+                    @if let Some(agency) = one.agency { ", " (frame.text(msg::AGENCY_ID)) ": " code { (agency.short()) } }
                 }
             }
             @if let Some(next) = &one.charter {
                 details {
-                    summary { (frame.text(say::CHARTER)) }
+                    summary { (frame.text(msg::CHARTER)) }
                     (charter(frame, next))
                 }
             }
@@ -268,7 +268,7 @@ pub(crate) fn motion(frame: &Frame, one: &MotionView) -> Markup {
 pub(crate) fn ends(frame: &Frame, ends: &[EndedView]) -> Markup {
     html! {
         div.errors {
-            p { (frame.text(say::ENDS)) ":" }
+            p { (frame.text(msg::ENDS)) ":" }
             ul { @for ended in ends { li { (frame.text(motion_name(ended.kind))) " " (ended.name) } } }
         }
     }
@@ -278,8 +278,8 @@ pub(crate) fn ends(frame: &Frame, ends: &[EndedView]) -> Markup {
 pub(crate) fn awaited(frame: &Frame, one: &MotionView) -> Markup {
     let names: Vec<&str> = one.awaited.iter().map(|seat| seat.name.as_str()).collect();
     html! {
-        (frame.text(say::VOTES_MISSING)) ": " (one.missing()) ". "
-        (frame.text(say::CAN_VOTE)) ": " (names.join(", ")) "."
+        (frame.text(msg::VOTES_MISSING)) ": " (one.missing()) ". "
+        (frame.text(msg::CAN_VOTE)) ": " (names.join(", ")) "."
     }
 }
 
@@ -288,7 +288,7 @@ fn votes(frame: &Frame, name: Words, votes: &[VoteView], needed: Option<u64>) ->
     html! {
         p {
             (frame.text(name)) ": " (votes.len())
-            @if let Some(needed) = needed { " (" (needed) " " (frame.text(say::NEEDED)) ")" }
+            @if let Some(needed) = needed { " (" (needed) " " (frame.text(msg::NEEDED)) ")" }
             @if !names.is_empty() { ". " (names.join(", ")) }
         }
     }
@@ -300,7 +300,7 @@ fn decided(frame: &Frame, report: &CouncilReport) -> Markup {
     html! {
         @if last.is_some() {
             section {
-                h2 { (frame.text(say::DECIDED)) }
+                h2 { (frame.text(msg::DECIDED)) }
                 @for one in last.into_iter().chain(ended.rev()) { (motion(frame, one)) }
             }
         }
@@ -310,16 +310,16 @@ fn decided(frame: &Frame, report: &CouncilReport) -> Markup {
 /// Shows an invitation as text to copy and as a QR code, with further ways to send it.
 pub(crate) fn invitation(frame: &Frame, text: &str, more: &Markup) -> Markup {
     html! {
-        p { (frame.text(say::INVITE_TEXT)) }
+        p { (frame.text(msg::INVITE_TEXT)) }
         pre.line #invitation-text { code { (text) } }
         p.buttons {
             button.button #copy-invitation type="button" hidden data-copy=(text) data-copied=(frame.text(common::COPIED)) {
-                (frame.text(say::COPY))
+                (frame.text(msg::COPY))
             }
             (more)
         }
-        @if let Some(drawn) = square(text) {
-            figure.square role="img" aria-label=(frame.text(say::SQUARE)) { (PreEscaped(drawn)) }
+        @if let Some(drawn) = qr_code(text) {
+            figure.square role="img" aria-label=(frame.text(msg::QR_CODE)) { (PreEscaped(drawn)) }
         }
     }
 }
@@ -330,7 +330,7 @@ fn day(frame: &Frame, at: Timestamp) -> String {
 }
 
 /// Renders an invitation as an SVG QR code, in the black and white that scanners expect.
-fn square(text: &str) -> Option<String> {
+fn qr_code(text: &str) -> Option<String> {
     let code = QrCode::new(text).ok()?;
     let drawn = code.render::<svg::Color<'_>>().min_dimensions(240, 240).build();
     // Inline SVG must not have an XML declaration.

@@ -12,12 +12,12 @@ use dela_protocol::dcat::{Contact, Period, Resource, Text};
 use dela_search::Term;
 use maud::{Markup, PreEscaped, html};
 
-use super::statistics::quietly;
+use super::statistics::usage_link;
 use super::{quality, schema_org};
 use crate::components::layout::Frame;
 use crate::components::{external_link, map};
 use crate::i18n::language::{Language, Localised as _};
-use crate::i18n::{common, dataset as say, uses};
+use crate::i18n::{common, dataset as msg, uses};
 
 pub(crate) mod changes;
 pub(crate) mod code_samples;
@@ -48,7 +48,7 @@ pub(crate) fn page(
     used: UsageTotals,
 ) -> Markup {
     let summary = &view.summary;
-    let (title, spoken) = frame.title(&summary.title);
+    let (title, lang) = frame.title(&summary.title);
     let description = frame.language.choose_text(&view.resource.description);
     let main = html! {
         div.wide.dataset {
@@ -57,7 +57,7 @@ pub(crate) fn page(
                     (frame.language.kind(summary.kind)) " · "
                     (sender(frame, view))
                 }
-                h1 lang=[spoken] { (title) }
+                h1 lang=[lang] { (title) }
                 p.tags {
                     span.tag.verified { "✓ " (frame.text(common::VERIFIED)) }
                     @for licence in licences(frame.language, &view.resource) { (chip(frame, &licence)) }
@@ -67,7 +67,7 @@ pub(crate) fn page(
                 @if summary.provenance.stale {
                     p.warning role="note" { strong { "⚠ " (frame.text(common::STALE)) } ". " (frame.text(common::STALE_LONG)) }
                 }
-                div.description lang=[description.and_then(|(_, spoken)| spoken)] {
+                div.description lang=[description.and_then(|(_, lang)| lang)] {
                     @match description {
                         Some((text, _)) => (prose(text)),
                         None => p.quiet { (frame.text(common::NO_DESCRIPTION)) },
@@ -106,8 +106,8 @@ fn sender(frame: &Frame, view: &DatasetView) -> Markup {
     let names = vocabulary::publisher_beside(&view.resource, &summary.agency_name);
     let publisher = names.and_then(|names| frame.language.choose_text(names));
     html! {
-        @if let Some((name, spoken)) = publisher {
-            span lang=[spoken] { (name) } ", " (frame.text(say::THROUGH)) " "
+        @if let Some((name, lang)) = publisher {
+            span lang=[lang] { (name) } ", " (frame.text(msg::THROUGH)) " "
         }
         a href=(frame.path(&format!("/agency/{}", summary.agency))) { (summary.agency_name) }
     }
@@ -117,7 +117,7 @@ fn sender(frame: &Frame, view: &DatasetView) -> Markup {
 fn dated(frame: &Frame, resource: &Resource) -> Markup {
     let issued = vocabulary::issued(resource);
     match (vocabulary::changed(resource), issued) {
-        (None, Some(issued)) => html! { (frame.text(say::ISSUED)) " " (date(issued)) },
+        (None, Some(issued)) => html! { (frame.text(msg::ISSUED)) " " (date(issued)) },
         (changed, _) => updated(frame, changed.unwrap_or_default()),
     }
 }
@@ -129,7 +129,7 @@ fn overdue(frame: &Frame, view: &DatasetView) -> Markup {
         deadline.filter(|it| view.summary.kind == DatasetKind::Dataset && it.is_missed(now()));
     html! {
         @if let Some(deadline) = missed {
-            span.tag.stale #overdue { (frame.text(say::OVERDUE)) " " (date(&deadline.expected_at.to_string())) }
+            span.tag.stale #overdue { (frame.text(msg::OVERDUE)) " " (date(&deadline.expected_at.to_string())) }
         }
     }
 }
@@ -138,16 +138,16 @@ fn overdue(frame: &Frame, view: &DatasetView) -> Markup {
 pub(crate) fn updated(frame: &Frame, changed: &str) -> Markup {
     html! {
         @if vocabulary::moment(changed).is_some() {
-            (frame.text(say::UPDATED)) " " (date(changed))
+            (frame.text(msg::UPDATED)) " " (date(changed))
         } @else {
-            (frame.text(say::NO_DATE))
+            (frame.text(msg::NO_DATE))
         }
     }
 }
 
 /// A licence as an agency states it.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) struct Stated {
+pub(crate) struct StatedLicence {
     label: String,
     /// The URL of its text.
     pub(crate) address: Option<String>,
@@ -155,9 +155,9 @@ pub(crate) struct Stated {
 }
 
 /// Returns the licences of a resource and its distributions, each once.
-pub(crate) fn licences(language: Language, resource: &Resource) -> Vec<Stated> {
+pub(crate) fn licences(language: Language, resource: &Resource) -> Vec<StatedLicence> {
     let said = resource.distribution.iter().flat_map(|distribution| &distribution.license);
-    let mut found: Vec<Stated> = Vec::new();
+    let mut found: Vec<StatedLicence> = Vec::new();
     for raw in resource.license.iter().chain(said) {
         found.extend(stated(language, raw).filter(|one| !found.contains(one)));
     }
@@ -165,7 +165,7 @@ pub(crate) fn licences(language: Language, resource: &Resource) -> Vec<Stated> {
 }
 
 /// Resolves a licence's label, URL and permissions. Returns `None` if no licence is stated.
-fn stated(language: Language, raw: &str) -> Option<Stated> {
+fn stated(language: Language, raw: &str) -> Option<StatedLicence> {
     let licence = vocabulary::licence(raw);
     let is_own = licence.key == OTHER;
     let address = if is_own { None } else { vocabulary::licence_iri(raw) };
@@ -177,10 +177,10 @@ fn stated(language: Language, raw: &str) -> Option<Stated> {
     };
     let permission = Permission::of(&licence.key);
     let is_none = licence.key.is_empty() || licence.key == "none";
-    (!is_none).then_some(Stated { label, address, permission })
+    (!is_none).then_some(StatedLicence { label, address, permission })
 }
 
-fn chip(frame: &Frame, licence: &Stated) -> Markup {
+fn chip(frame: &Frame, licence: &StatedLicence) -> Markup {
     let text = html! {
         (licence.label)
         @if let Some(permission) = licence.permission { " – " (frame.text(permission.short())) }
@@ -194,7 +194,7 @@ fn chip(frame: &Frame, licence: &Stated) -> Markup {
 }
 
 /// Lists the licences, each with its permissions and a link to its text.
-fn terms(frame: &Frame, licences: &[Stated]) -> Markup {
+fn terms(frame: &Frame, licences: &[StatedLicence]) -> Markup {
     html! {
         @if licences.is_empty() { (frame.text(common::NO_LICENCE)) }
         @for licence in licences.iter().take(EACH_MAX) {
@@ -266,11 +266,11 @@ fn facts(frame: &Frame, view: &DatasetView, used: UsageTotals) -> Markup {
                     }
                 }
                 (codes(frame, resource))
-                (addresses(frame, say::CONFORMS_TO, &resource.conforms_to))
-                (addresses(frame, say::DOCUMENTATION, &resource.page))
+                (addresses(frame, msg::CONFORMS_TO, &resource.conforms_to))
+                (addresses(frame, msg::DOCUMENTATION, &resource.page))
                 @if used.uses.total() > 0 {
                     dt { (frame.text(uses::TITLE)) }
-                    dd { (quietly(frame, used, ("dataset", &view.summary.id.to_string()))) }
+                    dd { (usage_link(frame, used, ("dataset", &view.summary.id.to_string()))) }
                 }
             }
         }

@@ -17,7 +17,7 @@ use super::agency::when;
 use super::statistics::{figure, records_over_time};
 use crate::components::layout::Frame;
 use crate::i18n::language::Localised as _;
-use crate::i18n::{common, council, federation as say, insight};
+use crate::i18n::{common, council, federation as msg, insight};
 
 /// The content of the page.
 pub(crate) struct FederationView {
@@ -33,7 +33,7 @@ pub(crate) struct FederationView {
 
 /// Returns the page of the federation.
 pub(crate) fn page(frame: &Frame, shown: &FederationView, now: Timestamp) -> Markup {
-    let title = frame.text(say::TITLE);
+    let title = frame.text(msg::TITLE);
     let feed = url::with_query("/feeds/dataset.atom", [("lang", frame.language.tag())]);
     let head = html! {
         link rel="alternate" type="application/atom+xml" title=(title) href=(feed);
@@ -41,22 +41,22 @@ pub(crate) fn page(frame: &Frame, shown: &FederationView, now: Timestamp) -> Mar
     let main = html! {
         div.wide {
             h1 { (title) }
-            p.lede { (frame.text(say::LEDE)) }
+            p.lede { (frame.text(msg::LEDE)) }
             (key_figures(frame, &shown.report))
             p { a href=(frame.path("/federation/council")) { (frame.text(council::TITLE)) } }
             (forks(frame, &shown.forked))
             div.aside {
                 section #members {
-                    h2 { (frame.text(say::MEMBERS)) }
+                    h2 { (frame.text(msg::MEMBERS)) }
                     (members(frame, shown, now))
                 }
                 section {
-                    h2 { (frame.text(say::ACTIVITY)) }
+                    h2 { (frame.text(msg::ACTIVITY)) }
                     (activity(frame, &shown.latest, now))
                     p.quiet {
-                        a href=(feed) rel="nofollow" { (frame.text(say::FOLLOW)) } ", "
-                        a href="/api/v1/events" rel="nofollow" { (frame.text(say::AS_EVENTS)) } ", "
-                        a href="/feed" rel="nofollow" { (frame.text(say::AS_LDES)) }
+                        a href=(feed) rel="nofollow" { (frame.text(msg::FOLLOW)) } ", "
+                        a href="/api/v1/events" rel="nofollow" { (frame.text(msg::AS_EVENTS)) } ", "
+                        a href="/feed" rel="nofollow" { (frame.text(msg::AS_LDES)) }
                     }
                 }
             }
@@ -66,12 +66,12 @@ pub(crate) fn page(frame: &Frame, shown: &FederationView, now: Timestamp) -> Mar
                 p { a href=(frame.path("/insight")) { (frame.text(insight::TITLE)) } }
             }
             details.checkers {
-                summary { (frame.text(say::CHECKERS)) }
-                h2 { (frame.text(say::ROOT)) }
-                p { (frame.text(say::ROOT_LONG)) }
-                p { (frame.text(say::ROOT_LABEL)) ": " code.id { (shown.report.root) } }
+                summary { (frame.text(msg::CHECKERS)) }
+                h2 { (frame.text(msg::ROOT)) }
+                p { (frame.text(msg::ROOT_LONG)) }
+                p { (frame.text(msg::ROOT_LABEL)) ": " code.id { (shown.report.root) } }
                 p.quiet {
-                    (frame.text(say::NAME)) ": " (shown.report.federation.name) " · "
+                    (frame.text(msg::NAME)) ": " (shown.report.federation.name) " · "
                     a href="/api/v1/federation" { (frame.text(insight::AS_JSON)) }
                 }
             }
@@ -84,19 +84,19 @@ fn key_figures(frame: &Frame, report: &FederationReport) -> Markup {
     let number = |count| frame.language.number(count);
     let peers = html! {
         @if report.peers > 0 {
-            (number(report.peers_same_root)) " " (frame.text(say::PEERS_SAME)) ". "
+            (number(report.peers_same_root)) " " (frame.text(msg::PEERS_SAME)) ". "
         }
-        (frame.text(say::NODES_KNOWN)) ": " (number(report.nodes))
+        (frame.text(msg::NODES_KNOWN)) ": " (number(report.nodes))
     };
     html! {
         section aria-label=(frame.text(insight::KEY_FIGURES)) {
             dl.figures {
                 (figure(frame.text(insight::AGENCIES), &number(report.agencies), &html! {}))
                 (figure(frame.text(insight::DATASETS), &number(report.datasets), &html! {}))
-                (figure(frame.text(say::RECORDS), &number(report.records), &html! {}))
-                (figure(frame.text(say::PEERS), &number(report.peers), &peers))
+                (figure(frame.text(msg::RECORDS), &number(report.records), &html! {}))
+                (figure(frame.text(msg::PEERS), &number(report.peers), &peers))
             }
-            @if report.peers == 0 { p.warning role="note" { "⚠ " (frame.text(say::PEERS_NONE)) } }
+            @if report.peers == 0 { p.warning role="note" { "⚠ " (frame.text(msg::PEERS_NONE)) } }
         }
     }
 }
@@ -117,15 +117,15 @@ fn forks(frame: &Frame, forked: &[AgencySummary]) -> Markup {
     html! {
         @if !open.is_empty() {
             section.warning aria-labelledby="forks" {
-                h2 #forks { "⚠ " (frame.text(say::FORKS)) }
+                h2 #forks { "⚠ " (frame.text(msg::FORKS)) }
                 (names(&open))
-                p { (frame.text(say::FORK_WHAT)) }
-                p { (frame.text(say::FORK_DO)) }
+                p { (frame.text(msg::FORK_EXPLANATION)) }
+                p { (frame.text(msg::FORK_REMEDY)) }
             }
         }
         @if !ended.is_empty() {
             details {
-                summary { (frame.text(say::FORK_ENDED)) }
+                summary { (frame.text(msg::FORK_ENDED)) }
                 (names(&ended))
             }
         }
@@ -155,10 +155,10 @@ fn members(frame: &Frame, shown: &FederationView, now: Timestamp) -> Markup {
     };
     let counts = counts(&shown.report.states);
     html! {
-        nav.options aria-label=(frame.text(say::SHOW)) {
+        nav.options aria-label=(frame.text(msg::SHOW)) {
             a href=(address(frame, None, sort, None))
                 aria-current=[request.state.is_empty().then_some("true")] {
-                (frame.text(say::ALL)) " " (frame.language.number(shown.report.agencies))
+                (frame.text(msg::ALL)) " " (frame.language.number(shown.report.agencies))
             }
             @for ((key, of), count) in AGENCY_STATES.into_iter().zip(counts) {
                 @if count > 0 || state == Some(key) {
@@ -170,7 +170,7 @@ fn members(frame: &Frame, shown: &FederationView, now: Timestamp) -> Markup {
             }
         }
         @if shown.list.agencies.is_empty() {
-            p { (frame.text(say::NO_MEMBERS)) }
+            p { (frame.text(msg::NO_MEMBERS)) }
         } @else {
             (member_table(frame, shown, state, now))
         }
@@ -178,7 +178,7 @@ fn members(frame: &Frame, shown: &FederationView, now: Timestamp) -> Markup {
             address(frame, state, sort, after)
         }))
         details {
-            summary { (frame.text(say::WHAT_STATES_MEAN)) }
+            summary { (frame.text(msg::WHAT_STATES_MEAN)) }
             dl {
                 @for (_, of) in AGENCY_STATES {
                     dt { (agency::state(frame, of)) }
@@ -192,11 +192,11 @@ fn members(frame: &Frame, shown: &FederationView, now: Timestamp) -> Markup {
 /// Returns the explanation of a state.
 pub(crate) const fn meaning(state: AgencyState) -> Words {
     match state {
-        AgencyState::Complete => say::COMPLETE_LONG,
-        AgencyState::CatchingUp => say::CATCHING_UP_LONG,
-        AgencyState::Stale => say::STALE_LONG,
-        AgencyState::Withheld => say::WITHHELD_LONG,
-        AgencyState::Conflicting => say::CONFLICTING_LONG,
+        AgencyState::Complete => msg::COMPLETE_LONG,
+        AgencyState::CatchingUp => msg::CATCHING_UP_LONG,
+        AgencyState::Stale => msg::STALE_LONG,
+        AgencyState::Withheld => msg::WITHHELD_LONG,
+        AgencyState::Conflicting => msg::CONFLICTING_LONG,
     }
 }
 
@@ -208,9 +208,9 @@ fn member_table(
 ) -> Markup {
     let columns = [
         (AgencySort::Name, insight::AGENCY, "ascending", ""),
-        (AgencySort::State, say::STATE, "other", ""),
+        (AgencySort::State, msg::STATE, "other", ""),
         (AgencySort::Datasets, insight::DATASETS, "descending", "number"),
-        (AgencySort::Confirmed, say::CONFIRMED, "descending", "later"),
+        (AgencySort::Confirmed, msg::CONFIRMED, "descending", "later"),
     ];
     html! {
         div.scroll {
@@ -222,7 +222,7 @@ fn member_table(
                             th scope="col" class=[Some(class).filter(|class| !class.is_empty())]
                                 aria-sort=[is_current.then_some(order)] {
                                 a href=(address(frame, state, sort_key(sort), None))
-                                    title=(frame.text(say::SORT_BY)) { (frame.text(name)) }
+                                    title=(frame.text(msg::SORT_BY)) { (frame.text(name)) }
                                 @if is_current { span aria-hidden="true" { " ▾" } }
                             }
                         }
@@ -250,7 +250,7 @@ fn member(frame: &Frame, agency: &AgencySummary, now: Timestamp) -> Markup {
             td.later {
                 @match agency.confirmed_at {
                     Some(at) => (when(frame.language, at, now)),
-                    None => span.quiet { (frame.text(say::NEVER)) },
+                    None => span.quiet { (frame.text(msg::NEVER)) },
                 }
             }
         }
@@ -260,14 +260,14 @@ fn member(frame: &Frame, agency: &AgencySummary, now: Timestamp) -> Markup {
 /// Links to the first and the next page of a list. `address` returns the URL for a cursor.
 pub(crate) fn paging(
     frame: &Frame,
-    begins: bool,
+    is_first_page: bool,
     next: Option<&str>,
     address: impl Fn(Option<&str>) -> String,
 ) -> Markup {
     html! {
-        @if !begins || next.is_some() {
+        @if !is_first_page || next.is_some() {
             nav.paging aria-label=(frame.text(common::PAGING)) {
-                @if !begins { a rel="first" href=(address(None)) { "← " (frame.text(common::FIRST_PAGE)) } }
+                @if !is_first_page { a rel="first" href=(address(None)) { "← " (frame.text(common::FIRST_PAGE)) } }
                 @if next.is_some() {
                     a.next rel="next" href=(address(next)) { (frame.text(common::NEXT_PAGE)) " →" }
                 }
@@ -279,25 +279,25 @@ pub(crate) fn paging(
 /// Lists the latest events. `data-events` gives the script the URL of the events that follow them.
 pub(crate) fn activity(frame: &Frame, latest: &EventList, now: Timestamp) -> Markup {
     html! {
-        @if latest.events.is_empty() { p.quiet { (frame.text(say::NO_ACTIVITY)) } }
+        @if latest.events.is_empty() { p.quiet { (frame.text(msg::NO_ACTIVITY)) } }
         // The script reloads the list when a later event arrives.
         ol.activity #activity data-events=(format!("/api/v1/events?after={}", latest.through)) {
-            @for event in &latest.events { (happened(frame, event, now)) }
+            @for event in &latest.events { (event_item(frame, event, now)) }
         }
     }
 }
 
-fn happened(frame: &Frame, event: &Event, now: Timestamp) -> Markup {
-    let (sign, what) = match (event.event, event.created) {
-        (EventKind::Withdrawn, _) => ("−", say::WITHDRAWN),
-        (EventKind::Published, true) => ("+", say::CREATED),
-        (EventKind::Published, false) => ("±", say::CHANGED),
+fn event_item(frame: &Frame, event: &Event, now: Timestamp) -> Markup {
+    let (sign, label) = match (event.event, event.created) {
+        (EventKind::Withdrawn, _) => ("−", msg::WITHDRAWN),
+        (EventKind::Published, true) => ("+", msg::CREATED),
+        (EventKind::Published, false) => ("±", msg::CHANGED),
     };
     let title = [&event.title, &event.iri].into_iter().find(|text| !text.is_empty());
-    let title = title.map_or(frame.text(say::UNTITLED), String::as_str);
+    let title = title.map_or(frame.text(msg::UNTITLED), String::as_str);
     html! {
         li data-event=(event.number) {
-            span.tag { span aria-hidden="true" { (sign) " " } (frame.text(what)) } " "
+            span.tag { span aria-hidden="true" { (sign) " " } (frame.text(label)) } " "
             @match event.event {
                 EventKind::Published => {
                     a href=(frame.path(&format!("/dataset/{}", event.id))) { (title) }

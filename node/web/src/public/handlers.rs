@@ -68,26 +68,26 @@ const NEWEST_SHOWN: usize = 5;
 const HOLDERS_WAIT: Duration = Duration::from_millis(250);
 
 /// Shows the start page, or search results for old URLs that have search parameters at `/`.
-pub(crate) async fn start(State(app): State<App>, visit: PageRequest) -> Response {
+pub(crate) async fn start(State(app): State<App>, request: PageRequest) -> Response {
     let is_of_search = |name: &str| {
         SEARCH_PARAMETERS.contains(&name) || Term::FACETS.iter().any(|term| term.name() == name)
     };
-    if form_urlencoded::parse(visit.query.as_bytes()).any(|(name, _)| is_of_search(&name)) {
-        return search(State(app), visit).await;
+    if form_urlencoded::parse(request.query.as_bytes()).any(|(name, _)| is_of_search(&name)) {
+        return search(State(app), request).await;
     }
     let today = Day::of(now());
-    visit.show(app, move |index, frame| Ok(start::page(frame, index, today)?)).await
+    request.show(app, move |index, frame| Ok(start::page(frame, index, today)?)).await
 }
 
 /// Shows the About page, the accessibility statement or the privacy notice.
 pub(crate) async fn about_site(
     State(app): State<App>,
-    visit: PageRequest,
+    request: PageRequest,
     page: OwnPage,
 ) -> Response {
     let features =
         about::Features { counts_usage: app.usage_counter.is_some(), has_sso: app.oidc.is_some() };
-    visit
+    request
         .show(app, move |index, frame| {
             // These pages must also work while the search index is unavailable.
             let agency = index.agency(&index.own()).ok();
@@ -97,20 +97,20 @@ pub(crate) async fn about_site(
 }
 
 /// Shows search results. Unknown parameters are ignored, because other sites add them to links.
-pub(crate) async fn search(State(app): State<App>, visit: PageRequest) -> Response {
-    let asked = visit.parse(search_request);
-    let slip = UsageRecorder::here();
-    visit
-        .show_asked(app, asked, move |index, frame, mut asked| {
-            let (found, values) = dela_core::values::search(index, &asked)?;
-            let leads = search::Leads::find(index, &asked, &found, values)?;
+pub(crate) async fn search(State(app): State<App>, request: PageRequest) -> Response {
+    let parsed = request.parse(search_request);
+    let usage = UsageRecorder::here();
+    request
+        .show_asked(app, parsed, move |index, frame, mut parsed| {
+            let (found, values) = dela_core::values::search(index, &parsed)?;
+            let leads = search::Leads::find(index, &parsed, &found, values)?;
             // The page labels and links the filters by their keys.
-            asked.filters = index.resolve_filters(&asked.filters)?;
-            let unmatched = index.unmatched_filters(&asked.filters, found.total)?;
-            if search::is_in_vain(&asked, &found) {
-                slip.put(Use::InVain(asked.words.clone()));
+            parsed.filters = index.resolve_filters(&parsed.filters)?;
+            let unmatched = index.unmatched_filters(&parsed.filters, found.total)?;
+            if search::found_nothing(&parsed, &found) {
+                usage.put(Use::InVain(parsed.words.clone()));
             }
-            Ok(search::page(frame, &asked, &found, &unmatched, &leads))
+            Ok(search::page(frame, &parsed, &found, &unmatched, &leads))
         })
         .await
 }
@@ -119,20 +119,22 @@ pub(crate) async fn search(State(app): State<App>, visit: PageRequest) -> Respon
 pub(crate) async fn dataset_or_graph(
     State(app): State<App>,
     id: PathId,
-    asked: Preconditions,
-    visit: PageRequest,
+    preconditions: Preconditions,
+    request: PageRequest,
 ) -> PageResult {
     let Segment(id) = id?;
     // Errors about the RDF formats are JSON, unless the client prefers HTML.
-    let (id, format) = form_of(&id, &visit.headers).map_err(Rejection::with)?;
+    let (id, format) = negotiate_format(&id, &request.headers).map_err(Rejection::with)?;
     let name = id.parse::<DatasetName>().map_err(ApiError::from);
-    let Some(format) = format else { return Ok(Box::pin(dataset_page(app, name?, visit)).await) };
-    rdf::dataset(app, name.map_err(Rejection::with)?, format, asked).await.map_err(Rejection::with)
+    let Some(format) = format else { return Ok(Box::pin(dataset_page(app, name?, request)).await) };
+    rdf::dataset(app, name.map_err(Rejection::with)?, format, preconditions)
+        .await
+        .map_err(Rejection::with)
 }
 
 /// Shows the page of a dataset or a note.
-async fn dataset_page(app: App, name: DatasetName, visit: PageRequest) -> Response {
-    let secret = admin::csrf_token_of(&app, &visit.headers);
+async fn dataset_page(app: App, name: DatasetName, request: PageRequest) -> Response {
+    let secret = admin::csrf_token_of(&app, &request.headers);
     let is_private = secret.is_some();
     let (loader, usage) = (app.clone(), UsageRecorder::here());
     // Its error is ignored, because rendering the page reports the same one.
@@ -150,8 +152,9 @@ async fn dataset_page(app: App, name: DatasetName, visit: PageRequest) -> Respon
         let known = index.notes_at_hand(&NotesRequest::about_it(iri, NOTES_SHOWN))?;
         let known = notes::on_dataset(frame, iri, &id.to_string(), &known);
         usage.put(Use::Of(id, UsageKind::Opened));
-        let said = frame.language.choose_text(&view.resource.description);
-        let frame = frame.telling(said.map_or("", |(text, _)| text), &format!("/dataset/{id}"));
+        let description = frame.language.choose_text(&view.resource.description);
+        let frame =
+            frame.with_preview(description.map_or("", |(text, _)| text), &format!("/dataset/{id}"));
         let is_own =
             view.summary.agency == index.own() && view.summary.kind == DatasetKind::Dataset;
         let offer = secret.filter(|_| is_own).map(|secret| admin::offer(&frame, &secret, &view));
@@ -161,28 +164,31 @@ async fn dataset_page(app: App, name: DatasetName, visit: PageRequest) -> Respon
         let parts = (offer.as_ref(), &same, &known);
         Ok(dataset::page(&frame, &view, quality.as_ref(), &tables, parts, used))
     };
-    let mut response = visit.show(app, make).await;
+    let mut response = request.show(app, make).await;
     // The number of holders, and the word "today", change without any change to the dataset.
     response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-cache"));
     if is_private { admin::mark_private(response) } else { response }
 }
 
 /// Shows the difference between an edition of a dataset's file and an earlier one.
-pub(crate) async fn changes(State(app): State<App>, id: PathId, visit: PageRequest) -> Response {
-    let asked = async {
+pub(crate) async fn changes(State(app): State<App>, id: PathId, request: PageRequest) -> Response {
+    let parsed = async {
         let name = id?.0.parse::<DatasetName>()?;
-        let question = Question::read(&visit.query)?;
+        let question = Question::read(&request.query)?;
         Ok((app.compare_editions(name.clone(), &question).await?, name))
     };
-    let asked = Box::pin(asked).await;
+    let parsed = Box::pin(parsed).await;
     let make = |index: &Index, frame: &Frame, (compared, name): (Compared, DatasetName)| {
         Ok(dataset::changes::page(frame, &index.dataset(&name)?, &compared))
     };
-    visit.show_asked(app, asked, make).await
+    request.show_asked(app, parsed, make).await
 }
 
 /// Strips the extension from an id, and negotiates the RDF format. `None` means HTML.
-fn form_of<'a>(id: &'a str, headers: &HeaderMap) -> Result<(&'a str, Option<Format>), ApiError> {
+fn negotiate_format<'a>(
+    id: &'a str,
+    headers: &HeaderMap,
+) -> Result<(&'a str, Option<Format>), ApiError> {
     // An IRI may contain dots; an id does not.
     if id.contains(':') {
         return Ok((id, rdf::negotiate(headers, None)?));
@@ -202,14 +208,14 @@ fn form_of<'a>(id: &'a str, headers: &HeaderMap) -> Result<(&'a str, Option<Form
 }
 
 /// Lists the notes, or shows their front page if there is no filter.
-pub(crate) async fn notes(State(app): State<App>, visit: PageRequest) -> Response {
-    let asked = visit.parse(NotesQuery::read);
-    visit
-        .show_asked(app, asked, move |index, frame, asked| {
-            let about = asked.about.clone();
-            let request = asked.request(index)?;
-            if !request.is_first() {
-                return Ok(notes::list(frame, &request, &about, &index.notes(&request)?));
+pub(crate) async fn notes(State(app): State<App>, request: PageRequest) -> Response {
+    let parsed = request.parse(NotesQuery::read);
+    request
+        .show_asked(app, parsed, move |index, frame, parsed| {
+            let about = parsed.about.clone();
+            let list_request = parsed.request(index)?;
+            if !list_request.is_first() {
+                return Ok(notes::list(frame, &list_request, &about, &index.notes(&list_request)?));
             }
             let newest = |kinds: &[NoteKind]| NotesRequest::newest(kinds, notes::FRONT_SHOWN);
             let waiting = index.notes(&newest(&[]).unanswered())?;
@@ -224,20 +230,20 @@ pub(crate) async fn notes(State(app): State<App>, visit: PageRequest) -> Respons
 }
 
 /// Shows one note.
-pub(crate) async fn note(State(app): State<App>, id: PathId, visit: PageRequest) -> Response {
+pub(crate) async fn note(State(app): State<App>, id: PathId, request: PageRequest) -> Response {
     let name = id.and_then(|Segment(id)| Ok(id.parse::<DatasetName>()?));
-    let may_answer = admin::csrf_token_of(&app, &visit.headers).is_some();
+    let may_answer = admin::csrf_token_of(&app, &request.headers).is_some();
     let make = move |index: &Index, frame: &Frame, name| {
         Ok(notes::page(frame, &index.note(&name)?, may_answer))
     };
-    let response = visit.show_asked(app, name, make).await;
+    let response = request.show_asked(app, name, make).await;
     if may_answer { admin::mark_private(response) } else { response }
 }
 
 /// Shows the charter and the council.
-pub(crate) async fn council(State(app): State<App>, visit: PageRequest) -> Response {
+pub(crate) async fn council(State(app): State<App>, request: PageRequest) -> Response {
     let council = app.council();
-    visit
+    request
         .show_asked(app, council, move |_, frame, council| {
             Ok(council::page(frame, &council.report(), &council.invitation()))
         })
@@ -245,18 +251,18 @@ pub(crate) async fn council(State(app): State<App>, visit: PageRequest) -> Respo
 }
 
 /// Lists the agencies.
-pub(crate) async fn agency_list(State(app): State<App>, visit: PageRequest) -> Response {
-    let asked = visit.parse(|parameters| agency_request(parameters, AGENCIES_SHOWN));
-    visit
-        .show_asked(app, asked, move |index, frame, request| {
-            Ok(agency::list(frame, &index.agencies(&request)?, request.after.is_none()))
+pub(crate) async fn agency_list(State(app): State<App>, request: PageRequest) -> Response {
+    let parsed = request.parse(|parameters| agency_request(parameters, AGENCIES_SHOWN));
+    request
+        .show_asked(app, parsed, move |index, frame, list_request| {
+            Ok(agency::list(frame, &index.agencies(&list_request)?, list_request.after.is_none()))
         })
         .await
 }
 
 /// Shows one agency.
-pub(crate) async fn agency(State(app): State<App>, id: PathId, visit: PageRequest) -> Response {
-    visit
+pub(crate) async fn agency(State(app): State<App>, id: PathId, request: PageRequest) -> Response {
+    request
         .show_asked(app, id, move |index, frame, Segment(id)| {
             let id = index.agency_named(&id)?;
             let agency = index.agency(&id)?;
@@ -269,32 +275,36 @@ pub(crate) async fn agency(State(app): State<App>, id: PathId, visit: PageReques
                 ..SearchRequest::default()
             };
             let nodes = index.nodes().nodes.into_iter();
-            let (asks, tells) = ([NoteKind::Request, NoteKind::Question], notes::KNOWN);
-            let asked = NotesRequest::newest(&asks, NOTES_SHOWN).about([profile_iri(&id)]);
-            let told = NotesRequest::newest(&tells, NOTES_SHOWN).signed_by(&id);
+            let (open_kinds, experience) = ([NoteKind::Request, NoteKind::Question], notes::KNOWN);
+            let requests = NotesRequest::newest(&open_kinds, NOTES_SHOWN).about([profile_iri(&id)]);
+            let published = NotesRequest::newest(&experience, NOTES_SHOWN).signed_by(&id);
             let shown = agency::AgencyView {
                 agency,
                 insight: index.insight(Some(&id), frame.language)?,
                 newest: index.search(&newest)?,
-                lately: index.lately().get(&Some(id)).copied().unwrap_or_default(),
+                recent_changes: index.lately().get(&Some(id)).copied().unwrap_or_default(),
                 counted_since: index.counted_since(Some(&id)),
                 nodes: nodes.filter(|node| node.agency == Some(id)).collect(),
-                asked: index.notes(&asked)?,
-                told: index.notes(&told)?,
+                requests: index.notes(&requests)?,
+                published: index.notes(&published)?,
                 used: index.used(&id, None, Day::of(now()))?,
             };
             let about = shown.agency.profile.as_ref().map(|profile| &*profile.description);
-            let said = frame.language.choose_text(about.unwrap_or_default());
+            let description = frame.language.choose_text(about.unwrap_or_default());
             let path = format!("/agency/{id}");
-            let frame = frame.telling(said.map_or("", |(text, _)| text), &path);
+            let frame = frame.with_preview(description.map_or("", |(text, _)| text), &path);
             Ok(agency::page(&frame, &shown, now()))
         })
         .await
 }
 
 /// Shows an agency's annual report.
-pub(crate) async fn year(State(app): State<App>, id: PathId, visit: PageRequest) -> Response {
-    visit
+pub(crate) async fn annual_report(
+    State(app): State<App>,
+    id: PathId,
+    request: PageRequest,
+) -> Response {
+    request
         .show_asked(app, id, |index, frame, Segment(id)| {
             let id = index.agency_named(&id)?;
             Ok(annual_report::page(frame, &AnnualReport::new(index, &id, frame.language)?))
@@ -303,12 +313,12 @@ pub(crate) async fn year(State(app): State<App>, id: PathId, visit: PageRequest)
 }
 
 /// Serves the chart of the annual report as SVG.
-pub(crate) async fn year_picture(
+pub(crate) async fn annual_report_chart(
     State(app): State<App>,
     Segment(id): Segment,
-    visit: PageRequest,
+    request: PageRequest,
 ) -> Result<Response, ApiError> {
-    let language = visit.language;
+    let language = request.language;
     let drawn = blocking(move || {
         let id = app.index.agency_named(&id)?;
         let year = AnnualReport::new(&app.index, &id, language)?;
@@ -320,16 +330,16 @@ pub(crate) async fn year_picture(
 }
 
 /// Shows the status of the federation.
-pub(crate) async fn federation(State(app): State<App>, visit: PageRequest) -> Response {
-    let asked = visit.parse(|parameters| agency_request(parameters, MEMBERS_SHOWN));
-    visit
-        .show_asked(app, asked, move |index, frame, request| {
+pub(crate) async fn federation(State(app): State<App>, request: PageRequest) -> Response {
+    let parsed = request.parse(|parameters| agency_request(parameters, MEMBERS_SHOWN));
+    request
+        .show_asked(app, parsed, move |index, frame, list_request| {
             let report = index.federation()?;
             // Forks are rare, so the query is usually skipped.
             let forked = if report.forks == 0 { Vec::new() } else { index.forked(FORKS_SHOWN)? };
             let shown = federation::FederationView {
-                list: index.agencies(&request)?,
-                request,
+                list: index.agencies(&list_request)?,
+                request: list_request,
                 forked,
                 insight: index.insight(None, frame.language)?,
                 latest: index.latest_events(None, EVENTS_SHOWN)?,
@@ -341,8 +351,8 @@ pub(crate) async fn federation(State(app): State<App>, visit: PageRequest) -> Re
 }
 
 /// Shows the statistics of one agency, or of all.
-pub(crate) async fn insight(State(app): State<App>, visit: PageRequest) -> Response {
-    visit
+pub(crate) async fn statistics(State(app): State<App>, request: PageRequest) -> Response {
+    request
         .show_of(app, |index, frame, agency| {
             let report = index.insight(agency, frame.language)?;
             Ok(statistics::page(frame, &report, Day::of(now())))
@@ -351,13 +361,14 @@ pub(crate) async fn insight(State(app): State<App>, visit: PageRequest) -> Respo
 }
 
 /// Shows the usage counts of all agencies, one agency or one dataset.
-pub(crate) async fn uses(State(app): State<App>, visit: PageRequest) -> Response {
-    let asked = visit.parse(|asked| {
-        let dataset = asked.one("dataset")?.map(|name| name.parse::<DatasetName>()).transpose()?;
-        Ok((asked.one("agency")?, dataset))
+pub(crate) async fn uses(State(app): State<App>, request: PageRequest) -> Response {
+    let parsed = request.parse(|parameters| {
+        let dataset =
+            parameters.one("dataset")?.map(|name| name.parse::<DatasetName>()).transpose()?;
+        Ok((parameters.one("agency")?, dataset))
     });
-    visit
-        .show_asked(app, asked, move |index, frame, (agency, dataset)| {
+    request
+        .show_asked(app, parsed, move |index, frame, (agency, dataset)| {
             let today = Day::of(now());
             let agency = agency.map(|name| index.agency_named(&name)).transpose()?;
             let report = match dataset {
@@ -372,30 +383,34 @@ pub(crate) async fn uses(State(app): State<App>, visit: PageRequest) -> Response
 }
 
 /// Lists the searches that found nothing.
-pub(crate) async fn sought(State(app): State<App>, visit: PageRequest) -> Response {
+pub(crate) async fn failed_searches(State(app): State<App>, request: PageRequest) -> Response {
     let today = Day::of(now());
-    visit.show(app, move |index, frame| Ok(statistics::sought(frame, &index.sought(today)?))).await
+    request
+        .show(app, move |index, frame| {
+            Ok(statistics::failed_searches(frame, &index.sought(today)?))
+        })
+        .await
 }
 
 /// Compares the statistics of all agencies.
-pub(crate) async fn side_by_side(State(app): State<App>, visit: PageRequest) -> PageResult {
-    let asked = visit.parse(|asked| {
-        let sort = asked.word("sort", &INSIGHT_SORTS)?.unwrap_or_default();
+pub(crate) async fn agency_comparison(State(app): State<App>, request: PageRequest) -> PageResult {
+    let parsed = request.parse(|parameters| {
+        let sort = parameters.word("sort", &INSIGHT_SORTS)?.unwrap_or_default();
         let after: Option<AgencyId> =
-            asked.parsed("after", "the `next` value from the previous page")?;
+            parameters.parsed("after", "the `next` value from the previous page")?;
         Ok((sort, after))
     });
-    let (sort, after) = asked?;
-    let shown = visit.show(app, move |index, frame| {
+    let (sort, after) = parsed?;
+    let shown = request.show(app, move |index, frame| {
         let list = index.insight_of_agencies(sort, COMPARED_SHOWN, after.as_ref())?;
-        Ok(statistics::side_by_side(frame, &list, sort, after.is_none()))
+        Ok(statistics::agency_comparison(frame, &list, sort, after.is_none()))
     });
     Ok(shown.await)
 }
 
 /// Shows the metadata quality of one agency, or of all.
-pub(crate) async fn quality(State(app): State<App>, visit: PageRequest) -> Response {
-    visit
+pub(crate) async fn quality(State(app): State<App>, request: PageRequest) -> Response {
+    request
         .show_of(app, |index, frame, agency| {
             let report = index.quality(agency, frame.language)?;
             Ok(quality::page(frame, &report, Day::of(now())))
@@ -404,7 +419,7 @@ pub(crate) async fn quality(State(app): State<App>, visit: PageRequest) -> Respo
 }
 
 /// Shows the status of the harvest sources.
-pub(crate) async fn sources(State(app): State<App>, visit: PageRequest) -> Response {
+pub(crate) async fn sources(State(app): State<App>, request: PageRequest) -> Response {
     let listed = app.scheduler.as_ref().map(|keeper| keeper.sources().list()).unwrap_or_default();
-    visit.show(app, move |_, frame| Ok(sources::page(frame, &listed))).await
+    request.show(app, move |_, frame| Ok(sources::page(frame, &listed))).await
 }

@@ -18,8 +18,8 @@ use crate::components::external_link;
 use crate::components::layout::Frame;
 use crate::components::text::{one_line, shorten_trimmed};
 use crate::i18n::language::Localised as _;
-use crate::i18n::notes::{ask, desk};
-use crate::i18n::{common, notes as say};
+use crate::i18n::notes::{ask, moderation};
+use crate::i18n::{common, notes as msg};
 
 /// How much of a text is shown in a list.
 const EXCERPT_CHARS_MAX: usize = 220;
@@ -54,41 +54,45 @@ pub(crate) fn front(frame: &Frame, front: &Front) -> Markup {
     let main = html! {
         (head(frame, &NotesRequest::default()))
         div.wide {
-            p { (frame.text(say::LEDE)) }
+            p { (frame.text(msg::LEDE)) }
             p { a.button href=(frame.path("/ask")) { (frame.text(ask::TITLE)) } }
-            @if is_empty { p { (frame.text(say::NONE)) } } @else {
+            @if is_empty { p { (frame.text(msg::NONE)) } } @else {
                 section {
-                    h2 { (frame.text(say::WAITING)) }
-                    @if front.waiting.notes.is_empty() { p { (frame.text(say::NOBODY_WAITS)) } }
+                    h2 { (frame.text(msg::WAITING)) }
+                    @if front.waiting.notes.is_empty() { p { (frame.text(msg::NOBODY_WAITS)) } }
                     (rows(frame, &front.waiting))
                     @if front.waiting.next.is_some() {
-                        p { a href=(address(frame, &[("unanswered", "true")])) { (frame.text(say::SHOW_ALL)) } }
+                        p { a href=(address(frame, &[("unanswered", "true")])) { (frame.text(msg::SHOW_ALL)) } }
                     }
                 }
             }
             @for (kind, list) in &front.known {
                 section {
-                    h2 { (frame.text(say::several(*kind))) }
+                    h2 { (frame.text(msg::several(*kind))) }
                     (rows(frame, list))
                     @if list.next.is_some() {
-                        p { a href=(address(frame, &[("kind", kind.name())])) { (frame.text(say::SHOW_ALL)) } }
+                        p { a href=(address(frame, &[("kind", kind.name())])) { (frame.text(msg::SHOW_ALL)) } }
                     }
                 }
             }
             (feed(frame, &[]))
         }
     };
-    frame.telling(frame.text(say::LEDE), "/notes").around(frame.text(say::TITLE), &html! {}, &main)
+    frame.with_preview(frame.text(msg::LEDE), "/notes").around(
+        frame.text(msg::TITLE),
+        &html! {},
+        &main,
+    )
 }
 
 /// Returns a page of the notes that match a request.
 pub(crate) fn list(
     frame: &Frame,
-    asked: &NotesRequest,
+    query: &NotesRequest,
     about: &[String],
     list: &NoteList,
 ) -> Markup {
-    let mut pairs = pairs(asked, about);
+    let mut pairs = pairs(query, about);
     let feed_of: Vec<_> = pairs.iter().map(|(name, value)| (*name, value.as_str())).collect();
     let feed = feed(frame, &feed_of);
     let next = list.next.as_ref().map(|next| {
@@ -97,7 +101,7 @@ pub(crate) fn list(
         address(frame, &pairs)
     });
     let main = html! {
-        (head(frame, asked))
+        (head(frame, query))
         div.wide {
             @if let Some(total) = list.total.filter(|total| *total > 0) {
                 h2.count { (frame.counted(total, [common::HIT, common::HITS])) }
@@ -106,8 +110,8 @@ pub(crate) fn list(
             }
             @if list.notes.is_empty() {
                 @match next {
-                    Some(_) => p { (frame.text(say::MORE_MAY_FOLLOW)) },
-                    None => p { (frame.text(say::NOT_FOUND)) },
+                    Some(_) => p { (frame.text(msg::MORE_MAY_FOLLOW)) },
+                    None => p { (frame.text(msg::NOT_FOUND)) },
                 }
             }
             (rows(frame, list))
@@ -117,19 +121,19 @@ pub(crate) fn list(
             (feed)
         }
     };
-    frame.around(frame.text(say::TITLE), &html! {}, &main)
+    frame.around(frame.text(msg::TITLE), &html! {}, &main)
 }
 
 /// Returns the query parameters of a list of notes, without its cursor.
-fn pairs(asked: &NotesRequest, about: &[String]) -> Vec<(&'static str, String)> {
-    let filters = &asked.search.filters;
-    let words = Some(&asked.search.words).filter(|words| !words.is_empty());
+fn pairs(query: &NotesRequest, about: &[String]) -> Vec<(&'static str, String)> {
+    let filters = &query.search.filters;
+    let words = Some(&query.search.words).filter(|words| !words.is_empty());
     let mut pairs: Vec<_> = words.map(|words| ("q", words.clone())).into_iter().collect();
     pairs.extend(filters.of(Term::Note).iter().map(|kind| ("kind", kind.clone())));
     pairs.extend(filters.of(Term::Agency).iter().map(|agency| ("agency", agency.clone())));
     pairs.extend(about.iter().map(|about| ("about", about.clone())));
-    pairs.extend(asked.state.map(|state| ("state", state.name().to_owned())));
-    pairs.extend(asked.is_unanswered.then(|| ("unanswered", "true".to_owned())));
+    pairs.extend(query.state.map(|state| ("state", state.name().to_owned())));
+    pairs.extend(query.is_unanswered.then(|| ("unanswered", "true".to_owned())));
     pairs
 }
 
@@ -157,8 +161,8 @@ fn feed(frame: &Frame, pairs: &[(&str, &str)]) -> Markup {
 }
 
 /// Shows the title, the search field and the tabs for the kinds of note.
-fn head(frame: &Frame, asked: &NotesRequest) -> Markup {
-    let kinds = asked.search.filters.of(Term::Note);
+fn head(frame: &Frame, query: &NotesRequest) -> Markup {
+    let kinds = query.search.filters.of(Term::Note);
     let tab = |name: Words, pairs: &[(&str, &str)], is_chosen: bool| {
         html! {
             a.tag href=(address(frame, pairs)) aria-current=[is_chosen.then_some("page")] { (frame.text(name)) }
@@ -166,20 +170,20 @@ fn head(frame: &Frame, asked: &NotesRequest) -> Markup {
     };
     html! {
         div.wide {
-            h1 { (frame.text(say::TITLE)) }
+            h1 { (frame.text(msg::TITLE)) }
             form.search role="search" action="/notes" method="get" {
                 input type="hidden" name="lang" value=(frame.language.tag());
                 @for kind in kinds { input type="hidden" name="kind" value=(kind); }
-                label.hidden for="q" { (frame.text(say::SEARCH)) }
-                input #q type="search" name="q" value=(asked.search.words) autocomplete="off"
-                    placeholder=(frame.text(say::SEARCH));
+                label.hidden for="q" { (frame.text(msg::SEARCH)) }
+                input #q type="search" name="q" value=(query.search.words) autocomplete="off"
+                    placeholder=(frame.text(msg::SEARCH));
                 button type="submit" { (frame.text(common::SEARCH_BUTTON)) }
             }
             nav.tags.kinds aria-label=(frame.language.facet(Term::Note)) {
-                (tab(say::ALL, &[], kinds.is_empty() && !asked.is_unanswered))
-                (tab(say::WAITING, &[("unanswered", "true")], asked.is_unanswered))
+                (tab(msg::ALL, &[], kinds.is_empty() && !query.is_unanswered))
+                (tab(msg::WAITING, &[("unanswered", "true")], query.is_unanswered))
                 @for kind in CHOICES {
-                    (tab(say::several(kind), &[("kind", kind.name())], kinds == [kind.name()]))
+                    (tab(msg::several(kind), &[("kind", kind.name())], kinds == [kind.name()]))
                 }
             }
         }
@@ -189,7 +193,7 @@ fn head(frame: &Frame, asked: &NotesRequest) -> Markup {
 /// Shows the notes about a dataset, and links to the submission form.
 pub(crate) fn on_dataset(frame: &Frame, iri: &str, id: &str, list: &NoteList) -> Markup {
     html! {
-        (section(frame, say::ON_DATASET, &[("about", iri)], list))
+        (section(frame, msg::ON_DATASET, &[("about", iri)], list))
         p { a href=(frame.url("/ask", [("about", id)])) rel="nofollow" { (frame.text(ask::OF_DATASET)) } }
     }
 }
@@ -207,7 +211,7 @@ pub(crate) fn section(
                 h2 { (frame.text(title)) }
                 (rows(frame, list))
                 @if list.next.is_some() {
-                    p { a href=(address(frame, all)) { (frame.text(say::SHOW_ALL)) } }
+                    p { a href=(address(frame, all)) { (frame.text(msg::SHOW_ALL)) } }
                 }
             }
         }
@@ -222,22 +226,22 @@ pub(crate) fn rows(frame: &Frame, list: &NoteList) -> Markup {
 fn row(frame: &Frame, summary: &NoteSummary) -> Markup {
     let answered = summary.subjects.iter().find(|subject| subject.kind == SubjectKind::Note);
     let answered = answered.filter(|_| summary.note.kind == NoteKind::Answer);
-    let (title, spoken) = title(frame, summary);
+    let (title, lang) = title(frame, summary);
     let text = frame.language.choose_text(&summary.note.text);
     html! {
         article.hit {
             h3 {
                 @match answered.and_then(|one| Some((one.id.as_ref()?, one))) {
                     Some((id, request)) => {
-                        (frame.text(say::ANSWERS_REQUEST)) ": "
+                        (frame.text(msg::ANSWERS_REQUEST)) ": "
                         a href=(frame.path(&format!("/note/{id}"))) { (name(frame, request)) }
                     },
-                    None => a href=(frame.path(&format!("/note/{}", summary.id))) lang=[spoken] { (title) },
+                    None => a href=(frame.path(&format!("/note/{}", summary.id))) lang=[lang] { (title) },
                 }
             }
             (by(frame, summary))
-            @if let Some((text, spoken)) = text.filter(|_| !summary.note.title.is_empty() || answered.is_some()) {
-                p lang=[spoken] { (cut(text, EXCERPT_CHARS_MAX)) }
+            @if let Some((text, lang)) = text.filter(|_| !summary.note.title.is_empty() || answered.is_some()) {
+                p lang=[lang] { (cut(text, EXCERPT_CHARS_MAX)) }
             }
             p.tags {
                 (standing(frame, summary))
@@ -262,7 +266,7 @@ fn by(frame: &Frame, summary: &NoteSummary) -> Markup {
 
 fn sender(frame: &Frame, summary: &NoteSummary) -> Markup {
     html! {
-        @if let Some(creator) = &summary.note.creator { (creator) ", " (frame.text(say::THROUGH)) " " }
+        @if let Some(creator) = &summary.note.creator { (creator) ", " (frame.text(msg::THROUGH)) " " }
         a href=(frame.path(&format!("/agency/{}", summary.agency))) { (summary.agency_name) }
     }
 }
@@ -270,21 +274,21 @@ fn sender(frame: &Frame, summary: &NoteSummary) -> Markup {
 /// Shows the state of a request or a question, and how many have answered or joined it.
 pub(crate) fn standing(frame: &Frame, summary: &NoteSummary) -> Markup {
     let (kind, answers) = (summary.note.kind, summary.answer_count);
-    let asks = matches!(kind, NoteKind::Request | NoteKind::Question);
+    let expects_answer = matches!(kind, NoteKind::Request | NoteKind::Question);
     html! {
         @if let Some(state) = summary.state.or(summary.note.state) { (state_tag(frame, state)) }
-        @else if asks && answers == 0 { span.tag { (frame.text(say::UNANSWERED)) } }
+        @else if expects_answer && answers == 0 { span.tag { (frame.text(msg::UNANSWERED)) } }
         @if answers > 0 {
-            span.quiet { (frame.counted(answers, [say::ANSWER, say::ANSWERS])) }
+            span.quiet { (frame.counted(answers, [msg::ANSWER, msg::ANSWERS])) }
         }
         @if summary.joined_count > 0 {
-            span.quiet { (frame.language.number(summary.joined_count)) " " (frame.text(say::ALSO_WAITS)) }
+            span.quiet { (frame.language.number(summary.joined_count)) " " (frame.text(msg::ALSO_WAITS)) }
         }
     }
 }
 
 fn state_tag(frame: &Frame, state: RequestState) -> Markup {
-    let text = frame.text(say::state(state));
+    let text = frame.text(msg::state(state));
     html! {
         @match state {
             RequestState::Published => span.tag.verified { "✓ " (text) },
@@ -297,8 +301,8 @@ fn state_tag(frame: &Frame, state: RequestState) -> Markup {
 /// Returns a title, or the beginning of the text where there is none.
 fn title(frame: &Frame, summary: &NoteSummary) -> (String, Option<String>) {
     let of = |texts: &[Text], chars_max| {
-        let (text, spoken) = frame.language.choose_text(texts)?;
-        Some((cut(text, chars_max), spoken.map(str::to_owned))).filter(|(text, _)| !text.is_empty())
+        let (text, lang) = frame.language.choose_text(texts)?;
+        Some((cut(text, chars_max), lang.map(str::to_owned))).filter(|(text, _)| !text.is_empty())
     };
     let note = &summary.note;
     let found = of(&note.title, usize::MAX).or_else(|| of(&note.text, TITLE_CHARS_MAX));
@@ -325,7 +329,7 @@ fn path(frame: &Frame, subject: &Subject) -> Option<String> {
 fn name(frame: &Frame, subject: &Subject) -> Markup {
     html! {
         @match frame.language.choose_text(&subject.title) {
-            Some((text, spoken)) => span lang=[spoken] { (text) },
+            Some((text, lang)) => span lang=[lang] { (text) },
             None => (frame.text(common::UNTITLED)),
         }
     }
@@ -341,34 +345,34 @@ fn tag(frame: &Frame, subject: &Subject) -> Markup {
 pub(crate) fn page(frame: &Frame, view: &NoteView, may_answer: bool) -> Markup {
     let summary = &view.summary;
     let note = &summary.note;
-    let (heading, spoken) = title(frame, summary);
+    let (heading, lang) = title(frame, summary);
     let text = frame.language.choose_text(&note.text);
     let main = html! {
         div.wide.dataset {
             article {
                 p.by {
-                    a href=(frame.path("/notes")) { (frame.text(say::TITLE)) } " · "
+                    a href=(frame.path("/notes")) { (frame.text(msg::TITLE)) } " · "
                     (frame.text(note_words(note.kind)))
                 }
-                h1 lang=[spoken] { (heading) }
+                h1 lang=[lang] { (heading) }
                 p.tags {
                     span.tag.verified { "✓ " (frame.text(common::VERIFIED)) }
                     (standing(frame, summary))
                 }
-                @if let Some((text, spoken)) = text { div.description lang=[spoken] { (prose(text)) } }
-                @if note.kind == NoteKind::Request { (way(frame, summary)) }
+                @if let Some((text, lang)) = text { div.description lang=[lang] { (prose(text)) } }
+                @if note.kind == NoteKind::Request { (progress(frame, summary)) }
                 @if matches!(note.kind, NoteKind::Request | NoteKind::Question) {
                     section #answers {
-                        h2 { (frame.text(say::HEADING_ANSWERS)) }
-                        @if view.answers.is_empty() { p { (frame.text(say::NO_ANSWERS)) } }
+                        h2 { (frame.text(msg::HEADING_ANSWERS)) }
+                        @if view.answers.is_empty() { p { (frame.text(msg::NO_ANSWERS)) } }
                         @for answer in &view.answers { (reply(frame, answer)) }
-                        (voices(frame, summary, may_answer))
+                        (note_actions(frame, summary, may_answer))
                         (follow(frame, summary))
                     }
                 }
                 @if !view.joined.is_empty() {
                     section {
-                        h2 { (frame.text(say::HEADING_JOINED)) }
+                        h2 { (frame.text(msg::HEADING_JOINED)) }
                         @for one in &view.joined { (reply(frame, one)) }
                     }
                 }
@@ -379,13 +383,13 @@ pub(crate) fn page(frame: &Frame, view: &NoteView, may_answer: bool) -> Markup {
     let head = html! {
         link rel="alternate" type="text/turtle" href=(format!("/dataset/{}.ttl", summary.id));
     };
-    let said = text.map_or("", |(text, _)| text);
+    let description = text.map_or("", |(text, _)| text);
     let path = format!("/note/{}", summary.id);
-    frame.telling(said, &path).around(&heading, &head, &main)
+    frame.with_preview(description, &path).around(&heading, &head, &main)
 }
 
 /// Shows the buttons for answering a note and for joining a request.
-fn voices(frame: &Frame, summary: &NoteSummary, may_answer: bool) -> Markup {
+fn note_actions(frame: &Frame, summary: &NoteSummary, may_answer: bool) -> Markup {
     let (id, lang) = (summary.id.to_string(), ("lang", frame.language.tag()));
     let ask = [lang, ("kind", "request"), ("about", &id)];
     let is_settled =
@@ -393,7 +397,7 @@ fn voices(frame: &Frame, summary: &NoteSummary, may_answer: bool) -> Markup {
     html! {
         p.actions {
             @if may_answer {
-                a.button href=(url::with_query("/share/note", [lang, ("answers", &id)])) { (frame.text(desk::ANSWER)) }
+                a.button href=(url::with_query("/share/note", [lang, ("answers", &id)])) { (frame.text(moderation::ANSWER)) }
             }
             @if summary.note.kind == NoteKind::Request && !is_settled {
                 a.button.second href=(url::with_query("/ask", ask)) rel="nofollow" { (frame.text(ask::JOIN)) }
@@ -403,7 +407,7 @@ fn voices(frame: &Frame, summary: &NoteSummary, may_answer: bool) -> Markup {
 }
 
 /// Shows the stages of a request, and marks the current one.
-fn way(frame: &Frame, summary: &NoteSummary) -> Markup {
+fn progress(frame: &Frame, summary: &NoteSummary) -> Markup {
     let end = match summary.state {
         Some(RequestState::Declined) => RequestState::Declined,
         _ => RequestState::Published,
@@ -411,11 +415,11 @@ fn way(frame: &Frame, summary: &NoteSummary) -> Markup {
     let steps = [None, Some(RequestState::Seen), Some(RequestState::Planned), Some(end)];
     html! {
         section {
-            h2 { (frame.text(say::WAY)) }
+            h2 { (frame.text(msg::WAY)) }
             ol.way {
                 @for step in steps {
                     li aria-current=[(step == summary.state).then_some("step")] {
-                        (frame.text(step.map_or(say::ASKED, say::state)))
+                        (frame.text(step.map_or(msg::ASKED, msg::state)))
                     }
                 }
             }
@@ -428,7 +432,7 @@ pub(crate) fn follow(frame: &Frame, summary: &NoteSummary) -> Markup {
     let pairs = [("lang", frame.language.tag()), ("kind", "note"), ("about", &summary.note.iri)];
     html! {
         p.quiet {
-            a href=(url::with_query("/feeds/search.atom", pairs)) rel="nofollow" { (frame.text(say::FOLLOW)) }
+            a href=(url::with_query("/feeds/search.atom", pairs)) rel="nofollow" { (frame.text(msg::FOLLOW)) }
         }
     }
 }
@@ -441,11 +445,11 @@ pub(crate) fn reply(frame: &Frame, summary: &NoteSummary) -> Markup {
                 (sender(frame, summary)) " · " (date(&summary.signed_at.to_string()))
                 @if let Some(state) = summary.note.state { " " (state_tag(frame, state)) }
             }
-            @if let Some((text, spoken)) = frame.language.choose_text(&summary.note.text) {
-                div.description lang=[spoken] { (prose(text)) }
+            @if let Some((text, lang)) = frame.language.choose_text(&summary.note.text) {
+                div.description lang=[lang] { (prose(text)) }
             }
             @for dataset in &summary.answered_with {
-                p { (frame.text(say::ANSWERED_WITH)) ": " (subject(frame, dataset)) }
+                p { (frame.text(msg::ANSWERED_WITH)) ": " (subject(frame, dataset)) }
             }
         }
     }
@@ -455,7 +459,7 @@ pub(crate) fn subject(frame: &Frame, subject: &Subject) -> Markup {
     html! {
         @match path(frame, subject) {
             Some(path) => a href=(path) { (name(frame, subject)) },
-            None => { (external_link::address(&subject.iri)) " " span.quiet { "(" (frame.text(say::UNKNOWN)) ")" } },
+            None => { (external_link::address(&subject.iri)) " " span.quiet { "(" (frame.text(msg::UNKNOWN)) ")" } },
         }
     }
 }
@@ -467,22 +471,22 @@ fn facts(frame: &Frame, summary: &NoteSummary) -> Markup {
         section {
             h2 { (frame.text(common::ABOUT)) }
             dl {
-                dt { (frame.text(say::FROM)) }
+                dt { (frame.text(msg::FROM)) }
                 dd { (sender(frame, summary)) }
                 @if !summary.subjects.is_empty() {
-                    dt { (frame.text(say::ABOUT)) }
+                    dt { (frame.text(msg::ABOUT)) }
                     dd { @for one in &summary.subjects { div { (subject(frame, one)) } } }
                 }
                 @if let Some(benefit) = &note.benefit {
-                    dt { (frame.text(say::BENEFIT)) }
-                    dd { (gained(benefit)) }
+                    dt { (frame.text(msg::BENEFIT)) }
+                    dd { (benefit_text(benefit)) }
                 }
-                @if let Some(cost) = &note.cost { dt { (frame.text(say::COST)) } dd { (cost) } }
+                @if let Some(cost) = &note.cost { dt { (frame.text(msg::COST)) } dd { (cost) } }
                 @if !note.page.is_empty() {
-                    dt { (frame.text(say::PAGE)) }
+                    dt { (frame.text(msg::PAGE)) }
                     dd { @for page in note.page.iter().take(SUBJECTS_SHOWN) { div { (external_link::address(page)) } } }
                 }
-                @if let Some(code) = code { dt { (frame.text(say::CODE)) } dd { (external_link::address(code)) } }
+                @if let Some(code) = code { dt { (frame.text(msg::CODE)) } dd { (external_link::address(code)) } }
                 @if let Some(licence) = &note.license {
                     dt { (frame.text(common::LICENCE)) }
                     dd { (external_link::address(licence)) }
@@ -493,7 +497,7 @@ fn facts(frame: &Frame, summary: &NoteSummary) -> Markup {
 }
 
 /// Shows the benefit of a use: `1200 timmar, 2026 (färre samtal)`.
-fn gained(benefit: &Benefit) -> Markup {
+fn benefit_text(benefit: &Benefit) -> Markup {
     html! {
         (benefit.value) " " (benefit.unit)
         @if let Some(period) = &benefit.period { ", " (period) }

@@ -27,7 +27,7 @@ const BEST_SHOWN: usize = 5;
 
 /// Returns the page of an agency's quality, or of the federation's.
 pub(crate) fn page(frame: &Frame, report: &QualityReport, today: Day) -> Markup {
-    let say = |swedish, english| words(swedish, english).text(frame.language);
+    let pick = |swedish, english| words(swedish, english).text(frame.language);
     let id = report.agency.map(|id| id.to_string());
     let agency = id.as_deref().map(|id| ("agency", id));
     let main = html! {
@@ -42,7 +42,7 @@ pub(crate) fn page(frame: &Frame, report: &QualityReport, today: Day) -> Markup 
                 (trend(frame, &report.trend, today))
                 (indicators(frame, &report.indicators))
                 p.quiet {
-                    (say(
+                    (pick(
                         "Poängen räknas som EU:s portal data.europa.eu räknar (MQA, 405 poäng). Om \
                          länkarna fungerar prövas bara på organisationens egen webbplats, och bara \
                          om den läser sina länkar. Poäng som inte är prövade står för sig.",
@@ -62,7 +62,7 @@ pub(crate) fn page(frame: &Frame, report: &QualityReport, today: Day) -> Markup 
 
 fn summary(frame: &Frame, report: &QualityReport) -> Markup {
     let language = frame.language;
-    let say = |swedish, english| words(swedish, english).text(language);
+    let pick = |swedish, english| words(swedish, english).text(language);
     let ratings = [
         (Rating::Excellent, report.ratings.excellent),
         (Rating::Good, report.ratings.good),
@@ -72,15 +72,15 @@ fn summary(frame: &Frame, report: &QualityReport) -> Markup {
     html! {
         p.score {
             strong { (decimal(language, report.points)) }
-            " " (say("av", "of")) " " (report.points_max) " "
-            (say("poäng", "points")) " – " (rating(language, &report.rating))
+            " " (pick("av", "of")) " " (report.points_max) " "
+            (pick("poäng", "points")) " – " (rating(language, &report.rating))
         }
         p {
             (counted(language, report.datasets, "dataset")) ", "
             (counted(language, report.distributions, "distribution")) ". "
             @if report.points_unchecked > 0.0 {
                 (decimal(language, report.points_unchecked)) " "
-                (say("poäng är inte prövade.", "points have not been tested."))
+                (pick("poäng är inte prövade.", "points have not been tested."))
             }
         }
         @if report.datasets > 0 {
@@ -97,19 +97,19 @@ fn summary(frame: &Frame, report: &QualityReport) -> Markup {
 /// Lists the improvements that would gain the most points.
 fn gains(frame: &Frame, indicators: &[IndicatorShare]) -> Markup {
     let language = frame.language;
-    let say = |swedish, english| words(swedish, english).text(language);
+    let pick = |swedish, english| words(swedish, english).text(language);
     let mut best: Vec<&IndicatorShare> =
         indicators.iter().filter(|one| one.checked && one.total > 0 && one.gain() >= 0.1).collect();
     best.sort_by(|a, b| b.gain().total_cmp(&a.gain()));
     html! {
         @if !best.is_empty() {
-            h2 { (say("Det här ger mest", "What would improve the score most")) }
+            h2 { (pick("Det här ger mest", "What would improve the score most")) }
             ol {
                 @for one in best.iter().take(BEST_SHOWN) {
                     li {
                         strong { "+" (decimal(language, one.gain())) } " " (one.label) ": " (with_code(&one.remedy))
                         " " span.quiet {
-                            "(" (language.number(one.missed())) " " (say("av", "of")) " "
+                            "(" (language.number(one.missed())) " " (pick("av", "of")) " "
                             (counted(language, one.total, &one.of)) ")"
                         }
                     }
@@ -157,18 +157,18 @@ fn dimensions(frame: &Frame, report: &QualityReport) -> Markup {
 
 fn high_value(frame: &Frame, report: &HighValueReport) -> Markup {
     let language = frame.language;
-    let say = |swedish, english| words(swedish, english).text(language);
+    let pick = |swedish, english| words(swedish, english).text(language);
     let parts = [
-        (say("har en kategori", "with a category"), report.with_category),
+        (pick("har en kategori", "with a category"), report.with_category),
         (
-            say(
+            pick(
                 "har en fil eller tjänst som omfattas",
                 "with a file or service covered by the law",
             ),
             report.with_distribution,
         ),
-        (say("har en öppen licens", "with an open licence"), report.with_open_licence),
-        (say("kan laddas ner", "can be downloaded"), report.with_download),
+        (pick("har en öppen licens", "with an open licence"), report.with_open_licence),
+        (pick("kan laddas ner", "can be downloaded"), report.with_download),
     ];
     html! {
         h2 { (frame.text(HIGH_VALUE_DATA)) }
@@ -177,7 +177,7 @@ fn high_value(frame: &Frame, report: &HighValueReport) -> Markup {
         } @else {
             p {
                 (counted(language, report.datasets, "dataset")) " "
-                (say("anges vara det, varav:", "listed as high-value, including:"))
+                (pick("anges vara det, varav:", "listed as high-value, including:"))
             }
             ul { @for (text, count) in parts { li { (language.number(count)) " " (text) } } }
             @if !report.categories.is_empty() {
@@ -219,10 +219,10 @@ fn trend(frame: &Frame, days: &[HistoryPoint], today: Day) -> Markup {
 
 fn indicators(frame: &Frame, indicators: &[IndicatorShare]) -> Markup {
     let language = frame.language;
-    let say = |swedish, english| words(swedish, english).text(language);
+    let pick = |swedish, english| words(swedish, english).text(language);
     html! {
         details {
-            summary { (say("Alla indikatorer", "All indicators")) }
+            summary { (pick("Alla indikatorer", "All indicators")) }
             div.scroll {
                 table {
                     (headings(frame, [
@@ -260,28 +260,28 @@ fn indicators(frame: &Frame, indicators: &[IndicatorShare]) -> Markup {
 /// Shows a dataset's quality score, for its page.
 pub(crate) fn of_dataset(frame: &Frame, quality: &DatasetQuality) -> Markup {
     let language = frame.language;
-    let say = |swedish, english| words(swedish, english).text(language);
+    let pick = |swedish, english| words(swedish, english).text(language);
     let missed = quality.indicators.iter().filter(|one| one.outcome == IndicatorOutcome::Missed);
     let mut missed: Vec<_> = missed.collect();
     missed.sort_by_key(|one| core::cmp::Reverse(one.points));
     html! {
         section aria-labelledby="quality" {
-            h2 #quality { (say("Beskrivningens kvalitet", "Quality of the description")) }
+            h2 #quality { (pick("Beskrivningens kvalitet", "Quality of the description")) }
             p {
-                strong { (quality.points) } " " (say("av", "of")) " " (quality.points_max) " "
-                (say("poäng", "points")) " – " (rating(language, &quality.rating))
+                strong { (quality.points) } " " (pick("av", "of")) " " (quality.points_max) " "
+                (pick("poäng", "points")) " – " (rating(language, &quality.rating))
             }
             p { meter min="0" max=(quality.points_max) value=(quality.points)
-                aria-label=(say("Poäng", "Points")) {} }
+                aria-label=(pick("Poäng", "Points")) {} }
             @if quality.points_unchecked > 0 {
                 p.quiet {
                     (quality.points_unchecked) " "
-                    (say("poäng är inte prövade", "points have not been tested"))
+                    (pick("poäng är inte prövade", "points have not been tested"))
                 }
             }
             @if !missed.is_empty() {
                 details {
-                    summary { (say("Det här saknas", "What is missing")) " (" (missed.len()) ")" }
+                    summary { (pick("Det här saknas", "What is missing")) " (" (missed.len()) ")" }
                     ul {
                         @for one in missed {
                             li { "+" (one.points) " " (one.label) ": " (with_code(&one.remedy)) }

@@ -19,7 +19,7 @@ use super::{notes, start};
 use crate::components::layout::Frame;
 use crate::components::text::one_line;
 use crate::i18n::language::Localised as _;
-use crate::i18n::{common, files, notes as say, search};
+use crate::i18n::{common, files, notes as msg, search};
 
 /// How much of a description a hit shows.
 const EXCERPT_CHARS_MAX: usize = 220;
@@ -44,91 +44,91 @@ const KEYWORDS_SHOWN: usize = 3;
 const FORMATS_SHOWN: usize = 6;
 
 /// Returns whether an unfiltered search found nothing for its words as they were typed.
-pub(crate) fn is_in_vain(asked: &SearchRequest, found: &SearchPage) -> bool {
-    let is_of_all = asked.filters.is_empty() && asked.after.is_none();
-    !asked.words.is_empty() && is_of_all && (found.total == 0 || found.corrected.is_some())
+pub(crate) fn found_nothing(query: &SearchRequest, found: &SearchPage) -> bool {
+    let is_of_all = query.filters.is_empty() && query.after.is_none();
+    !query.words.is_empty() && is_of_all && (found.total == 0 || found.corrected.is_some())
 }
 
 /// Returns the page of a search.
 pub(crate) fn page(
     frame: &Frame,
-    asked: &SearchRequest,
+    query: &SearchRequest,
     found: &SearchPage,
     unmatched: &[Unmatched],
     leads: &Leads,
 ) -> Markup {
-    let is_narrowed = !asked.filters.is_empty();
-    let begins = asked.words.is_empty() && !is_narrowed && asked.after.is_none();
-    let title = if asked.words.is_empty() {
+    let is_narrowed = !query.filters.is_empty();
+    let is_blank = query.words.is_empty() && !is_narrowed && query.after.is_none();
+    let title = if query.words.is_empty() {
         frame.text(common::SEARCH_LABEL).to_owned()
     } else {
-        format!("{} – {}", asked.words, frame.text(common::SEARCH_LABEL))
+        format!("{} – {}", query.words, frame.text(common::SEARCH_LABEL))
     };
-    let page = |after: Option<&str>| address(frame, asked, &filters(asked), after);
+    let page = |after: Option<&str>| address(frame, query, &filters(query), after);
     let main = html! {
-        div.hero.compact[!begins] {
+        div.hero.compact[!is_blank] {
             div.wide {
-                h1 { @if begins { (frame.text(common::TAGLINE)) } @else { (frame.text(common::SEARCH_LABEL)) } }
-                (form(frame, asked))
+                h1 { @if is_blank { (frame.text(common::TAGLINE)) } @else { (frame.text(common::SEARCH_LABEL)) } }
+                (form(frame, query))
             }
         }
         // The script announces the number of hits here, for screen readers.
         p.hidden #told role="status" {}
         // The script replaces this element while the user types.
-        div.wide.columns #found data-in-vain[is_in_vain(asked, found)] {
+        div.wide.columns #found data-in-vain[found_nothing(query, found)] {
             @if !found.facets.is_empty() && (found.total > 0 || is_narrowed) {
-                aside.facets #filters aria-label=(frame.text(common::FILTERS)) { (facets(frame, asked, &found.facets)) }
+                aside.facets #filters aria-label=(frame.text(common::FILTERS)) { (facets(frame, query, &found.facets)) }
             }
             section.results aria-label=(frame.text(common::HITS)) {
-                (chosen(frame, asked, found))
-                (count(frame, asked, found, begins))
-                @for value in unmatched { (suggestions(frame, asked, value)) }
-                (known(frame, asked, found))
+                (chosen(frame, query, found))
+                (count(frame, query, found, is_blank))
+                @for value in unmatched { (suggestions(frame, query, value)) }
+                (known(frame, query, found))
                 @if found.total > 0 && !found.facets.is_empty() {
                     p.jump { a href="#filters" { (frame.text(common::FILTERS)) " ↓" } }
                 }
-                @if found.total == 0 && !leads.has_specifications() { (nothing(frame, asked, begins)) }
-                (hits(frame, asked, found, leads))
-                (paging(frame, asked.after.is_none(), found.next.as_deref(), page))
-                p.quiet { a href=(feed(frame, asked)) rel="nofollow" { (frame.text(common::FOLLOW_SEARCH)) } }
+                @if found.total == 0 && !leads.has_specifications() { (nothing(frame, query, is_blank)) }
+                (hits(frame, query, found, leads))
+                (paging(frame, query.after.is_none(), found.next.as_deref(), page))
+                p.quiet { a href=(feed(frame, query)) rel="nofollow" { (frame.text(common::FOLLOW_SEARCH)) } }
             }
         }
     };
     let head = html! {
         @for (media_type, extension) in FORMS {
-            link rel="alternate" type=(media_type) href=(as_rdf(asked, extension));
+            link rel="alternate" type=(media_type) href=(as_rdf(query, extension));
         }
-        link rel="alternate" type="application/atom+xml" title=(title) href=(feed(frame, asked));
+        link rel="alternate" type="application/atom+xml" title=(title) href=(feed(frame, query));
     };
     frame.around(&title, &head, &main)
 }
 
 /// Shows the hits and the specifications, which must not push a value's hit off a phone's screen.
-fn hits(frame: &Frame, asked: &SearchRequest, found: &SearchPage, leads: &Leads) -> Markup {
-    let mut marking = Highlighter::new(found.corrected.as_deref().unwrap_or(&asked.words));
+fn hits(frame: &Frame, query: &SearchRequest, found: &SearchPage, leads: &Leads) -> Markup {
+    let mut highlighter = Highlighter::new(found.corrected.as_deref().unwrap_or(&query.words));
     let (first, rest) = found.datasets.split_at(leads.hits_before_specifications(&found.datasets));
     html! {
         @if !first.is_empty() {
-            ol.hits { @for hit in first { li { (show(frame, hit, leads, &mut marking)) } } }
+            ol.hits { @for hit in first { li { (show(frame, hit, leads, &mut highlighter)) } } }
         }
         (leads.specifications(frame))
         @if leads.has_specifications() && !rest.is_empty() {
             h2.count { (frame.text(search::DATASETS)) }
         }
         ol.hits start=[(!first.is_empty()).then_some(first.len() + 1)] {
-            @for hit in rest { li { (show(frame, hit, leads, &mut marking)) } }
+            @for hit in rest { li { (show(frame, hit, leads, &mut highlighter)) } }
         }
     }
 }
 
 /// Links to the same search with similar values in place of one that matches nothing.
-fn suggestions(frame: &Frame, asked: &SearchRequest, unmatched: &Unmatched) -> Markup {
+fn suggestions(frame: &Frame, query: &SearchRequest, unmatched: &Unmatched) -> Markup {
     let Unmatched { term, value, suggestions, .. } = unmatched;
     let with = |meant: &str| {
-        let mut pairs = filters(asked);
+        let mut pairs = filters(query);
         pairs.retain(|pair| *pair != (term.name(), value.as_str()));
         pairs.push((term.name(), meant));
-        address(frame, asked, &pairs, None)
+        address(frame, query, &pairs, None)
     };
     html! {
         @if !suggestions.is_empty() {
@@ -145,22 +145,22 @@ fn suggestions(frame: &Frame, asked: &SearchRequest, unmatched: &Unmatched) -> M
 }
 
 /// Suggests next steps for a search without hits.
-fn nothing(frame: &Frame, asked: &SearchRequest, begins: bool) -> Markup {
-    let asked_all = &SearchRequest::default();
+fn nothing(frame: &Frame, query: &SearchRequest, is_blank: bool) -> Markup {
+    let everything = &SearchRequest::default();
     html! {
-        @if begins { (start::for_staff(frame)) } @else { p { (frame.text(common::NO_HITS_HINT)) } }
-        @if !asked.filters.is_empty() && !asked.words.is_empty() {
-            p { a.button.second href=(address(frame, asked, &[], None)) { (frame.text(common::WITHOUT_FILTERS)) } }
+        @if is_blank { (start::for_staff(frame)) } @else { p { (frame.text(common::NO_HITS_HINT)) } }
+        @if !query.filters.is_empty() && !query.words.is_empty() {
+            p { a.button.second href=(address(frame, query, &[], None)) { (frame.text(common::WITHOUT_FILTERS)) } }
         }
-        @if !begins {
-            @let wish = [("lang", frame.language.tag()), ("kind", "request"), ("title", &asked.words)];
-            p { a.button.second href=(url::with_query("/ask", wish)) rel="nofollow" { (frame.text(say::ask::WISH)) } }
+        @if !is_blank {
+            @let wish = [("lang", frame.language.tag()), ("kind", "request"), ("title", &query.words)];
+            p { a.button.second href=(url::with_query("/ask", wish)) rel="nofollow" { (frame.text(msg::ask::WISH)) } }
             // Browsing by theme helps a visitor who cannot think of another word.
             p { (frame.text(common::BY_THEME)) }
             ul.themes {
                 @for theme in vocabulary::THEMES.iter().filter(|theme| theme.code != "OP_DATPRO") {
                     li {
-                        a href=(address(frame, asked_all, &[("theme", theme.code)], None)) {
+                        a href=(address(frame, everything, &[("theme", theme.code)], None)) {
                             (theme.label(frame.language.tag()))
                         }
                     }
@@ -172,32 +172,32 @@ fn nothing(frame: &Frame, asked: &SearchRequest, begins: bool) -> Markup {
 }
 
 /// Returns the URL of the search results as RDF.
-fn as_rdf(asked: &SearchRequest, extension: &str) -> String {
-    let words = Some(("q", asked.words.as_str())).filter(|(_, words)| !words.is_empty());
-    url::with_query(&format!("/catalog.{extension}"), words.into_iter().chain(filters(asked)))
+fn as_rdf(query: &SearchRequest, extension: &str) -> String {
+    let words = Some(("q", query.words.as_str())).filter(|(_, words)| !words.is_empty());
+    url::with_query(&format!("/catalog.{extension}"), words.into_iter().chain(filters(query)))
 }
 
 /// Returns the address of the feed of a search.
-fn feed(frame: &Frame, asked: &SearchRequest) -> String {
-    let words = Some(("q", asked.words.as_str())).filter(|(_, words)| !words.is_empty());
-    let pairs = words.into_iter().chain(filters(asked));
+fn feed(frame: &Frame, query: &SearchRequest) -> String {
+    let words = Some(("q", query.words.as_str())).filter(|(_, words)| !words.is_empty());
+    let pairs = words.into_iter().chain(filters(query));
     url::with_query("/feeds/search.atom", pairs.chain([("lang", frame.language.tag())]))
 }
 
-fn form(frame: &Frame, asked: &SearchRequest) -> Markup {
+fn form(frame: &Frame, query: &SearchRequest) -> Markup {
     html! {
         form.search role="search" action="/search" method="get" {
             input type="hidden" name="lang" value=(frame.language.tag());
-            @for (name, value) in filters(asked) {
+            @for (name, value) in filters(query) {
                 input type="hidden" name=(name) value=(value);
             }
             label.hidden for="q" { (frame.text(common::SEARCH_LABEL)) }
-            input #q type="search" name="q" value=(asked.words) autocomplete="off"
+            input #q type="search" name="q" value=(query.words) autocomplete="off"
                 placeholder=(frame.text(common::SEARCH_LABEL));
             label.hidden for="sort" { (frame.text(common::SORT_LABEL)) }
             select #sort name="sort" {
                 @for (key, sort) in SORTS {
-                    option value=(key) selected[sort == asked.sort] { (frame.language.sort(sort)) }
+                    option value=(key) selected[sort == query.sort] { (frame.language.sort(sort)) }
                 }
             }
             button type="submit" { (frame.text(common::SEARCH_BUTTON)) }
@@ -205,11 +205,11 @@ fn form(frame: &Frame, asked: &SearchRequest) -> Markup {
     }
 }
 
-fn count(frame: &Frame, asked: &SearchRequest, found: &SearchPage, begins: bool) -> Markup {
+fn count(frame: &Frame, query: &SearchRequest, found: &SearchPage, is_blank: bool) -> Markup {
     html! {
         @if let Some(meant) = &found.corrected {
             p.meant {
-                (frame.text(common::NOTHING_FOR)) " " q { (asked.words) } ". " (frame.text(common::SHOWN_INSTEAD)) " "
+                (frame.text(common::NOTHING_FOR)) " " q { (query.words) } ". " (frame.text(common::SHOWN_INSTEAD)) " "
                 strong { (meant) } "."
             }
         }
@@ -217,7 +217,7 @@ fn count(frame: &Frame, asked: &SearchRequest, found: &SearchPage, begins: bool)
             p.meant {
                 @if all == 0 { (frame.text(common::NONE_HAS_ALL)) } @else {
                     (frame.language.number(all)) " "
-                    @if asked.sort == Sort::Relevance { (frame.text(common::SO_MANY_HAVE_ALL)) } @else {
+                    @if query.sort == Sort::Relevance { (frame.text(common::SO_MANY_HAVE_ALL)) } @else {
                         (frame.text(search::HAVE_ALL))
                     }
                 }
@@ -225,11 +225,11 @@ fn count(frame: &Frame, asked: &SearchRequest, found: &SearchPage, begins: bool)
         }
         h2.count {
             @if found.total == 0 {
-                @if begins { (frame.text(common::EMPTY)) } @else { (frame.text(common::NO_HITS)) }
+                @if is_blank { (frame.text(common::EMPTY)) } @else { (frame.text(common::NO_HITS)) }
             } @else {
                 (frame.counted(found.total, [common::HIT, common::HITS]))
             }
-            @if let Some(searched) = found.corrected.as_ref().or(Some(&asked.words)) {
+            @if let Some(searched) = found.corrected.as_ref().or(Some(&query.words)) {
                 @if !searched.is_empty() { " " (frame.text(common::HITS_FOR)) " " q { (searched) } }
             }
         }
@@ -237,21 +237,21 @@ fn count(frame: &Frame, asked: &SearchRequest, found: &SearchPage, begins: bool)
 }
 
 /// Links to the notes that match the search, if there are any.
-fn known(frame: &Frame, asked: &SearchRequest, found: &SearchPage) -> Markup {
+fn known(frame: &Frame, query: &SearchRequest, found: &SearchPage) -> Markup {
     let kinds = found.facets.iter().find(|facet| facet.name == Term::Kind.name());
     let note = kind_name(DatasetKind::Note);
     let notes = kinds.and_then(|kinds| kinds.values.iter().find(|kind| kind.value == note));
-    let is_narrowed = |term| !asked.filters.of(term).is_empty();
-    let notes = notes.filter(|_| !asked.words.is_empty() || is_narrowed(Term::Theme));
-    let about = asked.filters.of(Term::Theme).iter().map(|theme| ("about", theme.as_str()));
-    let agencies = asked.filters.of(Term::Agency).iter().map(|id| ("agency", id.as_str()));
-    let words = Some(("q", asked.words.as_str())).filter(|(_, words)| !words.is_empty());
+    let is_narrowed = |term| !query.filters.of(term).is_empty();
+    let notes = notes.filter(|_| !query.words.is_empty() || is_narrowed(Term::Theme));
+    let about = query.filters.of(Term::Theme).iter().map(|theme| ("about", theme.as_str()));
+    let agencies = query.filters.of(Term::Agency).iter().map(|id| ("agency", id.as_str()));
+    let words = Some(("q", query.words.as_str())).filter(|(_, words)| !words.is_empty());
     let pairs: Vec<_> = words.into_iter().chain(about).chain(agencies).collect();
     html! {
         @if let Some(notes) = notes {
             p.meant {
                 a href=(notes::address(frame, &pairs)) {
-                    (frame.counted(notes.count, [say::ONE_FOUND, say::FOUND]))
+                    (frame.counted(notes.count, [msg::ONE_FOUND, msg::FOUND]))
                 }
             }
         }
@@ -259,23 +259,23 @@ fn known(frame: &Frame, asked: &SearchRequest, found: &SearchPage) -> Markup {
 }
 
 /// Returns the filters of a search as query parameters.
-fn filters(asked: &SearchRequest) -> Vec<(&'static str, &str)> {
-    asked.filters.selected().map(|(filter, value)| (filter.name(), value)).collect()
+fn filters(query: &SearchRequest) -> Vec<(&'static str, &str)> {
+    query.filters.selected().map(|(filter, value)| (filter.name(), value)).collect()
 }
 
 /// Returns the address of a search with other filters or another page.
 fn address(
     frame: &Frame,
-    asked: &SearchRequest,
+    query: &SearchRequest,
     filters: &[(&'static str, &str)],
     after: Option<&str>,
 ) -> String {
     let mut pairs: Vec<(&str, &str)> = vec![("lang", frame.language.tag())];
-    if !asked.words.is_empty() {
-        pairs.push(("q", &asked.words));
+    if !query.words.is_empty() {
+        pairs.push(("q", &query.words));
     }
     if let Some((key, _)) =
-        SORTS.iter().find(|(_, sort)| *sort == asked.sort && *sort != Sort::default())
+        SORTS.iter().find(|(_, sort)| *sort == query.sort && *sort != Sort::default())
     {
         pairs.push(("sort", key));
     }
@@ -284,17 +284,17 @@ fn address(
     url::with_query("/search", pairs)
 }
 
-fn facets(frame: &Frame, asked: &SearchRequest, facets: &[Facet]) -> Markup {
-    let active = filters(asked);
+fn facets(frame: &Frame, query: &SearchRequest, facets: &[Facet]) -> Markup {
+    let active = filters(query);
     let count = |term: Term| {
         let facet = facets.iter().find(|facet| facet.name == term.name());
         facet.map_or(0, |facet| facet.values.len())
     };
     // The publisher facet only repeats the agency facet if every agency publishes for itself.
-    let says_more = count(Term::Publisher) > count(Term::Agency);
+    let has_other_publishers = count(Term::Publisher) > count(Term::Agency);
     let mut open: Vec<(Filter, Vec<&FacetValue>)> = facets
         .iter()
-        .filter(|facet| says_more || facet.name != Term::Publisher.name())
+        .filter(|facet| has_other_publishers || facet.name != Term::Publisher.name())
         .filter_map(|facet| {
             let filter = Filter::of_facet(&facet.name)?;
             // Notes have a page of their own.
@@ -314,11 +314,11 @@ fn facets(frame: &Frame, asked: &SearchRequest, facets: &[Facet]) -> Markup {
     let (first, others) = open.split_at(open.len().min(FACETS_SHOWN + usize::from(has_table)));
     html! {
         h2 { (frame.text(common::FILTERS)) }
-        @for (filter, values) in first { (choices(frame, asked, *filter, values)) }
+        @for (filter, values) in first { (choices(frame, query, *filter, values)) }
         @if !others.is_empty() {
             details.others {
                 summary { (frame.text(common::MORE_FILTERS)) }
-                @for (filter, values) in others { (choices(frame, asked, *filter, values)) }
+                @for (filter, values) in others { (choices(frame, query, *filter, values)) }
             }
         }
     }
@@ -331,28 +331,28 @@ fn heading(frame: &Frame, filter: Filter) -> &'static str {
     }
 }
 
-fn choices(frame: &Frame, asked: &SearchRequest, filter: Filter, values: &[&FacetValue]) -> Markup {
+fn choices(frame: &Frame, query: &SearchRequest, filter: Filter, values: &[&FacetValue]) -> Markup {
     let (shown, more) = values.split_at(values.len().min(FACET_VALUES_SHOWN));
     html! {
         h3 { (heading(frame, filter)) }
-        ul { @for value in shown { (choice(frame, asked, filter, value)) } }
+        ul { @for value in shown { (choice(frame, query, filter, value)) } }
         @if !more.is_empty() {
             details {
                 summary {
                     "+ " (more.len()) span.hidden { " " (heading(frame, filter)) }
                 }
-                ul { @for value in more { (choice(frame, asked, filter, value)) } }
+                ul { @for value in more { (choice(frame, query, filter, value)) } }
             }
         }
     }
 }
 
-fn choice(frame: &Frame, asked: &SearchRequest, filter: Filter, value: &FacetValue) -> Markup {
-    let mut with = filters(asked);
+fn choice(frame: &Frame, query: &SearchRequest, filter: Filter, value: &FacetValue) -> Markup {
+    let mut with = filters(query);
     with.push((filter.name(), &value.value));
     html! {
         li {
-            a href=(address(frame, asked, &with, None)) rel="nofollow" {
+            a href=(address(frame, query, &with, None)) rel="nofollow" {
                 span { (label(frame, filter, value)) }
                 " " span.number { (frame.language.number(value.count)) }
             }
@@ -368,8 +368,8 @@ fn label(frame: &Frame, filter: Filter, value: &FacetValue) -> String {
 }
 
 /// Shows the active filters, each with a link that removes it.
-fn chosen(frame: &Frame, asked: &SearchRequest, found: &SearchPage) -> Markup {
-    let active: Vec<(Filter, &str)> = asked.filters.selected().collect();
+fn chosen(frame: &Frame, query: &SearchRequest, found: &SearchPage) -> Markup {
+    let active: Vec<(Filter, &str)> = query.filters.selected().collect();
     let name_of = |filter: Filter, value: &str| match filter {
         Filter::Term(Term::Agency) => agency_name(value, found).unwrap_or(value).to_owned(),
         other => other.label(value, frame.language),
@@ -383,7 +383,7 @@ fn chosen(frame: &Frame, asked: &SearchRequest, found: &SearchPage) -> Markup {
             ul.chosen {
                 @for (index, (filter, value)) in active.iter().enumerate() {
                     li {
-                        a href=(address(frame, asked, &without(index), None)) {
+                        a href=(address(frame, query, &without(index), None)) {
                             span.hidden { (frame.text(common::REMOVE_FILTER)) " " }
                             (heading(frame, *filter)) ": " strong { (name_of(*filter, value)) }
                             span aria-hidden="true" { " ×" }
@@ -391,7 +391,7 @@ fn chosen(frame: &Frame, asked: &SearchRequest, found: &SearchPage) -> Markup {
                     }
                 }
                 @if active.len() > 1 {
-                    li { a.plain href=(address(frame, asked, &[], None)) { (frame.text(common::REMOVE_ALL)) } }
+                    li { a.plain href=(address(frame, query, &[], None)) { (frame.text(common::REMOVE_ALL)) } }
                 }
             }
         }
@@ -406,7 +406,12 @@ fn agency_name<'a>(id: &str, found: &'a SearchPage) -> Option<&'a str> {
     counted.map(|known| known.label.as_str()).or_else(|| Some(hit()?.agency_name.as_str()))
 }
 
-fn show(frame: &Frame, hit: &DatasetSummary, leads: &Leads, marking: &mut Highlighter) -> Markup {
+fn show(
+    frame: &Frame,
+    hit: &DatasetSummary,
+    leads: &Leads,
+    highlighter: &mut Highlighter,
+) -> Markup {
     let title = frame.title(&hit.title);
     // Many titles are the description with a year after it.
     let description =
@@ -415,7 +420,7 @@ fn show(frame: &Frame, hit: &DatasetSummary, leads: &Leads, marking: &mut Highli
         article.hit {
             h3 {
                 a href=(frame.path(&url::entry_page(hit.kind, &hit.id))) {
-                    span lang=[title.1] { (marked(title.0, marking)) }
+                    span lang=[title.1] { (marked(title.0, highlighter)) }
                 }
             }
             (leads.values(frame, hit))
@@ -426,13 +431,13 @@ fn show(frame: &Frame, hit: &DatasetSummary, leads: &Leads, marking: &mut Highli
                 @if !hit.modified.is_empty() { " · " (frame.text(common::UPDATED)) " " (date(&hit.modified)) }
             }
             @if let Some((text, language)) = description {
-                p lang=[language] { (excerpt(text, marking)) }
+                p lang=[language] { (excerpt(text, highlighter)) }
             }
             p.tags {
-                @for keyword in matching(hit.keyword.iter().map(|one| one.text.as_str()), marking) {
+                @for keyword in matching(hit.keyword.iter().map(|one| one.text.as_str()), highlighter) {
                     span.tag.keyword { mark { (keyword) } }
                 }
-                @for column in matching(hit.columns.iter().map(String::as_str), marking) {
+                @for column in matching(hit.columns.iter().map(String::as_str), highlighter) {
                     span.tag.keyword { (frame.text(files::COLUMN)) " " mark { (column) } }
                 }
                 @if !hit.columns.is_empty() { span.tag { strong { (frame.text(common::HAS_TABLE)) } } }
@@ -445,10 +450,15 @@ fn show(frame: &Frame, hit: &DatasetSummary, leads: &Leads, marking: &mut Highli
 }
 
 /// Returns the first few texts that have words of the search, each once.
-fn matching<'a>(texts: impl Iterator<Item = &'a str>, marking: &mut Highlighter) -> Vec<&'a str> {
+fn matching<'a>(
+    texts: impl Iterator<Item = &'a str>,
+    highlighter: &mut Highlighter,
+) -> Vec<&'a str> {
     let mut found: Vec<&str> = Vec::new();
     for text in texts {
-        if found.len() < KEYWORDS_SHOWN && !found.contains(&text) && !marking.marks(text).is_empty()
+        if found.len() < KEYWORDS_SHOWN
+            && !found.contains(&text)
+            && !highlighter.marks(text).is_empty()
         {
             found.push(text);
         }
@@ -457,10 +467,10 @@ fn matching<'a>(texts: impl Iterator<Item = &'a str>, marking: &mut Highlighter)
 }
 
 /// Shows a text with the words of the search marked.
-fn marked(text: &str, marking: &mut Highlighter) -> Markup {
+fn marked(text: &str, highlighter: &mut Highlighter) -> Markup {
     let mut parts = Vec::new();
     let mut done = 0;
-    for Range { start, end } in marking.marks(text) {
+    for Range { start, end } in highlighter.marks(text) {
         if let (Some(before), Some(word)) = (text.get(done..start), text.get(start..end)) {
             parts.push((before, word));
             done = end;
@@ -473,9 +483,9 @@ fn marked(text: &str, marking: &mut Highlighter) -> Markup {
 }
 
 /// Shows the part of a description around its first match, or else its beginning.
-fn excerpt(text: &str, marking: &mut Highlighter) -> Markup {
+fn excerpt(text: &str, highlighter: &mut Highlighter) -> Markup {
     let flat = one_line(text);
-    let first = marking.marks(&flat).first().map_or(0, |mark| mark.start);
+    let first = highlighter.marks(&flat).first().map_or(0, |mark| mark.start);
     let before = flat.get(..first).unwrap_or_default();
     let lead = before.char_indices().rev().nth(LEAD_CHARS_MAX).map_or(0, |(at, _)| at);
     // If the match is within the first lines, the excerpt starts at the beginning.
@@ -494,7 +504,7 @@ fn excerpt(text: &str, marking: &mut Highlighter) -> Markup {
     };
     html! {
         @if begin > 0 { "… " }
-        (marked(shown, marking))
+        (marked(shown, highlighter))
         @if is_cut { " …" }
     }
 }
@@ -504,9 +514,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_marked_is_text_all_the_same() {
-        let mut marking = Highlighter::new("luft script");
-        let shown = marked("Luft & <script>luft</script>", &mut marking).into_string();
+    fn highlighted_text_is_escaped() {
+        let mut highlighter = Highlighter::new("luft script");
+        let shown = marked("Luft & <script>luft</script>", &mut highlighter).into_string();
         assert_eq!(
             shown,
             "<mark>Luft</mark> &amp; &lt;<mark>script</mark>&gt;<mark>luft</mark>&lt;/\
@@ -515,7 +525,7 @@ mod tests {
     }
 
     #[test]
-    fn an_excerpt_shows_where_the_words_stand() {
+    fn an_excerpt_is_taken_around_the_match() {
         let text =
             format!("{} slutligen mäts luften här. {}", "Å ord ".repeat(60), "b ".repeat(90));
         let shown = excerpt(&text, &mut Highlighter::new("luft")).into_string();

@@ -16,13 +16,13 @@ use crate::i18n::admin;
 use crate::i18n::language::{Language, Localised as _};
 
 /// Returns one of two texts, by the language of the page.
-fn say(language: Language, swedish: &'static str, english: &'static str) -> &'static str {
+fn pick(language: Language, swedish: &'static str, english: &'static str) -> &'static str {
     words(swedish, english).text(language)
 }
 
 /// Returns the title of the page.
 pub(crate) fn name(language: Language) -> &'static str {
-    say(language, "Källor", "Sources")
+    pick(language, "Källor", "Sources")
 }
 
 /// Shows the warnings about sources that appear in the footer of every page.
@@ -49,12 +49,12 @@ pub(crate) fn footer(frame: &Frame, status: SourcesStatus) -> Markup {
 /// Returns the page.
 pub(crate) fn page(frame: &Frame, sources: &[Source]) -> Markup {
     let language = frame.language;
-    let say = |swedish, english| say(language, swedish, english);
+    let pick = |swedish, english| pick(language, swedish, english);
     let main = html! {
         div.wide {
             h1 { (name(language)) }
             @if sources.is_empty() {
-                p { (say("Webbplatsen har inga källor.", "This site has no sources.")) }
+                p { (pick("Webbplatsen har inga källor.", "This site has no sources.")) }
             } @else {
                 div.scroll {
                     table {
@@ -72,7 +72,7 @@ pub(crate) fn page(frame: &Frame, sources: &[Source]) -> Markup {
                 @for source in sources.iter() { (advice(language, source)) }
             }
             p.quiet {
-                (say(
+                (pick(
                     "Webbplatsen läser sina källor regelbundet och publicerar det som har ändrats. \
                      Personal som loggar in ser källornas adresser och kan åtgärda fel.",
                     "This site reads its sources on a schedule and publishes any changes. Staff \
@@ -86,7 +86,7 @@ pub(crate) fn page(frame: &Frame, sources: &[Source]) -> Markup {
 }
 
 fn row(language: Language, source: &Source) -> Markup {
-    let never = say(language, "aldrig", "never");
+    let never = pick(language, "aldrig", "never");
     let changed = source.runs.iter().find(|run| run.created + run.changed + run.withdrawn > 0);
     html! {
         tr {
@@ -97,7 +97,7 @@ fn row(language: Language, source: &Source) -> Markup {
             td.later {
                 @match source.next_run_at {
                     Some(at) => (moment(at)),
-                    None => (say(language, "för hand", "manual")),
+                    None => (pick(language, "för hand", "manual")),
                 }
             }
             td {
@@ -117,18 +117,18 @@ fn row(language: Language, source: &Source) -> Markup {
 
 pub(crate) fn state(language: Language, source: &Source) -> Markup {
     let (mark, class, text) = match source.state {
-        SourceState::InStep => ("✓", "good", say(language, "Aktuell", "Up to date")),
-        SourceState::New => ("…", "quiet", say(language, "Ny", "New")),
-        SourceState::Paused => ("…", "quiet", say(language, "Pausad", "Paused")),
-        SourceState::Waiting => ("…", "quiet", say(language, "Avvaktar", "Waiting")),
-        SourceState::Suspicious => ("⚠", "bad", say(language, "Misstänkt", "Suspicious")),
-        SourceState::Refused => ("⚠", "bad", say(language, "Avvisad", "Rejected")),
-        SourceState::Failing => ("⚠", "bad", say(language, "Kan inte läsas", "Cannot be read")),
+        SourceState::InStep => ("✓", "good", pick(language, "Aktuell", "Up to date")),
+        SourceState::New => ("…", "quiet", pick(language, "Ny", "New")),
+        SourceState::Paused => ("…", "quiet", pick(language, "Pausad", "Paused")),
+        SourceState::Waiting => ("…", "quiet", pick(language, "Avvaktar", "Waiting")),
+        SourceState::Suspicious => ("⚠", "bad", pick(language, "Misstänkt", "Suspicious")),
+        SourceState::Refused => ("⚠", "bad", pick(language, "Avvisad", "Rejected")),
+        SourceState::Failing => ("⚠", "bad", pick(language, "Kan inte läsas", "Cannot be read")),
     };
     html! {
         span class=(class) { (mark) " " (text) }
         @if source.running_since.is_some() {
-            " (" (say(language, "läses nu", "being read")) ")"
+            " (" (pick(language, "läses nu", "being read")) ")"
         }
     }
 }
@@ -141,10 +141,10 @@ fn advice(language: Language, source: &Source) -> Markup {
             p.warning {
                 code { (source.id) } ": "
                 @if source.state == SourceState::Refused {
-                    (say(language, "det senaste svaret innehöll fel och publicerades inte.",
+                    (pick(language, "det senaste svaret innehöll fel och publicerades inte.",
                         "the last response had errors and was not published."))
                 } @else {
-                    (say(language, "det senaste försöket misslyckades.", "the last attempt failed."))
+                    (pick(language, "det senaste försöket misslyckades.", "the last attempt failed."))
                 }
             }
         }
@@ -152,7 +152,7 @@ fn advice(language: Language, source: &Source) -> Markup {
             p.warning[waiting.suspicion.is_some()] {
                 code { (source.id) } ": " (self::waiting(language, waiting))
                 @if waiting.suspicion.is_some() {
-                    " " (say(language, "Om det är meningen kan personalen godkänna ändringen.",
+                    " " (pick(language, "Om det är meningen kan personalen godkänna ändringen.",
                         "If this is intended, staff can accept the change."))
                 }
             }
@@ -161,31 +161,31 @@ fn advice(language: Language, source: &Source) -> Markup {
 }
 
 pub(crate) fn waiting(language: Language, waiting: &Waiting) -> Markup {
-    let what = match waiting.suspicion {
-        None => say(language, "försvann", "disappeared"),
+    let cause = match waiting.suspicion {
+        None => pick(language, "försvann", "disappeared"),
         Some(Suspicion::Emptied) => {
-            say(language, "försvann, allt som fanns", "disappeared, leaving the source empty")
+            pick(language, "försvann, allt som fanns", "disappeared, leaving the source empty")
         }
-        Some(Suspicion::Shrunk) => say(language, "försvann på en gång", "disappeared at once"),
-        Some(Suspicion::Replaced) => say(
+        Some(Suspicion::Shrunk) => pick(language, "försvann på en gång", "disappeared at once"),
+        Some(Suspicion::Replaced) => pick(
             language,
             "försvann, och lika många nya kom i stället",
             "disappeared, and the same number of new ones appeared",
         ),
     };
     let records = match waiting.records {
-        1 => say(language, "post", "record"),
-        _ => say(language, "poster", "records"),
+        1 => pick(language, "post", "record"),
+        _ => pick(language, "poster", "records"),
     };
     html! {
-        (language.number(waiting.records)) " " (records) " " (what)
+        (language.number(waiting.records)) " " (records) " " (cause)
         " (" (moment(waiting.since)) "). "
         @match waiting.withdrawn_after {
             Some(at) => {
-                (say(language, "De återkallas efter ", "They will be withdrawn after ")) (moment(at))
-                (say(language, " om de inte kommer tillbaka.", " unless they come back."))
+                (pick(language, "De återkallas efter ", "They will be withdrawn after ")) (moment(at))
+                (pick(language, " om de inte kommer tillbaka.", " unless they come back."))
             },
-            None => (say(language, "De ligger kvar.", "They stay published.")),
+            None => (pick(language, "De ligger kvar.", "They stay published.")),
         }
     }
 }

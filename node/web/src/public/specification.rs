@@ -26,7 +26,7 @@ use super::table::combined::is_municipal;
 use super::table::sheet::Sheet;
 use super::table::{self, Contents, cut, number};
 use crate::components::layout::Frame;
-use crate::i18n::specification as say;
+use crate::i18n::specification as msg;
 
 /// The most publishers that a sentence names.
 const NAMED_MAX: usize = 5;
@@ -59,10 +59,10 @@ impl Tab {
 
     const fn name(self) -> Words {
         match self {
-            Self::Rows => say::ROWS,
-            Self::Comparison => say::COMPARE,
-            Self::Coverage => say::COVERAGE,
-            Self::Columns => say::COLUMNS,
+            Self::Rows => msg::ROWS,
+            Self::Comparison => msg::COMPARE,
+            Self::Coverage => msg::COVERAGE,
+            Self::Columns => msg::COLUMNS,
         }
     }
 }
@@ -92,12 +92,12 @@ impl Layout<'_> {
         let main = html! {
             div.wide.sheet.specification {
                 p.by {
-                    a href=(frame.path("/specifications")) { (frame.text(say::TITLE)) } " · "
+                    a href=(frame.path("/specifications")) { (frame.text(msg::TITLE)) } " · "
                     (list::author(frame, specification))
                 }
                 h1 { (title) }
                 (self.lead)
-                nav.tabs aria-label=(frame.text(say::PAGES)) {
+                nav.tabs aria-label=(frame.text(msg::PAGES)) {
                     @for tab in Tab::ALL {
                         a href=(self.link(frame, tab)) aria-current=[(tab == self.tab).then_some("page")] {
                             (frame.text(tab.name()))
@@ -107,7 +107,8 @@ impl Layout<'_> {
                 (content)
             }
         };
-        let frame = frame.telling(description.unwrap_or_default(), &self.tab.path(specification));
+        let frame =
+            frame.with_preview(description.unwrap_or_default(), &self.tab.path(specification));
         frame.around(&format!("{title} – {}", frame.text(self.tab.name())), &html! {}, &main)
     }
 }
@@ -121,7 +122,7 @@ pub(crate) fn page(
 ) -> Markup {
     let specification = &*source.specification;
     let licences = frame.path(&format!("{}#licences", Tab::Coverage.path(specification)));
-    let terms = html! { a.rests href=(licences) { (frame.text(say::LICENCES)) } };
+    let terms = html! { a.rests href=(licences) { (frame.text(msg::LICENCES)) } };
     let lead = html! {
         (lead(frame, source))
         @if let Some(downloads) = contents.downloads(sheet) { (downloads.line(frame, &terms)) }
@@ -140,7 +141,7 @@ pub(crate) fn page(
 /// Leads from a table without rows to the instructions for joining.
 fn invitation(frame: &Frame, specification: &Specification) -> Markup {
     let link = frame.path(&format!("{}#join", Tab::Columns.path(specification)));
-    html! { p { a.button href=(link) { (frame.text(say::JOIN)) } } }
+    html! { p { a.button href=(link) { (frame.text(msg::JOIN)) } } }
 }
 
 /// Shows the description and the participants, and states whose rows are missing.
@@ -159,26 +160,26 @@ fn lead(frame: &Frame, source: &CombinedTable) -> Markup {
         }
         p.lede {
             @if included.is_empty() {
-                (frame.text(say::NO_ROWS))
+                (frame.text(msg::NO_ROWS))
             } @else {
-                (rows(frame, source.table.rows() as u64)) " " (frame.text(say::FROM)) " "
+                (rows(frame, source.table.rows() as u64)) " " (frame.text(msg::FROM)) " "
                 @if included.len() > 1 {
                     (number(frame, included.len())) " "
-                    (frame.text(if is_municipal(source) { say::MUNICIPALITIES } else { say::PUBLISHERS })) ": "
+                    (frame.text(if is_municipal(source) { msg::MUNICIPALITIES } else { msg::PUBLISHERS })) ": "
                 }
                 (names(frame, &included)) "."
             }
             @if !absent.is_empty() {
-                " " a href=(why) { (frame.text(say::NO_ROWS_FROM)) " " (names(frame, &absent)) } "."
+                " " a href=(why) { (frame.text(msg::NO_ROWS_FROM)) " " (names(frame, &absent)) } "."
             }
         }
         @if source.is_partial() {
             p.warning.doubts #partial role="note" {
-                strong { span aria-hidden="true" { "⚠ " } (frame.text(say::PARTIAL)) } " "
-                (frame.text(say::PARTIAL_FROM)) " " (names(frame, &lost)) ". "
-                (frame.text(say::PARTIAL_EFFECT)) " "
-                @if source.lacks(Absence::Pending) { (frame.text(say::RELOAD)) " " }
-                a href=(why) { (frame.text(say::SEE_WHY)) }
+                strong { span aria-hidden="true" { "⚠ " } (frame.text(msg::PARTIAL)) } " "
+                (frame.text(msg::PARTIAL_FROM)) " " (names(frame, &lost)) ". "
+                (frame.text(msg::PARTIAL_EFFECT)) " "
+                @if source.lacks(Absence::Pending) { (frame.text(msg::RELOAD)) " " }
+                a href=(why) { (frame.text(msg::SEE_WHY)) }
             }
         }
     }
@@ -194,13 +195,13 @@ fn names(frame: &Frame, all: &BTreeSet<&str>) -> String {
     let named = if all.len() > NAMED_MAX { 3 } else { NAMED_MAX };
     let mut parts: Vec<String> = all.iter().take(named).copied().map(cut).collect();
     if all.len() > named {
-        parts.push(format!("{} {}", number(frame, all.len() - named), frame.text(say::MORE)));
+        parts.push(format!("{} {}", number(frame, all.len() - named), frame.text(msg::MORE)));
     }
     let last = parts.pop().unwrap_or_default();
     if parts.is_empty() {
         last
     } else {
-        format!("{} {} {last}", parts.join(", "), frame.text(say::AND))
+        format!("{} {} {last}", parts.join(", "), frame.text(msg::AND))
     }
 }
 
@@ -216,7 +217,7 @@ fn and_more(frame: &Frame, count: usize) -> String {
     if count == 0 {
         return String::new();
     }
-    format!(" {} {} {}", frame.text(say::AND), number(frame, count), frame.text(say::MORE))
+    format!(" {} {} {}", frame.text(msg::AND), number(frame, count), frame.text(msg::MORE))
 }
 
 /// Returns the URL of the rows that pass some filters.

@@ -17,7 +17,7 @@ use super::specification;
 use crate::components::layout::Frame;
 use crate::components::theme_icon;
 use crate::i18n::language::Localised as _;
-use crate::i18n::{about, admin, common, start as say};
+use crate::i18n::{about, admin, common, start as msg};
 
 /// How many agencies have a row in the news, so that it fits on a screen.
 const NEWS_SHOWN: usize = 6;
@@ -39,10 +39,10 @@ pub(crate) fn page(frame: &Frame, index: &Index, today: Day) -> Result<Markup, I
             div.wide {
                 h1 { (heading(frame, front)) }
                 @if front.datasets == 0 {
-                    p.lede { (frame.text(common::EMPTY)) ". " (frame.text(say::COME_BACK)) }
+                    p.lede { (frame.text(common::EMPTY)) ". " (frame.text(msg::COME_BACK)) }
                     (for_staff(frame))
                 } @else {
-                    p.lede { (frame.text(say::LEDE)) }
+                    p.lede { (frame.text(msg::LEDE)) }
                     (form(frame))
                     (shortcuts(frame, front))
                     (key_figures(frame, front, previews.total, combined))
@@ -57,14 +57,18 @@ pub(crate) fn page(frame: &Frame, index: &Index, today: Day) -> Result<Markup, I
             (more(frame))
         }
     };
-    let said = Some(how_much(frame, front)).filter(|_| front.datasets > 0);
-    Ok(frame.telling(&said.unwrap_or_default(), "/").around(&frame.site_name(), &html! {}, &main))
+    let teaser = Some(description(frame, front)).filter(|_| front.datasets > 0);
+    Ok(frame.with_preview(&teaser.unwrap_or_default(), "/").around(
+        &frame.site_name(),
+        &html! {},
+        &main,
+    ))
 }
 
 /// Returns the heading. The default name of a site credits one agency, so it is adjusted if the
 /// data is from others. A name that the agency chose is kept.
 fn heading(frame: &Frame, front: &StartPage) -> String {
-    let (name, from) = (frame.site_name(), frame.text(say::OPEN_DATA_FROM));
+    let (name, from) = (frame.site_name(), frame.text(msg::OPEN_DATA_FROM));
     let others = front.agencies.saturating_sub(u64::from(front.own > 0));
     let is_default = frame.agency().is_some_and(|agency| name == format!("{from} {agency}"));
     if others == 0 || !is_default {
@@ -72,16 +76,16 @@ fn heading(frame: &Frame, front: &StartPage) -> String {
     }
     let count = frame.language.number(others);
     match (front.own > 0, others) {
-        (true, 1) => format!("{name} {}", frame.text(say::AND_ONE_OTHER)),
+        (true, 1) => format!("{name} {}", frame.text(msg::AND_ONE_OTHER)),
         (true, _) => {
             format!(
                 "{name} {} {count} {}",
-                frame.text(say::AND_OTHERS),
-                frame.text(say::OTHER_AGENCIES)
+                frame.text(msg::AND_OTHERS),
+                frame.text(msg::OTHER_AGENCIES)
             )
         }
-        (false, 1) => frame.text(say::OPEN_DATA).to_owned(),
-        (false, _) => format!("{from} {count} {}", frame.text(say::AGENCIES)),
+        (false, 1) => frame.text(msg::OPEN_DATA).to_owned(),
+        (false, _) => format!("{from} {count} {}", frame.text(msg::AGENCIES)),
     }
 }
 
@@ -89,8 +93,8 @@ fn heading(frame: &Frame, front: &StartPage) -> String {
 pub(super) fn for_staff(frame: &Frame) -> Markup {
     html! {
         div.for-staff {
-            p { (frame.text(say::FOR_STAFF)) }
-            p { a.button href=(frame.path("/share")) { (frame.text(say::GET_STARTED)) } }
+            p { (frame.text(msg::FOR_STAFF)) }
+            p { a.button href=(frame.path("/share")) { (frame.text(msg::GET_STARTED)) } }
         }
     }
 }
@@ -98,10 +102,10 @@ pub(super) fn for_staff(frame: &Frame) -> Markup {
 /// Shows the totals that are not zero, each as a link to the list that it counts.
 fn key_figures(frame: &Frame, front: &StartPage, tables: u64, combined: u64) -> Markup {
     let figures = [
-        (front.datasets, say::DATASET, say::DATASETS, "/search?kind=dataset"),
-        (front.agencies, say::AGENCY_SHARES, say::AGENCIES_SHARE, "/agencies"),
-        (tables, say::WITH_TABLE, say::WITH_TABLES, "/search?has_table=true"),
-        (combined, say::COMBINED_TABLE, say::COMBINED_TABLES, "/specifications"),
+        (front.datasets, msg::DATASET, msg::DATASETS, "/search?kind=dataset"),
+        (front.agencies, msg::AGENCY_SHARES, msg::AGENCIES_SHARE, "/agencies"),
+        (tables, msg::WITH_TABLE, msg::WITH_TABLES, "/search?has_table=true"),
+        (combined, msg::COMBINED_TABLE, msg::COMBINED_TABLES, "/specifications"),
     ];
     html! {
         ul.totals {
@@ -122,28 +126,28 @@ fn recent_tables(frame: &Frame, previews: &Previews) -> Markup {
     html! {
         @if !previews.cards.is_empty() {
             section #tables {
-                h2 { (frame.text(say::RECENT_TABLES)) }
+                h2 { (frame.text(msg::RECENT_TABLES)) }
                 ul.previews { @for card in &previews.cards { li { (card) } } }
-                p { a href=(all) { (frame.text(say::ALL_TABLES)) } }
+                p { a href=(all) { (frame.text(msg::ALL_TABLES)) } }
             }
         }
     }
 }
 
 /// Returns the page's description for search engines and link previews.
-fn how_much(frame: &Frame, front: &StartPage) -> String {
+fn description(frame: &Frame, front: &StartPage) -> String {
     let text = |words| frame.text(words);
-    let name = text(if front.datasets == 1 { say::DATASET } else { say::DATASETS });
+    let name = text(if front.datasets == 1 { msg::DATASET } else { msg::DATASETS });
     let datasets = frame.language.number(front.datasets);
     let from = match front.agencies {
         0 | 1 => String::new(),
         many => {
-            let (from, agencies) = (text(say::FROM), text(say::AGENCIES));
+            let (from, agencies) = (text(msg::FROM), text(msg::AGENCIES));
             format!(" {from} {} {agencies}", frame.language.number(many))
         }
     };
-    let lead = text(if front.datasets == 1 { say::THERE_IS } else { say::SEARCH_AMONG });
-    format!("{lead} {datasets} {name}{from}, {}.", text(say::AT_SOURCE))
+    let lead = text(if front.datasets == 1 { msg::THERE_IS } else { msg::SEARCH_AMONG });
+    format!("{lead} {datasets} {name}{from}, {}.", text(msg::AT_SOURCE))
 }
 
 fn form(frame: &Frame) -> Markup {
@@ -151,7 +155,7 @@ fn form(frame: &Frame) -> Markup {
         form.search role="search" action="/search" method="get" {
             input type="hidden" name="lang" value=(frame.language.tag());
             label.hidden for="q" { (frame.text(common::SEARCH_LABEL)) }
-            input #q type="search" name="q" autocomplete="off" placeholder=(frame.text(say::PLACEHOLDER));
+            input #q type="search" name="q" autocomplete="off" placeholder=(frame.text(msg::PLACEHOLDER));
             button type="submit" { (frame.text(common::SEARCH_BUTTON)) }
         }
     }
@@ -162,10 +166,10 @@ fn shortcuts(frame: &Frame, front: &StartPage) -> Markup {
     let own = frame.agency().filter(|_| front.own > 0 && front.agencies > 1);
     html! {
         p.shortcuts {
-            a href=(frame.path("/search")) { (frame.text(say::EVERYTHING)) }
+            a href=(frame.path("/search")) { (frame.text(msg::EVERYTHING)) }
             @if let Some(name) = own {
                 a href=(of_agency(frame, &front.agency.to_string())) {
-                    (frame.text(say::ONLY_OWN)) " " (name)
+                    (frame.text(msg::ONLY_OWN)) " " (name)
                 }
             }
         }
@@ -188,7 +192,7 @@ fn themes(frame: &Frame, themes: &[FacetValue]) -> Markup {
     html! {
         @if !themes.is_empty() {
             section {
-                h2 { (frame.text(say::THEMES)) }
+                h2 { (frame.text(msg::THEMES)) }
                 ul.themes {
                     @for (label, theme) in themes {
                         li {
@@ -209,12 +213,12 @@ fn news(frame: &Frame, news: &News, rows: &[Markup]) -> Markup {
     html! {
         @if !news.agencies.is_empty() {
             section.news {
-                h2 { (frame.text(if news.is_fresh { say::NEWS } else { say::LATEST })) }
+                h2 { (frame.text(if news.is_fresh { msg::NEWS } else { msg::LATEST })) }
                 ul.plain { @for row in rows { li { (row) } } }
                 p.quiet {
-                    (frame.text(say::NEWS_NOTE)) " "
+                    (frame.text(msg::NEWS_NOTE)) " "
                     a href=(frame.url("/search", [("sort", "modified")])) {
-                        (frame.text(say::ALL_NEWS))
+                        (frame.text(msg::ALL_NEWS))
                     }
                 }
             }
@@ -228,13 +232,13 @@ fn row(frame: &Frame, news: &AgencyNews, (is_edition, is_cut): (bool, bool), tod
         time datetime=(news.on) { (in_words(frame.language, news.on, today)) }
         div {
             strong { (news.name) } " "
-            (frame.text(if is_edition { say::NEW_EDITION } else { say::CHANGED })) " "
+            (frame.text(if is_edition { msg::NEW_EDITION } else { msg::CHANGED })) " "
             (frame.dataset_link(news.latest, &news.title))
             @if others > 0 {
-                " " (frame.text(if is_edition { say::AND_CHANGED } else { say::AND_OTHERS })) " "
+                " " (frame.text(if is_edition { msg::AND_CHANGED } else { msg::AND_OTHERS })) " "
                 a href=(of_agency(frame, &news.agency.to_string())) {
-                    @if is_cut { (frame.text(say::AT_LEAST)) " " }
-                    (frame.language.number(others)) " " (frame.text(say::OTHER))
+                    @if is_cut { (frame.text(msg::AT_LEAST)) " " }
+                    (frame.language.number(others)) " " (frame.text(msg::OTHER))
                 }
             }
         }
@@ -244,13 +248,13 @@ fn row(frame: &Frame, news: &AgencyNews, (is_edition, is_cut): (bool, bool), tod
 /// Shows the row of links at the end of the page.
 fn more(frame: &Frame) -> Markup {
     let links = [
-        ("/share", admin::NAME, say::SHARE_LONG),
-        ("/about#api", about::API, say::API_LONG),
-        ("/about", about::TITLE, say::ABOUT_LONG),
-        ("/accessibility", about::ACCESSIBILITY, say::ACCESSIBILITY_LONG),
+        ("/share", admin::NAME, msg::SHARE_LONG),
+        ("/about#api", about::API, msg::API_LONG),
+        ("/about", about::TITLE, msg::ABOUT_LONG),
+        ("/accessibility", about::ACCESSIBILITY, msg::ACCESSIBILITY_LONG),
     ];
     html! {
-        section aria-label=(frame.text(say::MORE)) {
+        section aria-label=(frame.text(msg::MORE)) {
             ul.more {
                 @for (path, name, text) in links {
                     li { a href=(frame.path(path)) { (frame.text(name)) } p { (frame.text(text)) } }

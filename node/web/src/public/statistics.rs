@@ -9,7 +9,7 @@ use maud::{Markup, html};
 use super::quality::decimal;
 use crate::components::layout::Frame;
 use crate::i18n::language::{Language, Localised as _};
-use crate::i18n::{insight as say, uses as used};
+use crate::i18n::{insight as msg, uses as used};
 
 mod breakdown;
 mod comparison;
@@ -19,36 +19,36 @@ mod years;
 
 use breakdown::high_value;
 pub(crate) use breakdown::{found, values};
-pub(crate) use comparison::side_by_side;
+pub(crate) use comparison::agency_comparison;
 use over_time::over_time;
 pub(crate) use over_time::records_over_time;
-pub(crate) use usage::{month, quietly, sought, uses};
+pub(crate) use usage::{failed_searches, month, usage_link, uses};
 use years::years;
 
 /// One of the statistics pages.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum View {
     Overview,
-    SideBySide,
+    Comparison,
     Quality,
     Uses,
-    Sought,
+    FailedSearches,
 }
 
 /// Returns the tabs of the statistics pages, which keep the chosen agency.
 pub(crate) fn tabs(frame: &Frame, view: View, agency: Option<&str>) -> Markup {
     let views = [
-        (View::Overview, "/insight", say::OVERVIEW),
-        (View::SideBySide, "/insight/agencies", say::SIDE_BY_SIDE),
-        (View::Quality, "/quality", say::QUALITY),
+        (View::Overview, "/insight", msg::OVERVIEW),
+        (View::Comparison, "/insight/agencies", msg::COMPARISON),
+        (View::Quality, "/quality", msg::QUALITY),
         (View::Uses, "/insight/uses", used::TITLE),
-        (View::Sought, "/insight/sought", used::SOUGHT),
+        (View::FailedSearches, "/insight/sought", used::FAILED_SEARCHES),
     ];
     html! {
-        nav.tabs aria-label=(frame.text(say::VIEWS)) {
+        nav.tabs aria-label=(frame.text(msg::VIEWS)) {
             // The comparison and the failed searches always cover all agencies.
             @for (of, path, name) in views {
-                @let agency = agency.filter(|_| !matches!(of, View::SideBySide | View::Sought));
+                @let agency = agency.filter(|_| !matches!(of, View::Comparison | View::FailedSearches));
                 a href=(frame.url(path, agency.map(|id| ("agency", id))))
                     aria-current=[(of == view).then_some("page")] { (frame.text(name)) }
             }
@@ -75,12 +75,12 @@ pub(crate) fn page(frame: &Frame, report: &InsightReport, today: Day) -> Markup 
     let files = Files { frame, agency: id.as_deref() };
     let main = html! {
         div.wide {
-            (heading(frame, say::TITLE, agency))
-            p.lede { (frame.text(say::LEDE)) }
+            (heading(frame, msg::TITLE, agency))
+            p.lede { (frame.text(msg::LEDE)) }
             (tabs(frame, View::Overview, id.as_deref()))
             (key_figures(frame, report))
             section {
-                h2 { (frame.text(say::OVER_TIME)) }
+                h2 { (frame.text(msg::OVER_TIME)) }
                 (over_time(frame, report, today))
                 p { (files.csv("history.csv")) }
             }
@@ -90,12 +90,12 @@ pub(crate) fn page(frame: &Frame, report: &InsightReport, today: Day) -> Markup 
                 (high_value(frame, &report.high_value, &files))
             }
             p.quiet {
-                (frame.text(say::SEVERAL_NOTE)) " "
-                a href=(files.json("/api/v1/insight")) { (frame.text(say::AS_JSON)) }
+                (frame.text(msg::SEVERAL_NOTE)) " "
+                a href=(files.json("/api/v1/insight")) { (frame.text(msg::AS_JSON)) }
             }
         }
     };
-    frame.around(frame.text(say::TITLE), &html! {}, &main)
+    frame.around(frame.text(msg::TITLE), &html! {}, &main)
 }
 
 /// Builds the links that download a page's figures.
@@ -109,7 +109,7 @@ impl Files<'_> {
         let address =
             self.frame.url(&format!("/insight/{name}"), self.agency.map(|id| ("agency", id)));
         html! {
-            a.download href=(address) { (self.frame.text(say::DOWNLOAD_CSV)) span.hidden { ": " (name) } }
+            a.download href=(address) { (self.frame.text(msg::DOWNLOAD_CSV)) span.hidden { ": " (name) } }
         }
     }
 
@@ -150,28 +150,28 @@ fn key_figures(frame: &Frame, report: &InsightReport) -> Markup {
     let number = |count| language.number(count);
     let all = report.datasets;
     let files =
-        if report.distributions == 1 { say::DISTRIBUTION_SMALL } else { say::DISTRIBUTIONS_SMALL };
+        if report.distributions == 1 { msg::DISTRIBUTION_SMALL } else { msg::DISTRIBUTIONS_SMALL };
     let share = |name: Words, part: u64, long: Words| {
         let more = html! { (number(part)) " " (frame.text(long)) };
         figure(frame.text(name), &percent(language, part, all), &more)
     };
     html! {
-        section aria-label=(frame.text(say::KEY_FIGURES)) {
+        section aria-label=(frame.text(msg::KEY_FIGURES)) {
             dl.figures {
-                (figure(frame.text(say::DATASETS), &number(all), &html! {
+                (figure(frame.text(msg::DATASETS), &number(all), &html! {
                     (number(report.distributions)) " " (frame.text(files))
                 }))
                 @if report.agency.is_none() {
-                    (figure(frame.text(say::AGENCIES), &number(report.agencies), &html! {}))
+                    (figure(frame.text(msg::AGENCIES), &number(report.agencies), &html! {}))
                 }
-                (figure(frame.text(say::DATA_SERVICES), &number(report.data_services), &html! {}))
-                (share(say::OPEN_LICENCE, report.open_licence, say::OPEN_LICENCE_LONG))
-                (share(say::MACHINE_READABLE, report.machine_readable, say::MACHINE_READABLE_LONG))
-                (figure(frame.text(say::HIGH_VALUE), &number(report.high_value.datasets), &html! {
-                    (frame.text(say::HIGH_VALUE_LONG))
+                (figure(frame.text(msg::DATA_SERVICES), &number(report.data_services), &html! {}))
+                (share(msg::OPEN_LICENCE, report.open_licence, msg::OPEN_LICENCE_LONG))
+                (share(msg::MACHINE_READABLE, report.machine_readable, msg::MACHINE_READABLE_LONG))
+                (figure(frame.text(msg::HIGH_VALUE), &number(report.high_value.datasets), &html! {
+                    (frame.text(msg::HIGH_VALUE_LONG))
                 }))
-                (figure(frame.text(say::POINTS), &decimal(language, report.points), &html! {
-                    (frame.text(say::OF)) " " (report.points_max) " " (frame.text(say::POINTS_UNIT))
+                (figure(frame.text(msg::POINTS), &decimal(language, report.points), &html! {
+                    (frame.text(msg::OF)) " " (report.points_max) " " (frame.text(msg::POINTS_UNIT))
                 }))
             }
         }

@@ -28,7 +28,7 @@ use crate::components::text::shorten;
 use crate::components::visualisation::{self, Picture};
 use crate::i18n::language::{Language, Localised as _};
 use crate::i18n::reading::{LEFT_OUT, ONE_LEFT_OUT};
-use crate::i18n::{files as say, groups};
+use crate::i18n::{files as msg, groups};
 
 /// The most columns that are shown. Downloads have all of them.
 pub(crate) const COLUMNS_SHOWN: usize = 60;
@@ -85,11 +85,11 @@ pub(crate) fn page(
     related: &Markup,
 ) -> Markup {
     let (outline, file) = (sheet.table.outline(), sheet.name());
-    let (title, spoken) = frame.title(&view.summary.title);
+    let (title, lang) = frame.title(&view.summary.title);
     let main = html! {
         div.wide.sheet {
-            p.by { a href=(frame.path(&format!("/dataset/{}", view.summary.id))) { (frame.text(say::ABOUT_DATASET)) } }
-            h1 lang=[spoken] { (title) }
+            p.by { a href=(frame.path(&format!("/dataset/{}", view.summary.id))) { (frame.text(msg::ABOUT_DATASET)) } }
+            h1 lang=[lang] { (title) }
             p.quiet {
                 (file)
                 @if let Some(table) = outline.title().filter(|table| *table != title) { " – " (table) }
@@ -149,7 +149,7 @@ fn count(frame: &Frame, sheet: &Sheet, listing: &Listing) -> String {
     let source = rows(frame, u64::try_from(listing.matching_rows).unwrap_or(u64::MAX));
     if listing.matching_rows == 0 {
         let is_search = !sheet.given("_search").is_empty();
-        frame.text(if is_search { say::NO_ROWS_FOUND } else { say::NO_ROWS }).to_owned()
+        frame.text(if is_search { msg::NO_ROWS_FOUND } else { msg::NO_ROWS }).to_owned()
     } else if !listing.request.is_grouped() {
         source
     } else if listing.request.groups.is_empty() {
@@ -220,15 +220,15 @@ pub(crate) fn pages(
 ) -> Markup {
     html! {
         @if total > 1 || after > 0 {
-            nav.pages aria-label=(frame.text(say::ROWS)) {
+            nav.pages aria-label=(frame.text(msg::ROWS)) {
                 @if after > 0 {
-                    a.button.second rel="prev" href=(link(after.saturating_sub(step))) { (frame.text(say::PREVIOUS)) }
+                    a.button.second rel="prev" href=(link(after.saturating_sub(step))) { (frame.text(msg::PREVIOUS)) }
                 }
                 @if end > after {
-                    span { (number(frame, after + 1)) "–" (number(frame, end)) " " (frame.text(say::OF)) " " (number(frame, total)) }
+                    span { (number(frame, after + 1)) "–" (number(frame, end)) " " (frame.text(msg::OF)) " " (number(frame, total)) }
                 }
                 @if end < total {
-                    a.button.second rel="next" href=(link(end)) { (frame.text(say::NEXT)) }
+                    a.button.second rel="next" href=(link(end)) { (frame.text(msg::NEXT)) }
                 }
             }
         }
@@ -245,7 +245,7 @@ fn newest_first(frame: &Frame, sheet: &Sheet, listing: &Listing) -> Markup {
     html! {
         @if let Some(field) = time.filter(|field| listing.descends(field) != Some(true)) {
             @let link = sheet.link(frame, |name, _| !is_sort(name), [("_sort_desc", field.key())]);
-            p { a href=(format!("{link}#rows")) { (frame.text(say::NEWEST_FIRST)) " (" (sheet.title(field)) ")" } }
+            p { a href=(format!("{link}#rows")) { (frame.text(msg::NEWEST_FIRST)) " (" (sheet.title(field)) ")" } }
         }
     }
 }

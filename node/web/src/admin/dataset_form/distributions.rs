@@ -7,7 +7,7 @@ use maud::{Markup, html};
 
 use super::label_of;
 use crate::admin::field::{Fields, Line};
-use crate::i18n::admin::form as say;
+use crate::i18n::admin::form as msg;
 use crate::i18n::language::Localised as _;
 
 /// The keys of the formats on offer, the most common first.
@@ -42,9 +42,9 @@ const FORMATS: [&str; 24] = [
 pub(super) fn show(fields: &Fields<'_>, draft: &Draft, files: &[DataFile], linked: &str) -> Markup {
     html! {
         @if !files.is_empty() {
-            p { (fields.text(say::SHARED_HERE)) }
+            p { (fields.text(msg::SHARED_HERE)) }
             ul { @for file in files { li { (file.name) } } }
-            p.hint { (fields.text(say::SHARED_HERE_HINT)) }
+            p.hint { (fields.text(msg::SHARED_HERE_HINT)) }
         }
         @for (number, one) in draft.distributions.iter().enumerate() {
             (distribution(fields, number, one, linked == "where"))
@@ -52,7 +52,7 @@ pub(super) fn show(fields: &Fields<'_>, draft: &Draft, files: &[DataFile], linke
         @if draft.distributions.len() < DISTRIBUTIONS_MAX {
             p {
                 button.button.second type="submit" name="do" value="add" {
-                    (fields.text(say::ADD_DISTRIBUTION))
+                    (fields.text(msg::ADD_DISTRIBUTION))
                 }
             }
         }
@@ -74,25 +74,25 @@ fn distribution(
     is_linked: bool,
 ) -> Markup {
     let name = |part: &str| format!("d{number}.{part}");
-    let none = [("", fields.text(say::UNSAID))];
+    let none = [("", fields.text(msg::NOT_STATED))];
     let formats: Vec<_> = none.iter().copied().chain(FORMATS.map(|key| (key, key))).collect();
-    let heading = format!("{} {}", fields.text(say::DISTRIBUTION), number + 1);
+    let heading = format!("{} {}", fields.text(msg::DISTRIBUTION), number + 1);
     let title = format!("title_{}", fields.language.tag());
     let [text, _] = distribution_texts(one, fields.language);
     html! {
         fieldset.part id=(format!("d{number}")) tabindex="-1" {
             legend { (heading) }
             input type="hidden" name=(name("node")) value=(one.node);
-            (fields.line(Line::new(&name("access_url"), say::ACCESS_URL, &one.access_url)
-                .hint(say::ACCESS_URL_HINT).kind("url")))
-            (fields.line(Line::new(&name("download_url"), say::DOWNLOAD_URL, &one.download_url)
-                .hint(say::DOWNLOAD_URL_HINT).kind("url")))
-            (fields.select(Line::new(&name("format"), say::FORMAT, &one.format), &formats))
+            (fields.line(Line::new(&name("access_url"), msg::ACCESS_URL, &one.access_url)
+                .hint(msg::ACCESS_URL_HINT).kind("url")))
+            (fields.line(Line::new(&name("download_url"), msg::DOWNLOAD_URL, &one.download_url)
+                .hint(msg::DOWNLOAD_URL_HINT).kind("url")))
+            (fields.select(Line::new(&name("format"), msg::FORMAT, &one.format), &formats))
             (fields.line(Line::new(&name(&title), label_of(&title, true), text)))
             (more_of_distribution(fields, &name, one, is_linked))
             p {
                 button.plain type="submit" name="do" value=(format!("remove-{number}")) {
-                    (fields.text(say::REMOVE_DISTRIBUTION)) span.hidden { " " (heading) }
+                    (fields.text(msg::REMOVE_DISTRIBUTION)) span.hidden { " " (heading) }
                 }
             }
         }
@@ -107,18 +107,18 @@ fn more_of_distribution(
     is_linked: bool,
 ) -> Markup {
     let licences = [
-        ("", fields.text(say::D_SAME)),
+        ("", fields.text(msg::D_SAME)),
         ("CC0-1.0", "CC0"),
         ("CC-BY-4.0", "CC BY 4.0"),
         ("CC-BY-SA-4.0", "CC BY-SA 4.0"),
-        ("other", fields.text(say::OTHER_LICENCE)),
+        ("other", fields.text(msg::OTHER_LICENCE)),
     ];
     let times = [
-        ("", fields.text(say::UNSAID)),
-        ("STABLE", fields.text(say::STABLE)),
-        ("AVAILABLE", fields.text(say::AVAILABLE)),
-        ("TEMPORARY", fields.text(say::TEMPORARY)),
-        ("EXPERIMENTAL", fields.text(say::EXPERIMENTAL)),
+        ("", fields.text(msg::NOT_STATED)),
+        ("STABLE", fields.text(msg::STABLE)),
+        ("AVAILABLE", fields.text(msg::AVAILABLE)),
+        ("TEMPORARY", fields.text(msg::TEMPORARY)),
+        ("EXPERIMENTAL", fields.text(msg::EXPERIMENTAL)),
     ];
     let (own, other) = (fields.language, fields.language.other());
     let [_, description] = distribution_texts(one, own);
@@ -137,7 +137,7 @@ fn more_of_distribution(
     });
     html! {
         details open[is_open || is_linked] {
-            summary { (fields.text(say::D_MORE)) }
+            summary { (fields.text(msg::D_MORE)) }
             @for (part, text) in &parts {
                 @let name = name(part);
                 @let line = Line::new(&name, label_of(part, true), text);

@@ -9,15 +9,15 @@ use maud::{Markup, html};
 
 use crate::admin::field::{Fields, Line, values};
 use crate::admin::findings::technical;
-use crate::i18n::admin::form as say;
+use crate::i18n::admin::form as msg;
 use crate::i18n::language::Localised as _;
 
 /// The choices of who can access the data.
 pub(super) const ACCESS_RIGHTS: [(&str, Words, Option<Words>); 4] = [
-    ("PUBLIC", say::ACCESS_PUBLIC, None),
-    ("RESTRICTED", say::ACCESS_RESTRICTED, None),
-    ("NON_PUBLIC", say::ACCESS_NON_PUBLIC, None),
-    ("", say::ACCESS_UNSAID, None),
+    ("PUBLIC", msg::ACCESS_PUBLIC, None),
+    ("RESTRICTED", msg::ACCESS_RESTRICTED, None),
+    ("NON_PUBLIC", msg::ACCESS_NON_PUBLIC, None),
+    ("", msg::ACCESS_NOT_STATED, None),
 ];
 
 pub(super) fn about(fields: &Fields<'_>, draft: &Draft) -> Markup {
@@ -28,16 +28,16 @@ pub(super) fn about(fields: &Fields<'_>, draft: &Draft) -> Markup {
     let themes: Vec<_> = themes.copied().collect();
     let (own, other) = (fields.language, fields.language.other());
     let keywords = |language| match language {
-        Language::Swedish => Line::new("keywords_sv", say::KEYWORDS_SV, &draft.keywords_sv),
-        Language::English => Line::new("keywords_en", say::KEYWORDS_EN, &draft.keywords_en),
+        Language::Swedish => Line::new("keywords_sv", msg::KEYWORDS_SV, &draft.keywords_sv),
+        Language::English => Line::new("keywords_en", msg::KEYWORDS_EN, &draft.keywords_en),
     };
     html! {
         fieldset.field aria-describedby="themes-hint" {
-            legend { (fields.text(say::THEMES)) }
-            (fields.beside("themes", Some(say::THEMES_HINT)))
+            legend { (fields.text(msg::THEMES)) }
+            (fields.beside("themes", Some(msg::THEMES_HINT)))
             (fields.boxes("themes", &themes, &draft.themes))
         }
-        (fields.area(keywords(own).hint(say::KEYWORDS_HINT), 2))
+        (fields.area(keywords(own).hint(msg::KEYWORDS_HINT), 2))
         (fields.area(keywords(other), 2))
     }
 }
@@ -45,45 +45,45 @@ pub(super) fn about(fields: &Fields<'_>, draft: &Draft) -> Markup {
 pub(super) fn access(fields: &Fields<'_>, draft: &Draft, has_files: bool) -> Markup {
     let chosen = &draft.access_rights;
     if ACCESS_RIGHTS.iter().any(|(code, ..)| code == chosen) {
-        let hint = has_files.then_some(say::ACCESS_HINT);
-        return fields.radios("access_rights", say::ACCESS, hint, chosen, &ACCESS_RIGHTS);
+        let hint = has_files.then_some(msg::ACCESS_HINT);
+        return fields.radios("access_rights", msg::ACCESS, hint, chosen, &ACCESS_RIGHTS);
     }
     let listed = ACCESS_RIGHTS.map(|(code, label, _)| (code, fields.text(label)));
-    fields.select(Line::new("access_rights", say::ACCESS, chosen), &listed)
+    fields.select(Line::new("access_rights", msg::ACCESS, chosen), &listed)
 }
 
 pub(super) fn time_and_place(fields: &Fields<'_>, draft: &Draft) -> Markup {
     let tag = fields.language.tag();
-    let none = [("", fields.text(say::UNSAID))];
+    let none = [("", fields.text(msg::NOT_STATED))];
     let all = vocabulary::FREQUENCIES.iter().map(|one| (one.code, one.label(tag)));
     let frequencies: Vec<_> = none.into_iter().chain(all).collect();
     let periods = fields.kept("period_start").filter(|one| one.property == term::DCTERMS_TEMPORAL);
     html! {
-        (fields.select(Line::new("frequency", say::FREQUENCY, &draft.frequency), &frequencies))
+        (fields.select(Line::new("frequency", msg::FREQUENCY, &draft.frequency), &frequencies))
         div.pair {
-            (fields.line(Line::new("issued", say::ISSUED, &draft.issued).hint(say::DATE_HINT)))
-            (fields.line(Line::new("modified", say::MODIFIED, &draft.modified).hint(say::DATE_HINT)))
+            (fields.line(Line::new("issued", msg::ISSUED, &draft.issued).hint(msg::DATE_HINT)))
+            (fields.line(Line::new("modified", msg::MODIFIED, &draft.modified).hint(msg::DATE_HINT)))
         }
         fieldset.field {
-            legend { (fields.text(say::PERIOD)) }
+            legend { (fields.text(msg::PERIOD)) }
             @if let Some(kept) = periods {
-                (fields.unchanged("period_start", say::PERIODS, kept))
+                (fields.unchanged("period_start", msg::PERIODS, kept))
             } @else {
                 div.pair {
-                    (fields.line(Line::new("period_start", say::PERIOD_START, &draft.period_start)
-                        .hint(say::DATE_HINT)))
-                    (fields.line(Line::new("period_end", say::PERIOD_END, &draft.period_end)
-                        .hint(say::PERIOD_END_HINT)))
+                    (fields.line(Line::new("period_start", msg::PERIOD_START, &draft.period_start)
+                        .hint(msg::DATE_HINT)))
+                    (fields.line(Line::new("period_end", msg::PERIOD_END, &draft.period_end)
+                        .hint(msg::PERIOD_END_HINT)))
                 }
             }
         }
         fieldset.field {
-            legend { (fields.text(say::PLACES)) }
-            (fields.line(Line::new("place_other", say::PLACE_OTHER, &draft.place_other)
-                .hint(say::PLACE_OTHER_HINT)))
+            legend { (fields.text(msg::PLACES)) }
+            (fields.line(Line::new("place_other", msg::PLACE_OTHER, &draft.place_other)
+                .hint(msg::PLACE_OTHER_HINT)))
             (fields.beside("places", None))
             details open[!draft.places.is_empty() || fields.fault("places").is_some()] {
-                summary { (fields.text(say::PLACES_SUMMARY)) }
+                summary { (fields.text(msg::PLACES_SUMMARY)) }
                 (fields.boxes("places", &vocabulary::PLACES, &draft.places))
             }
         }
@@ -95,14 +95,14 @@ pub(super) fn contact(fields: &Fields<'_>, draft: &Draft) -> Markup {
     let contacts = contacts.filter(|one| one.property == term::DCAT_CONTACT_POINT);
     html! {
         @if let Some(kept) = contacts {
-            (fields.unchanged("contact_name", say::CONTACTS, kept))
+            (fields.unchanged("contact_name", msg::CONTACTS, kept))
         } @else {
-            p.hint { (fields.text(say::CONTACT_HINT)) }
-            (fields.line(Line::new("contact_email", say::CONTACT_EMAIL, &draft.contact_email)
+            p.hint { (fields.text(msg::CONTACT_HINT)) }
+            (fields.line(Line::new("contact_email", msg::CONTACT_EMAIL, &draft.contact_email)
                 .kind("email").autocomplete("email")))
-            (fields.line(Line::new("contact_name", say::CONTACT_NAME, &draft.contact_name)
-                .hint(say::CONTACT_NAME_HINT).autocomplete("organization")))
-            (fields.line(Line::new("contact_telephone", say::CONTACT_TELEPHONE, &draft.contact_telephone)
+            (fields.line(Line::new("contact_name", msg::CONTACT_NAME, &draft.contact_name)
+                .hint(msg::CONTACT_NAME_HINT).autocomplete("organization")))
+            (fields.line(Line::new("contact_telephone", msg::CONTACT_TELEPHONE, &draft.contact_telephone)
                 .kind("tel").autocomplete("tel")))
         }
     }
@@ -117,35 +117,35 @@ pub(super) fn publisher(
 ) -> Markup {
     let kept = fields.kept.iter().find(|kept| kept.property == term::DCTERMS_PUBLISHER);
     if let Some(kept) = kept.filter(|_| is_fixed) {
-        return fields.unchanged("publisher_name", say::PUBLISHER, kept);
+        return fields.unchanged("publisher_name", msg::PUBLISHER, kept);
     }
     let tag = fields.language.tag();
-    let none = [("", fields.text(say::UNSAID))];
+    let none = [("", fields.text(msg::NOT_STATED))];
     let all = vocabulary::PUBLISHER_TYPES.iter().map(|one| (one.code, one.label(tag)));
     let kinds: Vec<_> = none.into_iter().chain(all).collect();
-    let name = Line::new("publisher_name", say::PUBLISHER_NAME, &draft.publisher_name);
+    let name = Line::new("publisher_name", msg::PUBLISHER_NAME, &draft.publisher_name);
     html! {
-        p.hint { (fields.text(if is_new { say::ISSUER_HINT } else { say::ISSUER_EDIT_HINT })) }
-        (fields.line(Line { needed: is_new, ..name.autocomplete("organization") }))
-        (fields.select(Line::new("publisher_type", say::PUBLISHER_TYPE, &draft.publisher_type), &kinds))
-        (fields.line(Line::new("publisher_number", say::PUBLISHER_NUMBER, &draft.publisher_number)
-            .hint(say::PUBLISHER_NUMBER_HINT)))
+        p.hint { (fields.text(if is_new { msg::ISSUER_HINT } else { msg::ISSUER_EDIT_HINT })) }
+        (fields.line(Line { required: is_new, ..name.autocomplete("organization") }))
+        (fields.select(Line::new("publisher_type", msg::PUBLISHER_TYPE, &draft.publisher_type), &kinds))
+        (fields.line(Line::new("publisher_number", msg::PUBLISHER_NUMBER, &draft.publisher_number)
+            .hint(msg::PUBLISHER_NUMBER_HINT)))
     }
 }
 
 pub(super) fn more(fields: &Fields<'_>, draft: &Draft) -> Markup {
     let tag = fields.language.tag();
-    let languages = [("SWE", say::SWE), ("ENG", say::ENG)];
+    let languages = [("SWE", msg::SWE), ("ENG", msg::ENG)];
     let mut categories =
         vocabulary::HIGH_VALUE_CATEGORIES.iter().chain(&*vocabulary::HIGH_VALUE_PARTS);
     let is_unlisted =
         !draft.high_value.is_empty() && !categories.any(|one| one.code == draft.high_value);
     html! {
-        (fields.line(Line::new("landing_page", say::LANDING_PAGE, &draft.landing_page).kind("url")))
-        (fields.line(Line::new("conforms_to", say::CONFORMS_TO, &draft.conforms_to)
-            .hint(say::CONFORMS_TO_HINT).kind("url")))
+        (fields.line(Line::new("landing_page", msg::LANDING_PAGE, &draft.landing_page).kind("url")))
+        (fields.line(Line::new("conforms_to", msg::CONFORMS_TO, &draft.conforms_to)
+            .hint(msg::CONFORMS_TO_HINT).kind("url")))
         fieldset.field {
-            legend { (fields.text(say::LANGUAGES)) }
+            legend { (fields.text(msg::LANGUAGES)) }
             (fields.beside("languages", None))
             div.choices {
                 @for (number, (code, name)) in languages.into_iter().enumerate() {
@@ -159,15 +159,15 @@ pub(super) fn more(fields: &Fields<'_>, draft: &Draft) -> Markup {
             }
         }
         @if let Some(kept) = fields.kept("high_value") {
-            (fields.unchanged("high_value", say::HIGH_VALUE_SHORT, kept))
+            (fields.unchanged("high_value", msg::HIGH_VALUE_SHORT, kept))
         } @else { div.field {
-            label for="high_value" { (fields.text(say::HIGH_VALUE)) }
-            (fields.beside("high_value", Some(say::HIGH_VALUE_HINT)))
+            label for="high_value" { (fields.text(msg::HIGH_VALUE)) }
+            (fields.beside("high_value", Some(msg::HIGH_VALUE_HINT)))
             select #high_value name="high_value" aria-describedby="high_value-hint" {
-                option value="" { (fields.text(say::HIGH_VALUE_NO)) }
+                option value="" { (fields.text(msg::HIGH_VALUE_NO)) }
                 @for (group, concepts) in [
-                    (say::HIGH_VALUE_WHOLE, &vocabulary::HIGH_VALUE_CATEGORIES),
-                    (say::HIGH_VALUE_PARTS, &vocabulary::HIGH_VALUE_PARTS),
+                    (msg::HIGH_VALUE_WHOLE, &vocabulary::HIGH_VALUE_CATEGORIES),
+                    (msg::HIGH_VALUE_PARTS, &vocabulary::HIGH_VALUE_PARTS),
                 ] {
                     optgroup label=(fields.text(group)) {
                         @for one in concepts.iter() {
@@ -196,7 +196,7 @@ pub(super) fn unchanged(fields: &Fields<'_>) -> Markup {
         html! { dl { @for kept in all {
             dt {
                 @if let Some(number) = kept.distribution {
-                    (fields.text(say::DISTRIBUTION)) " " (number + 1) ": "
+                    (fields.text(msg::DISTRIBUTION)) " " (number + 1) ": "
                 }
                 @match property(&kept.property) {
                     Some(name) => (fields.text(name)),
@@ -210,8 +210,8 @@ pub(super) fn unchanged(fields: &Fields<'_>) -> Markup {
     html! {
         @if count > 0 {
             details.fold.kept {
-                summary { (fields.text(say::KEPT)) " (" (count) ")" }
-                p.quiet { (fields.text(say::KEPT_TEXT)) }
+                summary { (fields.text(msg::KEPT)) " (" (count) ")" }
+                p.quiet { (fields.text(msg::KEPT_TEXT)) }
                 @if !named.is_empty() { (list(&named)) }
                 @if !unnamed.is_empty() { (technical::folded(fields.language, &list(&unnamed))) }
             }
@@ -222,25 +222,25 @@ pub(super) fn unchanged(fields: &Fields<'_>) -> Markup {
 /// Returns a plain label for a property that the form may be unable to edit.
 fn property(iri: &str) -> Option<Words> {
     Some(match iri {
-        term::DCTERMS_PUBLISHER => say::PUBLISHER,
-        term::DCTERMS_CREATOR => say::CREATOR,
-        term::DCAT_CONTACT_POINT => say::CONTACT,
-        term::DCTERMS_IDENTIFIER => say::IRI,
-        term::DCTERMS_TITLE => say::TITLE,
-        term::DCTERMS_DESCRIPTION => say::DESCRIPTION,
-        term::DCAT_KEYWORD => say::KEYWORDS,
-        term::DCAT_THEME => say::THEMES,
-        term::DCTERMS_SPATIAL => say::PLACE,
-        term::DCTERMS_LANGUAGE => say::LANGUAGES_SHORT,
-        term::DCTERMS_ISSUED => say::ISSUED,
-        term::DCTERMS_MODIFIED => say::MODIFIED,
-        term::DCTERMS_LICENSE => say::LICENCE,
-        term::DCTERMS_RIGHTS => say::RIGHTS,
-        term::DCTERMS_CONFORMS_TO => say::CONFORMS_TO,
-        term::DCAT_LANDING_PAGE | term::FOAF_PAGE => say::LANDING_PAGE,
-        term::DCAT_DISTRIBUTION => say::MORE_DISTRIBUTIONS,
-        term::DCAT_BYTE_SIZE => say::BYTE_SIZE,
-        term::DCAT_MEDIA_TYPE => say::FORMAT,
+        term::DCTERMS_PUBLISHER => msg::PUBLISHER,
+        term::DCTERMS_CREATOR => msg::CREATOR,
+        term::DCAT_CONTACT_POINT => msg::CONTACT,
+        term::DCTERMS_IDENTIFIER => msg::IRI,
+        term::DCTERMS_TITLE => msg::TITLE,
+        term::DCTERMS_DESCRIPTION => msg::DESCRIPTION,
+        term::DCAT_KEYWORD => msg::KEYWORDS,
+        term::DCAT_THEME => msg::THEMES,
+        term::DCTERMS_SPATIAL => msg::PLACE,
+        term::DCTERMS_LANGUAGE => msg::LANGUAGES_SHORT,
+        term::DCTERMS_ISSUED => msg::ISSUED,
+        term::DCTERMS_MODIFIED => msg::MODIFIED,
+        term::DCTERMS_LICENSE => msg::LICENCE,
+        term::DCTERMS_RIGHTS => msg::RIGHTS,
+        term::DCTERMS_CONFORMS_TO => msg::CONFORMS_TO,
+        term::DCAT_LANDING_PAGE | term::FOAF_PAGE => msg::LANDING_PAGE,
+        term::DCAT_DISTRIBUTION => msg::MORE_DISTRIBUTIONS,
+        term::DCAT_BYTE_SIZE => msg::BYTE_SIZE,
+        term::DCAT_MEDIA_TYPE => msg::FORMAT,
         _ => return None,
     })
 }

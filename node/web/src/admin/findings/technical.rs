@@ -8,7 +8,7 @@ use dela_catalogue::language::{Language, Words};
 use maud::{Markup, html};
 
 use crate::components::text;
-use crate::i18n::admin::failures as say;
+use crate::i18n::admin::failures as msg;
 
 /// Returns the start of a message, up to the sentence or clause with its first command.
 pub(in crate::admin) fn before_commands(text: &str) -> &str {
@@ -19,7 +19,7 @@ pub(in crate::admin) fn before_commands(text: &str) -> &str {
 
 /// Folds markup under "Technical details".
 pub(in crate::admin) fn folded(language: Language, inside: &Markup) -> Markup {
-    html! { details.technical { summary { (say::TECHNICAL.text(language)) } (inside) } }
+    html! { details.technical { summary { (msg::TECHNICAL.text(language)) } (inside) } }
 }
 
 /// Shows a message in which commands and settings are between backticks.
@@ -39,7 +39,7 @@ pub(in crate::admin) fn english<'a>(
 /// Explains why a catalogue or a link could not be read. Sources and links store the reason only as
 /// English text, so it is recognised by its wording.
 pub(in crate::admin) fn explanation(reason: &str) -> Option<Words> {
-    lookup(say::READING_FAILURES, reason)
+    lookup(msg::READING_FAILURES, reason)
 }
 
 fn lookup(table: &[(&[&str], Words)], message: &str) -> Option<Words> {
@@ -55,11 +55,11 @@ pub(in crate::admin) fn cell_error(language: Language, line: &str) -> Option<Mar
     let (value, fault) = quoted.unwrap_or(("", message));
     Some(html! {
         strong {
-            (say::ROW.text(language)) " " (row)
-            @if !column.is_empty() { ", " (say::COLUMN.text(language)) " " (column) }
+            (msg::ROW.text(language)) " " (row)
+            @if !column.is_empty() { ", " (msg::COLUMN.text(language)) " " (column) }
         }
         @if !value.is_empty() { " (" q { (value) } ")" }
-        ": " (lookup(say::CELL_ERRORS, fault).unwrap_or(say::CELL_ERROR).text(language))
+        ": " (lookup(msg::CELL_ERRORS, fault).unwrap_or(msg::CELL_ERROR).text(language))
     })
 }
 

@@ -9,56 +9,56 @@ use dela_protocol::api::InvitationText;
 use maud::{Markup, html};
 
 use crate::admin::auth::SignedIn;
-use crate::admin::{FormPage, setup};
-use crate::i18n::{council as say, setup as details};
+use crate::admin::{AdminUi, setup};
+use crate::i18n::{council as msg, setup as details};
 use crate::public::council as shown;
 
 pub(in crate::admin) const PATH: &str = "/share/federation/invite";
 
 pub(in crate::admin) async fn page(State(app): State<App>, signed: SignedIn) -> Response {
     let of = app.clone();
-    let make = move |_: &_, sheet: &FormPage<'_>| {
+    let make = move |_: &_, ui: &AdminUi<'_>| {
         let invitation = of.council()?.invitation();
         let warning = match Reach::of(&invitation.peers) {
-            Reach::Nowhere => Some(say::OWN_REACH_NOWHERE),
-            Reach::Machine => Some(say::OWN_REACH_MACHINE),
-            Reach::Network => Some(say::OWN_REACH_NETWORK),
+            Reach::Nowhere => Some(msg::OWN_REACH_NOWHERE),
+            Reach::Machine => Some(msg::OWN_REACH_MACHINE),
+            Reach::Network => Some(msg::OWN_REACH_NETWORK),
             Reach::Internet => None,
         };
         let main = html! {
-            h1 { (sheet.text(say::INVITE_TO)) " " (invitation.name) }
-            (unnamed(sheet, &of))
+            h1 { (ui.text(msg::INVITE_TO)) " " (invitation.name) }
+            (unnamed(ui, &of))
             @if let Some(warning) = warning {
                 p.warning #unreachable role="note" {
-                    "⚠ " (sheet.text(warning)) " " (sheet.text(say::OWN_REACH_REMEDY)) " "
+                    "⚠ " (ui.text(warning)) " " (ui.text(msg::OWN_REACH_REMEDY)) " "
                     code { "external_addresses" }
                 }
             }
             section {
-                (shown::invitation(sheet.frame, &invitation.invitation, &mail_link(sheet, &invitation)))
-                p { (sheet.text(say::AFTER_INVITING)) }
+                (shown::invitation(ui.frame, &invitation.invitation, &mail_link(ui, &invitation)))
+                p { (ui.text(msg::AFTER_INVITING)) }
             }
         };
-        Ok(sheet.around(sheet.text(say::INVITE), super::PATH, &main))
+        Ok(ui.around(ui.text(msg::INVITE), super::PATH, &main))
     };
     signed.show(app, make).await
 }
 
 /// Points out that others would meet the agency without a name, if it has none.
-pub(in crate::admin) fn unnamed(sheet: &FormPage<'_>, app: &App) -> Markup {
+pub(in crate::admin) fn unnamed(ui: &AdminUi<'_>, app: &App) -> Markup {
     html! {
         @if app.own_details.as_ref().is_some_and(|details| !details.is_named()) {
             p.notice #unnamed role="note" {
-                (sheet.text(say::UNNAMED)) " "
-                a href=(sheet.path(setup::PATH)) { (sheet.text(details::STEP_AGENCY)) }
+                (ui.text(msg::UNNAMED)) " "
+                a href=(ui.path(setup::PATH)) { (ui.text(details::STEP_AGENCY)) }
             }
         }
     }
 }
 
-fn mail_link(sheet: &FormPage<'_>, invitation: &InvitationText) -> Markup {
-    let subject = format!("{} {}", sheet.text(say::MAIL_SUBJECT), invitation.name);
-    let body = format!("{}\r\n\r\n{}\r\n\r\n", sheet.text(say::MAIL_BODY), invitation.invitation);
+fn mail_link(ui: &AdminUi<'_>, invitation: &InvitationText) -> Markup {
+    let subject = format!("{} {}", ui.text(msg::MAIL_SUBJECT), invitation.name);
+    let body = format!("{}\r\n\r\n{}\r\n\r\n", ui.text(msg::MAIL_BODY), invitation.invitation);
     let href = format!("mailto:?subject={}&body={}", url::segment(&subject), url::segment(&body));
-    html! { a.button.second #mail-invitation href=(href) { (sheet.text(say::SEND_MAIL)) } }
+    html! { a.button.second #mail-invitation href=(href) { (ui.text(msg::SEND_MAIL)) } }
 }

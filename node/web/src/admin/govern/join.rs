@@ -16,10 +16,10 @@ use dela_http::app::App;
 use dela_protocol::api::CouncilReport;
 use maud::{Markup, html};
 
-use crate::admin::FormPage;
+use crate::admin::AdminUi;
 use crate::admin::auth::{SignedIn, Submitted, run_blocking};
-use crate::admin::layout::{go, refuse};
-use crate::i18n::council as say;
+use crate::admin::layout::{redirect, reject_with};
+use crate::i18n::council as msg;
 use crate::i18n::language::Language;
 use crate::page::{PageResult, Rejection, with_status};
 
@@ -31,7 +31,7 @@ const STOPS_WITHIN: Duration = Duration::from_secs(2);
 
 /// Shows the empty field.
 pub(in crate::admin) async fn page(State(app): State<App>, signed: SignedIn) -> Response {
-    signed.show(app, |_, sheet| Ok(whole(sheet, "", None))).await
+    signed.show(app, |_, ui| Ok(whole(ui, "", None))).await
 }
 
 /// Finds the invitation in a pasted text, and leads to the confirmation.
@@ -39,7 +39,7 @@ pub(in crate::admin) async fn check(State(app): State<App>, submitted: Submitted
     let Submitted { signed, fields } = submitted;
     let (signed, invitation) = accept(&app, signed, fields.one("invitation")).await?;
     let (path, text) = (format!("{}/join", super::PATH), invitation.to_string());
-    go(signed.language(), &path, [("invitation", text.as_str())], "")
+    redirect(signed.language(), &path, [("invitation", text.as_str())], "")
 }
 
 /// Returns the invitation in a text if the node can accept it, or else the form with the error.
@@ -54,8 +54,7 @@ pub(in crate::admin) async fn accept(
         Ok(invitation) => Ok((signed, invitation)),
         Err(error) => {
             let text = text.to_owned();
-            let shown =
-                signed.show(app.clone(), move |_, sheet| Ok(whole(sheet, &text, Some(error))));
+            let shown = signed.show(app.clone(), move |_, ui| Ok(whole(ui, &text, Some(error))));
             Err(Rejection::with(with_status(shown.await, StatusCode::UNPROCESSABLE_ENTITY)))
         }
     }
@@ -65,55 +64,55 @@ pub(in crate::admin) async fn accept(
 fn examine(council: &Council, text: &str) -> Result<Result<Invitation, Words>, CouncilError> {
     let invitation = match Invitation::find(text) {
         Ok(invitation) => invitation,
-        Err(InvitationError::Missing) => return Ok(Err(say::NO_INVITATION)),
+        Err(InvitationError::Missing) => return Ok(Err(msg::NO_INVITATION)),
         Err(InvitationError::Truncated { .. } | InvitationError::Address(_)) => {
-            return Ok(Err(say::DAMAGED_INVITATION));
+            return Ok(Err(msg::DAMAGED_INVITATION));
         }
-        Err(InvitationError::Several) => return Ok(Err(say::SEVERAL_INVITATIONS)),
+        Err(InvitationError::Several) => return Ok(Err(msg::SEVERAL_INVITATIONS)),
     };
     Ok(match council.check_join(&invitation) {
         Ok(()) if !council.is_own_invitation(&invitation) => Ok(invitation),
-        Ok(()) | Err(CouncilError::Belonging(MembershipError::There(_))) => Err(say::ALREADY_THERE),
-        Err(CouncilError::Belonging(MembershipError::Set(_))) => Err(say::FEDERATION_FIXED),
-        Err(CouncilError::Belonging(MembershipError::Carrying(_))) => Err(say::STILL_MOVING),
-        Err(CouncilError::NotWhole(_)) if council.way_back().is_some() => Err(say::STILL_MOVING),
-        Err(CouncilError::NotWhole(_)) => Err(say::NOT_WHOLE),
+        Ok(()) | Err(CouncilError::Belonging(MembershipError::There(_))) => Err(msg::ALREADY_THERE),
+        Err(CouncilError::Belonging(MembershipError::Set(_))) => Err(msg::FEDERATION_FIXED),
+        Err(CouncilError::Belonging(MembershipError::Carrying(_))) => Err(msg::STILL_MOVING),
+        Err(CouncilError::NotWhole(_)) if council.way_back().is_some() => Err(msg::STILL_MOVING),
+        Err(CouncilError::NotWhole(_)) => Err(msg::NOT_WHOLE),
         Err(error) => return Err(error),
     })
 }
 
-fn whole(sheet: &FormPage<'_>, text: &str, error: Option<Words>) -> Markup {
-    let main = html! { h1 { (sheet.text(say::ELSEWHERE)) } (form(sheet, text, error)) };
-    sheet.around(sheet.text(say::ELSEWHERE), super::PATH, &main)
+fn whole(ui: &AdminUi<'_>, text: &str, error: Option<Words>) -> Markup {
+    let main = html! { h1 { (ui.text(msg::ELSEWHERE)) } (form(ui, text, error)) };
+    ui.around(ui.text(msg::ELSEWHERE), super::PATH, &main)
 }
 
 /// Returns the form in which an invitation is pasted.
-pub(super) fn form(sheet: &FormPage<'_>, text: &str, error: Option<Words>) -> Markup {
+pub(super) fn form(ui: &AdminUi<'_>, text: &str, error: Option<Words>) -> Markup {
     let described_by =
         if error.is_some() { "invitation-hint invitation-error" } else { "invitation-hint" };
-    sheet.form(PATH, &[], &html! {
-        (sheet.field("invitation", say::INVITATION, Some(say::INVITATION_HINT), &html! {
+    ui.form(PATH, &[], &html! {
+        (ui.field("invitation", msg::INVITATION, Some(msg::INVITATION_HINT), &html! {
             @if let Some(error) = error {
-                p.error #invitation-error role="alert" { span aria-hidden="true" { "⚠ " } (sheet.text(error)) }
+                p.error #invitation-error role="alert" { span aria-hidden="true" { "⚠ " } (ui.text(error)) }
             }
             // Browsers drop the first line break of a text area.
             textarea #invitation name="invitation" rows="5" autocomplete="off" spellcheck="false"
                 aria-required="true" aria-invalid=[error.map(|_| "true")]
                 aria-describedby=(described_by) { "\n" (text) }
         }))
-        p { button.button #check-invitation type="submit" { (sheet.text(say::CONTINUE)) } }
+        p { button.button #check-invitation type="submit" { (ui.text(msg::CONTINUE)) } }
     })
 }
 
 /// Warns if the addresses in a received invitation may be unreachable.
-pub(in crate::admin) fn reach_warning(sheet: &FormPage<'_>, invitation: &Invitation) -> Markup {
+pub(in crate::admin) fn reach_warning(ui: &AdminUi<'_>, invitation: &Invitation) -> Markup {
     let warning = match Reach::of(&invitation.home.peers) {
-        Reach::Nowhere => say::THEIR_REACH_NOWHERE,
-        Reach::Machine => say::THEIR_REACH_MACHINE,
-        Reach::Network => say::THEIR_REACH_NETWORK,
+        Reach::Nowhere => msg::THEIR_REACH_NOWHERE,
+        Reach::Machine => msg::THEIR_REACH_MACHINE,
+        Reach::Network => msg::THEIR_REACH_NETWORK,
         Reach::Internet => return html! {},
     };
-    html! { p.warning #unreachable role="note" { "⚠ " (sheet.text(warning)) } }
+    html! { p.warning #unreachable role="note" { "⚠ " (ui.text(warning)) } }
 }
 
 /// Moves the node, and sends the browser to the federation page of the restarted node.
@@ -123,7 +122,7 @@ pub(in crate::admin) async fn execute(app: App, signed: SignedIn, text: &str) ->
     let stop = app.stop.clone();
     run_blocking(move || Ok(app.council()?.join(&invitation)?)).await?;
     if tokio::time::timeout(STOPS_WITHIN, stop.cancelled()).await.is_err() {
-        return Err(refuse(language, StatusCode::ACCEPTED, say::MOVING, say::MOVING_TEXT));
+        return Err(reject_with(language, StatusCode::ACCEPTED, msg::MOVING, msg::MOVING_TEXT));
     }
     redirect_to_restarted(language)
 }
@@ -131,7 +130,7 @@ pub(in crate::admin) async fn execute(app: App, signed: SignedIn, text: &str) ->
 /// Redirects to the federation page, and closes the connection. The listening socket stays open,
 /// so the browser's next connection waits for the restart.
 pub(super) fn redirect_to_restarted(language: Language) -> PageResult {
-    let mut response = go(language, super::PATH, [("done", "moved")], "")?;
+    let mut response = redirect(language, super::PATH, [("done", "moved")], "")?;
     response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
     Ok(response)
 }
@@ -144,7 +143,7 @@ pub(super) fn is_applying(report: &CouncilReport) -> bool {
 
 /// Reports on the agency's own application and on an unfinished move. Reads the disk.
 pub(in crate::admin) fn progress(
-    sheet: &FormPage<'_>,
+    ui: &AdminUi<'_>,
     council: &Council,
     report: &CouncilReport,
 ) -> Markup {
@@ -156,19 +155,19 @@ pub(in crate::admin) fn progress(
     html! {
         div.notice #own-application role="status" {
             @if let Some(reason) = &report.own.refused {
-                p { strong { (sheet.text(say::OWN_TURNED_DOWN)) } " " (reason) }
+                p { strong { (ui.text(msg::OWN_TURNED_DOWN)) } " " (reason) }
             } @else if !is_in_touch {
-                p { (sheet.text(say::CONNECTING)) }
+                p { (ui.text(msg::CONNECTING)) }
             } @else if is_applying(report) {
-                p { strong { (sheet.text(say::APPLIED_TO)) " " (report.federation.name) "." } " " (sheet.text(say::APPLIED_TEXT)) }
+                p { strong { (ui.text(msg::APPLIED_TO)) " " (report.federation.name) "." } " " (ui.text(msg::APPLIED_TEXT)) }
             }
-            @if way_back.is_some() { p { (sheet.text(say::DATASETS_WAIT)) } }
-            p { (sheet.text(say::NOT_LIVE)) }
+            @if way_back.is_some() { p { (ui.text(msg::DATASETS_WAIT)) } }
+            p { (ui.text(msg::NOT_LIVE)) }
             p.buttons {
-                a.button.second #refresh-application href=(sheet.path(super::PATH)) { (sheet.text(say::REFRESH)) }
+                a.button.second #refresh-application href=(ui.path(super::PATH)) { (ui.text(msg::REFRESH)) }
                 @if let Some(text) = &way_back {
                     @let path = format!("{}/join", super::PATH);
-                    a #move-back href=(sheet.path_with(&path, [("invitation", text.as_str())])) { (sheet.text(say::MOVE_BACK)) }
+                    a #move-back href=(ui.path_with(&path, [("invitation", text.as_str())])) { (ui.text(msg::MOVE_BACK)) }
                 }
             }
         }

@@ -6,7 +6,7 @@ use maud::{Markup, html};
 
 use super::{PATH, SEE, page_for};
 use crate::admin::findings::technical;
-use crate::admin::{FormPage, held};
+use crate::admin::{AdminUi, held};
 use crate::i18n::admin::failures;
 use crate::public::dataset::date;
 
@@ -24,31 +24,31 @@ const UNKNOWN: Words = words(
 );
 
 /// Shows the first problems, with a link to the rest. `None` means that the check failed.
-pub(in crate::admin) fn first(sheet: &FormPage<'_>, problems: Option<&[NodeProblem]>) -> Markup {
+pub(in crate::admin) fn first(ui: &AdminUi<'_>, problems: Option<&[NodeProblem]>) -> Markup {
     let Some(problems) = problems else {
-        return html! { p.warning { a href=(sheet.path(PATH)) { (sheet.text(UNKNOWN)) } } };
+        return html! { p.warning { a href=(ui.path(PATH)) { (ui.text(UNKNOWN)) } } };
     };
     html! {
-        (all(sheet, problems.get(..ON_OVERVIEW_MAX).unwrap_or(problems)))
+        (all(ui, problems.get(..ON_OVERVIEW_MAX).unwrap_or(problems)))
         @if problems.len() > ON_OVERVIEW_MAX {
-            p { a href=(sheet.path(PATH)) { (sheet.text(SHOW_ALL)) } }
+            p { a href=(ui.path(PATH)) { (ui.text(SHOW_ALL)) } }
         }
     }
 }
 
 /// Shows all problems, or nothing if there are none.
-pub(super) fn all(sheet: &FormPage<'_>, problems: &[NodeProblem]) -> Markup {
+pub(super) fn all(ui: &AdminUi<'_>, problems: &[NodeProblem]) -> Markup {
     html! {
         @if !problems.is_empty() {
             section #problems {
-                h2 { (sheet.text(TITLE)) }
-                ul.problems { @for problem in problems { (item(sheet, problem)) } }
+                h2 { (ui.text(TITLE)) }
+                ul.problems { @for problem in problems { (item(ui, problem)) } }
             }
         }
     }
 }
 
-fn item(sheet: &FormPage<'_>, problem: &NodeProblem) -> Markup {
+fn item(ui: &AdminUi<'_>, problem: &NodeProblem) -> Markup {
     let is_urgent = problem.state == HealthState::Bad;
     // The hints of health checks are written for `dela doctor`, and some are in English only.
     let check = problem.id.strip_prefix("health-");
@@ -66,20 +66,20 @@ fn item(sheet: &FormPage<'_>, problem: &NodeProblem) -> Markup {
     let folded: Vec<_> = folded.into_iter().filter(|(shown, whole)| shown != whole).collect();
     html! {
         li.urgent[is_urgent] {
-            p { @if is_urgent { strong.bad { (sheet.text(URGENT)) } " " } (cause) }
+            p { @if is_urgent { strong.bad { (ui.text(URGENT)) } " " } (cause) }
             p.quiet {
-                (sheet.text(SINCE)) " " (date(&problem.since.to_string())) ". " (remedy)
-                @if let Some((path, name)) = page.filter(|(path, _)| sheet.opens(path)) {
-                    " " (sheet.text(SEE)) " " a href=(sheet.path(path)) { (sheet.text(name)) } "."
+                (ui.text(SINCE)) " " (date(&problem.since.to_string())) ". " (remedy)
+                @if let Some((path, name)) = page.filter(|(path, _)| ui.may_open(path)) {
+                    " " (ui.text(SEE)) " " a href=(ui.path(path)) { (ui.text(name)) } "."
                 }
                 @if let Some(dataset) = problem.dataset {
-                    " " a href=(sheet.path(&format!("/dataset/{dataset}"))) { (sheet.text(DATASET)) } "."
+                    " " a href=(ui.path(&format!("/dataset/{dataset}"))) { (ui.text(DATASET)) } "."
                 } @else if page.is_none() && !folded.is_empty() {
-                    " " (sheet.text(failures::ASK_IT))
+                    " " (ui.text(failures::ASK_IT))
                 }
             }
             @if !folded.is_empty() || problem.detail.is_some() {
-                (technical::folded(sheet.language(), &html! {
+                (technical::folded(ui.language(), &html! {
                     @for (_, whole) in &folded { (technical::with_code(whole)) }
                     @if let Some(detail) = &problem.detail { div lang="en" { (technical::with_code(detail)) } }
                 }))

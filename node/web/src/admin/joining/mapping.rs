@@ -8,9 +8,9 @@ use dela_tables::schema::TableSchema;
 use dela_tables::specification::{Definition, Mapping, Term};
 use maud::{Markup, html};
 
-use crate::admin::FormPage;
+use crate::admin::AdminUi;
 use crate::admin::auth::Fields;
-use crate::i18n::joining as say;
+use crate::i18n::joining as msg;
 use crate::public::dataset::files;
 use crate::public::table::{cut, kind_name};
 
@@ -99,7 +99,7 @@ fn field(place: usize) -> String {
 }
 
 /// The lists: first those of the columns that the file lacks, then the others.
-pub(super) fn lists(sheet: &FormPage<'_>, definition: &Definition, table: &TableSchema) -> Markup {
+pub(super) fn lists(ui: &AdminUi<'_>, definition: &Definition, table: &TableSchema) -> Markup {
     let mapping = definition.mapping(table);
     let terms = definition.columns.iter().enumerate();
     let (matched, mut absent): (Vec<_>, Vec<_>) =
@@ -107,15 +107,15 @@ pub(super) fn lists(sheet: &FormPage<'_>, definition: &Definition, table: &Table
     absent.sort_by_key(|(_, term)| !term.is_required);
     let offered = OPTIONS_MAX / definition.columns.len().max(1);
     let lists = |terms: &[(usize, &Term)]| {
-        html! { @for (place, term) in terms { (list(sheet, (*place, *term), table, &mapping, offered)) } }
+        html! { @for (place, term) in terms { (list(ui, (*place, *term), table, &mapping, offered)) } }
     };
     html! {
-        @if table.columns.len() > offered { p.warning role="note" { (sheet.text(say::NOT_ALL_OFFERED)) } }
-        @if absent.is_empty() { p.good { "✓ " (sheet.text(say::ALL_MATCHED)) } }
-        @else { p { (sheet.text(say::ABSENT_LEAD)) } (lists(&absent)) }
+        @if table.columns.len() > offered { p.warning role="note" { (ui.text(msg::NOT_ALL_OFFERED)) } }
+        @if absent.is_empty() { p.good { "✓ " (ui.text(msg::ALL_MATCHED)) } }
+        @else { p { (ui.text(msg::ABSENT_LEAD)) } (lists(&absent)) }
         @if !matched.is_empty() {
             details.matched {
-                summary { (sheet.text(say::ALREADY_MATCHED)) " (" (matched.len()) ")" }
+                summary { (ui.text(msg::ALREADY_MATCHED)) " (" (matched.len()) ")" }
                 (lists(&matched))
             }
         }
@@ -123,7 +123,7 @@ pub(super) fn lists(sheet: &FormPage<'_>, definition: &Definition, table: &Table
 }
 
 fn list(
-    sheet: &FormPage<'_>,
+    ui: &AdminUi<'_>,
     (place, term): (usize, &Term),
     table: &TableSchema,
     mapping: &Mapping,
@@ -136,7 +136,7 @@ fn list(
         .filter(|(_, column)| Some(*column) != chosen)
         .partition(|(_, column)| unmatched.contains(column));
     let room = offered.saturating_sub(free.len());
-    let groups = [(say::FREE_COLUMNS, free, offered), (say::TAKEN_COLUMNS, taken, room)];
+    let groups = [(msg::FREE_COLUMNS, free, offered), (msg::TAKEN_COLUMNS, taken, room)];
     let selected = table.columns.iter().position(|column| Some(column.name.as_str()) == chosen);
     html! {
         div.field {
@@ -146,17 +146,17 @@ fn list(
                 @if let Some(title) = term.title.as_ref().filter(|it| it.to_lowercase() != term.name.to_lowercase()) {
                     " – " (title)
                 }
-                @if term.is_required { " " span.quiet { "(" (sheet.text(say::REQUIRED)) ")" } }
+                @if term.is_required { " " span.quiet { "(" (ui.text(msg::REQUIRED)) ")" } }
             }
-            p.hint id={ (name) "-hint" } { (describe(sheet, term)) }
+            p.hint id={ (name) "-hint" } { (describe(ui, term)) }
             select id=(name) name=(name) aria-describedby={ (name) "-hint" } {
-                option value="" { (sheet.text(say::NO_COLUMN)) }
+                option value="" { (ui.text(msg::NO_COLUMN)) }
                 @if let Some((index, column)) = selected.zip(chosen) {
                     option value=(index) selected { (cut(column)) }
                 }
                 @for (text, columns, most) in groups {
                     @if !columns.is_empty() && most > 0 {
-                        optgroup label=(sheet.text(text)) {
+                        optgroup label=(ui.text(text)) {
                             @for (index, column) in columns.into_iter().take(most) {
                                 option value=(index) { (cut(column)) }
                             }
@@ -169,15 +169,15 @@ fn list(
 }
 
 /// Describes the content of a specification's column.
-pub(in crate::admin) fn describe(sheet: &FormPage<'_>, term: &Term) -> Markup {
+pub(in crate::admin) fn describe(ui: &AdminUi<'_>, term: &Term) -> Markup {
     let allowed: Vec<String> = term.allowed.iter().take(ALLOWED_SHOWN).map(|it| cut(it)).collect();
     html! {
         @if let Some(description) = &term.description { (description) br; }
-        (sheet.text(say::KIND)) " " (sheet.text(files::kind(kind_name(term.kind))))
+        (ui.text(msg::KIND)) " " (ui.text(files::kind(kind_name(term.kind))))
         @if let Some(unit) = &term.unit { ", " (unit) }
         "."
         @if !allowed.is_empty() {
-            " " (sheet.text(say::ALLOWED)) " " (allowed.join(", "))
+            " " (ui.text(msg::ALLOWED)) " " (allowed.join(", "))
             @if term.allowed.len() > ALLOWED_SHOWN { " …" } @else { "." }
         }
     }
@@ -202,7 +202,7 @@ mod tests {
             table.columns.push(column);
         }
         for form in forms {
-            let choices = Choices::read(&Fields::of_address(form), &definition, &table)?;
+            let choices = Choices::read(&Fields::from_query(form), &definition, &table)?;
             choices.apply(&definition, &mut table);
             let matched = definition.mapping(&table).matched.into_iter();
             assert_eq!(Choices(matched.map(|one| (one.term, one.column)).collect()), choices);

@@ -19,9 +19,9 @@ use maud::{Markup, html};
 
 use super::{Candidates, combined_link, matched_columns, page, template_link};
 use crate::admin::auth::Submitted;
-use crate::admin::layout::go;
-use crate::admin::{FormPage, files};
-use crate::i18n::joining as say;
+use crate::admin::layout::redirect;
+use crate::admin::{AdminUi, files};
+use crate::i18n::joining as msg;
 use crate::page::PageResult;
 
 /// The target of the form that joins a dataset without a table.
@@ -46,7 +46,7 @@ pub(in crate::admin) async fn join(State(app): State<App>, submitted: Submitted)
     let (language, iris) = (submitted.signed.language(), vec![specification.iri().to_owned()]);
     let joining = async move { app.publisher.join(id, iris).await };
     to_the_end(joining).await?;
-    go(language, files::PATH, [("dataset", &*id.to_string()), ("done", "joined")], "")
+    redirect(language, files::PATH, [("dataset", &*id.to_string()), ("done", "joined")], "")
 }
 
 /// Removes a dataset from a specification's combined table.
@@ -55,7 +55,7 @@ pub(in crate::admin) async fn leave(State(app): State<App>, submitted: Submitted
     let language = submitted.signed.language();
     let leaving = async move { app.publisher.leave(id, specification).await };
     to_the_end(leaving).await?;
-    go(language, files::PATH, [("dataset", &*id.to_string()), ("done", "left")], "")
+    redirect(language, files::PATH, [("dataset", &*id.to_string()), ("done", "left")], "")
 }
 
 /// Returns the names of the columns in a file's main table.
@@ -120,27 +120,27 @@ impl Membership {
     }
 
     /// The section of a dataset's page of files.
-    pub(in crate::admin) fn section(&self, sheet: &FormPage<'_>) -> Markup {
+    pub(in crate::admin) fn section(&self, ui: &AdminUi<'_>) -> Markup {
         let first = self.tables.first().map(|(name, _)| name.as_str());
         let (action, text) =
-            if first.is_some() { (page::PATH, say::SEE_FIT) } else { (JOIN_PATH, say::FOLLOW) };
-        let suggest = |one: &Specification| self.open(sheet, one, first.unwrap_or_default(), text);
+            if first.is_some() { (page::PATH, msg::SEE_FIT) } else { (JOIN_PATH, msg::FOLLOW) };
+        let suggest = |one: &Specification| self.open(ui, one, first.unwrap_or_default(), text);
         html! {
             @if !self.followed.is_empty() || !self.candidates.offered.is_empty() {
                 section #specifications tabindex="-1" {
-                    h2 { (sheet.text(say::SPECIFICATIONS)) }
-                    @if self.is_kept_by_source { p.quiet { (sheet.text(say::SET_AT_SOURCE)) } }
-                    @else if self.may_be_imported { p.quiet { (sheet.text(say::IMPORT_MAY_UNDO)) } }
-                    @if self.followed.is_empty() { p { (sheet.text(say::FOLLOWS_NONE)) } }
-                    @for one in &self.followed { (self.followed_one(sheet, one)) }
-                    (self.candidates.suggestions(sheet, suggest))
+                    h2 { (ui.text(msg::SPECIFICATIONS)) }
+                    @if self.is_kept_by_source { p.quiet { (ui.text(msg::SET_AT_SOURCE)) } }
+                    @else if self.may_be_imported { p.quiet { (ui.text(msg::IMPORT_MAY_UNDO)) } }
+                    @if self.followed.is_empty() { p { (ui.text(msg::FOLLOWS_NONE)) } }
+                    @for one in &self.followed { (self.followed_one(ui, one)) }
+                    (self.candidates.suggestions(ui, suggest))
                     @if !self.candidates.offered.is_empty() {
                         details {
-                            summary { (sheet.text(say::CHOOSE)) }
-                            (sheet.form(action, &[("dataset", &self.dataset)], &html! {
+                            summary { (ui.text(msg::CHOOSE)) }
+                            (ui.form(action, &[("dataset", &self.dataset)], &html! {
                                 input type="hidden" name="name" value=[first];
-                                (self.candidates.list(sheet, "other-specification", None))
-                                p { button.button.second type="submit" name="do" value="begin" { (sheet.text(text)) } }
+                                (self.candidates.list(ui, "other-specification", None))
+                                p { button.button.second type="submit" name="do" value="begin" { (ui.text(text)) } }
                             }))
                         }
                     }
@@ -149,30 +149,30 @@ impl Membership {
         }
     }
 
-    fn followed_one(&self, sheet: &FormPage<'_>, one: &Specification) -> Markup {
+    fn followed_one(&self, ui: &AdminUi<'_>, one: &Specification) -> Markup {
         html! {
             div.following {
-                h3 { (sheet.text(say::FOLLOWS)) " " (one.title) }
-                p { (combined_link(sheet, one)) " · " (template_link(sheet, one)) }
-                @if self.tables.is_empty() { p { (sheet.text(say::NO_TABLE_YET)) } }
+                h3 { (ui.text(msg::FOLLOWS)) " " (one.title) }
+                p { (combined_link(ui, one)) " · " (template_link(ui, one)) }
+                @if self.tables.is_empty() { p { (ui.text(msg::NO_TABLE_YET)) } }
                 @else { ul.own { @for (name, table) in &self.tables { li {
                     @let mapping = one.definition.mapping(table);
                     div {
                         (name)
                         div.quiet {
-                            (matched_columns(sheet, mapping.matched.len(), one))
-                            @if !mapping.is_usable(&one.definition) { " " (sheet.text(say::LEFT_OUT)) }
+                            (matched_columns(ui, mapping.matched.len(), one))
+                            @if !mapping.is_usable(&one.definition) { " " (ui.text(msg::LEFT_OUT)) }
                         }
                     }
-                    (self.open(sheet, one, name, say::MAP_AND_CHECK))
+                    (self.open(ui, one, name, msg::MAP_AND_CHECK))
                 } } } }
                 @if !self.is_kept_by_source { details {
-                    summary { (sheet.text(say::LEAVE)) span.hidden { " " (one.title) } }
-                    p { (sheet.text(say::LEAVE_TEXT)) }
-                    (sheet.form(
+                    summary { (ui.text(msg::LEAVE)) span.hidden { " " (one.title) } }
+                    p { (ui.text(msg::LEAVE_TEXT)) }
+                    (ui.form(
                         LEAVE_PATH,
                         &[("dataset", &self.dataset), ("specification", &one.id)],
-                        &html! { p { (sheet.button(say::LEAVE, &one.title)) } },
+                        &html! { p { (ui.button(msg::LEAVE, &one.title)) } },
                     ))
                 } }
             }
@@ -180,12 +180,12 @@ impl Membership {
     }
 
     /// The button that opens the mapping of a shared file.
-    fn open(&self, sheet: &FormPage<'_>, one: &Specification, file: &str, text: Words) -> Markup {
+    fn open(&self, ui: &AdminUi<'_>, one: &Specification, file: &str, text: Words) -> Markup {
         html! {
-            (sheet.form(page::PATH, &[("dataset", &self.dataset), ("specification", &one.id)], &html! {
+            (ui.form(page::PATH, &[("dataset", &self.dataset), ("specification", &one.id)], &html! {
                 input type="hidden" name="name" value=(file);
                 button.button.second type="submit" name="do" value="begin" {
-                    (sheet.text(text)) span.hidden { " " (file) ", " (one.title) }
+                    (ui.text(text)) span.hidden { " " (file) ", " (one.title) }
                 }
             }))
         }

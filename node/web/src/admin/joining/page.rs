@@ -19,12 +19,12 @@ use super::check::{self, Check};
 use super::mapping::{self, Choices};
 use super::{membership, report, stated, template_link};
 use crate::admin::auth::{SignedIn, Submitted, run_blocking};
-use crate::admin::files::{self, Chosen, gone, own_dataset, put_aside, review_failed};
-use crate::admin::layout::go;
+use crate::admin::files::{self, Chosen, begin_review, gone, own_dataset, review_failed};
+use crate::admin::layout::redirect;
 use crate::admin::waiting::{Placement, WaitingFile};
-use crate::admin::{FormPage, Workspaces as _, review};
+use crate::admin::{AdminUi, Workspaces as _, review};
 use crate::i18n::language::Language;
-use crate::i18n::{admin, joining as say, review as correct};
+use crate::i18n::{admin, joining as msg, review as correct};
 use crate::page::{PageResult, Rejection};
 
 /// The page, and the target of the forms that change only the session.
@@ -47,13 +47,13 @@ struct MappingView {
 /// Shows the mapping of the file under review.
 pub(in crate::admin) async fn show(State(app): State<App>, signed: SignedIn) -> PageResult {
     let (dataset, draft, language) =
-        (signed.asked("dataset"), signed.asked("draft"), signed.language());
+        (signed.param("dataset"), signed.param("draft"), signed.language());
     let target = Chosen::from_fields(&dataset, &draft);
     let file = review::find(&app, &signed, target).ok_or_else(|| gone(language))?;
     if !is_mappable(&file) {
         return back(language, target);
     }
-    let specification = app.specification(&signed.asked("specification")).await?;
+    let specification = app.specification(&signed.param("specification")).await?;
     let stated = stated(&app, &signed, target).await?;
     let view = MappingView {
         check: check::run(&app, &file, &specification).await,
@@ -62,9 +62,9 @@ pub(in crate::admin) async fn show(State(app): State<App>, signed: SignedIn) -> 
         file,
         specification,
     };
-    let done = signed.asked("done");
-    let make = move |_: &_, sheet: &FormPage<'_>| {
-        Ok(page(sheet, Chosen::from_fields(&dataset, &draft), &view, &done))
+    let done = signed.param("done");
+    let make = move |_: &_, ui: &AdminUi<'_>| {
+        Ok(page(ui, Chosen::from_fields(&dataset, &draft), &view, &done))
     };
     Ok(Box::pin(signed.show(app, make)).await)
 }
@@ -74,63 +74,63 @@ fn is_mappable(file: &WaitingFile) -> bool {
     !file.schemas.is_empty() && !file.is_misfit() && file.placement != Placement::Undecided
 }
 
-fn page(sheet: &FormPage<'_>, target: Chosen<'_>, view: &MappingView, done: &str) -> Markup {
+fn page(ui: &AdminUi<'_>, target: Chosen<'_>, view: &MappingView, done: &str) -> Markup {
     let MappingView { file, specification, .. } = view;
     let fault = match done {
         "look-again" => Some(correct::LOOK_AGAIN),
-        "twice" => Some(say::CHOSEN_TWICE),
+        "twice" => Some(msg::CHOSEN_TWICE),
         _ => None,
     };
-    let title = format!("{} {}", sheet.text(say::MAP_TO), specification.title);
+    let title = format!("{} {}", ui.text(msg::MAP_TO), specification.title);
     let main = html! {
         p.by { (file.name()) }
         h1 { (title) }
-        p { (sheet.text(say::BENEFIT)) " " (sheet.text(say::MAPPING_LEAD)) }
+        p { (ui.text(msg::BENEFIT)) " " (ui.text(msg::MAPPING_LEAD)) }
         p.quiet {
-            (sheet.text(say::BY)) " " (specification.agency_name) " · " (template_link(sheet, specification))
+            (ui.text(msg::BY)) " " (specification.agency_name) " · " (template_link(ui, specification))
         }
-        @if let Some(fault) = fault { p.errors role="alert" { (sheet.text(fault)) } }
-        @if file.schemas.len() > 1 { p.quiet { (sheet.text(say::MAIN_TABLE_ONLY)) } }
-        form method="post" action=(sheet.path(PATH)) {
-            (review::hidden_fields(sheet, target, file))
+        @if let Some(fault) = fault { p.errors role="alert" { (ui.text(fault)) } }
+        @if file.schemas.len() > 1 { p.quiet { (ui.text(msg::MAIN_TABLE_ONLY)) } }
+        form method="post" action=(ui.path(PATH)) {
+            (review::hidden_fields(ui, target, file))
             input type="hidden" name="specification" value=(specification.id);
             input type="hidden" name="definition" value=(blake3::Hash::from(specification.digest).to_string());
             section #columns {
-                h2 { (sheet.text(say::COLUMNS)) }
-                @if let Some(table) = file.schemas.first() { (mapping::lists(sheet, &specification.definition, table)) }
-                p { button.button.second type="submit" name="do" value="map" { (sheet.text(correct::SHOW_RESULT)) } }
+                h2 { (ui.text(msg::COLUMNS)) }
+                @if let Some(table) = file.schemas.first() { (mapping::lists(ui, &specification.definition, table)) }
+                p { button.button.second type="submit" name="do" value="map" { (ui.text(correct::SHOW_RESULT)) } }
             }
             section.following #result tabindex="-1" {
-                h2 { (sheet.text(say::RESULT)) }
-                (report::show(sheet, specification, &view.check))
+                h2 { (ui.text(msg::RESULT)) }
+                (report::show(ui, specification, &view.check))
             }
-            (buttons(sheet, view))
+            (buttons(ui, view))
         }
     };
-    sheet.around(&title, "/share/datasets", &main)
+    ui.around(&title, "/share/datasets", &main)
 }
 
-fn buttons(sheet: &FormPage<'_>, view: &MappingView) -> Markup {
+fn buttons(ui: &AdminUi<'_>, view: &MappingView) -> Markup {
     let is_direct = view.file.is_shared_as_shown();
     let (hint, accept, decline) = match (is_direct, view.is_stated) {
-        (true, true) => (say::SAVED_AT_ONCE, say::SAVE_MAPPING, Some(admin::CANCEL)),
-        (true, false) => (say::SAVED_AT_ONCE, say::FOLLOW, Some(admin::CANCEL)),
-        (false, true) => (say::SAVED_LATER, say::USE_MAPPING, None),
-        (false, false) => (say::SAVED_LATER, say::FOLLOW, Some(say::DO_NOT_FOLLOW)),
+        (true, true) => (msg::SAVED_AT_ONCE, msg::SAVE_MAPPING, Some(admin::CANCEL)),
+        (true, false) => (msg::SAVED_AT_ONCE, msg::FOLLOW, Some(admin::CANCEL)),
+        (false, true) => (msg::SAVED_LATER, msg::USE_MAPPING, None),
+        (false, false) => (msg::SAVED_LATER, msg::FOLLOW, Some(msg::DO_NOT_FOLLOW)),
     };
     html! {
         @if view.similar > 0 {
             div.choice {
                 input #similar type="checkbox" name="similar" value="yes" checked;
-                label for="similar" { (sheet.text(say::ALSO_SIMILAR)) " (" (view.similar) ")" }
+                label for="similar" { (ui.text(msg::ALSO_SIMILAR)) " (" (view.similar) ")" }
             }
         }
-        p.hint { (sheet.text(hint)) }
+        p.hint { (ui.text(hint)) }
         p.buttons {
             button.button type="submit" name="do" value="follow"
-                formaction=[is_direct.then(|| sheet.path(SAVE_PATH))] { (sheet.text(accept)) }
+                formaction=[is_direct.then(|| ui.path(SAVE_PATH))] { (ui.text(accept)) }
             @if let Some(decline) = decline {
-                button.button.second type="submit" name="do" value="decline" { (sheet.text(decline)) }
+                button.button.second type="submit" name="do" value="decline" { (ui.text(decline)) }
             }
         }
     }
@@ -139,7 +139,7 @@ fn buttons(sheet: &FormPage<'_>, view: &MappingView) -> Markup {
 /// Redirects to the page on which the file is reviewed.
 fn back(language: Language, target: Chosen<'_>) -> PageResult {
     let path = if matches!(target, Chosen::Dataset(_)) { files::PATH } else { "/share/dataset" };
-    go(language, path, [target.pair()], "following")
+    redirect(language, path, [target.pair()], "following")
 }
 
 /// Returns the names of the dataset's other files with the same columns, if saving may change them.
@@ -178,7 +178,7 @@ impl Mapped {
         let specification = app.specification(name).await?;
         let again = |done| {
             let pairs = [target.pair(), ("specification", name), ("done", done)];
-            Rejection::with(go(language, PATH, pairs, ""))
+            Rejection::with(redirect(language, PATH, pairs, ""))
         };
         let digest = blake3::Hash::from(specification.digest).to_string();
         let is_current = is_mappable(&file)
@@ -205,8 +205,8 @@ pub(in crate::admin) async fn change(State(app): State<App>, submitted: Submitte
             let id = own_dataset(&app, dataset, language).await?;
             let file = WaitingFile::from_shared(&app.publisher, id, fields.one("name"));
             let file = Box::pin(file).await.map_err(|error| review_failed(error, language))?;
-            put_aside(&app, signed, dataset, &file);
-            go(language, PATH, pairs, "")
+            begin_review(&app, signed, dataset, &file);
+            redirect(language, PATH, pairs, "")
         }
         "decline" => Box::pin(decline(&app, signed, target)).await,
         action => {
@@ -214,7 +214,7 @@ pub(in crate::admin) async fn change(State(app): State<App>, submitted: Submitte
                 Box::pin(Mapped::read(&app, &submitted, target)).await?;
             if action != "follow" {
                 review::store(&app, signed, target, file);
-                return go(language, PATH, pairs, "result");
+                return redirect(language, PATH, pairs, "result");
             }
             file.joins = lacking_iri(&app, signed, target, &specification).await?.or(file.joins);
             review::store(&app, signed, target, file);
@@ -240,7 +240,7 @@ async fn decline(app: &App, signed: &SignedIn, target: Chosen<'_>) -> PageResult
     let mut file = review::find(app, signed, target).ok_or_else(|| gone(language))?;
     if file.is_shared_as_shown() {
         app.with_workspace(&signed.key, |workspace| workspace.file = None);
-        return go(language, files::PATH, [target.pair()], "specifications");
+        return redirect(language, files::PATH, [target.pair()], "specifications");
     }
     file.joins = None;
     if is_mappable(&file) && stated(app, signed, target).await?.is_empty() {
@@ -272,7 +272,7 @@ pub(in crate::admin) async fn save(State(app): State<App>, submitted: Submitted)
     };
     to_the_end(work).await?;
     app.with_workspace(&signed.key, |workspace| workspace.file = None);
-    go(language, files::PATH, [target.pair(), ("done", "joined")], "")
+    redirect(language, files::PATH, [target.pair(), ("done", "joined")], "")
 }
 
 /// Signs the mapping of a file, and the same mapping of the files named in `others`.

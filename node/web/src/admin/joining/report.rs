@@ -7,8 +7,8 @@ use maud::{Markup, html};
 
 use super::check::Check;
 use super::matched_columns;
-use crate::admin::FormPage;
-use crate::i18n::joining as say;
+use crate::admin::AdminUi;
+use crate::i18n::joining as msg;
 use crate::i18n::language::Localised as _;
 use crate::public::dataset::reading;
 use crate::public::table::cut;
@@ -19,69 +19,69 @@ const DEVIATIONS_SHOWN: usize = 6;
 /// How many columns a sentence names.
 const NAMES_SHOWN: usize = 20;
 
-pub(super) fn show(sheet: &FormPage<'_>, specification: &Specification, check: &Check) -> Markup {
+pub(super) fn show(ui: &AdminUi<'_>, specification: &Specification, check: &Check) -> Markup {
     match check {
-        Check::Done(report) => details(sheet, specification, report),
-        Check::Running => html! { p.warning role="note" { (sheet.text(say::CHECK_RUNNING)) } },
-        Check::Failed => html! { p.warning role="note" { (sheet.text(say::CHECK_FAILED)) } },
+        Check::Done(report) => details(ui, specification, report),
+        Check::Running => html! { p.warning role="note" { (ui.text(msg::CHECK_RUNNING)) } },
+        Check::Failed => html! { p.warning role="note" { (ui.text(msg::CHECK_FAILED)) } },
     }
 }
 
-fn details(sheet: &FormPage<'_>, specification: &Specification, report: &Report) -> Markup {
-    let (mapping, number) = (&report.mapping, |count| sheet.language().number(count));
+fn details(ui: &AdminUi<'_>, specification: &Specification, report: &Report) -> Markup {
+    let (mapping, number) = (&report.mapping, |count| ui.language().number(count));
     if !mapping.is_usable(&specification.definition) {
         return html! {
-            p { (matched_columns(sheet, mapping.matched.len(), specification)) }
-            p.warning role="note" { (sheet.text(say::NOT_USABLE)) }
+            p { (matched_columns(ui, mapping.matched.len(), specification)) }
+            p.warning role="note" { (ui.text(msg::NOT_USABLE)) }
         };
     }
     let mut deviations: Vec<&Deviation> = report.deviations.iter().collect();
     deviations.sort_by_key(|deviation| core::cmp::Reverse(deviation.cells));
     let (first, rest) = deviations.split_at(deviations.len().min(DEVIATIONS_SHOWN));
     html! {
-        p { (matched_columns(sheet, mapping.matched.len(), specification)) }
+        p { (matched_columns(ui, mapping.matched.len(), specification)) }
         @if !report.missing_required.is_empty() {
-            p.warning role="note" { (sheet.text(say::MISSING_REQUIRED)) " " (names(&report.missing_required)) }
+            p.warning role="note" { (ui.text(msg::MISSING_REQUIRED)) " " (names(&report.missing_required)) }
         }
         @if !mapping.unmatched.is_empty() {
-            p.quiet { (sheet.text(say::UNMATCHED)) " " (names(&mapping.unmatched)) }
+            p.quiet { (ui.text(msg::UNMATCHED)) " " (names(&mapping.unmatched)) }
         }
-        (reading::warnings(sheet.frame, &report.warnings))
-        @if let Some(summary) = &report.coordinates { (coordinates(sheet, summary, report.rows)) }
+        (reading::warnings(ui.frame, &report.warnings))
+        @if let Some(summary) = &report.coordinates { (coordinates(ui, summary, report.rows)) }
         @if deviations.is_empty() {
-            p.good { "✓ " (sheet.text(say::NO_DEVIATIONS)) }
+            p.good { "✓ " (ui.text(msg::NO_DEVIATIONS)) }
         } @else {
             p {
                 strong {
-                    (sheet.text(say::DEVIATING_ROWS)) " " (number(report.deviating_rows)) " "
-                    (sheet.text(say::OF)) " " (number(report.rows)) "."
+                    (ui.text(msg::DEVIATING_ROWS)) " " (number(report.deviating_rows)) " "
+                    (ui.text(msg::OF)) " " (number(report.rows)) "."
                 }
-                " " (sheet.text(say::DEVIATIONS_ARE_KEPT))
+                " " (ui.text(msg::DEVIATIONS_ARE_KEPT))
             }
-            (list(sheet, first))
+            (list(ui, first))
             @if !rest.is_empty() {
                 details {
-                    summary { (sheet.text(say::MORE_DEVIATIONS)) " (" (rest.len()) ")" }
-                    (list(sheet, rest))
+                    summary { (ui.text(msg::MORE_DEVIATIONS)) " (" (rest.len()) ")" }
+                    (list(ui, rest))
                 }
             }
-            p.hint { (sheet.text(say::ROW_NUMBERS)) }
+            p.hint { (ui.text(msg::ROW_NUMBERS)) }
         }
     }
 }
 
-fn list(sheet: &FormPage<'_>, deviations: &[&Deviation]) -> Markup {
-    let number = |count| sheet.language().number(count);
+fn list(ui: &AdminUi<'_>, deviations: &[&Deviation]) -> Markup {
+    let number = |count| ui.language().number(count);
     html! {
         ul.deviations { @for deviation in deviations { li {
-            strong { (cut(&deviation.column)) } ": " (reading::message(sheet.frame, &deviation.message)) " "
+            strong { (cut(&deviation.column)) } ": " (reading::message(ui.frame, &deviation.message)) " "
             span.quiet {
                 "(" (number(deviation.cells)) " "
-                (sheet.text(if deviation.cells == 1 { say::CELL } else { say::CELLS })) ")"
+                (ui.text(if deviation.cells == 1 { msg::CELL } else { msg::CELLS })) ")"
             }
             ul { @for example in &deviation.examples { li {
-                (sheet.text(say::ROW)) " " (number(example.row)) ": "
-                @if example.text.is_empty() { em { (sheet.text(say::EMPTY_CELL)) } }
+                (ui.text(msg::ROW)) " " (number(example.row)) ": "
+                @if example.text.is_empty() { em { (ui.text(msg::EMPTY_CELL)) } }
                 @else { mark.odd { (example.text) } }
             } } }
         } } }
@@ -89,20 +89,20 @@ fn list(sheet: &FormPage<'_>, deviations: &[&Deviation]) -> Markup {
 }
 
 /// States how many rows are on the map, and why the others are not.
-fn coordinates(sheet: &FormPage<'_>, summary: &Summary, rows: u64) -> Markup {
-    let number = |count| sheet.language().number(count);
+fn coordinates(ui: &AdminUi<'_>, summary: &Summary, rows: u64) -> Markup {
+    let number = |count| ui.language().number(count);
     let counts = [
-        (say::SWAPPED, summary.swapped),
-        (say::UNSUPPORTED, summary.unsupported),
-        (say::IMPLAUSIBLE, summary.implausible),
-        (say::NO_POSITION, summary.missing),
+        (msg::SWAPPED, summary.swapped),
+        (msg::UNSUPPORTED, summary.unsupported),
+        (msg::IMPLAUSIBLE, summary.implausible),
+        (msg::NO_POSITION, summary.missing),
     ];
     html! {
         p {
-            (sheet.text(say::PLACED)) " " (number(summary.placed)) " " (sheet.text(say::OF)) " " (number(rows)) "."
-            @if summary.system.contains("SWEREF") { " " (sheet.text(say::CONVERTED)) }
+            (ui.text(msg::PLACED)) " " (number(summary.placed)) " " (ui.text(msg::OF)) " " (number(rows)) "."
+            @if summary.system.contains("SWEREF") { " " (ui.text(msg::CONVERTED)) }
             @for (text, count) in counts.into_iter().filter(|(_, count)| *count > 0) {
-                " " (sheet.text(text)) " " (number(count)) "."
+                " " (ui.text(text)) " " (number(count)) "."
             }
         }
     }

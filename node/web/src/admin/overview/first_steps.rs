@@ -7,17 +7,17 @@ use dela_core::site::details::Field;
 use maud::{Markup, html};
 
 use crate::admin::setup::form::DetailsForm;
-use crate::admin::{FormPage, govern, setup};
-use crate::i18n::{council, setup as say};
+use crate::admin::{AdminUi, govern, setup};
+use crate::i18n::{council, setup as msg};
 
 /// Returns the three steps. `file` is the form for choosing a data file.
 pub(super) fn guide(
-    sheet: &FormPage<'_>,
+    ui: &AdminUi<'_>,
     details: &OwnDetails,
     steps: FirstSteps,
     file: &Markup,
 ) -> Markup {
-    let link = |path: &str, text: Words| html! { a href=(sheet.path(path)) { (sheet.text(text)) } };
+    let link = |path: &str, text: Words| html! { a href=(ui.path(path)) { (ui.text(text)) } };
     let current = details.current();
     let agency = html! {
         @if steps.is_named {
@@ -25,53 +25,53 @@ pub(super) fn guide(
                 (current.get(Field::Name).unwrap_or_default())
                 @if let Some(number) = current.get(Field::OrganisationNumber) { ", " (number) }
             }
-            p { (link(setup::PATH, say::EDIT)) }
+            p { (link(setup::PATH, msg::EDIT)) }
         } @else {
-            (DetailsForm { sheet, details, values: &current, faults: &[], is_in_guide: true }.markup())
+            (DetailsForm { ui, details, values: &current, faults: &[], is_in_guide: true }.markup())
         }
     };
     let data = html! {
         @if steps.has_data {
-            p { (link("/share/datasets", say::SEE_DATASETS)) }
+            p { (link("/share/datasets", msg::SEE_DATASETS)) }
         } @else {
-            p { (sheet.text(say::DATA_TEXT)) }
+            p { (ui.text(msg::DATA_TEXT)) }
             (file)
-            p #connect-catalogue { (sheet.text(say::HAS_CATALOGUE)) " " (link("/share/sources", say::CONNECT)) }
+            p #connect-catalogue { (ui.text(msg::HAS_CATALOGUE)) " " (link("/share/sources", msg::CONNECT)) }
         }
     };
     let colleagues = html! {
         @if steps.has_colleagues {
-            p { (link(govern::PATH, say::SEE_FEDERATION)) }
+            p { (link(govern::PATH, msg::SEE_FEDERATION)) }
         } @else {
-            p { (sheet.text(say::COLLEAGUES_TEXT)) }
+            p { (ui.text(msg::COLLEAGUES_TEXT)) }
             p.buttons {
-                a.button.second #go-join href=(sheet.path(govern::join::PATH)) { (sheet.text(say::HAVE_INVITATION)) }
-                a.button.second #go-invite href=(sheet.path(govern::invite::PATH)) { (sheet.text(council::INVITE_OTHERS)) }
+                a.button.second #go-join href=(ui.path(govern::join::PATH)) { (ui.text(msg::HAVE_INVITATION)) }
+                a.button.second #go-invite href=(ui.path(govern::invite::PATH)) { (ui.text(council::INVITE_OTHERS)) }
             }
         }
     };
     html! {
         section #first-steps aria-labelledby="first-steps-title" {
-            h2 #first-steps-title { (sheet.text(say::FIRST_STEPS)) }
-            p { (sheet.text(say::FIRST_STEPS_TEXT)) }
+            h2 #first-steps-title { (ui.text(msg::FIRST_STEPS)) }
+            p { (ui.text(msg::FIRST_STEPS_TEXT)) }
             ol.first-steps {
-                (step(sheet, "step-agency", say::STEP_AGENCY, steps.is_named, &agency))
-                (step(sheet, "step-data", say::STEP_DATA, steps.has_data, &data))
-                (step(sheet, "step-federation", say::STEP_COLLEAGUES, steps.has_colleagues, &colleagues))
+                (step(ui, "step-agency", msg::STEP_AGENCY, steps.is_named, &agency))
+                (step(ui, "step-data", msg::STEP_DATA, steps.has_data, &data))
+                (step(ui, "step-federation", msg::STEP_COLLEAGUES, steps.has_colleagues, &colleagues))
             }
-            (sheet.form(setup::DISMISS_PATH, &[], &html! {
-                button.plain #dismiss-steps type="submit" { (sheet.text(say::DISMISS)) }
+            (ui.form(setup::DISMISS_PATH, &[], &html! {
+                button.plain #dismiss-steps type="submit" { (ui.text(msg::DISMISS)) }
             }))
         }
     }
 }
 
-fn step(sheet: &FormPage<'_>, id: &str, title: Words, is_done: bool, body: &Markup) -> Markup {
+fn step(ui: &AdminUi<'_>, id: &str, title: Words, is_done: bool, body: &Markup) -> Markup {
     html! {
         li id=(id) data-done=(if is_done { "true" } else { "false" }) {
             h3 {
-                (sheet.text(title))
-                @if is_done { " " span.finished { span aria-hidden="true" { "✓ " } (sheet.text(say::IS_DONE)) } }
+                (ui.text(title))
+                @if is_done { " " span.finished { span aria-hidden="true" { "✓ " } (ui.text(msg::IS_DONE)) } }
             }
             (body)
         }

@@ -14,9 +14,9 @@ use maud::{Markup, html};
 use super::{PATH, the_rest};
 use crate::admin::auth::{SignedIn, Submitted};
 use crate::admin::field::Fields;
-use crate::admin::layout::go;
-use crate::admin::{FormPage, TYPED_CHARS_MAX, Workspaces as _};
-use crate::i18n::replicas as say;
+use crate::admin::layout::redirect;
+use crate::admin::{AdminUi, TYPED_CHARS_MAX, Workspaces as _};
+use crate::i18n::replicas as msg;
 use crate::page::PageResult;
 
 pub(in crate::admin) const RULE_PATH: &str = "/share/replicas/rule";
@@ -47,14 +47,14 @@ impl Outcome {
     }
 
     /// Reports a successful change.
-    pub(super) fn notice(&self, sheet: &FormPage<'_>) -> Markup {
+    pub(super) fn notice(&self, ui: &AdminUi<'_>) -> Markup {
         let Self::Done(report) = self else { return html! {} };
         html! {
             p.done role="status" {
                 "✓ " (name_of(&report.subject)) ": "
-                (sheet.text(if report.rule.is_some() { say::SAVED } else { say::UNDONE }))
+                (ui.text(if report.rule.is_some() { msg::SAVED } else { msg::UNDONE }))
                 @if report.deleted_files > 0 {
-                    " " (sheet.text(say::DELETED)) " " (report.deleted_files) "."
+                    " " (ui.text(msg::DELETED)) " " (report.deleted_files) "."
                 }
             }
             @for warning in &report.warnings { p.warning { (warning) } }
@@ -66,34 +66,29 @@ fn name_of(subject: &ReplicaScope) -> &str {
     if subject.name.is_empty() { &subject.id } else { &subject.name }
 }
 
-fn may_change(sheet: &FormPage<'_>) -> bool {
-    sheet.holder.role >= required_role(&Method::POST, RULE_PATH)
+fn may_change(ui: &AdminUi<'_>) -> bool {
+    ui.holder.role >= required_role(&Method::POST, RULE_PATH)
 }
 
 /// Returns a form whose subject, a scope and an id, is already known.
-fn rule_form(
-    sheet: &FormPage<'_>,
-    (scope, id): (&str, &str),
-    rule: &str,
-    content: &Markup,
-) -> Markup {
-    sheet.form(RULE_PATH, &[("scope", &scope), ("subject", &id), ("rule", &rule)], content)
+fn rule_form(ui: &AdminUi<'_>, (scope, id): (&str, &str), rule: &str, content: &Markup) -> Markup {
+    ui.form(RULE_PATH, &[("scope", &scope), ("subject", &id), ("rule", &rule)], content)
 }
 
 /// Returns a disclosure that explains an exclusion and has the button for it.
 pub(super) fn exclude_form(
-    sheet: &FormPage<'_>,
+    ui: &AdminUi<'_>,
     label: Words,
     subject: (&str, &str),
     name: &str,
 ) -> Markup {
     html! {
-        @if may_change(sheet) {
+        @if may_change(ui) {
             details {
-                summary { (sheet.text(label)) span.hidden { " " (name) } }
-                (rule_form(sheet, subject, "exclude", &html! {
-                    p { (sheet.text(say::EXCLUDE_TEXT)) }
-                    (sheet.button(say::EXCLUDE_NOW, &name))
+                summary { (ui.text(label)) span.hidden { " " (name) } }
+                (rule_form(ui, subject, "exclude", &html! {
+                    p { (ui.text(msg::EXCLUDE_TEXT)) }
+                    (ui.button(msg::EXCLUDE_NOW, &name))
                 }))
             }
         }
@@ -101,67 +96,63 @@ pub(super) fn exclude_form(
 }
 
 /// Lists the rules, with the form for a new one.
-pub(super) fn section(
-    sheet: &FormPage<'_>,
-    overview: &ReplicaOverview,
-    outcome: &Outcome,
-) -> Markup {
-    let pins = overview.pins.iter().map(|subject| (subject, "pin", say::PINNED));
-    let exclusions = overview.exclusions.iter().map(|subject| (subject, "exclude", say::EXCLUDED));
+pub(super) fn section(ui: &AdminUi<'_>, overview: &ReplicaOverview, outcome: &Outcome) -> Markup {
+    let pins = overview.pins.iter().map(|subject| (subject, "pin", msg::PINNED));
+    let exclusions = overview.exclusions.iter().map(|subject| (subject, "exclude", msg::EXCLUDED));
     let total = u64::try_from(overview.pins.len() + overview.exclusions.len()).unwrap_or(u64::MAX);
     html! {
         section #rules {
-            h2 { (sheet.text(say::RULES)) }
-            @if total == 0 { p { (sheet.text(say::NO_RULES)) } } @else {
+            h2 { (ui.text(msg::RULES)) }
+            @if total == 0 { p { (ui.text(msg::NO_RULES)) } } @else {
                 ul.own { @for (subject, rule, state) in pins.chain(exclusions).take(RULES_SHOWN) { li {
                     div {
                         (name_of(subject))
                         div.quiet {
-                            (sheet.text(if subject.scope == "agency" { say::AGENCY } else { say::DATASET }))
-                            " · " (sheet.text(state))
+                            (ui.text(if subject.scope == "agency" { msg::AGENCY } else { msg::DATASET }))
+                            " · " (ui.text(state))
                         }
                     }
-                    @if may_change(sheet) {
-                        (rule_form(sheet, (&subject.scope, &subject.id), rule, &html! {
+                    @if may_change(ui) {
+                        (rule_form(ui, (&subject.scope, &subject.id), rule, &html! {
                             button.button.second type="submit" name="do" value="undo" {
-                                (sheet.text(say::UNDO)) span.hidden { " " (name_of(subject)) }
+                                (ui.text(msg::UNDO)) span.hidden { " " (name_of(subject)) }
                             }
                         }))
                     }
                 } } }
             }
-            (the_rest(sheet, (RULES_SHOWN, total), "dela replicas"))
-            @if may_change(sheet) { (new_rule_form(sheet, outcome)) }
+            (the_rest(ui, (RULES_SHOWN, total), "dela replicas"))
+            @if may_change(ui) { (new_rule_form(ui, outcome)) }
         }
     }
 }
 
-fn new_rule_form(sheet: &FormPage<'_>, outcome: &Outcome) -> Markup {
+fn new_rule_form(ui: &AdminUi<'_>, outcome: &Outcome) -> Markup {
     let (error, scope, subject, rule) = match outcome {
         Outcome::Rejected { error, scope, subject, rule } => {
             (Some(*error), scope.as_str(), subject.as_str(), rule.as_str())
         }
         Outcome::None | Outcome::Done(_) => (None, "agency", "", "pin"),
     };
-    let fields = Fields { language: sheet.language(), faults: &[], kept: &[] };
-    let scopes = [("agency", say::AGENCY, None), ("dataset", say::DATASET, None)];
+    let fields = Fields { language: ui.language(), faults: &[], kept: &[] };
+    let scopes = [("agency", msg::AGENCY, None), ("dataset", msg::DATASET, None)];
     let rules = [
-        ("pin", say::PIN, Some(say::PIN_TEXT)),
-        ("exclude", say::EXCLUDE, Some(say::EXCLUDE_TEXT)),
+        ("pin", msg::PIN, Some(msg::PIN_TEXT)),
+        ("exclude", msg::EXCLUDE, Some(msg::EXCLUDE_TEXT)),
     ];
     html! {
-        h3 { (sheet.text(say::NEW_RULE)) }
-        form #new-rule method="post" action=(sheet.path(RULE_PATH)) {
-            (sheet.csrf_field())
-            (fields.radios("scope", say::APPLIES_TO, None, scope, &scopes))
-            (sheet.field("subject", say::SUBJECT, Some(say::SUBJECT_HINT), &html! {
-                @if let Some(error) = error { p.error #subject-error role="alert" { "⚠ " (sheet.text(error)) } }
+        h3 { (ui.text(msg::NEW_RULE)) }
+        form #new-rule method="post" action=(ui.path(RULE_PATH)) {
+            (ui.csrf_field())
+            (fields.radios("scope", msg::APPLIES_TO, None, scope, &scopes))
+            (ui.field("subject", msg::SUBJECT, Some(msg::SUBJECT_HINT), &html! {
+                @if let Some(error) = error { p.error #subject-error role="alert" { "⚠ " (ui.text(error)) } }
                 input #subject type="text" name="subject" value=(subject) autocomplete="off"
                     aria-required="true" aria-invalid=[error.map(|_| "true")]
                     aria-describedby=(if error.is_some() { "subject-hint subject-error" } else { "subject-hint" });
             }))
-            (fields.radios("rule", say::RULE, None, rule, &rules))
-            p { button.button type="submit" { (sheet.text(say::SAVE)) } }
+            (fields.radios("rule", msg::RULE, None, rule, &rules))
+            p { button.button type="submit" { (ui.text(msg::SAVE)) } }
         }
     }
 }
@@ -199,7 +190,7 @@ pub(in crate::admin) async fn change(State(app): State<App>, submitted: Submitte
         subject: subject.clone(),
         rule: rule.to_owned(),
     };
-    let mut outcome = rejected(say::NOT_FOUND);
+    let mut outcome = rejected(msg::NOT_FOUND);
     for name in names.into_iter().filter(|_| !subject.is_empty()) {
         outcome = match app.change_replica_rule(name, change, language).await {
             Ok(report) => Outcome::Done(Box::new(report)),
@@ -207,7 +198,7 @@ pub(in crate::admin) async fn change(State(app): State<App>, submitted: Submitte
             Err(error) if is_undo && error.status() == StatusCode::NOT_FOUND => Outcome::None,
             Err(error) if error.status() == StatusCode::NOT_FOUND => continue,
             Err(error) if error.status() == StatusCode::UNPROCESSABLE_ENTITY => {
-                rejected(say::IS_OWN)
+                rejected(msg::IS_OWN)
             }
             Err(error) => return Err(error.into()),
         };
@@ -215,7 +206,7 @@ pub(in crate::admin) async fn change(State(app): State<App>, submitted: Submitte
     }
     let place = if matches!(outcome, Outcome::Rejected { .. }) { "subject" } else { "" };
     app.with_workspace(&signed.key, |workspace| workspace.replica_rule = outcome);
-    go(language, PATH, [], place)
+    redirect(language, PATH, [], place)
 }
 
 #[cfg(test)]

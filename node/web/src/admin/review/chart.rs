@@ -12,17 +12,17 @@ use super::layout::select;
 use crate::admin::auth::Fields;
 use crate::admin::field::Line;
 use crate::admin::waiting::WaitingFile;
-use crate::i18n::review as say;
+use crate::i18n::review as msg;
 use crate::public::table::cut;
 
 /// How many columns or values each list offers: more than there are municipalities.
 const OFFERED_MAX: usize = 400;
 
 const OPERATIONS: [(&str, Operation, Words); 4] = [
-    ("each", Operation::Each, say::EACH),
-    ("sum", Operation::Sum, say::SUM),
-    ("mean", Operation::Mean, say::MEAN),
-    ("median", Operation::Median, say::MEDIAN),
+    ("each", Operation::Each, msg::EACH),
+    ("sum", Operation::Sum, msg::SUM),
+    ("mean", Operation::Mean, msg::MEAN),
+    ("median", Operation::Median, msg::MEDIAN),
 ];
 
 /// Returns the chart that is shown, or else the one that was chosen and cannot be drawn.
@@ -46,9 +46,9 @@ pub(super) fn form(forms: &Forms<'_>, read: &TableSchema) -> Markup {
         none.into_iter().chain(columns).collect::<Vec<_>>()
     };
     let axes = list(None, &|role, _| !matches!(role, Some(Role::Measure | Role::Other)));
-    let measures = list(Some(say::COUNT), &|_, kind| kind == Some(Kind::Number));
+    let measures = list(Some(msg::COUNT), &|_, kind| kind == Some(Kind::Number));
     let lines =
-        list(Some(say::ONE_LINE), &|role, _| role.is_none_or(|role| role == Role::Category));
+        list(Some(msg::ONE_LINE), &|role, _| role.is_none_or(|role| role == Role::Category));
     let Some((first_axis, _)) = axes.first() else { return html! {} };
     let along = if spec.along.is_empty() { first_axis } else { &spec.along };
     let mut columns = forms.table.into_iter().flat_map(TableFile::fields);
@@ -58,18 +58,18 @@ pub(super) fn form(forms: &Forms<'_>, read: &TableSchema) -> Markup {
     let operation = operation.map_or("each", |(value, ..)| value);
     let operations = OPERATIONS.map(|(value, _, label)| (value, forms.text(label)));
     let fields = html! {
-        (select(forms, Line::new("along", say::ALONG, along).hint(say::ALONG_HINT), &axes))
-        (select(forms, Line::new("measure", say::MEASURE, measure), &measures))
-        (forms.fields().select(Line::new("operation", say::OPERATION, operation), &operations))
-        (select(forms, Line::new("by", say::LINES, spec.by.as_deref().unwrap_or_default()), &lines))
+        (select(forms, Line::new("along", msg::ALONG, along).hint(msg::ALONG_HINT), &axes))
+        (select(forms, Line::new("measure", msg::MEASURE, measure), &measures))
+        (forms.fields().select(Line::new("operation", msg::OPERATION, operation), &operations))
+        (select(forms, Line::new("by", msg::LINES, spec.by.as_deref().unwrap_or_default()), &lines))
         @for (number, (name, value)) in spec.only.iter().enumerate() { (only(forms, number, name, value)) }
         p.buttons {
-            button.button type="submit" name="do" value="chart" { (forms.text(say::DRAW)) }
-            button.button.second type="submit" name="do" value="suggest-chart" { (forms.text(say::SUGGEST)) }
-            button.button.second type="submit" name="do" value="no-chart" { (forms.text(say::HIDE_CHART)) }
+            button.button type="submit" name="do" value="chart" { (forms.text(msg::DRAW)) }
+            button.button.second type="submit" name="do" value="suggest-chart" { (forms.text(msg::SUGGEST)) }
+            button.button.second type="submit" name="do" value="no-chart" { (forms.text(msg::HIDE_CHART)) }
         }
     };
-    forms.section("default-chart", say::CHART, &fields)
+    forms.section("default-chart", msg::CHART, &fields)
 }
 
 /// The list that chooses the value at which a column is fixed.
@@ -80,10 +80,10 @@ fn only(forms: &Forms<'_>, number: usize, name: &str, fixed: &str) -> Markup {
     let id = format!("only-{number}");
     html! {
         div.field {
-            label for=(id) { (forms.text(say::ONLY)) " " (cut(name)) }
+            label for=(id) { (forms.text(msg::ONLY)) " " (cut(name)) }
             select id=(id) name=(id) {
                 option value=(fixed) selected { (cut(fixed)) }
-                option value="" { (forms.text(say::ONLY_IF_NEEDED)) }
+                option value="" { (forms.text(msg::ONLY_IF_NEEDED)) }
                 @for value in others { option value=(value) { (cut(value)) } }
             }
         }

@@ -13,7 +13,7 @@ use super::corrections::Forms;
 use crate::admin::auth::Fields;
 use crate::admin::field::Line;
 use crate::components::text::one_line;
-use crate::i18n::review as say;
+use crate::i18n::review as msg;
 use crate::public::dataset::{files, reading};
 use crate::public::table::{cut, kind_name};
 
@@ -39,13 +39,13 @@ const VALUES_EXAMINED: usize = 1_000;
 const TEXT_CHARS_MAX: usize = 120;
 
 const SUMMINGS: [(&str, Summing, Words, Words); 3] = [
-    ("never", Summing::Never, say::NEVER, say::NEVER_HINT),
-    ("within", Summing::WithinPeriods, say::WITHIN_PERIODS, say::WITHIN_PERIODS_HINT),
-    ("always", Summing::Always, say::ALWAYS, say::ALWAYS_HINT),
+    ("never", Summing::Never, msg::NEVER, msg::NEVER_HINT),
+    ("within", Summing::WithinPeriods, msg::WITHIN_PERIODS, msg::WITHIN_PERIODS_HINT),
+    ("always", Summing::Always, msg::ALWAYS, msg::ALWAYS_HINT),
 ];
 
 /// One column, as it is read now.
-struct Shown<'a> {
+struct ColumnView<'a> {
     place: usize,
     schema: &'a ColumnSchema,
     table: Option<&'a TableFile>,
@@ -56,7 +56,7 @@ struct Shown<'a> {
     is_ambiguous: bool,
 }
 
-impl<'a> Shown<'a> {
+impl<'a> ColumnView<'a> {
     /// Returns the columns of the form that begins at `from`. Reads the disk.
     fn page(read: &'a TableSchema, table: Option<&'a TableFile>, from: usize) -> Vec<Self> {
         let columns = read.columns.iter().enumerate().skip(from).take(COLUMNS_PER_FORM);
@@ -115,24 +115,24 @@ impl<'a> Shown<'a> {
 
     /// Returns the types to choose from.
     fn kinds(&self) -> Vec<(&'static str, Words, Option<Words>)> {
-        let mut kinds = vec![("text", say::TEXT, None)];
+        let mut kinds = vec![("text", msg::TEXT, None)];
         if self.has_marks() {
-            kinds.push(("number-comma", say::DECIMAL_COMMA, Some(say::DECIMAL_COMMA_HINT)));
-            kinds.push(("number-point", say::DECIMAL_POINT, Some(say::DECIMAL_POINT_HINT)));
+            kinds.push(("number-comma", msg::DECIMAL_COMMA, Some(msg::DECIMAL_COMMA_HINT)));
+            kinds.push(("number-point", msg::DECIMAL_POINT, Some(msg::DECIMAL_POINT_HINT)));
         } else {
-            kinds.push(("number", say::NUMBER, None));
+            kinds.push(("number", msg::NUMBER, None));
         }
         if self.has_short_dates() {
-            kinds.push(("date-day", say::DAY_FIRST, Some(say::DAY_FIRST_HINT)));
-            kinds.push(("date-month", say::MONTH_FIRST, Some(say::MONTH_FIRST_HINT)));
+            kinds.push(("date-day", msg::DAY_FIRST, Some(msg::DAY_FIRST_HINT)));
+            kinds.push(("date-month", msg::MONTH_FIRST, Some(msg::MONTH_FIRST_HINT)));
         } else {
-            kinds.push(("date", say::DATE, None));
+            kinds.push(("date", msg::DATE, None));
         }
-        kinds.extend([("code", say::CODE, Some(say::CODE_HINT)), ("boolean", say::BOOLEAN, None)]);
+        kinds.extend([("code", msg::CODE, Some(msg::CODE_HINT)), ("boolean", msg::BOOLEAN, None)]);
         if self.schema.kind == Some(Kind::Geometry)
             || self.any_value(|value| value.ends_with([')', '}']))
         {
-            kinds.push(("geometry", say::GEOMETRY, None));
+            kinds.push(("geometry", msg::GEOMETRY, None));
         }
         kinds
     }
@@ -180,12 +180,12 @@ pub(super) fn form(forms: &Forms<'_>, read: &TableSchema, from: usize) -> Markup
     let from = from.min(count.saturating_sub(1)) / COLUMNS_PER_FORM * COLUMNS_PER_FORM;
     let address = |start: usize| {
         let start = start.to_string();
-        format!("{}#columns", forms.sheet.path_with(PATH, [forms.target.pair(), ("from", &start)]))
+        format!("{}#columns", forms.ui.path_with(PATH, [forms.target.pair(), ("from", &start)]))
     };
     let fields = html! {
         input type="hidden" name="from" value=(from);
         @if count > COLUMNS_PER_FORM {
-            nav.options aria-label=(forms.text(say::MORE_COLUMNS)) {
+            nav.options aria-label=(forms.text(msg::MORE_COLUMNS)) {
                 @for (number, part) in read.columns.chunks(COLUMNS_PER_FORM).enumerate() {
                     @let start = number * COLUMNS_PER_FORM;
                     a href=(address(start)) aria-current=[(start == from).then_some("true")] {
@@ -195,12 +195,12 @@ pub(super) fn form(forms: &Forms<'_>, read: &TableSchema, from: usize) -> Markup
                 }
             }
         }
-        @for shown in Shown::page(read, forms.table, from) { (column(forms, read, &shown)) }
+        @for shown in ColumnView::page(read, forms.table, from) { (column(forms, read, &shown)) }
     };
-    forms.section("columns", say::COLUMNS, &fields)
+    forms.section("columns", msg::COLUMNS, &fields)
 }
 
-fn column(forms: &Forms<'_>, read: &TableSchema, shown: &Shown<'_>) -> Markup {
+fn column(forms: &Forms<'_>, read: &TableSchema, shown: &ColumnView<'_>) -> Markup {
     let (fields, schema) = (forms.fields(), shown.schema);
     let warnings = read.warnings.iter().filter(|one| one.column.as_ref() == Some(&schema.name));
     let warnings: Vec<_> = warnings.cloned().collect();
@@ -222,15 +222,15 @@ fn column(forms: &Forms<'_>, read: &TableSchema, shown: &Shown<'_>) -> Markup {
             }
             fieldset {
                 legend.hidden { (cut(&schema.name)) }
-                (reading::warnings(forms.sheet.frame, &warnings))
-                @if !examples.is_empty() { p.hint { (forms.text(say::EXAMPLES)) " " (examples.join(" · ")) } }
-                (fields.line(Line::new(&shown.field("name"), say::NAME, &shortened(&schema.name))))
-                (fields.radios(&shown.field("kind"), say::KIND, None, shown.kind(), &shown.kinds()))
+                (reading::warnings(forms.ui.frame, &warnings))
+                @if !examples.is_empty() { p.hint { (forms.text(msg::EXAMPLES)) " " (examples.join(" · ")) } }
+                (fields.line(Line::new(&shown.field("name"), msg::NAME, &shortened(&schema.name))))
+                (fields.radios(&shown.field("kind"), msg::KIND, None, shown.kind(), &shown.kinds()))
                 @if is_number || !unit.is_empty() {
-                    (fields.line(Line::new(&shown.field("unit"), say::UNIT, &shortened(unit)).hint(say::UNIT_HINT)))
+                    (fields.line(Line::new(&shown.field("unit"), msg::UNIT, &shortened(unit)).hint(msg::UNIT_HINT)))
                 }
                 @if is_number {
-                    (fields.radios(&shown.field("summing"), say::SUMMING, None, summing, &summings))
+                    (fields.radios(&shown.field("summing"), msg::SUMMING, None, summing, &summings))
                 }
                 (totals(forms, shown))
                 (forms.button("columns"))
@@ -239,7 +239,7 @@ fn column(forms: &Forms<'_>, read: &TableSchema, shown: &Shown<'_>) -> Markup {
     }
 }
 
-fn totals(forms: &Forms<'_>, shown: &Shown<'_>) -> Markup {
+fn totals(forms: &Forms<'_>, shown: &ColumnView<'_>) -> Markup {
     let values = shown.possible_totals();
     let is_stated = |value: &str| shown.schema.meaning.totals.iter().any(|total| total == value);
     let is_likely = |value: &str| !is_stated(value) && shown.totals.iter().any(|it| it == value);
@@ -248,8 +248,8 @@ fn totals(forms: &Forms<'_>, shown: &Shown<'_>) -> Markup {
         @if !values.is_empty() {
             @let name = shown.field("totals");
             fieldset.field aria-describedby=(format!("{name}-hint")) {
-                legend { (forms.text(say::TOTALS)) }
-                (forms.fields().beside(&name, Some(say::TOTALS_HINT)))
+                legend { (forms.text(msg::TOTALS)) }
+                (forms.fields().beside(&name, Some(msg::TOTALS_HINT)))
                 div.choices { @for (number, value) in values.iter().enumerate() {
                     @let id = format!("{name}-{number}");
                     div.choice {
@@ -257,14 +257,14 @@ fn totals(forms: &Forms<'_>, shown: &Shown<'_>) -> Markup {
                             checked[is_stated(value)];
                         label for=(id) {
                             (cut(value))
-                            @if is_likely(value) { " " span.quiet { "(" (forms.text(say::LIKELY_TOTAL)) ")" } }
+                            @if is_likely(value) { " " span.quiet { "(" (forms.text(msg::LIKELY_TOTAL)) ")" } }
                         }
                     }
                 } }
             }
         }
         @if has_more {
-            (forms.fields().line(Line::new(&shown.field("total"), say::OTHER_TOTAL, "").hint(say::OTHER_TOTAL_HINT)))
+            (forms.fields().line(Line::new(&shown.field("total"), msg::OTHER_TOTAL, "").hint(msg::OTHER_TOTAL_HINT)))
         }
     }
 }
@@ -286,7 +286,7 @@ pub(super) fn apply(
     let mut fault = None;
     // Summing has an effect only in a confirmed schema, and the result must show it.
     schema.status = Status::Confirmed;
-    for shown in Shown::page(read, table, fields.one("from").parse().unwrap_or_default()) {
+    for shown in ColumnView::page(read, table, fields.one("from").parse().unwrap_or_default()) {
         let name = fields.sent(&shown.field("name"));
         let Some((name, column)) = name.zip(schema.columns.get_mut(shown.place)) else { continue };
         set_kind(column, &shown, fields.one(&shown.field("kind")));
@@ -305,7 +305,7 @@ pub(super) fn apply(
     fault
 }
 
-fn set_kind(column: &mut ColumnSchema, shown: &Shown<'_>, chosen: &str) {
+fn set_kind(column: &mut ColumnSchema, shown: &ColumnView<'_>, chosen: &str) {
     let (kind, decimal_comma, month_first) = match chosen {
         _ if chosen == shown.kind() => return,
         "text" => (Kind::Text, None, None),
@@ -328,7 +328,7 @@ fn set_kind(column: &mut ColumnSchema, shown: &Shown<'_>, chosen: &str) {
 }
 
 /// Sets the unit, and whether the column may be summed.
-fn set_arithmetic(column: &mut ColumnSchema, shown: &Shown<'_>, fields: &Fields) {
+fn set_arithmetic(column: &mut ColumnSchema, shown: &ColumnView<'_>, fields: &Fields) {
     let before = shortened(column.unit.as_deref().unwrap_or_default());
     let unit = fields.sent(&shown.field("unit")).map(shortened);
     if let Some(unit) = unit.filter(|unit| *unit != before) {
@@ -348,7 +348,7 @@ fn set_arithmetic(column: &mut ColumnSchema, shown: &Shown<'_>, fields: &Fields)
 
 fn set_totals(
     column: &mut ColumnSchema,
-    shown: &Shown<'_>,
+    shown: &ColumnView<'_>,
     fields: &Fields,
 ) -> Option<&'static str> {
     let (totals, offered) = (&mut column.meaning.totals, shown.possible_totals());

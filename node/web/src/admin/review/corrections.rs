@@ -11,18 +11,18 @@ use dela_tables::schema::{ChartChoice, TableSchema};
 use maud::{Markup, html};
 
 use super::{PATH, chart, columns, hidden_fields, is_current, layout, misfit, result, store};
-use crate::admin::FormPage;
+use crate::admin::AdminUi;
 use crate::admin::auth::Submitted;
 use crate::admin::field::Fields;
 use crate::admin::files::{self, Chosen};
-use crate::admin::layout::go;
+use crate::admin::layout::redirect;
 use crate::admin::waiting::{WaitingFile, is_misfit};
-use crate::i18n::review as say;
+use crate::i18n::review as msg;
 use crate::page::PageResult;
 
 /// The context shared by the correction forms.
 pub(super) struct Forms<'a> {
-    pub(super) sheet: &'a FormPage<'a>,
+    pub(super) ui: &'a AdminUi<'a>,
     pub(super) target: Chosen<'a>,
     pub(super) file: &'a WaitingFile,
     /// The main table, which the forms read from the disk.
@@ -31,11 +31,11 @@ pub(super) struct Forms<'a> {
 
 impl Forms<'_> {
     pub(super) fn text(&self, words: Words) -> &'static str {
-        self.sheet.text(words)
+        self.ui.text(words)
     }
 
     pub(super) fn fields(&self) -> Fields<'static> {
-        Fields { language: self.sheet.language(), faults: &[], kept: &[] }
+        Fields { language: self.ui.language(), faults: &[], kept: &[] }
     }
 
     /// Wraps fields in a section with a heading and a form of its own.
@@ -43,8 +43,8 @@ impl Forms<'_> {
         html! {
             section.correction id=(id) {
                 h2 { (self.text(heading)) }
-                form method="post" action=(self.sheet.path(PATH)) {
-                    (hidden_fields(self.sheet, self.target, self.file))
+                form method="post" action=(self.ui.path(PATH)) {
+                    (hidden_fields(self.ui, self.target, self.file))
                     (fields)
                 }
             }
@@ -53,48 +53,48 @@ impl Forms<'_> {
 
     /// Returns the button that submits one kind of correction.
     pub(super) fn button(&self, action: &str) -> Markup {
-        html! { p { button.button type="submit" name="do" value=(action) { (self.text(say::SHOW_RESULT)) } } }
+        html! { p { button.button type="submit" name="do" value=(action) { (self.text(msg::SHOW_RESULT)) } } }
     }
 }
 
 /// Returns the page. `from` is the position of the first column in the form.
 pub(super) fn page(forms: &Forms<'_>, done: &str, from: usize) -> Markup {
-    let Forms { sheet, target, file, table } = *forms;
+    let Forms { ui, target, file, table } = *forms;
     let fault = match done {
-        "look-again" => Some(say::LOOK_AGAIN),
-        "no-table" => Some(say::NO_TABLE_LEFT),
-        columns::NAME_TAKEN => Some(say::NAME_TAKEN),
-        columns::UNKNOWN_TOTAL => Some(say::UNKNOWN_TOTAL),
+        "look-again" => Some(msg::LOOK_AGAIN),
+        "no-table" => Some(msg::NO_TABLE_LEFT),
+        columns::NAME_TAKEN => Some(msg::NAME_TAKEN),
+        columns::UNKNOWN_TOTAL => Some(msg::UNKNOWN_TOTAL),
         _ => None,
     };
-    let back = super::back(sheet, target);
+    let back = super::back(ui, target);
     let schema = file.schemas.first();
     let is_chosen = schema.is_some_and(|schema| matches!(schema.chart, ChartChoice::Chosen(_)));
     let main = html! {
-        h1 { (sheet.text(say::CORRECT)) }
-        p { (sheet.text(say::LEAD)) }
-        @if let Some(fault) = fault { p.errors role="alert" { (sheet.text(fault)) } }
-        @else if is_chosen && file.chart.is_none() { p.errors role="alert" { (sheet.text(say::NOT_DRAWN)) } }
-        @else if done == "corrected" { p.done role="status" { (sheet.text(say::IS_CORRECTED)) } }
-        div.preview { (result(sheet.frame, file, table)) }
-        (misfit(sheet, target, file))
-        p.buttons { a.button href=(back) { (sheet.text(say::DONE)) } }
+        h1 { (ui.text(msg::CORRECT)) }
+        p { (ui.text(msg::LEAD)) }
+        @if let Some(fault) = fault { p.errors role="alert" { (ui.text(fault)) } }
+        @else if is_chosen && file.chart.is_none() { p.errors role="alert" { (ui.text(msg::NOT_DRAWN)) } }
+        @else if done == "corrected" { p.done role="status" { (ui.text(msg::IS_CORRECTED)) } }
+        div.preview { (result(ui.frame, file, table)) }
+        (misfit(ui, target, file))
+        p.buttons { a.button href=(back) { (ui.text(msg::DONE)) } }
         @if let Some(schema) = schema {
             (layout::main_table(forms))
             (layout::letters(forms, &schema.dialect))
             (layout::rows(forms, &schema.dialect))
             (columns::form(forms, schema, from))
             (chart::form(forms, schema))
-            form method="post" action=(sheet.path(PATH)) {
-                (hidden_fields(sheet, target, file))
+            form method="post" action=(ui.path(PATH)) {
+                (hidden_fields(ui, target, file))
                 p.buttons {
-                    a.button href=(back) { (sheet.text(say::DONE)) }
-                    button.plain type="submit" name="do" value="start-over" { (sheet.text(say::START_OVER)) }
+                    a.button href=(back) { (ui.text(msg::DONE)) }
+                    button.plain type="submit" name="do" value="start-over" { (ui.text(msg::START_OVER)) }
                 }
             }
         }
     };
-    sheet.around(sheet.text(say::CORRECT), "/share/datasets", &main)
+    ui.around(ui.text(msg::CORRECT), "/share/datasets", &main)
 }
 
 /// Reads the file by one correction, and redirects to the result.
@@ -107,8 +107,9 @@ pub(super) async fn submit(
     let Submitted { signed, fields } = submitted;
     let (language, action) = (signed.language(), fields.one("do"));
     let from = Some(("from", fields.one("from"))).filter(|(_, from)| !from.is_empty());
-    let show =
-        |done| go(language, PATH, [target.pair(), ("done", done)].into_iter().chain(from), "");
+    let show = |done| {
+        redirect(language, PATH, [target.pair(), ("done", done)].into_iter().chain(from), "")
+    };
     let current = file.schemas.first().zip(file.editable_schema());
     let Some((read, mut schema)) = current.filter(|_| is_current(&file, fields.one("shown")))
     else {
@@ -148,7 +149,7 @@ pub(super) async fn submit(
     store(app, signed, target, corrected);
     match target {
         Chosen::Dataset(_) if action == "reread" => {
-            go(language, files::PATH, [target.pair()], "waiting")
+            redirect(language, files::PATH, [target.pair()], "waiting")
         }
         _ => show(fault.unwrap_or("corrected")),
     }

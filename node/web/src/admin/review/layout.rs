@@ -14,31 +14,31 @@ use crate::admin::waiting::{WaitingFile, confirmed_part, layout_only};
 use crate::components::data_table::{Cell, Column, DataTable, Flow};
 use crate::components::layout::Frame;
 use crate::components::text::shorten;
-use crate::i18n::review as say;
+use crate::i18n::review as msg;
 use crate::i18n::table::COLUMN;
 use crate::public::dataset::files;
 use crate::public::table::cut;
 
 /// The encodings that are offered, by their labels in a dialect.
 const ENCODINGS: [(&str, Words); 8] = [
-    ("utf-8", say::UTF_8),
-    ("windows-1252", say::WESTERN),
-    ("windows-1250", say::CENTRAL),
-    ("windows-1257", say::BALTIC),
-    ("windows-1251", say::CYRILLIC),
-    ("utf-16le", say::UTF_16),
-    ("macintosh", say::MAC),
-    ("ibm850", say::DOS),
+    ("utf-8", msg::UTF_8),
+    ("windows-1252", msg::WESTERN),
+    ("windows-1250", msg::CENTRAL),
+    ("windows-1257", msg::BALTIC),
+    ("windows-1251", msg::CYRILLIC),
+    ("utf-16le", msg::UTF_16),
+    ("macintosh", msg::MAC),
+    ("ibm850", msg::DOS),
 ];
 
 /// The delimiters that are offered, by their names in the form.
 const DELIMITERS: [(&str, char, Words); 6] = [
-    ("semicolon", ';', say::SEMICOLON),
-    ("comma", ',', say::COMMA),
-    ("tab", '\t', say::TAB),
-    ("bar", '|', say::BAR),
-    ("space", ' ', say::SPACE),
-    ("none", '\0', say::ONE_COLUMN),
+    ("semicolon", ';', msg::SEMICOLON),
+    ("comma", ',', msg::COMMA),
+    ("tab", '\t', msg::TAB),
+    ("bar", '|', msg::BAR),
+    ("space", ' ', msg::SPACE),
+    ("none", '\0', msg::ONE_COLUMN),
 ];
 
 /// How many characters of a row identify it in a list of choices.
@@ -63,13 +63,13 @@ pub(super) fn main_table(forms: &Forms<'_>) -> Markup {
     if count < 2 {
         return html! {};
     }
-    let name = |index: usize| (index.to_string(), table_name(forms.sheet.frame, forms.file, index));
+    let name = |index: usize| (index.to_string(), table_name(forms.ui.frame, forms.file, index));
     let tables: Vec<_> = (0..count).map(name).collect();
     let fields = html! {
-        (select(forms, Line::new("table", say::MAIN_TABLE, "0"), &tables))
+        (select(forms, Line::new("table", msg::MAIN_TABLE, "0"), &tables))
         (forms.button("table"))
     };
-    forms.section("sheets", say::WHICH_TABLE, &fields)
+    forms.section("sheets", msg::WHICH_TABLE, &fields)
 }
 
 /// Returns the schema of the chosen table, or `None` if that is the main table already.
@@ -85,23 +85,23 @@ pub(super) fn letters(forms: &Forms<'_>, dialect: &Dialect) -> Markup {
     }
     let list = |line: Line<'_>, choices: &[(&str, Words)]| {
         let is_listed = choices.iter().any(|(value, _)| *value == line.value);
-        let other = Some((line.value, say::AS_NOW)).filter(|_| !is_listed);
+        let other = Some((line.value, msg::AS_NOW)).filter(|_| !is_listed);
         let all = other.iter().chain(choices).map(|(value, label)| (*value, forms.text(*label)));
         forms.fields().select(line, &all.collect::<Vec<_>>())
     };
     let delimiter = DELIMITERS.iter().find(|(_, mark, _)| Some(*mark) == dialect.delimiter);
     let fields = html! {
-        p.hint { (forms.text(say::LAYOUT_HINT)) }
+        p.hint { (forms.text(msg::LAYOUT_HINT)) }
         @if let Some(encoding) = &dialect.encoding {
-            (list(Line::new("encoding", say::ENCODING, encoding).hint(say::ENCODING_HINT), &ENCODINGS))
+            (list(Line::new("encoding", msg::ENCODING, encoding).hint(msg::ENCODING_HINT), &ENCODINGS))
         }
         @if dialect.delimiter.is_some() {
-            @let line = Line::new("delimiter", say::DELIMITER, delimiter.map_or("", |(name, ..)| name));
+            @let line = Line::new("delimiter", msg::DELIMITER, delimiter.map_or("", |(name, ..)| name));
             (list(line, &DELIMITERS.map(|(name, _, label)| (name, label))))
         }
         (forms.button("letters"))
     };
-    forms.section("letters", say::LETTERS, &fields)
+    forms.section("letters", msg::LETTERS, &fields)
 }
 
 /// States the encoding and the delimiter. `read` is the dialect that the file was last read by.
@@ -184,30 +184,30 @@ pub(super) fn rows(forms: &Forms<'_>, dialect: &Dialect) -> Markup {
     let last: Vec<String> = last.iter().take(LAST_ROW_CELLS).map(|cell| cut(cell)).collect();
     let footer = text(chosen.footer);
     let fields = html! {
-        p.hint { (forms.text(say::LAYOUT_HINT)) }
+        p.hint { (forms.text(msg::LAYOUT_HINT)) }
         div.head { (beginning(forms, head)) }
-        (list("header", say::HEADER_ROW, chosen.header, say::NO_HEADER, say::ROW))
-        (list("header_end", say::HEADER_END, chosen.header_end, say::NO, say::UP_TO_ROW))
-        (list("units", say::UNIT_ROW, chosen.units, say::NO_UNIT_ROW, say::ROW))
-        (list("first", say::FIRST_ROW, chosen.first, say::NEXT_ROW, say::ROW))
-        (forms.fields().line(Line::new("footer", say::FOOTER_ROWS, &footer).hint(say::FOOTER_HINT).kind("numeric")))
-        p.hint { (forms.text(say::LAST_ROW)) " " (last.join(" · ")) }
+        (list("header", msg::HEADER_ROW, chosen.header, msg::NO_HEADER, msg::ROW))
+        (list("header_end", msg::HEADER_END, chosen.header_end, msg::NO, msg::UP_TO_ROW))
+        (list("units", msg::UNIT_ROW, chosen.units, msg::NO_UNIT_ROW, msg::ROW))
+        (list("first", msg::FIRST_ROW, chosen.first, msg::NEXT_ROW, msg::ROW))
+        (forms.fields().line(Line::new("footer", msg::FOOTER_ROWS, &footer).hint(msg::FOOTER_HINT).kind("numeric")))
+        p.hint { (forms.text(msg::LAST_ROW)) " " (last.join(" · ")) }
         (forms.button("rows"))
     };
-    forms.section("layout", say::LAYOUT, &fields)
+    forms.section("layout", msg::LAYOUT, &fields)
 }
 
 /// Shows the first rows of the file, before any is read as a header.
 fn beginning(forms: &Forms<'_>, head: &[HeadRow]) -> Markup {
     let width = head.iter().map(|row| row.cells.len()).max().unwrap_or(0);
     let names = (1..=width).map(|number| format!("{} {number}", forms.text(COLUMN)));
-    let names = [forms.text(say::ROW).to_owned()].into_iter().chain(names);
+    let names = [forms.text(msg::ROW).to_owned()].into_iter().chain(names);
     let columns = names.map(|name| Column::new(name, Flow::Text)).collect();
     let cells = |row: &HeadRow| {
         let cells = row.cells.iter().map(|cell| Cell::plain(cut(cell)));
         [Cell::plain(row.number.to_string()).heading()].into_iter().chain(cells).collect()
     };
-    let title = forms.text(say::FILE_BEGINS);
+    let title = forms.text(msg::FILE_BEGINS);
     DataTable::new(title, columns, head.iter().map(cells).collect()).with_caption(title).show()
 }
 

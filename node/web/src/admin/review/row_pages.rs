@@ -7,13 +7,13 @@ use maud::{Markup, html};
 
 use super::layout::table_name;
 use super::{PATH, back, values};
-use crate::admin::FormPage;
+use crate::admin::AdminUi;
 use crate::admin::auth::SignedIn;
 use crate::admin::files::Chosen;
 use crate::admin::waiting::WaitingFile;
 use crate::components::data_table::{Cell, Column, DataTable, Flow};
 use crate::i18n::files::{NEXT, OF, PREVIOUS};
-use crate::i18n::review as say;
+use crate::i18n::review as msg;
 use crate::public::dataset::reading;
 use crate::public::table::{cut, kind_name, number};
 
@@ -22,7 +22,7 @@ const ROWS_PER_PAGE: usize = 100;
 
 /// Which rows a page shows.
 #[derive(Debug, Clone, Copy, Default)]
-pub(super) struct Place {
+pub(super) struct RowPage {
     table: usize,
     /// The column in which the rows must have a value.
     filled: Option<usize>,
@@ -30,48 +30,48 @@ pub(super) struct Place {
     after: usize,
 }
 
-impl Place {
+impl RowPage {
     /// Reads the parameters of a request, if it asks for rows.
-    pub(super) fn asked(signed: &SignedIn) -> Option<Self> {
-        let number = |name| signed.asked(name).parse::<usize>().ok();
+    pub(super) fn from_query(signed: &SignedIn) -> Option<Self> {
+        let number = |name| signed.param(name).parse::<usize>().ok();
         let after = number("after").unwrap_or_default();
         Some(Self { table: number("rows")?, filled: number("filled"), after })
     }
 }
 
 /// Returns the URL of a page.
-pub(super) fn path(sheet: &FormPage<'_>, target: Chosen<'_>, place: Place) -> String {
+pub(super) fn path(ui: &AdminUi<'_>, target: Chosen<'_>, place: RowPage) -> String {
     let after = Some(place.after).filter(|after| *after > 0);
     let numbers = [("rows", Some(place.table)), ("filled", place.filled), ("after", after)];
     let numbers: Vec<_> =
         numbers.into_iter().filter_map(|(name, it)| Some((name, it?.to_string()))).collect();
     let numbers = numbers.iter().map(|(name, number)| (*name, number.as_str()));
-    sheet.path_with(PATH, [target.pair()].into_iter().chain(numbers))
+    ui.path_with(PATH, [target.pair()].into_iter().chain(numbers))
 }
 
 /// Returns the page. Reads the disk.
 pub(super) fn page(
-    sheet: &FormPage<'_>,
+    ui: &AdminUi<'_>,
     target: Chosen<'_>,
     file: &WaitingFile,
-    place: Place,
+    place: RowPage,
 ) -> Markup {
     let table = file.read.table_file(place.table).ok().flatten();
-    let shown = table.and_then(|table| listing(sheet, target, file, &table, place).ok());
+    let shown = table.and_then(|table| listing(ui, target, file, &table, place).ok());
     let main = html! {
-        h1 { (sheet.text(say::READ_ALL)) }
+        h1 { (ui.text(msg::READ_ALL)) }
         p { (file.name()) }
         @if file.schemas.len() > 1 {
-            nav aria-label=(sheet.text(say::TABLES)) { p.tags { @for table in 0..file.schemas.len() {
-                @let first = Place { table, ..Place::default() };
-                (choice(&table_name(sheet.frame, file, table), &path(sheet, target, first), table == place.table))
+            nav aria-label=(ui.text(msg::TABLES)) { p.tags { @for table in 0..file.schemas.len() {
+                @let first = RowPage { table, ..RowPage::default() };
+                (choice(&table_name(ui.frame, file, table), &path(ui, target, first), table == place.table))
             } } }
         }
         @if let Some(shown) = shown { (shown) }
-        @else { p.errors role="alert" { (sheet.text(say::ROWS_UNREADABLE)) } }
-        p.buttons { a.button href=(back(sheet, target)) { (sheet.text(say::BACK_TO_REVIEW)) } }
+        @else { p.errors role="alert" { (ui.text(msg::ROWS_UNREADABLE)) } }
+        p.buttons { a.button href=(back(ui, target)) { (ui.text(msg::BACK_TO_REVIEW)) } }
     };
-    sheet.around(sheet.text(say::READ_ALL), "/share/datasets", &main)
+    ui.around(ui.text(msg::READ_ALL), "/share/datasets", &main)
 }
 
 fn choice(name: &str, path: &str, is_current: bool) -> Markup {
@@ -82,11 +82,11 @@ fn choice(name: &str, path: &str, is_current: bool) -> Markup {
 }
 
 fn listing(
-    sheet: &FormPage<'_>,
+    ui: &AdminUi<'_>,
     target: Chosen<'_>,
     file: &WaitingFile,
     table: &TableFile,
-    place: Place,
+    place: RowPage,
 ) -> Result<Markup, QueryError> {
     let field = place.filled.and_then(|index| table.fields().get(index));
     let query = field.map(values::filled).unwrap_or_default();
@@ -95,44 +95,44 @@ fn listing(
     let batch = cursor.next_batch()?;
     let (end, total) = (after + batch.as_ref().map_or(0, |it| it.places().len()), cursor.total());
     let notable = values::notable(file, place.table, table)?;
-    let filtered = |filled| path(sheet, target, Place { filled, after: 0, ..place });
-    let from = |after| path(sheet, target, Place { after, ..place });
-    let frame = sheet.frame;
+    let filtered = |filled| path(ui, target, RowPage { filled, after: 0, ..place });
+    let from = |after| path(ui, target, RowPage { after, ..place });
+    let frame = ui.frame;
     Ok(html! {
         @if !notable.is_empty() {
             p.tags {
-                (choice(sheet.text(say::ALL_ROWS), &filtered(None), field.is_none()))
-                span.quiet { (sheet.text(say::ONLY_FILLED)) } " "
+                (choice(ui.text(msg::ALL_ROWS), &filtered(None), field.is_none()))
+                span.quiet { (ui.text(msg::ONLY_FILLED)) } " "
                 @for column in &notable {
                     (choice(&cut(column.field.key()), &filtered(Some(column.index)), place.filled == Some(column.index)))
                 }
             }
         }
-        @if let Some(batch) = &batch { (rows(sheet, &cursor, batch.table(), batch.places())) }
-        nav.pages aria-label=(sheet.text(say::ALL_ROWS)) {
+        @if let Some(batch) = &batch { (rows(ui, &cursor, batch.table(), batch.places())) }
+        nav.pages aria-label=(ui.text(msg::ALL_ROWS)) {
             @if after > 0 {
-                a.button.second rel="prev" href=(from(after.saturating_sub(ROWS_PER_PAGE))) { (sheet.text(PREVIOUS)) }
+                a.button.second rel="prev" href=(from(after.saturating_sub(ROWS_PER_PAGE))) { (ui.text(PREVIOUS)) }
             }
             @if end > after {
-                span { (number(frame, after + 1)) "–" (number(frame, end)) " " (sheet.text(OF)) " " (number(frame, total)) }
+                span { (number(frame, after + 1)) "–" (number(frame, end)) " " (ui.text(OF)) " " (number(frame, total)) }
             }
-            @if end < total { a.button.second rel="next" href=(from(end)) { (sheet.text(NEXT)) } }
+            @if end < total { a.button.second rel="next" href=(from(end)) { (ui.text(NEXT)) } }
         }
         (reading::remarks(frame, table.outline()))
     })
 }
 
 /// Shows rows as the file has them, each with its number in the table.
-fn rows(sheet: &FormPage<'_>, cursor: &Cursor, batch: &Table, places: &[u32]) -> Markup {
+fn rows(ui: &AdminUi<'_>, cursor: &Cursor, batch: &Table, places: &[u32]) -> Markup {
     let flow = |kind: Kind| Flow::of_kind(kind_name(kind));
     let fields = cursor.fields().iter();
     let columns = fields.map(|it| Column::new(it.key().to_owned(), flow(it.column().kind())));
-    let numbers = Column::new(sheet.text(say::ROW_NUMBER).to_owned(), Flow::Amount);
+    let numbers = Column::new(ui.text(msg::ROW_NUMBER).to_owned(), Flow::Amount);
     let row = |(at, place): (usize, &u32)| -> Vec<Cell> {
-        let number = Cell::plain(number(sheet.frame, *place as usize + 1)).heading();
+        let number = Cell::plain(number(ui.frame, *place as usize + 1)).heading();
         [number].into_iter().chain(batch.row(at).map(|it| Cell::plain(it.to_owned()))).collect()
     };
     let (columns, rows) =
         ([numbers].into_iter().chain(columns), places.iter().enumerate().map(row));
-    DataTable::new(sheet.text(say::ALL_ROWS), columns.collect(), rows.collect()).show()
+    DataTable::new(ui.text(msg::ALL_ROWS), columns.collect(), rows.collect()).show()
 }

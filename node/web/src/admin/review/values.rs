@@ -9,7 +9,7 @@ use super::layout::table_name;
 use crate::admin::waiting::WaitingFile;
 use crate::components::layout::Frame;
 use crate::i18n::files::OF;
-use crate::i18n::review as say;
+use crate::i18n::review as msg;
 use crate::public::table::{cut, number};
 
 /// How many columns, and how many values of each, are listed. More are better read as rows.
@@ -56,14 +56,14 @@ pub(super) fn notable<'a>(
 /// Lists the values of the notable columns in all tables of a file. Reads the disk.
 pub(super) fn list(frame: &Frame, file: &WaitingFile) -> Markup {
     let Ok((shown, more)) = columns(frame, file) else {
-        return html! { p.warning { (frame.text(say::ROWS_UNREADABLE)) } };
+        return html! { p.warning { (frame.text(msg::ROWS_UNREADABLE)) } };
     };
     html! {
         @if !shown.is_empty() {
-            h3 { (frame.text(say::NOTABLE)) }
-            p { (frame.text(say::NOTABLE_LEAD)) }
+            h3 { (frame.text(msg::NOTABLE)) }
+            p { (frame.text(msg::NOTABLE_LEAD)) }
             @for column in shown { (column) }
-            @if more > 0 { p.warning { (frame.text(say::MORE_SUCH_COLUMNS)) " " (number(frame, more)) } }
+            @if more > 0 { p.warning { (frame.text(msg::MORE_SUCH_COLUMNS)) " " (number(frame, more)) } }
         }
     }
 }
@@ -85,15 +85,15 @@ fn columns(frame: &Frame, file: &WaitingFile) -> Result<(Vec<Markup>, usize), Qu
                 p {
                     @if index > 0 { (table_name(frame, file, index)) ": " }
                     strong { (cut(column.field.key())) } " "
-                    @if column.is_new { span.tag { (frame.text(say::NEW_COLUMN)) } " " }
+                    @if column.is_new { span.tag { (frame.text(msg::NEW_COLUMN)) } " " }
                     span.quiet {
-                        (frame.text(say::ROWS_WITH_VALUE)) " " (number(frame, column.filled)) " "
+                        (frame.text(msg::ROWS_WITH_VALUE)) " " (number(frame, column.filled)) " "
                         (frame.text(OF)) " " (number(frame, table.rows()))
                     }
                 }
                 ul { @for value in &values { li { (cut(value)) } } }
                 @if is_partial || values.iter().any(|value| cut(value) != *value) {
-                    p.warning { (frame.text(say::MORE_VALUES)) }
+                    p.warning { (frame.text(msg::MORE_VALUES)) }
                 }
             });
         }

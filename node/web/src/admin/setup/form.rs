@@ -10,8 +10,8 @@ use dela_core::site::details::{Details, Fault, Field};
 use maud::{Markup, html};
 
 use super::PATH;
-use crate::admin::FormPage;
-use crate::i18n::setup as say;
+use crate::admin::AdminUi;
+use crate::i18n::setup as msg;
 
 pub(super) const REMOVE_LOGO: &str = "remove-logo";
 pub(super) const FROM_GUIDE: &str = "guide";
@@ -21,7 +21,7 @@ const FOLDED: [Field; 3] = [Field::Kind, Field::Contact, Field::Domain];
 
 /// The form, with the values and errors to show.
 pub(in crate::admin) struct DetailsForm<'a> {
-    pub(in crate::admin) sheet: &'a FormPage<'a>,
+    pub(in crate::admin) ui: &'a AdminUi<'a>,
     pub(in crate::admin) details: &'a OwnDetails,
     pub(in crate::admin) values: &'a Details,
     pub(in crate::admin) faults: &'a [(Field, Fault)],
@@ -31,21 +31,21 @@ pub(in crate::admin) struct DetailsForm<'a> {
 
 impl DetailsForm<'_> {
     pub(in crate::admin) fn markup(&self) -> Markup {
-        let sheet = self.sheet;
+        let ui = self.ui;
         let more = html! { @for field in FOLDED { (self.field(field)) } };
         html! {
-            form #agency-form method="post" enctype="multipart/form-data" action=(sheet.path(PATH)) {
-                (sheet.csrf_field())
+            form #agency-form method="post" enctype="multipart/form-data" action=(ui.path(PATH)) {
+                (ui.csrf_field())
                 @if self.is_in_guide { input type="hidden" name=(FROM_GUIDE) value="yes"; }
                 (self.field(Field::Name))
                 div.pair { (self.field(Field::OrganisationNumber)) (self.field(Field::Email)) }
                 (self.field(Field::Logo))
                 @if self.is_in_guide && self.faults.is_empty() {
-                    details { summary { (sheet.text(say::MORE)) } (more) }
+                    details { summary { (ui.text(msg::MORE)) } (more) }
                 } @else {
                     (more)
                 }
-                p { button.button #save-agency type="submit" { (sheet.text(say::SAVE)) } }
+                p { button.button #save-agency type="submit" { (ui.text(msg::SAVE)) } }
             }
         }
     }
@@ -54,7 +54,7 @@ impl DetailsForm<'_> {
         if let Some(value) = self.details.fixed().get(field) {
             return self.fixed(field, value);
         }
-        let (sheet, id) = (self.sheet, id(field));
+        let (ui, id) = (self.ui, id(field));
         let fault = self.faults.iter().find(|(of, _)| *of == field).map(|(_, fault)| *fault);
         let (hint_id, error_id) = (format!("{id}-hint"), format!("{id}-error"));
         let described_by =
@@ -69,12 +69,12 @@ impl DetailsForm<'_> {
         html! {
             div.field {
                 label for=(id) {
-                    (sheet.text(label(field)))
-                    @if field != Field::Name { " " span.quiet { (sheet.text(say::OPTIONAL)) } }
+                    (ui.text(label(field)))
+                    @if field != Field::Name { " " span.quiet { (ui.text(msg::OPTIONAL)) } }
                 }
-                p.hint id=(hint_id) { (sheet.text(hint(field))) }
+                p.hint id=(hint_id) { (ui.text(hint(field))) }
                 @if let Some(fault) = fault {
-                    p.error id=(error_id) { span aria-hidden="true" { "⚠ " } (sheet.text(message(field, fault))) }
+                    p.error id=(error_id) { span aria-hidden="true" { "⚠ " } (ui.text(message(field, fault))) }
                 }
                 @if field == Field::Logo {
                     input id=(id) name=(field.key()) type="file"
@@ -83,9 +83,9 @@ impl DetailsForm<'_> {
                     (self.present_logo())
                 } @else if field == Field::Kind {
                     select id=(id) name=(field.key()) aria-invalid=[invalid] aria-describedby=(described_by) {
-                        option value="" { (sheet.text(say::KIND_AUTOMATIC)) }
+                        option value="" { (ui.text(msg::KIND_AUTOMATIC)) }
                         @for kind in PUBLISHER_TYPES.iter() {
-                            option value=(kind.code) selected[kind.code == value] { (kind.label(sheet.language().tag())) }
+                            option value=(kind.code) selected[kind.code == value] { (kind.label(ui.language().tag())) }
                         }
                     }
                 } @else {
@@ -101,8 +101,8 @@ impl DetailsForm<'_> {
         let site = self.details.site();
         html! {
             @if site.logo.is_some() {
-                img.present-logo src=(site.logo_path()) alt=(self.sheet.text(say::PRESENT_LOGO));
-                (self.sheet.checkbox(REMOVE_LOGO, REMOVE_LOGO, say::REMOVE_LOGO, false))
+                img.present-logo src=(site.logo_path()) alt=(self.ui.text(msg::PRESENT_LOGO));
+                (self.ui.checkbox(REMOVE_LOGO, REMOVE_LOGO, msg::REMOVE_LOGO, false))
             }
         }
     }
@@ -110,9 +110,9 @@ impl DetailsForm<'_> {
     fn fixed(&self, field: Field, value: &str) -> Markup {
         html! {
             div.field.fixed id=(id(field)) tabindex="-1" {
-                strong { (self.sheet.text(label(field))) }
+                strong { (self.ui.text(label(field))) }
                 p { (value) }
-                p.hint { (self.sheet.text(say::FIXED)) " " code { (field.setting().unwrap_or_default()) } }
+                p.hint { (self.ui.text(msg::FIXED)) " " code { (field.setting().unwrap_or_default()) } }
             }
         }
     }
@@ -125,41 +125,41 @@ pub(super) fn id(field: Field) -> String {
 
 pub(super) const fn label(field: Field) -> Words {
     match field {
-        Field::Name => say::NAME,
-        Field::OrganisationNumber => say::NUMBER,
-        Field::Email => say::EMAIL,
-        Field::Kind => say::KIND,
-        Field::Contact => say::CONTACT,
-        Field::Domain => say::DOMAIN,
-        Field::Logo => say::LOGO,
+        Field::Name => msg::NAME,
+        Field::OrganisationNumber => msg::NUMBER,
+        Field::Email => msg::EMAIL,
+        Field::Kind => msg::KIND,
+        Field::Contact => msg::CONTACT,
+        Field::Domain => msg::DOMAIN,
+        Field::Logo => msg::LOGO,
     }
 }
 
 const fn hint(field: Field) -> Words {
     match field {
-        Field::Name => say::NAME_HINT,
-        Field::OrganisationNumber => say::NUMBER_HINT,
-        Field::Email => say::EMAIL_HINT,
-        Field::Kind => say::KIND_HINT,
-        Field::Contact => say::CONTACT_HINT,
-        Field::Domain => say::DOMAIN_HINT,
-        Field::Logo => say::LOGO_HINT,
+        Field::Name => msg::NAME_HINT,
+        Field::OrganisationNumber => msg::NUMBER_HINT,
+        Field::Email => msg::EMAIL_HINT,
+        Field::Kind => msg::KIND_HINT,
+        Field::Contact => msg::CONTACT_HINT,
+        Field::Domain => msg::DOMAIN_HINT,
+        Field::Logo => msg::LOGO_HINT,
     }
 }
 
 /// Explains why a value was refused, and what to enter.
 pub(super) const fn message(field: Field, fault: Fault) -> Words {
     match (fault, field) {
-        (Fault::Fixed, _) => say::IS_FIXED,
-        (Fault::NoSuchNumber, _) => say::NO_SUCH_NUMBER,
-        (Fault::TooLong, Field::Logo) => say::LOGO_TOO_LARGE,
-        (Fault::TooLong, _) => say::TOO_LONG,
-        (_, Field::Name) => say::NAME_NEEDED,
-        (_, Field::OrganisationNumber) => say::NUMBER_INVALID,
-        (_, Field::Email) => say::EMAIL_INVALID,
-        (_, Field::Kind) => say::KIND_INVALID,
-        (_, Field::Contact) => say::CONTACT_INVALID,
-        (_, Field::Domain) => say::DOMAIN_INVALID,
-        (_, Field::Logo) => say::LOGO_INVALID,
+        (Fault::Fixed, _) => msg::IS_FIXED,
+        (Fault::NoSuchNumber, _) => msg::NO_SUCH_NUMBER,
+        (Fault::TooLong, Field::Logo) => msg::LOGO_TOO_LARGE,
+        (Fault::TooLong, _) => msg::TOO_LONG,
+        (_, Field::Name) => msg::NAME_NEEDED,
+        (_, Field::OrganisationNumber) => msg::NUMBER_INVALID,
+        (_, Field::Email) => msg::EMAIL_INVALID,
+        (_, Field::Kind) => msg::KIND_INVALID,
+        (_, Field::Contact) => msg::CONTACT_INVALID,
+        (_, Field::Domain) => msg::DOMAIN_INVALID,
+        (_, Field::Logo) => msg::LOGO_INVALID,
     }
 }

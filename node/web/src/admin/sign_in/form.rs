@@ -9,11 +9,11 @@ use dela_http::app::App;
 use dela_http::url;
 use maud::{Markup, html};
 
-use super::{PATH, Place, sign_on};
-use crate::admin::auth::asked;
+use super::{ClientInfo, PATH, sign_on};
+use crate::admin::auth::param;
 use crate::components::layout::Frame;
 use crate::i18n::admin::NAME;
-use crate::i18n::sign_in as say;
+use crate::i18n::sign_in as msg;
 use crate::page::{PageRequest, with_status};
 
 /// How long the page waits for the identity provider. People with a token must not wait longer.
@@ -35,7 +35,7 @@ impl Notice {
     }
 
     pub(super) const fn too_many() -> Self {
-        Self::new(StatusCode::TOO_MANY_REQUESTS, say::TOO_MANY_TRIES, say::TOO_MANY_TRIES_TEXT)
+        Self::new(StatusCode::TOO_MANY_REQUESTS, msg::TOO_MANY_TRIES, msg::TOO_MANY_TRIES_TEXT)
     }
 }
 
@@ -58,19 +58,19 @@ struct SignInView {
 /// Returns the sign-in page, which leads on to the page in the `to` parameter.
 pub(in crate::admin) async fn page(
     app: App,
-    visit: PageRequest,
-    place: Place,
+    request: PageRequest,
+    place: ClientInfo,
     notice: Option<Notice>,
 ) -> Response {
-    let to = asked(&visit, "to");
-    page_to(app, visit, place, notice, to).await
+    let to = param(&request, "to");
+    page_to(app, request, place, notice, to).await
 }
 
 /// Returns the sign-in page, which leads on to `to`.
 pub(super) async fn page_to(
     app: App,
-    mut visit: PageRequest,
-    place: Place,
+    mut request: PageRequest,
+    place: ClientInfo,
     notice: Option<Notice>,
     to: String,
 ) -> Response {
@@ -84,16 +84,16 @@ pub(super) async fn page_to(
     };
     if notice.is_some() {
         // The link to the other language must not repeat the failed attempt.
-        visit.here = url::with_query("/share", [("to", to.as_str())]);
+        request.here = url::with_query("/share", [("to", to.as_str())]);
     }
     let view = SignInView {
         to,
-        is_signed_out: asked(&visit, "done") == "signed-out",
+        is_signed_out: param(&request, "done") == "signed-out",
         token_file: place.is_local.then(|| app.access.token_file()),
         sign_on,
         notice,
     };
-    let shown = visit.show(app, move |_, frame| {
+    let shown = request.show(app, move |_, frame| {
         Ok(frame.around(frame.text(NAME), &html! {}, &show(frame, &view)))
     });
     with_status(shown.await, status)
@@ -102,7 +102,7 @@ pub(super) async fn page_to(
 fn show(frame: &Frame, view: &SignInView) -> Markup {
     let text = |words| frame.text(words);
     let is_about = |title: Words| view.notice.as_ref().is_some_and(|one| one.title == title);
-    let is_wrong_token = is_about(say::WRONG_TOKEN);
+    let is_wrong_token = is_about(msg::WRONG_TOKEN);
     let pairs = [("to", view.to.as_str()), ("lang", frame.language.tag())];
     // The provider returns to the public URL, so the cookie must be set there. It is a link because
     // the content security policy does not let a form lead to another site.
@@ -112,8 +112,8 @@ fn show(frame: &Frame, view: &SignInView) -> Markup {
             h1 { (text(NAME)) }
             @if view.is_signed_out {
                 p.done role="status" {
-                    (text(say::SIGNED_OUT))
-                    @if view.sign_on != SignOn::Off { " " (text(say::STILL_SIGNED_ON)) }
+                    (text(msg::SIGNED_OUT))
+                    @if view.sign_on != SignOn::Off { " " (text(msg::STILL_SIGNED_ON)) }
                 }
             }
             @if let Some(notice) = &view.notice {
@@ -121,30 +121,30 @@ fn show(frame: &Frame, view: &SignInView) -> Markup {
                     h2 { (text(notice.title)) }
                     p { (text(notice.text)) }
                     @if let Some(detail) = &notice.detail {
-                        details { summary { (text(say::FOR_IT)) } p #cause lang="en" { (detail) } }
+                        details { summary { (text(msg::FOR_IT)) } p #cause lang="en" { (detail) } }
                     }
                 }
             }
-            p { (text(say::LEAD)) }
+            p { (text(msg::LEAD)) }
             @if view.sign_on == SignOn::Off {
                 (token_form(frame, view, is_wrong_token))
             } @else {
-                @if view.sign_on == SignOn::Down && !is_about(say::PROVIDER_DOWN) {
+                @if view.sign_on == SignOn::Down && !is_about(msg::PROVIDER_DOWN) {
                     p.warning role="status" {
-                        strong { (text(say::PROVIDER_DOWN)) "." } " " (text(say::PROVIDER_DOWN_TEXT))
+                        strong { (text(msg::PROVIDER_DOWN)) "." } " " (text(msg::PROVIDER_DOWN_TEXT))
                     }
                 }
-                p { a.button #sign-on href=[begin] { (text(say::SIGN_ON)) } }
+                p { a.button #sign-on href=[begin] { (text(msg::SIGN_ON)) } }
                 details open[is_wrong_token || view.sign_on == SignOn::Down] {
-                    summary { (text(say::WITH_TOKEN)) }
+                    summary { (text(msg::WITH_TOKEN)) }
                     (token_form(frame, view, is_wrong_token))
                 }
             }
             details {
-                summary { (text(say::NO_TOKEN)) }
-                p { (text(say::NO_TOKEN_TEXT)) " " code { "delad sign-in-link" } "." }
+                summary { (text(msg::NO_TOKEN)) }
+                p { (text(msg::NO_TOKEN_TEXT)) " " code { "delad sign-in-link" } "." }
             }
-            p.quiet { (text(say::SESSION_ENDS)) }
+            p.quiet { (text(msg::SESSION_ENDS)) }
         }
     }
 }
@@ -155,18 +155,18 @@ fn token_form(frame: &Frame, view: &SignInView, is_wrong: bool) -> Markup {
         form method="post" action=(frame.path(PATH)) {
             input type="hidden" name="to" value=(view.to);
             div.field {
-                label for="token" { (text(say::TOKEN)) }
+                label for="token" { (text(msg::TOKEN)) }
                 p.hint #token-hint {
                     @match &view.token_file {
-                        Some(file) => { (text(say::TOKEN_FILE)) " " code { (file) } },
-                        None => (text(say::TOKEN_ASK)),
+                        Some(file) => { (text(msg::TOKEN_FILE)) " " code { (file) } },
+                        None => (text(msg::TOKEN_ASK)),
                     }
                 }
                 input #token type="password" name="token" required autocomplete="off"
                     spellcheck="false" autocapitalize="none" aria-describedby="token-hint"
                     aria-invalid=[is_wrong.then_some("true")];
             }
-            p { button.button.second[view.sign_on == SignOn::Up] type="submit" { (text(say::SIGN_IN)) } }
+            p { button.button.second[view.sign_on == SignOn::Up] type="submit" { (text(msg::SIGN_IN)) } }
         }
     }
 }

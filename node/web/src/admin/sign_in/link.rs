@@ -19,10 +19,10 @@ use dela_protocol::api::Role;
 use maud::html;
 
 use super::form::{Notice, page};
-use super::{Place, begin_session, read_form, with_cookie};
-use crate::admin::auth::{asked, run_blocking};
-use crate::admin::layout::go;
-use crate::i18n::sign_in as say;
+use super::{ClientInfo, begin_session, read_form, with_cookie};
+use crate::admin::auth::{param, run_blocking};
+use crate::admin::layout::redirect;
+use crate::i18n::sign_in as msg;
 use crate::page::{PageRequest, PageResult, Rejection};
 
 pub(super) const PATH: &str = "/share/sign-in/link";
@@ -31,24 +31,28 @@ pub(super) const PATH: &str = "/share/sign-in/link";
 const SESSION_LIFETIME: Duration = Duration::from_secs(12 * 60 * 60);
 
 /// Shows the button that redeems a link, or explains why the link no longer works.
-pub(super) async fn show(State(app): State<App>, place: Place, visit: PageRequest) -> PageResult {
+pub(super) async fn show(
+    State(app): State<App>,
+    place: ClientInfo,
+    request: PageRequest,
+) -> PageResult {
     // Mail programs may include the punctuation that follows a link.
-    let code = asked(&visit, "code").trim_matches(|c: char| !c.is_alphanumeric()).to_owned();
+    let code = param(&request, "code").trim_matches(|c: char| !c.is_alphanumeric()).to_owned();
     let check = move |links: &SignInLinks| Ok(links.is_valid(&code, now())?.then_some(code));
-    let (visit, code) = attempt(&app, visit, place, check).await?;
-    let shown = visit.show(app, move |_, frame| {
+    let (request, code) = attempt(&app, request, place, check).await?;
+    let shown = request.show(app, move |_, frame| {
         let main = html! {
             div.wide.narrow.share {
-                h1 { (frame.text(say::LINK_TITLE)) }
-                p { (frame.text(say::LINK_TEXT)) }
+                h1 { (frame.text(msg::LINK_TITLE)) }
+                p { (frame.text(msg::LINK_TEXT)) }
                 form method="post" action=(frame.path(PATH)) {
                     input type="hidden" name="code" value=(code);
-                    p { button.button type="submit" { (frame.text(say::SIGN_IN)) } }
+                    p { button.button type="submit" { (frame.text(msg::SIGN_IN)) } }
                 }
             }
         };
         let head = html! { meta name="robots" content="noindex"; };
-        Ok(frame.around(frame.text(say::LINK_TITLE), &head, &main))
+        Ok(frame.around(frame.text(msg::LINK_TITLE), &head, &main))
     });
     Ok(shown.await)
 }
@@ -56,45 +60,46 @@ pub(super) async fn show(State(app): State<App>, place: Place, visit: PageReques
 /// Uses up a link, and signs in with the govern role.
 pub(super) async fn redeem(
     State(app): State<App>,
-    place: Place,
-    visit: PageRequest,
-    request: Request,
+    place: ClientInfo,
+    request: PageRequest,
+    http_request: Request,
 ) -> PageResult {
-    let language = visit.language;
-    let code = read_form(&app, language, request).await?.one("code").to_owned();
-    let (visit, id) = attempt(&app, visit, place, move |links| links.redeem(&code, now())).await?;
+    let language = request.language;
+    let code = read_form(&app, language, http_request).await?.one("code").to_owned();
+    let (request, id) =
+        attempt(&app, request, place, move |links| links.redeem(&code, now())).await?;
     let who = Actor::Link(&id).to_string();
     app.access.note_sign_in(&who, &Method::POST, PATH, StatusCode::SEE_OTHER);
     let holder = TokenHolder { name: who, role: Role::Govern };
     let credential = Credential::Grant { holder, ends_at: now().after(SESSION_LIFETIME) };
-    let session = begin_session(&app, &visit, place, credential)?;
-    Ok(with_cookie(go(language, "/share", [], "")?, &session))
+    let session = begin_session(&app, &request, place, credential)?;
+    Ok(with_cookie(redirect(language, "/share", [], "")?, &session))
 }
 
 /// Looks up a link within the rate limit. If `find` finds none, it returns the response to send.
 async fn attempt(
     app: &App,
-    visit: PageRequest,
-    place: Place,
+    request: PageRequest,
+    place: ClientInfo,
     find: impl FnOnce(&SignInLinks) -> io::Result<Option<String>> + Send + 'static,
 ) -> PageResult<(PageRequest, String)> {
     if app.sessions.may_try(Attempt::Link, place.client, now()).is_err() {
         return Err(Rejection::with(
-            page(app.clone(), visit, place, Some(Notice::too_many())).await,
+            page(app.clone(), request, place, Some(Notice::too_many())).await,
         ));
     }
     let links = app.access.tokens().sign_in_links();
     let find =
         move || links.as_ref().map_or(Ok(None), find).map_err(|error| ApiError::internal(&error));
     if let Some(found) = run_blocking(find).await? {
-        return Ok((visit, found));
+        return Ok((request, found));
     }
     // The person who has just used the link may well open it again.
-    if session_of(app, &visit.headers).is_some() {
-        return Err(Rejection::with(go(visit.language, "/share", [], "")));
+    if session_of(app, &request.headers).is_some() {
+        return Err(Rejection::with(redirect(request.language, "/share", [], "")));
     }
     app.sessions.was_wrong(Attempt::Link, place.client, now());
     tracing::warn!("web UI sign-in failed: the link is unknown, used or expired");
-    let notice = Notice::new(StatusCode::GONE, say::LINK_GONE, say::LINK_GONE_TEXT);
-    Err(Rejection::with(page(app.clone(), visit, place, Some(notice)).await))
+    let notice = Notice::new(StatusCode::GONE, msg::LINK_GONE, msg::LINK_GONE_TEXT);
+    Err(Rejection::with(page(app.clone(), request, place, Some(notice)).await))
 }

@@ -18,11 +18,11 @@ use dela_os::clock::now;
 use maud::html;
 
 use super::form::{Notice, page_to};
-use super::{Place, begin_session, destination, no_randomness, with_cookie};
-use crate::admin::auth::{Fields, asked};
-use crate::admin::layout::go;
+use super::{ClientInfo, begin_session, destination, no_randomness, with_cookie};
+use crate::admin::auth::{Fields, param};
+use crate::admin::layout::redirect;
 use crate::i18n::language::Language;
-use crate::i18n::sign_in as say;
+use crate::i18n::sign_in as msg;
 use crate::page::{PageRequest, PageResult, Rejection, respond};
 
 pub(super) const PATH: &str = "/share/sign-in/oidc";
@@ -35,22 +35,26 @@ const RESPONSE_FIELDS: [&str; 5] = ["code", "state", "iss", "error", "error_desc
 
 /// Returns the name of the cookie that binds a sign-in to a browser. The prefix stops another host
 /// in the agency's domain from setting it.
-fn cookie_name(app: &App, place: Place) -> String {
+fn cookie_name(app: &App, place: ClientInfo) -> String {
     let prefix = if place.is_secure { "__Host-" } else { "" };
     format!("{prefix}dela-sign-on-{}", app.index.own().short())
 }
 
 /// Sends the browser to the identity provider.
-pub(super) async fn begin(State(app): State<App>, place: Place, visit: PageRequest) -> PageResult {
-    let language = visit.language;
-    let Some(provider) = app.oidc.clone() else { return go(language, "/share", [], "") };
-    let mut to = destination(&asked(&visit, "to"), language);
+pub(super) async fn begin(
+    State(app): State<App>,
+    place: ClientInfo,
+    request: PageRequest,
+) -> PageResult {
+    let language = request.language;
+    let Some(provider) = app.oidc.clone() else { return redirect(language, "/share", [], "") };
+    let mut to = destination(&param(&request, "to"), language);
     if to.len() > DESTINATION_BYTES_MAX {
         to = destination("", language);
     }
     // An existing secret is kept, so that a sign-in in another tab stays valid.
     let name = cookie_name(&app, place);
-    let known = cookie(&visit.headers, &name)
+    let known = cookie(&request.headers, &name)
         .filter(|value| value.len() == 64 && value.bytes().all(|byte| byte.is_ascii_hexdigit()));
     let browser =
         known.map_or_else(Secret::new, |value| Ok(Secret::of(value))).map_err(no_randomness)?;
@@ -63,13 +67,13 @@ pub(super) async fn begin(State(app): State<App>, place: Place, visit: PageReque
             );
             Ok(with_cookie(Redirect::to(&url).into_response(), &cookie))
         }
-        Err(error) => Ok(page_to(app, visit, place, Some(notice(&error)), to).await),
+        Err(error) => Ok(page_to(app, request, place, Some(notice(&error)), to).await),
     }
 }
 
 /// Turns a `form_post` response into a GET request, which carries the `Lax` cookie.
-pub(super) async fn resend(request: Request) -> PageResult<Redirect> {
-    let (parts, stream) = request.into_parts();
+pub(super) async fn resend(http_request: Request) -> PageResult<Redirect> {
+    let (parts, stream) = http_request.into_parts();
     let fields = Fields::read(&parts.headers, stream).await?;
     let pairs = RESPONSE_FIELDS.into_iter().filter_map(|name| Some((name, fields.sent(name)?)));
     Ok(Redirect::to(&url::with_query(CALLBACK_PATH, pairs)))
@@ -78,42 +82,44 @@ pub(super) async fn resend(request: Request) -> PageResult<Redirect> {
 /// Receives the provider's response, and begins a session.
 pub(super) async fn finish(
     State(app): State<App>,
-    place: Place,
-    mut visit: PageRequest,
+    place: ClientInfo,
+    mut request: PageRequest,
 ) -> PageResult {
-    let Some(provider) = app.oidc.clone() else { return go(visit.language, "/share", [], "") };
-    let response = read_response(&Fields::of_address(&visit.query));
+    let Some(provider) = app.oidc.clone() else {
+        return redirect(request.language, "/share", [], "");
+    };
+    let response = read_response(&Fields::from_query(&request.query));
     let page = return_to(&response.state).unwrap_or_default();
     let tag = page.rsplit_once("lang=").map(|(_, tag)| tag);
-    visit.language = tag.and_then(Language::of_tag).unwrap_or(visit.language);
-    let to = destination(&page, visit.language);
+    request.language = tag.and_then(Language::of_tag).unwrap_or(request.language);
+    let to = destination(&page, request.language);
     if app.sessions.may_try(Attempt::SignOn, place.client, now()).is_err() {
-        return Ok(page_to(app, visit, place, Some(Notice::too_many()), to).await);
+        return Ok(page_to(app, request, place, Some(Notice::too_many()), to).await);
     }
-    let browser = cookie(&visit.headers, &cookie_name(&app, place)).unwrap_or_default();
+    let browser = cookie(&request.headers, &cookie_name(&app, place)).unwrap_or_default();
     let holder = match Box::pin(provider.finish(&browser, response, now())).await {
         Ok(holder) => holder,
         Err(error) => {
             record_failure(&app, place, &error);
-            return Ok(page_to(app, visit, place, Some(notice(&error)), to).await);
+            return Ok(page_to(app, request, place, Some(notice(&error)), to).await);
         }
     };
     app.access.note_sign_in(&holder.name, &Method::GET, CALLBACK_PATH, StatusCode::OK);
     let credential =
         Credential::Grant { holder, ends_at: now().after(provider.session_lifetime()) };
     // The error page must be in the language that the state names.
-    let session = begin_session(&app, &visit, place, credential)
-        .map_err(|error| Rejection::with(respond(Err(error), &visit)))?;
-    visit.here.clone_from(&to);
-    let shown = visit.show(app, move |_, frame| {
+    let session = begin_session(&app, &request, place, credential)
+        .map_err(|error| Rejection::with(respond(Err(error), &request)))?;
+    request.here.clone_from(&to);
+    let shown = request.show(app, move |_, frame| {
         let head = html! { meta http-equiv="refresh" content={ "0; url=" (to) }; };
         let main = html! {
             div.wide.narrow.share {
-                h1 { (frame.text(say::SIGNED_IN)) }
-                p { a.button href=(to) { (frame.text(say::CONTINUE)) } }
+                h1 { (frame.text(msg::SIGNED_IN)) }
+                p { a.button href=(to) { (frame.text(msg::CONTINUE)) } }
             }
         };
-        Ok(frame.around(frame.text(say::SIGNED_IN), &head, &main))
+        Ok(frame.around(frame.text(msg::SIGNED_IN), &head, &main))
     });
     Ok(with_cookie(shown.await, &session))
 }
@@ -131,7 +137,7 @@ fn read_response(fields: &Fields) -> AuthorizationResponse {
     }
 }
 
-fn record_failure(app: &App, place: Place, error: &SignInError) {
+fn record_failure(app: &App, place: ClientInfo, error: &SignInError) {
     match error {
         // Anyone can cause these, so they must not fill the log.
         SignInError::UnknownState | SignInError::ExpiredState | SignInError::UsedState => {
@@ -160,16 +166,16 @@ fn notice(error: &SignInError) -> Notice {
         // The cause may name internal addresses, so it is only logged.
         SignInError::Unavailable(_) => {
             let status = StatusCode::SERVICE_UNAVAILABLE;
-            return Notice::new(status, say::PROVIDER_DOWN, say::PROVIDER_DOWN_TEXT);
+            return Notice::new(status, msg::PROVIDER_DOWN, msg::PROVIDER_DOWN_TEXT);
         }
         SignInError::UnknownState | SignInError::ExpiredState | SignInError::UsedState => {
-            (say::STALE, say::STALE_TEXT)
+            (msg::STALE, msg::STALE_TEXT)
         }
-        SignInError::Denied(_) => (say::DENIED, say::DENIED_TEXT),
-        SignInError::ClientRejected(_) => (say::PROVIDER_DOWN, say::CLIENT_REJECTED_TEXT),
-        SignInError::NoRole { .. } => (say::NO_ROLE, say::NO_ROLE_TEXT),
-        SignInError::GroupOverage { .. } => (say::OVERAGE, say::OVERAGE_TEXT),
-        _ => (say::UNVERIFIED, say::UNVERIFIED_TEXT),
+        SignInError::Denied(_) => (msg::DENIED, msg::DENIED_TEXT),
+        SignInError::ClientRejected(_) => (msg::PROVIDER_DOWN, msg::CLIENT_REJECTED_TEXT),
+        SignInError::NoRole { .. } => (msg::NO_ROLE, msg::NO_ROLE_TEXT),
+        SignInError::GroupOverage { .. } => (msg::OVERAGE, msg::OVERAGE_TEXT),
+        _ => (msg::UNVERIFIED, msg::UNVERIFIED_TEXT),
     };
     let mut notice = Notice::new(StatusCode::FORBIDDEN, title, text);
     notice.detail = Some(error.to_string());

@@ -26,10 +26,10 @@ use dela_tables::{Refusal, Warning};
 
 use super::{find_own, preview};
 use crate::admin::Workspaces as _;
-use crate::admin::auth::{begin_upload, foreign};
-use crate::admin::layout::go;
+use crate::admin::auth::{begin_upload, csrf_failure};
+use crate::admin::layout::redirect;
 use crate::i18n::admin::form;
-use crate::i18n::own_specifications as say;
+use crate::i18n::own_specifications as msg;
 use crate::page::PageResult;
 
 /// The form, and its target.
@@ -104,7 +104,7 @@ impl StagedSpecification {
     fn check_texts(&mut self, language: Language) {
         let text = |words: Words| words.text(language).to_owned();
         if self.title.is_empty() {
-            self.faults.push(("title", text(say::TITLE_MISSING)));
+            self.faults.push(("title", text(msg::TITLE_MISSING)));
         }
         for (field, typed, most) in [
             ("title", &self.title, SPECIFICATION_TITLE_CHARS_MAX),
@@ -122,7 +122,7 @@ impl StagedSpecification {
                 && meant.len() <= SPECIFICATION_IRI_BYTES_MAX
         };
         if !self.typed_iris().all(is_address) {
-            self.faults.push(("iris", text(say::NOT_AN_ADDRESS)));
+            self.faults.push(("iris", text(msg::NOT_AN_ADDRESS)));
         } else if self.typed_iris().count() > SPECIFICATION_IRIS_MAX {
             let message = format!("{} {SPECIFICATION_IRIS_MAX}", text(form::TOO_MANY));
             self.faults.push(("iris", message));
@@ -189,17 +189,17 @@ impl Upload {
         let text = |words: Words| words.text(language).to_owned();
         let (schema, aliases) = (self.schema.take(), core::mem::take(&mut self.aliases));
         if self.is_too_large {
-            return Err(format!("{} {} MiB.", text(say::TOO_LARGE), SCHEMA_BYTES_MAX >> 20));
+            return Err(format!("{} {} MiB.", text(msg::TOO_LARGE), SCHEMA_BYTES_MAX >> 20));
         }
         let table = match (self.table.split_once(':'), &schema) {
-            (Some(_), Some(_)) => return Err(text(say::TWO_SOURCES)),
+            (Some(_), Some(_)) => return Err(text(msg::TWO_SOURCES)),
             (Some((dataset, file)), None) => {
                 let question = Question { file: Some(file.to_owned()), ..Question::default() };
                 let open = async {
                     let shared = app.edition(dataset.parse::<DatasetName>()?, &question).await?;
                     Box::pin(app.table(&shared, 0)).await
                 };
-                Some(open.await.map_err(|_| text(say::TABLE_UNREADABLE))?)
+                Some(open.await.map_err(|_| text(msg::TABLE_UNREADABLE))?)
             }
             (None, _) => None,
         };
@@ -219,12 +219,12 @@ impl Upload {
             Definition::import(schema.as_bytes(), &aliases).map(Some)
         };
         let read = blocking_large(move || Ok::<_, ApiError>(read())).await;
-        let read = read.map_err(|_| text(say::TABLE_UNREADABLE))?;
+        let read = read.map_err(|_| text(msg::TABLE_UNREADABLE))?;
         let read = read.map_err(|refusal| {
             let sentences = [&refusal.message].into_iter().chain(&refusal.hint);
             sentences.map(|one| in_language(one, language)).collect::<Vec<_>>().join(" ")
         })?;
-        let (definition, warnings) = read.ok_or_else(|| text(say::NO_SOURCE))?;
+        let (definition, warnings) = read.ok_or_else(|| text(msg::NO_SOURCE))?;
         (self.staged.definition, self.staged.warnings) = (Some(Arc::new(definition)), warnings);
         Ok(())
     }
@@ -234,7 +234,7 @@ impl Upload {
 pub(super) async fn submit(State(app): State<App>, request: Request) -> PageResult {
     let (signed, mut form) = begin_upload(&app, request).await?;
     let language = signed.language();
-    let mut upload = Upload::read(&mut form).await.ok_or_else(|| foreign(language))?;
+    let mut upload = Upload::read(&mut form).await.ok_or_else(|| csrf_failure(language))?;
     if !upload.of.is_empty() {
         let of = find_own(&app, &upload.of).await?;
         (upload.staged.definition, upload.staged.of) = (Some(Arc::clone(&of.definition)), Some(of));
@@ -250,8 +250,8 @@ pub(super) async fn submit(State(app): State<App>, request: Request) -> PageResu
     let is_valid = upload.staged.faults.is_empty();
     app.with_workspace(&signed.key, |workspace| workspace.specification = Some(upload.staged));
     if is_valid {
-        go(language, preview::PATH, [], "")
+        redirect(language, preview::PATH, [], "")
     } else {
-        go(language, PATH, [("again", "1")], "errors")
+        redirect(language, PATH, [("again", "1")], "errors")
     }
 }

@@ -13,10 +13,10 @@ use super::draft::{PATH, StagedSpecification, TECHNICAL};
 use super::find_own;
 use crate::admin::auth::SignedIn;
 use crate::admin::findings::technical;
-use crate::admin::{FormPage, Workspaces as _};
+use crate::admin::{AdminUi, Workspaces as _};
 use crate::i18n::admin::form;
 use crate::i18n::language::Localised as _;
-use crate::i18n::own_specifications as say;
+use crate::i18n::own_specifications as msg;
 use crate::page::PageResult;
 use crate::public::table::cut;
 
@@ -28,21 +28,21 @@ const FILES_OFFERED: usize = 5;
 
 /// Shows the form: empty, for a new version (`of`), or as it was left (`again`).
 pub(super) async fn show(State(app): State<App>, signed: SignedIn) -> PageResult {
-    let (of, is_again) = (signed.asked("of"), !signed.asked("again").is_empty());
+    let (of, is_again) = (signed.param("of"), !signed.param("again").is_empty());
     let staged = app.with_workspace(&signed.key, |workspace| workspace.specification.clone());
     let staged = match staged.flatten().filter(|_| is_again) {
         Some(staged) => staged,
         None if of.is_empty() => StagedSpecification::default(),
         None => StagedSpecification::revising(find_own(&app, &of).await?),
     };
-    let make = move |index: &Index, sheet: &FormPage<'_>| {
-        Ok(Form { sheet, staged: &staged }.page(&own_tables(index, sheet)?))
+    let make = move |index: &Index, ui: &AdminUi<'_>| {
+        Ok(Form { ui, staged: &staged }.page(&own_tables(index, ui)?))
     };
     Ok(signed.show(app, make).await)
 }
 
 /// Returns the value and the label of each table that can give the columns. Reads the disk.
-fn own_tables(index: &Index, sheet: &FormPage<'_>) -> Result<Vec<(String, String)>, ApiError> {
+fn own_tables(index: &Index, ui: &AdminUi<'_>) -> Result<Vec<(String, String)>, ApiError> {
     let own = index.own();
     let filters = Filters::default().with(Term::Agency, [own.to_string()]);
     let request = SearchRequest {
@@ -58,7 +58,7 @@ fn own_tables(index: &Index, sheet: &FormPage<'_>) -> Result<Vec<(String, String
     };
     let mut tables = Vec::new();
     for dataset in found {
-        let title = sheet.language().choose_text(&dataset.title).map_or("", |(title, _)| title);
+        let title = ui.language().choose_text(&dataset.title).map_or("", |(title, _)| title);
         let files = index.public_files(&own, &dataset.id)?;
         for file in files.iter().filter(|file| file.has_table()).take(FILES_OFFERED) {
             let label = format!("{} ({})", cut(title), cut(&file.name));
@@ -70,64 +70,64 @@ fn own_tables(index: &Index, sheet: &FormPage<'_>) -> Result<Vec<(String, String
 }
 
 struct Form<'a> {
-    sheet: &'a FormPage<'a>,
+    ui: &'a AdminUi<'a>,
     staged: &'a StagedSpecification,
 }
 
 impl Form<'_> {
     fn page(&self, tables: &[(String, String)]) -> Markup {
-        let Self { sheet, staged } = *self;
-        let heading = sheet.text(if staged.of.is_some() { say::NEW_VERSION } else { say::NEW });
+        let Self { ui, staged } = *self;
+        let heading = ui.text(if staged.of.is_some() { msg::NEW_VERSION } else { msg::NEW });
         let main = html! {
             h1 { (heading) }
-            p { (sheet.text(if staged.of.is_some() { say::VERSION_LEAD } else { say::NEW_LEAD })) }
+            p { (ui.text(if staged.of.is_some() { msg::VERSION_LEAD } else { msg::NEW_LEAD })) }
             @if !staged.faults.is_empty() {
                 div.errors #errors tabindex="-1" role="alert" {
-                    h2 { (sheet.text(form::FAULTS)) }
+                    h2 { (ui.text(form::FAULTS)) }
                     ul { @for (field, message) in staged.faults.iter().filter(|(field, _)| *field != TECHNICAL) {
                         li { a href={ "#" (field) } { (message) } }
                     } }
-                    @if let Some(message) = self.fault(TECHNICAL) { (technical::english(sheet.language(), [message])) }
+                    @if let Some(message) = self.fault(TECHNICAL) { (technical::english(ui.language(), [message])) }
                 }
             }
-            form method="post" enctype="multipart/form-data" action=(sheet.path(PATH)) {
-                (sheet.csrf_field())
+            form method="post" enctype="multipart/form-data" action=(ui.path(PATH)) {
+                (ui.csrf_field())
                 input type="hidden" name="shown" value=(staged.fingerprint());
                 @if let Some(of) = &staged.of { input type="hidden" name="of" value=(of.id); }
-                (self.text("title", (say::TITLE, say::TITLE_HINT), &staged.title, None))
-                (self.text("description", (say::DESCRIPTION, say::DESCRIPTION_HINT), &staged.description, Some(4)))
-                (self.text("version", (say::VERSION, say::VERSION_HINT), &staged.version, None))
-                (self.text("iris", (say::ADDRESSES, say::ADDRESSES_HINT), &staged.iris, Some(2)))
+                (self.text("title", (msg::TITLE, msg::TITLE_HINT), &staged.title, None))
+                (self.text("description", (msg::DESCRIPTION, msg::DESCRIPTION_HINT), &staged.description, Some(4)))
+                (self.text("version", (msg::VERSION, msg::VERSION_HINT), &staged.version, None))
+                (self.text("iris", (msg::ADDRESSES, msg::ADDRESSES_HINT), &staged.iris, Some(2)))
                 (self.columns(tables))
-                (sheet.submit_or_cancel(form::PREVIEW, super::PATH))
+                (ui.submit_or_cancel(form::PREVIEW, super::PATH))
             }
         };
-        sheet.around(heading, super::PATH, &main)
+        ui.around(heading, super::PATH, &main)
     }
 
     fn columns(&self, tables: &[(String, String)]) -> Markup {
-        let Self { sheet, staged } = *self;
+        let Self { ui, staged } = *self;
         html! {
-            h2 { (sheet.text(say::COLUMNS)) }
+            h2 { (ui.text(msg::COLUMNS)) }
             @if let Some(definition) = &staged.definition {
-                p { (sheet.text(say::HAS_COLUMNS)) " " strong { (definition.columns.len()) } ". " (sheet.text(say::KEEPS_COLUMNS)) }
+                p { (ui.text(msg::HAS_COLUMNS)) " " strong { (definition.columns.len()) } ". " (ui.text(msg::KEEPS_COLUMNS)) }
             }
             @if !tables.is_empty() {
                 div.field {
-                    (self.label("table", (say::FROM_TABLE, say::FROM_TABLE_HINT)))
+                    (self.label("table", (msg::FROM_TABLE, msg::FROM_TABLE_HINT)))
                     select #table name="table" aria-describedby="table-hint" {
-                        option value="" { (sheet.text(say::NO_TABLE)) }
+                        option value="" { (ui.text(msg::NO_TABLE)) }
                         @for (value, label) in tables { option value=(value) { (label) } }
                     }
                 }
             }
             div.field {
-                (self.label("schema", (say::FROM_SCHEMA, say::FROM_SCHEMA_HINT)))
+                (self.label("schema", (msg::FROM_SCHEMA, msg::FROM_SCHEMA_HINT)))
                 input #schema type="file" name="schema" aria-describedby=(self.described_by("schema"))
                     aria-invalid=[self.fault("schema").map(|_| "true")];
             }
             div.field {
-                (self.label("aliases", (say::ALIASES, say::ALIASES_HINT)))
+                (self.label("aliases", (msg::ALIASES, msg::ALIASES_HINT)))
                 input #aliases type="file" name="aliases" multiple aria-describedby="aliases-hint";
             }
         }
@@ -145,8 +145,8 @@ impl Form<'_> {
 
     fn label(&self, name: &str, (label, hint): (Words, Words)) -> Markup {
         html! {
-            label for=(name) { (self.sheet.text(label)) }
-            p.hint id={ (name) "-hint" } { (self.sheet.text(hint)) }
+            label for=(name) { (self.ui.text(label)) }
+            p.hint id={ (name) "-hint" } { (self.ui.text(hint)) }
             @if let Some(fault) = self.fault(name) {
                 p.error id={ (name) "-error" } { span aria-hidden="true" { "⚠ " } (fault) }
             }

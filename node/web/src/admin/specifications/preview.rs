@@ -17,10 +17,10 @@ use super::affected;
 use super::draft::{self, StagedSpecification};
 use crate::admin::auth::{SignedIn, Submitted};
 use crate::admin::joining::mapping::describe;
-use crate::admin::layout::go;
-use crate::admin::{FormPage, Workspaces as _, findings};
+use crate::admin::layout::redirect;
+use crate::admin::{AdminUi, Workspaces as _, findings};
 use crate::i18n::admin::form;
-use crate::i18n::{joining, own_specifications as say};
+use crate::i18n::{joining, own_specifications as msg};
 use crate::page::PageResult;
 use crate::public::dataset::reading;
 
@@ -36,8 +36,8 @@ fn staged(app: &App, signed: &SignedIn) -> Option<StagedSpecification> {
 }
 
 pub(super) async fn show(State(app): State<App>, signed: SignedIn) -> PageResult {
-    let (language, is_changed) = (signed.language(), signed.asked("done") == "look-again");
-    let back = || go(language, draft::PATH, [("again", "1")], "errors");
+    let (language, is_changed) = (signed.language(), signed.param("done") == "look-again");
+    let back = || redirect(language, draft::PATH, [("again", "1")], "errors");
     let Some((draft, mut staged)) = staged(&app, &signed).and_then(|it| Some((it.draft()?, it)))
     else {
         return back();
@@ -47,77 +47,77 @@ pub(super) async fn show(State(app): State<App>, signed: SignedIn) -> PageResult
         Ok(planned) => planned,
         Err(error) if error.status().is_client_error() => {
             let hint = error.problem.hint.as_deref().unwrap_or_default();
-            staged.faults.push(("", say::CANNOT_PUBLISH.text(language).to_owned()));
+            staged.faults.push(("", msg::CANNOT_PUBLISH.text(language).to_owned()));
             staged.faults.push((draft::TECHNICAL, format!("{}: {hint}", error.problem.detail)));
             app.with_workspace(&signed.key, |workspace| workspace.specification = Some(staged));
             return back();
         }
         Err(error) => return Err(error.into()),
     };
-    let make = move |index: &Index, sheet: &FormPage<'_>| {
+    let make = move |index: &Index, ui: &AdminUi<'_>| {
         let replaced = index.specifications()?.into_iter().find(|one| one.id == planned.id);
         let main = html! {
-            h1 { (sheet.text(say::PREVIEW_TITLE)) }
-            p { (sheet.text(say::PREVIEW_LEAD)) }
-            @if is_changed { p.errors role="alert" { (sheet.text(say::LOOK_AGAIN)) } }
+            h1 { (ui.text(msg::PREVIEW_TITLE)) }
+            p { (ui.text(msg::PREVIEW_LEAD)) }
+            @if is_changed { p.errors role="alert" { (ui.text(msg::LOOK_AGAIN)) } }
             @for finding in &planned.warnings {
                 div.warning role="note" { (findings::remark(language, finding, None)) }
             }
-            (reading::warnings(sheet.frame, &staged.warnings))
+            (reading::warnings(ui.frame, &staged.warnings))
             @if let Some(old) = &replaced {
                 section.difference {
-                    h2 { (sheet.text(say::REPLACES)) " " (old.title) " " (old.version.as_deref().unwrap_or_default()) }
+                    h2 { (ui.text(msg::REPLACES)) " " (old.title) " " (old.version.as_deref().unwrap_or_default()) }
                     @if planned.change == Some(ChangeKind::Changed) {
-                        (differences(sheet, old, &staged))
-                        (affected(sheet, &index.participants(old)?))
+                        (differences(ui, old, &staged))
+                        (affected(ui, &index.participants(old)?))
                     } @else {
-                        p { (sheet.text(say::IS_UNCHANGED)) }
+                        p { (ui.text(msg::IS_UNCHANGED)) }
                     }
                 }
             }
-            (content(sheet, &staged))
-            (sheet.form(PUBLISH_PATH, &[("shown", &staged.fingerprint())], &html! {
+            (content(ui, &staged))
+            (ui.form(PUBLISH_PATH, &[("shown", &staged.fingerprint())], &html! {
                 p.buttons {
-                    button.button type="submit" { (sheet.text(form::PUBLISH)) }
-                    a.button.second href=(sheet.path_with(draft::PATH, [("again", "1")])) { (sheet.text(form::CHANGE)) }
+                    button.button type="submit" { (ui.text(form::PUBLISH)) }
+                    a.button.second href=(ui.path_with(draft::PATH, [("again", "1")])) { (ui.text(form::CHANGE)) }
                 }
             }))
         };
-        Ok(sheet.around(sheet.text(say::PREVIEW_TITLE), super::PATH, &main))
+        Ok(ui.around(ui.text(msg::PREVIEW_TITLE), super::PATH, &main))
     };
     Ok(Box::pin(signed.show(app, make)).await)
 }
 
-fn content(sheet: &FormPage<'_>, staged: &StagedSpecification) -> Markup {
+fn content(ui: &AdminUi<'_>, staged: &StagedSpecification) -> Markup {
     html! {
         div.preview {
             h2 { (staged.title) @if !staged.version.is_empty() { " " span.tag { (staged.version) } } }
             @if !staged.description.is_empty() { div.description { (staged.description) } }
             @for iri in staged.typed_iris() { p.quiet { (address_meant(iri)) } }
             @if let Some(definition) = &staged.definition {
-                h3 { (sheet.text(say::COLUMNS)) " (" (definition.columns.len()) ")" }
-                @if !definition.key.is_empty() { p { (sheet.text(say::KEY)) " " (definition.key.join(", ")) "." } }
+                h3 { (ui.text(msg::COLUMNS)) " (" (definition.columns.len()) ")" }
+                @if !definition.key.is_empty() { p { (ui.text(msg::KEY)) " " (definition.key.join(", ")) "." } }
                 @if let Some((north, east)) = definition.coordinates() {
-                    p { (sheet.text(say::POSITION)) " " (north) @if east != north { ", " (east) } "." }
+                    p { (ui.text(msg::POSITION)) " " (north) @if east != north { ", " (east) } "." }
                 }
-                p { (sheet.text(say::ALIAS_COUNT)) " " (alias_count(definition)) "." }
-                ul.own { @for term in &definition.columns { li { (column(sheet, term)) } } }
+                p { (ui.text(msg::ALIAS_COUNT)) " " (alias_count(definition)) "." }
+                ul.own { @for term in &definition.columns { li { (column(ui, term)) } } }
             }
         }
     }
 }
 
-fn column(sheet: &FormPage<'_>, term: &Term) -> Markup {
+fn column(ui: &AdminUi<'_>, term: &Term) -> Markup {
     let aliases: Vec<&str> = term.aliases.iter().take(ALIASES_SHOWN).map(String::as_str).collect();
     html! {
         div {
             strong { (term.name) }
             @if let Some(title) = term.title.as_ref().filter(|title| **title != term.name) { " – " (title) }
-            @if term.is_required { " " span.tag { (sheet.text(joining::REQUIRED)) } }
-            div { (describe(sheet, term)) }
+            @if term.is_required { " " span.tag { (ui.text(joining::REQUIRED)) } }
+            div { (describe(ui, term)) }
             @if !aliases.is_empty() {
                 div.quiet {
-                    (sheet.text(say::ALSO_CALLED)) " " (aliases.join(", "))
+                    (ui.text(msg::ALSO_CALLED)) " " (aliases.join(", "))
                     @if term.aliases.len() > ALIASES_SHOWN { " …" }
                 }
             }
@@ -132,7 +132,7 @@ fn alias_count(definition: &Definition) -> usize {
 }
 
 /// Lists the changes that affect the datasets which follow a specification.
-fn differences(sheet: &FormPage<'_>, old: &Specification, staged: &StagedSpecification) -> Markup {
+fn differences(ui: &AdminUi<'_>, old: &Specification, staged: &StagedSpecification) -> Markup {
     let Some(new) = staged.definition.as_deref() else { return html! {} };
     let names = |definition: &Definition, is_listed: &dyn Fn(&Term) -> bool| {
         let terms = definition.columns.iter().filter(|term| is_listed(term));
@@ -142,20 +142,20 @@ fn differences(sheet: &FormPage<'_>, old: &Specification, staged: &StagedSpecifi
     let kept: Vec<String> = staged.typed_iris().map(|iri| iri_key(&address_meant(iri))).collect();
     let lost = old.iris.iter().filter(|iri| *iri != old.entity_iri());
     let lists: [(Words, Vec<String>); 4] = [
-        (say::ADDED_COLUMNS, names(new, &|term| before(term).is_none())),
-        (say::REMOVED_COLUMNS, names(&old.definition, &|term| new.term(&term.name).is_none())),
-        (say::CHANGED_COLUMNS, names(new, &|term| before(term).is_some_and(|it| it != term))),
-        (say::LOST_ADDRESSES, lost.filter(|iri| !kept.contains(&iri_key(iri))).cloned().collect()),
+        (msg::ADDED_COLUMNS, names(new, &|term| before(term).is_none())),
+        (msg::REMOVED_COLUMNS, names(&old.definition, &|term| new.term(&term.name).is_none())),
+        (msg::CHANGED_COLUMNS, names(new, &|term| before(term).is_some_and(|it| it != term))),
+        (msg::LOST_ADDRESSES, lost.filter(|iri| !kept.contains(&iri_key(iri))).cloned().collect()),
     ];
     let lost_aliases = alias_count(&old.definition).saturating_sub(alias_count(new));
     html! {
-        p { (sheet.text(say::REPLACES_TEXT)) }
-        @if *new == *old.definition { p { (sheet.text(say::SAME_COLUMNS)) } }
+        p { (ui.text(msg::REPLACES_TEXT)) }
+        @if *new == *old.definition { p { (ui.text(msg::SAME_COLUMNS)) } }
         @for (text, names) in lists.iter().filter(|(_, names)| !names.is_empty()) {
-            p { strong { (sheet.text(*text)) } " " (names.join(", ")) }
+            p { strong { (ui.text(*text)) } " " (names.join(", ")) }
         }
         @if lost_aliases > 0 {
-            p.warning role="note" { (sheet.text(say::LOST_ALIASES)) " " (lost_aliases) ". " (sheet.text(say::LOST_ALIASES_TEXT)) }
+            p.warning role="note" { (ui.text(msg::LOST_ALIASES)) " " (lost_aliases) ". " (ui.text(msg::LOST_ALIASES_TEXT)) }
         }
     }
 }
@@ -164,9 +164,11 @@ fn differences(sheet: &FormPage<'_>, old: &Specification, staged: &StagedSpecifi
 pub(super) async fn publish(State(app): State<App>, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
     let language = signed.language();
-    let Some(staged) = staged(&app, &signed) else { return go(language, super::PATH, [], "") };
+    let Some(staged) = staged(&app, &signed) else {
+        return redirect(language, super::PATH, [], "");
+    };
     let Some(draft) = staged.draft().filter(|_| staged.fingerprint() == fields.one("shown")) else {
-        return go(language, PATH, [("done", "look-again")], "");
+        return redirect(language, PATH, [("done", "look-again")], "");
     };
     let publisher = app.publisher.clone();
     let added =
@@ -175,5 +177,5 @@ pub(super) async fn publish(State(app): State<App>, submitted: Submitted) -> Pag
     let id = added.id.to_string();
     signed.about.is(&id);
     let done = if added.change.is_some() { "published" } else { "unchanged" };
-    go(language, super::PATH, [("done", done), ("id", id.as_str())], "")
+    redirect(language, super::PATH, [("done", done), ("id", id.as_str())], "")
 }

@@ -10,11 +10,11 @@ use dela_protocol::api::UserAccess;
 use maud::{Markup, html};
 
 use super::{PATH, moment};
-use crate::admin::FormPage;
+use crate::admin::AdminUi;
 use crate::admin::auth::{Submitted, run_blocking};
-use crate::admin::layout::{go, refuse};
+use crate::admin::layout::{redirect, reject_with};
 use crate::i18n::audit::ACCOUNT;
-use crate::i18n::sign_in as say;
+use crate::i18n::sign_in as msg;
 use crate::page::PageResult;
 
 pub(in crate::admin) const END_PATH: &str = "/share/access/end";
@@ -24,35 +24,34 @@ pub(in crate::admin) async fn end(State(app): State<App>, submitted: Submitted) 
     let Submitted { signed, fields } = submitted;
     let (language, user) = (signed.language(), fields.one("user").to_owned());
     match run_blocking(move || Ok(end_access(&app, &user, &signed.about))).await? {
-        Ok(_) => go(language, PATH, [("done", "ended")], "users"),
+        Ok(_) => redirect(language, PATH, [("done", "ended")], "users"),
         Err(error) if error.status() == StatusCode::INTERNAL_SERVER_ERROR => {
-            Err(refuse(language, error.status(), say::NOT_REVOKED, say::NOT_REVOKED_TEXT))
+            Err(reject_with(language, error.status(), msg::NOT_REVOKED, msg::NOT_REVOKED_TEXT))
         }
-        Err(_) => go(language, PATH, [("fault", "user")], "fault"),
+        Err(_) => redirect(language, PATH, [("fault", "user")], "fault"),
     }
 }
 
 /// Lists the users for `viewer`. `has_ended` confirms that a user's access was just ended.
 pub(super) fn section(
-    sheet: &FormPage<'_>,
+    ui: &AdminUi<'_>,
     users: &[UserAccess],
     viewer: Actor<'_>,
     has_ended: bool,
 ) -> Markup {
     html! {
         section #users {
-            h2 { (sheet.text(say::USERS)) }
-            @if has_ended { (sheet.success(say::ACCESS_ENDED)) }
-            p { (sheet.text(say::USERS_TEXT)) }
-            ul.plain { @for user in users { li { (item(sheet, user, viewer)) } } }
+            h2 { (ui.text(msg::USERS)) }
+            @if has_ended { (ui.success(msg::ACCESS_ENDED)) }
+            p { (ui.text(msg::USERS_TEXT)) }
+            ul.plain { @for user in users { li { (item(ui, user, viewer)) } } }
         }
     }
 }
 
-fn item(sheet: &FormPage<'_>, user: &UserAccess, viewer: Actor<'_>) -> Markup {
-    let text = |words| sheet.text(words);
-    let (actor, name) =
-        (Actor::parse(&user.who), audit_sentence::actor(&user.who, sheet.language()));
+fn item(ui: &AdminUi<'_>, user: &UserAccess, viewer: Actor<'_>) -> Markup {
+    let text = |words| ui.text(words);
+    let (actor, name) = (Actor::parse(&user.who), audit_sentence::actor(&user.who, ui.language()));
     let is_own =
         viewer.id() == user.id || user.tokens.iter().any(|one| Actor::Token(one) == viewer);
     html! {
@@ -61,26 +60,26 @@ fn item(sheet: &FormPage<'_>, user: &UserAccess, viewer: Actor<'_>) -> Markup {
             @if let Actor::Person { subject, .. } = actor {
                 small.quiet { (text(ACCOUNT)) " " code { (subject) } } br;
             }
-            @if user.sessions.is_empty() { (text(say::NOT_SIGNED_IN)) }
+            @if user.sessions.is_empty() { (text(msg::NOT_SIGNED_IN)) }
             @for (place, session) in user.sessions.iter().enumerate() {
                 @if place > 0 { br; }
-                (text(say::SIGNED_IN_AT)) " " (moment(session.started_at)) " "
-                (text(say::WITH_ROLE)) " " (session.role) ", "
-                (text(say::LAST_ACTIVE)) " " (moment(session.used_at)) "."
+                (text(msg::SIGNED_IN_AT)) " " (moment(session.started_at)) " "
+                (text(msg::WITH_ROLE)) " " (session.role) ", "
+                (text(msg::LAST_ACTIVE)) " " (moment(session.used_at)) "."
             }
-            @if !user.tokens.is_empty() { br; (text(say::TOKENS)) ": " (user.tokens.join(", ")) }
+            @if !user.tokens.is_empty() { br; (text(msg::TOKENS)) ": " (user.tokens.join(", ")) }
         }
         details {
-            summary { (text(say::END_ACCESS)) span.hidden { ": " (name) } }
-            (sheet.form(END_PATH, &[("user", &user.id)], &html! {
+            summary { (text(msg::END_ACCESS)) span.hidden { ": " (name) } }
+            (ui.form(END_PATH, &[("user", &user.id)], &html! {
                 p {
-                    @if matches!(actor, Actor::Person { .. }) { (text(say::END_ACCOUNT_TEXT)) " " }
-                    (text(say::END_SESSIONS_TEXT))
-                    @if !user.tokens.is_empty() { " " (text(say::END_TOKENS_TEXT)) }
-                    @if actor == Actor::Operator { " " (text(say::END_OPERATOR_TEXT)) }
-                    @if is_own { " " strong { (text(say::END_OWN_TEXT)) } }
+                    @if matches!(actor, Actor::Person { .. }) { (text(msg::END_ACCOUNT_TEXT)) " " }
+                    (text(msg::END_SESSIONS_TEXT))
+                    @if !user.tokens.is_empty() { " " (text(msg::END_TOKENS_TEXT)) }
+                    @if actor == Actor::Operator { " " (text(msg::END_OPERATOR_TEXT)) }
+                    @if is_own { " " strong { (text(msg::END_OWN_TEXT)) } }
                 }
-                p { button.button.second type="submit" { (text(say::END_NOW)) span.hidden { ": " (name) } } }
+                p { button.button.second type="submit" { (text(msg::END_NOW)) span.hidden { ": " (name) } } }
             }))
         }
     }

@@ -15,7 +15,7 @@ use super::path::UNITS;
 use super::view::{Area, View, ZOOM_MAX, percentages, whole};
 use super::{basemap, notes};
 use crate::components::layout::Frame;
-use crate::i18n::map as say;
+use crate::i18n::map as msg;
 use crate::i18n::picture::MAP;
 
 /// The radius of a marker's target, which a cluster fills, and of a place's dot.
@@ -37,14 +37,14 @@ pub(super) fn figure(frame: &Frame, data: &MapData, links: Option<&Links>) -> Ma
     let Some(view) = &data.view else {
         return html! { div #map { (notes::rows(frame, data.counts)) } };
     };
-    let title = notes::counted(frame, data.places, say::PLACES);
+    let title = notes::counted(frame, data.places, msg::PLACES);
     html! {
         figure.chart.places #map {
             figcaption { (title) }
             div.map-view {
                 @if let Some(links) = links {
                     (controls(frame, data, view, links))
-                    a.map-skip href="#map-notes" { (frame.text(say::SKIP)) }
+                    a.map-skip href="#map-notes" { (frame.text(msg::SKIP)) }
                 }
                 div.map-box {
                     svg.map role=(if links.is_some() { "group" } else { "img" })
@@ -68,12 +68,12 @@ pub(super) fn figure(frame: &Frame, data: &MapData, links: Option<&Links>) -> Ma
 
 fn controls(frame: &Frame, data: &MapData, view: &View, links: &Links) -> Markup {
     let controls: [(Words, &str, Option<View>); 6] = [
-        (say::ZOOM_IN, "M4 10h12M10 4v12", (view.zoom < ZOOM_MAX).then(|| view.zoomed(1.0))),
-        (say::ZOOM_OUT, "M4 10h12", (view.zoom > 0.0).then(|| view.zoomed(-1.0))),
-        (say::PAN_WEST, "M13 4l-6 6 6 6", Some(view.panned((-PAN, 0.0)))),
-        (say::PAN_NORTH, "M4 13l6-6 6 6", Some(view.panned((0.0, -PAN)))),
-        (say::PAN_SOUTH, "M4 7l6 6 6-6", Some(view.panned((0.0, PAN)))),
-        (say::PAN_EAST, "M7 4l6 6-6 6", Some(view.panned((PAN, 0.0)))),
+        (msg::ZOOM_IN, "M4 10h12M10 4v12", (view.zoom < ZOOM_MAX).then(|| view.zoomed(1.0))),
+        (msg::ZOOM_OUT, "M4 10h12", (view.zoom > 0.0).then(|| view.zoomed(-1.0))),
+        (msg::PAN_WEST, "M13 4l-6 6 6 6", Some(view.panned((-PAN, 0.0)))),
+        (msg::PAN_NORTH, "M4 13l6-6 6 6", Some(view.panned((0.0, -PAN)))),
+        (msg::PAN_SOUTH, "M4 7l6 6 6-6", Some(view.panned((0.0, PAN)))),
+        (msg::PAN_EAST, "M7 4l6 6-6 6", Some(view.panned((PAN, 0.0)))),
     ];
     let control = |name: Words, icon: &str, href: Option<String>| {
         let (name, icon) =
@@ -87,11 +87,11 @@ fn controls(frame: &Frame, data: &MapData, view: &View, links: &Links) -> Markup
         }
     };
     html! {
-        div.map-controls role="group" aria-label=(frame.text(say::CONTROLS)) {
+        div.map-controls role="group" aria-label=(frame.text(msg::CONTROLS)) {
             @for (name, icon, next) in controls {
                 (control(name, icon, next.map(|next| links.view(Some(next)))))
             }
-            (control(say::RESET, "M4 10a6 6 0 1 0 2-4.5M5 2v4h4", data.is_chosen.then(|| links.view(None))))
+            (control(msg::RESET, "M4 10a6 6 0 1 0 2-4.5M5 2v4h4", data.is_chosen.then(|| links.view(None))))
         }
     }
 }
@@ -201,7 +201,7 @@ fn overview(frame: &Frame, view: &View) -> Markup {
         View::new(view.centre, 2.5, OVERVIEW_SIZE)
     };
     html! {
-        svg.map role="img" aria-label=(frame.text(say::OVERVIEW)) width=(around.size.0) height=(around.size.1) {
+        svg.map role="img" aria-label=(frame.text(msg::OVERVIEW)) width=(around.size.0) height=(around.size.1) {
             (basemap::background(&around, None))
             (outline_box(&around, view.area()))
         }

@@ -11,7 +11,7 @@ use super::links::Links;
 use super::view::View;
 use crate::components::layout::Frame;
 use crate::i18n::language::Localised as _;
-use crate::i18n::map as say;
+use crate::i18n::map as msg;
 
 /// The zoom level from which the nearest town is named, and its greatest distance in kilometres.
 const NEAR_ZOOM_MIN: f64 = 10.0;
@@ -25,14 +25,14 @@ pub(super) fn counted(frame: &Frame, count: usize, noun: [Words; 2]) -> String {
 /// Returns the name of a marker's link.
 pub(super) fn name(frame: &Frame, marker: &Marker) -> String {
     match &marker.target {
-        Target::Closer(_) => counted(frame, marker.places, [say::CLUSTER; 2]),
+        Target::Closer(_) => counted(frame, marker.places, [msg::CLUSTER; 2]),
         Target::Rows { name, first, rows: 1, .. } if name.is_empty() => {
-            format!("{} {}", frame.text(say::ROW), frame.language.number(u64::from(*first) + 1))
+            format!("{} {}", frame.text(msg::ROW), frame.language.number(u64::from(*first) + 1))
         }
         Target::Rows { name, rows: 1, .. } => name.clone(),
-        Target::Rows { name, rows, .. } if name.is_empty() => counted(frame, *rows, [say::ROWS; 2]),
+        Target::Rows { name, rows, .. } if name.is_empty() => counted(frame, *rows, [msg::ROWS; 2]),
         Target::Rows { name, rows, .. } => {
-            format!("{name} ({})", counted(frame, *rows, [say::ROWS; 2]))
+            format!("{name} ({})", counted(frame, *rows, [msg::ROWS; 2]))
         }
     }
 }
@@ -40,11 +40,11 @@ pub(super) fn name(frame: &Frame, marker: &Marker) -> String {
 /// States how many rows are not drawn and why, and how many were turned.
 pub(super) fn rows(frame: &Frame, counts: PlotCounts) -> Markup {
     let notes = [
-        (counts.unread, say::UNREAD),
-        (counts.missing, say::MISSING),
-        (counts.unsupported, say::UNSUPPORTED),
-        (counts.implausible, say::IMPLAUSIBLE),
-        (counts.turned, say::TURNED),
+        (counts.unread, msg::UNREAD),
+        (counts.missing, msg::MISSING),
+        (counts.unsupported, msg::UNSUPPORTED),
+        (counts.implausible, msg::IMPLAUSIBLE),
+        (counts.turned, msg::TURNED),
     ];
     html! {
         @for (count, text) in notes {
@@ -58,9 +58,9 @@ pub(super) fn outside(frame: &Frame, data: &MapData, links: Option<&Links>) -> M
     html! {
         @if data.outside > 0 {
             p.rests {
-                (counted(frame, data.outside, if data.is_chosen { say::OUTSIDE } else { say::STRAYS }))
+                (counted(frame, data.outside, if data.is_chosen { msg::OUTSIDE } else { msg::STRAYS }))
                 @if let Some(links) = links {
-                    " " a href=(links.view(data.whole)) rel="nofollow" { (frame.text(say::SHOW_ALL)) }
+                    " " a href=(links.view(data.whole)) rel="nofollow" { (frame.text(msg::SHOW_ALL)) }
                 }
             }
         }
@@ -76,7 +76,7 @@ pub(super) fn outside(frame: &Frame, data: &MapData, links: Option<&Links>) -> M
                     }
                 }
                 @if data.outside > data.strays.len() {
-                    li { (counted(frame, data.outside - data.strays.len(), [say::MORE; 2])) }
+                    li { (counted(frame, data.outside - data.strays.len(), [msg::MORE; 2])) }
                 }
             }
         }
@@ -89,20 +89,20 @@ pub(super) fn view(frame: &Frame, data: &MapData, view: &View) -> Markup {
     let near = basemap::nearest_town(view)
         .filter(|(_, distance)| view.zoom >= NEAR_ZOOM_MIN && *distance <= NEAR_KILOMETRES_MAX);
     html! {
-        @if data.polygons.is_thinned || data.lines.is_thinned { p.rests { (frame.text(say::THINNED)) } }
+        @if data.polygons.is_thinned || data.lines.is_thinned { p.rests { (frame.text(msg::THINNED)) } }
         @if let Some((town, distance)) = near {
             p.quiet.rests {
-                (frame.text(say::CENTRE_IS)) " " (frame.language.decimal(distance.max(1.0), 0)) " "
-                (frame.text(say::KILOMETRES_FROM)) " " (town) "."
+                (frame.text(msg::CENTRE_IS)) " " (frame.language.decimal(distance.max(1.0), 0)) " "
+                (frame.text(msg::KILOMETRES_FROM)) " " (town) "."
             }
         }
         @if accuracy == Some(Accuracy::Blurred) {
             p.quiet.rests {
-                (frame.text(say::APPROXIMATE)) " " (basemap::error_kilometres(view)) " "
-                (frame.text(say::KILOMETRES_OR_MORE))
+                (frame.text(msg::APPROXIMATE)) " " (basemap::error_kilometres(view)) " "
+                (frame.text(msg::KILOMETRES_OR_MORE))
             }
         }
-        @if accuracy == Some(Accuracy::Hidden) { p.quiet.rests { (frame.text(say::TOO_COARSE)) } }
+        @if accuracy == Some(Accuracy::Hidden) { p.quiet.rests { (frame.text(msg::TOO_COARSE)) } }
     }
 }
 
@@ -111,7 +111,7 @@ pub(super) fn credit(frame: &Frame) -> Markup {
     html! {
         p.quiet.credit {
             @if let Some(tiles) = frame.site().tiles() { (tiles.attribution()) " · " }
-            (frame.text(say::CREDIT))
+            (frame.text(msg::CREDIT))
         }
     }
 }

@@ -160,10 +160,10 @@ pub(crate) const ACCESS_NON_PUBLIC: Words = words(
     "Bara behöriga: beskrivningen är öppen, men data är det inte",
     "Only authorised people: the description is open, but the data is not",
 );
-pub(crate) const ACCESS_UNSAID: Words = words("Inte angivet", "Not stated");
+pub(crate) const ACCESS_NOT_STATED: Words = words("Inte angivet", "Not stated");
 pub(crate) const FREQUENCY: Words =
     words("Hur ofta uppdateras data?", "How often is the data updated?");
-pub(crate) const UNSAID: Words = words("– välj –", "– choose –");
+pub(crate) const NOT_STATED: Words = words("– välj –", "– choose –");
 pub(crate) const ISSUED: Words = words("Publicerades först", "First published");
 pub(crate) const MODIFIED: Words = words("Ändrades senast", "Last updated");
 pub(crate) const DATE_HINT: Words = words(

@@ -14,7 +14,7 @@ use super::date;
 use crate::components::data_table::{Cell, Column, DataTable, Flow};
 use crate::components::layout::Frame;
 use crate::i18n::files::OF;
-use crate::i18n::reading as say;
+use crate::i18n::reading as msg;
 use crate::public::table::{cut, number};
 
 /// How many columns are listed. Those that identify a row or have changed are chosen first.
@@ -36,26 +36,26 @@ pub(super) fn address(frame: &Frame, view: &DatasetView, name: &str, edition: Fi
 /// Returns the page.
 pub(crate) fn page(frame: &Frame, view: &DatasetView, compared: &Compared) -> Markup {
     let Compared { name, old, new, difference } = compared;
-    let (title, spoken) = frame.title(&view.summary.title);
-    let heading = format!("{} {name}", frame.text(say::CHANGES));
+    let (title, lang) = frame.title(&view.summary.title);
+    let heading = format!("{} {name}", frame.text(msg::CHANGES));
     let dataset = format!("/dataset/{}", view.summary.id);
     let download = |edition: &Edition| {
         format!("{dataset}/file/{}?edition={}", url::segment(name), edition.file)
     };
     let main = html! {
         div.wide.sheet {
-            p.by { a href=(frame.path(&dataset)) lang=[spoken] { (title) } }
+            p.by { a href=(frame.path(&dataset)) lang=[lang] { (title) } }
             h1 { (heading) }
             p {
-                (frame.text(say::NEW_EDITION)) " " (date(&new.issued_at.to_string())) " "
-                (frame.text(say::OLD_EDITION)) " " (date(&old.issued_at.to_string())) ": "
+                (frame.text(msg::NEW_EDITION)) " " (date(&new.issued_at.to_string())) " "
+                (frame.text(msg::OLD_EDITION)) " " (date(&old.issued_at.to_string())) ": "
                 strong { (counts(frame, difference.counts)) } "."
             }
             (caveats(frame, difference))
             (rows(frame, difference, ROWS_SHOWN))
             p.buttons {
-                a.button.second href=(download(new)) { (frame.text(say::DOWNLOAD_NEW)) }
-                a.button.second href=(download(old)) { (frame.text(say::DOWNLOAD_OLD)) }
+                a.button.second href=(download(new)) { (frame.text(msg::DOWNLOAD_NEW)) }
+                a.button.second href=(download(old)) { (frame.text(msg::DOWNLOAD_OLD)) }
             }
         }
     };
@@ -65,23 +65,23 @@ pub(crate) fn page(frame: &Frame, view: &DatasetView, compared: &Compared) -> Ma
 /// Returns the numbers of rows that differ, such as "1 row changed, 2 rows added".
 pub(crate) fn counts(frame: &Frame, counts: Counts) -> String {
     let kinds = [
-        (counts.changed, [say::ONE_CHANGED, say::CHANGED]),
-        (counts.added, [say::ONE_ADDED, say::ADDED]),
-        (counts.removed, [say::ONE_REMOVED, say::REMOVED]),
+        (counts.changed, [msg::ONE_CHANGED, msg::CHANGED]),
+        (counts.added, [msg::ONE_ADDED, msg::ADDED]),
+        (counts.removed, [msg::ONE_REMOVED, msg::REMOVED]),
     ];
     let parts = kinds.into_iter().filter(|(count, _)| *count > 0);
     let parts: Vec<_> = parts.map(|(count, noun)| frame.counted(count as u64, noun)).collect();
-    if parts.is_empty() { frame.text(say::NO_CHANGES).to_owned() } else { parts.join(", ") }
+    if parts.is_empty() { frame.text(msg::NO_CHANGES).to_owned() } else { parts.join(", ") }
 }
 
 /// States the limits of the counts: added and removed columns, and rows that were not read.
 pub(crate) fn caveats(frame: &Frame, difference: &Difference) -> Markup {
     let columns = [
-        (say::COLUMNS_ADDED, &difference.columns_added),
-        (say::COLUMNS_REMOVED, &difference.columns_removed),
+        (msg::COLUMNS_ADDED, &difference.columns_added),
+        (msg::COLUMNS_REMOVED, &difference.columns_removed),
     ];
     html! {
-        @if difference.is_partial { p.warning role="note" { (frame.text(say::PARTIAL)) } }
+        @if difference.is_partial { p.warning role="note" { (frame.text(msg::PARTIAL)) } }
         @for (label, columns) in columns {
             @if !columns.is_empty() { p { (frame.text(label)) " " (names(columns)) } }
         }
@@ -101,9 +101,9 @@ pub(crate) fn rows(frame: &Frame, difference: &Difference, limit: usize) -> Mark
     let listed = examples(&difference.rows, limit);
     let columns = columns_shown(difference, &listed);
     let names_shown = columns.iter().map(|(_, name)| cut(name));
-    let headings = [frame.text(say::CHANGE).to_owned()].into_iter().chain(names_shown);
+    let headings = [frame.text(msg::CHANGE).to_owned()].into_iter().chain(names_shown);
     let table = DataTable::new(
-        frame.text(say::CHANGED_ROWS),
+        frame.text(msg::CHANGED_ROWS),
         headings.map(|name| Column::new(name, Flow::Text)).collect(),
         listed.iter().map(|change| row(frame, change, &columns)).collect(),
     );
@@ -117,12 +117,12 @@ pub(crate) fn rows(frame: &Frame, difference: &Difference, limit: usize) -> Mark
             (table.show())
             p.quiet.rests {
                 @if !difference.key.is_empty() {
-                    (frame.text(say::MATCHED_BY)) " " (names(&difference.key)) "."
+                    (frame.text(msg::MATCHED_BY)) " " (names(&difference.key)) "."
                 } @else if counts.added > 0 && counts.removed > 0 {
-                    (frame.text(say::MATCHED_WHOLE))
+                    (frame.text(msg::MATCHED_WHOLE))
                 }
-                (part(say::ROWS_LISTED, listed.len(), counts.changed + counts.added + counts.removed))
-                (part(say::COLUMNS_LISTED, columns.len(), difference.columns.len()))
+                (part(msg::ROWS_LISTED, listed.len(), counts.changed + counts.added + counts.removed))
+                (part(msg::COLUMNS_LISTED, columns.len(), difference.columns.len()))
             }
         }
     }
@@ -155,21 +155,21 @@ fn changed_cell(change: &RowChange, place: usize) -> Option<(&String, &String)> 
 
 fn row(frame: &Frame, change: &RowChange, columns: &[(usize, &str)]) -> Vec<Cell> {
     let (label, values) = match (change.old_row, change.new_row) {
-        (Some(_), Some(_)) => (say::IS_CHANGED, &change.new),
-        (None, _) => (say::IS_ADDED, &change.new),
-        (Some(_), None) => (say::IS_REMOVED, &change.old),
+        (Some(_), Some(_)) => (msg::IS_CHANGED, &change.new),
+        (None, _) => (msg::IS_ADDED, &change.new),
+        (Some(_), None) => (msg::IS_REMOVED, &change.old),
     };
     let shown =
-        |value: &str| if value.is_empty() { frame.text(say::EMPTY).to_owned() } else { cut(value) };
+        |value: &str| if value.is_empty() { frame.text(msg::EMPTY).to_owned() } else { cut(value) };
     let cell = |place: usize| {
         let Some((old, new)) = changed_cell(change, place) else {
             return Cell::plain(values.get(place).map(|value| cut(value)).unwrap_or_default());
         };
         let (old, new) = (shown(old), shown(new));
         let content = html! {
-            span.hidden { (frame.text(say::BEFORE)) " " } del { (old) }
+            span.hidden { (frame.text(msg::BEFORE)) " " } del { (old) }
             span aria-hidden="true" { " → " }
-            span.hidden { ", " (frame.text(say::NOW)) " " } ins { (new) }
+            span.hidden { ", " (frame.text(msg::NOW)) " " } ins { (new) }
         };
         Cell::new(format!("{old} → {new}"), content).marked(true)
     };

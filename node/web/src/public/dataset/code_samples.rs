@@ -16,16 +16,16 @@ use crate::components::text::with_code;
 use crate::i18n::common;
 
 /// Code samples by tool, with an optional note. `URL` is the placeholder for the URL.
-struct Recipe {
+struct Samples {
     tools: &'static [(&'static str, &'static str)],
     note: Option<Words>,
 }
 
-const fn recipe(tools: &'static [(&'static str, &'static str)]) -> Recipe {
-    Recipe { tools, note: None }
+const fn recipe(tools: &'static [(&'static str, &'static str)]) -> Samples {
+    Samples { tools, note: None }
 }
 
-impl Recipe {
+impl Samples {
     const fn with(self, note: Words) -> Self {
         Self { note: Some(note), ..self }
     }
@@ -41,7 +41,7 @@ const ALL_AS_TEXT: Words = words(
      that you want to calculate with to numbers.",
 );
 
-const CSV: Recipe = recipe(&[
+const CSV: Samples = recipe(&[
     ("curl", "curl -L -o data.csv 'URL'"),
     (
         "Python",
@@ -56,20 +56,20 @@ const CSV: Recipe = recipe(&[
      separator automatically. In R, `read.csv2` reads files with semicolons.",
 ));
 
-const TSV: Recipe = recipe(&[
+const TSV: Samples = recipe(&[
     ("curl", "curl -L -o data.tsv 'URL'"),
     ("Python", "import pandas as pd\n\ndata = pd.read_csv(\"URL\", sep=\"\\t\", dtype=str)"),
     ("R", "data <- read.delim(\"URL\", colClasses = \"character\")"),
 ])
 .with(ALL_AS_TEXT);
 
-const JSON: Recipe = recipe(&[
+const JSON: Samples = recipe(&[
     ("curl", "curl -L 'URL'"),
     ("Python", "import requests\n\ndata = requests.get(\"URL\", timeout=60).json()"),
     ("R", "data <- jsonlite::fromJSON(\"URL\")"),
 ]);
 
-const EXCEL: Recipe = recipe(&[
+const EXCEL: Samples = recipe(&[
     ("Python", "import pandas as pd\n\ndata = pd.read_excel(\"URL\", dtype=object)"),
     (
         "R",
@@ -77,12 +77,12 @@ const EXCEL: Recipe = recipe(&[
     ),
 ]);
 
-const PARQUET: Recipe = recipe(&[
+const PARQUET: Samples = recipe(&[
     ("Python", "import pandas as pd\n\ndata = pd.read_parquet(\"URL\")"),
     ("R", "data <- arrow::read_parquet(\"URL\")"),
 ]);
 
-const FEATURES: Recipe = recipe(&[
+const FEATURES: Samples = recipe(&[
     ("Python", "import geopandas as gpd\n\ndata = gpd.read_file(\"URL\")"),
     ("R", "data <- sf::st_read(\"URL\")"),
 ])
@@ -91,7 +91,7 @@ const FEATURES: Recipe = recipe(&[
     "In QGIS: Layer → Add Layer → Add Vector Layer, and paste the URL.",
 ));
 
-const WMS: Recipe = recipe(&[
+const WMS: Samples = recipe(&[
     ("QGIS", "URL"),
     ("curl", "curl -L 'URL?service=WMS&request=GetCapabilities'"),
 ])
@@ -100,7 +100,7 @@ const WMS: Recipe = recipe(&[
     "In QGIS: Layer → Add Layer → Add WMS/WMTS Layer → New, and paste the URL.",
 ));
 
-const WFS: Recipe =
+const WFS: Samples =
     recipe(&[("QGIS", "URL"), ("curl", "curl -L 'URL?service=WFS&request=GetCapabilities'")]).with(
         words(
             "I QGIS: Lager → Lägg till lager → Lägg till WFS-lager → Ny, och klistra in adressen.",
@@ -108,7 +108,7 @@ const WFS: Recipe =
         ),
     );
 
-const ARCGIS_LAYER: Recipe = recipe(&[
+const ARCGIS_LAYER: Samples = recipe(&[
     ("curl", "curl -L -o data.geojson 'URL/query?where=1%3D1&outFields=*&f=geojson'"),
     (
         "Python",
@@ -121,15 +121,15 @@ const ARCGIS_LAYER: Recipe = recipe(&[
     "The server returns a limited number of rows at a time. Use `resultOffset` to get more.",
 ));
 
-const ARCGIS: Recipe = recipe(&[("curl", "curl -L 'URL?f=json'")])
+const ARCGIS: Samples = recipe(&[("curl", "curl -L 'URL?f=json'")])
     .with(words("Svaret räknar upp lagren.", "The response lists the layers."));
 
-const SPARQL: Recipe = recipe(&[(
+const SPARQL: Samples = recipe(&[(
     "curl",
     "curl -L -G 'URL' -H 'Accept: text/csv' \\\n  --data-urlencode 'query=SELECT * WHERE { ?s ?p ?o } LIMIT 10'",
 )]);
 
-const PXWEB: Recipe = recipe(&[
+const PXWEB: Samples = recipe(&[
     (
         "curl",
         "curl 'URL' -H 'Content-Type: application/json' \\\n  -d '{\"query\": [], \"response\": {\"format\": \"csv\"}}'",
@@ -156,7 +156,7 @@ const PXWEB: Recipe = recipe(&[
      [\"1\"]}}`.",
 ));
 
-const PXWEB_2: Recipe = recipe(&[
+const PXWEB_2: Samples = recipe(&[
     ("curl", "curl -L -o data.csv 'URL/data?outputFormat=csv'"),
     (
         "Python",
@@ -179,11 +179,11 @@ const PXWEB_2: Recipe = recipe(&[
      `/metadata` in the URL.",
 ));
 
-const ANY: Recipe = recipe(&[("curl", "curl -L -O 'URL'")]);
-const API: Recipe = recipe(&[("curl", "curl -L 'URL'")]);
+const ANY: Samples = recipe(&[("curl", "curl -L -O 'URL'")]);
+const API: Samples = recipe(&[("curl", "curl -L 'URL'")]);
 
 /// Returns the samples for a URL, by its kind of service or else by its format.
-fn recipe_for(address: &str, format: &str) -> Option<&'static Recipe> {
+fn recipe_for(address: &str, format: &str) -> Option<&'static Samples> {
     let service = vocabulary::service(address);
     let is_layer = address.rsplit('/').next().is_some_and(|last| last.parse::<u16>().is_ok());
     match (service, format) {
@@ -294,7 +294,7 @@ pub(super) fn examples_of(
     let Some(recipe) = recipe else { return html! {} };
     let address = vocabulary::table_of_version_2(&address).unwrap_or(&address);
     let question = question_of(&read.and_then(question).unwrap_or_default());
-    let fill = |code: &str| filled(code, address).replace(ANY_QUESTION, &question);
+    let fill = |code: &str| filled(code, address).replace(EMPTY_QUERY, &question);
     let tools: Vec<_> = recipe.tools.iter().map(|(name, code)| (*name, fill(code))).collect();
     samples(frame, &tools, recipe.note)
 }
@@ -318,7 +318,7 @@ fn samples(frame: &Frame, tools: &[(&str, String)], note: Option<Words>) -> Mark
 }
 
 /// The placeholder for the query in the `PxWeb` samples.
-const ANY_QUESTION: &str = "\"query\": []";
+const EMPTY_QUERY: &str = "\"query\": []";
 
 fn question_of(parts: &str) -> String {
     format!("\"query\": [{parts}]")
@@ -355,10 +355,10 @@ fn filled(code: &str, address: &str) -> String {
 /// Returns a service's URL without the parameters that select an operation or a format.
 fn service_at(address: &str) -> String {
     let (place, query) = address.split_once('?').unwrap_or((address, ""));
-    let asks = ["service", "request", "version", "f"];
+    let operations = ["service", "request", "version", "f"];
     let is_kept = |pair: &&str| {
         let name = pair.split('=').next().unwrap_or_default().to_lowercase();
-        !name.is_empty() && !asks.contains(&name.as_str())
+        !name.is_empty() && !operations.contains(&name.as_str())
     };
     let kept: Vec<&str> = query.split('&').filter(is_kept).collect();
     if kept.is_empty() { place.to_owned() } else { format!("{place}?{}", kept.join("&")) }
@@ -385,8 +385,8 @@ mod tests {
     }
 
     #[test]
-    fn a_service_is_asked_at_its_own_address() {
-        let code = |recipe: &Recipe, address| {
+    fn service_samples_replace_the_operation_in_the_url() {
+        let code = |recipe: &Samples, address| {
             filled(recipe.tools.last().map_or("", |(_, code)| code), address)
         };
         assert_eq!(
@@ -420,7 +420,7 @@ mod tests {
     }
 
     #[test]
-    fn files_are_told_from_pages() {
+    fn file_urls_are_distinguished_from_page_urls() {
         assert!(ends_in_file("https://a.example/data/bad.csv?v=1"));
         for page in ["https://a.example", "https://a.example/x/", "https://a.example/x.html"] {
             assert!(!ends_in_file(page), "{page}");

@@ -10,7 +10,7 @@ use maud::{Markup, html};
 
 use super::code_samples::{ends_in_file, examples, examples_of, leads_to_page};
 use super::origin::{Origins, read_here};
-use super::{chip, prose, say, stated, url};
+use super::{chip, msg, prose, stated, url};
 use crate::components::external_link;
 use crate::components::layout::Frame;
 use crate::i18n::common;
@@ -40,7 +40,7 @@ pub(super) fn has_data(view: &DatasetView) -> bool {
 pub(super) fn distributions(frame: &Frame, view: &DatasetView) -> Markup {
     let resource = &view.resource;
     let mut all: Vec<&Distribution> = resource.distribution.iter().collect();
-    all.sort_by_key(|one| (is_metadata(one), Reverse(speaks(one, frame.language))));
+    all.sort_by_key(|one| (is_metadata(one), Reverse(has_title_in(one, frame.language))));
     let landing_page = landing_page(frame, view);
     let (listed, unlisted) = split(&all, LISTED_MAX);
     let (shown, more) = split(listed, SHOWN);
@@ -92,7 +92,7 @@ fn is_metadata(one: &Distribution) -> bool {
 }
 
 /// Returns whether a title is in the language of the page.
-fn speaks(one: &Distribution, language: Language) -> bool {
+fn has_title_in(one: &Distribution, language: Language) -> bool {
     one.title.iter().any(|text| text.language.as_deref() == Some(language.tag()))
 }
 
@@ -107,7 +107,7 @@ fn endpoints(frame: &Frame, view: &DatasetView) -> Markup {
         @if !described.is_empty() {
             p {
                 @for address in &described {
-                    a.button href=(address) rel="external noopener" { (frame.text(say::DOCUMENTATION)) } " "
+                    a.button href=(address) rel="external noopener" { (frame.text(msg::DOCUMENTATION)) } " "
                 }
             }
         }
@@ -138,7 +138,7 @@ fn landing_page(frame: &Frame, view: &DatasetView) -> Option<Markup> {
     let address = resource.landing_page.iter().find_map(|page| url::followable(page))?;
     let mut places = resource.distribution.iter().flat_map(|one| &one.access_url);
     let is_table = places.any(|to| vocabulary::service(to) == Some(Service::PxWeb));
-    let name = if is_table { say::OPEN_TABLE } else { say::OPEN_PAGE };
+    let name = if is_table { msg::OPEN_TABLE } else { msg::OPEN_PAGE };
     Some(html! {
         a.button href=(address) rel="external noopener" {
             (frame.text(name)) " " (site(frame.language, view, &address))
@@ -196,7 +196,7 @@ fn distribution(
     let address = one.download_url.iter().chain(&one.access_url).next().map(String::as_str);
     // In `PxWeb` catalogues, the distribution titled "metadata" is the table's API.
     let is_table = address.is_some_and(|to| vocabulary::service(to) == Some(Service::PxWeb));
-    let table = (is_table && is_metadata(one)).then(|| frame.text(say::TABLE_API).to_owned());
+    let table = (is_table && is_metadata(one)).then(|| frame.text(msg::TABLE_API).to_owned());
     let name = table
         .clone()
         .or_else(|| title.map(str::to_owned))
@@ -220,7 +220,7 @@ fn distribution(
                         span.quiet { (size) }
                     }
                     @for page in one.page.iter().filter_map(|page| url::followable(page)).take(1) {
-                        a href=(page) rel="external noopener" { (frame.text(say::DOCUMENTATION)) }
+                        a href=(page) rel="external noopener" { (frame.text(msg::DOCUMENTATION)) }
                     }
                 }
                 @if with_code {
@@ -259,13 +259,13 @@ fn actions(frame: &Frame, one: &Distribution, name: &str) -> Markup {
 /// Returns the label of the button for an access URL, and whether the button is secondary.
 fn opening(frame: &Frame, one: &Distribution, url: &str) -> (String, bool) {
     if is_metadata(one) {
-        (frame.text(say::OPEN_METADATA).to_owned(), true)
+        (frame.text(msg::OPEN_METADATA).to_owned(), true)
     } else if vocabulary::service(url).is_some() {
-        (frame.text(say::OPEN_API).to_owned(), true)
+        (frame.text(msg::OPEN_API).to_owned(), true)
     } else if ends_in_file(url) {
         (frame.text(common::DOWNLOAD).to_owned(), false)
     } else {
-        (format!("{} {}", frame.text(say::OPEN_PAGE), host(url)), false)
+        (format!("{} {}", frame.text(msg::OPEN_PAGE), host(url)), false)
     }
 }
 
@@ -328,7 +328,7 @@ mod tests {
     }
 
     #[test]
-    fn hosts_are_as_people_say_them() {
+    fn hosts_lose_their_user_port_and_www() {
         assert_eq!(host("https://www.norrvik.example:8443/a?b"), "norrvik.example");
         assert_eq!(host("https://user@norrvik.example"), "norrvik.example");
     }

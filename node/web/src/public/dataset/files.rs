@@ -34,7 +34,7 @@ use crate::components::{external_link, map, visualisation};
 use crate::i18n::links::{FROM, READ};
 use crate::i18n::reading::{SHOW_CHANGES, SINCE_PREVIOUS};
 use crate::i18n::table::COPY_CITATION;
-use crate::i18n::{common, files as say};
+use crate::i18n::{common, files as msg};
 use crate::public::table::{self, cut};
 
 /// How many tables are shown with their rows: the page stays below 100 kB.
@@ -180,7 +180,7 @@ impl Glance<'_> {
             };
             columns.iter().map(cell).collect()
         };
-        let name = format!("{} {}", frame.text(say::FIRST_ROWS), self.name);
+        let name = format!("{} {}", frame.text(msg::FIRST_ROWS), self.name);
         let headings = columns.iter().map(heading).collect();
         let shown = DataTable::new(&name, headings, rows().map(cells).collect());
         html! {
@@ -222,7 +222,7 @@ pub(super) fn files(frame: &Frame, view: &DatasetView, tables: &Tables) -> Marku
     html! {
         @if !view.files.is_empty() {
             section.files aria-labelledby="files" {
-                h2 #files { (frame.text(say::IN_SHORT)) }
+                h2 #files { (frame.text(msg::IN_SHORT)) }
                 @for file in listed(view) { (article(file)) }
             }
         }
@@ -273,7 +273,7 @@ fn shared(
                 }
                 @if let Some(size) = size(frame.language, &edition.bytes.to_string()) { span.quiet { (size) } }
                 span.quiet {
-                    (frame.text(if origin.is_some() { READ } else { say::SHARED })) " "
+                    (frame.text(if origin.is_some() { READ } else { msg::SHARED })) " "
                     (date(&edition.issued_at.to_string()))
                     @if let Some(origin) = origin { " " (frame.text(FROM)) " " (external_link::address(&origin.address)) }
                 }
@@ -281,11 +281,11 @@ fn shared(
             div.buttons {
                 @if !edition.tables.is_empty() {
                     a.button href=(table_page(frame, view, &file.name, 0)) {
-                        (frame.text(say::SHOW_ALL)) span.hidden { ": " (file.name) }
+                        (frame.text(msg::SHOW_ALL)) span.hidden { ": " (file.name) }
                     }
                 }
                 a.button.second[!edition.tables.is_empty()] href=(address) download=(file.name) {
-                    (frame.text(say::DOWNLOAD)) span.hidden { ": " (file.name) }
+                    (frame.text(msg::DOWNLOAD)) span.hidden { ": " (file.name) }
                 }
             }
             (news(frame, view, file, schema))
@@ -315,7 +315,7 @@ fn sheets(frame: &Frame, view: &DatasetView, name: &str, edition: &Edition) -> M
     html! {
         @if edition.tables.len() > 1 {
             details {
-                summary { (frame.text(say::SHEETS)) " (" (edition.tables.len()) ")" }
+                summary { (frame.text(msg::SHEETS)) " (" (edition.tables.len()) ")" }
                 ul {
                     @for (number, table) in edition.tables.iter().take(LISTED).enumerate() {
                         li {
@@ -333,18 +333,18 @@ fn sheets(frame: &Frame, view: &DatasetView, name: &str, edition: &Edition) -> M
 
 /// Formats a number of rows with its noun.
 pub(crate) fn rows(frame: &Frame, count: u64) -> String {
-    frame.counted(count, [say::ROW, say::ROWS])
+    frame.counted(count, [msg::ROW, msg::ROWS])
 }
 
 /// Returns the label of a column type.
 pub(crate) fn kind(name: &str) -> Words {
     match name {
-        "number" => say::NUMBER,
-        "date" => say::DATE,
-        "boolean" => say::BOOLEAN,
-        "code" => say::CODE,
-        "geometry" => say::GEOMETRY,
-        _ => say::TEXT,
+        "number" => msg::NUMBER,
+        "date" => msg::DATE,
+        "boolean" => msg::BOOLEAN,
+        "code" => msg::CODE,
+        "geometry" => msg::GEOMETRY,
+        _ => msg::TEXT,
     }
 }
 
@@ -355,7 +355,7 @@ fn meanings(frame: &Frame, columns: &[ColumnOutline]) -> Markup {
     html! {
         @if !explained.is_empty() {
             details {
-                summary { (frame.text(say::COLUMNS)) }
+                summary { (frame.text(msg::COLUMNS)) }
                 dl {
                     @for column in explained {
                         dt { (column.name) ", " (frame.text(kind(&column.kind))) }
@@ -385,18 +385,18 @@ fn for_programs(frame: &Frame, view: &DatasetView, file: &DataFile, edition: &Ed
 fn citations(frame: &Frame, view: &DatasetView, file: &DataFile) -> Markup {
     let (here, address) = (frame.absolute("/").unwrap_or_default(), address(view, file));
     let has_table = file.newest().is_some_and(|edition| !edition.tables.is_empty());
-    let heading = if file.editions.len() > 1 { say::EDITIONS } else { say::CITE };
+    let heading = if file.editions.len() > 1 { msg::EDITIONS } else { msg::CITE };
     html! {
         details {
             summary { (frame.text(heading)) }
             dl { @for (number, edition) in file.editions.iter().enumerate() {
                 @let day = date(&edition.issued_at.to_string());
-                dt { (frame.text(if number == 0 { say::NEWEST } else { say::EARLIER })) ", " (day) }
+                dt { (frame.text(if number == 0 { msg::NEWEST } else { msg::EARLIER })) ", " (day) }
                 @let cited = citation(&here, view, file, edition, frame.language);
                 dd { (cited) }
                 dd {
                     a href=(format!("{address}?edition={}", edition.file)) {
-                        (frame.text(say::DOWNLOAD)) span.hidden { " " (day) }
+                        (frame.text(msg::DOWNLOAD)) span.hidden { " " (day) }
                     }
                     @if has_table && number + 1 < file.editions.len() {
                         " · " a href=(changes::address(frame, view, &file.name, edition.file)) {
@@ -417,7 +417,7 @@ fn citations(frame: &Frame, view: &DatasetView, file: &DataFile) -> Markup {
 fn checksums(frame: &Frame, edition: &Edition) -> Markup {
     html! {
         details {
-            summary { (frame.text(say::CHECKSUMS)) }
+            summary { (frame.text(msg::CHECKSUMS)) }
             dl {
                 dt { "BLAKE3" }
                 dd { code.id { (edition.file) } }

@@ -14,7 +14,7 @@ use maud::{Markup, html};
 
 use super::date;
 use crate::i18n::language::Language;
-use crate::i18n::replicas as say;
+use crate::i18n::replicas as msg;
 
 /// How many holders are named for one file, to keep a page with many files small. The API has
 /// them all.
@@ -27,23 +27,23 @@ pub(crate) fn summary(language: Language, file: &FileReplicas) -> Markup {
 
 fn summary_on(today: Day, language: Language, file: &FileReplicas) -> Markup {
     let Some(checked_at) = file.checked_at else {
-        return html! { (say::NOT_CHECKED.text(language)) };
+        return html! { (msg::NOT_CHECKED.text(language)) };
     };
     let has_no_offers = file.shortfall.as_deref() == Some(Shortfall::TooFewOffers.word());
     if file.replicas == 0 && has_no_offers {
-        return html! { (say::NOBODY.text(language)) };
+        return html! { (msg::NOBODY.text(language)) };
     }
-    let agencies = if file.replicas == 1 { say::OTHER_AGENCY } else { say::OTHER_AGENCIES };
+    let agencies = if file.replicas == 1 { msg::OTHER_AGENCY } else { msg::OTHER_AGENCIES };
     html! {
         @if file.replicas == 0 {
-            (say::NONE_CONFIRMED.text(language)) " (" (checked(today, language, checked_at)) ")."
+            (msg::NONE_CONFIRMED.text(language)) " (" (checked(today, language, checked_at)) ")."
         } @else {
-            (say::KEPT_BY.text(language)) " "
-            @if !file.is_exhaustive { (say::AT_LEAST.text(language)) " " }
+            (msg::KEPT_BY.text(language)) " "
+            @if !file.is_exhaustive { (msg::AT_LEAST.text(language)) " " }
             (file.replicas) " " (agencies.text(language)) ", " (checked(today, language, checked_at)) "."
         }
         @if let Some(reason) = &file.reason {
-            @if file.replicas > 0 { " " (say::AIM.text(language)) " " (REPLICAS_TARGET) "." }
+            @if file.replicas > 0 { " " (msg::AIM.text(language)) " " (REPLICAS_TARGET) "." }
             " " (reason)
         }
     }
@@ -51,9 +51,9 @@ fn summary_on(today: Day, language: Language, file: &FileReplicas) -> Markup {
 
 fn checked(today: Day, language: Language, at: Timestamp) -> Markup {
     let day = Day::of(at);
-    let recent = [(today, say::TODAY), (today.before(1), say::YESTERDAY)];
+    let recent = [(today, msg::TODAY), (today.before(1), msg::YESTERDAY)];
     html! {
-        (say::CHECKED.text(language)) " "
+        (msg::CHECKED.text(language)) " "
         @match recent.iter().find(|(known, _)| *known == day) {
             Some((_, name)) => time datetime=(at) { (name.text(language)) },
             None => (date(&at.to_string())),
@@ -67,14 +67,14 @@ pub(super) fn names(language: Language, file: &FileReplicas) -> Markup {
     html! {
         @if !file.holders.is_empty() {
             details.holders {
-                summary { (say::WHO.text(language)) }
-                p { (say::WHO_TEXT.text(language)) }
+                summary { (msg::WHO.text(language)) }
+                p { (msg::WHO_TEXT.text(language)) }
                 ul {
                     @for holder in file.holders.iter().take(NAMED_MAX) {
                         li { (holder.name) ", " (checked(today, language, holder.checked_at)) }
                     }
                     @if file.holders.len() > NAMED_MAX {
-                        li { (file.holders.len() - NAMED_MAX) " " (say::MORE.text(language)) }
+                        li { (file.holders.len() - NAMED_MAX) " " (msg::MORE.text(language)) }
                     }
                 }
             }

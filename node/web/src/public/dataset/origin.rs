@@ -16,7 +16,7 @@ use super::files::table_page;
 use crate::components::external_link;
 use crate::components::layout::Frame;
 use crate::i18n::language::Language;
-use crate::i18n::links as say;
+use crate::i18n::links as msg;
 
 /// The files of a dataset that were fetched from its distributions.
 pub(super) struct Origins<'a>(Vec<(Link<'a>, &'a DataFile)>);
@@ -56,10 +56,10 @@ pub(super) fn read_here(frame: &Frame, view: &DatasetView, file: &DataFile) -> M
     let Some(edition) = file.newest() else { return html! {} };
     html! {
         p.quiet {
-            "✓ " (frame.text(say::READ_HERE)) " " (date(&edition.issued_at.to_string())) ". "
+            "✓ " (frame.text(msg::READ_HERE)) " " (date(&edition.issued_at.to_string())) ". "
             @if !edition.tables.is_empty() {
                 a href=(table_page(frame, view, &file.name, 0)) {
-                    (frame.text(say::SHOW_TABLE)) span.hidden { ": " (own_name(file)) }
+                    (frame.text(msg::SHOW_TABLE)) span.hidden { ": " (own_name(file)) }
                 }
             }
         }
@@ -75,8 +75,8 @@ pub(crate) fn above_table(frame: &Frame, view: &DatasetView, name: &str, table: 
     html! {
         @if let Some(edition) = newest {
             p.quiet {
-                (frame.text(say::READ)) " " (date(&edition.issued_at.to_string())) " "
-                (frame.text(say::FROM)) " " (external_link::address(&origin.address))
+                (frame.text(msg::READ)) " " (date(&edition.issued_at.to_string())) " "
+                (frame.text(msg::FROM)) " " (external_link::address(&origin.address))
             }
             @if let Some(table) = edition.tables.get(table) { (lacking(frame, origin, table)) }
         }
@@ -94,8 +94,8 @@ pub(super) fn lacking(frame: &Frame, origin: &Link<'_>, table: &TableOutline) ->
     html! {
         @if !parts.is_empty() {
             p.warning role="note" {
-                strong { (frame.text(say::PART)) } ": " (parts.join(", ")) ". "
-                (frame.text(say::WHOLE)) " " (external_link::address(&origin.address))
+                strong { (frame.text(msg::PART)) } ": " (parts.join(", ")) ". "
+                (frame.text(msg::WHOLE)) " " (external_link::address(&origin.address))
             }
         }
     }

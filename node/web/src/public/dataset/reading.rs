@@ -10,7 +10,7 @@ use maud::{Markup, html};
 
 use crate::components::layout::Frame;
 use crate::components::text::shorten;
-use crate::i18n::reading as say;
+use crate::i18n::reading as msg;
 
 /// The most characters of a message. Another agency may have signed a longer one.
 const MESSAGE_CHARS_MAX: usize = 600;
@@ -25,7 +25,7 @@ pub(crate) fn warnings(frame: &Frame, warnings: &[Warning]) -> Markup {
     html! {
         @if !warnings.is_empty() {
             div.warning.doubts role="note" {
-                strong { span aria-hidden="true" { "⚠ " } (frame.text(say::WARNINGS)) }
+                strong { span aria-hidden="true" { "⚠ " } (frame.text(msg::WARNINGS)) }
                 ul { @for warning in warnings { li { (message(frame, &warning.message)) } } }
             }
         }
@@ -38,7 +38,7 @@ pub(crate) fn remarks(frame: &Frame, table: &Table) -> Markup {
     html! {
         @if !remarks.is_empty() {
             details.remarks {
-                summary { (frame.text(say::REMARKS)) " (" (remarks.len()) ")" }
+                summary { (frame.text(msg::REMARKS)) " (" (remarks.len()) ")" }
                 ul { @for remark in remarks { li { (message(frame, remark)) } } }
             }
         }
@@ -50,16 +50,16 @@ pub(crate) fn remarks(frame: &Frame, table: &Table) -> Markup {
 pub(crate) fn status(frame: &Frame, status: Status) -> Markup {
     html! {
         @match status {
-            Status::Confirmed => p.good.rests { "✓ " (frame.text(say::CONFIRMED)) },
-            Status::Declared => p.quiet.rests { (frame.text(say::DECLARED)) },
-            _ => p.quiet.rests { (frame.text(say::INFERRED)) },
+            Status::Confirmed => p.good.rests { "✓ " (frame.text(msg::CONFIRMED)) },
+            Status::Declared => p.quiet.rests { (frame.text(msg::DECLARED)) },
+            _ => p.quiet.rests { (frame.text(msg::INFERRED)) },
         }
     }
 }
 
 /// Explains why a file has no table. The hint is left out, because it is for the publisher.
 pub(crate) fn no_table(frame: &Frame, refusal: &Refusal) -> Markup {
-    html! { p.quiet { (frame.text(say::NO_TABLE)) " " (message(frame, &refusal.message)) } }
+    html! { p.quiet { (frame.text(msg::NO_TABLE)) " " (message(frame, &refusal.message)) } }
 }
 
 /// Shows a cell's value, with a mark if it is not of its column's type.
@@ -67,7 +67,7 @@ pub(crate) fn cell(frame: &Frame, value: &str, is_odd: bool) -> Markup {
     html! {
         @if is_odd {
             mark.odd { (value) span aria-hidden="true" { " †" } }
-            span.hidden { " (" (frame.text(say::ODD)) ")" }
+            span.hidden { " (" (frame.text(msg::ODD)) ")" }
         } @else {
             (value)
         }
@@ -76,5 +76,5 @@ pub(crate) fn cell(frame: &Frame, value: &str, is_odd: bool) -> Markup {
 
 /// Explains the mark of odd cells.
 pub(crate) fn odd_legend(frame: &Frame) -> Markup {
-    html! { p.quiet.rests { "† " (frame.text(say::ODD_TEXT)) } }
+    html! { p.quiet.rests { "† " (frame.text(msg::ODD_TEXT)) } }
 }

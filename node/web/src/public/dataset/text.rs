@@ -67,7 +67,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_an_agency_wrote_is_text_and_links() {
+    fn agency_html_is_reduced_to_text_and_links() {
         let text = "<p onclick=\"x()\">Se <a href=\"https://data.norrvik.example/a?b=1&amp;c\" \
                     onfocus=\"x()\">här</a> &lt;b&gt;<script>alert(1)</script></p><ul><li>ett";
         assert_eq!(

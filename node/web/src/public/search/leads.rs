@@ -11,7 +11,7 @@ use maud::{Markup, html};
 
 use crate::components::layout::Frame;
 use crate::i18n::language::Localised as _;
-use crate::i18n::search as say;
+use crate::i18n::search as msg;
 use crate::public::specification;
 
 /// How many of the best hits contribute the specifications that they follow.
@@ -28,13 +28,13 @@ impl Leads {
     /// Finds the specifications that the best hits follow, and then those that match the words.
     pub(crate) fn find(
         index: &Index,
-        asked: &SearchRequest,
+        query: &SearchRequest,
         found: &SearchPage,
         values: Vec<ValueHit>,
     ) -> Result<Self, IndexError> {
         let mut specifications: Vec<Arc<Specification>> = Vec::new();
-        let words = found.corrected.as_deref().unwrap_or(&asked.words).trim();
-        if !words.is_empty() && asked.after.is_none() {
+        let words = found.corrected.as_deref().unwrap_or(&query.words).trim();
+        if !words.is_empty() && query.after.is_none() {
             let mut all = Vec::new();
             for hit in found.datasets.iter().take(HITS_CONSULTED) {
                 all.extend(index.specifications_of(&hit.agency, &hit.id)?);
@@ -79,15 +79,15 @@ impl Leads {
                     @for ValueHit { found, combined, .. } in values {
                         li {
                             a.value href={ "/dataset/" (hit.id) "/table?" (rows_query(found)) "&lang=" (lang) } rel="nofollow" {
-                                mark { (found.value) } " " (frame.text(say::IN_COLUMN)) " "
+                                mark { (found.value) } " " (frame.text(msg::IN_COLUMN)) " "
                                 (found.column) ": " (frame.language.number(found.rows.into())) " "
-                                (frame.text(if found.rows == 1 { say::ONE_ROW } else { say::ROWS }))
+                                (frame.text(if found.rows == 1 { msg::ONE_ROW } else { msg::ROWS }))
                                 @if has_many_files { " (" (found.file) ")" }
                             }
                             @for filter in combined {
                                 a href={ "/specification/" (filter.specification.id) "?" (combined_query(filter)) "&lang=" (lang) } rel="nofollow" {
                                     span.hidden { (filter.value) ": " }
-                                    (frame.text(say::FROM_ALL)) " " q { (filter.specification.title) }
+                                    (frame.text(msg::FROM_ALL)) " " q { (filter.specification.title) }
                                 }
                             }
                         }

@@ -8,7 +8,7 @@ use maud::{Markup, html};
 
 use super::{Layout, Tab, and_more, listed};
 use crate::components::layout::Frame;
-use crate::i18n::specification as say;
+use crate::i18n::specification as msg;
 use crate::public::dataset::code_samples::{is_text, row_examples};
 use crate::public::dataset::files::kind;
 use crate::public::dataset::prose;
@@ -31,7 +31,7 @@ pub(crate) fn page(frame: &Frame, specification: &Specification) -> Markup {
     let content = html! {
         div.aside {
             section {
-                h2 { (frame.text(say::COLUMNS)) }
+                h2 { (frame.text(msg::COLUMNS)) }
                 dl.terms {
                     @for term in definition.columns.iter().take(COLUMNS_MAX) {
                         (column(frame, term, definition.key.contains(&term.name)))
@@ -63,13 +63,13 @@ fn column(frame: &Frame, term: &Term, is_key: bool) -> Markup {
                 (frame.text(kind(kind_name(term.kind))))
                 @if let Some(unit) = &term.unit { ", " (cut(unit)) }
             }
-            @if term.is_required { " " span.tag { (frame.text(say::REQUIRED)) } }
-            @if is_key { " " span.tag { (frame.text(say::KEY)) } }
+            @if term.is_required { " " span.tag { (frame.text(msg::REQUIRED)) } }
+            @if is_key { " " span.tag { (frame.text(msg::KEY)) } }
         }
         dd {
             @if let Some(text) = &term.description { p { (text) } }
-            (list(say::ALLOWED, &term.allowed, VALUES_MAX))
-            (list(say::ALIASES, &term.aliases, ALIASES_MAX))
+            (list(msg::ALLOWED, &term.allowed, VALUES_MAX))
+            (list(msg::ALIASES, &term.aliases, ALIASES_MAX))
         }
     }
 }
@@ -77,20 +77,20 @@ fn column(frame: &Frame, term: &Term, is_key: bool) -> Markup {
 fn joining(frame: &Frame, specification: &Specification, api: &str) -> Markup {
     html! {
         section #join {
-            h2 { (frame.text(say::JOIN)) }
+            h2 { (frame.text(msg::JOIN)) }
             ol.findings {
-                @for step in [say::JOIN_FILE, say::JOIN_SHARE, say::JOIN_RESULT] { li { (frame.text(step)) } }
+                @for step in [msg::JOIN_FILE, msg::JOIN_SHARE, msg::JOIN_RESULT] { li { (frame.text(step)) } }
             }
             p.buttons {
-                a.button href=(format!("{api}/template.xlsx?language={}", frame.language.tag())) { (frame.text(say::TEMPLATE)) }
-                a.button.second href=(format!("{api}/schema.json")) download { (frame.text(say::SCHEMA)) }
+                a.button href=(format!("{api}/template.xlsx?language={}", frame.language.tag())) { (frame.text(msg::TEMPLATE)) }
+                a.button.second href=(format!("{api}/schema.json")) download { (frame.text(msg::SCHEMA)) }
             }
             details {
-                summary { (frame.text(say::OWN_CATALOGUE)) }
-                p { (frame.text(say::JOIN_CATALOGUE)) }
+                summary { (frame.text(msg::OWN_CATALOGUE)) }
+                p { (frame.text(msg::JOIN_CATALOGUE)) }
                 p { code { (specification.iri()) } }
                 @if specification.iris.len() > 1 {
-                    p { (frame.text(say::OTHER_ADDRESSES)) }
+                    p { (frame.text(msg::OTHER_ADDRESSES)) }
                     ul { @for iri in specification.iris.iter().skip(1) { li { code { (iri) } } } }
                 }
             }
@@ -103,20 +103,20 @@ fn for_programs(frame: &Frame, specification: &Specification, api: &str) -> Mark
     // The IRI is untrusted, and must be quoted for the shell.
     let iri = specification.iri().replace('\'', "'\\''");
     let commands = [
-        (say::API_ROWS, format!("curl '{api}/rows?_limit=10'")),
-        (say::API_COUNT, format!("curl '{api}/rows?{}__groupby&__count'", columns::PUBLISHER)),
-        (say::API_PARQUET, format!("curl -fO '{api}/rows.parquet'")),
-        (say::API_COVERAGE, format!("curl '{api}/coverage'")),
-        (say::API_JOIN, format!("dela put data.csv --dataset ID --conforms-to '{iri}'")),
+        (msg::API_ROWS, format!("curl '{api}/rows?_limit=10'")),
+        (msg::API_COUNT, format!("curl '{api}/rows?{}__groupby&__count'", columns::PUBLISHER)),
+        (msg::API_PARQUET, format!("curl -fO '{api}/rows.parquet'")),
+        (msg::API_COVERAGE, format!("curl '{api}/coverage'")),
+        (msg::API_JOIN, format!("dela put data.csv --dataset ID --conforms-to '{iri}'")),
     ];
     let texts = specification.definition.columns.iter().filter(|term| is_text(term.kind, None));
     let texts: Vec<&str> = texts.map(|term| term.name.as_str()).collect();
     html! {
         section #api {
-            h2 { (frame.text(say::FOR_PROGRAMS)) }
-            p { (frame.text(say::API_TEXT)) }
+            h2 { (frame.text(msg::FOR_PROGRAMS)) }
+            p { (frame.text(msg::API_TEXT)) }
             details.code {
-                summary { (frame.text(say::API_EXAMPLES)) }
+                summary { (frame.text(msg::API_EXAMPLES)) }
                 @for (name, command) in &commands {
                     h3 { (frame.text(*name)) }
                     pre.line { code { (command) } }

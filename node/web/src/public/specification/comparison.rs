@@ -19,7 +19,7 @@ use super::{Layout, Tab, invitation, lead, listed, publishers};
 use crate::components::aggregate::{self, plain_number};
 use crate::components::chart::stretch;
 use crate::components::layout::Frame;
-use crate::i18n::{files, groups, picture, specification as say};
+use crate::i18n::{files, groups, picture, specification as msg};
 use crate::public::dataset::files::rows;
 use crate::public::dataset::reading;
 use crate::public::table::cells::aggregate_text;
@@ -202,7 +202,7 @@ pub(crate) fn page(
                 @match comparison.measure.as_ref().zip(comparison.figures.as_ref()) {
                     Some((measure, Ok(figures))) => (View { frame, source, sheet, measure, figures }.show()),
                     Some((_, Err(refusal))) => (table::refused(frame, sheet, refusal)),
-                    None => div.errors role="alert" { p { (frame.text(say::UNKNOWN_MEASURE)) } },
+                    None => div.errors role="alert" { p { (frame.text(msg::UNKNOWN_MEASURE)) } },
                 }
             }
         }
@@ -220,8 +220,8 @@ fn form(frame: &Frame, sheet: &Sheet, chosen: Option<&Aggregate>) -> Markup {
             div.change.measures {
                 form method="get" action=(format!("{}#result", sheet.path())) {
                     (sheet.hidden_fields(frame, sheet.asked()))
-                    (grouping::select(frame, (MEASURE, say::MEASURE), &options, chosen.map(option).as_ref()))
-                    button.button.second type="submit" { (frame.text(say::SHOW)) }
+                    (grouping::select(frame, (MEASURE, msg::MEASURE), &options, chosen.map(option).as_ref()))
+                    button.button.second type="submit" { (frame.text(msg::SHOW)) }
                 }
             }
         }
@@ -262,7 +262,7 @@ impl View<'_> {
             };
         }
         let per = sheet.label(PUBLISHER).to_lowercase();
-        let title = format!("{} {} {per}", self.measured(), frame.text(say::PER));
+        let title = format!("{} {} {per}", self.measured(), frame.text(msg::PER));
         let total = figures.bars.len();
         let after = sheet.given("_after").parse::<usize>().unwrap_or(0).min(total);
         let end = total.min(after + BARS);
@@ -271,9 +271,9 @@ impl View<'_> {
             h2 { (title) }
             p.quiet.rests {
                 (frame.text(picture::RESTS_ON)) " " (rows(frame, figures.matching_rows as u64)) ". "
-                @if let Some(period) = figures.periods.shared_text() { (frame.text(say::PERIOD)) " " (period) ". " }
-                @if is_total { (frame.text(say::NOT_ADJUSTED)) " " }
-                (frame.text(say::CHOOSE_BAR))
+                @if let Some(period) = figures.periods.shared_text() { (frame.text(msg::PERIOD)) " " (period) ". " }
+                @if is_total { (frame.text(msg::NOT_ADJUSTED)) " " }
+                (frame.text(msg::CHOOSE_BAR))
             }
             (self.period_warning())
             (reading::warnings(frame, &figures.warnings))
@@ -300,14 +300,14 @@ impl View<'_> {
             let link = sheet.link(frame, |name, _| name != from && name != to, added);
             html! {
                 a href=(format!("{link}#result")) rel="nofollow" {
-                    (frame.text(say::COMMON_PERIOD)) " (" (periods::span_text((first, last))) ")"
+                    (frame.text(msg::COMMON_PERIOD)) " (" (periods::span_text((first, last))) ")"
                 }
             }
         };
         html! {
             @if figures.periods.differ() {
                 p.warning.doubts #periods role="note" {
-                    span aria-hidden="true" { "⚠ " } (frame.text(say::PERIODS_DIFFER)) " "
+                    span aria-hidden="true" { "⚠ " } (frame.text(msg::PERIODS_DIFFER)) " "
                     (figures.time.as_deref().zip(figures.periods.common()).map(link).unwrap_or_default())
                 }
             }
@@ -323,7 +323,7 @@ impl View<'_> {
         html! {
             @if is_useful {
                 @let link = sheet.link(frame, |_, _| true, [(DUPLICATE, "false")]);
-                p.rests { a href=(format!("{link}#result")) rel="nofollow" { (frame.text(say::EXCLUDE_DUPLICATES)) } }
+                p.rests { a href=(format!("{link}#result")) rel="nofollow" { (frame.text(msg::EXCLUDE_DUPLICATES)) } }
             }
         }
     }
@@ -365,11 +365,11 @@ impl View<'_> {
         let mut notes = Vec::from_iter(self.has_column().then(|| rows(frame, bar.rows)));
         if has_periods {
             let period = figures.periods.text(&bar.publisher);
-            notes.push(period.unwrap_or_else(|| frame.text(say::NO_PERIOD).to_owned()));
+            notes.push(period.unwrap_or_else(|| frame.text(msg::NO_PERIOD).to_owned()));
         }
         let lost = source.missing.iter().filter(|it| it.reason.makes_partial());
         if lost.map(|it| &it.participant).any(|it| it.publisher == bar.publisher) {
-            notes.push(format!("⚠ {}", frame.text(say::INCOMPLETE)));
+            notes.push(format!("⚠ {}", frame.text(msg::INCOMPLETE)));
         }
         // Any agency can name any publisher.
         let own = source.sources.iter().map(|file| &file.participant);
@@ -378,7 +378,7 @@ impl View<'_> {
             own.map(|it| (it.named.agency, it.agency_name.as_str())).collect();
         if agencies.len() > 1 {
             let names = listed(frame, agencies.iter().map(|(_, name)| *name), 3);
-            notes.push(format!("{} {names}", frame.text(say::SEVERAL_AGENCIES)));
+            notes.push(format!("{} {names}", frame.text(msg::SEVERAL_AGENCIES)));
         }
         notes
     }
@@ -391,7 +391,7 @@ impl View<'_> {
         html! {
             p.rests {
                 a href=(format!("{link}#result")) rel="nofollow" {
-                    (frame.text(if is_by_name { say::BY_SIZE } else { say::BY_NAME }))
+                    (frame.text(if is_by_name { msg::BY_SIZE } else { msg::BY_NAME }))
                 }
             }
         }
@@ -406,7 +406,7 @@ impl View<'_> {
         html! {
             @if !others.is_empty() {
                 details.remarks #unmatched open[others.len() <= super::NAMED_MAX] {
-                    summary { (frame.text(say::NO_MATCHES_FROM)) " (" (number(frame, others.len())) ")" }
+                    summary { (frame.text(msg::NO_MATCHES_FROM)) " (" (number(frame, others.len())) ")" }
                     p { (listed(frame, others.iter().copied(), UNMATCHED_MAX)) }
                 }
             }

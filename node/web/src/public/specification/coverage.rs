@@ -17,7 +17,7 @@ use super::{Layout, Tab, and_more, deviating_filter, lead, publishers, rows_link
 use crate::components::layout::Frame;
 use crate::i18n::dataset::THROUGH;
 use crate::i18n::language::Localised as _;
-use crate::i18n::{common, specification as say};
+use crate::i18n::{common, specification as msg};
 use crate::public::dataset::files::rows;
 use crate::public::dataset::{date, reading};
 use crate::public::table::combined::page_warnings;
@@ -42,7 +42,7 @@ pub(crate) fn page(frame: &Frame, source: &CombinedTable, after: usize, today: D
         (included(frame, source, after))
         @if !source.skipped.is_empty() {
             details.remarks #skipped {
-                summary { (frame.text(say::SKIPPED)) " (" (number(frame, source.skipped.len())) ")" }
+                summary { (frame.text(msg::SKIPPED)) " (" (number(frame, source.skipped.len())) ")" }
                 (skipped(frame, &source.skipped.iter().collect::<Vec<_>>()))
             }
         }
@@ -62,16 +62,16 @@ fn figures(frame: &Frame, source: &CombinedTable) -> Markup {
         let link = rows_link(frame, &source.specification, &[filter]);
         html! {
             strong { (frame.language.number(count)) }
-            @if count > 0 { span { a href=(link) rel="nofollow" { (frame.text(say::SHOW_ROWS)) } } }
+            @if count > 0 { span { a href=(link) rel="nofollow" { (frame.text(msg::SHOW_ROWS)) } } }
         }
     };
     html! {
         dl.figures {
-            div { dt { (frame.text(say::PUBLISHERS_INCLUDED)) } dd { strong { (number(frame, publishers(source).len())) } } }
-            div { dt { (frame.text(say::ROWS)) } dd { strong { (number(frame, source.table.rows())) } } }
-            div { dt { (frame.text(say::DEVIATING_ROWS)) } dd { (linked(deviating, (&deviating_filter(), ""))) } }
+            div { dt { (frame.text(msg::PUBLISHERS_INCLUDED)) } dd { strong { (number(frame, publishers(source).len())) } } }
+            div { dt { (frame.text(msg::ROWS)) } dd { strong { (number(frame, source.table.rows())) } } }
+            div { dt { (frame.text(msg::DEVIATING_ROWS)) } dd { (linked(deviating, (&deviating_filter(), ""))) } }
             @if !source.specification.definition.key.is_empty() {
-                div { dt { (frame.text(say::DUPLICATES)) } dd { (linked(duplicates, (columns::DUPLICATE, "true"))) } }
+                div { dt { (frame.text(msg::DUPLICATES)) } dd { (linked(duplicates, (columns::DUPLICATE, "true"))) } }
             }
         }
     }
@@ -95,7 +95,7 @@ fn missing(frame: &Frame, source: &CombinedTable) -> Markup {
         html! {
             (participant_link(frame, source, &first.participant))
             @if files.len() > 1 {
-                " (" (number(frame, files.len())) " " (frame.text(say::FILES)) ")"
+                " (" (number(frame, files.len())) " " (frame.text(msg::FILES)) ")"
             } @else if let Some(file) = &first.file {
                 " (" (cut(file)) ")"
             }
@@ -118,7 +118,7 @@ fn missing(frame: &Frame, source: &CombinedTable) -> Markup {
     html! {
         @if !by_reason.is_empty() {
             section #missing {
-                h2 { (frame.text(say::MISSING)) }
+                h2 { (frame.text(msg::MISSING)) }
                 dl { @for all in by_reason.values() { (reason(all)) } }
             }
         }
@@ -138,7 +138,7 @@ fn included(frame: &Frame, source: &CombinedTable, after: usize) -> Markup {
     html! {
         @if !datasets.is_empty() {
             section #included {
-                h2 { (frame.text(say::INCLUDED)) }
+                h2 { (frame.text(msg::INCLUDED)) }
                 ul.participants {
                     @for files in datasets.iter().skip(after).take(DATASETS) { li { (dataset(frame, source, files)) } }
                 }
@@ -157,7 +157,7 @@ fn dataset(frame: &Frame, source: &CombinedTable, files: &[IncludedFile]) -> Mar
         div {
             (participant_link(frame, source, participant))
             small {
-                @if let Some((title, spoken)) = title { span lang=[spoken] { (cut(title)) } }
+                @if let Some((title, lang)) = title { span lang=[lang] { (cut(title)) } }
                 @if participant.agency_name != participant.publisher {
                     ", " (frame.text(THROUGH)) " " (cut(&participant.agency_name))
                 }
@@ -165,7 +165,7 @@ fn dataset(frame: &Frame, source: &CombinedTable, files: &[IncludedFile]) -> Mar
         }
         div { (extent(frame, files)) }
         @if findings.is_empty() {
-            div.good { "✓ " (frame.text(say::FOLLOWS)) }
+            div.good { "✓ " (frame.text(msg::FOLLOWS)) }
         } @else {
             div.bad { (findings.join(", ")) }
         }
@@ -178,13 +178,13 @@ pub(super) fn extent(frame: &Frame, files: &[IncludedFile]) -> Markup {
     let period = periods().map(|(first, _)| first).min().zip(periods().map(|(_, last)| last).max());
     html! {
         (rows(frame, files.iter().map(|file| file.report.rows).sum()))
-        @if files.len() > 1 { ", " (number(frame, files.len())) " " (frame.text(say::FILES)) }
+        @if files.len() > 1 { ", " (number(frame, files.len())) " " (frame.text(msg::FILES)) }
         @if let Some(newest) = files.iter().map(|file| file.issued_at).max() {
-            ", " (frame.text(if files.len() > 1 { say::NEWEST_OF } else { say::EDITION_OF })) " "
+            ", " (frame.text(if files.len() > 1 { msg::NEWEST_OF } else { msg::EDITION_OF })) " "
             (date(&newest.to_string()))
         }
         @if let Some((first, last)) = period {
-            " " small { (frame.text(say::PERIOD)) " " (date(first)) " – " (date(last)) }
+            " " small { (frame.text(msg::PERIOD)) " " (date(first)) " – " (date(last)) }
         }
     }
 }
@@ -195,15 +195,15 @@ fn findings(frame: &Frame, files: &[IncludedFile]) -> Vec<String> {
     let located = || reports().filter_map(|report| report.coordinates.as_ref());
     let absent = reports().map(|report| report.missing_required.len() as u64).max();
     let counts = [
-        (reports().map(|it| it.deviating_rows).sum(), [say::ONE_DEVIATES, say::DEVIATE]),
-        (absent.unwrap_or(0), [say::ONE_REQUIRED_ABSENT, say::REQUIRED_ABSENT]),
-        (files.iter().map(|it| it.duplicates).sum(), [say::ONE_DUPLICATE, say::SOME_DUPLICATES]),
-        (located().map(|it| it.swapped).sum(), [say::ONE_TURNED, say::TURNED]),
+        (reports().map(|it| it.deviating_rows).sum(), [msg::ONE_DEVIATES, msg::DEVIATE]),
+        (absent.unwrap_or(0), [msg::ONE_REQUIRED_ABSENT, msg::REQUIRED_ABSENT]),
+        (files.iter().map(|it| it.duplicates).sum(), [msg::ONE_DUPLICATE, msg::SOME_DUPLICATES]),
+        (located().map(|it| it.swapped).sum(), [msg::ONE_TURNED, msg::TURNED]),
         (
             located().map(|it| it.unsupported + it.implausible + it.missing).sum(),
-            [say::ONE_UNPLACED, say::UNPLACED],
+            [msg::ONE_UNPLACED, msg::UNPLACED],
         ),
-        (reports().map(|it| it.warnings.len() as u64).sum(), [say::ONE_WARNING, say::WARNINGS]),
+        (reports().map(|it| it.warnings.len() as u64).sum(), [msg::ONE_WARNING, msg::WARNINGS]),
     ];
     let found = counts.into_iter().filter(|(count, _)| *count > 0);
     found.map(|(count, noun)| frame.counted(count, noun)).collect()
@@ -216,10 +216,10 @@ pub(super) fn skipped(frame: &Frame, files: &[&SkippedFile]) -> Markup {
             @for file in files.iter().take(NAMED_MAX) {
                 li {
                     (cut(&file.participant.publisher)) ": " (cut(&file.file))
-                    @if let Some(table) = file.table { " (" (frame.text(say::TABLE)) " " (table + 1) ")" } " "
+                    @if let Some(table) = file.table { " (" (frame.text(msg::TABLE)) " " (table + 1) ")" } " "
                     @match &file.same_as {
-                        Some(other) => { (frame.text(say::SAME_ROWS_AS)) " " (cut(other)) },
-                        None => { (frame.text(say::OTHER_KIND)) },
+                        Some(other) => { (frame.text(msg::SAME_ROWS_AS)) " " (cut(other)) },
+                        None => { (frame.text(msg::OTHER_KIND)) },
                     }
                     "."
                 }
@@ -236,12 +236,12 @@ fn by_county(frame: &Frame, absent: &[&Municipality]) -> Markup {
     };
     html! {
         @if absent.is_empty() {
-            p.good { "✓ " (frame.text(say::ALL_MUNICIPALITIES)) }
+            p.good { "✓ " (frame.text(msg::ALL_MUNICIPALITIES)) }
         } @else {
             details.remarks #municipalities {
                 summary {
-                    (frame.text(say::ABSENT_MUNICIPALITIES)) " (" (absent.len()) " "
-                    (frame.text(say::OF)) " " (municipalities::all().len()) ")"
+                    (frame.text(msg::ABSENT_MUNICIPALITIES)) " (" (absent.len()) " "
+                    (frame.text(msg::OF)) " " (municipalities::all().len()) ")"
                 }
                 dl lang="sv" {
                     @for county in municipalities::counties() {
@@ -276,8 +276,8 @@ fn licences(frame: &Frame, source: &CombinedTable) -> Markup {
     }
     html! {
         section #licences {
-            h2 { (frame.text(say::LICENCES)) }
-            p { (frame.text(say::LICENCES_TEXT)) }
+            h2 { (frame.text(msg::LICENCES)) }
+            p { (frame.text(msg::LICENCES_TEXT)) }
             dl {
                 @for (key, publishers) in holders.iter().take(NAMED_MAX) {
                     dt { (licence(frame, key)) }
@@ -296,30 +296,30 @@ fn citation(frame: &Frame, source: &CombinedTable, today: Day) -> Markup {
         super::names(frame, &publishers(source)),
         today.year(),
         specification.title,
-        frame.text(say::COMBINED_TABLE),
+        frame.text(msg::COMBINED_TABLE),
         if source.is_partial() {
-            format!(", {}", frame.text(say::INCOMPLETE))
+            format!(", {}", frame.text(msg::INCOMPLETE))
         } else {
             String::new()
         },
-        frame.text(say::VERSION),
+        frame.text(msg::VERSION),
         source.version.get(..VERSION_DIGITS).unwrap_or(&source.version),
-        frame.text(say::RETRIEVED),
+        frame.text(msg::RETRIEVED),
         frame.absolute(&path).unwrap_or(path),
     );
     html! {
         section #cite {
-            h2 { (frame.text(say::CITE)) }
-            p { (frame.text(say::CITE_TEXT)) }
+            h2 { (frame.text(msg::CITE)) }
+            p { (frame.text(msg::CITE_TEXT)) }
             p {
                 a.download href=(format!("/api/v1/specifications/{}/coverage", specification.id)) download="coverage.json" {
-                    (frame.text(say::EDITION_LIST))
+                    (frame.text(msg::EDITION_LIST))
                 }
             }
             details {
-                summary { (frame.text(say::CITATION)) }
+                summary { (frame.text(msg::CITATION)) }
                 p { (text) }
-                button.small type="button" hidden data-copy=(text) data-copied=(frame.text(common::COPIED)) { (frame.text(say::COPY)) }
+                button.small type="button" hidden data-copy=(text) data-copied=(frame.text(common::COPIED)) { (frame.text(msg::COPY)) }
             }
         }
     }

@@ -14,7 +14,7 @@ use maud::{Markup, html};
 
 use super::Tab;
 use crate::components::layout::Frame;
-use crate::i18n::specification as say;
+use crate::i18n::specification as msg;
 use crate::public::table::{cut, pages};
 
 /// The number of specifications on a page of the list.
@@ -30,9 +30,9 @@ const RANKED_MAX: usize = 200;
 /// Names the author and the version of a specification.
 pub(super) fn author(frame: &Frame, specification: &Specification) -> Markup {
     html! {
-        (frame.text(say::SPECIFIED_BY)) " "
+        (frame.text(msg::SPECIFIED_BY)) " "
         a href=(frame.path(&format!("/agency/{}", specification.agency))) { (cut(&specification.agency_name)) }
-        @if let Some(version) = &specification.version { ", " (frame.text(say::VERSION)) " " (cut(version)) }
+        @if let Some(version) = &specification.version { ", " (frame.text(msg::VERSION)) " " (cut(version)) }
     }
 }
 
@@ -49,7 +49,7 @@ fn summary(frame: &Frame, specification: &Specification, datasets: Option<u64>) 
         @if let Some(text) = &specification.description { p { (cut(&prose::plain(text))) } }
         p.by {
             @if let Some(count) = datasets {
-                strong { (frame.counted(count, [say::ONE_TAKES_PART, say::TAKE_PART])) } " · "
+                strong { (frame.counted(count, [msg::ONE_TAKES_PART, msg::TAKE_PART])) } " · "
             }
             (author(frame, specification))
         }
@@ -83,23 +83,23 @@ pub(crate) fn page(frame: &Frame, index: &Index, after: usize) -> Result<Markup,
     let link = |after: usize| frame.url("/specifications", [("after", after.to_string().as_str())]);
     let main = html! {
         div.wide {
-            h1 { (frame.text(say::TITLE)) }
-            p.lede { (frame.text(say::INTRODUCTION)) }
-            @if all.is_empty() { p { (frame.text(say::NONE_YET)) } }
+            h1 { (frame.text(msg::TITLE)) }
+            p.lede { (frame.text(msg::INTRODUCTION)) }
+            @if all.is_empty() { p { (frame.text(msg::NONE_YET)) } }
             ul.specifications {
                 @for (one, datasets) in &shown {
                     li {
                         h2 { (title(frame, one)) }
                         (summary(frame, one, *datasets))
-                        @if is_contested(one) { p.quiet.rests { (frame.text(say::SAME_ADDRESS)) } }
+                        @if is_contested(one) { p.quiet.rests { (frame.text(msg::SAME_ADDRESS)) } }
                     }
                 }
             }
             @if all.len() > LISTED { (pages(frame, after..after + shown.len(), all.len(), LISTED, link)) }
         }
     };
-    let frame = frame.telling(frame.text(say::INTRODUCTION), "/specifications");
-    Ok(frame.around(frame.text(say::TITLE), &html! {}, &main))
+    let frame = frame.with_preview(frame.text(msg::INTRODUCTION), "/specifications");
+    Ok(frame.around(frame.text(msg::TITLE), &html! {}, &main))
 }
 
 /// Shows the specifications that most datasets have joined, for the start page.
@@ -112,13 +112,13 @@ pub(crate) fn featured(frame: &Frame, index: &Index) -> Result<Markup, IndexErro
     Ok(html! {
         @if !joined.is_empty() {
             section #specifications {
-                h2 { (frame.text(say::TITLE)) }
+                h2 { (frame.text(msg::TITLE)) }
                 ul.specifications {
                     @for (datasets, one) in joined.iter().take(FEATURED) {
                         li { h3 { (title(frame, one)) } (summary(frame, one, *datasets)) }
                     }
                 }
-                p { a href=(frame.path("/specifications")) { (frame.text(say::SHOW_ALL)) } }
+                p { a href=(frame.path("/specifications")) { (frame.text(msg::SHOW_ALL)) } }
             }
         }
     })
@@ -129,7 +129,7 @@ pub(crate) fn hits(frame: &Frame, specifications: &[Arc<Specification>]) -> Mark
     html! {
         @if !specifications.is_empty() {
             section #specifications {
-                h2.count { (frame.text(say::TITLE)) }
+                h2.count { (frame.text(msg::TITLE)) }
                 ul.specifications {
                     @for one in specifications.iter().take(HITS) {
                         li { h3 { (title(frame, one)) } (summary(frame, one, None)) }

@@ -15,7 +15,7 @@ use crate::i18n::dataset::THROUGH;
 use crate::i18n::files::CHECKSUMS;
 use crate::i18n::language::Localised as _;
 use crate::i18n::reading::EMPTY;
-use crate::i18n::specification as say;
+use crate::i18n::specification as msg;
 use crate::public::dataset::files::rows;
 use crate::public::dataset::reading;
 use crate::public::table::combined::source_link;
@@ -50,7 +50,7 @@ pub(crate) fn page(
         frame.url(&format!("{coverage}/{dataset}"), [("after", after.to_string().as_str())])
     };
     let content = html! {
-        p.back { a href=(frame.path(&coverage)) { (frame.text(say::ALL_PARTICIPANTS)) } }
+        p.back { a href=(frame.path(&coverage)) { (frame.text(msg::ALL_PARTICIPANTS)) } }
         (heading(frame, participant))
         @if !missing.is_empty() {
             div.warning.doubts role="note" { ul {
@@ -66,7 +66,7 @@ pub(crate) fn page(
         @for file in files.iter().skip(after).take(FILES) { (report(frame, source, file)) }
         @if files.len() > FILES { (pages(frame, after..files.len().min(after + FILES), files.len(), FILES, link)) }
         @if !unneeded.is_empty() {
-            h3 { (frame.text(say::SKIPPED)) }
+            h3 { (frame.text(msg::SKIPPED)) }
             (skipped(frame, &unneeded))
         }
     };
@@ -75,11 +75,11 @@ pub(crate) fn page(
 }
 
 fn heading(frame: &Frame, participant: &Participant) -> Markup {
-    let (title, spoken) = frame.title(&participant.title);
+    let (title, lang) = frame.title(&participant.title);
     html! {
         h2 { (cut(&participant.publisher)) }
         p {
-            a href=(frame.path(&format!("/dataset/{}", participant.named.dataset))) { span lang=[spoken] { (cut(title)) } }
+            a href=(frame.path(&format!("/dataset/{}", participant.named.dataset))) { span lang=[lang] { (cut(title)) } }
             @if participant.agency_name != participant.publisher {
                 ", " (frame.text(THROUGH)) " " (cut(&participant.agency_name))
             }
@@ -111,14 +111,14 @@ fn report(frame: &Frame, source: &CombinedTable, file: &IncludedFile) -> Markup 
         article.file.measure {
             h3 {
                 (cut(&file.file))
-                @if file.table > 0 { " (" (frame.text(say::TABLE)) " " (file.table + 1) ")" }
+                @if file.table > 0 { " (" (frame.text(msg::TABLE)) " " (file.table + 1) ")" }
             }
             p.quiet { (extent(frame, core::slice::from_ref(file))) }
             p.shortcuts {
-                (link(say::SHOW_ROWS, None))
-                @if report.deviating_rows > 0 { (link(say::SHOW_DEVIATING, Some((&deviating_filter(), "")))) }
+                (link(msg::SHOW_ROWS, None))
+                @if report.deviating_rows > 0 { (link(msg::SHOW_DEVIATING, Some((&deviating_filter(), "")))) }
                 @if file.duplicates > 0 {
-                    span { (link(say::DUPLICATES, Some((columns::DUPLICATE, "true")))) " (" (frame.language.number(file.duplicates)) ")" }
+                    span { (link(msg::DUPLICATES, Some((columns::DUPLICATE, "true")))) " (" (frame.language.number(file.duplicates)) ")" }
                 }
             }
             (reading::warnings(frame, &report.warnings))
@@ -135,7 +135,7 @@ fn report(frame: &Frame, source: &CombinedTable, file: &IncludedFile) -> Markup 
             dl {
                 (mapping(frame, &specification.definition, file))
                 @if let Some(summary) = &report.coordinates {
-                    dt { (frame.text(say::MAP)) }
+                    dt { (frame.text(msg::MAP)) }
                     dd { (located(frame, summary)) }
                 }
             }
@@ -158,11 +158,11 @@ fn deviation(
         (reading::message(frame, &deviation.message))
         @if !deviation.examples.is_empty() {
             div.quiet.rests {
-                (frame.text(say::EXAMPLES))
+                (frame.text(msg::EXAMPLES))
                 @for (number, example) in deviation.examples.iter().take(EXAMPLES_MAX).enumerate() {
                     @if number > 0 { ", " } @else { " " }
                     @if example.text.is_empty() { (frame.text(EMPTY)) } @else { q { (cut(&example.text)) } }
-                    " (" a href=(source_link(frame, file, example.row)) rel="nofollow" { (frame.text(say::ROW)) " " (example.row) } ")"
+                    " (" a href=(source_link(frame, file, example.row)) rel="nofollow" { (frame.text(msg::ROW)) " " (example.row) } ")"
                 }
             }
         }
@@ -176,13 +176,13 @@ fn mapping(frame: &Frame, definition: &Definition, file: &IncludedFile) -> Marku
     let renamed = mapping.matched.iter().filter(|it| it.by != MatchedBy::Name);
     let renamed = renamed.filter(|it| it.column != title(&it.term));
     let lists: [(Words, Vec<String>); 4] = [
-        (say::REQUIRED_MISSING, required.iter().map(title).collect()),
+        (msg::REQUIRED_MISSING, required.iter().map(title).collect()),
         (
-            say::OPTIONAL_MISSING,
+            msg::OPTIONAL_MISSING,
             mapping.absent.iter().filter(|it| !required.contains(it)).map(title).collect(),
         ),
-        (say::UNMATCHED, mapping.unmatched.clone()),
-        (say::RENAMED, renamed.map(|it| format!("{} → {}", it.column, title(&it.term))).collect()),
+        (msg::UNMATCHED, mapping.unmatched.clone()),
+        (msg::RENAMED, renamed.map(|it| format!("{} → {}", it.column, title(&it.term))).collect()),
     ];
     html! {
         @for (name, list) in lists.iter().filter(|(_, list)| !list.is_empty()) {
@@ -194,18 +194,18 @@ fn mapping(frame: &Frame, definition: &Definition, file: &IncludedFile) -> Marku
 
 /// States how many rows are on the map, and why the others are not.
 fn located(frame: &Frame, summary: &Summary) -> String {
-    let mut text = format!("{} {}", rows(frame, summary.placed), frame.text(say::PLACED));
+    let mut text = format!("{} {}", rows(frame, summary.placed), frame.text(msg::PLACED));
     if !summary.system.is_empty() {
         text = format!("{text} ({})", summary.system);
     }
     let counts = [
-        (summary.swapped, say::WERE_TURNED),
-        (summary.unsupported, say::OTHER_GRID),
-        (summary.implausible, say::IMPLAUSIBLE),
-        (summary.missing, say::WITHOUT_POSITION),
+        (summary.swapped, msg::WERE_TURNED),
+        (summary.unsupported, msg::OTHER_GRID),
+        (summary.implausible, msg::IMPLAUSIBLE),
+        (summary.missing, msg::WITHOUT_POSITION),
     ];
     let others = counts.into_iter().filter(|(count, _)| *count > 0);
     let others = others
-        .map(|(count, what)| format!("{} {}", frame.language.number(count), frame.text(what)));
+        .map(|(count, cause)| format!("{} {}", frame.language.number(count), frame.text(cause)));
     [text].into_iter().chain(others).collect::<Vec<_>>().join("; ")
 }

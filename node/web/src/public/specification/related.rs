@@ -12,7 +12,7 @@ use maud::{Markup, html};
 
 use super::Tab;
 use crate::components::layout::Frame;
-use crate::i18n::specification as say;
+use crate::i18n::specification as msg;
 use crate::public::table::cut;
 
 /// The most specifications that are linked to, of those joined and of those that are similar.
@@ -70,15 +70,15 @@ fn joined_link(
         p.same-data {
             a href=(frame.path(&Tab::Rows.path(specification))) {
                 @if others > 0 {
-                    (frame.text(say::SAME_DATA_FROM)) " " (frame.counted(others, [say::ONE_OTHER, say::OTHERS]))
+                    (frame.text(msg::SAME_DATA_FROM)) " " (frame.counted(others, [msg::ONE_OTHER, msg::OTHERS]))
                 } @else {
-                    (frame.text(say::PART_OF))
+                    (frame.text(msg::PART_OF))
                 }
                 ": " (cut(&specification.title))
             }
             @if names_author { " (" (cut(&specification.agency_name)) ")" }
             @if others > 0 {
-                " · " a href=(frame.path(&Tab::Comparison.path(specification))) { (frame.text(say::COMPARE)) }
+                " · " a href=(frame.path(&Tab::Comparison.path(specification))) { (frame.text(msg::COMPARE)) }
             }
         }
     }
@@ -91,13 +91,13 @@ fn similar(frame: &Frame, index: &Index, table: &TableSchema) -> Result<Markup, 
     Ok(html! {
         @if !likely.is_empty() {
             p.quiet {
-                (frame.text(say::SIMILAR)) " "
+                (frame.text(msg::SIMILAR)) " "
                 @for (number, one) in likely.iter().enumerate() {
                     @if number > 0 { ", " }
                     a href=(frame.path(&Tab::Rows.path(one))) { (cut(&one.title)) }
                     " (" (cut(&one.agency_name)) ")"
                 }
-                ". " (frame.text(say::NOT_JOINED))
+                ". " (frame.text(msg::NOT_JOINED))
             }
         }
     })

@@ -23,7 +23,7 @@ use maud::{Markup, html};
 
 use crate::components::layout::Frame;
 use crate::components::visualisation;
-use crate::i18n::{common, start as say};
+use crate::i18n::{common, start as msg};
 use crate::public::agency::in_words;
 use crate::public::dataset::decimals::Decimals;
 use crate::public::dataset::files::rows;
@@ -118,11 +118,11 @@ impl Candidate<'_> {
 
     fn card(&self, frame: &Frame, preview: Option<&Markup>, today: Day) -> Markup {
         let Self { dataset, name, edition } = self;
-        let (title, spoken) = frame.title(&dataset.title);
+        let (title, lang) = frame.title(&dataset.title);
         let (page, day) = (format!("/dataset/{}", dataset.id), Day::of(edition.issued_at));
         let table = url::with_query(&format!("{page}/table"), [("_file", name.as_str())]);
         html! {
-            h3 { a href=(frame.path(&page)) lang=[spoken] { (cut(title)) } }
+            h3 { a href=(frame.path(&page)) lang=[lang] { (cut(title)) } }
             p.by {
                 @if let Some(publisher) = dataset.publisher.first() {
                     (cut(publisher)) ", " (frame.text(common::PASSED_ON_BY)) " "
@@ -133,7 +133,7 @@ impl Candidate<'_> {
             @if let Some(preview) = preview { (preview) }
             p.onward {
                 a href=(url::in_language(&table, frame.language.tag())) {
-                    (frame.text(say::WHOLE_TABLE)) span.hidden { ": " (cut(title)) }
+                    (frame.text(msg::WHOLE_TABLE)) span.hidden { ": " (cut(title)) }
                     @if let Some(outline) = edition.tables.first() { " (" (rows(frame, outline.rows)) ")" }
                 }
             }
@@ -188,10 +188,10 @@ fn first_rows(
     Some(html! {
         table {
             caption {
-                (frame.text(say::FIRST_ROWS))
+                (frame.text(msg::FIRST_ROWS))
                 @if columns.len() < outline.columns.len() {
-                    ", " (columns.len()) " " (frame.text(say::OF)) " " (outline.columns.len()) " "
-                    (frame.text(say::COLUMNS))
+                    ", " (columns.len()) " " (frame.text(msg::OF)) " " (outline.columns.len()) " "
+                    (frame.text(msg::COLUMNS))
                 }
             }
             thead { tr { @for (_, column) in &columns {

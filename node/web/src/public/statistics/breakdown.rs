@@ -11,7 +11,7 @@ use crate::components::chart;
 use crate::components::headings::Heading::{Number, Plain, Share};
 use crate::components::headings::headings;
 use crate::components::layout::Frame;
-use crate::i18n::insight as say;
+use crate::i18n::insight as msg;
 use crate::i18n::language::Localised as _;
 
 /// How many values of a property are shown, and how many more are folded.
@@ -29,7 +29,7 @@ pub(crate) fn values<'a>(
     let language = frame.language;
     html! {
         table.values {
-            (headings(frame, [Plain(name), Number(say::DATASETS), Share(say::SHARE)]))
+            (headings(frame, [Plain(name), Number(msg::DATASETS), Share(msg::SHARE)]))
             tbody {
                 @for one in values {
                     tr {
@@ -64,14 +64,14 @@ fn breakdown(
     let listed = u64::try_from(shown.len() + folded.len()).unwrap_or(u64::MAX);
     html! {
         @if shown.is_empty() {
-            p { (frame.text(say::NONE_STATED)) }
+            p { (frame.text(msg::NONE_STATED)) }
         } @else {
             (values(frame, name, shown, datasets, &address))
             @if !folded.is_empty() {
                 details {
-                    summary { (folded.len()) " " (frame.text(say::MORE)) }
+                    summary { (folded.len()) " " (frame.text(msg::MORE)) }
                     (values(frame, name, folded, datasets, &address))
-                    @if listed < breakdown.distinct { p.quiet { (frame.text(say::REST_AS_CSV)) } }
+                    @if listed < breakdown.distinct { p.quiet { (frame.text(msg::REST_AS_CSV)) } }
                 }
             }
         }
@@ -86,12 +86,12 @@ pub(crate) fn found(frame: &Frame, agency: Option<&str>, facet: &str, value: &st
 
 /// Shows the sections for licences, formats and themes.
 pub(super) fn facets(frame: &Frame, report: &InsightReport, files: &Files<'_>) -> Markup {
-    let no_licence = Some((say::NO_LICENCE, report.without_licence));
-    let no_format = Some((say::NO_FORMAT, report.without_format));
+    let no_licence = Some((msg::NO_LICENCE, report.without_licence));
+    let no_format = Some((msg::NO_FORMAT, report.without_format));
     let facets = [
-        ("licence", say::LICENCES, say::LICENCE, &report.licences, no_licence),
-        ("format", say::FORMATS, say::FORMAT, &report.formats, no_format),
-        ("theme", say::THEMES, say::THEME, &report.themes, None),
+        ("licence", msg::LICENCES, msg::LICENCE, &report.licences, no_licence),
+        ("format", msg::FORMATS, msg::FORMAT, &report.formats, no_format),
+        ("theme", msg::THEMES, msg::THEME, &report.themes, None),
     ];
     html! {
         @for (facet, title, name, counts, unstated) in facets {
@@ -110,10 +110,10 @@ pub(super) fn facets(frame: &Frame, report: &InsightReport, files: &Files<'_>) -
 
 pub(super) fn high_value(frame: &Frame, report: &HighValueReport, files: &Files<'_>) -> Markup {
     let parts = [
-        (say::WITH_CATEGORY, report.with_category),
-        (say::WITH_DISTRIBUTION, report.with_distribution),
-        (say::WITH_OPEN_LICENCE, report.with_open_licence),
-        (say::WITH_DOWNLOAD, report.with_download),
+        (msg::WITH_CATEGORY, report.with_category),
+        (msg::WITH_DISTRIBUTION, report.with_distribution),
+        (msg::WITH_OPEN_LICENCE, report.with_open_licence),
+        (msg::WITH_DOWNLOAD, report.with_download),
     ];
     let parts = parts.map(|(name, datasets)| ValueCount {
         value: String::new(),
@@ -131,13 +131,13 @@ pub(super) fn high_value(frame: &Frame, report: &HighValueReport, files: &Files<
         .collect();
     html! {
         section {
-            h2 { (frame.text(say::HIGH_VALUE_DATA)) }
+            h2 { (frame.text(msg::HIGH_VALUE_DATA)) }
             @if report.datasets == 0 {
-                p { (frame.text(say::NO_HIGH_VALUE)) }
+                p { (frame.text(msg::NO_HIGH_VALUE)) }
             } @else {
-                (values(frame, say::REQUIREMENT, &parts, report.datasets, |_| None))
+                (values(frame, msg::REQUIREMENT, &parts, report.datasets, |_| None))
                 @if !categories.is_empty() {
-                    (values(frame, say::CATEGORY, &categories, report.datasets, |_| None))
+                    (values(frame, msg::CATEGORY, &categories, report.datasets, |_| None))
                 }
                 p { (files.csv("high-value.csv")) }
             }

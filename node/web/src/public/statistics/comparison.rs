@@ -12,28 +12,28 @@ use super::{Files, View, heading, percent, tabs};
 use crate::components::headings::Heading::{Number, Plain};
 use crate::components::headings::headings;
 use crate::components::layout::Frame;
-use crate::i18n::insight as say;
+use crate::i18n::insight as msg;
 use crate::i18n::language::Localised as _;
 use crate::public::federation::paging;
 use crate::public::quality::decimal;
 
 /// Returns the page that compares all agencies.
-pub(crate) fn side_by_side(
+pub(crate) fn agency_comparison(
     frame: &Frame,
     list: &AgencyInsightList,
     sort: InsightSort,
-    begins: bool,
+    is_first_page: bool,
 ) -> Markup {
     let files = Files { frame, agency: None };
     let main = html! {
         div.wide {
-            (heading(frame, say::TITLE, None))
-            p.lede { (frame.text(say::SIDE_BY_SIDE_NOTE)) }
-            (tabs(frame, View::SideBySide, None))
+            (heading(frame, msg::TITLE, None))
+            p.lede { (frame.text(msg::COMPARISON_NOTE)) }
+            (tabs(frame, View::Comparison, None))
             (sorts(frame, sort))
-            div.scroll tabindex="0" role="region" aria-label=(frame.text(say::SIDE_BY_SIDE)) {
+            div.scroll tabindex="0" role="region" aria-label=(frame.text(msg::COMPARISON)) {
                 table {
-                    (headings(frame, once(Plain(say::AGENCY)).chain(COLUMNS.map(Number))))
+                    (headings(frame, once(Plain(msg::AGENCY)).chain(COLUMNS.map(Number))))
                     tbody { @for one in &list.agencies { (agency_row(frame, one)) } }
                 }
             }
@@ -42,22 +42,22 @@ pub(crate) fn side_by_side(
                 let pairs = [("lang", frame.language.tag()), ("sort", key)].into_iter();
                 url::with_query("/insight/agencies", pairs.chain(after.map(|id| ("after", id))))
             };
-            (paging(frame, begins, list.next.as_deref(), page))
+            (paging(frame, is_first_page, list.next.as_deref(), page))
             p { (files.csv("agencies.csv")) }
-            p.quiet { a href="/api/v1/insight/agencies" { (frame.text(say::AS_JSON)) } }
+            p.quiet { a href="/api/v1/insight/agencies" { (frame.text(msg::AS_JSON)) } }
         }
     };
-    frame.around(frame.text(say::TITLE), &html! {}, &main)
+    frame.around(frame.text(msg::TITLE), &html! {}, &main)
 }
 
 /// The columns of the table of agencies, beside their names.
 const COLUMNS: [Words; 6] = [
-    say::DATASETS,
-    say::OPEN_LICENCE,
-    say::MACHINE_READABLE,
-    say::HIGH_VALUE,
-    say::POINTS,
-    say::LATELY,
+    msg::DATASETS,
+    msg::OPEN_LICENCE,
+    msg::MACHINE_READABLE,
+    msg::HIGH_VALUE,
+    msg::POINTS,
+    msg::LATELY,
 ];
 
 fn agency_row(frame: &Frame, one: &AgencyInsight) -> Markup {
@@ -86,15 +86,15 @@ fn sort_key(sort: InsightSort) -> &'static str {
 
 fn sorts(frame: &Frame, current: InsightSort) -> Markup {
     let name = |sort: InsightSort| match sort {
-        InsightSort::Datasets => say::BY_DATASETS,
-        InsightSort::Name => say::BY_NAME,
-        InsightSort::Points => say::BY_POINTS,
-        InsightSort::HighValue => say::BY_HIGH_VALUE,
-        InsightSort::Changes => say::BY_CHANGES,
+        InsightSort::Datasets => msg::BY_DATASETS,
+        InsightSort::Name => msg::BY_NAME,
+        InsightSort::Points => msg::BY_POINTS,
+        InsightSort::HighValue => msg::BY_HIGH_VALUE,
+        InsightSort::Changes => msg::BY_CHANGES,
     };
     html! {
-        nav.options aria-label=(frame.text(say::SORTED_BY)) {
-            span { (frame.text(say::SORTED_BY)) ":" }
+        nav.options aria-label=(frame.text(msg::SORTED_BY)) {
+            span { (frame.text(msg::SORTED_BY)) ":" }
             @for (key, sort) in INSIGHT_SORTS {
                 a href=(frame.url("/insight/agencies", [("sort", key)]))
                     aria-current=[(sort == current).then_some("true")] { (frame.text(name(sort))) }

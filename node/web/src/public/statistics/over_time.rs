@@ -13,7 +13,7 @@ use crate::components::chart::{Chart, Mark, Series, drawn};
 use crate::components::headings::Heading::{Number, Plain};
 use crate::components::headings::headings;
 use crate::components::layout::Frame;
-use crate::i18n::insight as say;
+use crate::i18n::insight as msg;
 use crate::i18n::language::Localised as _;
 use crate::public::quality::decimal;
 
@@ -22,25 +22,25 @@ pub(super) fn over_time(frame: &Frame, report: &InsightReport, today: Day) -> Ma
     let trend = Trend::from_history(&report.history, today);
     let marks = chart::marks(&trend.labels(frame.language));
     let Some(first) = trend.rows.first() else {
-        return html! { p { (frame.text(say::NO_HISTORY)) } };
+        return html! { p { (frame.text(msg::NO_HISTORY)) } };
     };
     if trend.rows.len() < 2 {
-        return html! { p { (frame.text(say::BEGINS)) " " (first.begin.long(frame.language)) "." } };
+        return html! { p { (frame.text(msg::BEGINS)) " " (first.begin.long(frame.language)) "." } };
     }
     let line = |id, title: Words, value: fn(&Row) -> Option<f64>| {
-        let series = vec![one(say::DATASETS.text(frame.language), &trend, value)];
+        let series = vec![one(msg::DATASETS.text(frame.language), &trend, value)];
         over(frame, &trend, &marks, id, title, series).lines()
     };
     html! {
         div.charts {
-            (line("datasets", say::CHART_DATASETS, |row| Some(drawn(row.state.datasets))))
+            (line("datasets", msg::CHART_DATASETS, |row| Some(drawn(row.state.datasets))))
             (churn(frame, &trend, &marks))
             (open(frame, &trend, &marks))
-            (line("readable", say::CHART_READABLE, |row| row.state.machine_readable.map(drawn)))
-            (line("high-value", say::CHART_HIGH_VALUE, |row| Some(drawn(row.state.high_value))))
-            (line("points", say::CHART_POINTS, |row| Some(row.state.points)))
+            (line("readable", msg::CHART_READABLE, |row| row.state.machine_readable.map(drawn)))
+            (line("high-value", msg::CHART_HIGH_VALUE, |row| Some(drawn(row.state.high_value))))
+            (line("points", msg::CHART_POINTS, |row| Some(row.state.points)))
         }
-        p.quiet { (frame.text(say::CHURN_NOTE)) }
+        p.quiet { (frame.text(msg::CHURN_NOTE)) }
         (trend_table(frame, &trend))
     }
 }
@@ -53,13 +53,13 @@ pub(crate) fn records_over_time(frame: &Frame, report: &InsightReport, today: Da
         return over_time(frame, report, today);
     }
     let records =
-        one(say::RECORDS.text(frame.language), &trend, |row| row.state.records.map(drawn));
+        one(msg::RECORDS.text(frame.language), &trend, |row| row.state.records.map(drawn));
     html! {
         div.charts {
-            (over(frame, &trend, &marks, "records", say::CHART_RECORDS, vec![records]).lines())
+            (over(frame, &trend, &marks, "records", msg::CHART_RECORDS, vec![records]).lines())
             (churn(frame, &trend, &marks))
         }
-        p.quiet { (frame.text(say::CHURN_NOTE)) }
+        p.quiet { (frame.text(msg::CHURN_NOTE)) }
         (trend_table(frame, &trend))
     }
 }
@@ -87,7 +87,7 @@ fn over<'a>(
             (&first.begin.long(language), decimal(language, *from)),
             (&last.begin.long(language), decimal(language, *to)),
         ),
-        _ => frame.text(say::NOT_COUNTED).to_owned(),
+        _ => frame.text(msg::NOT_COUNTED).to_owned(),
     };
     Chart { id, title: frame.text(title), said, marks: marks.to_vec(), language, series }
 }
@@ -97,9 +97,9 @@ type Count = fn(&Row) -> Option<u64>;
 
 fn churn(frame: &Frame, trend: &Trend, marks: &[Mark]) -> Markup {
     let kinds: [(Words, Count); 3] = [
-        (say::CREATED, |row| row.created),
-        (say::CHANGED, |row| row.changed),
-        (say::WITHDRAWN, |row| row.withdrawn),
+        (msg::CREATED, |row| row.created),
+        (msg::CHANGED, |row| row.changed),
+        (msg::WITHDRAWN, |row| row.withdrawn),
     ];
     let sum = |count: Count| trend.rows.iter().filter_map(count).sum::<u64>();
     let said = kinds.map(|(name, count)| {
@@ -111,7 +111,7 @@ fn churn(frame: &Frame, trend: &Trend, marks: &[Mark]) -> Markup {
     });
     let chart = Chart {
         id: "churn",
-        title: frame.text(say::CHART_CHURN),
+        title: frame.text(msg::CHART_CHURN),
         said: said.join(" "),
         marks: marks.to_vec(),
         language: frame.language,
@@ -122,32 +122,32 @@ fn churn(frame: &Frame, trend: &Trend, marks: &[Mark]) -> Markup {
 
 fn open(frame: &Frame, trend: &Trend, marks: &[Mark]) -> Markup {
     let without = Series {
-        label: frame.text(say::WITHOUT_LICENCE),
+        label: frame.text(msg::WITHOUT_LICENCE),
         values: trend.values(|row| row.state.without_licence.map(drawn)),
     };
-    let open = one(frame.text(say::OPEN_LICENCE), trend, |row| Some(drawn(row.state.open_licence)));
-    over(frame, trend, marks, "open", say::CHART_OPEN, vec![open, without]).lines()
+    let open = one(frame.text(msg::OPEN_LICENCE), trend, |row| Some(drawn(row.state.open_licence)));
+    over(frame, trend, marks, "open", msg::CHART_OPEN, vec![open, without]).lines()
 }
 
 /// Shows the numbers of the charts.
 fn trend_table(frame: &Frame, trend: &Trend) -> Markup {
     let language = frame.language;
     let caption = match trend.period {
-        Period::Day => say::PER_DAY,
-        Period::Week => say::PER_WEEK,
-        Period::Month => say::PER_MONTH,
+        Period::Day => msg::PER_DAY,
+        Period::Week => msg::PER_WEEK,
+        Period::Month => msg::PER_MONTH,
     };
     let columns = [
-        say::DATASETS,
-        say::RECORDS,
-        say::CREATED,
-        say::CHANGED,
-        say::WITHDRAWN,
-        say::OPEN_LICENCE,
-        say::WITHOUT_LICENCE,
-        say::MACHINE_READABLE,
-        say::HIGH_VALUE,
-        say::POINTS,
+        msg::DATASETS,
+        msg::RECORDS,
+        msg::CREATED,
+        msg::CHANGED,
+        msg::WITHDRAWN,
+        msg::OPEN_LICENCE,
+        msg::WITHOUT_LICENCE,
+        msg::MACHINE_READABLE,
+        msg::HIGH_VALUE,
+        msg::POINTS,
     ];
     let cells = |row: &Row| {
         let state = &row.state;
@@ -166,11 +166,11 @@ fn trend_table(frame: &Frame, trend: &Trend) -> Markup {
     };
     html! {
         details {
-            summary { (frame.text(say::AS_TABLE)) }
-            div.scroll tabindex="0" role="region" aria-label=(frame.text(say::OVER_TIME)) {
+            summary { (frame.text(msg::AS_TABLE)) }
+            div.scroll tabindex="0" role="region" aria-label=(frame.text(msg::OVER_TIME)) {
                 table.dense {
-                    caption { (frame.text(caption)) " –: " (frame.text(say::NOT_COUNTED)) "." }
-                    (headings(frame, once(Plain(say::DATE)).chain(columns.map(Number))))
+                    caption { (frame.text(caption)) " –: " (frame.text(msg::NOT_COUNTED)) "." }
+                    (headings(frame, once(Plain(msg::DATE)).chain(columns.map(Number))))
                     tbody {
                         @for row in trend.rows.iter().rev() {
                             tr {

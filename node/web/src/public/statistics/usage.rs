@@ -14,26 +14,26 @@ use crate::components::headings::Heading::{Number, Plain};
 use crate::components::headings::headings;
 use crate::components::layout::Frame;
 use crate::i18n::language::{Language, Localised as _};
-use crate::i18n::{insight, uses as say};
+use crate::i18n::{insight, uses as msg};
 
 /// Formats a usage count as a lower bound: "Minst 12 gånger på tolv månader".
 pub(crate) fn at_least(frame: &Frame, uses: Uses) -> String {
     let total = uses.total();
-    let times = frame.text(if total == 1 { say::ONCE } else { say::TIMES });
-    format!("{} {} {times}", frame.text(say::AT_LEAST), frame.language.number(total))
+    let times = frame.text(if total == 1 { msg::ONCE } else { msg::TIMES });
+    format!("{} {} {times}", frame.text(msg::AT_LEAST), frame.language.number(total))
 }
 
 /// States how many agencies contributed to a count.
 fn counted_by(frame: &Frame, count: u64) -> String {
     if count == 1 {
-        return frame.text(say::COUNTED_BY_ONE).to_owned();
+        return frame.text(msg::COUNTED_BY_ONE).to_owned();
     }
-    let (by, agencies) = (frame.text(say::COUNTED_BY), frame.text(say::AGENCIES));
+    let (by, agencies) = (frame.text(msg::COUNTED_BY), frame.text(msg::AGENCIES));
     format!("{by} {} {agencies}", frame.language.number(count))
 }
 
 /// Shows a usage count with a link to the details, or nothing if it is zero.
-pub(crate) fn quietly(frame: &Frame, used: UsageTotals, of: (&str, &str)) -> Markup {
+pub(crate) fn usage_link(frame: &Frame, used: UsageTotals, of: (&str, &str)) -> Markup {
     let address = frame.url("/insight/uses", [of]);
     html! {
         @if used.uses.total() > 0 {
@@ -57,13 +57,13 @@ pub(crate) fn uses(frame: &Frame, report: &CountReport, agency_name: Option<&str
     let main = html! {
         div.wide {
             (heading(frame, insight::TITLE, id.as_deref().zip(agency_name)))
-            p.lede { (frame.text(say::LEDE)) }
+            p.lede { (frame.text(msg::LEDE)) }
             (tabs(frame, View::Uses, id.as_deref()))
             @if let Some(one) = report.datasets.first().filter(|_| is_of_one) {
                 h2 { (frame.dataset_link(one.dataset, &one.title)) }
             }
             @if report.uses.total() == 0 {
-                p { (frame.text(say::NOTHING)) }
+                p { (frame.text(msg::NOTHING)) }
             } @else {
                 p.score { strong { (at_least(frame, report.uses)) } }
                 p { (counted_by(frame, report.counted_by)) }
@@ -71,18 +71,18 @@ pub(crate) fn uses(frame: &Frame, report: &CountReport, agency_name: Option<&str
                     (by_month(frame, &report.months).columns())
                     (months(frame, &report.months))
                 }
-                @if is_of_one { (who(frame, report)) } @else {
+                @if is_of_one { (by_agency(frame, report)) } @else {
                     section {
-                        h2 { (frame.text(say::MOST_USED)) }
+                        h2 { (frame.text(msg::MOST_USED)) }
                         (most_used(frame, &report.datasets))
                         p { (files.csv("uses.csv")) }
                     }
                 }
             }
-            p.quiet { (frame.text(say::NOTE)) }
+            p.quiet { (frame.text(msg::NOTE)) }
         }
     };
-    frame.around(frame.text(say::TITLE), &html! {}, &main)
+    frame.around(frame.text(msg::TITLE), &html! {}, &main)
 }
 
 /// Builds a column chart of uses by month. Months that nobody counted have no column.
@@ -94,17 +94,17 @@ fn by_month<'a>(frame: &Frame, months: &[MonthUses]) -> Chart<'a> {
     let values = months.iter().map(|one| (one.counted_by > 0).then(|| drawn(one.uses.total())));
     Chart {
         id: "uses",
-        title: say::CHART.text(language),
+        title: msg::CHART.text(language),
         said: said.collect::<Vec<_>>().join(" "),
         marks: chart::marks(&labels),
         language,
-        series: vec![Series { label: say::TITLE.text(language), values: values.collect() }],
+        series: vec![Series { label: msg::TITLE.text(language), values: values.collect() }],
     }
 }
 
 /// Returns the headings of some text columns, followed by those of the three kinds of use.
 fn usage_headings(frame: &Frame, first: &[Words]) -> Markup {
-    let counts = [say::OPENED, say::FILES, say::TABLES].map(Number);
+    let counts = [msg::OPENED, msg::FILES, msg::TABLES].map(Number);
     headings(frame, first.iter().copied().map(Plain).chain(counts))
 }
 
@@ -116,9 +116,9 @@ fn cells(frame: &Frame, uses: Uses) -> Markup {
 
 fn months(frame: &Frame, months: &[MonthUses]) -> Markup {
     html! {
-        div.scroll tabindex="0" role="region" aria-label=(frame.text(say::CHART)) {
+        div.scroll tabindex="0" role="region" aria-label=(frame.text(msg::CHART)) {
             table.dense {
-                (usage_headings(frame, &[say::MONTH]))
+                (usage_headings(frame, &[msg::MONTH]))
                 tbody {
                     @for one in months.iter().rev().filter(|one| one.counted_by > 0) {
                         tr {
@@ -134,9 +134,9 @@ fn months(frame: &Frame, months: &[MonthUses]) -> Markup {
 
 fn most_used(frame: &Frame, datasets: &[DatasetUses]) -> Markup {
     html! {
-        div.scroll tabindex="0" role="region" aria-label=(frame.text(say::MOST_USED)) {
+        div.scroll tabindex="0" role="region" aria-label=(frame.text(msg::MOST_USED)) {
             table {
-                (usage_headings(frame, &[say::DATASET]))
+                (usage_headings(frame, &[msg::DATASET]))
                 tbody {
                     @for one in datasets {
                         tr {
@@ -153,15 +153,15 @@ fn most_used(frame: &Frame, datasets: &[DatasetUses]) -> Markup {
     }
 }
 
-fn who(frame: &Frame, report: &CountReport) -> Markup {
+fn by_agency(frame: &Frame, report: &CountReport) -> Markup {
     html! {
         section {
-            h2 { (frame.text(say::BY_WHOM)) }
-            div.scroll tabindex="0" role="region" aria-label=(frame.text(say::BY_WHOM)) {
+            h2 { (frame.text(msg::BY_WHOM)) }
+            div.scroll tabindex="0" role="region" aria-label=(frame.text(msg::BY_WHOM)) {
                 table {
-                    (usage_headings(frame, &[say::WHO, say::MONTH]))
+                    (usage_headings(frame, &[msg::WHO, msg::MONTH]))
                     tbody {
-                        @for one in report.counted.iter().take(WHO_SHOWN) {
+                        @for one in report.counted.iter().take(AGENCY_COUNTS_SHOWN) {
                             tr {
                                 th scope="row" {
                                     a href=(frame.path(&format!("/agency/{}", one.agency))) { (one.agency_name) }
@@ -178,48 +178,48 @@ fn who(frame: &Frame, report: &CountReport) -> Markup {
 }
 
 /// How many monthly counts by agency are shown, newest first. The API has all of them.
-const WHO_SHOWN: usize = 100;
+const AGENCY_COUNTS_SHOWN: usize = 100;
 
 /// Returns the URL of the form for requesting data, with `words` as its title.
-fn asking(frame: &Frame, words: &str) -> String {
+fn request_url(frame: &Frame, words: &str) -> String {
     frame.url("/ask", [("kind", "request"), ("title", words)])
 }
 
 /// Returns the page of searches that found nothing.
-pub(crate) fn sought(frame: &Frame, sought: &[Sought]) -> Markup {
+pub(crate) fn failed_searches(frame: &Frame, searches: &[Sought]) -> Markup {
     let files = Files { frame, agency: None };
     let main = html! {
         div.wide {
-            (heading(frame, say::SOUGHT_TITLE, None))
-            p.lede { (frame.text(say::SOUGHT_LEDE)) }
-            (tabs(frame, View::Sought, None))
-            @if sought.is_empty() { p { (frame.text(say::SOUGHT_NOTHING)) } } @else {
-                div.scroll tabindex="0" role="region" aria-label=(frame.text(say::SOUGHT_TITLE)) {
+            (heading(frame, msg::FAILED_SEARCHES_TITLE, None))
+            p.lede { (frame.text(msg::FAILED_SEARCHES_LEDE)) }
+            (tabs(frame, View::FailedSearches, None))
+            @if searches.is_empty() { p { (frame.text(msg::NO_FAILED_SEARCHES)) } } @else {
+                div.scroll tabindex="0" role="region" aria-label=(frame.text(msg::FAILED_SEARCHES_TITLE)) {
                     table {
                         thead {
                             tr {
-                                th scope="col" { (frame.text(say::WORDS)) }
-                                th.number scope="col" { (frame.text(say::DAYS)) }
-                                th scope="col" { (frame.text(say::LAST)) }
+                                th scope="col" { (frame.text(msg::WORDS)) }
+                                th.number scope="col" { (frame.text(msg::DAYS)) }
+                                th scope="col" { (frame.text(msg::LAST)) }
                                 td {}
                             }
                         }
                         tbody {
-                            @for one in sought {
+                            @for one in searches {
                                 tr {
                                     th scope="row" { (one.words) }
                                     td.number { (frame.language.number(one.days)) }
                                     td { (month(frame.language, &one.month)) }
-                                    td { a href=(asking(frame, &one.words)) rel="nofollow" { (frame.text(say::ASK)) } }
+                                    td { a href=(request_url(frame, &one.words)) rel="nofollow" { (frame.text(msg::ASK)) } }
                                 }
                             }
                         }
                     }
                 }
-                p.quiet { (frame.text(say::SOUGHT_NOTE)) }
+                p.quiet { (frame.text(msg::FAILED_SEARCHES_NOTE)) }
                 p { (files.csv("sought.csv")) }
             }
         }
     };
-    frame.around(frame.text(say::SOUGHT_TITLE), &html! {}, &main)
+    frame.around(frame.text(msg::FAILED_SEARCHES_TITLE), &html! {}, &main)
 }

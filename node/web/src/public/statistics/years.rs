@@ -9,7 +9,7 @@ use crate::components::chart::{Chart, Series, drawn};
 use crate::components::headings::Heading::{Number, Plain};
 use crate::components::headings::headings;
 use crate::components::layout::Frame;
-use crate::i18n::insight as say;
+use crate::i18n::insight as msg;
 use crate::i18n::language::Localised as _;
 
 /// How many years are shown. The CSV file also has the older ones.
@@ -22,7 +22,7 @@ pub(super) fn years(frame: &Frame, report: &InsightReport, files: &Files<'_>) ->
     let shown = shown.unwrap_or_default();
     let unknown = undated(report);
     let labels = shown.iter().map(|year| year.year.to_string());
-    let labels: Vec<String> = labels.chain([frame.text(say::YEAR_UNKNOWN).to_owned()]).collect();
+    let labels: Vec<String> = labels.chain([frame.text(msg::YEAR_UNKNOWN).to_owned()]).collect();
     let values = shown.iter().map(|year| Some(drawn(year.datasets)));
     let values = values.chain([Some(drawn(unknown))]).collect();
     let said = shown
@@ -30,23 +30,23 @@ pub(super) fn years(frame: &Frame, report: &InsightReport, files: &Files<'_>) ->
         .rev()
         .take(3)
         .map(|year| format!("{}: {}.", year.year, language.number(year.datasets)))
-        .chain([format!("{}: {}.", frame.text(say::YEAR_UNKNOWN), language.number(unknown))]);
+        .chain([format!("{}: {}.", frame.text(msg::YEAR_UNKNOWN), language.number(unknown))]);
     let chart = Chart {
         id: "years",
-        title: frame.text(say::CHART_YEARS),
+        title: frame.text(msg::CHART_YEARS),
         said: said.collect::<Vec<_>>().join(" "),
         marks: chart::marks(&labels),
         language,
-        series: vec![Series { label: frame.text(say::DATASETS), values }],
+        series: vec![Series { label: frame.text(msg::DATASETS), values }],
     };
     html! {
         @if report.datasets > 0 {
             section {
-                h2 { (frame.text(say::YEARS)) }
+                h2 { (frame.text(msg::YEARS)) }
                 div.halves {
                     (chart.columns())
                     div {
-                        p.quiet { (frame.text(say::YEARS_NOTE)) }
+                        p.quiet { (frame.text(msg::YEARS_NOTE)) }
                         (year_table(frame, shown, unknown))
                         p { (files.csv("years.csv")) }
                     }
@@ -65,9 +65,9 @@ fn undated(report: &InsightReport) -> u64 {
 fn year_table(frame: &Frame, years: &[YearCount], unknown: u64) -> Markup {
     html! {
         details {
-            summary { (frame.text(say::AS_TABLE)) }
+            summary { (frame.text(msg::AS_TABLE)) }
             table.dense {
-                (headings(frame, [Plain(say::YEAR), Number(say::DATASETS)]))
+                (headings(frame, [Plain(msg::YEAR), Number(msg::DATASETS)]))
                 tbody {
                     @for year in years.iter().rev() {
                         tr {
@@ -76,7 +76,7 @@ fn year_table(frame: &Frame, years: &[YearCount], unknown: u64) -> Markup {
                         }
                     }
                     tr {
-                        th scope="row" { (frame.text(say::YEAR_UNKNOWN)) }
+                        th scope="row" { (frame.text(msg::YEAR_UNKNOWN)) }
                         td.number { (frame.language.number(unknown)) }
                     }
                 }

@@ -9,7 +9,7 @@ use super::listing::Listing;
 use super::sheet::{Sheet, is_column_choice};
 use super::{COLUMNS_SHOWN, number};
 use crate::components::layout::Frame;
-use crate::i18n::{files, table as say};
+use crate::i18n::{files, table as msg};
 
 /// A table with at most this many columns needs no choice.
 const FEW: usize = 4;
@@ -31,11 +31,11 @@ pub(super) fn form(frame: &Frame, sheet: &Sheet, listing: &Listing) -> Markup {
     let kept = kept.filter(|(name, _)| !is_column_choice(name));
     html! {
         details.column-choice {
-            summary { (frame.text(say::CHOOSE_COLUMNS)) }
+            summary { (frame.text(msg::CHOOSE_COLUMNS)) }
             form method="get" action=(format!("{}#rows", sheet.path())) {
                 (sheet.hidden_fields(frame, kept))
                 fieldset {
-                    legend { (frame.text(say::CHOOSE_COLUMNS_HINT)) }
+                    legend { (frame.text(msg::CHOOSE_COLUMNS_HINT)) }
                     @for field in sheet.fields().take(OFFERED_MAX) {
                         @let is_chosen = chosen.iter().any(|one| one.key() == field.key());
                         label {
@@ -65,7 +65,7 @@ pub(super) fn shown(frame: &Frame, sheet: &Sheet, listing: &Listing) -> Markup {
                 (count(frame, shown, all))
                 @if has_choice(sheet) {
                     @let link = sheet.link(frame, |name, _| !is_column_choice(name), None);
-                    " " a href=(format!("{link}#rows")) { (frame.text(say::ALL_COLUMNS)) }
+                    " " a href=(format!("{link}#rows")) { (frame.text(msg::ALL_COLUMNS)) }
                 }
             }
         }
@@ -75,5 +75,5 @@ pub(super) fn shown(frame: &Frame, sheet: &Sheet, listing: &Listing) -> Markup {
 /// Returns the sentence that counts the columns.
 pub(crate) fn count(frame: &Frame, shown: usize, all: usize) -> String {
     let (shown, all) = (number(frame, shown), number(frame, all));
-    format!("{} {shown} {} {all}.", frame.text(say::COLUMNS_SHOWN), frame.text(files::OF))
+    format!("{} {shown} {} {all}.", frame.text(msg::COLUMNS_SHOWN), frame.text(files::OF))
 }

@@ -17,7 +17,7 @@ use super::sheet::Sheet;
 use super::{COLUMNS_SHOWN, cut};
 use crate::components::layout::Frame;
 use crate::i18n::language::Localised as _;
-use crate::i18n::specification as say;
+use crate::i18n::specification as msg;
 use crate::public::dataset::reading;
 
 /// The most kinds of deviation that are explained below a page of rows.
@@ -50,16 +50,16 @@ pub(crate) fn is_municipal(source: &CombinedTable) -> bool {
 /// Returns the title of a column that the combined table adds.
 pub(super) fn column_title(source: &CombinedTable, key: &str) -> Option<Words> {
     Some(match key {
-        columns::PUBLISHER if is_municipal(source) => say::MUNICIPALITY,
-        columns::PUBLISHER => say::PUBLISHER,
-        columns::AGENCY => say::AGENCY,
-        columns::DATASET => say::DATASET,
-        columns::FILE => say::FILE,
-        columns::ROW => say::ROW_IN_FILE,
-        columns::LATITUDE => say::LATITUDE,
-        columns::LONGITUDE => say::LONGITUDE,
-        columns::DEVIATIONS => say::DEVIATIONS,
-        columns::DUPLICATE => say::DUPLICATE,
+        columns::PUBLISHER if is_municipal(source) => msg::MUNICIPALITY,
+        columns::PUBLISHER => msg::PUBLISHER,
+        columns::AGENCY => msg::AGENCY,
+        columns::DATASET => msg::DATASET,
+        columns::FILE => msg::FILE,
+        columns::ROW => msg::ROW_IN_FILE,
+        columns::LATITUDE => msg::LATITUDE,
+        columns::LONGITUDE => msg::LONGITUDE,
+        columns::DEVIATIONS => msg::DEVIATIONS,
+        columns::DUPLICATE => msg::DUPLICATE,
         _ => return None,
     })
 }
@@ -68,19 +68,19 @@ pub(super) fn column_title(source: &CombinedTable, key: &str) -> Option<Words> {
 pub(super) fn condition(frame: &Frame, source: &CombinedTable, filter: &Filter) -> Option<String> {
     match (filter.column.as_str(), filter.comparison) {
         (columns::DEVIATIONS, Comparison::IsNotNull) => {
-            Some(frame.text(say::DEVIATING_ROWS).to_owned())
+            Some(frame.text(msg::DEVIATING_ROWS).to_owned())
         }
         (columns::DUPLICATE, Comparison::Exact) if filter.value == "true" => {
-            Some(frame.text(say::DUPLICATES).to_owned())
+            Some(frame.text(msg::DUPLICATES).to_owned())
         }
         (columns::DUPLICATE, Comparison::Exact) if filter.value == "false" => {
-            Some(frame.text(say::WITHOUT_DUPLICATES).to_owned())
+            Some(frame.text(msg::WITHOUT_DUPLICATES).to_owned())
         }
         (columns::DATASET, Comparison::Exact) => {
             let mut participants = source.sources.iter().map(|file| &file.participant);
             let found = participants.find(|it| it.named.dataset.to_string() == filter.value)?;
             let (title, _) = frame.language.choose_text(&found.title)?;
-            Some(format!("{} = {}", frame.text(say::DATASET), cut(title)))
+            Some(format!("{} = {}", frame.text(msg::DATASET), cut(title)))
         }
         _ => None,
     }
@@ -97,7 +97,7 @@ pub(crate) fn page_warnings(mut warnings: Vec<Warning>) -> Vec<Warning> {
     warnings.retain(|warning| !SHOWN_ELSEWHERE.contains(&warning.code.as_str()));
     // The API's message names technical columns.
     for warning in warnings.iter_mut().filter(|warning| warning.code == MAY_COUNT_TWICE) {
-        let Words { swedish, english } = say::MAY_COUNT_TWICE;
+        let Words { swedish, english } = msg::MAY_COUNT_TWICE;
         warning.message = Sentence { swedish: swedish.to_owned(), english: english.to_owned() };
     }
     warnings
@@ -164,7 +164,7 @@ impl Origin {
     /// Shows a cell of the row, with the reason if it deviates.
     pub(super) fn cell(&self, frame: &Frame, field: &Field, text: &str, is_odd: bool) -> Markup {
         let own = self.deviations.iter().filter(|it| is_about(it, field));
-        let reasons: Vec<&str> = own.map(|it| frame.text(say::deviation(&it.code))).collect();
+        let reasons: Vec<&str> = own.map(|it| frame.text(msg::deviation(&it.code))).collect();
         html! {
             @if reasons.is_empty() {
                 (reading::cell(frame, text, is_odd))
@@ -183,18 +183,18 @@ impl Origin {
             @if let Some(file) = &self.file {
                 " "
                 a.origin href=(source_link(frame, file, self.row)) rel="nofollow" {
-                    (frame.text(say::SOURCE))
-                    span.hidden { ": " (cut(&file.file)) ", " (frame.text(say::ROW)) " " (self.row) }
+                    (frame.text(msg::SOURCE))
+                    span.hidden { ": " (cut(&file.file)) ", " (frame.text(msg::ROW)) " " (self.row) }
                 }
             }
             @if self.is_duplicate {
-                " " small.reason { span aria-hidden="true" { "‡\u{a0}" } (frame.text(say::DUPLICATE)) }
+                " " small.reason { span aria-hidden="true" { "‡\u{a0}" } (frame.text(msg::DUPLICATE)) }
             }
             @for deviation in unseen {
                 " "
                 small.reason {
                     span aria-hidden="true" { "†\u{a0}" }
-                    (cut(&deviation.column)) ": " (frame.text(say::deviation(&deviation.code)))
+                    (cut(&deviation.column)) ": " (frame.text(msg::deviation(&deviation.code)))
                 }
             }
         }
@@ -215,17 +215,17 @@ pub(super) fn legend(frame: &Frame, sheet: &Sheet, origins: &[Origin]) -> Markup
     html! {
         @if !kinds.is_empty() {
             details.remarks.rests {
-                summary { "† " (frame.text(say::MARKS)) }
+                summary { "† " (frame.text(msg::MARKS)) }
                 ul { @for (column, message) in kinds.iter().take(LEGEND_MAX) {
                     li { strong { (column) } ": " (message) }
                 } }
             }
         }
         @if origins.iter().any(|origin| origin.is_duplicate) {
-            p.quiet.rests { "‡ " (frame.text(say::DUPLICATE_TEXT)) }
+            p.quiet.rests { "‡ " (frame.text(msg::DUPLICATE_TEXT)) }
         }
         @if !origins.is_empty() && !empty.is_empty() {
-            p.quiet.rests { (frame.text(say::EMPTY_COLUMNS)) " " (empty.join(", ")) "." }
+            p.quiet.rests { (frame.text(msg::EMPTY_COLUMNS)) " " (empty.join(", ")) "." }
         }
     }
 }

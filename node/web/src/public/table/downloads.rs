@@ -7,7 +7,7 @@ use maud::{Markup, html};
 use super::sheet::Sheet;
 use crate::components::layout::Frame;
 use crate::i18n::specification::{DOWNLOAD_RESULT, FOR_PROGRAMS};
-use crate::i18n::{files as say, groups};
+use crate::i18n::{files as msg, groups};
 use crate::public::dataset::code_samples::{is_text, row_examples};
 use crate::public::dataset::files::rows;
 
@@ -36,8 +36,8 @@ impl Downloads<'_> {
     fn files(&self, frame: &Frame) -> Markup {
         html! {
             @if self.rows <= SHEET_ROWS_MAX { (self.link("xlsx", "Excel (xlsx)")) }
-            (self.link("csv-semicolon", frame.text(say::FOR_EXCEL)))
-            (self.link("csv", frame.text(say::CSV)))
+            (self.link("csv-semicolon", frame.text(msg::FOR_EXCEL)))
+            (self.link("csv", frame.text(msg::CSV)))
             (self.link("parquet", "Parquet"))
             @if self.has_places { (self.link("geojson", "GeoJSON")) }
         }
@@ -48,7 +48,7 @@ impl Downloads<'_> {
         let label = if self.is_grouped {
             frame.text(DOWNLOAD_RESULT).to_owned()
         } else {
-            format!("{} {}:", frame.text(say::DOWNLOAD), rows(frame, self.rows as u64))
+            format!("{} {}:", frame.text(msg::DOWNLOAD), rows(frame, self.rows as u64))
         };
         html! { p.buttons.takeaway { span { (label) } (self.files(frame)) (terms) } }
     }
@@ -73,13 +73,13 @@ impl Downloads<'_> {
         let csv = self.sheet.api("csv", self.options);
         html! {
             section.downloads {
-                h2 { (frame.text(if self.is_grouped { groups::TAKE } else { say::TAKE })) }
+                h2 { (frame.text(if self.is_grouped { groups::TAKE } else { msg::TAKE })) }
                 p.buttons {
                     (self.files(frame))
                     (self.link("jsonl", "JSON Lines"))
-                    (self.link("json", frame.text(say::JSON_PAGES)))
+                    (self.link("json", frame.text(msg::JSON_PAGES)))
                 }
-                @if self.rows > SHEET_ROWS_MAX { p.quiet.rests { (frame.text(say::TOO_LONG_FOR_EXCEL)) } }
+                @if self.rows > SHEET_ROWS_MAX { p.quiet.rests { (frame.text(msg::TOO_LONG_FOR_EXCEL)) } }
                 h3.hidden { (frame.text(FOR_PROGRAMS)) }
                 (row_examples(frame, &frame.absolute(&csv).unwrap_or_else(|| csv.clone()), &self.text_columns()))
             }

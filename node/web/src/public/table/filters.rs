@@ -11,7 +11,7 @@ use super::sheet::Sheet;
 use super::{CELL_CHARS_MAX, combined, cut, kind_name};
 use crate::components::layout::Frame;
 use crate::components::visualisation::caption::condition;
-use crate::i18n::{common, files as say, groups};
+use crate::i18n::{common, files as msg, groups};
 use crate::public::dataset::files::kind;
 
 /// The most columns that the form can filter. The URL can filter all of them.
@@ -50,9 +50,9 @@ pub(crate) fn search(frame: &Frame, sheet: &Sheet) -> Markup {
     html! {
         form.search role="search" method="get" action=(action) {
             (sheet.hidden_fields(frame, kept.chain(sheet.chart.pairs())))
-            label.hidden for="row-search" { (frame.text(say::SEARCH_ROWS)) }
+            label.hidden for="row-search" { (frame.text(msg::SEARCH_ROWS)) }
             input #row-search type="search" name="_search" value=(sheet.given("_search"))
-                placeholder=(frame.text(say::SEARCH_ROWS)) autocomplete="off";
+                placeholder=(frame.text(msg::SEARCH_ROWS)) autocomplete="off";
             button type="submit" { (frame.text(common::SEARCH_BUTTON)) }
         }
     }
@@ -85,7 +85,7 @@ pub(crate) fn active(frame: &Frame, sheet: &Sheet) -> Markup {
                     } }
                 }
                 @if conditions.len() > 1 {
-                    li { a.plain href=(sheet.link(frame, is_no_condition, None)) { (frame.text(say::CLEAR)) } }
+                    li { a.plain href=(sheet.link(frame, is_no_condition, None)) { (frame.text(msg::CLEAR)) } }
                 }
             }
         }
@@ -129,11 +129,11 @@ pub(crate) fn form(frame: &Frame, sheet: &Sheet, choices: &[Option<Vec<String>>]
     });
     html! {
         details.filters {
-            summary { (frame.text(say::FILTER)) }
+            summary { (frame.text(msg::FILTER)) }
             form method="get" action=(format!("{}#result", sheet.path())) {
                 (sheet.hidden_fields(frame, kept.chain(sheet.chart.pairs())))
                 div.columns { @for fieldset in &fieldsets { (fieldset) } }
-                p.buttons { button.button type="submit" { (frame.text(say::SHOW)) } }
+                p.buttons { button.button type="submit" { (frame.text(msg::SHOW)) } }
             }
         }
     }
@@ -159,7 +159,7 @@ fn fieldset(
         markup
     };
     let controls = if is_range(field) {
-        html! { (input("greater", say::FROM)) (input("less", say::TO)) }
+        html! { (input("greater", msg::FROM)) (input("less", msg::TO)) }
     } else if let Some(choices) = choices {
         let name = equal_to(field);
         let chosen = choices.iter().find(|choice| *choice == sheet.given(&name));
@@ -167,14 +167,14 @@ fn fieldset(
         html! {
             label.hidden for=(format!("f{number}")) { (sheet.title(field)) }
             select id=(format!("f{number}")) name=(name) {
-                option value="" { (frame.text(say::ANY)) }
+                option value="" { (frame.text(msg::ANY)) }
                 @for choice in choices {
                     option value=(choice) selected[Some(choice) == chosen] { (sheet.wording(field, choice)) }
                 }
             }
         }
     } else {
-        input("contains", say::CONTAINS)
+        input("contains", msg::CONTAINS)
     };
     html! {
         fieldset.range[is_range(field)] {

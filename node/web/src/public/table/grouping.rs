@@ -15,7 +15,7 @@ use super::listing::{Cell, Listing};
 use super::sheet::Sheet;
 use crate::components::aggregate::{function_name, group_of, period_name};
 use crate::components::layout::Frame;
-use crate::i18n::groups as say;
+use crate::i18n::groups as msg;
 
 /// The form's parameters. A group is written `PERIOD:COLUMN`, with an empty period for plain values.
 const GROUPS: [&str; 2] = ["_group", "_then_group"];
@@ -150,7 +150,7 @@ pub(super) fn form(frame: &Frame, sheet: &Sheet) -> Markup {
     };
     let function = |function: Function| option(function.word(), function_name(function));
     let functions = [Function::Sum, Function::Avg, Function::Min, Function::Max, Function::Count];
-    let functions = [option(ROWS_ONLY, say::ROWS_ONLY)].into_iter().chain(functions.map(function));
+    let functions = [option(ROWS_ONLY, msg::ROWS_ONLY)].into_iter().chain(functions.map(function));
     let column = |field: &Field| (field.key().to_owned(), sheet.title(field));
     let columns: Vec<_> = operands(sheet).into_iter().map(column).collect();
     let mut aggregates = request.aggregates.iter().filter(|one| !one.column.is_empty());
@@ -163,18 +163,18 @@ pub(super) fn form(frame: &Frame, sheet: &Sheet) -> Markup {
     let [first, second] = GROUPS;
     html! {
         details.change.grouping open[is_grouped || needs_groups] {
-            summary { (frame.text(say::GROUP)) }
+            summary { (frame.text(msg::GROUP)) }
             form method="get" action=(sheet.path()) {
                 (sheet.hidden_fields(frame, sheet.asked().filter(|(name, _)| sheet.selects_rows(name))))
-                (group(0, (first, say::GROUP_BY), say::ALL_ROWS))
-                (group(1, (second, say::THEN_BY), say::NOTHING_MORE))
+                (group(0, (first, msg::GROUP_BY), msg::ALL_ROWS))
+                (group(1, (second, msg::THEN_BY), msg::NOTHING_MORE))
                 @if columns.is_empty() && chosen_column.is_none() {
                     input type="hidden" name=(FUNCTION) value=(ROWS_ONLY);
                 } @else {
-                    (select(frame, (FUNCTION, say::CALCULATE), &functions.collect::<Vec<_>>(), chosen_function.as_ref()))
-                    (select(frame, (COLUMN, say::OF_COLUMN), &columns, chosen_column.as_ref()))
+                    (select(frame, (FUNCTION, msg::CALCULATE), &functions.collect::<Vec<_>>(), chosen_function.as_ref()))
+                    (select(frame, (COLUMN, msg::OF_COLUMN), &columns, chosen_column.as_ref()))
                 }
-                button.button type="submit" { (frame.text(say::SUBMIT)) }
+                button.button type="submit" { (frame.text(msg::SUBMIT)) }
             }
         }
     }
@@ -185,7 +185,7 @@ pub(super) fn back_to_rows(frame: &Frame, sheet: &Sheet) -> Markup {
     html! {
         @if sheet.asked().any(|(name, _)| sheet.is_grouping(name)) {
             @let link = sheet.link(frame, |name, _| sheet.selects_rows(name), None);
-            p.back { a href=(format!("{link}#result")) { (frame.text(say::BACK)) } }
+            p.back { a href=(format!("{link}#result")) { (frame.text(msg::BACK)) } }
         }
     }
 }

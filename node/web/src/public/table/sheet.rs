@@ -19,7 +19,7 @@ use crate::components::aggregate;
 use crate::components::layout::Frame;
 use crate::components::visualisation::ChartOptions;
 use crate::i18n::language::Language;
-use crate::i18n::specification as say;
+use crate::i18n::specification as msg;
 use crate::public::dataset::decimals::Decimals;
 
 /// The parameters that select a part of a result.
@@ -153,8 +153,8 @@ impl Sheet {
     /// Returns a value as people read it. A combined table stores yes and no as `true` and `false`.
     pub(crate) fn wording<'a>(&self, field: &Field, value: &'a str) -> &'a str {
         match (self.combined(), field.column().kind(), value) {
-            (Some(_), Kind::Boolean, "true") => say::YES.text(self.language),
-            (Some(_), Kind::Boolean, "false") => say::NO.text(self.language),
+            (Some(_), Kind::Boolean, "true") => msg::YES.text(self.language),
+            (Some(_), Kind::Boolean, "false") => msg::NO.text(self.language),
             _ => value,
         }
     }
