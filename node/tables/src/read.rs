@@ -26,7 +26,7 @@ use crate::limits::{FILE_BYTES_MAX, TABLES_MAX};
 use crate::model::apply_schema;
 use crate::model::table::Table;
 use crate::schema::{Dialects, TableSchema};
-use crate::text::sentence::{Refusal, beginning, say};
+use crate::text::sentence::{Refusal, Sentence, beginning, say};
 
 pub(crate) use archive::may_be_table;
 use zip::Room;
@@ -151,7 +151,7 @@ fn too_large() -> Refusal {
     )
 }
 
-fn as_other() -> crate::text::sentence::Sentence {
+fn as_other() -> Sentence {
     say(
         "Filen kan hämtas som den är; tabeller visas om de delas som CSV, Excel (xlsx), JSON, \
          Parquet, PC-Axis, GeoJSON, GeoPackage eller zippad shapefil.",
@@ -235,35 +235,31 @@ fn is_named_csv(hint: Hint<'_>) -> bool {
 }
 
 /// Recognises what people upload instead of a table.
-fn known_form(bytes: &[u8]) -> Option<crate::text::sentence::Sentence> {
-    let begins = |form: &[u8]| bytes.starts_with(form);
-    if begins(b"%PDF") {
+fn known_form(bytes: &[u8]) -> Option<Sentence> {
+    let begins = |forms: &[&[u8]]| forms.iter().any(|form| bytes.starts_with(form));
+    if begins(&[b"%PDF"]) {
         Some(say(
             "Filen är en PDF: tabeller i den kan inte läsas av program.",
             "the file is a PDF, and tables in a PDF are not machine-readable",
         ))
-    } else if begins(b"7z\xbc\xaf")
-        || begins(b"Rar!")
-        || begins(b"BZh")
-        || begins(b"\x28\xb5\x2f\xfd")
-        || begins(b"\xfd7zXZ")
-        || begins(b"\x1f\x8b")
-        || bytes.get(257..262) == Some(b"ustar")
+    } else if begins(&[
+        b"7z\xbc\xaf",
+        b"Rar!",
+        b"BZh",
+        b"\x28\xb5\x2f\xfd",
+        b"\xfd7zXZ",
+        b"\x1f\x8b",
+    ]) || bytes.get(257..262) == Some(b"ustar")
     {
         Some(say(
             "Filen är packad på ett sätt som inte läses här.",
             "the file uses an unsupported compression format",
         ))
-    } else if begins(b"\x89PNG")
-        || begins(b"\xff\xd8\xff")
-        || begins(b"GIF8")
-        || begins(b"II*\0")
-        || begins(b"MM\0*")
-    {
+    } else if begins(&[b"\x89PNG", b"\xff\xd8\xff", b"GIF8", b"II*\0", b"MM\0*"]) {
         Some(say("Filen är en bild.", "the file is an image"))
-    } else if begins(b"{\\rtf") || begins(b"MIME-Version:") || begins(b"BEGIN:VC") {
+    } else if begins(&[b"{\\rtf", b"MIME-Version:", b"BEGIN:VC"]) {
         Some(say("Filen är ett dokument, inte en tabell.", "the file is a document, not a table"))
-    } else if begins(b"@prefix") || begins(b"PREFIX ") {
+    } else if begins(&[b"@prefix", b"PREFIX "]) {
         Some(say(
             "Filen är länkade data (RDF), som inte kan visas som tabell.",
             "the file is linked data (RDF), which cannot be shown as a table",

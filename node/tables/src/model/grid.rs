@@ -160,7 +160,7 @@ impl Left {
 }
 
 /// Rows of cells.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct Grid {
     pub(crate) drafts: Vec<Draft>,
     pub(crate) rows: usize,
@@ -183,18 +183,7 @@ pub(crate) struct Grid {
 impl Grid {
     /// Begins a grid that may take what is left to its file.
     pub(crate) fn new(left: Left) -> Self {
-        Self {
-            drafts: Vec::new(),
-            rows: 0,
-            width: 0,
-            below_gaps: Vec::new(),
-            gap_numbers: Vec::new(),
-            is_below_gap: false,
-            rows_seen: 0,
-            left,
-            is_cut: false,
-            is_narrowed: false,
-        }
+        Self { left, ..Self::default() }
     }
 
     /// Adds a row of cells, each with its column. Returns whether there is room for more.

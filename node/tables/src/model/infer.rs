@@ -90,15 +90,11 @@ pub(crate) enum Origin {
 
 impl Origin {
     pub(crate) fn new(marks: Marks, has_numbers_as_text: bool, declared: Option<Kind>) -> Self {
-        if marks == Marks::CommaLikely {
-            Self::CommaText
-        } else if marks == Marks::PointLikely {
-            Self::PointText
-        } else if marks == Marks::Typed && (!has_numbers_as_text || declared == Some(Kind::Number))
-        {
-            Self::Typed
-        } else {
-            Self::Unknown
+        match marks {
+            Marks::CommaLikely => Self::CommaText,
+            Marks::PointLikely => Self::PointText,
+            Marks::Typed if !has_numbers_as_text || declared == Some(Kind::Number) => Self::Typed,
+            Marks::Typed | Marks::Unknown => Self::Unknown,
         }
     }
 

@@ -11,7 +11,7 @@ use crate::model::column::Column;
 use crate::model::coordinate_names::is_coordinate;
 use crate::schema::{ColumnRole, Status};
 use crate::text::kind::Kind;
-use crate::text::sentence::trim;
+use crate::text::sentence::{is_listed, trim};
 
 /// The part that a column can play in a chart.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -93,10 +93,6 @@ const TOTAL_VALUES: [&str; 7] = [
 
 fn split_words(text: &str) -> impl Iterator<Item = &str> {
     text.split(|character: char| !character.is_alphanumeric()).filter(|word| !word.is_empty())
-}
-
-fn is_listed(word: &str, list: &str) -> bool {
-    list.split(' ').any(|known| known == word)
 }
 
 /// The properties of a column's cells from which its role is inferred. A column in memory derives

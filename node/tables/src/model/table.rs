@@ -232,6 +232,12 @@ impl Table {
         }
         table
     }
+
+    /// Makes a table of all rows of a grid, for a format that declares its columns.
+    pub(crate) fn declared(grid: Grid, headings: Vec<Heading>) -> Self {
+        let rows: Vec<usize> = (0..grid.rows).collect();
+        Self { status: Status::Declared, ..Self::new(grid, headings, &rows, Marks::Typed) }
+    }
 }
 
 /// Builds the columns of a grid, and infers their types from the evidence of all of them.

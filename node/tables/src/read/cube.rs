@@ -6,12 +6,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::model::column::Heading;
-use crate::model::grid::{Grid, Left, Marks};
+use crate::model::grid::{Grid, Left};
 use crate::model::table::Table;
-use crate::schema::{ColumnRole, Status};
+use crate::schema::ColumnRole;
 use crate::text::date;
 use crate::text::kind::Kind;
-use crate::text::sentence::is_blank;
+use crate::text::sentence::{is_blank, is_listed};
 
 /// How many variables the widest tables of official statistics have.
 const VARIABLES_USUAL: usize = 20;
@@ -28,13 +28,9 @@ impl Variable {
         const NAMES: &str = "tid år månad kvartal vecka period läsår time year month quarter week \
                              måned uke vuosi aar";
         let name = self.heading.name.trim().to_lowercase();
-        let begins_with_year = |label: &String| {
-            let (year, rest) = label.split_at_checked(4).unwrap_or_default();
-            year.parse().is_ok_and(|year: u16| (1700..2200).contains(&year))
-                && !rest.starts_with(|next: char| next.is_ascii_digit())
-        };
-        self.labels.iter().all(begins_with_year)
-            && (NAMES.split(' ').any(|known| known == name)
+
+        self.labels.iter().all(|label| date::begins_with_year(label))
+            && (is_listed(&name, NAMES)
                 || self.labels.iter().all(|label| date::value(label, false).is_some()))
     }
 
@@ -115,10 +111,8 @@ impl Cube {
     }
 
     pub(super) fn into_table(self) -> Table {
-        let rows: Vec<usize> = (0..self.grid.rows).collect();
         let count = self.headings.len();
-        let mut table = Table::new(self.grid, self.headings, &rows, Marks::Typed);
-        table.status = Status::Declared;
+        let mut table = Table::declared(self.grid, self.headings);
         if self.has_key && table.columns.len() == count {
             let variables = table.columns.iter().take(self.numbers.len());
             table.primary_key = variables.map(|column| column.key.clone()).collect();

@@ -9,6 +9,7 @@ use crate::limits::{DOCUMENTATION_ROWS_MAX, HEAD_ROWS};
 use crate::model::column::Column;
 use crate::model::table::Table;
 use crate::text::kind::Kind;
+use crate::text::sentence::is_listed;
 
 /// Words in the names of files and sheets that are never the main table.
 const ACCOMPANYING: &str = "readme läsmig lasmig laesmig licens licence license copying copyright \
@@ -22,10 +23,6 @@ const EXPLAINING: &str = "om about info information notice note notes noter ante
     inledning instruktion instruktioner instructions variabler variabellista variables fält fields \
     kodbok codebook dictionary disclaimer terms";
 
-fn is_listed(list: &str, word: &str) -> bool {
-    list.split(' ').any(|listed| listed == word)
-}
-
 /// Returns the words of a sheet's name or of the last part of a path, in lower case.
 fn words(name: &str) -> Vec<String> {
     let name = name.rsplit('/').next().unwrap_or(name).to_lowercase();
@@ -37,14 +34,14 @@ fn words(name: &str) -> Vec<String> {
 pub(super) fn is_accompanying(name: &str) -> bool {
     let words = words(name);
     let mut pairs = words.windows(2).flat_map(|pair| [pair.concat(), pair.join(".")]);
-    words.iter().any(|word| is_listed(ACCOMPANYING, word))
-        || pairs.any(|pair| is_listed(ACCOMPANYING, &pair))
+    words.iter().any(|word| is_listed(word, ACCOMPANYING))
+        || pairs.any(|pair| is_listed(&pair, ACCOMPANYING))
 }
 
 /// Returns whether a name suggests notes, descriptions or another kind of documentation.
 pub(super) fn has_documentation_name(name: &str) -> bool {
     let is_explaining = |word: &String| {
-        is_listed(EXPLAINING, word) || word.trim_end_matches("ar").ends_with("beskrivning")
+        is_listed(word, EXPLAINING) || word.trim_end_matches("ar").ends_with("beskrivning")
     };
     is_accompanying(name) || words(name).first().is_some_and(is_explaining)
 }

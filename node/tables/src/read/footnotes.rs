@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 
 use crate::limits::{MANDATORY_NOTE_BYTES_MAX, NOTES_MAX};
-use crate::model::table::Table;
+use crate::model::table::{Table, one_line};
 use crate::text::sentence::{Sentence, beginning, excerpt, say};
 use crate::text::warning::Warning;
 
@@ -29,7 +29,7 @@ pub(super) struct Footnotes {
 impl Footnotes {
     /// Adds a note about a subject such as `region = Provby`, or about the table if that is empty.
     pub(super) fn add(&mut self, subject: String, text: &str, is_mandatory: bool) {
-        let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
+        let text = one_line(text);
         if text.is_empty() {
             return;
         }

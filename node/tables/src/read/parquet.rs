@@ -27,9 +27,8 @@ use crate::limits::{
     CELLS_MAX, COLUMNS_MAX, INFLATED_BYTES_MAX, INFLATED_BYTES_MIN, INFLATION_MAX,
     PARQUET_FOOTER_BYTES_MAX,
 };
-use crate::model::grid::{Grid, Left, Marks};
+use crate::model::grid::{Grid, Left};
 use crate::model::table::Table;
-use crate::schema::Status;
 use crate::text::sentence::{Refusal, say};
 
 /// Returns whether a file begins as Parquet does, and not as a table with a column named `PAR1`.
@@ -120,9 +119,8 @@ fn table(bytes: &[u8], budget: &mut Budget) -> Result<Table, Failure> {
     }
     drop(file);
     let headings = leaves.iter().zip(&grid.drafts).map(|(leaf, draft)| leaf.heading(draft));
-    let (headings, rows) = (headings.collect(), (0..grid.rows).collect::<Vec<_>>());
-    let mut table = Table::new(grid, headings, &rows, Marks::Typed);
-    table.status = Status::Declared;
+    let headings = headings.collect();
+    let mut table = Table::declared(grid, headings);
     for leaf in leaves.iter().filter(|leaf| leaf.format == Format::Geometry) {
         system(leaf, &geo).record_in(&mut table);
     }

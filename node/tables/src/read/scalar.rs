@@ -8,7 +8,7 @@ use std::borrow::Cow;
 use crate::model::grid::Draft;
 
 /// Longer integers cannot be compared exactly as numbers.
-const EXACT_DIGITS: usize = 15;
+pub(super) const EXACT_DIGITS: usize = 15;
 
 /// Returns whether a column of integers has some that are too long to be amounts.
 pub(super) fn has_long_integers(draft: &Draft) -> bool {

@@ -12,9 +12,8 @@ use shapefile::{Point, PointM, PointZ, PolygonRing, ReadableShape as _, Shape};
 use super::geometry::{self, GEOJSON_GROWTH, System, list, object};
 use crate::limits::HOLE_SEARCHES_MAX;
 use crate::model::column::Heading;
-use crate::model::grid::{Grid, Left, Marks};
+use crate::model::grid::{Grid, Left};
 use crate::model::table::Table;
-use crate::schema::Status;
 use crate::text::sentence::{Refusal, is_blank, say};
 use crate::text::warning::Warning;
 
@@ -56,9 +55,7 @@ pub(crate) fn read(
             break;
         }
     }
-    let rows: Vec<usize> = (0..grid.rows).collect();
-    let mut table = Table::new(grid, headings, &rows, Marks::Typed);
-    table.status = Status::Declared;
+    let mut table = Table::declared(grid, headings);
     if let Some(detected) = detected {
         detected.record_in(&mut table);
     }

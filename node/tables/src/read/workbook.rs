@@ -20,7 +20,7 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::io::BufReader;
 
-use quick_xml::events::BytesStart;
+use quick_xml::events::{BytesStart, Event};
 
 use crate::limits::{COLUMNS_MAX, TABLES_MAX};
 use crate::model::grid::{Grid, Left};
@@ -68,7 +68,7 @@ struct Merged {
 }
 
 /// A visible sheet while it is read.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 struct Sheet {
     name: String,
     grid: Grid,
@@ -86,21 +86,6 @@ struct Sheet {
 }
 
 impl Sheet {
-    fn new(name: String, left: Left) -> Self {
-        Self {
-            name,
-            grid: Grid::new(left),
-            places: Vec::new(),
-            merged: Vec::new(),
-            hidden_rows: 0,
-            hidden_columns: Vec::new(),
-            comments: 0,
-            uncomputed: 0,
-            is_broken_off: false,
-            scaled: ScaledCells::default(),
-        }
-    }
-
     /// Adds a row with its number in the sheet. Returns whether there is room for more.
     fn add(&mut self, row: usize, is_hidden: bool, cells: &[Cell<'_>]) -> bool {
         self.grid.skip_to(row);
@@ -216,7 +201,7 @@ impl Sheets {
 
     /// Begins a visible sheet.
     fn begin(&self, name: String) -> Sheet {
-        Sheet::new(name, self.left)
+        Sheet { name, grid: Grid::new(self.left), ..Sheet::default() }
     }
 
     /// Adds a sheet that was read.
@@ -295,6 +280,19 @@ fn open_xml<'a>(zip: &'a Zip<'_>, name: &str) -> Result<Xml<'a>, Refusal> {
     Ok(xml)
 }
 
+/// Calls `each` with every event of an XML document in a workbook.
+fn visit_xml(zip: &Zip<'_>, name: &str, mut each: impl FnMut(Event<'_>)) -> Result<(), Refusal> {
+    let mut xml = open_xml(zip, name)?;
+    let mut buffer = Vec::new();
+    loop {
+        buffer.clear();
+        match xml.read_event_into(&mut buffer).map_err(|_| zip.refusal())? {
+            Event::Eof => return Ok(()),
+            event => each(event),
+        }
+    }
+}
+
 /// Returns an attribute by its name without prefix.
 fn attribute(element: &BytesStart<'_>, name: &str) -> Option<String> {
     // The check for doubled ones takes time with the square of their number.
@@ -302,10 +300,7 @@ fn attribute(element: &BytesStart<'_>, name: &str) -> Option<String> {
     let mut attributes = attributes.with_checks(false).flatten();
     let found = attributes.find(|found| found.key.local_name().as_ref() == name.as_bytes())?;
     let text = String::from_utf8_lossy(&found.value);
-    Some(
-        quick_xml::escape::unescape(&text)
-            .map_or_else(|_| text.to_string(), std::borrow::Cow::into_owned),
-    )
+    Some(quick_xml::escape::unescape(&text).map_or_else(|_| text.to_string(), Cow::into_owned))
 }
 
 /// Returns an attribute that is a number.

@@ -2,6 +2,7 @@
 
 use super::{Format, Term};
 use crate::text::kind::Kind;
+use crate::text::sentence::is_listed;
 
 /// The words for each axis, the north first, in the order in which pairs are preferred.
 const AXES: [[&str; 2]; 3] = [
@@ -17,10 +18,6 @@ const FILLERS: &str = "geo gps wgs sweref tm rt etrs koord koordinat koordinater
 
 /// The names of a text column of geometries.
 const GEOMETRIES: [&str; 6] = ["geometry", "geometri", "geom", "wkt", "geojson", "the_geom"]; // typos: svenska
-
-fn is_listed(word: &str, list: &str) -> bool {
-    list.split(' ').any(|known| known == word)
-}
 
 /// Splits `GeoX` and `n_koordinat` into lower-case words.
 pub(super) fn words(text: &str) -> Vec<String> {

@@ -114,6 +114,13 @@ pub(crate) fn day_month_separator(text: &str) -> Option<u8> {
     }
 }
 
+/// Returns whether a label begins with a four-digit year, as `2024K1` does.
+pub(crate) fn begins_with_year(label: &str) -> bool {
+    let (year, rest) = label.split_at_checked(4).unwrap_or_default();
+    year.parse().is_ok_and(|year: u16| (1700..2200).contains(&year))
+        && !rest.starts_with(|next: char| next.is_ascii_digit())
+}
+
 /// Reads a number of a certain length.
 fn number(text: &str, lengths: core::ops::RangeInclusive<usize>) -> Option<i64> {
     lengths.contains(&text.len()).then(|| digits(text.as_bytes()))?

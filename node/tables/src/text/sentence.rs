@@ -30,6 +30,11 @@ pub(crate) fn say(swedish: impl Into<String>, english: impl Into<String>) -> Sen
     Sentence { swedish: swedish.into(), english: english.into() }
 }
 
+/// Returns whether a word is in a list of words separated by spaces.
+pub(crate) fn is_listed(word: &str, list: &str) -> bool {
+    list.split(' ').any(|known| known == word)
+}
+
 /// Returns the beginning of a text, on one line, as it can stand in a sentence.
 pub(crate) fn excerpt(text: &str) -> String {
     let mut short = String::new();

@@ -10,11 +10,10 @@ use rusqlite::types::ValueRef;
 
 use super::database::{Database, Declaration, Failure};
 use crate::model::column::Heading;
-use crate::model::grid::{Grid, Left, Marks};
+use crate::model::grid::{Grid, Left};
 use crate::model::table::Table;
 use crate::read::geometry::{self, wkb};
 use crate::read::scalar;
-use crate::schema::Status;
 use crate::text::kind::Kind;
 use crate::text::sentence::{excerpt, say};
 use crate::text::warning::Warning;
@@ -70,9 +69,7 @@ impl Layer<'_> {
             return Err(Failure::TooLarge);
         }
         let headings = self.headings(&columns, attributes, &grid);
-        let rows: Vec<usize> = (0..grid.rows).collect();
-        let mut table = Table::new(grid, headings, &rows, Marks::Typed);
-        table.status = Status::Declared;
+        let mut table = Table::declared(grid, headings);
         doubts.record_in(&mut table);
         warn_of_computed(&mut table, &computed);
         Ok(table)

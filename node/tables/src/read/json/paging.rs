@@ -9,7 +9,7 @@ use serde_json::value::RawValue;
 
 use super::raw::{self, Members};
 use super::{ABOUT, List};
-use crate::text::sentence::say;
+use crate::text::sentence::{is_listed, say};
 use crate::text::warning::{PARTIAL_TABLE, Warning};
 
 /// The names that APIs give to their list of rows. All names here are [normalised](normalised).
@@ -43,10 +43,6 @@ const FLAGS: &str = "exceededtransferlimit hasmore hasnext hasnextpage hasprevio
 
 /// The relations of links to other pages.
 const RELATIONS: &str = "next prev previous";
-
-fn is_among(name: &str, names: &str) -> bool {
-    names.split(' ').any(|one| one == name)
-}
 
 /// Returns a name in lower case, without punctuation or a prefix such as `hydra:`.
 fn normalised(name: &str) -> String {
@@ -119,7 +115,7 @@ impl Paging {
                 // ArcGIS has its flag here in GeoJSON. The other properties are the publisher's.
                 let properties = Members::of(value).unwrap_or_default();
                 self.mark(Sign::More, properties.text("exceededTransferLimit") == "true");
-            } else if is_among(&name, ENVELOPES) && depth < ENVELOPE_DEPTH_MAX {
+            } else if is_listed(&name, ENVELOPES) && depth < ENVELOPE_DEPTH_MAX {
                 self.read(&Members::of(value).unwrap_or_default(), depth + 1);
             }
         }
@@ -137,9 +133,9 @@ impl Paging {
             "links" => {
                 let links = raw::items(value).into_iter().flatten().filter_map(Members::of);
                 let mut links = links.filter(|link| !link.text("href").is_empty());
-                self.mark(Sign::Link, links.any(|link| is_among(&link.text("rel"), RELATIONS)));
+                self.mark(Sign::Link, links.any(|link| is_listed(&link.text("rel"), RELATIONS)));
             }
-            _ if is_among(name, RELATIONS) => {
+            _ if is_listed(name, RELATIONS) => {
                 let Some(target) = target(value) else { return };
                 let is_url = target.starts_with(['/', '?']) || target.contains("://");
                 self.mark(
@@ -147,11 +143,11 @@ impl Paging {
                     true,
                 );
             }
-            _ if is_among(name, TOTALS) => self.total = self.total.max(count(value)),
-            _ if is_among(name, LIMITS) => self.limit = count(value),
-            _ if is_among(name, PAGE_COUNTS) => self.mark(Sign::Link, count(value) > Some(1)),
-            _ if is_among(name, CURSORS) => self.mark(Sign::Link, target(value).is_some()),
-            _ if is_among(name, FLAGS) => self.mark(Sign::More, is_true),
+            _ if is_listed(name, TOTALS) => self.total = self.total.max(count(value)),
+            _ if is_listed(name, LIMITS) => self.limit = count(value),
+            _ if is_listed(name, PAGE_COUNTS) => self.mark(Sign::Link, count(value) > Some(1)),
+            _ if is_listed(name, CURSORS) => self.mark(Sign::Link, target(value).is_some()),
+            _ if is_listed(name, FLAGS) => self.mark(Sign::More, is_true),
             _ => {}
         }
     }
@@ -184,7 +180,7 @@ impl Paging {
 }
 
 fn has_usual_name(list: &List<'_>) -> bool {
-    list.path.last().is_some_and(|name| is_among(&normalised(name), ROWS))
+    list.path.last().is_some_and(|name| is_listed(&normalised(name), ROWS))
 }
 
 /// Returns whether the numbers in some column add up to `total`, after rounding.

@@ -7,6 +7,7 @@ use serde::de::IgnoredAny;
 
 use super::METADATA_BYTES_MAX;
 use crate::limits::COLUMNS_MAX;
+use crate::text::date::begins_with_year;
 
 /// The version of a server's API.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -141,12 +142,7 @@ impl Variable {
 
     /// Returns whether all its values begin with a year.
     fn has_periods(&self) -> bool {
-        let begins_with_year = |name: &String| {
-            let (year, rest) = name.split_at_checked(4).unwrap_or_default();
-            let is_year = year.parse().is_ok_and(|year: u16| (1700..2200).contains(&year));
-            is_year && !rest.starts_with(|c: char| c.is_ascii_digit())
-        };
-        !self.names().is_empty() && self.names().iter().all(begins_with_year)
+        !self.names().is_empty() && self.names().iter().all(|name| begins_with_year(name))
     }
 }
 

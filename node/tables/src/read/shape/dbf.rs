@@ -10,6 +10,7 @@ use encoding_rs::Encoding;
 
 use crate::model::column::Heading;
 use crate::model::table::Table;
+use crate::read::scalar::EXACT_DIGITS;
 use crate::read::text::{self, Text};
 use crate::text::kind::Kind;
 use crate::text::sentence::{excerpt, say};
@@ -23,9 +24,6 @@ const TEXT_TYPES: &[u8] = b"CNFDL";
 
 /// More decimals than these are padding if they are zeros.
 const DECIMALS_USUAL: usize = 6;
-
-/// Longer integers cannot be compared exactly as numbers, and are taken for identifiers.
-const EXACT_DIGITS: usize = 15;
 
 /// The decoded lines of [`File::non_ascii_text`], which are consumed in order.
 type Lines<'a> = Split<'a, char>;

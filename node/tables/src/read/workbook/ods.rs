@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 use quick_xml::events::{BytesStart, Event};
 
 use super::format::Format;
-use super::{Cell, Merged, Sheet, Sheets, attribute, count, is_set, open_xml, protected};
+use super::{Cell, Merged, Sheet, Sheets, attribute, count, is_set, protected, visit_xml};
 use crate::limits::COLUMNS_MAX;
 use crate::model::table::Table;
 use crate::read::zip::Zip;
@@ -132,22 +132,16 @@ struct Reader {
 
 impl Reader {
     fn read(&mut self, zip: &Zip<'_>, path: &str) -> Result<(), Refusal> {
-        let mut xml = open_xml(zip, path)?;
-        let mut buffer = Vec::new();
-        loop {
-            buffer.clear();
-            match xml.read_event_into(&mut buffer).map_err(|_| zip.refusal())? {
-                Event::Start(element) => self.begin(&element),
-                Event::End(end) => self.end(end.local_name().as_ref()),
-                Event::Text(text) => {
-                    let raw = String::from_utf8_lossy(&text);
-                    self.text(&quick_xml::escape::unescape(&raw).unwrap_or(raw.clone()));
-                }
-                Event::CData(text) => self.text(&String::from_utf8_lossy(&text)),
-                Event::Eof => return Ok(()),
-                _ => {}
+        visit_xml(zip, path, |event| match event {
+            Event::Start(element) => self.begin(&element),
+            Event::End(end) => self.end(end.local_name().as_ref()),
+            Event::Text(text) => {
+                let raw = String::from_utf8_lossy(&text);
+                self.text(&quick_xml::escape::unescape(&raw).unwrap_or(raw.clone()));
             }
-        }
+            Event::CData(text) => self.text(&String::from_utf8_lossy(&text)),
+            _ => {}
+        })
     }
 
     fn begin(&mut self, element: &BytesStart<'_>) {

@@ -59,6 +59,7 @@ pub(crate) fn read(bytes: &[u8], dialects: &Dialects) -> Result<Vec<Table>, Refu
 }
 
 /// The disk in small.
+#[derive(Default)]
 struct Disk<'a> {
     bytes: &'a [u8],
     sector: usize,
@@ -76,15 +77,8 @@ impl<'a> Disk<'a> {
     fn open(bytes: &'a [u8]) -> Option<Self> {
         let shift = number::<2>(bytes, 30).filter(|shift| [9, 12].contains(shift))?;
         let sector = 1_usize << shift;
-        let mut disk = Disk {
-            bytes,
-            sector,
-            next: Vec::new(),
-            streams: Vec::new(),
-            small_next: Vec::new(),
-            small: Vec::new(),
-            small_below: place::<4>(bytes, 56)?,
-        };
+        let mut disk =
+            Disk { bytes, sector, small_below: place::<4>(bytes, 56)?, ..Disk::default() };
         // The first 109 parts of the table of sectors are named in the header, others in a
         // chain of sectors, each of which ends with the next.
         let sectors = bytes.len() / sector;
@@ -94,12 +88,12 @@ impl<'a> Disk<'a> {
         for _ in 0..sectors {
             let Some(names) = disk.sector(more) else { break };
             let (names, last) = names.split_at_checked(sector - 4)?;
-            parts.extend((0..names.len() / 4).filter_map(|part| place::<4>(names, 4 * part)));
+            parts.extend(sector_numbers(names));
             more = place::<4>(last, 0)?;
         }
         for part in parts.into_iter().take(sectors) {
             if let Some(part) = disk.sector(part) {
-                disk.next.extend((0..part.len() / 4).filter_map(|at| place::<4>(part, 4 * at)));
+                disk.next.extend(sector_numbers(part));
             }
         }
         let folder = disk.chain(place::<4>(bytes, 48)?);
@@ -114,8 +108,7 @@ impl<'a> Disk<'a> {
         let (_, first, _) = disk.streams.first()?;
         disk.small = disk.chain(*first);
         let small_next = disk.chain(place::<4>(bytes, 60)?);
-        disk.small_next =
-            (0..small_next.len() / 4).filter_map(|at| place::<4>(&small_next, 4 * at)).collect();
+        disk.small_next = sector_numbers(&small_next).collect();
         Some(disk)
     }
 
@@ -168,10 +161,12 @@ impl<'a> Disk<'a> {
     }
 }
 
+fn sector_numbers(bytes: &[u8]) -> impl Iterator<Item = usize> {
+    bytes.chunks_exact(4).filter_map(|four| place::<4>(four, 0))
+}
+
 fn utf16(bytes: &[u8]) -> String {
-    let units = bytes
-        .chunks_exact(2)
-        .filter_map(|pair| pair.first_chunk().copied().map(u16::from_le_bytes));
+    let units = bytes.as_chunks().0.iter().copied().map(u16::from_le_bytes);
     char::decode_utf16(units).map(|unit| unit.unwrap_or('\u{fffd}')).collect()
 }
 

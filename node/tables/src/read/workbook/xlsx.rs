@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use quick_xml::events::{BytesStart, Event};
 
 use super::format::Format;
-use super::{Cell, Merged, Sheet, Sheets, attribute, count, is_set, open_xml};
+use super::{Cell, Merged, Sheet, Sheets, attribute, count, is_set, open_xml, visit_xml};
 use crate::limits::COLUMNS_MAX;
 use crate::model::table::Table;
 use crate::read::zip::{Zip, broken};
@@ -61,16 +61,11 @@ fn elements(
     path: &str,
     mut each: impl FnMut(&BytesStart<'_>),
 ) -> Result<(), Refusal> {
-    let mut xml = open_xml(zip, path)?;
-    let mut buffer = Vec::new();
-    loop {
-        buffer.clear();
-        match xml.read_event_into(&mut buffer).map_err(|_| zip.refusal())? {
-            Event::Start(element) => each(&element),
-            Event::Eof => return Ok(()),
-            _ => {}
+    visit_xml(zip, path, |event| {
+        if let Event::Start(element) = event {
+            each(&element);
         }
-    }
+    })
 }
 
 /// The relationships of a part: the type and the target's path, by id.
@@ -173,20 +168,13 @@ impl Book {
     }
 
     fn read_strings(&mut self, zip: &Zip<'_>, path: &str) -> Result<(), Refusal> {
-        let mut xml = open_xml(zip, path)?;
-        let (mut buffer, mut text) = (Vec::new(), Runs::default());
-        loop {
-            buffer.clear();
-            let event = xml.read_event_into(&mut buffer).map_err(|_| zip.refusal())?;
+        let mut text = Runs::default();
+        visit_xml(zip, path, |event| {
             text.take(&event);
-            match event {
-                Event::End(end) if end.local_name().as_ref() == b"si" => {
-                    self.strings.push(text.finish());
-                }
-                Event::Eof => return Ok(()),
-                _ => {}
+            if matches!(event, Event::End(end) if end.local_name().as_ref() == b"si") {
+                self.strings.push(text.finish());
             }
-        }
+        })
     }
 }
 
