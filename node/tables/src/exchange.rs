@@ -30,7 +30,7 @@ use serde_json::Value;
 
 use crate::limits::TABLES_MAX;
 use crate::schema::{ChartChoice, Dialect, Status, TableSchema};
-use crate::text::sentence::{Refusal, Sentence, excerpt, say};
+use crate::text::sentence::{Refusal, Sentence, excerpt, say, sentence};
 use object::Object;
 use report::Report;
 
@@ -136,16 +136,15 @@ fn describe(json: &Value, report: &mut Report) -> Result<Vec<Described>, Refusal
 fn tables(list: &[Value]) -> Result<Vec<Object<'_>>, Refusal> {
     if list.len() > TABLES_MAX {
         return Err(Refusal::with_hint(
-            say(
-                format!("Schemat beskriver fler än {TABLES_MAX} tabeller."),
-                format!("the schema describes more than {TABLES_MAX} tables"),
+            sentence!(
+                "Schemat beskriver fler än {TABLES_MAX} tabeller.",
+                "the schema describes more than {TABLES_MAX} tables"
             ),
             say("Ta bara med filens tabeller.", "keep only the tables of this data file"),
         ));
     }
-    let table = |(value, number)| {
-        Object::new(value, say(format!("tabell {number}"), format!("table {number}")))
-    };
+    let table =
+        |(value, number)| Object::new(value, sentence!("tabell {number}", "table {number}"));
     list.iter().zip(1_usize..).map(table).collect()
 }
 
@@ -157,19 +156,16 @@ fn check_names(schema: &TableSchema, object: &Object<'_>) -> Result<(), Refusal>
         if !names.insert(&column.name) {
             let name = excerpt(&column.name);
             return Err(object.refuse(
-                &say(
-                    format!("flera kolumner heter ”{name}”"),
-                    format!("several columns are named “{name}”"),
-                ),
+                &sentence!("flera kolumner heter ”{name}”", "several columns are named “{name}”"),
                 say("Ge varje kolumn ett eget namn.", "give each column its own name"),
             ));
         }
         if !headers.insert(header) {
             let header = excerpt(header);
             return Err(object.refuse(
-                &say(
-                    format!("flera kolumner har rubriken ”{header}”"),
-                    format!("several columns have the header “{header}”"),
+                &sentence!(
+                    "flera kolumner har rubriken ”{header}”",
+                    "several columns have the header “{header}”"
                 ),
                 say(
                     "Beskriv varje kolumn i filen en gång.",
@@ -190,11 +186,11 @@ fn check_names(schema: &TableSchema, object: &Object<'_>) -> Result<(), Refusal>
     let known: Vec<&str> = schema.columns.iter().map(|column| column.name.as_str()).collect();
     let known = excerpt(&known.join(", "));
     Err(object.refuse(
-        &say(
-            format!("”{property}” nämner ”{name}”, som inte är en kolumn"),
-            format!("“{property}” names “{name}”, which is not a column"),
+        &sentence!(
+            "”{property}” nämner ”{name}”, som inte är en kolumn",
+            "“{property}” names “{name}”, which is not a column"
         ),
-        say(format!("Kolumnerna är: {known}."), format!("the columns are: {known}")),
+        sentence!("Kolumnerna är: {known}.", "the columns are: {known}"),
     ))
 }
 
@@ -217,9 +213,9 @@ fn unclear_source(source: &str) -> Refusal {
             "one of several schemas does not state which table it describes",
         )
     } else {
-        say(
-            format!("Flera scheman gäller tabellen ”{source}”."),
-            format!("several schemas describe the table “{source}”"),
+        sentence!(
+            "Flera scheman gäller tabellen ”{source}”.",
+            "several schemas describe the table “{source}”"
         )
     };
     let hint = say(

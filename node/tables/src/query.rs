@@ -33,7 +33,7 @@ use crate::model::column::Column;
 use crate::model::table::Table;
 use crate::store::Unanswerable;
 use crate::store::scan::Scan;
-use crate::text::sentence::{Refusal, excerpt, say};
+use crate::text::sentence::{Refusal, excerpt, sentence};
 
 /// How a value is compared.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -185,11 +185,11 @@ fn parse_count(name: &str, value: &str) -> Result<usize, Unanswerable> {
     value.parse().map_err(|_| {
         let value = excerpt(value);
         Unanswerable(Refusal::with_hint(
-            say(
-                format!("{name} är inte ett antal: ”{value}”."),
-                format!("{name} must be a whole number, not “{value}”"),
+            sentence!(
+                "{name} är inte ett antal: ”{value}”.",
+                "{name} must be a whole number, not “{value}”"
             ),
-            say(format!("Skriv så här: {name}=20."), format!("for example, use {name}=20")),
+            sentence!("Skriv så här: {name}=20.", "for example, use {name}=20"),
         ))
     })
 }
@@ -296,9 +296,9 @@ impl Table {
 }
 
 pub(crate) fn too_many(most: usize, swedish: &str, english: &str) -> Unanswerable {
-    Unanswerable(Refusal::new(say(
-        format!("Fler än {most} {swedish} på en gång."),
-        format!("the query has more than {most} {english}"),
+    Unanswerable(Refusal::new(sentence!(
+        "Fler än {most} {swedish} på en gång.",
+        "the query has more than {most} {english}"
     )))
 }
 

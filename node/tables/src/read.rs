@@ -26,7 +26,7 @@ use crate::limits::{FILE_BYTES_MAX, TABLES_MAX};
 use crate::model::apply_schema;
 use crate::model::table::Table;
 use crate::schema::{Dialects, TableSchema};
-use crate::text::sentence::{Refusal, Sentence, beginning, say};
+use crate::text::sentence::{Refusal, Sentence, beginning, say, sentence};
 
 pub(crate) use archive::may_be_table;
 use zip::Room;
@@ -143,9 +143,9 @@ pub fn unpacked_bytes_max(beginning: &[u8], length: u64) -> u64 {
 fn too_large() -> Refusal {
     let size = FILE_BYTES_MAX >> 30;
     Refusal::with_hint(
-        say(
-            format!("Filen är större än {size} GiB, det mesta som läses som tabell."),
-            format!("the file is larger than {size} GiB, the limit for reading it as a table"),
+        sentence!(
+            "Filen är större än {size} GiB, det mesta som läses som tabell.",
+            "the file is larger than {size} GiB, the limit for reading it as a table"
         ),
         say("Dela upp den i flera filer.", "split it into several files"),
     )

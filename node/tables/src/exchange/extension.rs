@@ -10,7 +10,7 @@ use crate::schema::{
     TableSchema,
 };
 use crate::text::kind::Kind;
-use crate::text::sentence::{Refusal, excerpt, say};
+use crate::text::sentence::{Refusal, excerpt, say, sentence};
 
 pub(super) const SOURCE: &str = "dela:source";
 const STATUS: &str = "dela:status";
@@ -316,14 +316,9 @@ pub(super) fn refuse_unknown(
     let hint = if known.is_empty() {
         say("Flytta den till tabellens schema.", "move it into the schema of the table")
     } else {
-        say(
-            format!("Här kan dessa anges: {known}."),
-            format!("the valid properties here are {known}"),
-        )
+        sentence!("Här kan dessa anges: {known}.", "the valid properties here are {known}")
     };
-    let fault = say(
-        format!("egenskapen ”{key}” är okänd här"),
-        format!("the property “{key}” is unknown here"),
-    );
+    let fault =
+        sentence!("egenskapen ”{key}” är okänd här", "the property “{key}” is unknown here");
     Err(object.refuse(&fault, hint))
 }

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use serde_json::{Map, Value};
 
 use crate::limits::{CELLS_MAX, COLUMNS_MAX, HEAD_ROWS};
-use crate::text::sentence::{Refusal, Sentence, excerpt, say};
+use crate::text::sentence::{Refusal, Sentence, excerpt, say, sentence};
 
 /// An object in a schema file.
 #[derive(Debug, Clone)]
@@ -61,11 +61,11 @@ impl<'a> Object<'a> {
     pub(super) fn expected(&self, key: &str, swedish: &str, english: &str) -> Refusal {
         let fault = match self.get(key).map(|value| excerpt(&value.to_string())) {
             Some(value) => {
-                say(format!("”{key}” kan inte vara {value}"), format!("“{key}” cannot be {value}"))
+                sentence!("”{key}” kan inte vara {value}", "“{key}” cannot be {value}")
             }
-            None => say(format!("”{key}” saknas"), format!("“{key}” is missing")),
+            None => sentence!("”{key}” saknas", "“{key}” is missing"),
         };
-        self.refuse(&fault, say(format!("Ange {swedish}."), format!("use {english}")))
+        self.refuse(&fault, sentence!("Ange {swedish}.", "use {english}"))
     }
 
     /// Converts a property, or refuses it with a description of the valid values.

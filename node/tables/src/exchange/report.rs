@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use super::object::Object;
 use crate::limits::{NOTES_MAX, SCHEMA_INHERITED_BYTES_MAX};
-use crate::text::sentence::{Refusal, Sentence, excerpt, say};
+use crate::text::sentence::{Refusal, Sentence, excerpt, say, sentence};
 
 /// The state of one import.
 #[derive(Debug, Default)]
@@ -45,9 +45,9 @@ impl Report {
 
     /// Reports a `dela:` property that a standard property contradicts.
     pub(super) fn overridden(&mut self, place: &Sentence, key: &str, by: &str) {
-        let note = say(
-            format!("”{key}” används inte, eftersom ”{by}” går före"),
-            format!("“{key}” is ignored, because “{by}” takes precedence"),
+        let note = sentence!(
+            "”{key}” används inte, eftersom ”{by}” går före",
+            "“{key}” is ignored, because “{by}” takes precedence"
         );
         self.note(place, &note);
     }
@@ -95,9 +95,9 @@ impl Report {
         }
         if self.inherited_bytes > SCHEMA_INHERITED_BYTES_MAX {
             return Err(object.refuse(
-                &say(
-                    format!("”{key}” är för stort för att gälla så många kolumner"),
-                    format!("“{key}” is too large to apply to so many columns"),
+                &sentence!(
+                    "”{key}” är för stort för att gälla så många kolumner",
+                    "“{key}” is too large to apply to so many columns"
                 ),
                 say("Ange det bara där det behövs.", "state it only where it is needed"),
             ));

@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use crate::limits::SCHEMA_BYTES_MAX;
 use crate::read::text;
-use crate::text::sentence::{Refusal, excerpt, is_blank, say};
+use crate::text::sentence::{Refusal, excerpt, is_blank, say, sentence};
 
 /// Parses JSON in any encoding that an editor saves.
 pub(crate) fn parse(bytes: &[u8]) -> Result<Value, Refusal> {
@@ -18,10 +18,8 @@ pub(crate) fn parse(bytes: &[u8]) -> Result<Value, Refusal> {
     );
     if bytes.len() > SCHEMA_BYTES_MAX {
         let size = SCHEMA_BYTES_MAX >> 20;
-        let message = say(
-            format!("Schemat är större än {size} MiB."),
-            format!("the schema is larger than {size} MiB"),
-        );
+        let message =
+            sentence!("Schemat är större än {size} MiB.", "the schema is larger than {size} MiB");
         return Err(Refusal::with_hint(message, hint));
     }
     let Some(decoded) = text::decode(bytes) else {
@@ -54,9 +52,9 @@ fn invalid(text: &str, error: &serde_json::Error) -> Refusal {
             "check the commas, brackets and straight quotation marks on and before that line",
         )
     };
-    let message = say(
-        format!("Schemat är inte giltig JSON: fel på rad {line}."),
-        format!("the schema is not valid JSON: {error}"),
+    let message = sentence!(
+        "Schemat är inte giltig JSON: fel på rad {line}.",
+        "the schema is not valid JSON: {error}"
     );
     Refusal::with_hint(message, hint)
 }

@@ -10,7 +10,7 @@ use crate::model::infer::Stated;
 use crate::model::table::{Table, fold_name, unique_key};
 use crate::schema::{ColumnSchema, Dialect, Meaning, Status, TableSchema};
 use crate::text::kind::{Kind, is_missing};
-use crate::text::sentence::{Sentence, excerpt, is_blank, say};
+use crate::text::sentence::{Sentence, excerpt, is_blank, say, sentence};
 use crate::text::warning::Warning;
 
 const MISFIT: &str = "schema-misfit";
@@ -122,9 +122,9 @@ impl Table {
             self.columns.iter().filter(|column| unknown.remove(column.key())).collect();
         let warning = if let Some(key) = unknown.first() {
             let name = excerpt(key);
-            let message = say(
-                format!("Nyckeln har kolumnen ”{name}”, som inte finns i tabellen."),
-                format!("The primary key has the column “{name}”, which the table lacks."),
+            let message = sentence!(
+                "Nyckeln har kolumnen ”{name}”, som inte finns i tabellen.",
+                "The primary key has the column “{name}”, which the table lacks."
             );
             Some(Warning::new(MISFIT, message).about(key))
         } else {
@@ -319,15 +319,11 @@ fn duplicate_key(columns: &[&Column], rows: usize) -> Option<Warning> {
     let list = |texts: Vec<&str>| excerpt(&texts.join(", "));
     let names = list(columns.iter().map(|column| column.key()).collect());
     let example = list(columns.iter().map(|column| column.value(row)).collect());
-    let message = say(
-        format!(
-            "Nyckeln ”{names}” är inte unik: den upprepas på {count} av raderna, till exempel \
-             ”{example}”."
-        ),
-        format!(
-            "The primary key “{names}” is not unique: it is repeated in {count} of the rows, for \
-             example “{example}”."
-        ),
+    let message = sentence!(
+        "Nyckeln ”{names}” är inte unik: den upprepas på {count} av raderna, till exempel \
+         ”{example}”.",
+        "The primary key “{names}” is not unique: it is repeated in {count} of the rows, for \
+         example “{example}”."
     );
     let warning = Warning::new("duplicate-key", message);
     Some(if let [column] = columns { warning.about(column.key()) } else { warning })
@@ -335,18 +331,18 @@ fn duplicate_key(columns: &[&Column], rows: usize) -> Option<Warning> {
 
 fn absent_column(column: &ColumnSchema) -> (String, Sentence) {
     let name = excerpt(column.header.as_deref().unwrap_or(&column.name));
-    let message = say(
-        format!("Kolumnen ”{name}” väntades men saknas i filen."),
-        format!("The column “{name}” was expected but is missing from the file."),
+    let message = sentence!(
+        "Kolumnen ”{name}” väntades men saknas i filen.",
+        "The column “{name}” was expected but is missing from the file."
     );
     (column.name.clone(), message)
 }
 
 fn new_column(key: &str) -> (String, Sentence) {
     let name = excerpt(key);
-    let message = say(
-        format!("Kolumnen ”{name}” finns i filen men väntades inte."),
-        format!("The column “{name}” is in the file but was not expected."),
+    let message = sentence!(
+        "Kolumnen ”{name}” finns i filen men väntades inte.",
+        "The column “{name}” is in the file but was not expected."
     );
     (key.to_owned(), message)
 }
@@ -360,15 +356,11 @@ fn mistyped_column(column: &Column, kind: Kind) -> Sentence {
         Kind::Geometry => ("geometrier", "geometries"),
         Kind::Text | Kind::Code => ("text", "text"),
     };
-    say(
-        format!(
-            "De flesta cellerna i kolumnen ”{name}” är inte {swedish} skrivna på väntat \
-             sätt. Kolumnens typ har därför bestämts av innehållet."
-        ),
-        format!(
-            "Most cells of the column “{name}” are not {english} written in the expected way. \
-             Its type was inferred from the cells instead."
-        ),
+    sentence!(
+        "De flesta cellerna i kolumnen ”{name}” är inte {swedish} skrivna på väntat sätt. \
+         Kolumnens typ har därför bestämts av innehållet.",
+        "Most cells of the column “{name}” are not {english} written in the expected way. Its type \
+         was inferred from the cells instead."
     )
 }
 
@@ -377,9 +369,9 @@ fn absent_tables(sources: &[&str]) -> Warning {
     let message = if sources.iter().all(|source| source.is_empty()) {
         say("Filen har färre tabeller än väntat.", "The file has fewer tables than expected.")
     } else {
-        say(
-            format!("Väntade tabeller saknas i filen: ”{names}”."),
-            format!("Expected tables are missing from the file: “{names}”."),
+        sentence!(
+            "Väntade tabeller saknas i filen: ”{names}”.",
+            "Expected tables are missing from the file: “{names}”."
         )
     };
     Warning::new(MISFIT, message)

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use crate::model::column::Column;
 use crate::schema::ColumnSchema;
 use crate::text::kind::Kind;
-use crate::text::sentence::{Sentence, excerpt, say};
+use crate::text::sentence::{Sentence, excerpt, sentence};
 
 impl Column {
     /// Returns its unit, or the distinct units of its values.
@@ -41,11 +41,9 @@ impl Column {
             schema.meaning.units.clone_from(&self.heading.meaning.units);
             let [old, unit] =
                 [&old, &unit].map(|it| excerpt(if it.is_empty() { "–" } else { it }));
-            changes.push(say(
-                format!(
-                    "Kolumnen ”{name}” har enheten ”{unit}” i filen. Tidigare var den ”{old}”."
-                ),
-                format!("The column “{name}” has the unit “{unit}” in the file. It was “{old}”."),
+            changes.push(sentence!(
+                "Kolumnen ”{name}” har enheten ”{unit}” i filen. Tidigare var den ”{old}”.",
+                "The column “{name}” has the unit “{unit}” in the file. It was “{old}”."
             ));
         }
         let grouping = schema.decimal_comma.map(|is_comma| if is_comma { '.' } else { ',' });
@@ -54,15 +52,11 @@ impl Column {
             && self.sole_punctuation() == Some(new)
         {
             (schema.kind, schema.decimal_comma) = (None, None);
-            changes.push(say(
-                format!(
-                    "Talen i kolumnen ”{name}” är skrivna med ”{new}”, men decimaltecknet var \
-                     tidigare ”{old}”. Kontrollera om ”{new}” avskiljer decimaler eller tusental."
-                ),
-                format!(
-                    "The numbers in the column “{name}” are written with “{new}”, but the decimal \
-                     mark was “{old}”. Check whether “{new}” separates decimals or thousands."
-                ),
+            changes.push(sentence!(
+                "Talen i kolumnen ”{name}” är skrivna med ”{new}”, men decimaltecknet var tidigare \
+                 ”{old}”. Kontrollera om ”{new}” avskiljer decimaler eller tusental.",
+                "The numbers in the column “{name}” are written with “{new}”, but the decimal mark \
+                 was “{old}”. Check whether “{new}” separates decimals or thousands."
             ));
         }
         (schema, changes)

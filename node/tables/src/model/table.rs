@@ -15,7 +15,7 @@ use crate::model::column::{Column, Heading};
 use crate::model::grid::{Grid, Marks};
 use crate::model::infer::{Evidence, Origin, Stated};
 use crate::schema::{ChartChoice, Dialect, Status};
-use crate::text::sentence::{Sentence, is_blank, say};
+use crate::text::sentence::{Sentence, is_blank, say, sentence};
 use crate::text::warning::Warning;
 
 /// Rows and columns that were read from a file.
@@ -219,9 +219,9 @@ impl Table {
             table.warn(Warning::new("rows-left-out", cut()));
         }
         if grid.is_narrowed {
-            let message = say(
-                format!("Filen har fler kolumner än de {COLUMNS_MAX} första, som visas."),
-                format!("Only the first {COLUMNS_MAX} of the file's columns are shown."),
+            let message = sentence!(
+                "Filen har fler kolumner än de {COLUMNS_MAX} första, som visas.",
+                "Only the first {COLUMNS_MAX} of the file's columns are shown."
             );
             table.warn(Warning::new("columns-left-out", message));
         }

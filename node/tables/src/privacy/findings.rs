@@ -10,7 +10,7 @@ use crate::model::table::{Hidden, Table};
 use crate::privacy::mask_identity_numbers;
 use crate::privacy::tally::{Field, Judged, Sieve, Tally};
 use crate::text::kind::Kind;
-use crate::text::sentence::{Sentence, excerpt, say};
+use crate::text::sentence::{Sentence, excerpt, say, sentence};
 
 /// Something that may have to stay at home.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -58,22 +58,22 @@ fn found_hidden(hidden: &Hidden, title: &str) -> Sentence {
     match hidden {
         Hidden::Sheet(name) => {
             let name = excerpt(&mask_identity_numbers(name));
-            say(
-                format!("Arbetsboken har ett dolt blad, ”{name}”."),
-                format!("The workbook has a hidden sheet, “{name}”."),
+            sentence!(
+                "Arbetsboken har ett dolt blad, ”{name}”.",
+                "The workbook has a hidden sheet, “{name}”."
             )
         }
-        Hidden::Rows(count) => say(
-            format!("Bladet ”{title}” har dolda rader: {count}."),
-            format!("The sheet “{title}” has hidden rows: {count}."),
+        Hidden::Rows(count) => sentence!(
+            "Bladet ”{title}” har dolda rader: {count}.",
+            "The sheet “{title}” has hidden rows: {count}."
         ),
-        Hidden::Columns(count) => say(
-            format!("Bladet ”{title}” har dolda kolumner: {count}."),
-            format!("The sheet “{title}” has hidden columns: {count}."),
+        Hidden::Columns(count) => sentence!(
+            "Bladet ”{title}” har dolda kolumner: {count}.",
+            "The sheet “{title}” has hidden columns: {count}."
         ),
-        Hidden::Comments(count) => say(
-            format!("Bladet ”{title}” har kommentarer: {count}."),
-            format!("The sheet “{title}” has comments: {count}."),
+        Hidden::Comments(count) => sentence!(
+            "Bladet ”{title}” har kommentarer: {count}.",
+            "The sheet “{title}” has comments: {count}."
         ),
     }
 }
@@ -114,14 +114,10 @@ fn persons(
     Some(Finding {
         table,
         column: Some(key),
-        message: say(
-            format!(
-                "Kolumnen ”{name}” har personnummer i {count} rader, den första är rad {first}."
-            ),
-            format!(
-                "The column “{name}” has personal identity numbers in {count} rows, starting at \
-                 row {first}."
-            ),
+        message: sentence!(
+            "Kolumnen ”{name}” har personnummer i {count} rader, den första är rad {first}.",
+            "The column “{name}” has personal identity numbers in {count} rows, starting at row \
+             {first}."
         ),
         remedy: say(
             "Ta bort numren. En enskild firma har ägarens personnummer som organisationsnummer.",

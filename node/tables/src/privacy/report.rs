@@ -9,7 +9,7 @@ use super::{PrivacyReport, mask_identity_numbers};
 use crate::limits::NOTES_MAX;
 use crate::privacy::findings::Finding;
 use crate::read::{workbook, zip};
-use crate::text::sentence::{Refusal, Sentence, excerpt, say};
+use crate::text::sentence::{Refusal, Sentence, excerpt, say, sentence};
 
 /// How many unchecked files a warning names.
 const NAMES_SHOWN_MAX: usize = 5;
@@ -65,7 +65,7 @@ impl Place {
     fn subject(&self) -> Sentence {
         match &self.path {
             path if path.is_empty() => say("Filen", "The file"),
-            path => say(format!("Filen ”{path}” i arkivet"), format!("The archived file “{path}”")),
+            path => sentence!("Filen ”{path}” i arkivet", "The archived file “{path}”"),
         }
     }
 }
@@ -104,11 +104,9 @@ impl Gap {
         };
         let Sentence { swedish: filen, english: file } = place.subject();
         finding(
-            say(
-                format!("{filen} kunde inte sökas igenom helt efter personnummer: {swedish}."),
-                format!(
-                    "{file} could not be fully checked for personal identity numbers: {english}."
-                ),
+            sentence!(
+                "{filen} kunde inte sökas igenom helt efter personnummer: {swedish}.",
+                "{file} could not be fully checked for personal identity numbers: {english}."
             ),
             say(
                 "Kontrollera innehållet själv, eller spara det som mindre, okrypterade filer.",
@@ -175,7 +173,7 @@ impl Log {
             }
             (None, Some(text)) => {
                 let line = 1 + text.bytes().take(first).filter(|byte| *byte == b'\n').count();
-                say(format!(", med början på rad {line}"), format!(", starting at line {line}"))
+                sentence!(", med början på rad {line}", ", starting at line {line}")
             }
             (None, None) if place.part.is_empty() => Sentence::default(),
             (None, None) => {
@@ -200,9 +198,9 @@ impl Log {
     pub(super) fn add_deleted_rows(&mut self, place: &Place) {
         let Sentence { swedish: filen, english: file } = place.subject();
         self.add(finding(
-            say(
-                format!("{filen} innehåller borttagna rader som går att återskapa."),
-                format!("{file} contains deleted rows that can be recovered."),
+            sentence!(
+                "{filen} innehåller borttagna rader som går att återskapa.",
+                "{file} contains deleted rows that can be recovered."
             ),
             say(
                 "Exportera lagren till en ny fil, eller komprimera databasen (VACUUM) så försvinner \
@@ -249,9 +247,9 @@ impl Log {
         findings.extend(self.findings);
         if let omitted @ 1.. = self.omitted {
             findings.push(finding(
-                say(
-                    format!("Ytterligare fynd som inte visas: {omitted}."),
-                    format!("Further findings that are not listed: {omitted}."),
+                sentence!(
+                    "Ytterligare fynd som inte visas: {omitted}.",
+                    "Further findings that are not listed: {omitted}."
                 ),
                 say("Åtgärda de första och försök igen.", "Fix the first ones and try again."),
             ));
@@ -273,15 +271,11 @@ impl Log {
         if let more @ 1.. = self.unsupported_count - self.unsupported.len() {
             names = format!("{names} (+{more})");
         }
-        Some(say(
-            format!(
-                "Delar av filen har format som inte kan sökas igenom efter personnummer: {names}. \
-                 Kontrollera dem själv."
-            ),
-            format!(
-                "Parts of the file have formats that cannot be checked for personal identity \
-                 numbers: {names}. Check them yourself."
-            ),
+        Some(sentence!(
+            "Delar av filen har format som inte kan sökas igenom efter personnummer: {names}. \
+             Kontrollera dem själv.",
+            "Parts of the file have formats that cannot be checked for personal identity numbers: \
+             {names}. Check them yourself."
         ))
     }
 }

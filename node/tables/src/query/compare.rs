@@ -16,7 +16,7 @@ use crate::store::bits::Bits;
 use crate::store::scan::Cells;
 use crate::text::date::{self, DAY, Span};
 use crate::text::kind::{Kind, Writing};
-use crate::text::sentence::{Refusal, excerpt, say};
+use crate::text::sentence::{Refusal, excerpt, say, sentence};
 use crate::text::{number, order};
 
 /// Marks the values that are equal to one of the operands. Repeated operands cost no further pass.
@@ -108,17 +108,14 @@ fn reject_ambiguous<'a>(
     };
     let (name, value) = (excerpt(column.key()), excerpt(operand));
     Err(Unanswerable(Refusal::with_hint(
-        say(
-            format!(
-                "”{value}” kan läsas på två sätt, eftersom kolumnen ”{name}” har punkt mellan tusental."
-            ),
-            format!(
-                "“{value}” has two readings, because the column “{name}” groups thousands with points"
-            ),
+        sentence!(
+            "”{value}” kan läsas på två sätt, eftersom kolumnen ”{name}” har punkt mellan \
+             tusental.",
+            "“{value}” has two readings, because the column “{name}” groups thousands with points"
         ),
-        say(
-            format!("Skriv {large} för heltalet, eller {small:.4} för decimaltalet."),
-            format!("write {large} for the whole number, or {small:.4} for the decimal number"),
+        sentence!(
+            "Skriv {large} för heltalet, eller {small:.4} för decimaltalet.",
+            "write {large} for the whole number, or {small:.4} for the decimal number"
         ),
     )))
 }
@@ -253,13 +250,9 @@ pub(crate) fn has_amounts_as_text(cells: Cells<'_>) -> bool {
 fn read_as_text(column: &Column, operand: &str) -> Unanswerable {
     let (name, value) = (excerpt(column.key()), excerpt(operand));
     Unanswerable(Refusal::with_hint(
-        say(
-            format!(
-                "Kolumnen ”{name}” läses som text och kan inte jämföras med ”{value}” i storlek."
-            ),
-            format!(
-                "the column “{name}” is read as text, so it cannot be ordered against “{value}”"
-            ),
+        sentence!(
+            "Kolumnen ”{name}” läses som text och kan inte jämföras med ”{value}” i storlek.",
+            "the column “{name}” is read as text, so it cannot be ordered against “{value}”"
         ),
         say(
             "Filtrera på exakta värden, eller be utgivaren att ange kolumnens typ och hur dess tal \
@@ -273,12 +266,12 @@ fn read_as_text(column: &Column, operand: &str) -> Unanswerable {
 fn incomparable(cells: Cells<'_>, operand: &str) -> Unanswerable {
     let column = cells.column;
     let (name, value) = (excerpt(column.key()), excerpt(operand));
-    let message = say(
-        format!("”{value}” kan inte jämföras med värdena i kolumnen ”{name}”."),
-        format!("“{value}” cannot be compared with the values of the column “{name}”"),
+    let message = sentence!(
+        "”{value}” kan inte jämföras med värdena i kolumnen ”{name}”.",
+        "“{value}” cannot be compared with the values of the column “{name}”"
     );
-    let hint = (column.ranked > 0).then(|| excerpt(&cells.text(0))).map(|example| {
-        say(format!("Skriv så här: {example}."), format!("for example, use {example}"))
-    });
+    let hint = (column.ranked > 0)
+        .then(|| excerpt(&cells.text(0)))
+        .map(|example| sentence!("Skriv så här: {example}.", "for example, use {example}"));
     Unanswerable(Refusal { message, hint })
 }

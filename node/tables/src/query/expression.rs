@@ -11,7 +11,7 @@ use crate::limits::EXPRESSION_BYTES_MAX;
 use crate::store::Unanswerable;
 use crate::store::bits::Bits;
 use crate::store::scan::Cells;
-use crate::text::sentence::{Refusal, Sentence, excerpt, say};
+use crate::text::sentence::{Refusal, Sentence, excerpt, say, sentence};
 
 /// How often the automaton may outgrow its 2 MiB of states before the expression is refused.
 const RESTARTS_MAX: usize = 2;
@@ -56,17 +56,17 @@ pub(super) fn mark(
 
 fn too_complex(pattern: &str) -> Unanswerable {
     let value = excerpt(pattern);
-    refusal(say(
-        format!("”{value}” är ett för stort reguljärt uttryck för så många värden."),
-        format!("the regular expression “{value}” is too large for a column with this many values"),
+    refusal(sentence!(
+        "”{value}” är ett för stort reguljärt uttryck för så många värden.",
+        "the regular expression “{value}” is too large for a column with this many values"
     ))
 }
 
 fn invalid(pattern: &str) -> Unanswerable {
     let value = excerpt(pattern);
-    refusal(say(
-        format!("”{value}” är inte ett giltigt reguljärt uttryck."),
-        format!("“{value}” is not a valid regular expression"),
+    refusal(sentence!(
+        "”{value}” är inte ett giltigt reguljärt uttryck.",
+        "“{value}” is not a valid regular expression"
     ))
 }
 

@@ -26,7 +26,7 @@ use crate::store::bits::Bits;
 use crate::store::field::Field;
 use crate::store::scan::{Cells, Scan};
 use crate::store::{TableFile, Unanswerable};
-use crate::text::sentence::{Refusal, excerpt, say};
+use crate::text::sentence::{Refusal, excerpt, say, sentence};
 use crate::text::warning::Warning;
 
 /// The result of grouping.
@@ -127,9 +127,9 @@ fn accumulators<'s>(
 
 fn too_many_groups(most: usize) -> Unanswerable {
     Unanswerable(Refusal::with_hint(
-        say(
-            format!("Resultatet har fler än {most} grupper."),
-            format!("the result has more than {most} groups"),
+        sentence!(
+            "Resultatet har fler än {most} grupper.",
+            "the result has more than {most} groups"
         ),
         fewer_groups(),
     ))
@@ -147,9 +147,9 @@ fn fewer_groups() -> crate::text::sentence::Sentence {
 fn grouped_twice(key: &str) -> Unanswerable {
     let name = excerpt(key);
     Unanswerable(Refusal::with_hint(
-        say(
-            format!("Kolumnen ”{name}” grupperas efter två olika perioder."),
-            format!("the column “{name}” is grouped by two different periods"),
+        sentence!(
+            "Kolumnen ”{name}” grupperas efter två olika perioder.",
+            "the column “{name}” is grouped by two different periods"
         ),
         say(
             "Välj den kortare: en månad skrivs med sitt år.",

@@ -8,7 +8,7 @@ use super::Query;
 use crate::model::aggregate::{Aggregate, Function};
 use crate::model::table::Table;
 use crate::store::Unanswerable;
-use crate::text::sentence::{Refusal, excerpt, say};
+use crate::text::sentence::{Refusal, excerpt, sentence};
 
 /// A query of a stored table.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -125,12 +125,10 @@ impl Request {
 fn takes_no_value(name: &str, value: &str) -> Unanswerable {
     let (name, value) = (excerpt(name), excerpt(value));
     Unanswerable(Refusal::with_hint(
-        say(format!("{name} ska inte ha något värde."), format!("{name} takes no value")),
-        say(
-            format!(
-                "Skriv bara {name}. Lägg till {name}__greater={value} för att filtrera på det."
-            ),
-            format!("use {name} alone; to filter on it, add {name}__greater={value}"),
+        sentence!("{name} ska inte ha något värde.", "{name} takes no value"),
+        sentence!(
+            "Skriv bara {name}. Lägg till {name}__greater={value} för att filtrera på det.",
+            "use {name} alone; to filter on it, add {name}__greater={value}"
         ),
     ))
 }
@@ -138,10 +136,10 @@ fn takes_no_value(name: &str, value: &str) -> Unanswerable {
 fn no_period(name: &str, value: &str) -> Unanswerable {
     let (name, value) = (excerpt(name), excerpt(value));
     Unanswerable(Refusal::with_hint(
-        say(format!("”{value}” är inte en period."), format!("“{value}” is not a period")),
-        say(
-            format!("Skriv bara {name}, eller för datum {name}=year, quarter, month eller day."),
-            format!("use {name} alone, or for dates {name}=year, quarter, month or day"),
+        sentence!("”{value}” är inte en period.", "“{value}” is not a period"),
+        sentence!(
+            "Skriv bara {name}, eller för datum {name}=year, quarter, month eller day.",
+            "use {name} alone, or for dates {name}=year, quarter, month or day"
         ),
     ))
 }

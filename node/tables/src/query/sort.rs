@@ -11,7 +11,7 @@ use crate::store::Unanswerable;
 use crate::store::bits::Bits;
 use crate::store::scan::{BLOCK, Cells, Scan};
 use crate::text::kind::Kind;
-use crate::text::sentence::{Refusal, say};
+use crate::text::sentence::{Refusal, say, sentence};
 
 /// The most rows of one window, whose keys take 8 MB while they are selected.
 pub(crate) const WINDOW: usize = 256 * 1024;
@@ -98,9 +98,9 @@ impl Order {
             if order.key_bits >= u128::BITS {
                 return Err(Unanswerable(Refusal::with_hint(
                     say("För många kolumner att sortera efter.", "there are too many sort columns"),
-                    say(
-                        format!("Sortera efter de {position} första."),
-                        format!("sort by the first {position} only"),
+                    sentence!(
+                        "Sortera efter de {position} första.",
+                        "sort by the first {position} only"
                     ),
                 )));
             }

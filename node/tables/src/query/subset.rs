@@ -19,7 +19,7 @@ use crate::query::{Cursor, Query};
 use crate::store::bits::Bits;
 use crate::store::scan::{BLOCK, Scan};
 use crate::store::{QueryError, TableFile, Unanswerable};
-use crate::text::sentence::{Refusal, say};
+use crate::text::sentence::{Refusal, say, sentence};
 
 /// Some rows of one table. It takes one bit for each of the table's rows.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -114,9 +114,9 @@ fn distinct(scan: &Scan<'_>, rows: &Bits, columns: &[&str]) -> Result<Bits, Unan
         });
         if firsts.len() > DISTINCT_ROWS_MAX {
             return Err(Unanswerable(Refusal::with_hint(
-                say(
-                    format!("Fler än {DISTINCT_ROWS_MAX} rader är olika."),
-                    format!("more than {DISTINCT_ROWS_MAX} rows are distinct"),
+                sentence!(
+                    "Fler än {DISTINCT_ROWS_MAX} rader är olika.",
+                    "more than {DISTINCT_ROWS_MAX} rows are distinct"
                 ),
                 say("Välj färre kolumner, eller filtrera.", "use fewer columns, or a filter"),
             )));

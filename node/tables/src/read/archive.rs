@@ -13,7 +13,7 @@ use crate::model::table::Table;
 use crate::schema::Dialects;
 use crate::text::kind::Kind;
 use crate::text::order;
-use crate::text::sentence::{Refusal, Sentence, excerpt, say};
+use crate::text::sentence::{Refusal, Sentence, excerpt, say, sentence};
 use crate::text::warning::Warning;
 
 /// The extensions of members that are read, also if `.gz` follows.
@@ -189,16 +189,16 @@ fn is_prose(bytes: &[u8], tables: &[Table]) -> bool {
 fn report_unread(table: &mut Table, unread: &[(&str, Refusal)]) {
     for (name, refusal) in unread.iter().take(UNREAD_MEMBERS_NAMED_MAX) {
         let (name, Sentence { swedish, english }) = (excerpt(name), &refusal.message);
-        let message = say(
-            format!("Filen ”{name}” i arkivet kunde inte läsas. {swedish}"),
-            format!("The archived file “{name}” could not be read: {english}."),
+        let message = sentence!(
+            "Filen ”{name}” i arkivet kunde inte läsas. {swedish}",
+            "The archived file “{name}” could not be read: {english}."
         );
         table.warn(Warning::new("member-unreadable", message));
     }
     if let more @ 1.. = unread.len().saturating_sub(UNREAD_MEMBERS_NAMED_MAX) {
-        let message = say(
-            format!("Ytterligare filer i arkivet som inte kunde läsas: {more}."),
-            format!("Further archived files that could not be read: {more}."),
+        let message = sentence!(
+            "Ytterligare filer i arkivet som inte kunde läsas: {more}.",
+            "Further archived files that could not be read: {more}."
         );
         table.warn(Warning::new("member-unreadable", message));
     }
@@ -210,22 +210,18 @@ fn named_refusal((name, refusal): (&str, Refusal)) -> Refusal {
         return refusal;
     }
     let (name, Sentence { swedish, english }) = (excerpt(name), refusal.message);
-    let message = say(
-        format!("Filen ”{name}” i arkivet kunde inte läsas. {swedish}"),
-        format!("the archived file “{name}” could not be read: {english}"),
+    let message = sentence!(
+        "Filen ”{name}” i arkivet kunde inte läsas. {swedish}",
+        "the archived file “{name}” could not be read: {english}"
     );
     Refusal { message, hint: refusal.hint }
 }
 
 fn too_many() -> Warning {
-    let message = say(
-        format!(
-            "Hela arkivet lästes inte: högst {ENTRIES_MAX} filer och {TABLES_MAX} tabeller läses."
-        ),
-        format!(
-            "The archive was not read in full: at most {ENTRIES_MAX} files and {TABLES_MAX} \
-             tables are read."
-        ),
+    let message = sentence!(
+        "Hela arkivet lästes inte: högst {ENTRIES_MAX} filer och {TABLES_MAX} tabeller läses.",
+        "The archive was not read in full: at most {ENTRIES_MAX} files and {TABLES_MAX} tables are \
+         read."
     );
     Warning::new("tables-left-out", message)
 }

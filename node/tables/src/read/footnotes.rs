@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use crate::limits::{MANDATORY_NOTE_BYTES_MAX, NOTES_MAX};
 use crate::model::table::{Table, one_line};
-use crate::text::sentence::{Sentence, beginning, excerpt, say};
+use crate::text::sentence::{Sentence, beginning, excerpt, say, sentence};
 use crate::text::warning::Warning;
 
 /// How many warnings or remarks the notes may become. The rest is left for other messages.
@@ -49,7 +49,7 @@ impl Footnotes {
     pub(super) fn record_in(self, table: &mut Table, source: &str) {
         let source = excerpt(source);
         if !source.is_empty() {
-            table.note(say(format!("Källa: {source}"), format!("Source: {source}")));
+            table.note(sentence!("Källa: {source}", "Source: {source}"));
         }
         let (mandatory, others): (Vec<_>, Vec<_>) =
             self.notes.into_iter().partition(|note| note.is_mandatory);
@@ -86,15 +86,15 @@ fn shortened(text: &str, left: &mut usize) -> String {
 
 fn sentence(subjects: &str, text: &str) -> Sentence {
     if subjects.is_empty() {
-        say(format!("Anmärkning: {text}"), format!("Note: {text}"))
+        sentence!("Anmärkning: {text}", "Note: {text}")
     } else {
-        say(format!("Anmärkning om {subjects}: {text}"), format!("Note on {subjects}: {text}"))
+        sentence!("Anmärkning om {subjects}: {text}", "Note on {subjects}: {text}")
     }
 }
 
 fn more(count: usize) -> Sentence {
-    say(
-        format!("Filen har {count} anmärkningar till; hämta den för att läsa dem."),
-        format!("The file has {count} more notes; download it to read them."),
+    sentence!(
+        "Filen har {count} anmärkningar till; hämta den för att läsa dem.",
+        "The file has {count} more notes; download it to read them."
     )
 }

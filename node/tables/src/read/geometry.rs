@@ -10,7 +10,7 @@ use core::ops::Range;
 use crate::model::column::Column;
 use crate::model::table::Table;
 use crate::text::kind::Kind;
-use crate::text::sentence::{excerpt, say};
+use crate::text::sentence::{excerpt, say, sentence};
 use crate::text::warning::Warning;
 
 /// The name of the column with geometries.
@@ -101,21 +101,17 @@ impl System {
     pub(super) fn record_in(&self, table: &mut Table) {
         match self {
             Self::Degrees => check_degrees(table),
-            Self::Mappable(name) => table.note(say(
-                format!("Koordinaterna är i ett annat system än WGS 84: {name}."),
-                format!("The coordinates use {name}, not WGS 84."),
+            Self::Mappable(name) => table.note(sentence!(
+                "Koordinaterna är i ett annat system än WGS 84: {name}.",
+                "The coordinates use {name}, not WGS 84."
             )),
             Self::Other(name) => table.warn(Warning::new(
                 "coordinate-system",
-                say(
-                    format!(
-                        "Koordinaterna är i systemet {name}. Kartan kan bara visa WGS 84 och \
-                         SWEREF 99 TM, så platserna kan saknas eller hamna fel på den."
-                    ),
-                    format!(
-                        "The coordinates use {name}. The map supports only WGS 84 and SWEREF 99 \
-                         TM, so places may be missing from it or misplaced."
-                    ),
+                sentence!(
+                    "Koordinaterna är i systemet {name}. Kartan kan bara visa WGS 84 och SWEREF 99 \
+                     TM, så platserna kan saknas eller hamna fel på den.",
+                    "The coordinates use {name}. The map supports only WGS 84 and SWEREF 99 TM, so \
+                     places may be missing from it or misplaced."
                 ),
             )),
         }

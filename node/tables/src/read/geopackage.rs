@@ -14,7 +14,7 @@ use super::geometry::{GEOJSON_GROWTH, System};
 use crate::limits::TABLES_MAX;
 use crate::model::grid::Left;
 use crate::model::table::Table;
-use crate::text::sentence::{Refusal, Sentence, excerpt, is_blank, say};
+use crate::text::sentence::{Refusal, Sentence, excerpt, is_blank, say, sentence};
 use crate::text::warning::Warning;
 
 /// The table that lists the layers. Every GeoPackage has it.
@@ -205,9 +205,9 @@ impl Unread {
     fn record_in(&self, table: &mut Table) {
         for cause in self.0.iter().map(|(cause, _)| *cause).collect::<BTreeSet<_>>() {
             let (names, (swedish, english)) = (self.names(cause), cause.subject());
-            let message = say(
-                format!("Filen innehåller {swedish}, som inte visas: {names}."),
-                format!("The file has {english}, which are not shown: {names}."),
+            let message = sentence!(
+                "Filen innehåller {swedish}, som inte visas: {names}.",
+                "The file has {english}, which are not shown: {names}."
             );
             if cause == Cause::Tiles {
                 table.note(message);
@@ -230,9 +230,9 @@ impl Unread {
             }
         };
         let (names, (swedish, english)) = (self.names(cause), cause.subject());
-        let message = say(
-            format!("GeoPackage-filen innehåller bara {swedish}, som inte kan visas: {names}."),
-            format!("the GeoPackage has only {english}, which cannot be shown: {names}"),
+        let message = sentence!(
+            "GeoPackage-filen innehåller bara {swedish}, som inte kan visas: {names}.",
+            "the GeoPackage has only {english}, which cannot be shown: {names}"
         );
         Refusal::with_hint(message, if cause == Cause::Tiles { as_other() } else { export_again() })
     }

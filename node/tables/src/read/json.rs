@@ -24,7 +24,7 @@ use crate::model::column::Heading;
 use crate::model::grid::{Grid, Left, Marks};
 use crate::model::table::Table;
 use crate::schema::Dialects;
-use crate::text::sentence::{Refusal, excerpt, say};
+use crate::text::sentence::{Refusal, excerpt, say, sentence};
 use crate::text::warning::Warning;
 
 /// The names of lists that describe the columns or the response. They come after other tables.
@@ -82,9 +82,9 @@ fn tables(
     tables.truncate(TABLES_MAX);
     let first = tables.first_mut().ok_or_else(no_table)?;
     if is_cut {
-        let message = say(
-            format!("Filen har fler tabeller än de {TABLES_MAX} som visas."),
-            format!("The file has more tables than the {TABLES_MAX} that are shown."),
+        let message = sentence!(
+            "Filen har fler tabeller än de {TABLES_MAX} som visas.",
+            "The file has more tables than the {TABLES_MAX} that are shown."
         );
         first.warn(Warning::new("tables-left-out", message));
     }
@@ -260,9 +260,9 @@ impl List<'_> {
         table.source = source;
         table.title = table.title.take().or(self.title);
         if others > 0 {
-            let message = say(
-                format!("{others} av listans poster är inte rader som de andra, och visas inte."),
-                format!("{others} of the items are not rows like the others, and are not shown."),
+            let message = sentence!(
+                "{others} av listans poster är inte rader som de andra, och visas inte.",
+                "{others} of the items are not rows like the others, and are not shown."
             );
             table.warn(Warning::new("items-left-out", message));
         }

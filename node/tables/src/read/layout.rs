@@ -20,7 +20,7 @@ use crate::limits::{HEAD_PREVIEW_CELLS, HEAD_PREVIEW_CHARS, HEAD_PREVIEW_ROWS};
 use crate::model::grid::{Grid, Marks};
 use crate::model::table::{HeadRow, Table};
 use crate::schema::Dialect;
-use crate::text::sentence::{Sentence, excerpt, say};
+use crate::text::sentence::{Sentence, excerpt, say, sentence};
 use sample::Sheet;
 
 /// What is known about a sheet besides its cells.
@@ -102,9 +102,9 @@ pub(crate) fn table(grid: Grid, around: Surroundings) -> Option<Table> {
         table.note(say("Filen har bara en kolumn.", "The file has only one column."));
     }
     if let count @ 1.. = repeated.len() {
-        table.note(say(
-            format!("Raden med kolumnernas namn upprepas {count} gånger och räknas inte som data."),
-            format!("The header row is repeated {count} times and is not counted as data."),
+        table.note(sentence!(
+            "Raden med kolumnernas namn upprepas {count} gånger och räknas inte som data.",
+            "The header row is repeated {count} times and is not counted as data."
         ));
     }
     for warning in warnings {
@@ -143,12 +143,9 @@ fn quote(
     let lines = rows.by_ref().take(2 * LINES).map(text);
     let lines = lines.filter(|line| line.contains(char::is_alphanumeric)).take(LINES);
     let mut notes: Vec<Sentence> =
-        lines.map(|line| say(format!("{swedish}: {line}"), format!("{english}: {line}"))).collect();
+        lines.map(|line| sentence!("{swedish}: {line}", "{english}: {line}")).collect();
     if let more @ 1.. = rows.count() {
-        notes.push(say(
-            format!("{swedish} {more} rader till."),
-            format!("{english}: {more} more lines."),
-        ));
+        notes.push(sentence!("{swedish} {more} rader till.", "{english}: {more} more lines."));
     }
     notes
 }

@@ -29,7 +29,7 @@ use crate::limits::{
 };
 use crate::model::grid::{Grid, Left};
 use crate::model::table::Table;
-use crate::text::sentence::{Refusal, say};
+use crate::text::sentence::{Refusal, say, sentence};
 
 /// Returns whether a file begins as Parquet does, and not as a table with a column named `PAR1`.
 pub(super) fn is_parquet(bytes: &[u8]) -> bool {
@@ -191,9 +191,9 @@ impl Failure {
                 say("Spara den utan kryptering.", "save it without encryption"),
             ),
             Self::Unsupported(name) => (
-                say(
-                    format!("Parquet-filen är komprimerad med {name}, som inte kan läsas här."),
-                    format!("the Parquet file is compressed with {name}, which is not supported"),
+                sentence!(
+                    "Parquet-filen är komprimerad med {name}, som inte kan läsas här.",
+                    "the Parquet file is compressed with {name}, which is not supported"
                 ),
                 say(
                     "Spara den med Snappy, Zstandard, gzip eller LZ4, och med standardkodning.",

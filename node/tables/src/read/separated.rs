@@ -10,7 +10,7 @@ use super::layout::{self, Surroundings};
 use crate::model::grid::{Block, Grid, Left, Marks};
 use crate::model::table::Table;
 use crate::schema::Dialect;
-use crate::text::sentence::{Refusal, is_blank, say};
+use crate::text::sentence::{Refusal, is_blank, say, sentence};
 use crate::text::warning::Warning;
 use preamble::Parts;
 
@@ -85,14 +85,9 @@ fn fill(
         around.lengths.resize(grid.rows, cells.len().try_into().unwrap_or(u16::MAX));
     }
     if let Some(row) = add_rows(parts.body, syntax, &mut grid, &mut around.lengths) {
-        let message = say(
-            format!(
-                "Ett citattecken på rad {row} stängs aldrig; det lästes som ett vanligt tecken."
-            ),
-            format!(
-                "A quotation mark in row {row} is never closed; it was read as an ordinary \
-                 character."
-            ),
+        let message = sentence!(
+            "Ett citattecken på rad {row} stängs aldrig; det lästes som ett vanligt tecken.",
+            "A quotation mark in row {row} is never closed; it was read as an ordinary character."
         );
         warnings.push(Warning::new("quote-unclosed", message));
     }
@@ -148,11 +143,9 @@ fn choose_delimiter(
     if !['"', '\n', '\r'].contains(&mark) && (has_no_other || delimited::splits(parts.body, mark)) {
         return stated;
     }
-    let message = say(
-        format!(
-            "Filens kolumner skiljs inte åt av {mark:?}. Avgränsaren fick avgöras av innehållet."
-        ),
-        format!("The file's columns are not separated by {mark:?}. The delimiter was inferred."),
+    let message = sentence!(
+        "Filens kolumner skiljs inte åt av {mark:?}. Avgränsaren fick avgöras av innehållet.",
+        "The file's columns are not separated by {mark:?}. The delimiter was inferred."
     );
     warnings.push(Warning::new("schema-misfit", message));
     parts.delimiter
@@ -193,9 +186,9 @@ fn choose_escapes(
 fn delimiter_doubt(body: &str, syntax: Syntax) -> Option<Warning> {
     let rival = delimited::rival(body, syntax);
     let message = match (syntax.delimiter, rival) {
-        (Some(chosen), Some(rival)) => say(
-            format!("Kolumnerna skildes åt vid {chosen:?}, men avgränsaren kan vara {rival:?}."),
-            format!("The columns were split at {chosen:?}, but the delimiter may be {rival:?}."),
+        (Some(chosen), Some(rival)) => sentence!(
+            "Kolumnerna skildes åt vid {chosen:?}, men avgränsaren kan vara {rival:?}.",
+            "The columns were split at {chosen:?}, but the delimiter may be {rival:?}."
         ),
         (None, _) if rival.is_some() || has_other_delimiter(body) => say(
             "Filen lästes som en enda kolumn, men raderna verkar bestå av flera värden. Ange \

@@ -14,7 +14,7 @@ use crate::limits::HOLE_SEARCHES_MAX;
 use crate::model::column::Heading;
 use crate::model::grid::{Grid, Left};
 use crate::model::table::Table;
-use crate::text::sentence::{Refusal, is_blank, say};
+use crate::text::sentence::{Refusal, is_blank, say, sentence};
 use crate::text::warning::Warning;
 
 /// The first bytes of a `.shp` file.
@@ -76,9 +76,9 @@ fn warn_of_gaps(table: &mut Table, has_attributes: bool, unwritten: usize) {
         table.warn(Warning::new("values-left-out", message));
     }
     if unwritten > 0 {
-        let message = say(
-            format!("{unwritten} av geometrierna är 3D-ytor eller ogiltiga och visas inte."),
-            format!("{unwritten} of the geometries are 3D surfaces or invalid, and are not shown."),
+        let message = sentence!(
+            "{unwritten} av geometrierna är 3D-ytor eller ogiltiga och visas inte.",
+            "{unwritten} of the geometries are 3D surfaces or invalid, and are not shown."
         );
         table.warn(Warning::new("values-left-out", message));
     }
@@ -218,17 +218,17 @@ fn export_again() -> crate::text::sentence::Sentence {
 }
 
 fn damaged(extension: &str) -> Refusal {
-    let message = say(
-        format!("Shapefilens .{extension}-fil är skadad eller avkortad."),
-        format!("the .{extension} file of the shapefile is damaged or cut off"),
+    let message = sentence!(
+        "Shapefilens .{extension}-fil är skadad eller avkortad.",
+        "the .{extension} file of the shapefile is damaged or cut off"
     );
     Refusal::with_hint(message, export_again())
 }
 
 fn mismatch(shapes: usize, records: usize) -> Refusal {
-    let message = say(
-        format!("Shapefilen har {shapes} geometrier men {records} rader med attribut."),
-        format!("the shapefile has {shapes} geometries but {records} rows of attributes"),
+    let message = sentence!(
+        "Shapefilen har {shapes} geometrier men {records} rader med attribut.",
+        "the shapefile has {shapes} geometries but {records} rows of attributes"
     );
     Refusal::with_hint(message, export_again())
 }

@@ -14,7 +14,7 @@ use memchr::{memchr, memchr_iter};
 use simdutf8::compat::from_utf8;
 
 use crate::model::table::Table;
-use crate::text::sentence::{Sentence, excerpt, say};
+use crate::text::sentence::{Sentence, excerpt, say, sentence};
 use crate::text::warning::Warning;
 use long::PIECE_BYTES;
 
@@ -74,9 +74,9 @@ impl Charset {
             Self::Web(encoding) if encoding == MACINTOSH => "Mac OS Roman",
             Self::Web(_) => return text,
         };
-        text.remark = Some(say(
-            format!("Filen lästes med den äldre teckenkodningen {legacy}."),
-            format!("The file was read in the legacy character encoding {legacy}."),
+        text.remark = Some(sentence!(
+            "Filen lästes med den äldre teckenkodningen {legacy}.",
+            "The file was read in the legacy character encoding {legacy}."
         ));
         text
     }
@@ -128,9 +128,9 @@ pub(crate) fn decode_as<'a>(bytes: &'a [u8], label: Option<&str>) -> Option<Text
     };
     if let Some(label) = label.filter(|_| stated.is_none() || !fits) {
         let (label, used) = (excerpt(label), &text.encoding);
-        let message = say(
-            format!("Filen kan inte läsas med teckenkodningen ”{label}”. Den lästes som {used}."),
-            format!("The file cannot be read in the encoding “{label}”. It was read as {used}."),
+        let message = sentence!(
+            "Filen kan inte läsas med teckenkodningen ”{label}”. Den lästes som {used}.",
+            "The file cannot be read in the encoding “{label}”. It was read as {used}."
         );
         text.warnings.push(Warning::new("schema-misfit", message));
     }

@@ -29,7 +29,7 @@ use crate::read::documentation::put_data_first;
 use crate::read::layout::{self, Surroundings};
 use crate::read::zip::{Inflated, Zip, too_large};
 use crate::schema::Dialects;
-use crate::text::sentence::{Refusal, say};
+use crate::text::sentence::{Refusal, say, sentence};
 use crate::text::warning::Warning;
 
 use format::Format;
@@ -164,15 +164,11 @@ impl Sheet {
         }
         if self.uncomputed > 0 {
             let count = self.uncomputed;
-            let message = say(
-                format!(
-                    "{count} celler har formler utan resultat, och är tomma här. Öppna arbetsboken \
-                     i ett kalkylprogram, spara den och dela den igen."
-                ),
-                format!(
-                    "{count} cells have formulas without a result, and are empty here. Open the \
-                     workbook in a spreadsheet program, save it and share it again."
-                ),
+            let message = sentence!(
+                "{count} celler har formler utan resultat, och är tomma här. Öppna arbetsboken i \
+                 ett kalkylprogram, spara den och dela den igen.",
+                "{count} cells have formulas without a result, and are empty here. Open the \
+                 workbook in a spreadsheet program, save it and share it again."
             );
             table.warn(Warning::new("formulas-without-result", message));
         }
@@ -226,11 +222,9 @@ impl Sheets {
             Some(first) => {
                 first.hidden.extend(self.hidden.into_iter().map(Hidden::Sheet));
                 if left_out > 0 {
-                    let message = say(
-                        format!("Arbetsboken är för stor: {left_out} av dess blad visas inte."),
-                        format!(
-                            "The workbook is too large: {left_out} of its sheets are not shown."
-                        ),
+                    let message = sentence!(
+                        "Arbetsboken är för stor: {left_out} av dess blad visas inte.",
+                        "The workbook is too large: {left_out} of its sheets are not shown."
                     );
                     first.warn(Warning::new("tables-left-out", message));
                 }

@@ -18,7 +18,7 @@ use crate::limits::{
     WORKBOOK_XML_BYTES_MAX,
 };
 use crate::read::text::dos;
-use crate::text::sentence::{Refusal, say};
+use crate::text::sentence::{Refusal, say, sentence};
 
 /// Numbers as such files have them, the lowest byte first; nothing beyond the end.
 pub(crate) fn number<const BYTES: usize>(bytes: &[u8], at: usize) -> Option<u64> {
@@ -112,15 +112,11 @@ pub(crate) fn too_large() -> Refusal {
 fn exceeds(bytes_max: u64, ratio: u64) -> Refusal {
     let size = bytes_max >> 30;
     Refusal::with_hint(
-        say(
-            format!(
-                "Filen blir för stor när den packas upp för att läsas som tabell: gränsen är \
-                 {size} GiB, och {ratio} gånger filens storlek."
-            ),
-            format!(
-                "the unpacked file is too large to read as a table: the limit is {size} GiB, and \
-                 {ratio} times the size of the file"
-            ),
+        sentence!(
+            "Filen blir för stor när den packas upp för att läsas som tabell: gränsen är {size} \
+             GiB, och {ratio} gånger filens storlek.",
+            "the unpacked file is too large to read as a table: the limit is {size} GiB, and \
+             {ratio} times the size of the file"
         ),
         say(
             "Dela tabellen som opackad CSV, eller i flera filer.",

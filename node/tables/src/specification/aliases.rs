@@ -10,7 +10,7 @@ use super::{Definition, ValueAliases};
 use crate::limits::{PATTERN_BYTES_MAX, PATTERNS_MAX, SCHEMA_BYTES_MAX};
 use crate::model::table::fold_name;
 use crate::read::read_cells;
-use crate::text::sentence::{Refusal, Sentence, excerpt, say};
+use crate::text::sentence::{Refusal, Sentence, excerpt, say, sentence};
 use crate::text::warning::Warning;
 
 /// The accepted headers, as [`name_key`] writes them: for the specification's column, the alias, a
@@ -101,9 +101,9 @@ impl Skip {
         let (count, mut distinct) = (texts.len(), texts.to_vec());
         distinct.dedup();
         let list = excerpt(&distinct.join(", "));
-        let message = say(
-            format!("Vissa alias ({count}) används inte, eftersom {swedish}: {list}."),
-            format!("Some aliases ({count}) are not used, because {english}: {list}."),
+        let message = sentence!(
+            "Vissa alias ({count}) används inte, eftersom {swedish}: {list}.",
+            "Some aliases ({count}) are not used, because {english}: {list}."
         );
         Warning::new(code, message)
     }
@@ -128,9 +128,9 @@ pub(super) fn add(
     let refuse = |why: Sentence| refusal(number, &why);
     if bytes.len() > SCHEMA_BYTES_MAX {
         let size = SCHEMA_BYTES_MAX >> 20;
-        return Err(refuse(say(
-            format!("Den är större än {size} MiB."),
-            format!("it is larger than {size} MiB"),
+        return Err(refuse(sentence!(
+            "Den är större än {size} MiB.",
+            "it is larger than {size} MiB"
         )));
     }
     let tables = read_cells(bytes).map_err(|error| refuse(error.0.message))?;

@@ -8,7 +8,7 @@ use super::units::{self, Expected};
 use super::{Constraints, Format, Term, notation};
 use crate::model::column::Column;
 use crate::text::kind::{Kind, Writing, is_geometry, is_missing, rank};
-use crate::text::sentence::{Sentence, excerpt, say};
+use crate::text::sentence::{Sentence, excerpt, say, sentence};
 
 /// How a cell deviates.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -123,9 +123,9 @@ impl Fault {
 fn other_unit(term: &Term) -> Sentence {
     let unit = Expected::of(term).unit().map(|unit| format!(" ({})", excerpt(unit)));
     let unit = unit.unwrap_or_default();
-    say(
-        format!("Talet har en annan enhet än specifikationens{unit}, och räknas inte med."),
-        format!("The number has another unit than the specification's{unit}, and is not counted."),
+    sentence!(
+        "Talet har en annan enhet än specifikationens{unit}, och räknas inte med.",
+        "The number has another unit than the specification's{unit}, and is not counted."
     )
 }
 

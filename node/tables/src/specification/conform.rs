@@ -19,7 +19,7 @@ use crate::schema::{ColumnRole, Meaning, Status, Summing};
 use crate::store::scan::Cells;
 use crate::store::{QueryError, TableFile};
 use crate::text::kind::{Kind, is_missing};
-use crate::text::sentence::{Refusal, Sentence, excerpt, say};
+use crate::text::sentence::{Refusal, Sentence, excerpt, say, sentence};
 use crate::text::warning::Warning;
 
 /// A table in the form of a specification.
@@ -209,9 +209,9 @@ impl Definition {
         let (row, _) = repeated.next()?;
         let (count, names) = (repeated.count() + 1, excerpt(&self.key.join(", ")));
         let example = excerpt(&key.iter().map(|it| it.value(*row)).collect::<Vec<_>>().join(", "));
-        let message = say(
-            format!("Nyckeln ”{names}” upprepas på {count} av raderna, till exempel ”{example}”."),
-            format!("The key “{names}” is repeated in {count} of the rows, such as “{example}”."),
+        let message = sentence!(
+            "Nyckeln ”{names}” upprepas på {count} av raderna, till exempel ”{example}”.",
+            "The key “{names}” is repeated in {count} of the rows, such as “{example}”."
         );
         Some(Warning::new("duplicate-key", message))
     }
@@ -403,19 +403,17 @@ fn unreadable(text: &str, unit: Option<&str>, column: &Column) -> String {
 fn doubts(term: &Term, checker: &Checker<'_, '_>) -> Vec<Warning> {
     let (name, mut doubts) = (excerpt(&term.name), Vec::new());
     if checker.has_dropped_time {
-        let message = say(
-            format!("Kolumnen ”{name}” har klockslag i filen. Bara dagen tas med."),
-            format!("The column “{name}” has times of day in the file. Only the day is kept."),
+        let message = sentence!(
+            "Kolumnen ”{name}” har klockslag i filen. Bara dagen tas med.",
+            "The column “{name}” has times of day in the file. Only the day is kept."
         );
         doubts.push(Warning::new("times-left-out", message).about(&term.name));
     }
     let unit = checker.style.unit.as_deref().filter(|it| checker.expected.is_unchecked(it));
     if let Some(unit) = unit.map(excerpt) {
-        let message = say(
-            format!("Kolumnen ”{name}” har enheten ”{unit}”, men specifikationen anger ingen."),
-            format!(
-                "The column “{name}” has the unit “{unit}”, but the specification states none."
-            ),
+        let message = sentence!(
+            "Kolumnen ”{name}” har enheten ”{unit}”, men specifikationen anger ingen.",
+            "The column “{name}” has the unit “{unit}”, but the specification states none."
         );
         doubts.push(Warning::new("unit-unchecked", message).about(&term.name));
     }
@@ -424,18 +422,18 @@ fn doubts(term: &Term, checker: &Checker<'_, '_>) -> Vec<Warning> {
 
 fn about_column(term: &Term, fault: Fault) -> Warning {
     let (name, Sentence { swedish, english }) = (excerpt(&term.name), fault.message(term));
-    let message = say(
-        format!("Vissa värden i kolumnen ”{name}” kan inte jämföras med andras. {swedish}"),
-        format!("Some values of the column “{name}” cannot be compared with others. {english}"),
+    let message = sentence!(
+        "Vissa värden i kolumnen ”{name}” kan inte jämföras med andras. {swedish}",
+        "Some values of the column “{name}” cannot be compared with others. {english}"
     );
     Warning::new(fault.code(), message).about(&term.name)
 }
 
 fn skipped(term: &Term) -> Sentence {
     let name = excerpt(&term.name);
-    say(
-        format!("Specifikationens mönster kunde inte prövas på alla värden i kolumnen ”{name}”."),
-        format!("The specification's patterns could not be applied to all values of “{name}”."),
+    sentence!(
+        "Specifikationens mönster kunde inte prövas på alla värden i kolumnen ”{name}”.",
+        "The specification's patterns could not be applied to all values of “{name}”."
     )
 }
 

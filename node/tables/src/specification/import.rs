@@ -15,7 +15,7 @@ use crate::limits::{ALIAS_FILES_MAX, TERMS_MAX};
 use crate::schema::{ColumnRole, ColumnSchema, Status};
 use crate::store::TableFile;
 use crate::text::kind::Kind;
-use crate::text::sentence::{Refusal, say};
+use crate::text::sentence::{Refusal, say, sentence};
 use crate::text::warning::Warning;
 use field::Extras;
 
@@ -25,9 +25,9 @@ impl Definition {
     pub fn import(schema: &[u8], aliases: &[&[u8]]) -> Result<(Self, Vec<Warning>), Refusal> {
         if aliases.len() > ALIAS_FILES_MAX {
             return Err(Refusal::with_hint(
-                say(
-                    format!("Högst {ALIAS_FILES_MAX} aliasfiler kan läsas."),
-                    format!("at most {ALIAS_FILES_MAX} alias files can be read"),
+                sentence!(
+                    "Högst {ALIAS_FILES_MAX} aliasfiler kan läsas.",
+                    "at most {ALIAS_FILES_MAX} alias files can be read"
                 ),
                 say("Slå ihop filerna.", "merge the files"),
             ));
@@ -162,9 +162,9 @@ fn find_schemas<'j>(json: &'j mut Value, found: &mut Vec<&'j mut Map<String, Val
 
 fn several_tables(count: usize) -> Refusal {
     Refusal::with_hint(
-        say(
-            format!("Filen beskriver {count} tabeller, men en specifikation får bara ha en."),
-            format!("the file describes {count} tables, but a specification has one"),
+        sentence!(
+            "Filen beskriver {count} tabeller, men en specifikation får bara ha en.",
+            "the file describes {count} tables, but a specification has one"
         ),
         say("Gör en specifikation för varje tabell.", "make one specification for each table"),
     )

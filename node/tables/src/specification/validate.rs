@@ -10,7 +10,7 @@ use crate::limits::{
     TERM_VALUE_BYTES_MAX, TERMS_MAX,
 };
 use crate::model::table::{fold_name, one_line};
-use crate::text::sentence::{Refusal, excerpt, say};
+use crate::text::sentence::{Refusal, excerpt, say, sentence};
 
 impl Definition {
     /// Returns the JSON form that is signed.
@@ -34,9 +34,9 @@ impl Definition {
     pub(super) fn validated(mut self) -> Result<Self, Refusal> {
         if !(1..=TERMS_MAX).contains(&self.columns.len()) {
             return Err(Refusal::with_hint(
-                say(
-                    format!("En specifikation måste ha mellan 1 och {TERMS_MAX} kolumner."),
-                    format!("a specification must have from 1 to {TERMS_MAX} columns"),
+                sentence!(
+                    "En specifikation måste ha mellan 1 och {TERMS_MAX} kolumner.",
+                    "a specification must have from 1 to {TERMS_MAX} columns"
                 ),
                 say("Ange kolumnerna som alla ska ha.", "list the columns that all files share"),
             ));
@@ -50,9 +50,9 @@ impl Definition {
         if let Some(name) = self.key.iter().chain(position).find(|it| self.term(it).is_none()) {
             let name = excerpt(name);
             return Err(Refusal::with_hint(
-                say(
-                    format!("Nyckeln eller koordinaterna nämner ”{name}”, som inte är en kolumn."),
-                    format!("the key or the coordinates name “{name}”, which is not a column"),
+                sentence!(
+                    "Nyckeln eller koordinaterna nämner ”{name}”, som inte är en kolumn.",
+                    "the key or the coordinates name “{name}”, which is not a column"
                 ),
                 say("Skriv kolumnens namn exakt.", "spell it as the column is named"),
             ));
@@ -70,15 +70,11 @@ impl Definition {
         let patterns: Vec<&String> = replacing().map(|(it, _)| it).chain(stated).collect();
         if patterns.len() > PATTERNS_MAX || patterns.iter().any(|it| it.len() > PATTERN_BYTES_MAX) {
             return Err(Refusal::with_hint(
-                say(
-                    format!(
-                        "Specifikationen får ha högst {PATTERNS_MAX} reguljära uttryck, på \
-                         högst {PATTERN_BYTES_MAX} byte vardera."
-                    ),
-                    format!(
-                        "a specification may have at most {PATTERNS_MAX} regular expressions, of \
-                         at most {PATTERN_BYTES_MAX} bytes each"
-                    ),
+                sentence!(
+                    "Specifikationen får ha högst {PATTERNS_MAX} reguljära uttryck, på högst \
+                     {PATTERN_BYTES_MAX} byte vardera.",
+                    "a specification may have at most {PATTERNS_MAX} regular expressions, of at \
+                     most {PATTERN_BYTES_MAX} bytes each"
                 ),
                 say("Skriv enkla alias som vanlig text.", "write simple aliases as plain text"),
             ));
@@ -90,9 +86,9 @@ impl Definition {
         let Some(value) = values.find(|it| it.len() > TERM_VALUE_BYTES_MAX) else { return Ok(()) };
         let value = excerpt(value);
         Err(Refusal::with_hint(
-            say(
-                format!("Värdet ”{value}” är längre än {TERM_VALUE_BYTES_MAX} byte."),
-                format!("the value “{value}” is longer than {TERM_VALUE_BYTES_MAX} bytes"),
+            sentence!(
+                "Värdet ”{value}” är längre än {TERM_VALUE_BYTES_MAX} byte.",
+                "the value “{value}” is longer than {TERM_VALUE_BYTES_MAX} bytes"
             ),
             say("Förkorta det.", "shorten it"),
         ))
@@ -104,34 +100,31 @@ fn check_name(term: &Term, taken: &mut BTreeSet<String>) -> Result<(), Refusal> 
     let is_plain = term.name == one_line(&term.name) && !term.name.contains(char::is_control);
     if name.is_empty() || !is_plain || term.name.len() > TERM_NAME_BYTES_MAX {
         return Err(Refusal::with_hint(
-            say(
-                format!("”{name}” kan inte vara namnet på en kolumn."),
-                format!("“{name}” cannot be the name of a column"),
+            sentence!(
+                "”{name}” kan inte vara namnet på en kolumn.",
+                "“{name}” cannot be the name of a column"
             ),
-            say(
-                format!("Använd en rad på högst {TERM_NAME_BYTES_MAX} byte."),
-                format!("use one line of at most {TERM_NAME_BYTES_MAX} bytes"),
+            sentence!(
+                "Använd en rad på högst {TERM_NAME_BYTES_MAX} byte.",
+                "use one line of at most {TERM_NAME_BYTES_MAX} bytes"
             ),
         ));
     }
     if columns::ALL.contains(&folded.as_str()) {
         return Err(Refusal::with_hint(
-            say(
-                format!("Namnet ”{name}” är reserverat för den sammanslagna tabellen."),
-                format!("the name “{name}” is reserved for the combined table"),
+            sentence!(
+                "Namnet ”{name}” är reserverat för den sammanslagna tabellen.",
+                "the name “{name}” is reserved for the combined table"
             ),
-            say(
-                format!("Ge kolumnen ett annat namn, och ange ”{name}” som alias."),
-                format!("give the column another name, and add “{name}” as its alias"),
+            sentence!(
+                "Ge kolumnen ett annat namn, och ange ”{name}” som alias.",
+                "give the column another name, and add “{name}” as its alias"
             ),
         ));
     }
     if !taken.insert(folded) {
         return Err(Refusal::with_hint(
-            say(
-                format!("Flera kolumner heter ”{name}”."),
-                format!("several columns are named “{name}”"),
-            ),
+            sentence!("Flera kolumner heter ”{name}”.", "several columns are named “{name}”"),
             say(
                 "Ge kolumnerna namn som skiljer sig i mer än stora och små bokstäver.",
                 "give the columns names that differ in more than letter case",
@@ -147,9 +140,9 @@ fn check_size(bytes: usize) -> Result<(), Refusal> {
     }
     let size = DEFINITION_BYTES_MAX >> 10;
     Err(Refusal::with_hint(
-        say(
-            format!("Specifikationen är större än {size} KiB."),
-            format!("the specification is larger than {size} KiB"),
+        sentence!(
+            "Specifikationen är större än {size} KiB.",
+            "the specification is larger than {size} KiB"
         ),
         say(
             "Förkorta beskrivningarna, eller ta bort alias och tillåtna värden.",

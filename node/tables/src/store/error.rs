@@ -5,7 +5,7 @@ use std::io;
 use crate::limits::CELL_BYTES_MAX;
 use crate::model::column::Column;
 use crate::model::table::Table;
-use crate::text::sentence::{Refusal, excerpt, say};
+use crate::text::sentence::{Refusal, excerpt, say, sentence};
 
 /// Why a query is refused, with a hint about valid ones.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -37,9 +37,9 @@ impl From<io::Error> for QueryError {
         }
         let size = CELL_BYTES_MAX >> 20;
         Self::Refused(Refusal::with_hint(
-            say(
-                format!("En cell eller rad i tabellen är större än {size} MiB."),
-                format!("a cell or row of the table is larger than {size} MiB"),
+            sentence!(
+                "En cell eller rad i tabellen är större än {size} MiB.",
+                "a cell or row of the table is larger than {size} MiB"
             ),
             say(
                 "Välj färre kolumner, eller hämta filen.",
@@ -58,11 +58,8 @@ impl Table {
         let names: Vec<&str> = self.columns.iter().map(Column::key).collect();
         let (name, names) = (excerpt(name), excerpt(&names.join(", ")));
         Unanswerable(Refusal::with_hint(
-            say(
-                format!("Det finns ingen kolumn ”{name}”."),
-                format!("there is no column “{name}”"),
-            ),
-            say(format!("Kolumnerna är: {names}"), format!("the columns are: {names}")),
+            sentence!("Det finns ingen kolumn ”{name}”.", "there is no column “{name}”"),
+            sentence!("Kolumnerna är: {names}", "the columns are: {names}"),
         ))
     }
 }

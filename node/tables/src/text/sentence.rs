@@ -30,6 +30,15 @@ pub(crate) fn say(swedish: impl Into<String>, english: impl Into<String>) -> Sen
     Sentence { swedish: swedish.into(), english: english.into() }
 }
 
+/// Builds a [`Sentence`] from a Swedish and an English format string, which capture variables as
+/// in [`format!`].
+macro_rules! sentence {
+    ($swedish:literal, $english:literal $(,)?) => {
+        $crate::text::sentence::say(format!($swedish), format!($english))
+    };
+}
+pub(crate) use sentence;
+
 /// Returns whether a word is in a list of words separated by spaces.
 pub(crate) fn is_listed(word: &str, list: &str) -> bool {
     list.split(' ').any(|known| known == word)

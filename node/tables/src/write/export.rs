@@ -18,7 +18,7 @@ use crate::query::{Batch, Cursor, Request};
 use crate::store::field::Field;
 use crate::store::{QueryError, TableFile};
 use crate::text::kind::Kind;
-use crate::text::sentence::{Refusal, say};
+use crate::text::sentence::{Refusal, say, sentence};
 
 /// The size of a chunk of text. It is large enough that handing it to another thread costs nothing.
 const CHUNK_BYTES: usize = 512 * 1024;
@@ -253,9 +253,9 @@ pub(super) fn text_bytes(batch: &Batch) -> u64 {
 fn too_repetitive(bytes_max: u64) -> Refusal {
     let size = bytes_max >> 20;
     Refusal::with_hint(
-        say(
-            format!("Tabellen upprepar så långa texter att hämtningen blir över {size} MiB."),
-            format!("the table repeats such long values that the download would exceed {size} MiB"),
+        sentence!(
+            "Tabellen upprepar så långa texter att hämtningen blir över {size} MiB.",
+            "the table repeats such long values that the download would exceed {size} MiB"
         ),
         say(
             "Välj färre rader eller kolumner, eller hämta originalfilen.",
@@ -266,9 +266,9 @@ fn too_repetitive(bytes_max: u64) -> Refusal {
 
 fn too_wide(columns: u64) -> Refusal {
     Refusal::with_hint(
-        say(
-            format!("Så många rader med {columns} kolumner kan inte skrivas som Parquet."),
-            format!("so many rows of {columns} columns cannot be written as Parquet"),
+        sentence!(
+            "Så många rader med {columns} kolumner kan inte skrivas som Parquet.",
+            "so many rows of {columns} columns cannot be written as Parquet"
         ),
         say(
             "Välj färre rader eller kolumner, eller hämta CSV.",

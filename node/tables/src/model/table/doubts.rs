@@ -12,7 +12,7 @@ use crate::model::infer::Doubt;
 use crate::model::role::Contents as _;
 use crate::schema::Status;
 use crate::text::kind::Kind;
-use crate::text::sentence::{Sentence, excerpt, is_blank, say};
+use crate::text::sentence::{Sentence, excerpt, is_blank, say, sentence};
 use crate::text::warning::Warning;
 use crate::text::{date, number};
 
@@ -46,9 +46,9 @@ impl Table {
         if has_others {
             let keys: Vec<&str> = others.iter().map(|(key, _)| key.as_str()).collect();
             let (count, keys) = (keys.len(), excerpt(&keys.join(", ")));
-            let message = say(
-                format!("Detsamma gäller {count} kolumner till: {keys}."),
-                format!("The same applies to {count} more columns: {keys}."),
+            let message = sentence!(
+                "Detsamma gäller {count} kolumner till: {keys}.",
+                "The same applies to {count} more columns: {keys}."
             );
             self.warn(Warning::new(code, message));
         }
@@ -58,9 +58,9 @@ impl Table {
         let nameless = self.columns.iter().filter(|column| is_blank(column.name())).count();
         if nameless > 0 && nameless < self.columns.len() {
             let verb = if nameless == 1 { "has" } else { "have" };
-            let message = say(
-                format!("{nameless} av kolumnerna saknar namn."),
-                format!("{nameless} of the columns {verb} no name."),
+            let message = sentence!(
+                "{nameless} av kolumnerna saknar namn.",
+                "{nameless} of the columns {verb} no name."
             );
             self.warn(Warning::new("unnamed-columns", message));
         }
@@ -68,9 +68,9 @@ impl Table {
             |column: &&Column| !is_blank(column.name()) && column.key != one_line(column.name());
         if let Some(column) = self.columns.iter().find(is_numbered) {
             let name = excerpt(column.name());
-            let message = say(
-                format!("Flera kolumner heter ”{name}”; de senare har fått ett nummer."),
-                format!("Several columns are called “{name}”; the later ones were given a number."),
+            let message = sentence!(
+                "Flera kolumner heter ”{name}”; de senare har fått ett nummer.",
+                "Several columns are called “{name}”; the later ones were given a number."
             );
             self.warn(Warning::new("duplicate-names", message).about(&column.key));
         }
@@ -102,23 +102,19 @@ impl Column {
             ),
             Doubt::Currency => {
                 let example = excerpt(self.different().find(|it| number::currency(it).is_some())?);
-                let reason = say(
-                    format!(
-                        "dess tal är skrivna med valuta, som ”{example}”. Ange att den har tal, så \
-                         kan den sorteras och jämföras efter belopp."
-                    ),
-                    format!(
-                        "its numbers are written with a currency, as in “{example}”. Set its type \
-                         to number to sort and compare it by amount."
-                    ),
+                let reason = sentence!(
+                    "dess tal är skrivna med valuta, som ”{example}”. Ange att den har tal, så kan \
+                     den sorteras och jämföras efter belopp.",
+                    "its numbers are written with a currency, as in “{example}”. Set its type to \
+                     number to sort and compare it by amount."
                 );
                 ("currency-in-cells", reason)
             }
         };
         let name = excerpt(&self.key);
-        let message = say(
-            format!("Kolumnen ”{name}” läses som text: {swedish}"),
-            format!("The column “{name}” is read as text: {english}"),
+        let message = sentence!(
+            "Kolumnen ”{name}” läses som text: {swedish}",
+            "The column “{name}” is read as text: {english}"
         );
         Some((code, message))
     }
@@ -137,17 +133,13 @@ impl Column {
         let (year, month, day) = date::year_month_day(least as i64 - EPOCH);
         let (name, example) = (excerpt(&self.key), excerpt(self.values.text(0)));
         let date = format!("{year}-{month:02}-{day:02}");
-        let message = say(
-            format!(
-                "Kolumnen ”{name}” läses som tal, men kan vara datum som kalkylprogrammet har \
-                 sparat som dagnummer: ”{example}” är då {date}. Formatera i så fall kolumnen som \
-                 datum och spara filen igen."
-            ),
-            format!(
-                "The column “{name}” is read as numbers, but may hold dates that a spreadsheet \
-                 saved as serial numbers: “{example}” would be {date}. If so, format the column \
-                 as dates and save the file again."
-            ),
+        let message = sentence!(
+            "Kolumnen ”{name}” läses som tal, men kan vara datum som kalkylprogrammet har sparat \
+             som dagnummer: ”{example}” är då {date}. Formatera i så fall kolumnen som datum och \
+             spara filen igen.",
+            "The column “{name}” is read as numbers, but may hold dates that a spreadsheet saved \
+             as serial numbers: “{example}” would be {date}. If so, format the column as dates and \
+             save the file again."
         );
         Some(("serial-dates", message))
     }
@@ -160,12 +152,10 @@ impl Column {
                 let (text, readings) = (excerpt(text), [one.min(other), one.max(other)]);
                 let [low, high] = readings.map(|reading| reading.to_string());
                 let [swedish_low, swedish_high] = [&low, &high].map(|it| it.replace('.', ","));
-                say(
-                    format!(
-                        "”{text}” kan betyda {swedish_low} eller {swedish_high}. Ange vilket \
-                         decimaltecken den har."
-                    ),
-                    format!("“{text}” can mean {low} or {high}. State its decimal mark."),
+                sentence!(
+                    "”{text}” kan betyda {swedish_low} eller {swedish_high}. Ange vilket \
+                     decimaltecken den har.",
+                    "“{text}” can mean {low} or {high}. State its decimal mark."
                 )
             })
         })
@@ -176,15 +166,11 @@ impl Column {
             let (one, other) = (date::plain(text, false)?, date::plain(text, true)?);
             (one != other).then(|| {
                 let text = excerpt(text);
-                say(
-                    format!(
-                        "”{text}” kan betyda {one} eller {other}. Ange om dagen eller månaden står \
-                         först."
-                    ),
-                    format!(
-                        "“{text}” can mean {one} or {other}. State whether the day or the month \
-                         comes first."
-                    ),
+                sentence!(
+                    "”{text}” kan betyda {one} eller {other}. Ange om dagen eller månaden står \
+                     först.",
+                    "“{text}” can mean {one} or {other}. State whether the day or the month comes \
+                     first."
                 )
             })
         })
@@ -199,27 +185,18 @@ impl Column {
             _ => ("tal", "a number"),
         };
         match self.odd_cells() {
-            1 => say(
-                format!(
-                    "I kolumnen ”{name}” kan 1 cell inte läsas som {swedish}: ”{example}”. Den \
-                     visas som den står, men ingår inte i jämförelser och beräkningar."
-                ),
-                format!(
-                    "In the column “{name}”, 1 cell cannot be read as {english}: “{example}”. It \
-                     is shown as written, but left out of comparisons and calculations."
-                ),
+            1 => sentence!(
+                "I kolumnen ”{name}” kan 1 cell inte läsas som {swedish}: ”{example}”. Den visas \
+                 som den står, men ingår inte i jämförelser och beräkningar.",
+                "In the column “{name}”, 1 cell cannot be read as {english}: “{example}”. It is \
+                 shown as written, but left out of comparisons and calculations."
             ),
-            count => say(
-                format!(
-                    "I kolumnen ”{name}” kan {count} celler inte läsas som {swedish}, till exempel \
-                     ”{example}”. De visas som de står, men ingår inte i jämförelser och \
-                     beräkningar."
-                ),
-                format!(
-                    "In the column “{name}”, {count} cells cannot be read as {english}, for \
-                     example “{example}”. They are shown as written, but left out of comparisons \
-                     and calculations."
-                ),
+            count => sentence!(
+                "I kolumnen ”{name}” kan {count} celler inte läsas som {swedish}, till exempel \
+                 ”{example}”. De visas som de står, men ingår inte i jämförelser och beräkningar.",
+                "In the column “{name}”, {count} cells cannot be read as {english}, for example \
+                 “{example}”. They are shown as written, but left out of comparisons and \
+                 calculations."
             ),
         }
     }
@@ -230,15 +207,11 @@ fn oversized(column: &Column) -> Option<(&'static str, Sentence)> {
     let is_too_long = |text: &str| text.len() > CELL_BYTES_MAX;
     (is_too_long(&column.values.text) && column.different().any(is_too_long)).then(|| {
         let (name, size) = (excerpt(column.key()), CELL_BYTES_MAX >> 20);
-        let message = say(
-            format!(
-                "Kolumnen ”{name}” har en cell som är större än {size} MiB. Den finns i filen, men \
-                 kan inte visas eller sökas i."
-            ),
-            format!(
-                "The column “{name}” has a cell larger than {size} MiB. It is in the file, but cannot \
-                 be shown or queried."
-            ),
+        let message = sentence!(
+            "Kolumnen ”{name}” har en cell som är större än {size} MiB. Den finns i filen, men kan \
+             inte visas eller sökas i.",
+            "The column “{name}” has a cell larger than {size} MiB. It is in the file, but cannot \
+             be shown or queried."
         );
         ("cell-too-large", message)
     })

@@ -18,7 +18,7 @@ use crate::schema::{ColumnRole, Meaning};
 use crate::store::Unanswerable;
 use crate::store::field::Field;
 use crate::text::kind::Kind;
-use crate::text::sentence::{Refusal, excerpt, say};
+use crate::text::sentence::{Refusal, excerpt, say, sentence};
 
 /// How many more decimals a mean has than its column.
 const MEAN_DECIMALS: u8 = 6;
@@ -288,9 +288,9 @@ fn floats(numbers: &[Option<f64>], source: &Field) -> Result<Column, Unanswerabl
     if numbers.iter().flatten().any(|number| !number.is_finite()) {
         let name = excerpt(source.key());
         return Err(Unanswerable(Refusal::with_hint(
-            say(
-                format!("Summan av ”{name}” är för stor för att beräknas."),
-                format!("the sum of “{name}” is too large to be computed"),
+            sentence!(
+                "Summan av ”{name}” är för stor för att beräknas.",
+                "the sum of “{name}” is too large to be computed"
             ),
             say("Filtrera bort de största värdena.", "filter out the largest values"),
         )));
@@ -362,14 +362,14 @@ fn not_numbers(column: &Column) -> Unanswerable {
             "if it has amounts, the publisher can state its type and decimal mark in the schema",
         )
     } else {
-        say(
+        sentence!(
             "Välj en kolumn med tal, eller räkna antalet.",
-            format!("choose a column of numbers, or count its cells with {name}__count"),
+            "choose a column of numbers, or count its cells with {name}__count"
         )
     };
-    let message = say(
-        format!("Kolumnen ”{name}” läses inte som tal och har ingen summa och inget medelvärde."),
-        format!("the column “{name}” is not read as numbers, so it has no sum or average"),
+    let message = sentence!(
+        "Kolumnen ”{name}” läses inte som tal och har ingen summa och inget medelvärde.",
+        "the column “{name}” is not read as numbers, so it has no sum or average"
     );
     Unanswerable(Refusal::with_hint(message, hint))
 }
@@ -377,15 +377,11 @@ fn not_numbers(column: &Column) -> Unanswerable {
 fn read_as_text(column: &Column) -> Unanswerable {
     let name = excerpt(column.key());
     Unanswerable(Refusal::with_hint(
-        say(
-            format!(
-                "Kolumnen ”{name}” läses som text, så dess tal eller datum saknar minsta och \
-                 största värde."
-            ),
-            format!(
-                "the column “{name}” is read as text, so its numbers or dates have no minimum or \
-                 maximum"
-            ),
+        sentence!(
+            "Kolumnen ”{name}” läses som text, så dess tal eller datum saknar minsta och största \
+             värde.",
+            "the column “{name}” is read as text, so its numbers or dates have no minimum or \
+             maximum"
         ),
         say(
             "Be utgivaren att ange kolumnens typ och hur dess tal eller datum är skrivna.",
@@ -398,9 +394,9 @@ fn read_as_text(column: &Column) -> Unanswerable {
 fn no_order(column: &Column) -> Unanswerable {
     let name = excerpt(column.key());
     Unanswerable(Refusal::with_hint(
-        say(
-            format!("Kolumnen ”{name}” har geometrier, som saknar minsta och största värde."),
-            format!("the column “{name}” has geometries, which have no minimum or maximum"),
+        sentence!(
+            "Kolumnen ”{name}” har geometrier, som saknar minsta och största värde.",
+            "the column “{name}” has geometries, which have no minimum or maximum"
         ),
         say("Välj en annan kolumn.", "choose another column"),
     ))

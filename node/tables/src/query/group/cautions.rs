@@ -18,7 +18,7 @@ use crate::store::TableFile;
 use crate::store::bits::Bits;
 use crate::store::scan::{BLOCK, Scan};
 use crate::text::kind::Kind;
-use crate::text::sentence::{Sentence, excerpt, say};
+use crate::text::sentence::{Sentence, excerpt, say, sentence};
 use crate::text::warning::Warning;
 
 /// The columns that are watched while rows are added.
@@ -252,70 +252,56 @@ fn partial() -> Sentence {
 }
 
 fn unconfirmed(name: &str) -> Sentence {
-    say(
-        format!("Utgivaren har inte bekräftat att ”{name}” kan summeras."),
-        format!("The publisher has not confirmed that “{name}” can be summed."),
+    sentence!(
+        "Utgivaren har inte bekräftat att ”{name}” kan summeras.",
+        "The publisher has not confirmed that “{name}” can be summed."
     )
 }
 
 fn not_allowed(name: &str) -> Sentence {
-    say(
-        format!("Enligt tabellens schema ska ”{name}” inte summeras, så summan kan sakna mening."),
-        format!(
-            "The table's schema does not allow “{name}” to be summed, so the sum may be meaningless."
-        ),
+    sentence!(
+        "Enligt tabellens schema ska ”{name}” inte summeras, så summan kan sakna mening.",
+        "The table's schema does not allow “{name}” to be summed, so the sum may be meaningless."
     )
 }
 
 fn over_periods(name: &str, time: &str) -> Sentence {
     let time = excerpt(time);
-    say(
-        format!(
-            "”{name}” kan bara summeras inom en period, men summan omfattar flera. Filtrera eller \
-             gruppera efter ”{time}”."
-        ),
-        format!(
-            "“{name}” can be summed only within one period, but the sum covers several. Filter or \
-             group by “{time}”."
-        ),
+    sentence!(
+        "”{name}” kan bara summeras inom en period, men summan omfattar flera. Filtrera eller \
+         gruppera efter ”{time}”.",
+        "“{name}” can be summed only within one period, but the sum covers several. Filter or \
+         group by “{time}”."
     )
 }
 
 fn mixed_categories(key: &str) -> Sentence {
     let name = excerpt(key);
-    say(
-        format!(
-            "Rader med olika värden i ”{name}” har lagts ihop, men de kan överlappa eller mäta \
-             olika saker. Filtrera eller gruppera efter den kolumnen."
-        ),
-        format!(
-            "Rows with different values in “{name}” were added, but they may overlap or measure \
-             different things. Filter or group by that column."
-        ),
+    sentence!(
+        "Rader med olika värden i ”{name}” har lagts ihop, men de kan överlappa eller mäta olika \
+         saker. Filtrera eller gruppera efter den kolumnen.",
+        "Rows with different values in “{name}” were added, but they may overlap or measure \
+         different things. Filter or group by that column."
     )
 }
 
 fn total_value(key: &str, total: &str, is_stated: bool) -> Sentence {
     let (name, total) = (excerpt(key), excerpt(total));
     let (swedish, english) = if is_stated { ("är", "is") } else { ("ser ut som", "looks like") };
-    say(
-        format!("Raderna omfattar ”{total}” i kolumnen ”{name}”, som {swedish} en totalsumma."),
-        format!("The rows include “{total}” in the column “{name}”, which {english} a total."),
+    sentence!(
+        "Raderna omfattar ”{total}” i kolumnen ”{name}”, som {swedish} en totalsumma.",
+        "The rows include “{total}” in the column “{name}”, which {english} a total."
     )
 }
 
 fn sum_of_others(key: &str, sum: &str, is_combined: bool) -> Sentence {
     let (name, sum) = (excerpt(key), excerpt(sum));
     let (swedish, english) = if is_combined { (" i samma fil", " of its file") } else { ("", "") };
-    say(
-        format!(
-            "En rad ser ut som en totalsumma: ”{sum}” i kolumnen ”{name}” är summan av alla andra \
-             rader{swedish}."
-        ),
-        format!(
-            "One row looks like a total: “{sum}” in the column “{name}” is the sum of all other \
-             rows{english}."
-        ),
+    sentence!(
+        "En rad ser ut som en totalsumma: ”{sum}” i kolumnen ”{name}” är summan av alla andra \
+         rader{swedish}.",
+        "One row looks like a total: “{sum}” in the column “{name}” is the sum of all other \
+         rows{english}."
     )
 }
 
@@ -336,21 +322,17 @@ fn includes_total(total: &Sentence, is_added: bool) -> Sentence {
 }
 
 fn cells_left_out(name: &str, count: usize, rows: usize) -> Sentence {
-    say(
-        format!("I {count} av {rows} rader saknar ”{name}” ett läsbart värde. De ingår inte."),
-        format!("In {count} of {rows} rows, “{name}” has no readable value. They are left out."),
+    sentence!(
+        "I {count} av {rows} rader saknar ”{name}” ett läsbart värde. De ingår inte.",
+        "In {count} of {rows} rows, “{name}” has no readable value. They are left out."
     )
 }
 
 fn approximate(name: &str) -> Sentence {
-    say(
-        format!(
-            "Talen i ”{name}” är för olika stora för att läggas ihop exakt. Resultatet är avrundat \
-             till omkring 15 siffror."
-        ),
-        format!(
-            "The numbers in “{name}” differ too much in size to be added exactly. The result is \
-             rounded to about 15 digits."
-        ),
+    sentence!(
+        "Talen i ”{name}” är för olika stora för att läggas ihop exakt. Resultatet är avrundat \
+         till omkring 15 siffror.",
+        "The numbers in “{name}” differ too much in size to be added exactly. The result is \
+         rounded to about 15 digits."
     )
 }

@@ -22,7 +22,7 @@ use crate::store::Unanswerable;
 use crate::store::field::Field;
 use crate::text::date::{self, DAY};
 use crate::text::kind::Kind;
-use crate::text::sentence::{Refusal, excerpt, say, trim};
+use crate::text::sentence::{Refusal, excerpt, sentence, trim};
 
 /// One grouping column, which splits the groups of the columns before it.
 pub(super) struct Level<'s> {
@@ -102,9 +102,9 @@ pub(super) fn read_within(
     let bytes = spans.iter().map(|span| span.end.saturating_sub(span.start)).sum();
     *room = room.checked_sub(bytes).ok_or_else(|| {
         let size = GROUP_TEXT_BYTES_MAX >> 20;
-        let message = say(
-            format!("Resultatet har mer än {size} MiB text."),
-            format!("the result has more than {size} MiB of text"),
+        let message = sentence!(
+            "Resultatet har mer än {size} MiB text.",
+            "the result has more than {size} MiB of text"
         );
         Unanswerable(Refusal::with_hint(message, fewer_groups()))
     })?;
@@ -185,13 +185,13 @@ fn runs(input: Input<'_>, period: Period) -> Result<Vec<u32>, Unanswerable> {
     if column.kind != Kind::Date {
         let name = excerpt(column.key());
         return Err(Unanswerable(Refusal::with_hint(
-            say(
-                format!("Kolumnen ”{name}” läses inte som datum och har inga perioder."),
-                format!("the column “{name}” is not read as dates, so it has no periods"),
+            sentence!(
+                "Kolumnen ”{name}” läses inte som datum och har inga perioder.",
+                "the column “{name}” is not read as dates, so it has no periods"
             ),
-            say(
+            sentence!(
                 "Gruppera efter dess värden i stället.",
-                format!("group by its values, with {name}__groupby alone"),
+                "group by its values, with {name}__groupby alone"
             ),
         )));
     }

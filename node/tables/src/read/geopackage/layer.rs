@@ -15,7 +15,7 @@ use crate::model::table::Table;
 use crate::read::geometry::{self, wkb};
 use crate::read::scalar;
 use crate::text::kind::Kind;
-use crate::text::sentence::{excerpt, say};
+use crate::text::sentence::{excerpt, sentence};
 use crate::text::warning::Warning;
 
 /// A table, and what the metadata tables say about it.
@@ -142,18 +142,16 @@ impl Doubts {
 
     fn record_in(&self, table: &mut Table) {
         if let count @ 1.. = self.geometries {
-            let message = say(
-                format!("{count} av geometrierna är bågar, 3D-ytor eller ogiltiga och visas inte."),
-                format!(
-                    "{count} of the geometries are arcs, 3D surfaces or invalid, and are not shown."
-                ),
+            let message = sentence!(
+                "{count} av geometrierna är bågar, 3D-ytor eller ogiltiga och visas inte.",
+                "{count} of the geometries are arcs, 3D surfaces or invalid, and are not shown."
             );
             table.warn(Warning::new("values-left-out", message));
         }
         if let count @ 1.. = self.legacy_texts {
-            let message = say(
-                format!("{count} av texterna är inte i UTF-8 och har lästs som Windows-1252."),
-                format!("{count} of the texts are not in UTF-8, and were read as Windows-1252."),
+            let message = sentence!(
+                "{count} av texterna är inte i UTF-8 och har lästs som Windows-1252.",
+                "{count} of the texts are not in UTF-8, and were read as Windows-1252."
             );
             table.warn(Warning::new("encoding-mixed", message));
         }
@@ -188,9 +186,9 @@ fn warn_of_computed(table: &mut Table, computed: &[Declaration]) {
     }
     let names = computed.iter().map(|column| column.name.as_str()).collect::<Vec<_>>();
     let names = excerpt(&names.join(", "));
-    let message = say(
-        format!("Beräknade kolumner som inte är sparade i filen visas inte: {names}."),
-        format!("Computed columns that are not stored in the file are not shown: {names}."),
+    let message = sentence!(
+        "Beräknade kolumner som inte är sparade i filen visas inte: {names}.",
+        "Computed columns that are not stored in the file are not shown: {names}."
     );
     table.warn(Warning::new("values-left-out", message));
 }

@@ -9,7 +9,7 @@ use serde_json::value::RawValue;
 
 use super::raw::{self, Members};
 use super::{ABOUT, List};
-use crate::text::sentence::{is_listed, say};
+use crate::text::sentence::{is_listed, sentence};
 use crate::text::warning::{PARTIAL_TABLE, Warning};
 
 /// The names that APIs give to their list of rows. All names here are [normalised](normalised).
@@ -238,15 +238,11 @@ fn warning(rows: usize, total: Option<usize>) -> Warning {
             format!("{rows} rows, and states that there are more"),
         ),
     };
-    let message = say(
-        format!(
-            "Tabellen är ofullständig: filen har {swedish}. Den ser ut att vara en enda sida av \
-             ett svar från ett API, så antal och summor gäller bara en del av uppgifterna."
-        ),
-        format!(
-            "The table is partial: the file has {english}. It seems to be one page of a response \
-             from an API, so counts and sums cover only a part of the data."
-        ),
+    let message = sentence!(
+        "Tabellen är ofullständig: filen har {swedish}. Den ser ut att vara en enda sida av ett \
+         svar från ett API, så antal och summor gäller bara en del av uppgifterna.",
+        "The table is partial: the file has {english}. It seems to be one page of a response from \
+         an API, so counts and sums cover only a part of the data."
     );
     Warning::new(PARTIAL_TABLE, message)
 }

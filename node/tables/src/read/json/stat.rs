@@ -16,7 +16,7 @@ use crate::read::cube::{self, Cube, Variable};
 use crate::read::footnotes::Footnotes;
 use crate::schema::{ColumnRole, Meaning};
 use crate::text::kind::Kind;
-use crate::text::sentence::{Refusal, excerpt, is_blank, say};
+use crate::text::sentence::{Refusal, excerpt, is_blank, say, sentence};
 
 /// Returns the datasets in a document with their paths. It is JSON-stat if there are any.
 pub(super) fn datasets<'a>(root: &Members<'a>) -> Vec<(String, Members<'a>)> {
@@ -262,11 +262,9 @@ fn bad_dimensions() -> Refusal {
 
 fn bad_values(size: usize) -> Refusal {
     Refusal::with_hint(
-        say(
-            format!("JSON-stat-filens värden saknas eller stämmer inte med dess {size} celler."),
-            format!(
-                "the values of the JSON-stat file are missing or do not match its {size} cells"
-            ),
+        sentence!(
+            "JSON-stat-filens värden saknas eller stämmer inte med dess {size} celler.",
+            "the values of the JSON-stat file are missing or do not match its {size} cells"
         ),
         say(
             "Hämta tabellen på nytt, med data och inte bara metadata.",

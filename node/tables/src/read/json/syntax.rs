@@ -5,7 +5,7 @@
 
 use serde_json::value::RawValue;
 
-use crate::text::sentence::{Refusal, Sentence, say};
+use crate::text::sentence::{Refusal, Sentence, say, sentence};
 
 /// Returns whether a text is meant as JSON.
 pub(crate) fn is_json(text: &str) -> bool {
@@ -89,15 +89,11 @@ pub(super) fn repaired(text: &str) -> String {
 /// Returns the remark on a file that was repaired.
 pub(super) fn remark(first_error: &serde_json::Error) -> Sentence {
     let line = first_error.line();
-    say(
-        format!(
-            "Filen är inte strikt JSON (se rad {line}). Kommentarer, kodstaket och överflödiga \
-             kommatecken hoppas över, och NaN läses som ett tomt värde."
-        ),
-        format!(
-            "The file is not strict JSON (see line {line}). Comments, code fences and trailing \
-             commas are skipped, and NaN is read as an empty value."
-        ),
+    sentence!(
+        "Filen är inte strikt JSON (se rad {line}). Kommentarer, kodstaket och överflödiga \
+         kommatecken hoppas över, och NaN läses som ett tomt värde.",
+        "The file is not strict JSON (see line {line}). Comments, code fences and trailing commas \
+         are skipped, and NaN is read as an empty value."
     )
 }
 
@@ -127,9 +123,9 @@ pub(super) fn refusal(text: &str, error: &serde_json::Error) -> Refusal {
         _ => ("där står något som inte är ett värde", "this is not a JSON value"),
     };
     Refusal::with_hint(
-        say(
-            format!("Filen är skadad JSON på rad {line}, tecken {column}: {swedish}."),
-            format!("the file has invalid JSON at line {line}, column {column}: {english}"),
+        sentence!(
+            "Filen är skadad JSON på rad {line}, tecken {column}: {swedish}.",
+            "the file has invalid JSON at line {line}, column {column}: {english}"
         ),
         say("Rätta filen eller skapa den på nytt.", "correct the file or export it again"),
     )

@@ -13,7 +13,7 @@ use crate::model::table::Table;
 use crate::read::scalar::EXACT_DIGITS;
 use crate::read::text::{self, Text};
 use crate::text::kind::Kind;
-use crate::text::sentence::{excerpt, say};
+use crate::text::sentence::{excerpt, sentence};
 use crate::text::warning::Warning;
 
 /// The length of the header and of each field descriptor.
@@ -132,9 +132,9 @@ impl<'a> File<'a> {
     pub(super) fn warn_of_unread_fields(&self, table: &mut Table) {
         for field in self.fields.iter().filter(|field| !TEXT_TYPES.contains(&field.kind)) {
             let name = excerpt(&String::from_utf8_lossy(field.name));
-            let message = say(
-                format!("Kolumnen ”{name}” är av en typ som inte kan läsas, och visas tom."),
-                format!("The column “{name}” has an unsupported type and is shown empty."),
+            let message = sentence!(
+                "Kolumnen ”{name}” är av en typ som inte kan läsas, och visas tom.",
+                "The column “{name}” has an unsupported type and is shown empty."
             );
             table.warn(Warning::new("values-left-out", message));
         }

@@ -15,7 +15,7 @@ use encoding_rs::{
 use super::Charset;
 use crate::limits::ENCODING_SAMPLE_BYTES;
 use crate::text::bytes::non_ascii;
-use crate::text::sentence::{excerpt, say};
+use crate::text::sentence::{excerpt, sentence};
 use crate::text::warning::Warning;
 
 const NORDIC: &str = "åäöæøéüß";
@@ -210,15 +210,11 @@ fn warning(bytes: &[u8], chosen: Charset, rival: Charset) -> Option<Warning> {
     let [ours, theirs] = [chosen, rival]
         .map(|charset| excerpt(&charset.decode(word).replace(char::is_control, "\u{fffd}")));
     let (chosen, rival) = (chosen.name(), rival.name());
-    let message = say(
-        format!(
-            "Teckenkodningen är osäker. Filen lästes som {chosen}, vilket ger ”{ours}”; som \
-             {rival} blir det ”{theirs}”."
-        ),
-        format!(
-            "The character encoding is uncertain. The file was read as {chosen}, which gives \
-             “{ours}”; {rival} would give “{theirs}”."
-        ),
+    let message = sentence!(
+        "Teckenkodningen är osäker. Filen lästes som {chosen}, vilket ger ”{ours}”; som {rival} \
+         blir det ”{theirs}”.",
+        "The character encoding is uncertain. The file was read as {chosen}, which gives “{ours}”; \
+         {rival} would give “{theirs}”."
     );
     Some(Warning::new("encoding-guessed", message))
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::format::{Format, Scale};
 use crate::model::table::Table;
-use crate::text::sentence::say;
+use crate::text::sentence::sentence;
 use crate::text::warning::Warning;
 
 /// How a format changes the magnitude of a number.
@@ -45,34 +45,22 @@ impl ScaledCells {
                 format!("cells: {count}, starting at {first}"),
             );
             let message = match scaling {
-                Scaling::Divided => say(
-                    format!(
-                        "Bladet visar tal i tusental eller miljoner, och de återges så ({celler})."
-                    ),
-                    format!(
-                        "The sheet shows numbers in thousands or millions, and so does this table \
-                         ({cells})."
-                    ),
+                Scaling::Divided => sentence!(
+                    "Bladet visar tal i tusental eller miljoner, och de återges så ({celler}).",
+                    "The sheet shows numbers in thousands or millions, and so does this table \
+                     ({cells})."
                 ),
-                Scaling::DividedWithUnit => say(
-                    format!(
-                        "Bladet visar tal i tusental eller miljoner, och de återges så, men utan \
-                         enheten i cellernas format ({celler})."
-                    ),
-                    format!(
-                        "The sheet shows numbers in thousands or millions, and so does this \
-                         table, but without the unit in the cells' format ({cells})."
-                    ),
+                Scaling::DividedWithUnit => sentence!(
+                    "Bladet visar tal i tusental eller miljoner, och de återges så, men utan \
+                     enheten i cellernas format ({celler}).",
+                    "The sheet shows numbers in thousands or millions, and so does this table, but \
+                     without the unit in the cells' format ({cells})."
                 ),
-                Scaling::Varying => say(
-                    format!(
-                        "Bladet visar tal i olika skalor beroende på deras värde. Här återges de \
-                         oskalade, som de är lagrade ({celler})."
-                    ),
-                    format!(
-                        "The sheet scales numbers differently depending on their value. This \
-                         table has them unscaled, as they are stored ({cells})."
-                    ),
+                Scaling::Varying => sentence!(
+                    "Bladet visar tal i olika skalor beroende på deras värde. Här återges de \
+                     oskalade, som de är lagrade ({celler}).",
+                    "The sheet scales numbers differently depending on their value. This table has \
+                     them unscaled, as they are stored ({cells})."
                 ),
             };
             if *scaling == Scaling::Divided {

@@ -12,7 +12,7 @@ use crate::specification::mapping::name_key;
 use crate::specification::patterns::Pattern;
 use crate::specification::{Format, Term, notation};
 use crate::text::kind::{Kind, Writing, rank};
-use crate::text::sentence::{Refusal, excerpt, say};
+use crate::text::sentence::{Refusal, excerpt, say, sentence};
 use crate::text::warning::Warning;
 
 /// The properties that are taken from a field, or from its `constraints` or `datatype`.
@@ -276,11 +276,9 @@ fn canonical(text: &str, kind: Kind, format: Format) -> Option<String> {
 
 pub(super) fn not_applied(column: &str, property: &str) -> Warning {
     let (name, property) = (excerpt(column), excerpt(property));
-    let message = say(
-        format!("”{property}” i fältet ”{name}” stöds inte som det står, och kontrolleras inte."),
-        format!(
-            "“{property}” of the field “{name}” is not supported as written, and is not checked."
-        ),
+    let message = sentence!(
+        "”{property}” i fältet ”{name}” stöds inte som det står, och kontrolleras inte.",
+        "“{property}” of the field “{name}” is not supported as written, and is not checked."
     );
     Warning::new("not-applied", message).about(column)
 }
