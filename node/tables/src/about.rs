@@ -11,27 +11,26 @@ use crate::text::date;
 use crate::text::kind::Kind;
 use crate::text::sentence::{Sentence, excerpt, is_blank, say};
 
-/// How many different values of a column are read for their language.
+/// The number of distinct values per column that are examined to detect the language.
 const VALUES_READ: usize = 200;
 
-/// How many columns, or sheets, a description names: what fits in a sentence.
+/// The most columns or sheets that a description names, so that it fits in a sentence.
 const NAMED: usize = 8;
 
-/// What can be said of the data in a file before anybody has described them.
+/// The metadata suggested for a file.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct About {
-    /// What stands above its one table, or else its name in readable form.
+    /// The title above the file's only table, or else the file name in readable form.
     pub title: String,
-    /// The beginning of a description: which columns there are, or which sheets. Empty where
-    /// there are none.
+    /// The start of a description, which lists the columns or the sheets. Empty if there are none.
     pub description: Sentence,
-    /// Whether it is written in Swedish; nothing is known of other languages.
+    /// Whether the text appears to be Swedish. Other languages are not detected.
     pub is_swedish: bool,
-    /// The first and the last day, month or year in the one column that has such.
+    /// The first and the last day, month or year, if exactly one column has dates or years.
     pub period: Option<(String, String)>,
 }
 
-/// Finds what the tables of a file and its name say of it.
+/// Suggests metadata from a file's name and tables.
 pub fn about(name: &str, tables: &[Table]) -> About {
     let above = match tables {
         [table] => table.title().filter(|title| is_descriptive(title)),
@@ -42,8 +41,8 @@ pub fn about(name: &str, tables: &[Table]) -> About {
     About { description, is_swedish: is_swedish(&title, tables), period, title }
 }
 
-/// Returns whether a table's title says more than a file name usually does. A single word does not,
-/// and neither does a numbered label such as `Sheet 1` or `Blad1 (2)`.
+/// Returns whether a table's title is more informative than a typical file name. A single word is
+/// not, and neither is a numbered label such as `Sheet 1` or `Blad1 (2)`.
 fn is_descriptive(title: &str) -> bool {
     const LABELS: [&str; 10] = [
         "ark",
@@ -62,7 +61,7 @@ fn is_descriptive(title: &str) -> bool {
     title.trim().contains(' ') && !letters.is_empty() && !LABELS.contains(&letters.as_str())
 }
 
-/// Says what the tables are made of.
+/// Lists the columns of a single table, or the titles of several.
 fn description(tables: &[Table]) -> Sentence {
     let (swedish, english, names): (_, _, Vec<&str>) = match tables {
         [table] => ("Tabell med", "Table with", table.columns().iter().map(Column::name).collect()),
@@ -88,14 +87,14 @@ fn listed(names: &[String], and: &str, more: &str) -> String {
     }
 }
 
-/// Makes a title of the name of a file: `badvatten_2024.csv` is "Badvatten 2024".
+/// Converts a file name to a title: `badvatten_2024.csv` becomes "Badvatten 2024".
 fn readable(name: &str) -> String {
     let stem = name.rsplit_once('.').map_or(name, |(stem, _)| stem);
-    // What a browser adds where there is a file of that name.
+    // Browsers append a number such as ` (2)` to a duplicate file name.
     let copy = |(_, number): &(&str, &str)| number.bytes().all(|byte| byte.is_ascii_digit());
     let numbered = stem.strip_suffix(')').and_then(|stem| stem.rsplit_once(" ("));
     let stem = numbered.filter(copy).map_or(stem, |(stem, _)| stem);
-    // A hyphen joins words where something else divides them, and digits always.
+    // A hyphen is kept between digits, and wherever another character separates the words.
     let has_others = stem.contains(['_', ' ', '+']);
     let mut title = String::new();
     let mut letters = stem.chars().peekable();
@@ -112,8 +111,8 @@ fn readable(name: &str) -> String {
     excerpt(&title)
 }
 
-/// Returns whether a title and tables have a letter that only Swedish has beside those that it
-/// has not.
+/// Returns whether the title and tables contain å, and none of the Danish, Norwegian or German
+/// letters that Swedish lacks.
 fn is_swedish(title: &str, tables: &[Table]) -> bool {
     let columns = || tables.iter().flat_map(Table::columns);
     let words = columns().filter(|column| column.kind() == Kind::Text);
@@ -127,7 +126,7 @@ fn is_swedish(title: &str, tables: &[Table]) -> bool {
     has_own && !has_others
 }
 
-/// Finds the time that the data are about: where two columns have dates, nobody knows which.
+/// Finds the period that the data covers. Returns `None` if several columns could define it.
 fn period(tables: &[Table]) -> Option<(String, String)> {
     let columns = || tables.iter().flat_map(Table::columns);
     let mut with_dates = columns().filter(|column| column.kind() == Kind::Date);

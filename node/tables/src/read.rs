@@ -31,16 +31,16 @@ use crate::text::sentence::{Refusal, Sentence, beginning, say, sentence};
 pub(crate) use archive::may_be_table;
 use zip::Room;
 
-/// What a file was said to be.
+/// The name and media type that were given for a file.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Hint<'a> {
-    /// Its name, or the last part of its address.
+    /// The file name, or the last segment of its URL.
     pub name: Option<&'a str>,
-    /// Its media type, as a server or a catalogue has it.
+    /// The media type that a server or a catalogue reported.
     pub media_type: Option<&'a str>,
 }
 
-/// Why a file has no tables that can be shown, and what to do.
+/// The reason that a file has no tables to show, with a suggested remedy.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
 pub struct Unreadable(pub Refusal);
@@ -90,12 +90,12 @@ pub fn read_cells(bytes: &[u8]) -> Result<Vec<Table>, Unreadable> {
     Ok(file(bytes, Hint::default(), false, &Room::of(bytes.len()), &Dialects::without_layout())?)
 }
 
-/// Decodes a text file in the encoding that it has. Returns `None` if it is not text.
+/// Detects the encoding of a text file and decodes it. Returns `None` if it is not text.
 pub fn read_text(bytes: &[u8]) -> Option<String> {
     text::decode(bytes).map(|decoded| decoded.text.into_owned())
 }
 
-/// Reads a file of any form. What was packed has no packed files but workbooks.
+/// Reads a file of any format. Inside a compressed file, the only archives read are workbooks.
 fn file(
     bytes: &[u8],
     hint: Hint<'_>,
@@ -170,7 +170,7 @@ fn unpacked_shapefile() -> Refusal {
     )
 }
 
-/// Reads a file that is text.
+/// Reads a text file.
 fn plain(bytes: &[u8], hint: Hint<'_>, dialects: &Dialects) -> Result<Vec<Table>, Refusal> {
     if let Some(message) = known_form(bytes) {
         return Err(Refusal::with_hint(message, as_other()));
@@ -234,7 +234,7 @@ fn is_named_csv(hint: Hint<'_>) -> bool {
         || hint.media_type.is_some_and(|media_type| media_type.starts_with("text/csv"))
 }
 
-/// Recognises what people upload instead of a table.
+/// Recognises the formats that people often upload instead of a table.
 fn known_form(bytes: &[u8]) -> Option<Sentence> {
     let begins = |forms: &[&[u8]]| forms.iter().any(|form| bytes.starts_with(form));
     if begins(&[b"%PDF"]) {
@@ -269,14 +269,14 @@ fn known_form(bytes: &[u8]) -> Option<Sentence> {
     }
 }
 
-/// Returns whether a text is a page or other markup: a name in angle brackets at the very
-/// beginning.
+/// Returns whether a text is HTML or XML, which means that it begins with a tag.
 pub(crate) fn is_markup(text: &str) -> bool {
     let name = text.strip_prefix('<').and_then(|name| name.chars().next());
     name.is_some_and(|first| first.is_ascii_alphabetic() || ['!', '?'].contains(&first))
 }
 
-/// Reads what is handed out under the name of a workbook, and says of other markup what it is.
+/// Reads the XML and HTML files that are exported as workbooks. Other markup is refused with a
+/// message that names its format.
 fn marked_up(text: &str, dialects: &Dialects) -> Result<Vec<Table>, Refusal> {
     let begin = beginning(text, 1_000).to_ascii_lowercase();
     if begin.contains("urn:schemas-microsoft-com:office:spreadsheet") {

@@ -3,7 +3,7 @@
 //!
 //! Invariant: every value is written exactly as stored, except that numbers use the output format's
 //! decimal mark and have no thousands separators or unit. Percentages, odd cells and markers for
-//! missing values are written as they stand.
+//! missing values are written unchanged.
 //!
 //! CSV for spreadsheets also prefixes an apostrophe to text that would run as a formula. Standard
 //! CSV does not, because a program would read the apostrophe as part of the value.
@@ -31,13 +31,13 @@ pub use export::{Export, ExportFormat, check_export_size, check_text_size};
 pub use field::{csv_field, spreadsheet_field};
 pub use typed::{decimal_to_float, export_type};
 
-/// Which way CSV is written.
+/// A variant of CSV.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Csv {
     /// `,` between cells and a decimal point: RFC 4180, for programs.
     Comma,
-    /// `;` between cells and a decimal comma, with a mark that it is UTF-8: what Excel opens
-    /// rightly in Sweden. Formulas are always escaped.
+    /// `;` between cells, a decimal comma and a UTF-8 byte order mark, which Swedish Excel opens
+    /// correctly. Formulas are always escaped.
     Semicolon,
     /// Tabs between cells and a decimal point.
     Tab,
@@ -74,8 +74,8 @@ pub fn write_spreadsheet_csv(page: &Page<'_>, form: Csv, out: &mut impl Write) -
     Dialect { form, escapes_formulas: true }.write_table(page, out)
 }
 
-/// Writes rows as CSV with nothing above them; if they are numbered, each begins with its
-/// number in the table, from 1.
+/// Writes rows as CSV without a header. With `are_numbered`, each begins with its number in the
+/// table, from 1.
 pub fn write_csv_rows(
     page: &Page<'_>,
     form: Csv,
@@ -142,12 +142,12 @@ impl Dialect {
         Ok(())
     }
 
-    /// Returns a cell as a field. `is_alone` tells whether it is the only one on its line.
+    /// Returns a cell as a field. `is_alone` is true if it is the only one on its line.
     fn field<'a>(self, column: &Column, value: &'a str, is_alone: bool) -> Cow<'a, str> {
         match plain(column, value) {
             Some(number) if self.form == Csv::Semicolon => number.replace('.', ",").into(),
             Some(number) => Cow::Owned(number),
-            // A line with nothing on it would be no row.
+            // Readers would skip an empty line.
             None if is_alone && value.is_empty() => "\"\"".into(),
             None if is_percentage(column, value) => csv_field(value, self.form.delimiter()),
             None => self.text_field(value),

@@ -124,7 +124,7 @@ fn ambiguous_mark(column: &Column, values: &[&str]) -> Option<bool> {
     (has_comma != has('.')).then_some(has_comma)
 }
 
-/// Describes numbers. They are exported with a decimal point, but percentages stand as written.
+/// Describes numbers. They are exported with a decimal point, but percentages are kept as written.
 fn numbers(column: &Column, values: &[&str]) -> Option<Map<String, Value>> {
     let plain = |value: &str| column.plain_number(value);
     if !column.notation.is_percent {

@@ -239,7 +239,8 @@ fn read_field(
         Some(pattern) if pattern.contains('%') && field.settle_as(Kind::Date) => {
             field.set_date_pattern(object, pattern);
         }
-        // Many schemas have a pattern such as `DD/MM/YYYY`, although the standard has not.
+        // Many schemas have a pattern such as `DD/MM/YYYY`, although the standard does not allow
+        // it.
         Some(pattern) if is_spelt_out(pattern) && field.settle_as(Kind::Date) => {
             let pattern = pattern.replace('Y', "y").replace('D', "d");
             field.set_date_pattern(object, &dates::from_unicode(&pattern));

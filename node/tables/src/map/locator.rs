@@ -253,8 +253,8 @@ fn states_other_system(table: &Table) -> bool {
     })
 }
 
-/// Reads a geometry, given the location of its first vertex. `is_ordered` tells whether the file
-/// has its coordinates in the right order.
+/// Reads a geometry, given the location of its first vertex. `is_ordered` is true if the file has
+/// its coordinates in the right order.
 fn shape(first: &Location, text: &str, is_foreign: bool, is_ordered: bool) -> Location {
     let (is_turned, is_doubted) = match *first {
         Location::Point { is_turned, .. } => (is_turned, false),

@@ -16,11 +16,11 @@ use crate::text::order::Keyed;
 use crate::text::sentence::{is_blank, trim};
 use crate::text::{number, order};
 
-/// Texts, one after the other.
+/// A list of strings, stored end to end in one buffer.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Values {
     pub(crate) text: String,
-    /// Where each ends.
+    /// The end offset of each string.
     pub(crate) ends: Vec<u32>,
 }
 
@@ -29,13 +29,13 @@ impl Values {
         u32::try_from(self.ends.len()).unwrap_or(u32::MAX)
     }
 
-    /// Returns a text; an empty one for a number that is not there.
+    /// Returns a string by its number, or an empty one if the number is out of range.
     #[inline]
     pub(crate) fn text(&self, number: u32) -> &str {
         self.text.get(self.range(number)).unwrap_or_default()
     }
 
-    /// Returns the bytes of a text, which is quicker.
+    /// Returns the bytes of a string, which avoids the check for character boundaries.
     #[inline]
     pub(crate) fn bytes(&self, number: u32) -> &[u8] {
         self.text.as_bytes().get(self.range(number)).unwrap_or_default()
@@ -67,7 +67,8 @@ impl Values {
         selected
     }
 
-    /// Adds a text, unless there is no more room for its end.
+    /// Appends a string and returns its number. Returns `None` if its end offset would exceed 32
+    /// bits.
     #[inline]
     pub(crate) fn add(&mut self, text: &str) -> Option<u32> {
         let number = self.len();
@@ -78,7 +79,7 @@ impl Values {
     }
 }
 
-/// The number of no value, whose text is empty.
+/// A code that no value has. Its text is empty.
 const NONE: u32 = u32::MAX;
 
 /// A column of a table.
@@ -89,10 +90,10 @@ pub struct Column {
     pub(crate) kind: Kind,
     pub(crate) writing: Writing,
     pub(crate) values: Values,
-    /// For each row up to the last with a value the number of its value. A few long rows
-    /// among many short ones take no memory for those.
+    /// The code of each row's value, up to the last row that has one. A few long rows among many
+    /// short ones therefore take no memory for the short ones.
     pub(crate) codes: Vec<u32>,
-    /// The number of the empty value, which all later rows have.
+    /// The code of the empty value, which all later rows have.
     pub(crate) rest: u32,
     /// How many values have a place in the column's order.
     pub(crate) ranked: u32,
@@ -112,13 +113,13 @@ pub struct Column {
     pub(crate) missing_values: BTreeSet<String>,
 }
 
-/// What stands above a column, or is said of it.
+/// A column's header and other metadata.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Heading {
     pub(crate) name: String,
     pub(crate) unit: Option<String>,
     pub(crate) description: Option<String>,
-    /// What the column means, where the file or a schema says so.
+    /// The column's meaning, if the file or a schema states it.
     pub(crate) meaning: Meaning,
     /// The type that the file declares, if it does.
     pub(crate) declared: Option<Kind>,
@@ -130,42 +131,42 @@ impl Column {
         &self.heading.name
     }
 
-    /// Returns the name by which it is asked for: on one line, and no other column's.
+    /// Returns the unique, single-line name by which queries refer to the column.
     pub fn key(&self) -> &str {
         &self.key
     }
 
-    /// Returns its name for people, if a schema gives one.
+    /// Returns its display name, if a schema gives one.
     pub fn title(&self) -> Option<&str> {
         self.title.as_deref()
     }
 
-    /// Returns what its values are.
+    /// Returns the type of its values.
     pub const fn kind(&self) -> Kind {
         self.kind
     }
 
-    /// Returns in what its numbers are measured, where the file says so.
+    /// Returns the unit of its numbers, if the file states one.
     pub fn unit(&self) -> Option<&str> {
         self.heading.unit.as_deref().filter(|unit| !unit.is_empty())
     }
 
-    /// Returns what it means, as far as the file or a schema says so.
+    /// Returns its meaning, as far as the file or a schema states it.
     pub const fn meaning(&self) -> &Meaning {
         &self.heading.meaning
     }
 
-    /// Returns what the file says of it.
+    /// Returns its description, if it has one.
     pub fn description(&self) -> Option<&str> {
         self.heading.description.as_deref().filter(|text| !text.is_empty())
     }
 
-    /// Returns its value in a row, to the letter; an empty one beyond the last row.
+    /// Returns its value in a row, exactly as written. Beyond the last row, the value is empty.
     pub fn value(&self, row: usize) -> &str {
         self.values.text(self.code(row))
     }
 
-    /// Returns the number of its value in a row.
+    /// Returns the code of its value in a row.
     #[inline]
     pub(crate) fn code(&self, row: usize) -> u32 {
         self.codes.get(row).copied().unwrap_or(self.rest)
@@ -240,15 +241,15 @@ impl Column {
         number::plain(bare, self.writing.decimal_comma)
     }
 
-    /// Returns each of its different values once, in the column's order.
+    /// Returns its distinct values, in the column's order.
     pub fn different(&self) -> impl Iterator<Item = &str> {
         (0..self.values.len()).map(|number| self.values.text(number))
     }
 
     /// Makes a column that is not ready for use until [`Column::set_type`] has sorted it.
     ///
-    /// The first of `values` is the empty one. `has_empty_tail` tells whether empty rows follow
-    /// those that have codes.
+    /// The first of `values` is the empty one. `has_empty_tail` is true if empty rows follow those
+    /// that have codes.
     pub(crate) fn unsorted(
         heading: Heading,
         values: Values,

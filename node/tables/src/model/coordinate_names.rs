@@ -21,7 +21,7 @@ pub(crate) const EAST: [&str; 13] = [
     "y",
 ];
 
-/// Returns whether a column's name has one of the words. A single letter must stand alone, or
+/// Returns whether a column's name has one of the words. A single letter counts only alone, or
 /// beside a word such as `koordinat`.
 pub(crate) fn is_named(column: &Column, known: &[&str]) -> bool {
     let name = column.name().trim().to_lowercase();

@@ -19,20 +19,20 @@ pub(crate) use block::Block;
 use block::Run;
 use index::{Index, Vacancy};
 
-/// A column while rows are added.
+/// A column under construction.
 #[derive(Debug, Default)]
 pub(crate) struct Draft {
     pub(crate) values: Values,
     known: Index,
     /// The latest values, if they are not in `known` yet.
     run: Option<Run>,
-    /// For each row up to the last with a value the number of its value.
+    /// The number of each row's value, up to the last row that has one.
     pub(crate) codes: Vec<u32>,
     /// In a format with typed cells: whether a cell of type text begins like a number.
     pub(crate) has_numbers_as_text: bool,
 }
 
-/// What the format of a file says about the decimal marks in it.
+/// The decimal mark that a file's format implies.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) enum Marks {
     /// Text with tabs or bars between its cells, where both marks are usual.
@@ -133,8 +133,7 @@ impl Draft {
     }
 }
 
-/// What the tables of one file may still take, all together: so many cells, and so many bytes
-/// of different values.
+/// The remaining budget of cells, and of bytes of distinct values, that all tables of a file share.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Left {
     cells: usize,
@@ -142,7 +141,7 @@ pub(crate) struct Left {
 }
 
 impl Left {
-    /// Returns what a file whose text has so many bytes may take.
+    /// Returns the budget for a file whose text is `bytes` long.
     pub(crate) fn of(bytes: usize) -> Self {
         let cells = bytes.saturating_mul(CELLS_PER_BYTE_MAX).saturating_add(1 << 20);
         Self {
@@ -151,7 +150,7 @@ impl Left {
         }
     }
 
-    /// Takes cells and bytes, if there are so many.
+    /// Subtracts cells and bytes. Returns whether the budget covered them.
     fn take(&mut self, cells: usize, bytes: usize) -> bool {
         let left = self.cells.checked_sub(cells).zip(self.bytes.checked_sub(bytes));
         (self.cells, self.bytes) = left.unwrap_or((0, self.bytes));
@@ -174,14 +173,14 @@ pub(crate) struct Grid {
     /// How many rows were added, including blank ones.
     rows_seen: usize,
     pub(crate) left: Left,
-    /// Whether rows were left out, for want of room.
+    /// Whether rows were left out because the budget ran out.
     pub(crate) is_cut: bool,
-    /// Whether a row went on beyond the last column there can be.
+    /// Whether a row had cells beyond the maximum number of columns.
     pub(crate) is_narrowed: bool,
 }
 
 impl Grid {
-    /// Begins a grid that may take what is left to its file.
+    /// Creates an empty grid with the remaining budget of its file.
     pub(crate) fn new(left: Left) -> Self {
         Self { left, ..Self::default() }
     }
@@ -193,7 +192,7 @@ impl Grid {
         }
         self.rows_seen = self.rows_seen.saturating_add(1);
         let mut has_value = false;
-        // Where spaces were put, which are no values in a row that has nothing else.
+        // The columns that got only spaces. They are removed again if the row has no other value.
         let mut blanks = Vec::new();
         for (column, text) in cells {
             if column >= COLUMNS_MAX {
@@ -211,7 +210,7 @@ impl Grid {
             }
         }
         if self.is_cut {
-            // A row of which a part has no room is not shown.
+            // A row that fits only in part is dropped.
             self.drafts.iter_mut().for_each(|draft| draft.codes.truncate(self.rows));
         } else if has_value {
             self.close_gap(self.rows_seen);
@@ -358,7 +357,7 @@ impl Grid {
         self
     }
 
-    /// Returns at least so many columns, when no more rows come.
+    /// Finishes the grid, and returns at least `count` columns.
     pub(crate) fn into_drafts(self, count: usize) -> Vec<Draft> {
         let mut drafts = self.with_columns(count).drafts;
         for draft in &mut drafts {
@@ -371,7 +370,7 @@ impl Grid {
         self.drafts.get(column).map_or("", |draft| draft.text(row))
     }
 
-    /// Returns in which columns a row has values.
+    /// Returns the columns in which a row has values.
     pub(crate) fn filled(&self, row: usize) -> impl Iterator<Item = usize> {
         let columns = self.drafts.iter().enumerate();
         let filled = columns.filter(move |(_, draft)| !is_blank(draft.text(row)));

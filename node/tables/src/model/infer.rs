@@ -127,7 +127,7 @@ impl Votes {
     }
 }
 
-/// What the unambiguous values of a whole table show.
+/// The evidence from the unambiguous values of a whole table.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Evidence {
     decimal_comma: Votes,

@@ -66,7 +66,7 @@ const CODED: &str = "konto account projekt project ansvar verksamhet kommun län
 /// Words in the names of row numbers.
 const ROW_NUMBERS: &str = "id nr no rad row index fid objectid";
 
-/// Names of columns whose values state what the number in each row measures.
+/// Names of columns whose values name the quantity measured in each row.
 const CONTENTS: &str = "tabellinnehåll contents variable indikator indicator nyckeltal parameter \
     mått enhet unit variabel parameeter"; // typos: svenska
 
@@ -396,7 +396,7 @@ impl Column {
             || [AMOUNTS, QUANTITIES, SWEDISH_QUANTITIES].iter().any(|list| self.mentions(list))
     }
 
-    /// Returns whether its name suggests that its values state what each row measures.
+    /// Returns whether its name suggests that its values name the quantity measured in each row.
     pub(crate) fn is_named_contents(&self) -> bool {
         self.is_called(CONTENTS)
     }

@@ -50,22 +50,22 @@ pub struct HeadRow {
     pub cells: Vec<String>,
 }
 
-/// What a workbook holds and does not show.
+/// Hidden content in a workbook.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Hidden {
-    /// A sheet that is not shown, by its name.
+    /// A hidden sheet, by its name.
     Sheet(String),
-    /// So many rows of this sheet.
+    /// The number of hidden rows in this sheet.
     Rows(usize),
-    /// So many columns of this sheet.
+    /// The number of hidden columns in this sheet.
     Columns(usize),
-    /// So many comments in this sheet.
+    /// The number of comments in this sheet.
     Comments(usize),
 }
 
 impl Table {
-    /// Returns what stands above it, or the name of its sheet.
+    /// Returns the title above the table, or the name of its sheet.
     pub fn title(&self) -> Option<&str> {
         self.title.as_deref()
     }
@@ -101,17 +101,17 @@ impl Table {
         )
     }
 
-    /// Returns how many rows it has, without the one that names the columns.
+    /// Returns the number of rows, excluding the header.
     pub const fn rows(&self) -> usize {
         self.rows
     }
 
-    /// Returns the values of a row, to the letter as they were written.
+    /// Returns the values of a row, exactly as written.
     pub fn row(&self, row: usize) -> impl Iterator<Item = &str> {
         self.columns.iter().map(move |column| column.value(row))
     }
 
-    /// Returns what was found odd, and what stood around the table.
+    /// Returns the notes on anomalies in the file, and on the text around the table.
     pub fn notes(&self) -> &[Sentence] {
         &self.notes
     }
@@ -135,7 +135,7 @@ impl Table {
         }
     }
 
-    /// Returns who answers for the way that it was read.
+    /// Returns whether its schema was inferred, declared by the file or confirmed by the publisher.
     pub const fn status(&self) -> Status {
         self.status
     }
@@ -157,7 +157,7 @@ impl Table {
         !self.is_cut
     }
 
-    /// Returns what the workbook holds and does not show.
+    /// Returns the hidden content of the workbook.
     pub fn hidden(&self) -> &[Hidden] {
         &self.hidden
     }
@@ -176,14 +176,14 @@ impl Table {
         self
     }
 
-    /// Adds a note, unless there are enough.
+    /// Adds a note, unless it is a duplicate or the limit is reached.
     pub(crate) fn note(&mut self, note: Sentence) {
         if self.notes.len() < NOTES_MAX && !self.notes.contains(&note) {
             self.notes.push(note);
         }
     }
 
-    /// Adds a warning, unless there are enough.
+    /// Adds a warning, unless it is a duplicate or the limit is reached.
     pub(crate) fn warn(&mut self, warning: Warning) {
         if self.warnings.len() < NOTES_MAX && !self.warnings.contains(&warning) {
             self.notes.push(warning.message.clone());
@@ -287,7 +287,7 @@ pub(crate) fn unique_key(name: &str, index: usize, taken: &mut BTreeSet<String>)
     key
 }
 
-/// Says that there are more rows.
+/// Returns the message for a table whose last rows were left out.
 fn cut() -> Sentence {
     say(
         "Filen är för stor eller för ojämn för att visas i sin helhet: den har över 268 miljoner \

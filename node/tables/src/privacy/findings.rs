@@ -12,22 +12,22 @@ use crate::privacy::tally::{Field, Judged, Sieve, Tally};
 use crate::text::kind::Kind;
 use crate::text::sentence::{Sentence, excerpt, say, sentence};
 
-/// Something that may have to stay at home.
+/// Content that may be unsuitable for publication.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Finding {
-    /// The table it is in, counted from zero. Zero also for a finding outside the tables.
+    /// The zero-based index of its table. Also zero for a finding outside the tables.
     pub table: usize,
-    /// The key of its column, where it is in one.
+    /// The key of its column, if it is in one.
     pub column: Option<String>,
-    /// What was found, and where.
+    /// A description of the content and its location.
     pub message: Sentence,
-    /// What to do.
+    /// The suggested remedy.
     pub remedy: Sentence,
 }
 
-/// Looks through all tables of a file for what is often shared by mistake: personal identity
-/// numbers, and what workbooks hide. [`check_privacy`](crate::check_privacy) also covers the rest
-/// of the file.
+/// Searches all tables of a file for content that is often shared by mistake: personal identity
+/// numbers, and hidden parts of workbooks. [`check_privacy`](crate::check_privacy) also covers the
+/// rest of the file.
 pub fn findings(tables: &[Table]) -> Vec<Finding> {
     in_tables(tables).0
 }

@@ -80,7 +80,7 @@ fn sibling(name: &str, extension: &str) -> String {
     format!("{}.{extension}", name.rsplit_once('.').map_or(name, |(stem, _)| stem))
 }
 
-/// What a member contains.
+/// The content of an archive member.
 enum Member {
     Data(Vec<Table>),
     /// Tables that accompany the data, or that may be prose.

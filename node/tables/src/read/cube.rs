@@ -13,7 +13,7 @@ use crate::text::date;
 use crate::text::kind::Kind;
 use crate::text::sentence::{is_blank, is_listed};
 
-/// How many variables the widest tables of official statistics have.
+/// The number of variables in the widest tables of official statistics.
 const VARIABLES_USUAL: usize = 20;
 
 /// A variable, which JSON-stat calls a dimension.
@@ -23,7 +23,8 @@ pub(super) struct Variable {
 }
 
 impl Variable {
-    /// Returns whether it is plainly time. Years alone are not enough: they may be years of birth.
+    /// Returns whether the variable is clearly time. Years alone are not enough: they may be years
+    /// of birth.
     fn looks_like_time(&self) -> bool {
         const NAMES: &str = "tid år månad kvartal vecka period läsår time year month quarter week \
                              måned uke vuosi aar";
@@ -61,13 +62,13 @@ pub(super) fn distinguish(labels: &mut [String], codes: &[impl AsRef<str>]) {
     }
 }
 
-/// Returns what the tables of a file may take. Each number in it also brings a label for every
-/// variable.
+/// Returns the memory budget for the tables of a file. Each number in the file also takes a label
+/// cell for every variable.
 pub(super) fn allowance(file_bytes: usize, variables: usize) -> Left {
     Left::of(file_bytes.saturating_mul(1 + variables.min(VARIABLES_USUAL) / 4))
 }
 
-/// A table while its numbers are added.
+/// A table under construction.
 pub(super) struct Cube {
     pub(super) grid: Grid,
     headings: Vec<Heading>,

@@ -234,7 +234,7 @@ fn add_row<'a>(grid: &mut Grid, row: impl Iterator<Item = (usize, &'a RawValue)>
 }
 
 impl List<'_> {
-    /// Makes the table, and subtracts its cells from what the file has left.
+    /// Builds the table, and subtracts its cells from the file's budget.
     fn into_table(mut self, left: &mut Left, dialects: &Dialects) -> Option<Table> {
         let source = self.path.join("/");
         let mut grid = Grid::new(*left);

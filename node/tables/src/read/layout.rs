@@ -23,14 +23,14 @@ use crate::schema::Dialect;
 use crate::text::sentence::{Sentence, excerpt, say, sentence};
 use sample::Sheet;
 
-/// What is known about a sheet besides its cells.
+/// Information about a sheet besides its cells.
 #[derive(Debug, Default)]
 pub(crate) struct Surroundings {
     /// The name of the sheet.
     pub(crate) name: Option<String>,
-    /// What the format says about decimal marks.
+    /// The decimal mark that the format implies.
     pub(crate) marks: Marks,
-    /// What a schema says about the layout.
+    /// The layout that a schema states.
     pub(crate) dialect: Dialect,
     /// The text of each of the grid's first rows that are comments.
     pub(crate) above: Vec<String>,

@@ -57,7 +57,7 @@ impl From<::parquet::errors::ParquetError> for Failure {
     }
 }
 
-/// What a file may still expand to. The three amounts begin equal.
+/// The remaining limits on a file's expansion. The three amounts begin equal.
 struct Budget {
     page_bytes: usize,
     text_bytes: usize,

@@ -25,26 +25,26 @@ use self::description::{Description, Variable, Version};
 pub use self::identity::{Identity, Leads, Likeness, search_hits};
 use self::response::{Response, ReturnedVariable, noted, without};
 
-/// The longest description of a table: one with a hundred thousand products has 3 MB. Reading
-/// it takes at most nine times as much memory, for a list of empty texts.
+/// The maximum size of a table's description. One with 100,000 products has 3 MB. Parsing takes at
+/// most nine times as much memory, for a list of empty strings.
 pub const METADATA_BYTES_MAX: usize = 4 * 1024 * 1024;
 
-/// The longest answer: 100,000 numbers take some hundred thousand bytes, and the names of as
-/// many values some millions.
+/// The maximum size of a response. 100,000 numbers take a few hundred kilobytes, and as many value
+/// labels take a few megabytes.
 pub const ANSWER_BYTES_MAX: usize = 32 * 1024 * 1024;
 
 /// The maximum number of variables whose values are counted, at one request each. Two such
 /// variables already make a million cells.
 const COUNTED_MAX: usize = 4;
 
-/// Which numbers of a table to ask for.
+/// The selection of a table's cells to request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Plan {
     chosen: Vec<Chosen>,
     version: Version,
 }
 
-/// What is asked for of a variable.
+/// The selected values of one variable.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Chosen {
     name: String,
@@ -54,16 +54,16 @@ struct Chosen {
     extent: Extent,
 }
 
-/// How much of a variable a table has.
+/// The part of a variable's values that a table includes.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Extent {
-    /// What the variable is called in questions to the server.
+    /// The variable's code in queries to the server.
     pub code: String,
-    /// How many of its values the table has.
+    /// The number of values that the table includes.
     pub taken: usize,
-    /// How many there are, or [`UNCOUNTED`](Self::UNCOUNTED).
+    /// The total number of values, or [`UNCOUNTED`](Self::UNCOUNTED).
     pub of: usize,
-    /// The first and the last period, where it is the time.
+    /// The first and the last period, for a time variable.
     pub periods: Option<(String, String)>,
 }
 
@@ -132,12 +132,12 @@ impl Plan {
         Self { chosen: chosen.collect(), version }
     }
 
-    /// Returns whether a part is asked for, and not all.
+    /// Returns whether the query selects only a part of the table.
     pub fn is_part(&self) -> bool {
         self.chosen.iter().any(|one| one.extent.is_part())
     }
 
-    /// Returns the question, as it is sent to the address of the table.
+    /// Returns the query, as it is sent to the table's URL.
     pub fn question(&self) -> String {
         if self.version == Version::Two {
             let selection = |one: &Chosen| {
@@ -240,7 +240,7 @@ fn fitting(counts: &[usize], time: Option<usize>, cells_max: u64) -> Vec<usize> 
             *periods = fit.clamp(1, all);
         }
     }
-    // The most values that every variable may have, found by halves.
+    // Binary search for the largest common cap on the number of values.
     let capped =
         |most: usize| -> Vec<usize> { taken.iter().map(|count| (*count).min(most)).collect() };
     let (mut fits, mut too_many) = (1, taken.iter().max().map_or(1, |most| most.saturating_add(1)));
@@ -264,7 +264,7 @@ impl Extent {
         self.taken < self.of
     }
 
-    /// Says how much it is: `the newest 5 of 55`.
+    /// Describes the extent in words: `the newest 5 of 55`.
     pub fn words(&self, is_swedish: bool) -> String {
         let taken = self.taken;
         let of = match (self.of, is_swedish) {
@@ -282,14 +282,15 @@ impl Extent {
         }
     }
 
-    /// Says all of it, in a form that [`read`](Self::read) understands.
+    /// Describes the code, periods and extent in the form that [`read`](Self::read) parses.
     fn describe(&self, is_swedish: bool) -> String {
         let periods = self.periods.as_ref().map(|(first, last)| format!("{first}–{last}, "));
         format!("{}: {}{}", self.code, periods.unwrap_or_default(), self.words(is_swedish))
     }
 
-    /// Returns the part of a question that asks for as much of a variable, but of the time for
-    /// the newest period alone; nothing where its names could end a text in a program.
+    /// Returns the query fragment that selects the same values, or only the newest period of a time
+    /// variable. Returns `None` if the code or value has characters that could end a string literal
+    /// in example code.
     pub fn question(&self) -> Option<String> {
         let is_plain = |text: &str| text.chars().all(|c| c.is_alphanumeric() || "_-. ".contains(c));
         let (filter, value) = match &self.periods {
@@ -301,7 +302,7 @@ impl Extent {
         names.then(|| selection(&self.code, filter, &value))
     }
 
-    /// Reads it from the description of a column; `None` where that says something else.
+    /// Parses an extent from a column's description. Returns `None` for any other description.
     pub fn read(description: &str) -> Option<Self> {
         let (code, said) = description.lines().next()?.split_once(": ")?;
         let (periods, words) = match said.rsplit_once(", ") {

@@ -114,7 +114,7 @@ pub(crate) fn is_encoding(label: &str) -> bool {
     Charset::from_label(label).is_some()
 }
 
-/// Decodes a file in the encoding that it has. Returns `None` if it is not text.
+/// Detects the encoding of a file and decodes it. Returns `None` if it is not text.
 pub(crate) fn decode(bytes: &[u8]) -> Option<Text<'_>> {
     decode_as(bytes, None)
 }

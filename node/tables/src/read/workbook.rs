@@ -60,25 +60,25 @@ pub(super) fn unique_source(name: &str, taken: &BTreeSet<String>) -> String {
     candidates.find(|candidate| !taken.contains(candidate)).unwrap_or_default()
 }
 
-/// Cells that are shown as one: their rows, and the first of their columns.
+/// A merged cell: its rows and its first column.
 #[derive(Debug, Clone)]
 struct Merged {
     rows: RangeInclusive<usize>,
     column: usize,
 }
 
-/// A visible sheet while it is read.
+/// A visible sheet that is being read.
 #[derive(Debug, Default)]
 struct Sheet {
     name: String,
     grid: Grid,
-    /// The row of the sheet that each row of the grid was.
+    /// The sheet's row index for each row of the grid.
     places: Vec<usize>,
     merged: Vec<Merged>,
     hidden_rows: usize,
     hidden_columns: Vec<RangeInclusive<usize>>,
     comments: usize,
-    /// Cells whose formula was written by a program that did not compute it.
+    /// The number of formula cells without a stored result.
     uncomputed: usize,
     /// Whether the file ended before the sheet did.
     is_broken_off: bool,
@@ -113,15 +113,14 @@ impl Sheet {
         Cell { column, text: format.show(number, from_1904).into(), is_text: false }
     }
 
-    /// Notes that columns are not shown. There are no more ranges than columns, but in files
-    /// that were made to take time.
+    /// Records a range of hidden columns. Only a malicious file has more ranges than columns.
     fn hide_columns(&mut self, columns: RangeInclusive<usize>) {
         if self.hidden_columns.len() < COLUMNS_MAX {
             self.hidden_columns.push(columns);
         }
     }
 
-    /// Gives each cell that was merged with those above it their value.
+    /// Copies the value of each vertically merged cell to all its rows.
     fn spread(&mut self) {
         for Merged { rows, column } in core::mem::take(&mut self.merged) {
             let begin = self.places.partition_point(|place| place < rows.start());
@@ -176,21 +175,21 @@ impl Sheet {
     }
 }
 
-/// What was read of a workbook.
+/// The tables read from a workbook so far.
 #[derive(Debug, Default)]
 struct Sheets {
     tables: Vec<Table>,
     sources: BTreeSet<String>,
-    /// The names of those that are not shown.
+    /// The names of the hidden sheets.
     hidden: Vec<String>,
-    /// How many were left out: there are too many, or they are too large.
+    /// The number of sheets left out because they are too many or too large.
     left_out: usize,
     left: Left,
     dialects: Dialects,
 }
 
 impl Sheets {
-    /// Begins with a workbook whose text has so many bytes.
+    /// Starts a workbook whose text is `bytes` long.
     fn new(bytes: usize, dialects: &Dialects) -> Self {
         Self { left: Left::of(bytes), dialects: dialects.clone(), ..Self::default() }
     }
@@ -253,7 +252,7 @@ pub(crate) fn all_hidden() -> Refusal {
     )
 }
 
-/// Says that a workbook cannot be opened without its password.
+/// Returns the refusal for a password-protected workbook.
 fn protected() -> Refusal {
     Refusal::with_hint(
         say("Arbetsboken är skyddad med lösenord.", "the workbook is protected by a password"),
@@ -261,10 +260,10 @@ fn protected() -> Refusal {
     )
 }
 
-/// XML inside a workbook.
+/// A reader of an XML document in a workbook.
 type Xml<'a> = quick_xml::Reader<BufReader<Inflated<'a>>>;
 
-/// Opens a document in a workbook. Empty elements begin and end like others.
+/// Opens an XML document in a workbook. Empty elements give both a start and an end event.
 fn open_xml<'a>(zip: &'a Zip<'_>, name: &str) -> Result<Xml<'a>, Refusal> {
     let mut xml =
         quick_xml::Reader::from_reader(BufReader::with_capacity(64 * 1024, zip.open_file(name)?));
@@ -289,7 +288,7 @@ fn visit_xml(zip: &Zip<'_>, name: &str, mut each: impl FnMut(Event<'_>)) -> Resu
 
 /// Returns an attribute by its name without prefix.
 fn attribute(element: &BytesStart<'_>, name: &str) -> Option<String> {
-    // The check for doubled ones takes time with the square of their number.
+    // The check for duplicate attributes takes quadratic time.
     let mut attributes = element.attributes();
     let mut attributes = attributes.with_checks(false).flatten();
     let found = attributes.find(|found| found.key.local_name().as_ref() == name.as_bytes())?;
@@ -302,7 +301,7 @@ fn count(element: &BytesStart<'_>, name: &str) -> Option<usize> {
     attribute(element, name)?.parse().ok()
 }
 
-/// Returns whether an attribute says yes.
+/// Returns whether a Boolean attribute is true.
 fn is_set(element: &BytesStart<'_>, name: &str) -> bool {
     matches!(attribute(element, name).as_deref(), Some("1" | "true"))
 }

@@ -20,13 +20,14 @@ use crate::limits::{
 use crate::read::text::dos;
 use crate::text::sentence::{Refusal, say, sentence};
 
-/// Numbers as such files have them, the lowest byte first; nothing beyond the end.
+/// Reads a little-endian integer of `BYTES` bytes at an offset. Returns `None` if it is out of
+/// bounds.
 pub(crate) fn number<const BYTES: usize>(bytes: &[u8], at: usize) -> Option<u64> {
     let bytes = bytes.get(at..)?.first_chunk::<BYTES>()?;
     Some(bytes.iter().rev().fold(0, |number, byte| number << 8 | u64::from(*byte)))
 }
 
-/// The same, as a place in memory.
+/// Reads a little-endian offset or length, as [`number`] does.
 pub(crate) fn place<const BYTES: usize>(bytes: &[u8], at: usize) -> Option<usize> {
     number::<BYTES>(bytes, at).and_then(|number| usize::try_from(number).ok())
 }
@@ -46,7 +47,7 @@ pub(crate) struct Room {
 }
 
 impl Room {
-    /// Returns the room for a file of so many bytes.
+    /// Returns the limits for a file that is `bytes` long.
     pub(crate) fn of(bytes: usize) -> Self {
         let bytes = u64::try_from(bytes).unwrap_or(u64::MAX);
         let streamed = bytes.saturating_mul(WORKBOOK_INFLATION_MAX);
@@ -149,7 +150,7 @@ struct Entry<'a> {
 impl<'a> Zip<'a> {
     /// Reads the central directory.
     pub(crate) fn open(bytes: &'a [u8], room: &'a Room) -> Option<Self> {
-        /// The last record without its comment, and with the longest.
+        /// The length of the end-of-directory record without its comment.
         const END_BYTES: usize = 22;
         let earliest = bytes.len().saturating_sub(END_BYTES + 0xffff);
         let last = bytes.get(earliest..)?;
@@ -157,7 +158,7 @@ impl<'a> Zip<'a> {
         let mut count = place::<2>(bytes, end + 10)?;
         let mut at = place::<4>(bytes, end + 16)?;
         if at == 0xffff_ffff || count == 0xffff {
-            // The long form of the same record.
+            // The ZIP64 form of the same record.
             let long = place::<8>(bytes, end.checked_sub(20)? + 8)?;
             count = place::<8>(bytes, long.checked_add(32)?)?;
             at = place::<8>(bytes, long.checked_add(48)?)?;
@@ -215,19 +216,19 @@ impl<'a> Zip<'a> {
         lengths.fold(0, usize::saturating_add)
     }
 
-    /// Opens a file in it, to be unpacked while it is read.
+    /// Opens a member as a stream that is unpacked while it is read.
     pub(crate) fn open_file(&self, name: &str) -> Result<Inflated<'_>, Refusal> {
         let entry = self.entry(name)?;
         Ok(entry.inflate(&self.room.streamed))
     }
 
-    /// Unpacks a file in it.
+    /// Unpacks a member.
     pub(crate) fn read(&self, name: &str) -> Result<Vec<u8>, Refusal> {
         self.entry(name)?;
         self.room.demand_whole(self.salvage(name))
     }
 
-    /// Unpacks as much of a file in it as possible. Also returns whether that is all of it.
+    /// Unpacks as much of a member as possible. Also returns whether that is all of it.
     pub(crate) fn salvage(&self, name: &str) -> (Vec<u8>, bool) {
         let salvage =
             |entry: &Entry<'_>| self.room.salvage(entry.inflate(&self.room.held), entry.stated);
@@ -245,7 +246,7 @@ impl<'a> Zip<'a> {
         self.find(name).ok_or_else(broken)?.as_ref().ok_or_else(locked)
     }
 
-    /// Says why a file in it could not be read to its end.
+    /// Returns the reason that a member could not be read to its end.
     pub(crate) fn refusal(&self) -> Refusal {
         self.room.refusal()
     }
@@ -303,14 +304,14 @@ pub(crate) fn broken() -> Refusal {
 }
 
 impl<'a> Entry<'a> {
-    /// Finds the bytes of a file in the list; nothing for one that is encrypted or packed in
-    /// a way that workbooks never are.
+    /// Locates the data of a directory entry. Returns `None` if it is encrypted, out of bounds, or
+    /// neither stored nor deflated.
     fn open(bytes: &'a [u8], header: &'a [u8], name: usize, extra: usize) -> Option<Self> {
         let is_encrypted = number::<2>(header, 8)? & 1 == 1;
         let method = number::<2>(header, 10)?;
         let mut length = place::<4>(header, 20)?;
         let mut at = place::<4>(header, 42)?;
-        // What does not fit stands in an extra field, in this order.
+        // Values that exceed 32 bits are in the ZIP64 extra field, in this order.
         let is_long = |number: usize| number == 0xffff_ffff;
         if is_long(length) || is_long(at) {
             let field = extra_field(header.get(46 + name..46 + name + extra)?, 1)?;
@@ -357,8 +358,8 @@ enum Bytes<'a> {
     Alone(Box<MultiGzDecoder<&'a [u8]>>),
 }
 
-/// A packed file while it is unpacked. One whose bytes were changed on their way ends with an
-/// error, not with other values.
+/// A decompressing reader. A corrupted member fails its checksum at the end, so that wrong values
+/// are not accepted.
 #[derive(Debug)]
 pub(crate) struct Inflated<'a> {
     bytes: Bytes<'a>,

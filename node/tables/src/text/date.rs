@@ -18,7 +18,7 @@ const CYCLE_DAYS: i64 = 146_097;
 /// The seconds of a day.
 pub(crate) const DAY: i64 = 86_400;
 
-/// The stretch of time that a date stands for.
+/// The interval of time that a date denotes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Span {
     /// Its start in seconds since 1970, in the time zone that it is written in.
@@ -146,7 +146,7 @@ fn compact(whole: i64) -> Option<(i64, i64, i64)> {
     (1800..=2200).contains(&year).then_some((year, whole / 100 % 100, whole % 100))
 }
 
-/// Returns the year, the month and the day that a text names, in the calendar or not.
+/// Returns the year, the month and the day in a text, without checking that the date exists.
 fn parts(text: &str, month_first: bool) -> Option<(i64, i64, i64)> {
     let Some(mark) = text.bytes().find(|mark| matches!(mark, b'-' | b'/' | b'.')) else {
         return compact(number(text, 8..=8)?);

@@ -8,11 +8,11 @@ use serde::{Deserialize, Serialize};
 use crate::text::sentence::{beginning, trim};
 use crate::text::{date, number};
 
-/// What the values of a column are.
+/// The type of a column's values.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Kind {
-    /// Words, or anything that was in doubt.
+    /// Words, or any values whose type is in doubt.
     Text,
     /// Amounts, which can be compared and summed.
     Number,
@@ -20,7 +20,7 @@ pub enum Kind {
     Date,
     /// Yes or no.
     Boolean,
-    /// Digits that name something, such as `0164`: not to be summed.
+    /// Digits that identify something, such as `0164`, and must not be summed.
     Code,
     /// Places, as GeoJSON or well-known text.
     Geometry,
@@ -35,7 +35,7 @@ pub(crate) struct Writing {
     pub(crate) month_first: bool,
 }
 
-/// Words where a value is missing, in columns of numbers and dates.
+/// Markers for a missing value, in columns of numbers and dates.
 const MISSING: [&str; 10] =
     ["NA", "N/A", "n/a", "#N/A", "NULL", "null", "NaN", "nan", "saknas", "uppgift saknas"];
 
@@ -70,7 +70,7 @@ pub(crate) fn boolean(text: &str) -> Option<bool> {
     found.map(|(_, value)| *value)
 }
 
-/// Returns whether a value is a place: well-known text, or a geometry of GeoJSON.
+/// Returns whether a value is a geometry in well-known text or GeoJSON.
 pub(crate) fn is_geometry(text: &str) -> bool {
     const SHAPES: [&str; 7] = [
         "POINT",

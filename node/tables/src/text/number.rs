@@ -8,20 +8,20 @@ mod usual;
 use crate::text::sentence::trim;
 use usual::Usual;
 
-/// Spaces and signs that divide thousands, beside a point or a comma.
+/// Thousands separators other than the point and the comma.
 const GROUP_MARKS: [char; 8] =
     [' ', '\u{a0}', '\u{202f}', '\u{2009}', '\'', '’', '\u{2008}', '\u{2007}'];
 
-/// What stands before an amount below zero: also the dash that text programs make of it.
+/// The minus signs, including the en dash that word processors substitute.
 const MINUS: [char; 3] = ['-', '\u{2212}', '–'];
 
-/// Returns the number in its plain form, as JSON has it, if the text is one: digits
-/// as written, a point for decimals, nothing between thousands.
+/// Normalises a number to JSON syntax: the digits as written, a decimal point and no thousands
+/// separators. Returns `None` if the text is not a number.
 pub(crate) fn plain(text: &str, decimal_comma: bool) -> Option<String> {
     let text = trim(text);
     let text = text.strip_suffix('%').map_or(text, str::trim_end);
     let (decimal, other) = if decimal_comma { (',', '.') } else { ('.', ',') };
-    // Some ledgers have the sign behind. Behind a whole number it may be "since".
+    // Some ledgers put the sign last. After a whole number, as in `1990-`, it may mean "since".
     let behind = text.strip_suffix('-').filter(|rest| rest.contains(decimal));
     let (sign, text) = match text.strip_prefix(MINUS).or(behind) {
         Some(rest) => ("-", rest.trim_start_matches([' ', '\u{a0}'])),
@@ -48,7 +48,7 @@ pub(crate) fn plain(text: &str, decimal_comma: bool) -> Option<String> {
     if whole.is_empty() {
         number.push('0');
     } else if all_digits(whole) {
-        // JSON has no zeros in front.
+        // JSON does not allow leading zeros.
         let short = whole.trim_start_matches('0');
         number.push_str(if short.is_empty() { "0" } else { short });
     } else {
@@ -102,8 +102,8 @@ pub(crate) fn value(text: &str, decimal_comma: bool) -> Option<f64> {
     }
 }
 
-/// Returns whether the first bytes of a text show that it is no number, as those of most words and
-/// dates do.
+/// Returns whether the first bytes of a text rule out a number, as they do for most words and
+/// dates.
 fn is_ruled_out(text: &str) -> bool {
     let is_foreign = |byte: u8| matches!(byte | 0x20, b'a'..=b'd' | b'f'..=b'z');
     matches!(text.as_bytes(), [_, _, _, b'0'..=b'9', b'-', b'0'..=b'9', ..])
@@ -186,8 +186,8 @@ pub(crate) fn is_bound(text: &str) -> bool {
     limit.is_some_and(|limit| is_number(limit.trim_start_matches('=')))
 }
 
-/// Returns whether a number is a name, not an amount: another digit follows a zero in front,
-/// as in `0164` and `01.110`, or it is longer than numbers can be told apart.
+/// Returns whether a number is an identifier: it has a leading zero, as in `0164` and `01.110`,
+/// looks like a phone number, or has too many digits to compare exactly as a float.
 pub(crate) fn is_code(text: &str) -> bool {
     let text = trim(text);
     let has_sign = text.starts_with('+') && text.len() > 8;

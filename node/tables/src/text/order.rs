@@ -12,8 +12,7 @@ pub(crate) use keys::{Keyed, by_rank, sort_texts};
 
 use crate::text::sentence::{beginning, trim};
 
-/// Compares two texts. Those that differ in accents, capitals and spaces around them
-/// only are equal here.
+/// Compares two texts, ignoring accents, case and surrounding spaces.
 pub(crate) fn compare(a: &str, b: &str) -> Ordering {
     let (mut a, mut b) = after_shared(trim(a), trim(b));
     loop {
@@ -38,8 +37,8 @@ pub(crate) fn compare(a: &str, b: &str) -> Ordering {
     }
 }
 
-/// Drops what two texts begin with, but for digits, which are compared together. Most texts
-/// of a column begin alike.
+/// Removes the common prefix of two texts, except for its final digits, which are compared as a
+/// number. Most values of a column share a prefix.
 fn after_shared<'a>(a: &'a str, b: &'a str) -> (&'a str, &'a str) {
     let pairs = a.bytes().zip(b.bytes());
     let shared = pairs.take_while(|(one, other)| one == other).count();
@@ -49,7 +48,7 @@ fn after_shared<'a>(a: &'a str, b: &'a str) -> (&'a str, &'a str) {
     (a.get(from..).unwrap_or_default(), b.get(from..).unwrap_or_default())
 }
 
-/// Divides a text after the digits it begins with, and drops zeros before them.
+/// Splits a text after its leading digits, and removes their leading zeros.
 #[inline]
 fn split_digits(text: &str) -> (&str, &str) {
     let end = text.bytes().position(|byte| !byte.is_ascii_digit()).unwrap_or(text.len());
@@ -57,8 +56,8 @@ fn split_digits(text: &str) -> (&str, &str) {
     (digits.trim_start_matches('0'), rest)
 }
 
-/// Returns the place of a character: signs, digits, letters, then å, ä, ö and the
-/// letters of other alphabets.
+/// Returns the collation weight of a character. The order is symbols, digits, letters, then å, ä, ö
+/// and the letters of other alphabets.
 #[inline]
 fn weight(character: char) -> u32 {
     match character {

@@ -44,7 +44,7 @@ pub(crate) fn is_listed(word: &str, list: &str) -> bool {
     list.split(' ').any(|known| known == word)
 }
 
-/// Returns the beginning of a text, on one line, as it can stand in a sentence.
+/// Shortens a text to one line of limited length, for quoting in a message.
 pub(crate) fn excerpt(text: &str) -> String {
     let mut short = String::new();
     let mut characters = 0;
@@ -64,14 +64,14 @@ pub(crate) fn excerpt(text: &str) -> String {
     short
 }
 
-/// Returns whether there is nothing to see in a text.
+/// Returns whether a text is empty or only whitespace.
 #[inline]
 pub(crate) fn is_blank(text: &str) -> bool {
     !text.as_bytes().first().is_some_and(u8::is_ascii_graphic)
         && text.chars().all(char::is_whitespace)
 }
 
-/// Returns a text without the spaces around it. Most cells have none, and this is asked
+/// Removes surrounding whitespace. It has a fast path, because most cells have none and it runs
 /// millions of times.
 #[inline]
 pub(crate) fn trim(text: &str) -> &str {
@@ -80,7 +80,7 @@ pub(crate) fn trim(text: &str) -> &str {
     if is_plain(bytes.first()) && is_plain(bytes.last()) { text } else { text.trim() }
 }
 
-/// Returns the beginning of a text, of at most so many bytes.
+/// Returns the longest prefix that has at most `bytes` bytes and ends at a character boundary.
 pub(crate) fn beginning(text: &str, bytes: usize) -> &str {
     let mut end = bytes.min(text.len());
     while !text.is_char_boundary(end) {
@@ -89,14 +89,14 @@ pub(crate) fn beginning(text: &str, bytes: usize) -> &str {
     text.get(..end).unwrap_or_default()
 }
 
-/// Why something was not done, and what to do.
+/// An error message for people, with a suggested remedy.
 ///
-/// Shown in English; a page shows it in the language of its reader.
+/// It is displayed in English. Web pages show it in the reader's language.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Refusal {
-    /// What failed and why.
+    /// The failure and its cause.
     pub message: Sentence,
-    /// What to do, where that is known.
+    /// The remedy, if one is known.
     pub hint: Option<Sentence>,
 }
 

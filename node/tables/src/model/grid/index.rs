@@ -95,7 +95,7 @@ impl Index {
         self.place(Slot { hash, number });
     }
 
-    /// Makes room for about so many values in all.
+    /// Reserves capacity for about `values` values in total.
     pub(super) fn reserve(&mut self, values: usize) {
         let length = values.saturating_add(values / 2);
         if length > 2 * self.slots.len().max(SMALL_SLOTS_MAX) {

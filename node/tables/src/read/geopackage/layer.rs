@@ -18,7 +18,7 @@ use crate::text::kind::Kind;
 use crate::text::sentence::{excerpt, sentence};
 use crate::text::warning::Warning;
 
-/// A table, and what the metadata tables say about it.
+/// A table and its entries in the metadata tables.
 pub(super) struct Layer<'a> {
     pub(super) name: &'a str,
     pub(super) geometry_column: Option<&'a str>,
@@ -75,7 +75,8 @@ impl Layer<'_> {
         Ok(table)
     }
 
-    /// Returns the headings of so many attributes, and of the geometry column after them.
+    /// Returns the headings of the first `attributes` columns, and of the geometry column after
+    /// them.
     fn headings(&self, columns: &[Declaration], attributes: usize, grid: &Grid) -> Vec<Heading> {
         let heading = |(index, column): (usize, &Declaration)| {
             let (name, declared) = if index < attributes {

@@ -55,7 +55,7 @@ fn count(value: &RawValue) -> Option<usize> {
     raw::text(Members::of(value).map_or(Some(value), |it| it.find("value"))?).parse().ok()
 }
 
-/// Returns the URL or token in a member, unless it stands for none.
+/// Returns the URL or token in a member, unless it is a placeholder such as `false` or `0`.
 fn target(value: &RawValue) -> Option<String> {
     let text = match Members::of(value) {
         Some(link) => link.first_text(&["href", "url", "link", "$ref"])?,

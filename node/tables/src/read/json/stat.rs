@@ -54,7 +54,7 @@ fn collect<'a>(of: &Members<'a>, path: &str, depth: usize, all: &mut Vec<(String
     }
 }
 
-/// Reads a dataset, and subtracts its cells from what its file has left.
+/// Reads a dataset, and subtracts its cells from the file's budget.
 pub(super) fn read(dataset: &Members<'_>, left: &mut Left) -> Result<Table, Refusal> {
     let mut footnotes = Footnotes::default();
     let flags = dataset.object("extension").object("noteMandatory");
@@ -240,7 +240,7 @@ fn variable(id: &str, dimension: &Members<'_>, footnotes: &mut Footnotes) -> Opt
     Some(Variable { heading: Heading { name, meaning, ..Heading::default() }, labels })
 }
 
-/// Adds a list of notes. `flags` tells which of them are mandatory, by index.
+/// Adds a list of notes. `flags` marks the mandatory ones by index.
 fn add_notes(all: &mut Footnotes, subject: &str, notes: Option<&RawValue>, flags: &Members<'_>) {
     let mandatory = flags.0.iter().filter(|(_, flag)| flag.get() == "true");
     let mandatory: BTreeSet<usize> = mandatory.filter_map(|(at, _)| at.parse().ok()).collect();

@@ -2,12 +2,12 @@
 
 use super::sample::{Cell, Look, Profile, Row, block};
 
-/// What a row is taken for.
+/// The classification of a row.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Verdict {
     /// It differs from the rows below it as a header does.
     Header,
-    /// It is text above text, and nothing speaks against a header.
+    /// It is text above text, and there is no evidence against a header.
     Assumed,
     /// It is probably a header, but could be data.
     Doubtful,
@@ -19,7 +19,7 @@ const LABELS: &str = "region|kommun|län|område|land|ort|plats|namn|år|månad|
     ålder|kön|kategori|typ|kod|id|nr|#|municipality|county|country|area|name|year|month|date|time|\
     age|sex|category|type|code";
 
-/// A longer text is no name.
+/// The maximum length of a column name.
 const NAME_CHARS_MAX: usize = 250;
 
 pub(super) fn is_label(text: &str) -> bool {
@@ -29,7 +29,7 @@ pub(super) fn is_label(text: &str) -> bool {
 
 pub(super) fn judge(row: &Row<'_>, below: &[Row<'_>]) -> Verdict {
     let profile = Profile::new(below);
-    // A repeated header says nothing about the first one.
+    // A repeated header is not evidence about the first one.
     let others: Vec<&Row<'_>> =
         below.iter().filter(|other| row.count == 1 || other.cells != row.cells).collect();
     let recurs = |column, cell: Cell<'_>| others.iter().any(|other| other.cell(column) == cell);
@@ -46,7 +46,7 @@ pub(super) fn judge(row: &Row<'_>, below: &[Row<'_>]) -> Verdict {
             }
             Look::Words => values += usize::from(is_value(cell.text, column, &others)),
             Look::Period if usual == Look::Period => numbers += 1,
-            // A code such as 1780 before a name is no year.
+            // A code such as 1780 before a name is not a year.
             Look::Period if position == 0 && row.has(Look::Words) => numbers += 1,
             Look::Period => periods += 1,
             Look::Number => numbers += 1,

@@ -63,7 +63,8 @@ pub(super) fn infer(sheet: &Sheet<'_>, doubts: &mut Vec<Doubt>) -> Layout {
 
 /// Finds the first row that is more than half as full as the rows below it.
 fn first_full_row(rows: &[Row<'_>]) -> usize {
-    /// A single row of two cells further down in one column of text is no header.
+    /// The most title rows. Further down in a single column of text, one row of two cells is not a
+    /// header.
     const TITLES_MAX: usize = 5;
     let is_full = |(position, row): (usize, &Row<'_>)| {
         let below = after(rows, position);

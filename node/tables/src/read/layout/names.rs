@@ -1,6 +1,6 @@
 //! Builds the names and units of columns from the header rows.
 //!
-//! Invariant: a group name such as `2024` is added only to the columns that it stands above.
+//! Invariant: a group name such as `2024` is added only to the columns below it.
 
 use std::collections::BTreeMap;
 
@@ -44,7 +44,8 @@ pub(super) fn join(rows: &[Vec<&str>]) -> Vec<String> {
     names
 }
 
-/// Returns the columns that each cell of a row stands above. `higher` has this row and those above.
+/// Returns the range of columns that each cell of a row spans. `higher` has this row and those
+/// above.
 fn groups(row: &[&str], higher: &[Vec<&str>], names: &[String]) -> Vec<(usize, usize)> {
     let is_named = |column: usize| names.get(column).is_some_and(|name| !is_blank(name));
     let is_free =

@@ -9,7 +9,7 @@ use crate::limits::{LAYOUT_SAMPLE_COLUMNS, LAYOUT_SAMPLE_ROWS};
 use crate::model::grid::Grid;
 use crate::text::{date, kind, number};
 
-/// What a cell looks like, or most cells of a column.
+/// The apparent type of a cell, or of most cells in a column.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Look {
     Blank,
@@ -181,7 +181,7 @@ pub(super) fn median(values: impl Iterator<Item = usize>) -> Option<usize> {
     values.get(values.len() / 2).copied()
 }
 
-/// What is usual in the first block of some rows.
+/// The typical cell types and row length in the first block of some rows.
 #[derive(Debug)]
 pub(super) struct Profile {
     looks: Vec<Look>,

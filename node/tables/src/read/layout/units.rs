@@ -10,12 +10,12 @@ const UNITS: &str = "kr|tkr|mkr|mnkr|mdkr|kronor|sek|ksek|msek|eur|euro|usd|st|s
     dbar|db|dba|c|k|degc|deg|grader|ppm|ppb|psu|ntu|fnu|index|count|number|percent|persons|years|\
     days|hours|tonnes|degrees|utc|text|åååå-mm-dd|yyyy-mm-dd";
 
-/// What the row is called in the column of labels.
+/// Labels that mark a row of units.
 const CAPTIONS: [&str; 4] = ["enhet", "enheter", "unit", "units"];
 
 const UNIT_CHARS_MAX: usize = 20;
 
-/// Returns whether a text stands for "no unit".
+/// Returns whether a text is a placeholder for "no unit".
 pub(super) fn is_placeholder(text: &str) -> bool {
     text.chars().all(|mark| ['-', '–', '—'].contains(&mark))
         || CAPTIONS.contains(&text.trim_end_matches(':').to_lowercase().as_str())

@@ -167,8 +167,8 @@ impl Chunk<'_> {
         done.map(|()| numbers).ok_or(failure)
     }
 
-    /// Adds an item to the list at depth `repetition`, or begins a row if that is 0. The
-    /// definition level tells which of the lists below it are present.
+    /// Adds an item to the list at depth `repetition`, or begins a row if that is 0. The definition
+    /// level gives the nested lists that are present.
     fn add_item(
         &mut self,
         repetition: usize,

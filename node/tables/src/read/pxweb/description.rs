@@ -89,7 +89,7 @@ impl Dataset {
                     codes.sort_by_key(|(_, place)| *place);
                     codes.into_iter().map(|(code, _)| code).collect()
                 }
-                // With one value there need not be an order.
+                // A variable with one value may have no index.
                 None => names.keys().cloned().collect(),
             };
             let name = |value: &String| names.remove(value).unwrap_or_else(|| value.clone());

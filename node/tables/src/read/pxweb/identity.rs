@@ -51,7 +51,7 @@ pub struct Leads {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Likeness {
-    /// It is another table, or no table.
+    /// It is another table, or not a table.
     Different,
     /// Its identifier or title matches, but that does not prove that it is the same table.
     Similar,

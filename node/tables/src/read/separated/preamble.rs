@@ -1,6 +1,7 @@
 //! Finds the lines before the table of a text file: a `sep=` line and comments.
 //!
-//! Invariant: a line that begins with `#` is no comment if it has the cells of the rows below it.
+//! Invariant: a line that begins with `#` is not a comment if it has the same shape as the rows
+//! below it.
 
 use crate::read::delimited::{self, Rows, Syntax};
 use crate::text::sentence::{excerpt, is_blank};

@@ -1,8 +1,8 @@
 //! Guesses the legacy encoding of a file that is not Unicode.
 //!
 //! `chardetng` proposes an encoding. It lacks the DOS and Mac encodings, needs more text than a
-//! short table has, and does not say how sure it is. Its proposal is therefore checked against
-//! alphabets: a reading is plausible if nearly all its letters belong to one language.
+//! short table has, and reports no confidence. Its proposal is therefore checked against alphabets:
+//! a reading is plausible if nearly all its letters belong to one language.
 //!
 //! Invariant: a Swedish file in Windows-1252 is read as such, without a warning.
 

@@ -10,8 +10,8 @@ use encoding_rs::{CoderResult, Encoding};
 /// How much text is decoded at a time.
 pub(super) const PIECE_BYTES: usize = 64 * 1024;
 
-/// Returns an empty string with room for the text of so many bytes or units, of which those that
-/// are not ASCII may take three bytes.
+/// Returns an empty string with the capacity for `units` decoded bytes or code units. Those that
+/// are not ASCII may take three bytes each.
 fn room_for(units: usize, bytes: &[u8]) -> String {
     let count = |piece: &[u8]| piece.iter().fold(0_u8, |count, byte| count.wrapping_add(byte >> 7));
     let others: usize = bytes.chunks(128).map(|piece| usize::from(count(piece))).sum();

@@ -17,17 +17,17 @@ use section::{DIGIT, OPTIONAL_DIGIT, POINT, Section};
 pub(crate) enum Format {
     #[default]
     Plain,
-    /// As a day, or a day and its time.
+    /// A date, with or without a time.
     Moment,
-    /// As a time of day.
+    /// A time of day.
     Time,
-    /// As hours, which may be more than a day has.
+    /// A duration in hours, which may exceed 24.
     Hours,
-    /// As a code with a pattern of digits, such as `0000`, `000 00` or `00.000`.
+    /// A code with a pattern of digits, such as `0000`, `000 00` or `00.000`.
     Code(String),
-    /// As a percentage, or in thousands or millions.
+    /// A percentage, or a number in thousands or millions.
     Scaled(Scale),
-    /// With a factor that depends on the number, as in 1.5M beside 20k. The stored value is used.
+    /// A factor that depends on the number, as in 1.5M beside 20k. The stored value is used.
     VaryingScale,
 }
 
@@ -79,7 +79,7 @@ impl Format {
     pub(crate) fn show(&self, number: &str, from_1904: bool) -> String {
         let value = number.parse::<f64>().ok().filter(|value| value.is_finite());
         match (self, value) {
-            // Midnight, not the day before all days.
+            // Zero is midnight here, not the workbook's day zero.
             (Self::Time, Some(value)) if (0.0..1.0).contains(&value) => {
                 let seconds = seconds(value) % 86_400;
                 format!("{:02}{}", seconds / 3_600, minutes(seconds))
@@ -106,7 +106,7 @@ impl Format {
     }
 }
 
-/// Returns a number with the 15 digits that count.
+/// Formats a number with at most 15 significant digits.
 pub(crate) fn plain(value: f64) -> String {
     let rounded = format!("{value:.14e}").parse::<f64>().unwrap_or(value);
     if rounded.abs() >= 1e21 { format!("{rounded:e}") } else { format!("{rounded}") }
@@ -139,7 +139,7 @@ fn code(number: &str, pattern: &str) -> Option<String> {
 /// 31 December 9999, the last day of workbooks.
 const LAST_DAY: f64 = 2_958_466.0;
 
-/// Returns how many seconds a part of a day has, or several days before the last.
+/// Converts days, fewer than [`LAST_DAY`], to whole seconds.
 fn seconds(days: f64) -> i64 {
     #[expect(clippy::cast_possible_truncation, reason = "it was compared with the last day")]
     let seconds = (days * 86_400.0).round() as i64;
@@ -152,7 +152,7 @@ fn minutes(seconds: i64) -> String {
     if seconds % 60 > 0 { format!("{minutes}:{:02}", seconds % 60) } else { minutes }
 }
 
-/// Returns a moment as ISO 8601 has it, with as much of the time as there is.
+/// Formats a date in ISO 8601, with the time if it has one.
 fn moment(value: f64, from_1904: bool) -> Option<String> {
     if !(0.0..LAST_DAY).contains(&value) {
         return None;
@@ -161,7 +161,7 @@ fn moment(value: f64, from_1904: bool) -> Option<String> {
     let (day, time) = (seconds.div_euclid(86_400), seconds.rem_euclid(86_400));
     let mut text = String::new();
     if day > 0 || time == 0 {
-        // Workbooks have a 29 February 1900, which never was.
+        // Workbooks wrongly count 1900 as a leap year.
         let since_1970 = if from_1904 { day - 24_107 } else { day - 25_569 + i64::from(day < 60) };
         let (year, month, day) = date::year_month_day(since_1970);
         write!(text, "{year:04}-{month:02}-{day:02}").ok()?;

@@ -50,7 +50,7 @@ enum Value {
     Percentage(String),
 }
 
-/// A cell while it is read.
+/// A cell that is being read.
 #[derive(Debug, Default)]
 struct OpenCell {
     /// The displayed text.
@@ -99,13 +99,13 @@ impl OpenCell {
     }
 }
 
-/// Returns whether a number is shown with zeros in front, also in places: `0164`, `012 34`.
+/// Returns whether a number is shown with leading zeros, as in `0164` and `012 34`.
 fn is_code(text: &str) -> bool {
     let digits: Vec<u8> = text.bytes().filter(|byte| !b" -".contains(byte)).collect();
     digits.len() > 1 && digits.starts_with(b"0") && digits.iter().all(u8::is_ascii_digit)
 }
 
-/// A workbook while it is read.
+/// A workbook that is being read.
 #[derive(Debug, Default)]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 struct Reader {
@@ -117,7 +117,7 @@ struct Reader {
     column_styles: BTreeMap<usize, Option<String>>,
     row_style: Option<String>,
     sheet: Option<Sheet>,
-    /// How deep in tables: a cell may have one.
+    /// The nesting depth of tables, because a cell may contain one.
     depth: usize,
     row: usize,
     rows_repeated: usize,
@@ -177,7 +177,7 @@ impl Reader {
         }
     }
 
-    /// Takes marks inside the text of a cell.
+    /// Handles paragraphs, spaces, tabs and line breaks inside a cell.
     fn begin_text(&mut self, name: &[u8], element: &BytesStart<'_>) {
         let Some(cell) = self.cell.as_mut().filter(|_| !self.is_comment) else { return };
         match name {

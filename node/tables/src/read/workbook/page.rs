@@ -11,17 +11,17 @@ use crate::model::table::Table;
 use crate::schema::Dialects;
 use crate::text::sentence::Refusal;
 
-/// The most columns and rows that one cell covers: what browsers take.
+/// The most columns or rows that one cell can span.
 const SPAN_MAX: usize = 1_000;
 
-/// Elements that no table needs which was exported as one.
+/// Elements that occur in web pages but not in exported tables.
 const OF_PAGES: [&str; 8] =
     ["script", "form", "input", "button", "select", "iframe", "frame", "nav"];
 
 /// Elements whose text is not shown.
 const UNSEEN: [&str; 4] = ["style", "title", "xml", "head"];
 
-/// Reads all tables of a page; `None` for one that is more than its tables.
+/// Reads all tables of a page. Returns `None` for an ordinary web page.
 pub(crate) fn read(text: &str, dialects: &Dialects) -> Option<Result<Vec<Table>, Refusal>> {
     let mut reader = Reader { sheets: Sheets::new(text.len(), dialects), ..Reader::default() };
     let mut rest = text;
@@ -54,7 +54,7 @@ pub(crate) fn read(text: &str, dialects: &Dialects) -> Option<Result<Vec<Table>,
     (!reader.is_page && reader.inside > reader.outside).then(|| reader.sheets.finish())
 }
 
-/// Divides a text after the tag it begins with. Values in quotation marks may have `>`.
+/// Splits a text after its first tag. Quoted attribute values may contain `>`.
 pub(crate) fn split_tag(text: &str) -> (&str, &str) {
     let mut quote = None;
     let end = text.bytes().position(|byte| {
@@ -78,7 +78,7 @@ fn span(tag: &str, name: &str) -> usize {
     value.get(..end).and_then(|digits| digits.parse().ok()).unwrap_or(1).clamp(1, SPAN_MAX)
 }
 
-/// Returns the character that is written by this name or number.
+/// Decodes a named or numeric character reference.
 fn character(name: &str) -> Option<char> {
     if let Some(number) = name.strip_prefix('#') {
         let number = match number.strip_prefix(['x', 'X']) {
@@ -86,7 +86,7 @@ fn character(name: &str) -> Option<char> {
             None => number.parse(),
         };
         let number = number.ok()?;
-        // What Windows had there is meant, not what Unicode has.
+        // Browsers read these numbers as Windows-1252, not as Unicode.
         return match u8::try_from(number) {
             Ok(byte @ 0x80..=0x9f) => {
                 encoding_rs::WINDOWS_1252.decode_without_bom_handling(&[byte]).0.chars().next()
@@ -113,7 +113,7 @@ pub(crate) fn unescape(text: &str, to: &mut String) {
     }
 }
 
-/// A cell while it is read.
+/// A cell that is being read.
 #[derive(Debug)]
 struct OpenCell {
     text: String,
@@ -121,7 +121,7 @@ struct OpenCell {
     rows: usize,
 }
 
-/// A page while it is read.
+/// A page that is being read.
 #[derive(Debug, Default)]
 struct Reader {
     sheets: Sheets,
@@ -130,13 +130,13 @@ struct Reader {
     column: usize,
     cells: Vec<Cell<'static>>,
     cell: Option<OpenCell>,
-    /// For each column up to which row a cell from above covers it.
+    /// For each column, the first row that no cell from above spans.
     covered: Vec<usize>,
-    /// The element whose text is not shown, while it lasts.
+    /// The open element whose text is not shown, if any.
     unseen: Option<&'static str>,
-    /// Whether a table with rows has another in it, as pages do.
+    /// Whether a table with rows contains another table, as in page layouts.
     is_page: bool,
-    /// How many letters stand in tables and beside them.
+    /// The number of non-space bytes inside and outside table cells.
     inside: usize,
     outside: usize,
 }
@@ -170,7 +170,7 @@ impl Reader {
         self.unseen = UNSEEN.into_iter().find(|unseen| *unseen == name);
         match name {
             "table" => {
-                // Without rows it is there for the looks of the one in it.
+                // An outer table without rows is only a layout wrapper.
                 self.is_page |= self.sheet.as_ref().is_some_and(|sheet| sheet.grid.rows > 0);
                 self.cell = None;
                 (self.row, self.column) = (0, 0);

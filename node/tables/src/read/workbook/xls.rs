@@ -58,16 +58,16 @@ pub(crate) fn read(bytes: &[u8], dialects: &Dialects) -> Result<Vec<Table>, Refu
     sheets.finish()
 }
 
-/// The disk in small.
+/// A compound file: the small file system that contains a workbook's streams.
 #[derive(Default)]
 struct Disk<'a> {
     bytes: &'a [u8],
     sector: usize,
-    /// For each sector the next of its chain.
+    /// The next sector in each sector's chain.
     next: Vec<usize>,
     /// Name, first sector and length of each stream.
     streams: Vec<(String, usize, usize)>,
-    /// Short streams lie in one long one, in sectors of their own.
+    /// The chains of the mini stream, which stores short streams in 64-byte sectors.
     small_next: Vec<usize>,
     small: Vec<u8>,
     small_below: usize,
@@ -79,8 +79,8 @@ impl<'a> Disk<'a> {
         let sector = 1_usize << shift;
         let mut disk =
             Disk { bytes, sector, small_below: place::<4>(bytes, 56)?, ..Disk::default() };
-        // The first 109 parts of the table of sectors are named in the header, others in a
-        // chain of sectors, each of which ends with the next.
+        // The header lists the first 109 sectors of the allocation table. The others are listed in
+        // a chain of sectors, each of which ends with the number of the next.
         let sectors = bytes.len() / sector;
         let mut parts: Vec<usize> =
             (0..109).filter_map(|part| place::<4>(bytes, 76 + 4 * part)).collect();
@@ -118,7 +118,7 @@ impl<'a> Disk<'a> {
         rest.get(..self.sector.min(rest.len())).filter(|sector| !sector.is_empty())
     }
 
-    /// Reads a chain of sectors; one that bites its own tail ends there.
+    /// Reads a chain of sectors. A cyclic chain is cut off at the length of the file.
     fn chain(&self, sector: usize) -> Vec<u8> {
         self.chain_up_to(sector, self.bytes.len())
     }
@@ -170,7 +170,7 @@ fn utf16(bytes: &[u8]) -> String {
     char::decode_utf16(units).map(|unit| unit.unwrap_or('\u{fffd}')).collect()
 }
 
-/// A stream divided into records: what each is, and its bytes.
+/// Splits a stream into records, each with its type and its data.
 fn records(stream: &[u8]) -> impl Iterator<Item = (u64, &[u8])> {
     let mut rest = stream;
     core::iter::from_fn(move || {
@@ -193,7 +193,8 @@ fn sheet_records(stream: &[u8]) -> impl Iterator<Item = (u64, &[u8])> {
     })
 }
 
-/// Text that may go on in the next record, where it says anew how wide its letters are.
+/// A reader of strings that may continue in the next record, which then restates the character
+/// width.
 struct Letters<'a> {
     pieces: Vec<&'a [u8]>,
     piece: usize,
@@ -205,7 +206,7 @@ impl<'a> Letters<'a> {
         Self { pieces, piece: 0, at: 0 }
     }
 
-    /// Returns what is left of this piece, or else the next.
+    /// Returns the rest of the current record, or else the next record.
     fn rest(&mut self) -> Option<&'a [u8]> {
         loop {
             let rest = self.pieces.get(self.piece)?.get(self.at..).unwrap_or_default();
@@ -234,7 +235,7 @@ impl<'a> Letters<'a> {
         place::<BYTES>(&bytes, 0)
     }
 
-    /// Reads a text whose length has so many bytes.
+    /// Reads a string with a length prefix of `BYTES` bytes.
     fn text<const BYTES: usize>(&mut self) -> Option<String> {
         let mut letters = self.number::<BYTES>()?;
         let mut flags = self.number::<1>()?;
@@ -275,10 +276,10 @@ enum Value<'a> {
     Number(f64, usize),
 }
 
-/// What all sheets share.
+/// The data that all sheets share.
 #[derive(Debug, Default)]
 struct Book {
-    /// Name, where it begins, and whether it is hidden.
+    /// The name and stream offset of each sheet, and whether it is hidden.
     sheets: Vec<(String, usize, bool)>,
     strings: Vec<String>,
     formats: Vec<Format>,
@@ -438,7 +439,7 @@ impl Book {
     }
 }
 
-/// Returns a number that was packed into four bytes.
+/// Decodes an RK number, which is packed into four bytes.
 fn unpack(packed: u64) -> f64 {
     let value = if packed & 2 == 0 {
         f64::from_bits((packed & 0xffff_fffc) << 32)

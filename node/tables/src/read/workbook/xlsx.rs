@@ -114,7 +114,7 @@ fn comments(zip: &Zip<'_>, sheet: &str) -> Result<usize, Refusal> {
     Ok(comments)
 }
 
-/// What all sheets share.
+/// The data that all sheets share.
 #[derive(Debug, Default)]
 struct Book {
     /// Name, id, and whether it is hidden.
@@ -178,12 +178,12 @@ impl Book {
     }
 }
 
-/// Text that comes in runs of different looks.
+/// Collects a rich text string from its formatting runs.
 #[derive(Debug, Default)]
 struct Runs {
     text: String,
     is_inside: bool,
-    /// Whether it is how the text is said in Japanese, which is no part of it.
+    /// Whether the current run is a Japanese phonetic guide, which is not part of the text.
     is_phonetic: bool,
 }
 
@@ -204,7 +204,7 @@ impl Runs {
             },
             Event::Text(text) if self.is_inside => {
                 let mut raw = String::from_utf8_lossy(text);
-                // XML reads CR LF as LF. A carriage return that is meant is escaped.
+                // XML reads CR LF as LF. A literal carriage return is escaped.
                 if raw.contains('\r') {
                     raw = raw.replace("\r\n", "\n").into();
                 }
@@ -223,8 +223,8 @@ impl Runs {
     }
 }
 
-/// Returns a text with the characters that Excel writes by number: `_x000D_` ends a line, and
-/// `_x005F_` is the mark itself.
+/// Decodes Excel's escapes by character number: `_x000D_` is a carriage return, and `_x005F_` is an
+/// underscore.
 fn unescape(text: &str) -> String {
     let mut plain = String::with_capacity(text.len());
     let mut rest = text;
@@ -245,7 +245,7 @@ fn unescape(text: &str) -> String {
     plain + rest
 }
 
-/// A sheet while it is read.
+/// A sheet that is being read.
 struct Reader<'a> {
     book: &'a Book,
     sheet: Sheet,
@@ -257,7 +257,7 @@ struct Reader<'a> {
     form: String,
     format: usize,
     has_formula: bool,
-    /// Whether a cell has a text that the workbook has not.
+    /// Whether a cell refers to a shared string that does not exist.
     is_damaged: bool,
 }
 
@@ -340,13 +340,13 @@ impl<'a> Reader<'a> {
     fn end_cell(&mut self) {
         let text = self.text.finish();
         let book = self.book;
-        // One whose result is no text at all says that it is a text.
+        // A formula whose result is an empty string has the type `str`.
         let is_computed = !self.has_formula || !text.is_empty() || self.form == "str";
         self.sheet.uncomputed += usize::from(!is_computed);
         let column = self.column;
         let text_cell = |text| Cell { column, text, is_text: true };
         let cell = match &*self.form {
-            // Kept once, however many cells have it.
+            // A shared string, which is stored once for all its cells.
             "s" if !text.is_empty() => {
                 let found = text.trim().parse().ok().and_then(|at: usize| book.strings.get(at));
                 self.is_damaged |= found.is_none();
@@ -376,7 +376,7 @@ impl<'a> Reader<'a> {
     }
 }
 
-/// Reads a place such as `AB12` as column and row, both from zero.
+/// Parses a reference such as `AB12` into a zero-based column and row.
 fn parse_place(place: &str) -> Option<(usize, usize)> {
     let digits = place.find(|character: char| character.is_ascii_digit())?;
     let (letters, row) = place.split_at(digits);

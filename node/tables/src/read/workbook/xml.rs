@@ -41,18 +41,18 @@ pub(crate) fn read(text: &str, dialects: &Dialects) -> Result<Vec<Table>, Refusa
     }
 }
 
-/// Where text belongs.
+/// The element that the current text belongs to.
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
 enum Inside {
     #[default]
     Nothing,
     Cell,
     Comment,
-    /// What says whether a sheet is shown.
+    /// The element that states whether a sheet is hidden.
     Visible,
 }
 
-/// A workbook while it is read.
+/// A workbook that is being read.
 #[derive(Debug, Default)]
 struct Reader {
     sheets: Sheets,
@@ -67,7 +67,7 @@ struct Reader {
     is_row_hidden: bool,
     column: usize,
     cells: Vec<Cell<'static>>,
-    /// The style of a cell, how many columns it covers, and what its value is.
+    /// The current cell's style, the number of further columns that it spans, and its value type.
     cell: (Option<String>, usize, String),
     inside: Inside,
     text: String,
@@ -185,7 +185,7 @@ impl Reader {
             "Boolean" => if text == "1" { "TRUE" } else { "FALSE" }.to_owned(),
             "DateTime" => {
                 let text = text.trim_end_matches(".000");
-                // A time alone is one of the day before all days.
+                // A time without a date is stored on day zero.
                 let time = text.strip_prefix("1899-12-31T");
                 let text = time.unwrap_or(text).trim_end_matches("T00:00:00");
                 text.replace('T', " ")

@@ -31,7 +31,7 @@ pub(super) struct Usual {
 }
 
 impl Usual {
-    /// Returns `None` for a number in another form, and for a text that is no number.
+    /// Returns `None` for a number in another form, and for a text that is not a number.
     #[inline]
     pub(super) fn parse(text: &str) -> Option<Self> {
         let mut number = Self { is_negative: text.starts_with('-'), ..Self::default() };
@@ -117,7 +117,7 @@ mod tests {
         for text in crate::text::bytes::random_texts(&parts, 6, 150_000) {
             assert!(!is_ruled_out(&text) || any_readings(&text).is_none(), "{text:?}");
             let Some(usual) = Usual::parse(&text) else { continue };
-            // The text tells 0.0 from -0.0.
+            // The debug text distinguishes 0.0 from -0.0.
             let fast = format!("{:?}", Some(usual.readings(&text)));
             assert_eq!(fast, format!("{:?}", any_readings(&text)), "{text:?}");
             compared += usize::from(usual.mark.is_some());

@@ -73,7 +73,7 @@ struct Keys {
 }
 
 impl Keys {
-    /// Adds the key of a text. No character begins with a zero, which stands for the end.
+    /// Adds the key of a text. No character's key begins with a zero byte, which marks the end.
     fn add(&mut self, text: &str) {
         let (mut rest, limit) = (trim(text).chars(), self.bytes.len() + KEY_BYTES_MAX);
         while self.bytes.len() < limit {

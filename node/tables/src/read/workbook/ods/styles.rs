@@ -25,7 +25,7 @@ pub(super) struct Styles {
     open: Option<NumberStyle>,
 }
 
-/// A number style while it is read.
+/// A number style that is being read.
 #[derive(Debug, Default)]
 struct NumberStyle {
     code: String,

@@ -1,4 +1,4 @@
-//! Visits everything in an xls file, also what no table shows, for the privacy check.
+//! Visits all content of an xls file for the privacy check, including content that no table shows.
 //!
 //! Invariant: the streams that are read are together at most twice as long as the file.
 
