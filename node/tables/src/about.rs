@@ -182,7 +182,7 @@ mod tests {
     }
 
     #[test]
-    fn a_table_says_what_it_is_in_which_language_and_when() {
+    fn title_description_language_and_period_are_suggested() {
         let found = of("a.csv", "Badplats;Datum;Halt\nÅviken;21/6/2024;1\nAlsjön;1/7/2023;2\n");
         assert_eq!(found.title, "A");
         assert!(found.is_swedish);
@@ -204,7 +204,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_in_doubt_is_left_open() {
+    fn uncertain_fields_are_left_empty() {
         let found = of("a.csv", "Begonnen;Beendet;Ort\n2024-01-01;2024-02-01;Åbo Süd\n");
         assert_eq!((found.period, found.is_swedish), (None, false));
         let found = about("a_b.pdf", &[]);

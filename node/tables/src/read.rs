@@ -29,7 +29,7 @@ use crate::schema::{Dialects, TableSchema};
 use crate::text::sentence::{Refusal, Sentence, beginning, say, sentence};
 
 pub(crate) use archive::may_be_table;
-use zip::Room;
+use zip::UnpackBudget;
 
 /// The name and media type that were given for a file.
 #[derive(Debug, Clone, Copy, Default)]
@@ -69,7 +69,8 @@ pub fn read_with(
         return Err(too_large().into());
     }
     let read_by = |schemas: &[TableSchema]| {
-        let mut tables = file(bytes, hint, false, &Room::of(bytes.len()), &Dialects::new(schemas))?;
+        let mut tables =
+            file(bytes, hint, false, &UnpackBudget::of(bytes.len()), &Dialects::new(schemas))?;
         tables.truncate(TABLES_MAX);
         Ok::<_, Refusal>(tables)
     };
@@ -87,7 +88,13 @@ pub fn read_cells(bytes: &[u8]) -> Result<Vec<Table>, Unreadable> {
     if bytes.len() > FILE_BYTES_MAX {
         return Err(too_large().into());
     }
-    Ok(file(bytes, Hint::default(), false, &Room::of(bytes.len()), &Dialects::without_layout())?)
+    Ok(file(
+        bytes,
+        Hint::default(),
+        false,
+        &UnpackBudget::of(bytes.len()),
+        &Dialects::without_layout(),
+    )?)
 }
 
 /// Detects the encoding of a text file and decodes it. Returns `None` if it is not text.
@@ -100,7 +107,7 @@ fn file(
     bytes: &[u8],
     hint: Hint<'_>,
     was_packed: bool,
-    room: &Room,
+    room: &UnpackBudget,
     dialects: &Dialects,
 ) -> Result<Vec<Table>, Refusal> {
     if bytes.iter().all(u8::is_ascii_whitespace) {

@@ -135,12 +135,12 @@ impl Draft {
 
 /// The remaining budget of cells, and of bytes of distinct values, that all tables of a file share.
 #[derive(Debug, Clone, Copy, Default)]
-pub(crate) struct Left {
+pub(crate) struct GridBudget {
     cells: usize,
     bytes: usize,
 }
 
-impl Left {
+impl GridBudget {
     /// Returns the budget for a file whose text is `bytes` long.
     pub(crate) fn of(bytes: usize) -> Self {
         let cells = bytes.saturating_mul(CELLS_PER_BYTE_MAX).saturating_add(1 << 20);
@@ -172,7 +172,7 @@ pub(crate) struct Grid {
     is_below_gap: bool,
     /// How many rows were added, including blank ones.
     rows_seen: usize,
-    pub(crate) left: Left,
+    pub(crate) left: GridBudget,
     /// Whether rows were left out because the budget ran out.
     pub(crate) is_cut: bool,
     /// Whether a row had cells beyond the maximum number of columns.
@@ -181,7 +181,7 @@ pub(crate) struct Grid {
 
 impl Grid {
     /// Creates an empty grid with the remaining budget of its file.
-    pub(crate) fn new(left: Left) -> Self {
+    pub(crate) fn new(left: GridBudget) -> Self {
         Self { left, ..Self::default() }
     }
 
@@ -384,7 +384,7 @@ mod tests {
 
     #[test]
     fn rows_of_uneven_length_take_no_more_than_their_file_allows() {
-        let mut grid = Grid::new(Left::of(1_000));
+        let mut grid = Grid::new(GridBudget::of(1_000));
         let wide: Vec<(usize, &str)> = (0..COLUMNS_MAX).map(|column| (column, "a")).collect();
         assert!(grid.add(wide.iter().copied()));
         let mut rows = 1;
@@ -397,7 +397,7 @@ mod tests {
 
     #[test]
     fn spellings_of_one_value_share_its_number() {
-        let mut grid = Grid::new(Left::of(100));
+        let mut grid = Grid::new(GridBudget::of(100));
         for text in ["A\u{30a}by", "Åby", "Åby\0 ", "A\u{30a}by"] {
             grid.add([(0, text), (1, "\0\0")].into_iter());
         }
@@ -407,7 +407,7 @@ mod tests {
 
     #[test]
     fn row_numbers_count_blank_rows() {
-        let mut grid = Grid::new(Left::of(100));
+        let mut grid = Grid::new(GridBudget::of(100));
         for index in [2, 3, 7, 9] {
             grid.skip_to(index);
             grid.add([(0, "a")].into_iter());
@@ -420,7 +420,7 @@ mod tests {
 
     #[test]
     fn empty_rows_are_remembered_as_gaps() {
-        let mut grid = Grid::new(Left::of(100));
+        let mut grid = Grid::new(GridBudget::of(100));
         for cells in [&["a"][..], &["", " "], &["b", "c"]] {
             grid.add(cells.iter().copied().enumerate());
         }

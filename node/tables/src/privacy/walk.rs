@@ -14,7 +14,7 @@ use crate::limits::{COLUMNS_MAX, PRIVACY_DEPTH_MAX, PRIVACY_PARTS_MAX};
 use crate::model::table::Table;
 use crate::read::geopackage::database;
 use crate::read::workbook::xls::{self, Content};
-use crate::read::zip::{Room, Zip, place};
+use crate::read::zip::{UnpackBudget, Zip, place};
 use crate::read::{Hint, is_markup, may_be_table, read, text};
 use crate::text::sentence::beginning;
 
@@ -41,19 +41,19 @@ const OFFICE_PARTS: [&str; 5] = [
 
 /// Searches a file and its name. `cells` are the numbers that were judged in its `tables`.
 pub(super) fn search(bytes: &[u8], name: &str, tables: &[Table], cells: &Judged) -> Log {
-    let room = Room::of(bytes.len());
+    let room = UnpackBudget::of(bytes.len());
     let mut walk = Walk { room: &room, tables, cells, parts: 0, log: Log::default() };
     if has_identity_number(name) {
         walk.log.add_file_name();
     }
     let place = Place::default();
-    walk.file(bytes, &Part { name, place, depth: 0, has_cells: true, package: None });
+    walk.file(bytes, &SearchedFile { name, place, depth: 0, has_cells: true, package: None });
     walk.log
 }
 
 /// The file itself, or a file inside it.
 #[derive(Clone)]
-struct Part<'a> {
+struct SearchedFile<'a> {
     name: &'a str,
     place: Place,
     depth: usize,
@@ -63,10 +63,10 @@ struct Part<'a> {
     package: Option<Dialect>,
 }
 
-impl Part<'_> {
-    fn member<'a>(&self, name: &'a str, package: Option<Dialect>) -> Part<'a> {
+impl SearchedFile<'_> {
+    fn member<'a>(&self, name: &'a str, package: Option<Dialect>) -> SearchedFile<'a> {
         let has_cells = if package.is_some() { is_sheet(name) } else { may_be_table(name) };
-        Part {
+        SearchedFile {
             name,
             place: self.place.member(name, package.is_some()),
             depth: self.depth + 1,
@@ -90,7 +90,7 @@ impl Part<'_> {
 }
 
 struct Walk<'a> {
-    room: &'a Room,
+    room: &'a UnpackBudget,
     tables: &'a [Table],
     cells: &'a Judged,
     parts: usize,
@@ -98,7 +98,7 @@ struct Walk<'a> {
 }
 
 impl<'a> Walk<'a> {
-    fn tally(&self, part: &Part<'_>) -> Tally<'a> {
+    fn tally(&self, part: &SearchedFile<'_>) -> Tally<'a> {
         Tally::after(self.cells, part.has_cells)
     }
 
@@ -111,8 +111,8 @@ impl<'a> Walk<'a> {
         self.parts <= PRIVACY_PARTS_MAX
     }
 
-    fn file(&mut self, bytes: &[u8], part: &Part<'_>) {
-        let container: Option<fn(&mut Self, &[u8], &Part<'_>)> = match bytes {
+    fn file(&mut self, bytes: &[u8], part: &SearchedFile<'_>) {
+        let container: Option<fn(&mut Self, &[u8], &SearchedFile<'_>)> = match bytes {
             [b'P', b'K', 3, 4, ..] | [b'P', b'K', 5, 6, ..] => Some(Self::zip),
             [0x1f, 0x8b, ..] => Some(Self::gzip),
             [0xd0, 0xcf, 0x11, 0xe0, ..] => Some(Self::compound_file),
@@ -146,20 +146,20 @@ impl<'a> Walk<'a> {
         }
     }
 
-    fn unknown(&mut self, bytes: &[u8], part: &Part<'_>) {
+    fn unknown(&mut self, bytes: &[u8], part: &SearchedFile<'_>) {
         self.strings(bytes, part);
         if !part.is_housekeeping() {
             self.log.add_unsupported(&part.place);
         }
     }
 
-    fn strings(&mut self, bytes: &[u8], part: &Part<'_>) {
+    fn strings(&mut self, bytes: &[u8], part: &SearchedFile<'_>) {
         let mut tally = self.tally(part);
         binary::search(bytes, Field { is_technical: true, ..Field::default() }, &mut tally);
         self.log.add_numbers(&part.place, tally.finish(), None);
     }
 
-    fn text(&mut self, text: &str, part: &Part<'_>) {
+    fn text(&mut self, text: &str, part: &SearchedFile<'_>) {
         let mut tally = self.tally(part);
         let start = text.trim_start();
         let is_encoded = ENCODED.iter().any(|signature| start.starts_with(signature));
@@ -183,7 +183,7 @@ impl<'a> Walk<'a> {
         }
     }
 
-    fn dbase(&mut self, file: &DbaseFile<'_>, part: &Part<'_>) {
+    fn dbase(&mut self, file: &DbaseFile<'_>, part: &SearchedFile<'_>) {
         let mut tally = self.tally(part);
         file.search(&mut tally);
         self.log.add_numbers(&part.place, tally.finish(), None);
@@ -193,7 +193,7 @@ impl<'a> Walk<'a> {
     }
 
     /// Searches the cells of a Parquet file, which are compressed, and the text in its footer.
-    fn parquet(&mut self, bytes: &[u8], part: &Part<'_>) {
+    fn parquet(&mut self, bytes: &[u8], part: &SearchedFile<'_>) {
         let own;
         let tables = if part.depth == 0 && !self.tables.is_empty() {
             self.tables
@@ -223,7 +223,7 @@ impl<'a> Walk<'a> {
         }
     }
 
-    fn geopackage(&mut self, bytes: &[u8], part: &Part<'_>) {
+    fn geopackage(&mut self, bytes: &[u8], part: &SearchedFile<'_>) {
         let mut tally = self.tally(part);
         let Some(outcome) = sqlite::search(bytes, &mut tally) else {
             return self.unknown(bytes, part);
@@ -241,7 +241,7 @@ impl<'a> Walk<'a> {
     }
 
     /// Searches bytes that were unpacked, even if unpacking stopped early.
-    fn unpacked(&mut self, (bytes, is_whole): (Vec<u8>, bool), part: &Part<'_>) {
+    fn unpacked(&mut self, (bytes, is_whole): (Vec<u8>, bool), part: &SearchedFile<'_>) {
         if !is_whole {
             let gap = if self.room.is_used_up() { Gap::TooLarge } else { Gap::Damaged };
             self.log.add_gap(&part.place, gap);
@@ -251,7 +251,7 @@ impl<'a> Walk<'a> {
         self.file(end.and_then(|end| bytes.get(..=end)).unwrap_or(&bytes), part);
     }
 
-    fn gzip(&mut self, bytes: &[u8], part: &Part<'_>) {
+    fn gzip(&mut self, bytes: &[u8], part: &SearchedFile<'_>) {
         let decoder = GzDecoder::new(bytes);
         let header = decoder.header().map(|header| [header.filename(), header.comment()]);
         let mut names = self.tally(part);
@@ -260,11 +260,11 @@ impl<'a> Walk<'a> {
         }
         self.log.add_numbers(&part.place.names(), names.finish(), None);
         let name = part.name.rsplit_once('.').map_or("", |(stem, _)| stem);
-        let inner = Part { name, depth: part.depth + 1, ..part.clone() };
+        let inner = SearchedFile { name, depth: part.depth + 1, ..part.clone() };
         self.unpacked(self.room.salvage_gzip(bytes), &inner);
     }
 
-    fn zip(&mut self, bytes: &[u8], part: &Part<'_>) {
+    fn zip(&mut self, bytes: &[u8], part: &SearchedFile<'_>) {
         let Some(zip) = Zip::open(bytes, self.room) else {
             return self.log.add_gap(&part.place, Gap::Damaged);
         };
@@ -296,7 +296,7 @@ impl<'a> Walk<'a> {
     }
 
     /// Searches a member of a zip file. A sheet is searched while it is unpacked.
-    fn member(&mut self, zip: &Zip<'_>, part: &Part<'_>) {
+    fn member(&mut self, zip: &Zip<'_>, part: &SearchedFile<'_>) {
         if let Some(dialect) = part.package.filter(|_| is_sheet(part.name))
             && zip.open_file(part.name).is_ok_and(sheet::is_narrow_markup)
             && let Ok(xml) = zip.open_file(part.name)
@@ -319,7 +319,7 @@ impl<'a> Walk<'a> {
         self.unpacked(unpacked, part);
     }
 
-    fn tar(&mut self, bytes: &[u8], part: &Part<'_>) {
+    fn tar(&mut self, bytes: &[u8], part: &SearchedFile<'_>) {
         let mut names = Tally::after(self.cells, false);
         for member in tar::members(bytes) {
             match member {
@@ -339,7 +339,7 @@ impl<'a> Walk<'a> {
     }
 
     /// Searches an xls file, or another file of Office before 2007.
-    fn compound_file(&mut self, bytes: &[u8], part: &Part<'_>) {
+    fn compound_file(&mut self, bytes: &[u8], part: &SearchedFile<'_>) {
         let mut tally = self.tally(part);
         let mut is_understood = true;
         xls::visit(bytes, &mut |content| match content {

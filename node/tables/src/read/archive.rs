@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use super::documentation::{has_documentation_name, is_accompanying, is_delimited, put_data_first};
-use super::zip::{self, Room, Zip};
+use super::zip::{self, UnpackBudget, Zip};
 use super::{Hint, as_other, file, shape, text, workbook};
 use crate::limits::{ENTRIES_MAX, SAMPLE_BYTES, TABLES_MAX, UNREAD_MEMBERS_NAMED_MAX};
 use crate::model::table::Table;
@@ -30,7 +30,7 @@ const NOT_READ: [&str; 10] =
 pub(super) fn read(
     bytes: &[u8],
     was_packed: bool,
-    room: &Room,
+    room: &UnpackBudget,
     dialects: &Dialects,
 ) -> Result<Vec<Table>, Refusal> {
     let zip = Zip::open(bytes, room).ok_or_else(|| {
@@ -90,7 +90,7 @@ enum Member {
 
 struct Archive<'a> {
     zip: &'a Zip<'a>,
-    room: &'a Room,
+    room: &'a UnpackBudget,
     dialects: &'a Dialects,
 }
 

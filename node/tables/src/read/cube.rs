@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::model::column::Heading;
-use crate::model::grid::{Grid, Left};
+use crate::model::grid::{Grid, GridBudget};
 use crate::model::table::Table;
 use crate::schema::ColumnRole;
 use crate::text::date;
@@ -64,8 +64,8 @@ pub(super) fn distinguish(labels: &mut [String], codes: &[impl AsRef<str>]) {
 
 /// Returns the memory budget for the tables of a file. Each number in the file also takes a label
 /// cell for every variable.
-pub(super) fn allowance(file_bytes: usize, variables: usize) -> Left {
-    Left::of(file_bytes.saturating_mul(1 + variables.min(VARIABLES_USUAL) / 4))
+pub(super) fn allowance(file_bytes: usize, variables: usize) -> GridBudget {
+    GridBudget::of(file_bytes.saturating_mul(1 + variables.min(VARIABLES_USUAL) / 4))
 }
 
 /// A table under construction.
@@ -80,7 +80,7 @@ pub(super) struct Cube {
 impl Cube {
     /// Begins a table with the variables and then the other columns. A variable without a role
     /// becomes a category, or time if no other is.
-    pub(super) fn new(variables: &[Variable], others: Vec<Heading>, left: Left) -> Self {
+    pub(super) fn new(variables: &[Variable], others: Vec<Heading>, left: GridBudget) -> Self {
         let is_time = |one: &Variable| one.heading.meaning.role == Some(ColumnRole::Time);
         let time = variables.iter().rposition(Variable::looks_like_time);
         let time = time.filter(|_| !variables.iter().any(is_time));

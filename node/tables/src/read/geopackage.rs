@@ -12,7 +12,7 @@ use self::layer::Layer;
 use super::as_other;
 use super::geometry::{GEOJSON_GROWTH, System};
 use crate::limits::TABLES_MAX;
-use crate::model::grid::Left;
+use crate::model::grid::GridBudget;
 use crate::model::table::Table;
 use crate::text::sentence::{Refusal, Sentence, excerpt, is_blank, say, sentence};
 use crate::text::warning::Warning;
@@ -48,7 +48,7 @@ pub(super) fn read(bytes: &[u8]) -> Result<Vec<Table>, Refusal> {
             return Err(Refusal::with_hint(message, as_other()));
         }
     };
-    let left = Left::of(bytes.len().saturating_mul(GEOJSON_GROWTH));
+    let left = GridBudget::of(bytes.len().saturating_mul(GEOJSON_GROWTH));
     let (mut tables, unread) = Metadata::read(&database).map_err(refusal)?.tables(&database, left);
     let Some(first) = tables.first_mut() else { return Err(unread.into_refusal()) };
     unread.record_in(first);
@@ -95,7 +95,7 @@ impl Metadata {
         })
     }
 
-    fn tables(&self, database: &Database, mut left: Left) -> (Vec<Table>, Unread) {
+    fn tables(&self, database: &Database, mut left: GridBudget) -> (Vec<Table>, Unread) {
         let (mut tables, mut unread, mut listed) = (Vec::new(), Unread::default(), BTreeSet::new());
         let mut tried = 0;
         for content @ [name, data_type, ..] in &self.contents {
@@ -132,7 +132,7 @@ impl Metadata {
         &self,
         database: &Database,
         [name, _, identifier, description]: &[String; 4],
-        left: &mut Left,
+        left: &mut GridBudget,
     ) -> Result<Table, Failure> {
         let geometry = self.geometries.iter().find(|[table, ..]| table.eq_ignore_ascii_case(name));
         let described = self.columns.iter().filter(|[table, ..]| table.eq_ignore_ascii_case(name));

@@ -18,10 +18,10 @@ use self::raw::Members;
 pub(crate) use self::syntax::is_json;
 use super::cube;
 use super::geometry::{self, System};
-use super::layout::{self, Surroundings};
+use super::layout::{self, SheetContext};
 use crate::limits::{JSON_DEPTH_MAX, TABLES_MAX};
 use crate::model::column::Heading;
-use crate::model::grid::{Grid, Left, Marks};
+use crate::model::grid::{Grid, GridBudget, Marks};
 use crate::model::table::Table;
 use crate::schema::Dialects;
 use crate::text::sentence::{Refusal, excerpt, say, sentence};
@@ -55,7 +55,7 @@ fn tables(
     let datasets = stat::datasets(&root);
     let mut tables = Vec::new();
     if datasets.is_empty() {
-        let mut left = Left::of(bytes);
+        let mut left = GridBudget::of(bytes);
         let lists = lists(values, &root);
         let mut partial = paging::partial_list(&root, &lists);
         for (index, list) in lists.into_iter().enumerate() {
@@ -235,7 +235,7 @@ fn add_row<'a>(grid: &mut Grid, row: impl Iterator<Item = (usize, &'a RawValue)>
 
 impl List<'_> {
     /// Builds the table, and subtracts its cells from the file's budget.
-    fn into_table(mut self, left: &mut Left, dialects: &Dialects) -> Option<Table> {
+    fn into_table(mut self, left: &mut GridBudget, dialects: &Dialects) -> Option<Table> {
         let source = self.path.join("/");
         let mut grid = Grid::new(*left);
         let has_arrays = !self.names.is_empty()
@@ -248,7 +248,7 @@ impl List<'_> {
         *left = grid.left;
         let mut table = if has_arrays && self.names.is_empty() {
             let (marks, dialect) = (Marks::Typed, dialects.of(&source));
-            layout::table(grid, Surroundings { marks, dialect, ..Surroundings::default() })?
+            layout::table(grid, SheetContext { marks, dialect, ..SheetContext::default() })?
         } else if grid.rows == 0 && !grid.is_cut {
             return None;
         } else {
@@ -342,7 +342,7 @@ mod tests {
     }
 
     #[test]
-    fn objects_become_rows_to_the_letter() {
+    fn objects_become_rows_verbatim() {
         let list = r#"[{"å":"a\nb","b":1.50},{"b":null,"c":{"d":[1]}},7]"#;
         assert_eq!(rows(list), ["å|b|c", "a\nb|1.50|", "||{\"d\":[1]}"]);
         assert_eq!(rows(r#"[["a","b"],[1,"x"],[2,"y"]]"#), ["a|b", "1|x", "2|y"]);
@@ -351,7 +351,7 @@ mod tests {
     }
 
     #[test]
-    fn answers_of_services_are_found_with_the_names_beside_them() {
+    fn api_responses_use_their_lists_of_column_names() {
         for file in [
             r#"{"fields":[{"id":"a"},{"id":"b"},{"id":"c"}],"records":[[1,"x",null]]}"#,
             r#"{"help":"x","result":{"fields":[{"id":"a"},{"id":"b"}],"records":[{"a":1,"b":"x","c":""}]}}"#,
@@ -377,7 +377,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_table_is_said() {
+    fn json_without_a_table_is_refused() {
         for file in [
             r#"{"type":"LineString","coordinates":[[1,2],[3,4]]}"#,
             "{}",

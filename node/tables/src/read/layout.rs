@@ -25,7 +25,7 @@ use sample::Sheet;
 
 /// Information about a sheet besides its cells.
 #[derive(Debug, Default)]
-pub(crate) struct Surroundings {
+pub(crate) struct SheetContext {
     /// The name of the sheet.
     pub(crate) name: Option<String>,
     /// The decimal mark that the format implies.
@@ -70,7 +70,7 @@ impl Layout {
 }
 
 /// Makes a table of a sheet. Returns `None` if the sheet is empty.
-pub(crate) fn table(grid: Grid, around: Surroundings) -> Option<Table> {
+pub(crate) fn table(grid: Grid, around: SheetContext) -> Option<Table> {
     if grid.rows <= around.above.len() {
         return None;
     }

@@ -27,7 +27,7 @@ use crate::limits::{
     CELLS_MAX, COLUMNS_MAX, INFLATED_BYTES_MAX, INFLATED_BYTES_MIN, INFLATION_MAX,
     PARQUET_FOOTER_BYTES_MAX,
 };
-use crate::model::grid::{Grid, Left};
+use crate::model::grid::{Grid, GridBudget};
 use crate::model::table::Table;
 use crate::text::sentence::{Refusal, say, sentence};
 
@@ -96,7 +96,7 @@ fn table(bytes: &[u8], budget: &mut Budget) -> Result<Table, Failure> {
     }
     let is_narrowed = leaves.len() > COLUMNS_MAX;
     leaves.truncate(COLUMNS_MAX);
-    let mut grid = Grid::new(Left::default()).with_columns(leaves.len());
+    let mut grid = Grid::new(GridBudget::default()).with_columns(leaves.len());
     grid.is_narrowed = is_narrowed;
     let rows_max = budget.cells_max / leaves.len();
     let file = Arc::new(Bytes::copy_from_slice(bytes));

@@ -40,13 +40,13 @@ const COUNTED_MAX: usize = 4;
 /// The selection of a table's cells to request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Plan {
-    chosen: Vec<Chosen>,
+    chosen: Vec<SelectedValues>,
     version: Version,
 }
 
 /// The selected values of one variable.
 #[derive(Debug, Clone, PartialEq, Eq)]
-struct Chosen {
+struct SelectedValues {
     name: String,
     /// Empty if the server does not list them.
     values: Vec<String>,
@@ -128,7 +128,7 @@ impl Plan {
         // The server reads the number of values to take as a 32-bit integer.
         let taken = fitting(&sizes, time, cells_max.min(i32::MAX.unsigned_abs().into()));
         let chosen = variables.into_iter().zip(taken.into_iter().zip(sizes));
-        let chosen = chosen.map(|(variable, (taken, of))| Chosen::new(variable, taken, of));
+        let chosen = chosen.map(|(variable, (taken, of))| SelectedValues::new(variable, taken, of));
         Self { chosen: chosen.collect(), version }
     }
 
@@ -140,7 +140,7 @@ impl Plan {
     /// Returns the query, as it is sent to the table's URL.
     pub fn question(&self) -> String {
         if self.version == Version::Two {
-            let selection = |one: &Chosen| {
+            let selection = |one: &SelectedValues| {
                 let all = ["*".to_owned()];
                 let values = if one.extent.is_part() { &one.values[..] } else { &all[..] };
                 json!({ "variableCode": one.extent.code, "valueCodes": values })
@@ -191,7 +191,7 @@ impl Plan {
     }
 }
 
-impl Chosen {
+impl SelectedValues {
     /// Selects `taken` of a variable's `of` values: the newest periods, or the first of others.
     fn new(variable: Variable, taken: usize, of: usize) -> Self {
         let newest_last = variable.time && variable.names().first() <= variable.names().last();
@@ -367,7 +367,7 @@ mod tests {
     }
 
     #[test]
-    fn periods_are_known_by_their_names_where_a_server_does_not_say_which_they_are() {
+    fn an_undeclared_time_variable_is_found_by_its_labels() {
         let table = |years: [&str; 3]| {
             let variables = json!([
                 { "code": "Postnummer", "text": "postnummer", "values": ["18231", "18232"] },
@@ -384,7 +384,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_too_much_in_one_period_is_cut_evenly() {
+    fn an_oversized_period_is_cut_evenly() {
         let table = [("Region", 312), ("Alder", 101), ("Kon", 2), ("Tid", 55)];
         assert_eq!(taken(&table, 10_000), [70, 70, 2, 1]);
         assert_eq!(taken(&table, 1), [1, 1, 1, 1]);
@@ -396,7 +396,7 @@ mod tests {
     }
 
     #[test]
-    fn the_question_names_the_values_of_what_is_cut_alone() {
+    fn the_query_lists_values_only_for_truncated_variables() {
         let plan = Plan::new(metadata(&[("Kon", 2), ("Tid", 5)]).as_bytes(), 4).unwrap();
         let question: serde_json::Value = serde_json::from_str(&plan.question()).unwrap();
         let expected = json!({
@@ -410,7 +410,7 @@ mod tests {
     }
 
     #[test]
-    fn a_server_of_version_2_is_asked_in_its_own_words() {
+    fn a_version_2_server_gets_a_version_2_query() {
         let metadata = json!({
             "version": "2.0", "class": "dataset", "label": "Folkmängd efter kön och år",
             "id": ["Kon", "Tid"], "size": [2, 3], "role": { "time": ["Tid"] },
@@ -450,7 +450,7 @@ mod tests {
         NOTEX(\"kon\")=\"Juridiskt kön.\";\r\nDATA=\r\n1 2\r\n3 4;\r\n";
 
     #[test]
-    fn the_same_numbers_are_the_same_file_which_says_what_it_lacks() {
+    fn the_same_data_gives_the_same_file_with_its_extent() {
         let plan = Plan::new(metadata(&[("Kon", 2), ("Tid", 5)]).as_bytes(), 4).unwrap();
         let (old, _, _) = encoding_rs::WINDOWS_1252.encode(ANSWER);
         let file = plan.file(&old, "https://a.example/T").unwrap();
@@ -546,7 +546,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_said_of_a_variable_is_understood_again() {
+    fn an_extent_is_parsed_from_its_description() {
         let plan = Plan::new(metadata(&[("Region", 30), ("Tid", 5)]).as_bytes(), 20).unwrap();
         let whole = Plan::new(metadata(&[("Region", 30), ("Tid", 5)]).as_bytes(), 999).unwrap();
         for one in plan.chosen.iter().chain(&whole.chosen) {

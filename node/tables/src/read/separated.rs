@@ -6,8 +6,8 @@ mod preamble;
 
 use super::as_other;
 use super::delimited::{self, Rows, Syntax};
-use super::layout::{self, Surroundings};
-use crate::model::grid::{Block, Grid, Left, Marks};
+use super::layout::{self, SheetContext};
+use crate::model::grid::{Block, Grid, GridBudget, Marks};
 use crate::model::table::Table;
 use crate::schema::Dialect;
 use crate::text::sentence::{Refusal, is_blank, say, sentence};
@@ -49,7 +49,7 @@ fn read_parts(parts: &Parts<'_>, dialect: Dialect) -> Result<Table, Refusal> {
         Some(';') | None => Marks::CommaLikely,
         Some(_) => Marks::Unknown,
     };
-    let mut around = Surroundings { marks, dialect, ..Surroundings::default() };
+    let mut around = SheetContext { marks, dialect, ..SheetContext::default() };
     let grid = fill(parts, syntax, &mut around, &mut warnings);
     let rows = grid.rows.saturating_sub(around.above.len());
     if rows == 0 || (is_unsplit && parts.body.len() / rows > PROSE_LINE_BYTES) {
@@ -73,10 +73,10 @@ fn read_parts(parts: &Parts<'_>, dialect: Dialect) -> Result<Table, Refusal> {
 fn fill(
     parts: &Parts<'_>,
     syntax: Syntax,
-    around: &mut Surroundings,
+    around: &mut SheetContext,
     warnings: &mut Vec<Warning>,
 ) -> Grid {
-    let mut grid = Grid::new(Left::of(parts.preamble.len() + parts.body.len()));
+    let mut grid = Grid::new(GridBudget::of(parts.preamble.len() + parts.body.len()));
     let mut cells = Vec::new();
     for (_, line) in preamble::lines(parts.preamble) {
         Rows::new(line, syntax).read(&mut cells);

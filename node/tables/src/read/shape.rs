@@ -12,7 +12,7 @@ use shapefile::{Point, PointM, PointZ, PolygonRing, ReadableShape as _, Shape};
 use super::geometry::{self, GEOJSON_GROWTH, System, list, object};
 use crate::limits::HOLE_SEARCHES_MAX;
 use crate::model::column::Heading;
-use crate::model::grid::{Grid, Left};
+use crate::model::grid::{Grid, GridBudget};
 use crate::model::table::Table;
 use crate::text::sentence::{Refusal, is_blank, say, sentence};
 use crate::text::warning::Warning;
@@ -44,7 +44,7 @@ pub(crate) fn read(
     headings.push(Heading { name: name.to_owned(), ..Heading::default() });
 
     let bytes = shp.len().saturating_add(dbf.map_or(0, <[u8]>::len));
-    let mut grid = Grid::new(Left::of(bytes.saturating_mul(GEOJSON_GROWTH)));
+    let mut grid = Grid::new(GridBudget::of(bytes.saturating_mul(GEOJSON_GROWTH)));
     let mut unwritten = 0;
     for (index, record) in shapes.into_iter().enumerate() {
         let Some(mut cells) = attributes.cells(index, &mut lines) else { continue };

@@ -23,10 +23,10 @@ use std::io::BufReader;
 use quick_xml::events::{BytesStart, Event};
 
 use crate::limits::{COLUMNS_MAX, TABLES_MAX};
-use crate::model::grid::{Grid, Left};
+use crate::model::grid::{Grid, GridBudget};
 use crate::model::table::{Hidden, Table};
 use crate::read::documentation::put_data_first;
-use crate::read::layout::{self, Surroundings};
+use crate::read::layout::{self, SheetContext};
 use crate::read::zip::{Inflated, Zip, too_large};
 use crate::schema::Dialects;
 use crate::text::sentence::{Refusal, say, sentence};
@@ -140,7 +140,7 @@ impl Sheet {
         let hidden_columns = used.filter(|column| !is_shown(column)).count();
         let dialect = dialects.of(&source);
         let name = Some(self.name).filter(|name| !name.is_empty());
-        let around = Surroundings { name, dialect, ..Surroundings::default() };
+        let around = SheetContext { name, dialect, ..SheetContext::default() };
         let mut table = layout::table(self.grid, around)?;
         table.source = source;
         self.scaled.report(&mut table);
@@ -184,14 +184,14 @@ struct Sheets {
     hidden: Vec<String>,
     /// The number of sheets left out because they are too many or too large.
     left_out: usize,
-    left: Left,
+    left: GridBudget,
     dialects: Dialects,
 }
 
 impl Sheets {
     /// Starts a workbook whose text is `bytes` long.
     fn new(bytes: usize, dialects: &Dialects) -> Self {
-        Self { left: Left::of(bytes), dialects: dialects.clone(), ..Self::default() }
+        Self { left: GridBudget::of(bytes), dialects: dialects.clone(), ..Self::default() }
     }
 
     /// Begins a visible sheet.

@@ -39,14 +39,14 @@ pub(crate) fn inflated_bytes_max(length: u64) -> u64 {
 
 /// How many bytes may still be unpacked from one file, including its nested archives.
 #[derive(Debug)]
-pub(crate) struct Room {
+pub(crate) struct UnpackBudget {
     /// For members that are unpacked into memory.
     held: Cell<u64>,
     /// For the XML of workbooks, which is parsed while it is unpacked.
     streamed: Cell<u64>,
 }
 
-impl Room {
+impl UnpackBudget {
     /// Returns the limits for a file that is `bytes` long.
     pub(crate) fn of(bytes: usize) -> Self {
         let bytes = u64::try_from(bytes).unwrap_or(u64::MAX);
@@ -65,7 +65,7 @@ impl Room {
     /// Unpacks as much of a `.gz` file as possible. Also returns whether that is all of it.
     pub(crate) fn salvage_gzip(&self, bytes: &[u8]) -> (Vec<u8>, bool) {
         let stated = number::<4>(bytes, bytes.len().saturating_sub(4)).unwrap_or_default();
-        let decoder = Bytes::Alone(Box::new(MultiGzDecoder::new(bytes)));
+        let decoder = Bytes::Gzip(Box::new(MultiGzDecoder::new(bytes)));
         self.salvage(Inflated::new(decoder, None, &self.held), stated)
     }
 
@@ -130,16 +130,16 @@ fn exceeds(bytes_max: u64, ratio: u64) -> Refusal {
 #[derive(Debug)]
 pub(crate) struct Zip<'a> {
     /// `None` for a member that is encrypted, misplaced or compressed with an unsupported method.
-    entries: BTreeMap<String, Option<Entry<'a>>>,
+    entries: BTreeMap<String, Option<ZipEntry<'a>>>,
     /// Whether it has more members than were listed.
     pub(crate) is_cut: bool,
     /// Its comments, and the legacy names of members that also have a Unicode name.
     pub(crate) remarks: Vec<String>,
-    room: &'a Room,
+    room: &'a UnpackBudget,
 }
 
 #[derive(Debug)]
-struct Entry<'a> {
+struct ZipEntry<'a> {
     is_deflated: bool,
     checksum: u32,
     /// The unpacked length that the archive states.
@@ -149,7 +149,7 @@ struct Entry<'a> {
 
 impl<'a> Zip<'a> {
     /// Reads the central directory.
-    pub(crate) fn open(bytes: &'a [u8], room: &'a Room) -> Option<Self> {
+    pub(crate) fn open(bytes: &'a [u8], room: &'a UnpackBudget) -> Option<Self> {
         /// The length of the end-of-directory record without its comment.
         const END_BYTES: usize = 22;
         let earliest = bytes.len().saturating_sub(END_BYTES + 0xffff);
@@ -186,7 +186,7 @@ impl<'a> Zip<'a> {
             }
             let remark = header.get(46 + name + extra..).and_then(|rest| rest.get(..comment));
             remarks.extend(remark.filter(|remark| !remark.is_empty()).map(decode_name));
-            entries.insert(path, Entry::open(bytes, header, name, extra));
+            entries.insert(path, ZipEntry::open(bytes, header, name, extra));
             at = at.checked_add(46 + name + extra + comment)?;
         }
         let is_cut = bytes.get(at..).is_some_and(|next| next.starts_with(b"PK\x01\x02"));
@@ -231,18 +231,18 @@ impl<'a> Zip<'a> {
     /// Unpacks as much of a member as possible. Also returns whether that is all of it.
     pub(crate) fn salvage(&self, name: &str) -> (Vec<u8>, bool) {
         let salvage =
-            |entry: &Entry<'_>| self.room.salvage(entry.inflate(&self.room.held), entry.stated);
+            |entry: &ZipEntry<'_>| self.room.salvage(entry.inflate(&self.room.held), entry.stated);
         self.entry(name).map(salvage).unwrap_or_default()
     }
 
     /// Finds a member by its exact name, or else without regard to case.
-    fn find(&self, name: &str) -> Option<&Option<Entry<'a>>> {
+    fn find(&self, name: &str) -> Option<&Option<ZipEntry<'a>>> {
         let is_it = |(found, _): &(&String, _)| found.eq_ignore_ascii_case(name);
         let alike = || self.entries.iter().find(is_it).map(|(_, entry)| entry);
         self.entries.get(name).or_else(alike)
     }
 
-    fn entry(&self, name: &str) -> Result<&Entry<'a>, Refusal> {
+    fn entry(&self, name: &str) -> Result<&ZipEntry<'a>, Refusal> {
         self.find(name).ok_or_else(broken)?.as_ref().ok_or_else(locked)
     }
 
@@ -303,7 +303,7 @@ pub(crate) fn broken() -> Refusal {
     )
 }
 
-impl<'a> Entry<'a> {
+impl<'a> ZipEntry<'a> {
     /// Locates the data of a directory entry. Returns `None` if it is encrypted, out of bounds, or
     /// neither stored nor deflated.
     fn open(bytes: &'a [u8], header: &'a [u8], name: usize, extra: usize) -> Option<Self> {
@@ -355,7 +355,7 @@ fn long_size(header: &[u8], name: usize, extra: usize) -> Option<u64> {
 enum Bytes<'a> {
     Stored(&'a [u8]),
     Deflated(Box<DeflateDecoder<&'a [u8]>>),
-    Alone(Box<MultiGzDecoder<&'a [u8]>>),
+    Gzip(Box<MultiGzDecoder<&'a [u8]>>),
 }
 
 /// A decompressing reader. A corrupted member fails its checksum at the end, so that wrong values
@@ -379,7 +379,7 @@ impl Read for Inflated<'_> {
         let count = match &mut self.bytes {
             Bytes::Stored(bytes) => bytes.read(buffer),
             Bytes::Deflated(decoder) => decoder.read(buffer),
-            Bytes::Alone(decoder) => decoder.read(buffer),
+            Bytes::Gzip(decoder) => decoder.read(buffer),
         }?;
         self.checksum.update(buffer.get(..count).unwrap_or_default());
         let is_end = count == 0 && !buffer.is_empty();

@@ -341,7 +341,7 @@ mod tests {
     }
 
     #[test]
-    fn a_date_is_written_as_everybody_does() {
+    fn a_date_is_written_in_iso_8601() {
         let written = |text| plain(text, false);
         assert_eq!(written("21/6/2024 12:30").as_deref(), Some("2024-06-21"));
         assert_eq!(written("2024-06-21T12:30:05Z").as_deref(), Some("2024-06-21"));
@@ -370,7 +370,7 @@ mod tests {
     }
 
     #[test]
-    fn what_no_calendar_has_is_no_date() {
+    fn impossible_dates_are_rejected() {
         for text in [
             "2023-02-29",
             "2024-13-01",

@@ -225,7 +225,7 @@ mod tests {
     }
 
     #[test]
-    fn what_may_be_something_else_is_no_number() {
+    fn ambiguous_and_malformed_numbers_are_rejected() {
         for text in [
             "",
             "-",
@@ -267,7 +267,7 @@ mod tests {
     }
 
     #[test]
-    fn codes_are_told_from_amounts() {
+    fn codes_are_distinguished_from_amounts() {
         for code in ["0164", "00", "01.110", "1234567890123456", "+46701740605"] {
             assert!(is_code(code), "{code}");
         }

@@ -102,7 +102,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn texts_stand_as_in_a_swedish_list() {
+    fn texts_are_in_swedish_order() {
         let order = [
             "",
             "(okänd)",

@@ -202,7 +202,7 @@ impl Grid {
 
 #[cfg(test)]
 mod tests {
-    use super::super::Left;
+    use super::super::GridBudget;
     use super::*;
 
     fn describe(grid: &Grid) -> String {
@@ -238,9 +238,11 @@ mod tests {
     fn blocks_give_the_same_grid_as_single_rows() {
         let parts = [";", ";", ";", "a", "b", "1", "2", "3", "Å", "A\u{30a}", " ", "\0"];
         let lines = crate::text::bytes::random_texts(&parts, 14, 3_000);
-        let (few_cells, few_bytes) =
-            (Left { cells: 4_000, bytes: 1 << 20 }, Left { cells: 1 << 20, bytes: 5_000 });
-        for (left, is_cut) in [(Left::of(0), false), (few_cells, true), (few_bytes, true)] {
+        let (few_cells, few_bytes) = (
+            GridBudget { cells: 4_000, bytes: 1 << 20 },
+            GridBudget { cells: 1 << 20, bytes: 5_000 },
+        );
+        for (left, is_cut) in [(GridBudget::of(0), false), (few_cells, true), (few_bytes, true)] {
             let (mut single, mut grid, mut block) =
                 (Grid::new(left), Grid::new(left), Block::default());
             for line in &lines {

@@ -10,7 +10,7 @@ use rusqlite::types::ValueRef;
 
 use super::database::{Database, Declaration, Failure};
 use crate::model::column::Heading;
-use crate::model::grid::{Grid, Left};
+use crate::model::grid::{Grid, GridBudget};
 use crate::model::table::Table;
 use crate::read::geometry::{self, wkb};
 use crate::read::scalar;
@@ -35,7 +35,11 @@ struct Doubts {
 
 impl Layer<'_> {
     /// Reads as many rows as fit within `left`, and subtracts them from it.
-    pub(super) fn read(&self, database: &Database, left: &mut Left) -> Result<Table, Failure> {
+    pub(super) fn read(
+        &self,
+        database: &Database,
+        left: &mut GridBudget,
+    ) -> Result<Table, Failure> {
         let (mut columns, computed): (Vec<_>, Vec<_>) =
             database.columns(self.name)?.into_iter().partition(|column| column.is_stored);
         let is_geometry = |column: &Declaration| {

@@ -10,7 +10,7 @@ use serde_json::value::RawValue;
 use super::raw::{self, Members};
 use crate::limits::{COLUMNS_MAX, JSON_DEPTH_MAX, SPARSE_CELLS_MIN, SPARSE_FILL_MAX, TABLES_MAX};
 use crate::model::column::Heading;
-use crate::model::grid::Left;
+use crate::model::grid::GridBudget;
 use crate::model::table::Table;
 use crate::read::cube::{self, Cube, Variable};
 use crate::read::footnotes::Footnotes;
@@ -55,7 +55,7 @@ fn collect<'a>(of: &Members<'a>, path: &str, depth: usize, all: &mut Vec<(String
 }
 
 /// Reads a dataset, and subtracts its cells from the file's budget.
-pub(super) fn read(dataset: &Members<'_>, left: &mut Left) -> Result<Table, Refusal> {
+pub(super) fn read(dataset: &Members<'_>, left: &mut GridBudget) -> Result<Table, Refusal> {
     let mut footnotes = Footnotes::default();
     let flags = dataset.object("extension").object("noteMandatory");
     add_notes(&mut footnotes, "", dataset.find("note"), &flags);

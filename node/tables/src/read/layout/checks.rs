@@ -6,7 +6,7 @@
 use super::doubt::Doubt;
 use super::footer::{is_total, looks_like_data};
 use super::sample::{Look, Profile, Row, Sheet};
-use super::{Layout, Surroundings};
+use super::{Layout, SheetContext};
 use crate::limits::{FOOT_ROWS, LAYOUT_SAMPLE_ROWS};
 use crate::model::grid::Marks;
 
@@ -33,7 +33,7 @@ pub(super) fn data_rows(sheet: &Sheet<'_>, layout: &Layout) -> (Vec<usize>, Vec<
 pub(super) fn doubts(
     sheet: &Sheet<'_>,
     layout: &Layout,
-    around: &Surroundings,
+    around: &SheetContext,
     repeated: &[usize],
 ) -> Vec<Doubt> {
     if layout.data.is_empty() {
@@ -98,7 +98,7 @@ fn other_table(sheet: &Sheet<'_>, layout: &Layout, repeated: &[usize]) -> Option
 
 /// Finds a row of delimited text that has more cells than the header, a last row that is cut off,
 /// or a majority of rows that the delimiter does not split.
-fn uneven_row(sheet: &Sheet<'_>, layout: &Layout, around: &Surroundings) -> Option<Doubt> {
+fn uneven_row(sheet: &Sheet<'_>, layout: &Layout, around: &SheetContext) -> Option<Doubt> {
     let length = |row: usize| around.lengths.get(row).map_or(0, |cells| usize::from(*cells));
     let (grid, data) = (sheet.grid, layout.data.clone());
     let is_comma = around.marks == Marks::PointLikely;

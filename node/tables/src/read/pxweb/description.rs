@@ -181,7 +181,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_description_is_told_from_data() {
+    fn a_description_is_distinguished_from_data() {
         let variables = r#""variables": [{"code": "a", "text": "a", "valueTexts": null}]"#;
         let cube = r#""id": ["a"], "dimension": {"a": {"category": {"index": ["x"]}}}"#;
         for (json, expected) in [

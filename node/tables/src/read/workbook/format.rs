@@ -178,7 +178,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn numbers_are_what_the_sheet_shows() {
+    fn numbers_are_shown_as_in_the_sheet() {
         for (code, number, shown) in [
             ("0000", "164", "0164"),
             ("000\\ 00", "12345", "123 45"),

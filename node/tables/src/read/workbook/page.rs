@@ -15,11 +15,11 @@ use crate::text::sentence::Refusal;
 const SPAN_MAX: usize = 1_000;
 
 /// Elements that occur in web pages but not in exported tables.
-const OF_PAGES: [&str; 8] =
+const PAGE_ELEMENTS: [&str; 8] =
     ["script", "form", "input", "button", "select", "iframe", "frame", "nav"];
 
 /// Elements whose text is not shown.
-const UNSEEN: [&str; 4] = ["style", "title", "xml", "head"];
+const HIDDEN_ELEMENTS: [&str; 4] = ["style", "title", "xml", "head"];
 
 /// Reads all tables of a page. Returns `None` for an ordinary web page.
 pub(crate) fn read(text: &str, dialects: &Dialects) -> Option<Result<Vec<Table>, Refusal>> {
@@ -34,7 +34,7 @@ pub(crate) fn read(text: &str, dialects: &Dialects) -> Option<Result<Vec<Table>,
             let tag = tag.to_ascii_lowercase();
             let end = tag.find(|mark: char| mark.is_ascii_whitespace()).unwrap_or(tag.len());
             let name = tag.get(..end).unwrap_or_default().trim_end_matches('/');
-            if OF_PAGES.contains(&name) {
+            if PAGE_ELEMENTS.contains(&name) {
                 return None;
             }
             reader.element(name, &tag);
@@ -167,7 +167,7 @@ impl Reader {
             }
             return;
         }
-        self.unseen = UNSEEN.into_iter().find(|unseen| *unseen == name);
+        self.unseen = HIDDEN_ELEMENTS.into_iter().find(|unseen| *unseen == name);
         match name {
             "table" => {
                 // An outer table without rows is only a layout wrapper.

@@ -19,12 +19,12 @@ pub(crate) use content::{Content, visit};
 
 /// Reads all visible sheets.
 pub(crate) fn read(bytes: &[u8], dialects: &Dialects) -> Result<Vec<Table>, Refusal> {
-    let disk = Disk::open(bytes).ok_or_else(broken)?;
-    if disk.find("EncryptedPackage").is_some() {
+    let container = CompoundFile::open(bytes).ok_or_else(broken)?;
+    if container.find("EncryptedPackage").is_some() {
         return Err(protected());
     }
-    let Some(stream) = disk.find("Workbook") else {
-        let message = if disk.find("Book").is_some() {
+    let Some(stream) = container.find("Workbook") else {
+        let message = if container.find("Book").is_some() {
             say(
                 "Arbetsboken är från 1995 eller tidigare och kan inte läsas här.",
                 "the workbook is in a format from 1995 or earlier, which is not supported",
@@ -39,7 +39,7 @@ pub(crate) fn read(bytes: &[u8], dialects: &Dialects) -> Result<Vec<Table>, Refu
             say("Spara den som xlsx och dela den igen.", "save it as xlsx and share it again");
         return Err(Refusal::with_hint(message, hint));
     };
-    let stream = disk.read(stream);
+    let stream = container.read(stream);
     let book = Book::read(&stream)?;
     let mut sheets = Sheets::new(bytes.len(), dialects);
     // Each sheet ends where the next begins, so that none is read for two.
@@ -60,7 +60,7 @@ pub(crate) fn read(bytes: &[u8], dialects: &Dialects) -> Result<Vec<Table>, Refu
 
 /// A compound file: the small file system that contains a workbook's streams.
 #[derive(Default)]
-struct Disk<'a> {
+struct CompoundFile<'a> {
     bytes: &'a [u8],
     sector: usize,
     /// The next sector in each sector's chain.
@@ -73,12 +73,16 @@ struct Disk<'a> {
     small_below: usize,
 }
 
-impl<'a> Disk<'a> {
+impl<'a> CompoundFile<'a> {
     fn open(bytes: &'a [u8]) -> Option<Self> {
         let shift = number::<2>(bytes, 30).filter(|shift| [9, 12].contains(shift))?;
         let sector = 1_usize << shift;
-        let mut disk =
-            Disk { bytes, sector, small_below: place::<4>(bytes, 56)?, ..Disk::default() };
+        let mut container = CompoundFile {
+            bytes,
+            sector,
+            small_below: place::<4>(bytes, 56)?,
+            ..CompoundFile::default()
+        };
         // The header lists the first 109 sectors of the allocation table. The others are listed in
         // a chain of sectors, each of which ends with the number of the next.
         let sectors = bytes.len() / sector;
@@ -86,30 +90,30 @@ impl<'a> Disk<'a> {
             (0..109).filter_map(|part| place::<4>(bytes, 76 + 4 * part)).collect();
         let mut more = place::<4>(bytes, 68)?;
         for _ in 0..sectors {
-            let Some(names) = disk.sector(more) else { break };
+            let Some(names) = container.sector(more) else { break };
             let (names, last) = names.split_at_checked(sector - 4)?;
             parts.extend(sector_numbers(names));
             more = place::<4>(last, 0)?;
         }
         for part in parts.into_iter().take(sectors) {
-            if let Some(part) = disk.sector(part) {
-                disk.next.extend(sector_numbers(part));
+            if let Some(part) = container.sector(part) {
+                container.next.extend(sector_numbers(part));
             }
         }
-        let folder = disk.chain(place::<4>(bytes, 48)?);
+        let folder = container.chain(place::<4>(bytes, 48)?);
         for entry in folder.chunks_exact(128) {
             let length = place::<2>(entry, 64)?.saturating_sub(2).min(64);
             let name = utf16(entry.get(..length)?);
             // Some programs leave a length in folders and unused entries.
             let is_empty = entry.get(66) == Some(&1) || name.is_empty();
             let length = if is_empty { 0 } else { place::<4>(entry, 120)? };
-            disk.streams.push((name, place::<4>(entry, 116)?, length));
+            container.streams.push((name, place::<4>(entry, 116)?, length));
         }
-        let (_, first, _) = disk.streams.first()?;
-        disk.small = disk.chain(*first);
-        let small_next = disk.chain(place::<4>(bytes, 60)?);
-        disk.small_next = sector_numbers(&small_next).collect();
-        Some(disk)
+        let (_, first, _) = container.streams.first()?;
+        container.small = container.chain(*first);
+        let small_next = container.chain(place::<4>(bytes, 60)?);
+        container.small_next = sector_numbers(&small_next).collect();
+        Some(container)
     }
 
     fn sector(&self, sector: usize) -> Option<&'a [u8]> {
@@ -174,10 +178,10 @@ fn utf16(bytes: &[u8]) -> String {
 fn records(stream: &[u8]) -> impl Iterator<Item = (u64, &[u8])> {
     let mut rest = stream;
     core::iter::from_fn(move || {
-        let (form, length) = (number::<2>(rest, 0)?, place::<2>(rest, 2)?);
+        let (record_type, length) = (number::<2>(rest, 0)?, place::<2>(rest, 2)?);
         let record = rest.get(4..4 + length)?;
         rest = rest.get(4 + length..)?;
-        Some((form, record))
+        Some((record_type, record))
     })
 }
 
@@ -185,23 +189,23 @@ fn records(stream: &[u8]) -> impl Iterator<Item = (u64, &[u8])> {
 /// substream from BOF to EOF, and caches its series in the same record types as cells.
 fn sheet_records(stream: &[u8]) -> impl Iterator<Item = (u64, &[u8])> {
     let mut depth = 0_usize;
-    records(stream).filter(move |(form, _)| {
-        depth += usize::from(*form == 0x0809);
+    records(stream).filter(move |(record_type, _)| {
+        depth += usize::from(*record_type == 0x0809);
         let is_own = depth <= 1;
-        depth = depth.saturating_sub(usize::from(*form == 0x000a));
+        depth = depth.saturating_sub(usize::from(*record_type == 0x000a));
         is_own
     })
 }
 
 /// A reader of strings that may continue in the next record, which then restates the character
 /// width.
-struct Letters<'a> {
+struct StringReader<'a> {
     pieces: Vec<&'a [u8]>,
     piece: usize,
     at: usize,
 }
 
-impl<'a> Letters<'a> {
+impl<'a> StringReader<'a> {
     fn new(pieces: Vec<&'a [u8]>) -> Self {
         Self { pieces, piece: 0, at: 0 }
     }
@@ -292,13 +296,13 @@ impl Book {
         let mut own: BTreeMap<usize, Format> = BTreeMap::new();
         let mut strings: Vec<&[u8]> = Vec::new();
         let mut last = 0;
-        for (form, record) in records(stream) {
-            match form {
+        for (record_type, record) in records(stream) {
+            match record_type {
                 0x002f => return Err(protected()),
                 0x0022 => book.from_1904 = number::<2>(record, 0) == Some(1),
                 0x041e => {
                     let code =
-                        record.get(2..).and_then(|text| Letters::new(vec![text]).text::<2>());
+                        record.get(2..).and_then(|text| StringReader::new(vec![text]).text::<2>());
                     if let (Some(id), Some(code)) = (place::<2>(record, 0), code) {
                         own.insert(id, Format::parse(&code));
                     }
@@ -310,7 +314,7 @@ impl Book {
                 }
                 0x0085 => {
                     let name =
-                        record.get(6..).and_then(|text| Letters::new(vec![text]).text::<1>());
+                        record.get(6..).and_then(|text| StringReader::new(vec![text]).text::<1>());
                     let is_sheet = record.get(5) == Some(&0);
                     if let (Some(at), Some(name), true) = (place::<4>(record, 0), name, is_sheet) {
                         book.sheets.push((
@@ -328,9 +332,9 @@ impl Book {
                 0x000a => break,
                 _ => {}
             }
-            last = form;
+            last = record_type;
         }
-        let mut strings = Letters::new(strings);
+        let mut strings = StringReader::new(strings);
         strings.skip(8);
         book.strings = core::iter::from_fn(|| strings.text::<2>()).collect();
         Ok(book)
@@ -342,10 +346,10 @@ impl Book {
         let mut hidden = BTreeSet::new();
         let mut waiting = None;
         sheet.is_broken_off = true;
-        for (form, record) in sheet_records(stream) {
+        for (record_type, record) in sheet_records(stream) {
             let field = |at| place::<2>(record, at).unwrap_or(0);
             let (row, column) = (field(0), field(2));
-            match form {
+            match record_type {
                 0x000a => {
                     sheet.is_broken_off = false;
                     break;
@@ -365,18 +369,18 @@ impl Book {
                     }
                 }
                 0x0207 => {
-                    let text = Letters::new(vec![record]).text::<2>();
+                    let text = StringReader::new(vec![record]).text::<2>();
                     if let (Some((row, column)), Some(text)) = (waiting.take(), text) {
                         rows.entry(row).or_default().push((column, Value::Text(text.into())));
                     }
                 }
                 _ => {
-                    if form == 0x0006
+                    if record_type == 0x0006
                         && record.get(6) == Some(&0)
                         && record.get(12..14) == Some(&[255, 255])
                     {
                         waiting = Some((row, column)); // Its text is the next record.
-                    } else if let Some(value) = self.value(form, record) {
+                    } else if let Some(value) = self.value(record_type, record) {
                         rows.entry(row).or_default().push((column, value));
                     }
                 }
@@ -399,7 +403,7 @@ impl Book {
     }
 
     /// Returns the value of a record that is one cell.
-    fn value(&self, form: u64, record: &[u8]) -> Option<Value<'_>> {
+    fn value(&self, record_type: u64, record: &[u8]) -> Option<Value<'_>> {
         let format = place::<2>(record, 4)?;
         let truth = |value: u8| if value == 0 { "FALSE" } else { "TRUE" };
         let error = |value: u8| match value {
@@ -412,10 +416,10 @@ impl Book {
             _ => "#N/A",
         };
         let double = || Some(Value::Number(f64::from_bits(number::<8>(record, 6)?), format));
-        let text = match form {
+        let text = match record_type {
             0x00fd => Cow::Borrowed(&**self.strings.get(place::<4>(record, 6)?)?),
             // A label, with or without formatting runs after its text.
-            0x0204 | 0x00d6 => Letters::new(vec![record.get(6..)?]).text::<2>()?.into(),
+            0x0204 | 0x00d6 => StringReader::new(vec![record.get(6..)?]).text::<2>()?.into(),
             0x0203 => return double(),
             0x027e => return Some(Value::Number(unpack(number::<4>(record, 6)?), format)),
             0x0205 => match record.get(6..8)? {

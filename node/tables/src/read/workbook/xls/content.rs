@@ -2,7 +2,7 @@
 //!
 //! Invariant: the streams that are read are together at most twice as long as the file.
 
-use super::{Book, Disk, Value, records, unpack};
+use super::{Book, CompoundFile, Value, records, unpack};
 use crate::read::workbook::format::{Format, plain};
 use crate::read::zip::{number, place};
 
@@ -32,14 +32,15 @@ const NO_COLUMN: usize = 1 << 16;
 
 /// Calls `each` with all content of a compound file.
 pub(crate) fn visit(bytes: &[u8], each: &mut dyn FnMut(Content<'_>)) {
-    let Some(disk) = Disk::open(bytes) else { return each(Content::Damaged) };
-    if disk.find("EncryptedPackage").is_some() {
+    let Some(container) = CompoundFile::open(bytes) else { return each(Content::Damaged) };
+    if container.find("EncryptedPackage").is_some() {
         return each(Content::Encrypted);
     }
     let mut budget = bytes.len().saturating_mul(2);
     // The first entry is the root, which holds the short streams.
-    for (name, first, length) in disk.streams.iter().skip(1).filter(|(.., length)| *length > 0) {
-        let stream = disk.read((*first, *length));
+    for (name, first, length) in container.streams.iter().skip(1).filter(|(.., length)| *length > 0)
+    {
+        let stream = container.read((*first, *length));
         let Some(left) = budget.checked_sub(stream.len()) else { return each(Content::Damaged) };
         budget = left;
         if stream.len() < *length {
@@ -73,9 +74,9 @@ fn workbook(stream: &[u8], each: &mut dyn FnMut(Content<'_>)) {
 /// Returns whether every sheet and chart that begins also ends.
 fn visit_records(book: &Book, stream: &[u8], each: &mut dyn FnMut(Content<'_>)) -> bool {
     let (mut depth, mut continued, mut field) = (0_usize, 0, NO_COLUMN);
-    for (form, record) in records(stream) {
-        if form != 0x003c {
-            continued = form;
+    for (record_type, record) in records(stream) {
+        if record_type != 0x003c {
+            continued = record_type;
         }
         let column = place::<2>(record, 2).unwrap_or(0);
         match continued {
@@ -90,7 +91,7 @@ fn visit_records(book: &Book, stream: &[u8], each: &mut dyn FnMut(Content<'_>)) 
                 }
             }
             0x0203 | 0x027e | 0x0006 => {
-                if let Some(Value::Number(number, format)) = book.value(form, record) {
+                if let Some(Value::Number(number, format)) = book.value(record_type, record) {
                     // A code pattern can restore leading zeros. Other formats could hide a number.
                     let text = match book.format(format) {
                         code @ Format::Code(_) => code.show(&plain(number), false),
@@ -98,7 +99,7 @@ fn visit_records(book: &Book, stream: &[u8], each: &mut dyn FnMut(Content<'_>)) 
                     };
                     each(Content::Cell { column, text: &text });
                 }
-                if form == 0x0006 {
+                if record_type == 0x0006 {
                     each(Content::Bytes(record.get(22..).unwrap_or_default()));
                 }
             }
