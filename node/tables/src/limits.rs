@@ -6,7 +6,7 @@
 /// The longest file that is read: a large city's supplier ledger for ten years.
 pub const FILE_BYTES_MAX: usize = 1024 * 1024 * 1024;
 
-/// The most columns: what a sheet of a workbook can have.
+/// The most columns, which is the limit of an Excel sheet.
 pub const COLUMNS_MAX: usize = 16_384;
 
 /// The most cells in the tables of a file, up to the last value of each column. They take 4 bytes
@@ -17,9 +17,8 @@ pub const CELLS_MAX: usize = 256 * 1024 * 1024;
 /// and geometries, which grow when they are read, and keeps offsets within 32 bits.
 pub const VALUE_BYTES_MAX: usize = 2 * FILE_BYTES_MAX;
 
-/// The most cells of a table for each byte of its file, beside a million that any may
-/// have. A cell costs at least the mark before it; only rows of very uneven length,
-/// made on purpose, have more.
+/// The most cells of a table for each byte of its file, beyond a free allowance of a million. A
+/// cell takes at least its delimiter, so only crafted rows of very uneven length have more.
 pub const CELLS_PER_BYTE_MAX: usize = 4;
 
 /// The text that any download may have, whatever its file and its number of cells. A whole
@@ -45,11 +44,11 @@ pub const EXPORT_COLUMN_CHUNKS_MAX: u64 = 65_536;
 /// municipality have 290.
 pub const TABLES_MAX: usize = 400;
 
-/// How many bytes a packed file may have unpacked, for each of its own. Sheets of
-/// nothing but zeros come to 60; the format itself would allow 1,000.
+/// The maximum compression ratio of a file. Sheets with only zeros reach 60; the format itself
+/// would allow 1,000.
 pub const INFLATION_MAX: u64 = 100;
 
-/// How many bytes any packed file may have unpacked, however short it is.
+/// The unpacked size that any compressed file may have, however short it is.
 pub const INFLATED_BYTES_MIN: u64 = 16 * 1024 * 1024;
 
 /// The most bytes that are unpacked into memory from one file: as much as the longest file.
@@ -67,7 +66,7 @@ pub const WORKBOOK_INFLATION_MAX: u64 = 400;
 /// in every column takes 2 MB.
 pub const PRIVACY_ROW_BYTES_MAX: usize = 64 * 1024 * 1024;
 
-/// The most files in a packed one that are looked at.
+/// The most members of an archive that are read.
 pub const ENTRIES_MAX: usize = 4_096;
 
 /// The most unreadable members of an archive that are named in warnings. Others are counted, so
@@ -103,12 +102,12 @@ pub const PRIVACY_SAMPLE_MAX: usize = 900_000;
 /// the widest sheet. Further numbers share a group.
 pub const PRIVACY_GROUPS_MAX: usize = COLUMNS_MAX;
 
-/// From how much of a text its delimiter is found: thousands of rows, and every
-/// delimiter is tried on them.
+/// The length of the sample from which a delimiter is detected. It holds thousands of rows, and
+/// every delimiter is tried on them.
 pub const SAMPLE_BYTES: usize = 1024 * 1024;
 
-/// How many rows are looked through for the header, after comments: what stands above
-/// a table fits on a page.
+/// The number of rows after any comments that are searched for the header. The titles above a table
+/// fit on a page.
 pub const HEAD_ROWS: usize = 60;
 
 /// How many rows at the end may be notes. Exports of official statistics can have over a hundred.
@@ -117,7 +116,8 @@ pub const FOOT_ROWS: usize = 200;
 /// The most rows that together name the columns. Printed tables have up to four levels.
 pub const HEADER_ROWS_MAX: usize = 8;
 
-/// How many rows are compared with a possible header or note: enough to see what is usual.
+/// The number of rows that are compared with a possible header or note, enough to show the typical
+/// row.
 pub const LAYOUT_SAMPLE_ROWS: usize = 200;
 
 /// How many columns are examined to find the header and the notes. More add time, not evidence.
@@ -136,8 +136,8 @@ pub const HEAD_PREVIEW_CHARS: usize = 60;
 /// How much non-ASCII text is given to the encoding detector, which tries 27 encodings on it.
 pub const ENCODING_SAMPLE_BYTES: usize = 32 * 1024;
 
-/// The most lines of one cell in quotes. Whatever is longer began with a quotation mark
-/// that was never closed.
+/// The most lines in one quoted cell. A longer cell is assumed to begin with an unclosed quotation
+/// mark.
 pub const CELL_LINES_MAX: usize = 2_000;
 
 /// How deep a Parquet schema or a geometry may be nested. Real ones have under ten levels, and
@@ -181,7 +181,7 @@ pub const MANDATORY_NOTE_BYTES_MAX: usize = 16 * 1024;
 /// the shape. Further holes belong to the preceding outer ring, as most programs write them.
 pub const HOLE_SEARCHES_MAX: usize = 64;
 
-/// The most notes about one table, and findings of one kind: more are not read.
+/// The most notes about one table, and findings of one kind. People would not read more.
 pub const NOTES_MAX: usize = 30;
 
 /// The most columns that get a warning of their own, for each cause. The others are counted in one
@@ -278,31 +278,30 @@ pub const PATTERN_WORK_MAX: u64 = 1 << 31;
 /// The most deviations that are named in one row, so that the text stays short.
 pub const ROW_DEVIATIONS_MAX: usize = 20;
 
-/// The most examples of one deviation: enough to see what is wrong.
+/// The most examples of one deviation, enough to show the problem.
 pub const DEVIATION_EXAMPLES_MAX: usize = 5;
 
-/// The most rows that are listed in the difference between two editions: more are not read by a
-/// person. The counts cover all rows.
+/// The most rows that are listed in the difference between two editions. People would not read
+/// more. The counts cover all rows.
 pub const DIFFERENCE_ROWS_MAX: usize = 200;
 
 /// The most bytes of the cells that are listed in a difference, so that it fits on a page however
 /// wide the table is.
 pub const DIFFERENCE_BYTES_MAX: usize = 256 * 1024;
 
-/// The most conditions of one question, each of which looks at all rows: two for every
-/// column that a page can filter by, and some.
+/// The most filters in one query, each of which scans all rows. It allows two for every column that
+/// a page can filter by, with a margin.
 pub const FILTERS_MAX: usize = 64;
 
-/// The most words that are searched for at once: what somebody types, and a bit of a
-/// number for each.
+/// The most words in one search. Each takes one bit of an integer, and people type fewer.
 pub const SEARCH_WORDS_MAX: usize = 16;
 
-/// How large a regular expression may become: what programs write to find a range of
-/// numbers takes a tenth.
+/// The maximum compiled size of a regular expression. A generated expression for a range of numbers
+/// takes a tenth.
 pub const EXPRESSION_BYTES_MAX: usize = 64 * 1024;
 
-/// The most bytes of all expressions of one question, each multiplied by those it is tried
-/// on: in the worst case every state of it is tried at every letter, which is some seconds.
+/// The limit on the sizes of a query's regular expressions, each multiplied by the bytes that it is
+/// run on. In the worst case every state is tried at every character, which takes a few seconds.
 pub const EXPRESSION_WORK_MAX: usize = 1 << 34;
 
 /// The most memory of a table that is loaded whole, for a difference: 600,000 rows of a ledger.

@@ -336,7 +336,7 @@ fn csvw_is_applied() {
 }
 
 #[test]
-fn whatever_is_not_applied_is_listed() {
+fn ignored_properties_are_listed() {
     let schema = json!({
         "fields": [
             {"name": "A", "constraints": {"required": true}, "decimalchar": ","},

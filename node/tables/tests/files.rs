@@ -10,7 +10,7 @@ use dela_tables::{Column, Hint, Kind, Wish, findings, read};
 
 use super::summaries::told;
 
-/// What is right: the file, its widest table's rows and columns, and one cell by its row and
+/// The expected result: the file, its widest table's rows and columns, and one cell by its row and
 /// the key of its column.
 type Expected = (&'static str, usize, usize, (usize, &'static str, &'static str));
 
@@ -57,7 +57,7 @@ const FILES: [Expected; 18] = [
     ("viario.csv", 852, 7, (0, "DUF", "Citta' Nuova")),
 ];
 
-/// What a chart of all rows shows, and how many rows are on a map.
+/// The expected chart of all rows, and the number of rows on the map.
 const PICTURES: [Picture; 18] = [
     ("BE0101A1hier.px", "Sum of Population along period, region is 00 Sweden", 0),
     ("COVID-19-Todesfaelle_Bundeslaender.csv", "Each of Todesfaelle along Datum", 0),
@@ -67,7 +67,7 @@ const PICTURES: [Picture; 18] = [
         0,
     ),
     ("Fylker-S.geojson", "nothing", 15),
-    // Its places all are the same, which a test made up.
+    // All its rows have the same invented position.
     ("a_test_file.csv", "nothing", 0),
     ("allmarkusedfootnotes.csv", "nothing", 0),
     ("ctd_profile_SBE09_0745_20181209_1122_34_01_0173.txt", "nothing", 0),
@@ -122,7 +122,7 @@ fn files_get_the_expected_chart_and_map() {
         let rows: Vec<u32> = (0..u32::try_from(table.rows()).unwrap()).collect();
         let summary = table.summary(&rows, &Wish::default());
         let told = summary.map_or_else(|| "nothing".to_owned(), |summary| told(&summary));
-        // The values are what they are.
+        // The plotted values are not compared.
         let told = told.split(';').next().unwrap_or_default();
         let found = table.places(&rows).map_or(0, |places| places.rows);
         if (told, found) != (chart, places) {

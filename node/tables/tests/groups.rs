@@ -119,7 +119,7 @@ fn sums_of_many_distinct_numbers_are_exact() {
 }
 
 #[test]
-fn what_cannot_be_computed_is_refused() {
+fn impossible_aggregates_are_refused() {
     let file = stored(LEDGER);
     assert!(refusal(&file, "Konto_nr__sum").contains("not read as numbers"));
     assert!(refusal(&file, "Belopp__groupby=year").contains("not read as dates"));

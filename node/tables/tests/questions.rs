@@ -26,7 +26,7 @@ fn names(table: &Table, question: &str) -> String {
 }
 
 #[test]
-fn rows_are_found_and_sorted_by_what_they_are() {
+fn rows_are_filtered_and_sorted_by_column_type() {
     let table = &tables(BATHS.as_bytes())[0];
     for (question, expected) in [
         ("_sort=Namn", "alsjön Zinkgruvan Åsjön Älgsjön Örnviken"),
@@ -189,7 +189,7 @@ fn pages_follow_each_other() {
 }
 
 #[test]
-fn a_question_that_makes_no_sense_is_refused_with_what_can_be_asked() {
+fn an_invalid_query_is_refused_with_the_valid_choices() {
     let table = &tables(BATHS.as_bytes())[0];
     let refused = |name: &str, value: &str| {
         let query = Query::parse([(name, value)]);
@@ -251,11 +251,11 @@ fn a_few_long_rows_take_no_memory_for_the_short_ones() {
     assert_eq!(Table::decode(&table.encode()).as_ref(), Ok(table));
 }
 
-/// Prints how long a large table takes. The bound is for a busy machine and a build that is
-/// not meant to be fast; what counts is that no row is looked at twice.
+/// Prints the time that a large table takes. The bound allows for a busy machine and an unoptimised
+/// build; it only has to catch repeated scans of the rows.
 #[test]
 #[expect(clippy::disallowed_methods, reason = "the test measures; the library has no clock")]
-fn three_hundred_thousand_rows_are_asked_at_once() {
+fn three_hundred_thousand_rows_are_queried_at_once() {
     let mut file = String::from("Kommun;Kod;Dag;Belopp;Text;Nr\n");
     let mut rng = Rand32::new(1);
     for row in 0..300_000 {

@@ -71,7 +71,7 @@ fn a_total_is_not_added_to_its_parts() {
     let parts = told(&table.summary(&rows, &Wish::default()).unwrap());
     let regions = "02 Sjövik: 60 60 60; 01 Norrvik: 40 40 40";
     assert_eq!(parts, format!("Each of Folkmängd along År, Kön is Båda könen; {regions}"));
-    // A name that only begins like a total is a part as any other.
+    // A name that only begins like a total is an ordinary category.
     let suppliers =
         "Leverantör;Belopp\nTotal Måleri;10\nAlla Bröd;20\nNorrviks Glas;70\nSjöviks El;5\n";
     assert!(shown(suppliers).contains("70 20 10 5"), "{}", shown(suppliers));
@@ -84,10 +84,10 @@ fn a_reader_can_choose_the_median() {
     let (table, rows) = table(text);
     let wish = Wish { by: Some("-"), how: Some(How::Median), ..Wish::default() };
     let summary = table.summary(&rows, &wish).unwrap();
-    // The third is a gap, and no zero.
+    // The third is a gap, not a zero.
     assert_eq!(told(&summary), "Median of Temp (°C) along Dag; all: 11 13 – 1");
     assert_eq!((summary.step, summary.rows), (Some(Step::Day), 8));
-    // No column tells the rows of one place apart, and nobody chose an operation.
+    // No column distinguishes the rows of one place, and no operation was chosen.
     assert_eq!(shown("Plats;Andel (%)\nA;10\nA;20\nB;30\nB;40\n"), "nothing");
 }
 
@@ -110,7 +110,7 @@ fn a_readers_sum_of_statistics_stays_within_one_period() {
 }
 
 #[test]
-fn statistics_say_themselves_what_adds_up() {
+fn statistics_files_declare_their_additive_columns() {
     let text = r#"CHARSET="ANSI";
 MATRIX="F1";
 CONTENTS="Flyttningar";
@@ -130,14 +130,14 @@ DATA=
     let said =
         "Each of Flyttningar along period, region is Hela kommunen, typ is Inflyttade; all: 9 8 7";
     assert_eq!(shown(text), said);
-    // It is known of the table as it is kept, too.
+    // The result is the same after the table is stored and loaded.
     let (read, rows) = table(text);
     let kept = Table::decode(&read.encode()).unwrap();
     assert_eq!(told(&kept.summary(&rows, &Wish::default()).unwrap()), said);
 }
 
 #[test]
-fn where_it_is_not_clear_what_a_table_is_about_there_is_nothing() {
+fn a_table_without_a_clear_subject_has_no_summary() {
     let names = "Namn;Adress\nTorget;Storgatan 1\nHamnen;Kajen 2\nParken;Lindvägen 3\n";
     assert_eq!(shown(names), "nothing");
     let mut wide = "Dag".to_owned();

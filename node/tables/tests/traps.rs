@@ -7,8 +7,8 @@ use dela_tables::{Column, Hint, Kind, check_privacy, findings, read};
 
 use crate::{shown, tables};
 
-/// A trap, the file, and what is right: title, columns and rows, one a line, then a word from
-/// the note that says what was odd, if anything was.
+/// A quirk, the file, the expected title, columns and rows (one per line), and a word from the
+/// expected note, if any.
 type Trap = (&'static str, &'static [u8], &'static [&'static str], &'static str);
 
 const TRAPS: [Trap; 59] = [
@@ -129,7 +129,7 @@ fn every_trap_is_stepped_over() {
 }
 
 #[test]
-fn what_is_no_table_is_said_with_what_to_do() {
+fn a_file_without_a_table_is_refused_with_a_hint() {
     for (file, word) in [
         (&b""[..], "empty"),
         (b" \r\n\r\n", "empty"),
@@ -159,8 +159,8 @@ fn what_is_no_table_is_said_with_what_to_do() {
     assert!(read(prose.as_bytes(), Hint::default()).is_err());
 }
 
-/// Whatever was made to exhaust a reader's stack, time or memory is read or refused. Where work
-/// grew with the square of a file's length, this would not end.
+/// Files crafted to exhaust the stack, time or memory are read or refused. Quadratic work would
+/// make this test time out.
 #[test]
 fn files_made_to_harm_are_read_or_refused() {
     let deep = |open: &str, close: &str| open.repeat(100_000) + &close.repeat(100_000);
@@ -233,7 +233,8 @@ fn kinds_are_found_over_all_rows() {
     assert_eq!(kinds(&file), [Kind::Code, Kind::Code, Kind::Date, Kind::Text]);
 }
 
-/// The person is of every Swedish textbook and never was; the company is one of a series.
+/// The personal number is the usual fictional Swedish example, and the company's number is one of a
+/// series.
 #[test]
 fn numbers_of_persons_are_found_and_those_of_companies_pass() {
     let file =
@@ -244,7 +245,7 @@ fn numbers_of_persons_are_found_and_those_of_companies_pass() {
     assert!(found[0].message.english.contains("in 1 rows, starting at row 2"), "{found:?}");
     assert!(!format!("{found:?}").contains("1212"), "a finding does not repeat the number");
 
-    // Telephone numbers have true check digits by chance.
+    // Telephone numbers have valid check digits by chance.
     let mut phones = String::from("Namn;Telefon\n");
     for number in 0..2_000 {
         writeln!(phones, "X;070{:07}", number * 617).unwrap();
@@ -252,7 +253,7 @@ fn numbers_of_persons_are_found_and_those_of_companies_pass() {
     assert_eq!(findings(&tables(phones.as_bytes())), []);
 }
 
-/// Whatever is cut out of a file or changed in it, reading ends with tables or a reason.
+/// Reading a truncated or corrupted file always returns tables or a refusal.
 #[test]
 fn damaged_files_never_end_the_reader() {
     let files: [&[u8]; 4] = [

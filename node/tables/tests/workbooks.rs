@@ -62,7 +62,7 @@ const BATHS: [&str; 5] = [
 
 /// Written by openpyxl and xlwt.
 #[test]
-fn a_workbook_gives_what_its_sheets_show_and_tells_what_they_hide() {
+fn a_workbook_gives_displayed_values_and_reports_hidden_content() {
     let new = tables(include_bytes!("fixtures/badplatser.xlsx"));
     let old = tables(include_bytes!("fixtures/badplatser.xls"));
     assert_eq!((new.len(), old.len()), (1, 2), "hidden and empty sheets are no tables");
@@ -175,7 +175,7 @@ fn a_workbook_that_lacks_a_text_or_was_changed_on_its_way_is_refused() {
 }
 
 #[test]
-fn formulas_that_nobody_computed_are_told() {
+fn formulas_without_results_are_reported() {
     let cells = r#"<worksheet><sheetData><row><c r="A1" t="inlineStr"><is><t>Plats</t></is></c><c r="B1" t="inlineStr"><is><t>Summa</t></is></c></row>
         <row><c r="A2" t="inlineStr"><is><t>X</t></is></c><c r="B2"><f>SUM(C1:C9)</f></c></row>
         <row><c r="A3" t="inlineStr"><is><t>Y</t></is></c><c r="B3"><f>1+1</f><v>2</v></c></row></sheetData></worksheet>"#;
@@ -223,7 +223,7 @@ fn merged_cells_count_for_all_that_they_cover() {
 }
 
 #[test]
-fn an_open_document_gives_what_it_shows() {
+fn an_open_document_gives_displayed_values() {
     let content = r#"<office:document-content><office:automatic-styles>
         <style:style style:name="ta1"><style:table-properties table:display="true"/></style:style>
         <style:style style:name="ta2"><style:table-properties table:display="false"/></style:style>
@@ -265,7 +265,7 @@ fn tables_packed_together_are_read_one_by_one() {
 }
 
 #[test]
-fn what_is_made_to_burst_ends_with_a_reason() {
+fn files_that_expand_too_much_are_refused() {
     // 20 MB of spaces in 20 KB.
     let bomb = workbook(&b" ".repeat(20_000_000));
     let refusal = read(&bomb, Hint::default()).unwrap_err();

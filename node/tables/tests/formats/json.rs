@@ -102,7 +102,7 @@ fn a_complete_response_is_not_partial() {
 }
 
 #[test]
-fn what_is_left_out_gives_a_warning() {
+fn omitted_content_gives_a_warning() {
     assert_eq!(codes(&table(r#"[{"a":1},7,null]"#)), ["items-left-out"]);
     let lists: Vec<String> =
         (0..3 * TABLES_MAX).map(|n| format!(r#""l{n}":[{{"a":1}}]"#)).collect();
