@@ -5,7 +5,7 @@
     npm pack --pack-destination target/geodata world-atlas@2.0.2
     target/geodata/bin/python scripts/geodata.py target/geodata/world-atlas-2.0.2.tgz
 
-docs/reference/maps.md names the sources and their licences. Lines are written as encoded
+docs/reference/tables.md names the sources and their licences. Lines are written as encoded
 polylines of (longitude, latitude) in thousandths of a degree.
 """
 

@@ -536,7 +536,7 @@ mod tests {
     }
 
     #[test]
-    fn who_has_two_keys_in_a_row_states_the_second_anew_until_a_recovery_in_its_place() {
+    fn a_thief_of_two_consecutive_keys_can_restate_the_second_until_a_recovery() {
         let rotated = |keys: &Keys| {
             let mut agency = agency();
             agency.follow(agency.sign_rotation(keys, &secret(1), &secret(2))).unwrap();
@@ -574,7 +574,7 @@ mod tests {
     }
 
     #[test]
-    fn the_same_signed_once_more_is_no_other_line_and_loses_nothing() {
+    fn a_statement_that_is_signed_again_is_no_fork_and_loses_nothing() {
         let line = |by: [u8; 2]| {
             let mut agency = agency();
             agency.follow(agency.sign_recovery(&keys(50), &by.map(secret))).unwrap();

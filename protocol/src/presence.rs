@@ -151,7 +151,7 @@ mod tests {
     const NOW: Timestamp = Timestamp::from_millis(1_790_000_000_000);
 
     #[test]
-    fn a_life_that_comes_back_is_that_of_another_node_with_the_same_identity() {
+    fn a_run_that_reappears_belongs_to_another_node_with_the_same_identity() {
         let mut lives = Lives::default();
         let node = NodeId::from_bytes([1; 32]);
         let seen = [1, 1, 2, 2, 3].map(|life| lives.see(node, life, NOW));
@@ -173,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn one_liar_says_nothing_about_a_clock() {
+    fn one_dishonest_peer_causes_no_clock_warning() {
         let [near, far] = [3, 90_000].map(Duration::from_secs);
         let compared = [Clock::Behind(far), Clock::Ahead(near), Clock::Behind(near)];
         assert_eq!(Clock::median(compared), Some(Clock::Behind(near)));

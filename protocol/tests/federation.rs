@@ -313,7 +313,7 @@ fn an_amendment_takes_both_councils() {
 }
 
 #[test]
-fn what_is_not_carried_on_ends_and_no_late_vote_revives_it() {
+fn a_lapsed_motion_ends_and_no_late_vote_revives_it() {
     let hall = Hall::new();
     let [kept, ended, late] = [9, 10, 11].map(Party::new);
     let mut federation = hall.founded();
@@ -379,7 +379,7 @@ fn superseded_decisions_need_not_be_carried_over() {
 }
 
 #[test]
-fn motions_beyond_what_a_seat_may_move_are_let_go_until_there_is_room() {
+fn motions_beyond_a_seats_limit_are_dropped_until_there_is_room() {
     let hall = Hall::new();
     let mut federation = hall.founded();
     let motion = |serial: usize| {
@@ -501,7 +501,7 @@ fn of_two_charters_in_one_place_the_one_in_force_stays_and_both_are_named() {
 }
 
 #[test]
-fn what_was_signed_for_another_federation_is_refused() {
+fn signatures_for_another_federation_are_refused() {
     let hall = Hall::new();
     let mut federation = hall.founded();
     let elsewhere = Hall { id: FederationId::open("elsewhere"), ..Hall::new() };

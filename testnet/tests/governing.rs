@@ -359,7 +359,7 @@ fn a_node_that_goes_astray_with_its_keys_alone_loses_nothing_on_its_way_back() {
 }
 
 #[test]
-fn a_node_blocks_an_agency_for_itself_and_takes_it_again() {
+fn a_node_blocks_and_unblocks_an_agency_locally() {
     let program = Path::new(PROGRAM);
     let mut cluster = Cluster::start(program, sample::agencies(3), None).unwrap();
     let catalogue = cluster.members[0].sample.catalogue.unwrap();

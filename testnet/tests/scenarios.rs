@@ -46,7 +46,7 @@ fn readers_get_a_complete_catalogue_while_it_is_replaced() {
 }
 
 #[test]
-fn hostile_documents_end_nothing_and_nobody_is_told_of_a_fault_of_the_node() {
+fn hostile_documents_cause_no_crash_or_internal_error() {
     let report = passes(Scenario::Documents, Some(5), None);
     assert!(number(&report, "documents_refused") > 0);
 }

@@ -31,7 +31,7 @@ fn has_set_aside(data: &Path) -> bool {
 }
 
 #[test]
-fn a_store_that_ends_who_opens_it_is_set_aside_and_the_node_starts() {
+fn a_store_that_crashes_on_opening_is_set_aside_and_the_node_starts() {
     const PAGE: usize = 4 * 1024;
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/folders/0.1.0.tar.gz");
     let mut set_aside = 0;

@@ -372,7 +372,7 @@ mod tests {
     }
 
     #[test]
-    fn who_opens_everything_is_believed_for_a_while_only() {
+    fn a_visitor_who_opens_everything_is_counted_only_up_to_a_limit() {
         let counting = UsageCounter::default();
         let counted = (0..500).filter(|number| {
             counting.used(dataset(*number), UsageKind::Opened, visitor(1), at("2026-12-30"))
@@ -382,7 +382,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_counted_survives_and_a_damaged_file_begins_anew() {
+    fn counts_survive_a_restart_and_a_damaged_file_resets_them() {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("counts");
         let counting = UsageCounter::open(file.clone());

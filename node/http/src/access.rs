@@ -129,7 +129,7 @@ impl Access {
     }
 
     /// Records a sign-in to the web UI, or its refusal, in the audit log.
-    pub fn note_sign_in(&self, who: &str, method: &Method, path: &str, status: StatusCode) {
+    pub fn record_sign_in(&self, who: &str, method: &Method, path: &str, status: StatusCode) {
         self.audit_log().note(Deed {
             number: 0,
             at: now(),
@@ -143,7 +143,7 @@ impl Access {
     }
 
     /// Authenticates a request by its bearer token.
-    pub fn who(&self, headers: &HeaderMap) -> ApiResult<TokenHolder> {
+    pub fn authenticate(&self, headers: &HeaderMap) -> ApiResult<TokenHolder> {
         let sent = headers.get(AUTHORIZATION).and_then(|value| value.to_str().ok());
         let Some(sent) = sent else {
             return Err(ApiError::new(Kind::Unauthorized, "no token was sent", HINT_TOKEN)
@@ -169,7 +169,7 @@ impl Access {
 
     /// Authenticates a request, and checks that its token has at least this role.
     pub(crate) fn authorise(&self, headers: &HeaderMap, role: Role) -> ApiResult<TokenHolder> {
-        let holder = self.who(headers)?;
+        let holder = self.authenticate(headers)?;
         if holder.role >= role { Ok(holder) } else { Err(lacks(&holder, role)) }
     }
 
@@ -245,7 +245,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_token_itself_opens_writing() {
+    fn only_the_exact_token_allows_writing() {
         let status = |value: Option<&str>| {
             let mut headers = HeaderMap::new();
             if let Some(value) = value {

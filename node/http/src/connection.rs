@@ -374,7 +374,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn who_has_waited_longest_gives_way_and_who_is_served_stays() {
+    async fn the_longest_idle_connection_is_closed_and_busy_ones_stay() {
         let mut open = OpenConnections::default();
         let busy = activity("192.0.2.1");
         let work = busy.work();

@@ -68,7 +68,7 @@ pub fn http_headers(data: &[u8]) {
     drop(imports::format_and_base(&mut Parameters::default(), &headers));
     let access = Access::new("hemlig", "token".into(), Vec::new());
     let text = value.to_str().unwrap_or_default();
-    assert_eq!(access.who(&headers).is_ok(), carries(text, "hemlig"));
+    assert_eq!(access.authenticate(&headers).is_ok(), carries(text, "hemlig"));
     access.is_known_host(text);
 }
 

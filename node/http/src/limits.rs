@@ -261,7 +261,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn who_takes_its_share_leaves_the_others_theirs() {
+    async fn a_client_that_uses_its_share_leaves_the_others_theirs() {
         let limit = ConcurrencyLimit::new(4, 2);
         let (greedy, other) = (client("192.0.2.1"), client("192.0.2.2"));
         let held = [limit.take(greedy, 1).unwrap(), limit.take(greedy, 1).unwrap()];

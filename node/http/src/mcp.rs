@@ -58,7 +58,7 @@ pub(crate) async fn post(app: App, request: Request) -> ApiResult<Response> {
         ));
     }
     let message = read_message(&parts, body).await?;
-    let server = Server::for_this_request(PublicAddress::called(&parts, &app), app);
+    let server = Server::for_this_request(PublicAddress::from_parts(&parts, &app), app);
     // The middleware has checked the host against the node's own names, which rmcp does not know.
     parts.headers.insert(HOST, HeaderValue::from_static("localhost"));
     // rmcp requires that clients accept event streams, but this server never sends one.

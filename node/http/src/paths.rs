@@ -8,7 +8,7 @@ use dela_protocol::api::Role;
 pub const MCP: &str = "/mcp";
 
 /// Returns whether a path belongs to the admin pages, which need a session.
-pub fn is_behind_sign_in(path: &str) -> bool {
+pub fn is_admin_path(path: &str) -> bool {
     path == "/share" || path.starts_with("/share/")
 }
 
@@ -27,7 +27,7 @@ pub(crate) fn is_audited_form(path: &str) -> bool {
         "/share/files/specification",
         "/share/specifications/draft",
     ];
-    is_behind_sign_in(path) && !DRAFT_FORMS.contains(&path)
+    is_admin_path(path) && !DRAFT_FORMS.contains(&path)
 }
 
 /// Returns the role that is needed to view an admin page or submit its form. An unlisted path needs

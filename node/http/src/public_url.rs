@@ -25,7 +25,7 @@ impl PublicAddress {
     }
 
     /// Returns the configured public URL, or else the one that a request was sent to.
-    pub fn called(parts: &Parts, app: &App) -> Self {
+    pub fn from_parts(parts: &Parts, app: &App) -> Self {
         if let Some(configured) = app.access.public_url() {
             return Self(configured.trim_end_matches('/').to_owned());
         }
@@ -41,6 +41,6 @@ impl FromRequestParts<App> for PublicAddress {
     type Rejection = ApiError;
 
     async fn from_request_parts(parts: &mut Parts, app: &App) -> ApiResult<Self> {
-        Ok(Self::called(parts, app))
+        Ok(Self::from_parts(parts, app))
     }
 }

@@ -14,7 +14,7 @@ use crate::app::App;
 use crate::error::{ApiError, ApiResult, HINT_ANSWER_FORMATS, Kind};
 use crate::limits::RequestContext;
 use crate::request::{Parameters, blocking, blocking_large, shown};
-use crate::response::conditional::{Preconditions, Version};
+use crate::response::conditional::{ConditionalRequest, Version};
 
 /// Chooses a format from the `Accept` header: an RDF format, or `None` for HTML.
 ///
@@ -117,7 +117,7 @@ pub fn profile(parameters: &mut Parameters) -> ApiResult<Profile> {
 pub async fn catalogue(
     app: App,
     agency: AgencyId,
-    request: Preconditions,
+    request: ConditionalRequest,
     (format, profile): (Format, Profile),
 ) -> ApiResult<Response> {
     let context = RequestContext::here();
@@ -162,7 +162,7 @@ pub async fn dataset(
     app: App,
     name: DatasetName,
     format: Format,
-    request: Preconditions,
+    request: ConditionalRequest,
 ) -> ApiResult<Response> {
     let mut parameters = Parameters::read(&request.query)?;
     let profile = profile(&mut parameters)?;

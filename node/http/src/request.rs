@@ -393,7 +393,7 @@ async fn run_blocking<T: Send + 'static, E: Into<ApiError> + Send + 'static>(
 }
 
 /// Runs work on its own task, so that it completes even if the client disconnects.
-pub async fn to_the_end<T: Send + 'static, E: Into<ApiError> + Send + 'static>(
+pub async fn run_to_completion<T: Send + 'static, E: Into<ApiError> + Send + 'static>(
     work: impl Future<Output = Result<T, E>> + Send + 'static,
 ) -> ApiResult<T> {
     tokio::spawn(work).await?.map_err(Into::into)

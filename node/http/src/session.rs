@@ -293,7 +293,7 @@ impl<Workspace: Default> Sessions<Workspace> {
 
     /// Checks the rate limit on failed sign-ins. The error is the time until the client may try
     /// again.
-    pub fn may_try(
+    pub fn check_rate_limit(
         &self,
         attempt: Attempt,
         client: Option<IpAddr>,
@@ -308,7 +308,7 @@ impl<Workspace: Default> Sessions<Workspace> {
     }
 
     /// Counts a failed sign-in.
-    pub fn was_wrong(&self, attempt: Attempt, client: Option<IpAddr>, now: Timestamp) {
+    pub fn record_failure(&self, attempt: Attempt, client: Option<IpAddr>, now: Timestamp) {
         let mut state = self.state.lock();
         state.failures.retain(|_, failures| now.since(failures.since) < FAILURE_WINDOW);
         let client = (attempt, client_at(client));
@@ -402,26 +402,35 @@ mod tests {
     }
 
     #[test]
-    fn wrong_tries_run_out_by_client_and_come_back_with_time() {
+    fn failed_sign_ins_are_limited_per_client_and_the_limit_recovers() {
         let sessions = Sessions::<()>::default();
         let client = |text: &str| Some(text.parse().unwrap());
         for _ in 0..FAILURES_MAX {
-            assert_eq!(sessions.may_try(Attempt::Token, client("2001:db8::1"), at(0)), Ok(()));
-            sessions.was_wrong(Attempt::Token, client("2001:db8::1"), at(0));
+            assert_eq!(
+                sessions.check_rate_limit(Attempt::Token, client("2001:db8::1"), at(0)),
+                Ok(())
+            );
+            sessions.record_failure(Attempt::Token, client("2001:db8::1"), at(0));
         }
         assert_eq!(
-            sessions.may_try(Attempt::Token, client("2001:db8::1"), at(60)),
+            sessions.check_rate_limit(Attempt::Token, client("2001:db8::1"), at(60)),
             Err(FAILURE_WINDOW.saturating_sub(Duration::from_secs(60)))
         );
-        assert!(sessions.may_try(Attempt::SignOn, client("2001:db8::1"), at(60)).is_ok());
+        assert!(sessions.check_rate_limit(Attempt::SignOn, client("2001:db8::1"), at(60)).is_ok());
         // Another address in the same network is the same client.
-        assert!(sessions.may_try(Attempt::Token, client("2001:db8::2"), at(60)).is_err());
-        assert!(sessions.may_try(Attempt::Token, client("2001:db8:0:1::1"), at(60)).is_ok());
-        assert!(sessions.may_try(Attempt::Token, client("192.0.2.1"), at(60)).is_ok());
-        assert!(sessions.may_try(Attempt::Token, None, at(60)).is_ok());
+        assert!(sessions.check_rate_limit(Attempt::Token, client("2001:db8::2"), at(60)).is_err());
+        assert!(
+            sessions.check_rate_limit(Attempt::Token, client("2001:db8:0:1::1"), at(60)).is_ok()
+        );
+        assert!(sessions.check_rate_limit(Attempt::Token, client("192.0.2.1"), at(60)).is_ok());
+        assert!(sessions.check_rate_limit(Attempt::Token, None, at(60)).is_ok());
         assert!(
             sessions
-                .may_try(Attempt::Token, client("2001:db8::1"), at(FAILURE_WINDOW.as_secs()))
+                .check_rate_limit(
+                    Attempt::Token,
+                    client("2001:db8::1"),
+                    at(FAILURE_WINDOW.as_secs())
+                )
                 .is_ok()
         );
     }
@@ -431,7 +440,7 @@ mod tests {
         let sessions = Sessions::<()>::default();
         for number in 0..u32::try_from(CLIENTS_MAX).unwrap() + 5 {
             let client = core::net::Ipv4Addr::from_bits(number).into();
-            sessions.was_wrong(Attempt::Token, Some(client), at(u64::from(number) / 10));
+            sessions.record_failure(Attempt::Token, Some(client), at(u64::from(number) / 10));
         }
         assert!(sessions.state.lock().failures.len() <= CLIENTS_MAX);
     }

@@ -21,7 +21,7 @@ use dela_tables::{QueryError, Table, diff};
 use crate::app::App;
 use crate::error::{ApiError, ApiResult};
 use crate::middleware::usage::{UsageRecorder, Use};
-use crate::request::table::Question;
+use crate::request::table::TableRequest;
 use crate::request::{blocking, blocking_large};
 use crate::url;
 
@@ -53,7 +53,7 @@ impl App {
     pub async fn edition(
         &self,
         dataset: DatasetName,
-        question: &Question,
+        question: &TableRequest,
     ) -> ApiResult<SharedEdition> {
         let (app, file, hash) = (self.clone(), question.file.clone(), question.edition()?);
         blocking(move || app.tables.edition(&dataset, file.as_deref(), hash.as_ref())).await
@@ -72,7 +72,7 @@ impl App {
     pub async fn find_table(
         &self,
         dataset: DatasetName,
-        question: &Question,
+        question: &TableRequest,
     ) -> ApiResult<(SharedEdition, OpenTable)> {
         let shared = self.edition(dataset, question).await?;
         let table = Box::pin(self.table(&shared, question.table)).await?;
@@ -115,7 +115,7 @@ impl App {
     pub async fn compare_editions(
         &self,
         dataset: DatasetName,
-        question: &Question,
+        question: &TableRequest,
     ) -> ApiResult<Compared> {
         question.edition()?;
         let (app, since) = (self.clone(), question.hash("_since")?);

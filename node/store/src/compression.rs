@@ -2,7 +2,7 @@
 //!
 //! A bundle is short and may hold a single record, so it compresses poorly by itself. A dictionary
 //! of text that descriptions share (vocabularies, Swedish) compensates. See
-//! docs/decisions/0002-sled-behind-a-port.md.
+//! docs/decisions/0002-sled-behind-a-trait.md.
 //!
 //! Invariant: each stored value identifies its codec, and a codec never changes. A better
 //! dictionary is added as a new codec; `node/examples/train_dictionary.rs` trains one.

@@ -194,7 +194,7 @@ async fn turning_it_off_removes_only_the_fetched_files() {
 }
 
 #[tokio::test]
-async fn what_cannot_be_shared_is_told_to_the_publisher_alone() {
+async fn a_file_that_cannot_be_shared_is_reported_only_to_its_publisher() {
     let (node, site) = (empty_node(), Site::start());
     site.serve("/sida", "application/json", "<!DOCTYPE html>\n<title>Bad</title>");
     site.serve("/personer.csv", CSV, "Namn;Nummer\nAnna Ek;19121212-1212\n");

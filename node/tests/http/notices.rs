@@ -168,7 +168,7 @@ fn a_message_is_retried_until_it_is_accepted_and_then_never_sent_again() {
 }
 
 #[test]
-fn who_applies_without_end_has_no_more_sent_than_an_hour_allows() {
+fn a_flood_of_applications_is_limited_per_hour() {
     let folder = tempfile::tempdir().unwrap();
     let program = Program::start(&[]);
     let mut teller = program.teller(folder.path());

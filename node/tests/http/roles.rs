@@ -42,7 +42,7 @@ async fn trace(node: &Node) -> Trace {
 }
 
 #[tokio::test]
-async fn a_token_does_what_its_role_may_until_it_is_revoked_and_the_trace_tells_who_did_what() {
+async fn a_token_has_the_rights_of_its_role_until_revoked_and_its_use_is_audited() {
     let node = node();
     let (watch, asa) = (
         create_token(&node, "övervakning", "read").await,
@@ -141,7 +141,7 @@ async fn a_read_token_sees_nothing_of_unpublished_submissions() {
 }
 
 #[tokio::test]
-async fn who_hangs_up_before_the_end_is_in_the_trace_all_the_same() {
+async fn a_client_that_disconnects_early_is_still_audited() {
     let node = node();
     let never = Body::from_stream(futures::stream::pending::<Result<Vec<u8>, std::io::Error>>());
     let asked = node.router.clone().oneshot(request(TOKEN, "POST", "/api/v1/datasets", never));

@@ -41,7 +41,7 @@ fn ask(address: SocketAddr, text: &str) -> String {
 const SEARCH: &str = "GET /api/v1/datasets?q=luft HTTP/1.1\nHost: localhost\nConnection: close\n\n";
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_is_sent_by_half_keeps_nobody_from_an_answer() {
+async fn a_half_sent_request_blocks_no_other_response() {
     let node = node();
     let (address, stop) = served(&node).await;
     let halves = [
@@ -106,7 +106,7 @@ async fn a_request_names_one_host() {
 }
 
 #[tokio::test]
-async fn a_body_that_is_no_object_changes_nothing() {
+async fn a_body_that_is_not_an_object_changes_nothing() {
     let node = node();
     let policy = format!("{{\"blocked\":[\"{}\"]}}", node.other);
     let path = "/api/v1/federation/policy";

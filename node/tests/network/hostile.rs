@@ -145,7 +145,7 @@ async fn malformed_responses_are_blamed_on_their_sender() {
 }
 
 #[tokio::test]
-async fn requests_that_break_the_rules_are_blamed_on_who_sent_them() {
+async fn invalid_requests_are_blamed_on_their_sender() {
     let (mut network, address) = start(config(1)).await;
     let mut hostile = hostile(&mut network, &address).await;
     let peer = *hostile.connected_peers().next().unwrap();

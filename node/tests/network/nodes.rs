@@ -68,7 +68,7 @@ async fn run_until(networks: &mut [Network], mut holds: impl FnMut(&[Network]) -
 }
 
 #[tokio::test]
-async fn two_nodes_with_one_identity_are_both_told_and_clocks_are_compared() {
+async fn two_nodes_with_one_identity_are_both_warned_and_clocks_are_compared() {
     let pace = Pace { presence: Duration::from_millis(100), ..fast() };
     let (friend, address) = start(quick(1)).await;
     let peers = vec![address];
@@ -91,7 +91,7 @@ async fn two_nodes_with_one_identity_are_both_told_and_clocks_are_compared() {
 }
 
 #[tokio::test]
-async fn a_copy_is_noticed_as_it_connects_and_forgotten_as_it_stops() {
+async fn a_duplicate_node_is_detected_on_connecting_and_forgotten_when_it_stops() {
     // No periodic request is due while the test runs.
     let pace = Pace { presence: Duration::from_secs(60 * 60), ..fast() };
     let (friend, address) = start(NetworkConfig { pace, ..quick(1) }).await;

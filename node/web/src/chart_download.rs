@@ -10,18 +10,18 @@ use dela_core::publish::edition_files::SharedEdition;
 use dela_core::query::DatasetName;
 use dela_http::app::App;
 use dela_http::error::{ApiError, Kind, Situation};
-use dela_http::request::table::Question;
+use dela_http::request::table::TableRequest;
 use dela_http::request::{Segment, blocking, blocking_query};
-use dela_http::response::attachment::saved_as;
+use dela_http::response::attachment::attachment_disposition;
 use dela_protocol::api::DatasetSummary;
 use dela_tables::{PARTIAL_TABLE, Warning};
 
 use super::components::visualisation::caption::Caption;
 use super::components::visualisation::image;
 use super::i18n::language::{Language, Localised as _};
-use super::i18n::picture as say;
+use super::i18n::picture as msg;
 use super::public::table::listing::Listing;
-use super::public::table::sheet::Sheet;
+use super::public::table::sheet::TableView;
 use super::table_page::picture;
 use super::{PageRequest, visible};
 
@@ -35,23 +35,23 @@ const HINT_GROUPS: &str = "a chart needs at least two groups, and an aggregate t
 pub(crate) async fn chart_image(
     State(app): State<App>,
     Segment(id): Segment,
-    visit: PageRequest,
+    request: PageRequest,
 ) -> Result<Response, ApiError> {
     let name = id.parse::<DatasetName>()?;
-    let mut question = Question::read(&visit.query)?;
+    let mut question = TableRequest::read(&request.query)?;
     question.take("lang");
     let (shared, table) = app.find_table(name.clone(), &question).await?;
     let stem = shared.name.rsplit_once('.').map_or(&*shared.name, |(stem, _)| stem);
-    let disposition = saved_as(&format!("{stem}.svg"));
+    let disposition = attachment_disposition(&format!("{stem}.svg"));
     let index = app.index.clone();
     let view = blocking(move || index.dataset(&name)).await?;
-    let (language, file) = (visit.language, shared.clone());
-    let open = move || Sheet::of_file(&file, table, question, language).map(Arc::new);
+    let (language, file) = (request.language, shared.clone());
+    let open = move || TableView::of_file(&file, table, question, language).map(Arc::new);
     let sheet = blocking_query(open).await?;
     let queried = Arc::clone(&sheet);
     let listing = blocking_query(move || Listing::new(&queried)).await?;
     let mut source = source(language, &view.summary, &shared);
-    source.push(visit.address.of(&format!("/dataset/{}", view.summary.id)));
+    source.push(request.address.of(&format!("/dataset/{}", view.summary.id)));
     let query = &listing.request.query;
     let drawn = if listing.request.is_grouped() {
         let caption = listing.chart.as_ref().and_then(|chart| chart.caption(language));
@@ -72,7 +72,12 @@ pub(crate) async fn chart_image(
 
 /// Draws the image, with the table's mandatory notes, the warning that it is partial, and the
 /// `warnings` about its aggregates.
-fn draw(sheet: &Sheet, source: &[String], caption: &Caption<'_>, warnings: &[Warning]) -> String {
+fn draw(
+    sheet: &TableView,
+    source: &[String],
+    caption: &Caption<'_>,
+    warnings: &[Warning],
+) -> String {
     let outline = sheet.table.outline();
     let notes = outline.warnings().iter();
     let notes = notes.filter(|warning| [MANDATORY_NOTE, PARTIAL_TABLE].contains(&&*warning.code));
@@ -92,9 +97,9 @@ fn no_chart(hint: &'static str) -> ApiError {
 /// Returns the lines that name the agency, the dataset, the file and the edition.
 fn source(language: Language, dataset: &DatasetSummary, shared: &SharedEdition) -> Vec<String> {
     let title = language.choose_text(&dataset.title);
-    let title = title.map_or(language.words().untitled, |(title, _)| title);
+    let title = title.map_or(crate::i18n::common::UNTITLED.text(language), |(title, _)| title);
     let [source, file, edition] =
-        [say::SOURCE, say::FILE, say::EDITION].map(|words| words.text(language));
+        [msg::SOURCE, msg::FILE, msg::EDITION].map(|words| words.text(language));
     let day = Day::of(shared.edition.issued_at).long(language);
     vec![
         format!("{source} {}, {title}. {file} {}.", dataset.agency_name, shared.name),

@@ -22,7 +22,7 @@ use dela_core::query::IndexError;
 use dela_http::app::App;
 use dela_http::error::{ApiError, Cause, Kind};
 use dela_http::limits::{Client, RequestContext};
-use dela_http::paths::is_behind_sign_in;
+use dela_http::paths::is_admin_path;
 use dela_http::request::blocking;
 use dela_protocol::id::EntityId;
 use dela_protocol::record::RecordKind;
@@ -97,7 +97,7 @@ fn is_for_page(http_request: &Parts) -> bool {
     let accept = http_request.headers.get(ACCEPT);
     let prefers_html = accept.is_some_and(|accept| accept.as_bytes().starts_with(b"text/html"));
     let is_public = path.split('/').nth(1).is_some_and(|first| PAGES.contains(&first));
-    is_behind_sign_in(path) || (is_public && prefers_html)
+    is_admin_path(path) || (is_public && prefers_html)
 }
 
 async fn page(app: App, request: &PageRequest, failure: Failure, is_staff: bool) -> Markup {

@@ -45,7 +45,7 @@ impl FromRequestParts<App> for PageRequest {
             here,
             query,
             headers: parts.headers.clone(),
-            address: PublicAddress::called(parts, app),
+            address: PublicAddress::from_parts(parts, app),
             site: app.current_site(),
         })
     }
@@ -77,7 +77,7 @@ impl PageRequest {
 
     /// Like [`Self::show`], with a parsed parameter. If parsing failed, it responds with that
     /// error.
-    pub(crate) async fn show_asked<T: Send + 'static>(
+    pub(crate) async fn show_parsed<T: Send + 'static>(
         self,
         app: App,
         parsed: Result<T, ApiError>,
@@ -95,7 +95,7 @@ impl PageRequest {
         + 'static,
     ) -> Response {
         let agency = self.parse(|parameters| parameters.one("agency"));
-        self.show_asked(app, agency, move |index, frame, agency| {
+        self.show_parsed(app, agency, move |index, frame, agency| {
             let agency = agency.map(|name| index.agency_named(&name)).transpose()?;
             make(index, frame, agency.as_ref())
         })

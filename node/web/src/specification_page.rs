@@ -13,7 +13,7 @@ use dela_core::combined::CombinedTable;
 use dela_core::query::Index;
 use dela_http::app::App;
 use dela_http::error::{ApiError, Kind};
-use dela_http::request::table::Question;
+use dela_http::request::table::TableRequest;
 use dela_http::request::{Parameters, Segment, Segments, blocking, blocking_query};
 use dela_os::clock::now;
 use dela_protocol::id::EntityId;
@@ -28,39 +28,41 @@ use super::public::specification::comparison::{self, Comparison};
 use super::public::specification::{self, Tab, about, coverage, list, participant};
 use super::public::table::Contents;
 use super::public::table::grouping::Choice;
-use super::public::table::sheet::Sheet;
+use super::public::table::sheet::TableView;
 use super::table_page::{draw_map, frame_of, pictured_rows};
 use super::{PageRequest, respond};
 
 /// Serves the list of specifications.
-pub(crate) async fn all(State(app): State<App>, visit: PageRequest) -> Response {
-    let after = after(&visit);
-    visit.show_asked(app, after, |index, frame, after| Ok(list::page(frame, index, after)?)).await
+pub(crate) async fn all(State(app): State<App>, request: PageRequest) -> Response {
+    let after = after(&request);
+    request
+        .show_parsed(app, after, |index, frame, after| Ok(list::page(frame, index, after)?))
+        .await
 }
 
 /// Serves the rows and the map of a combined table.
 pub(crate) async fn rows(
     State(app): State<App>,
     segment: Result<Segment, ApiError>,
-    mut visit: PageRequest,
+    mut request: PageRequest,
 ) -> Response {
-    let shown = Box::pin(show_rows(&app, segment, &mut visit)).await;
-    uncached(shown.unwrap_or_else(|refusal| respond(Err(refusal), &visit)))
+    let shown = Box::pin(show_rows(&app, segment, &mut request)).await;
+    uncached(shown.unwrap_or_else(|error| respond(Err(error), &request)))
 }
 
 async fn show_rows(
     app: &App,
     segment: Result<Segment, ApiError>,
-    visit: &mut PageRequest,
+    request: &mut PageRequest,
 ) -> Result<Response, ApiError> {
-    let mut question = read_question(visit)?;
+    let mut question = read_question(request)?;
     let (choice, state) = (Choice::take(&mut question), MapState::take(&mut question)?);
     let source = app.combined(&segment?.0).await?;
-    let (language, queried) = (visit.language, Arc::clone(&source));
+    let (language, queried) = (request.language, Arc::clone(&source));
     let open = move || open_sheet(queried, Tab::Rows, question, language).map(Arc::new);
     let sheet = blocking_query(open).await?;
-    visit.here = sheet.for_other_language(&visit.here);
-    let frame = frame_of(app, visit).await?;
+    request.here = sheet.for_other_language(&request.here);
+    let frame = frame_of(app, request).await?;
     if let Some(choice) = choice {
         return Ok(Redirect::to(&choice.location(&frame, &sheet)).into_response());
     }
@@ -72,32 +74,32 @@ async fn show_rows(
             map.map(|map| Picture { chart: None, map: Some(map), is_adjustable: false });
     }
     let render = move || Ok::<_, ApiError>(specification::page(&frame, &source, &sheet, &contents));
-    Ok(respond(blocking(render).await, &*visit))
+    Ok(respond(blocking(render).await, &*request))
 }
 
 /// Serves the comparison of a combined table's publishers.
 pub(crate) async fn compare(
     State(app): State<App>,
     segment: Result<Segment, ApiError>,
-    mut visit: PageRequest,
+    mut request: PageRequest,
 ) -> Response {
-    let shown = Box::pin(show_comparison(&app, segment, &mut visit)).await;
-    uncached(respond(shown, &visit))
+    let shown = Box::pin(show_comparison(&app, segment, &mut request)).await;
+    uncached(respond(shown, &request))
 }
 
 async fn show_comparison(
     app: &App,
     segment: Result<Segment, ApiError>,
-    visit: &mut PageRequest,
+    request: &mut PageRequest,
 ) -> Result<Markup, ApiError> {
-    let mut question = read_question(visit)?;
+    let mut question = read_question(request)?;
     MapState::take(&mut question)?;
     let source = app.combined(&segment?.0).await?;
-    let (language, queried) = (visit.language, Arc::clone(&source));
+    let (language, queried) = (request.language, Arc::clone(&source));
     let open = move || open_sheet(queried, Tab::Comparison, question, language);
     let mut sheet = blocking_query(open).await?;
-    visit.here = sheet.for_other_language(&visit.here);
-    let frame = frame_of(app, visit).await?;
+    request.here = sheet.for_other_language(&request.here);
+    let frame = frame_of(app, request).await?;
     let render = move || {
         let compared = Comparison::new(&mut sheet, &source)?;
         Ok::<_, QueryError>(comparison::page(&frame, &source, &sheet, &compared))
@@ -109,47 +111,47 @@ async fn show_comparison(
 pub(crate) async fn coverage(
     State(app): State<App>,
     segment: Result<Segment, ApiError>,
-    visit: PageRequest,
+    request: PageRequest,
 ) -> Response {
-    let asked = Box::pin(async { Ok((after(&visit)?, app.combined(&segment?.0).await?)) }).await;
+    let parsed = Box::pin(async { Ok((after(&request)?, app.combined(&segment?.0).await?)) }).await;
     let today = Day::of(now());
     let make = move |_: &Index, frame: &Frame, (after, source): (usize, Arc<CombinedTable>)| {
         Ok(coverage::page(frame, &source, after, today))
     };
-    uncached(visit.show_asked(app, asked, make).await)
+    uncached(request.show_parsed(app, parsed, make).await)
 }
 
 /// Serves the page about one dataset's part in a combined table.
 pub(crate) async fn participant(
     State(app): State<App>,
     segments: Result<Segments, ApiError>,
-    visit: PageRequest,
+    request: PageRequest,
 ) -> Response {
-    let asked = async {
+    let parsed = async {
         let Segments(segments) = segments?;
         let [id, dataset] = segments.as_slice() else { return Err(not_joined()) };
         let dataset: EntityId = dataset.parse().map_err(|_| not_joined())?;
-        Ok((after(&visit)?, dataset, app.combined(id).await?))
+        Ok((after(&request)?, dataset, app.combined(id).await?))
     };
-    let asked = Box::pin(asked).await;
-    let make = |_: &Index, frame: &Frame, asked: (usize, EntityId, Arc<CombinedTable>)| {
-        let (after, dataset, source) = asked;
+    let parsed = Box::pin(parsed).await;
+    let make = |_: &Index, frame: &Frame, parsed: (usize, EntityId, Arc<CombinedTable>)| {
+        let (after, dataset, source) = parsed;
         participant::page(frame, &source, dataset, after).ok_or_else(not_joined)
     };
-    uncached(visit.show_asked(app, asked, make).await)
+    uncached(request.show_parsed(app, parsed, make).await)
 }
 
 /// Serves the columns of a specification.
 pub(crate) async fn columns(
     State(app): State<App>,
     segment: Result<Segment, ApiError>,
-    visit: PageRequest,
+    request: PageRequest,
 ) -> Response {
     let make = |index: &Index, frame: &Frame, Segment(id): Segment| {
         let specification = index.specification(&id)?;
         Ok(about::page(frame, &specification))
     };
-    visit.show_asked(app, segment, make).await
+    request.show_parsed(app, segment, make).await
 }
 
 fn not_joined() -> ApiError {
@@ -158,26 +160,26 @@ fn not_joined() -> ApiError {
 }
 
 /// Returns the number of items that a list skips.
-fn after(visit: &PageRequest) -> Result<usize, ApiError> {
-    let after = Parameters::read(&visit.query)?.parsed("after", "a number of items to skip")?;
+fn after(request: &PageRequest) -> Result<usize, ApiError> {
+    let after = Parameters::read(&request.query)?.parsed("after", "a number of items to skip")?;
     Ok(after.unwrap_or(0))
 }
 
-fn read_question(visit: &PageRequest) -> Result<Question, ApiError> {
-    let mut question = Question::read(&visit.query)?;
+fn read_question(request: &PageRequest) -> Result<TableRequest, ApiError> {
+    let mut question = TableRequest::read(&request.query)?;
     question.take("lang");
     Ok(question)
 }
 
-/// Makes the sheet of one of a table's pages. It reads the disk.
+/// Creates the view for one of a combined table's pages. It reads the disk.
 fn open_sheet(
     source: Arc<CombinedTable>,
     tab: Tab,
-    question: Question,
+    question: TableRequest,
     language: Language,
-) -> Result<Sheet, QueryError> {
+) -> Result<TableView, QueryError> {
     let path = tab.path(&source.specification);
-    Sheet::of_combined(source, path, question, language)
+    TableView::of_combined(source, path, question, language)
 }
 
 /// Marks a page that changes whenever a participant publishes or becomes reachable.

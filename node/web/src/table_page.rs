@@ -10,7 +10,7 @@ use dela_core::publish::edition_files::SharedEdition;
 use dela_core::query::DatasetName;
 use dela_http::app::App;
 use dela_http::error::ApiError;
-use dela_http::request::table::Question;
+use dela_http::request::table::TableRequest;
 use dela_http::request::{Segment, blocking, blocking_large, blocking_query};
 use dela_tables::{Query, QueryError, Request};
 use maud::Markup;
@@ -20,7 +20,7 @@ use super::components::map::{self, MapData, MapState};
 use super::components::visualisation::Picture;
 use super::public::specification::related;
 use super::public::table::grouping::Choice;
-use super::public::table::sheet::Sheet;
+use super::public::table::sheet::TableView;
 use super::public::table::{self, Contents};
 use super::{PageRequest, respond};
 
@@ -31,28 +31,28 @@ const SMALL_BYTES_MAX: u64 = 2 * 1024 * 1024;
 pub(crate) async fn table(
     State(app): State<App>,
     segment: Result<Segment, ApiError>,
-    mut visit: PageRequest,
+    mut request: PageRequest,
 ) -> Response {
-    let shown = Box::pin(show(&app, segment, &mut visit)).await;
-    shown.unwrap_or_else(|refusal| respond(Err(refusal), &visit))
+    let shown = Box::pin(show(&app, segment, &mut request)).await;
+    shown.unwrap_or_else(|error| respond(Err(error), &request))
 }
 
 async fn show(
     app: &App,
     segment: Result<Segment, ApiError>,
-    visit: &mut PageRequest,
+    request: &mut PageRequest,
 ) -> Result<Response, ApiError> {
     let name = segment?.0.parse::<DatasetName>()?;
-    let mut question = Question::read(&visit.query)?;
+    let mut question = TableRequest::read(&request.query)?;
     question.take("lang");
     let choice = Choice::take(&mut question);
     let state = MapState::take(&mut question)?;
     let (shared, file) = app.find_table(name.clone(), &question).await?;
-    let (language, source) = (visit.language, shared.clone());
-    let open = move || Sheet::of_file(&source, file, question, language).map(Arc::new);
+    let (language, source) = (request.language, shared.clone());
+    let open = move || TableView::of_file(&source, file, question, language).map(Arc::new);
     let sheet = blocking_query(open).await?;
-    visit.here = sheet.for_other_language(&visit.here);
-    let (frame, index) = (frame_of(app, visit).await?, app.index.clone());
+    request.here = sheet.for_other_language(&request.here);
+    let (frame, index) = (frame_of(app, request).await?, app.index.clone());
     if let Some(choice) = choice {
         return Ok(Redirect::to(&choice.location(&frame, &sheet)).into_response());
     }
@@ -67,12 +67,12 @@ async fn show(
         let related = related::same_data(&frame, &index, &view, Some(sheet.table.schema()));
         Ok::<_, ApiError>(table::page(&frame, &view, (&sheet, &contents), &related))
     };
-    Ok(respond(blocking(render).await, &*visit))
+    Ok(respond(blocking(render).await, &*request))
 }
 
 /// Looks up the frame of a page.
-pub(super) async fn frame_of(app: &App, visit: &PageRequest) -> Result<Frame, ApiError> {
-    let (app, masthead) = (app.clone(), Masthead::from(visit));
+pub(super) async fn frame_of(app: &App, request: &PageRequest) -> Result<Frame, ApiError> {
+    let (app, masthead) = (app.clone(), Masthead::from(request));
     let look_up = move || {
         let frame = Frame::new(&app.index, masthead)?;
         Ok::<_, ApiError>(frame.with_sources(app.reporter().sources_status()))
@@ -90,7 +90,7 @@ pub(super) fn pictured_rows(contents: &Contents) -> Option<Query> {
 pub(super) async fn picture(
     app: &App,
     shared: &SharedEdition,
-    sheet: &Arc<Sheet>,
+    sheet: &Arc<TableView>,
     query: Query,
 ) -> Result<Picture, ApiError> {
     let file = &sheet.table;
@@ -121,7 +121,7 @@ pub(super) async fn picture(
 /// Draws the map of the rows that match a query, if the table has coordinates.
 pub(super) async fn draw_map(
     frame: &Frame,
-    sheet: &Arc<Sheet>,
+    sheet: &Arc<TableView>,
     Query { filters, search, .. }: Query,
     state: MapState,
 ) -> Result<Option<Markup>, ApiError> {

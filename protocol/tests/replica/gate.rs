@@ -60,7 +60,7 @@ fn a_peer_that_falls_silent_is_asked_again() {
 }
 
 #[test]
-fn an_old_backup_put_back_does_not_fork() {
+fn restoring_an_old_backup_does_not_fork() {
     let mut town = Town::connected(3);
     town.publish(LUFT, vec![dataset("a", "A"), dataset("b", "B"), dataset("c", "C")]);
     town.settle();

@@ -216,7 +216,7 @@ fn a_head_alone_from_someone_who_left_is_fetched_from_another() {
 }
 
 #[test]
-fn a_fork_is_told_and_the_same_head_wins_everywhere() {
+fn a_fork_is_reported_and_the_same_head_wins_everywhere() {
     let vatten = scribe(VATTEN);
     let kept = vatten.record(1, &dataset("a", "A"));
     let one = [kept.clone(), vatten.record(2, &dataset("b", "B"))];

@@ -83,7 +83,7 @@ fn forged(record: &Record) -> Vec<u8> {
 }
 
 #[test]
-fn a_forged_record_in_a_page_is_left_out_and_who_insists_on_it_is_blamed() {
+fn a_forged_record_in_a_page_is_dropped_and_a_peer_that_repeats_it_is_blamed() {
     let (mut town, _, head, records) = asked();
     let with_forged =
         vec![forged(&records[0]), records[1].bytes().to_vec(), records[2].bytes().to_vec()];
@@ -108,7 +108,7 @@ fn a_forged_record_in_a_page_is_left_out_and_who_insists_on_it_is_blamed() {
 /// by repair, among few or many, every replica holds the same set, no peer gets a strike, and the
 /// record is not shown.
 #[test]
-fn what_an_agency_signed_for_and_did_not_sign_is_quarantined_by_every_path() {
+fn a_committed_record_with_a_bad_signature_is_quarantined_on_every_path() {
     for count in [3, 200] {
         for is_repaired in [false, true] {
             let mut town = Town::of(1);
@@ -162,7 +162,7 @@ fn a_large_page_of_forged_records_is_discarded() {
 }
 
 #[test]
-fn one_who_withholds_records_is_blamed_and_another_heals() {
+fn a_peer_that_withholds_records_is_blamed_and_another_supplies_them() {
     for lies_in_map in [false, true] {
         let mut town = Town::connected(3);
         town.disconnect(VATTEN, SKOG);

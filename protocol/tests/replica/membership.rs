@@ -141,7 +141,7 @@ pub(crate) fn shown(town: &Town, index: usize, of: usize) -> usize {
 }
 
 #[test]
-fn of_an_agency_that_is_not_admitted_nothing_is_held_and_of_one_that_is_everything() {
+fn only_the_records_of_admitted_agencies_are_stored() {
     let mut town = town(4, Guests::Read);
     town.publish(LUFT, vec![dataset("luft", "Luft")]);
     town.publish(BERG, vec![dataset("berg", "Berg")]);
@@ -173,7 +173,7 @@ fn where_guests_may_only_apply_a_stranger_learns_the_charter_and_no_record() {
 }
 
 #[test]
-fn a_newcomer_that_knows_nothing_but_the_id_learns_who_belongs() {
+fn a_newcomer_learns_the_members_from_the_federation_id_alone() {
     let id = founded(Guests::Read).id();
     let mut town = Town::in_federation(2, Federation::chartered(id));
     let acts: Vec<Vec<u8>> = founded(Guests::Read).acts().iter().map(Act::encode).collect();
@@ -295,7 +295,7 @@ fn a_pinned_member_and_its_peers_have_equal_digests() {
 }
 
 #[test]
-fn kept_is_frozen_at_the_head_that_was_named_also_where_more_was_held() {
+fn a_kept_catalogue_is_frozen_at_the_named_head_even_where_more_was_stored() {
     let mut town = town(4, Guests::Read);
     admit(&mut town, BERG, 1);
     town.publish(BERG, vec![dataset("berg", "Berg"), dataset("dal", "Dal")]);
@@ -508,7 +508,7 @@ fn a_thief_of_a_key_that_was_replaced_adds_nothing_however_far_it_runs_ahead() {
 }
 
 #[test]
-fn the_old_key_adds_nothing_either_where_the_new_one_has_not_been_heard_yet() {
+fn the_old_key_adds_nothing_even_where_the_new_one_is_not_known_yet() {
     let mut town = town_with_dataset(Guests::Read);
     for other in [SKOG, VATTEN] {
         town.disconnect(LUFT, other);
@@ -560,7 +560,7 @@ fn a_node_with_the_old_key_stops_signing_once_it_learns_of_the_new_one() {
 }
 
 #[test]
-fn a_stranger_is_told_no_gossip_is_taken_from_it_and_it_applies_for_itself_only() {
+fn a_non_member_exchanges_no_gossip_and_applies_only_for_itself() {
     let mut town = town(3, Guests::Apply);
     town.handle(LUFT, Input::Connected(stranger()));
     let (asker, id, request) = town.asked.pop().unwrap();
@@ -608,7 +608,7 @@ fn an_application_reaches_all_members_and_is_gone_with_the_admission() {
 }
 
 #[test]
-fn what_was_made_for_another_federation_is_refused() {
+fn objects_made_for_another_federation_are_refused() {
     let mut town = town(3, Guests::Read);
     let skog = Scribe::new(2);
     let commitment = skog.commitment(at(2), HeadId::NONE, &[]);

@@ -165,7 +165,7 @@ fn a_day_without_changes_ends_with_a_new_head_over_the_same_set() {
 }
 
 #[test]
-fn what_was_signed_while_the_clock_was_ahead_is_signed_for_again_when_it_is_right() {
+fn a_head_from_a_fast_clock_is_signed_again_when_the_clock_is_right() {
     let own = scribe(LUFT);
     let open = |store, now| {
         let (federation, own) = (Federation::open(federation()), scribe(LUFT));

@@ -55,7 +55,7 @@ fn made_up(number: usize) -> Scribe {
 }
 
 #[test]
-fn a_network_that_makes_up_agencies_without_end_takes_its_share_and_nobody_elses() {
+fn a_network_that_floods_new_agencies_uses_only_its_own_share() {
     let mut listener = Listener::new();
     listener.connect(stranger(), Some(NETWORK));
     for number in 0..AGENCIES_PER_NETWORK_MAX + 10 {

@@ -27,7 +27,7 @@ fn secret(byte: u8) -> SecretKey {
 /// A node that knows the agency could accept its statements without verifying them. A new node to
 /// which it forwarded them could not, and would give it a strike.
 #[test]
-fn what_a_newcomer_would_refuse_is_not_passed_on_by_who_knows_better() {
+fn records_that_a_newcomer_would_refuse_are_not_forwarded() {
     let mut town = town_with_dataset(Guests::Read);
     let agency = rotate(&mut town, LUFT);
     town.pass(MINUTES);

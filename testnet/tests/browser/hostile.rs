@@ -43,7 +43,7 @@ fn catalogue() -> String {
 }
 
 #[test]
-fn what_agencies_write_is_shown_as_text_and_nothing_of_it_runs() {
+fn agencies_text_is_escaped_and_never_runs() {
     let site = Site::with_catalogue(&catalogue());
     let browser = Browser::of(DESK);
     let id = site.id_of("omvänt");

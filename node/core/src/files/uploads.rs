@@ -357,7 +357,7 @@ mod tests {
     fn pending_uploads_are_limited_and_idle_ones_are_evicted() {
         let (folder, uploads) = uploads();
         let begun = (0..2_000).filter_map(|_| uploads.begin(None, 1).ok()).count();
-        assert_eq!(begun, 64, "as docs/reference/http-api.md promises");
+        assert_eq!(begun, 64, "as docs/reference/resource-limits.md promises");
         let chosen = uploads.files.draft();
         fs::write(chosen.path(), "abc").unwrap();
         uploads.hold(&Files::received(chosen).unwrap()).unwrap();

@@ -264,7 +264,7 @@ mod tests {
     }
 
     #[test]
-    fn who_is_refused_without_end_pushes_nothing_out() {
+    fn a_flood_of_refused_requests_evicts_nothing() {
         let folder = tempfile::tempdir().unwrap();
         let trace = AuditLog::open(folder.path()).unwrap();
         let refused =

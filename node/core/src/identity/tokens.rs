@@ -354,7 +354,7 @@ mod tests {
     }
 
     #[test]
-    fn a_token_is_kept_as_a_hash_and_opens_until_it_ends_or_is_revoked() {
+    fn a_token_is_stored_as_a_hash_and_is_valid_until_it_expires_or_is_revoked() {
         let folder = tempfile::tempdir().unwrap();
         let tokens = Tokens::open(folder.path()).unwrap();
         let made = tokens.add(new(" Åsa ", Role::Publish, Some("2026-12-01")), today()).unwrap();

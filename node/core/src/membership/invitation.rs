@@ -195,7 +195,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_invitation_is_told_so() {
+    fn an_invalid_invitation_is_explained() {
         let long = format!("dela:prov?name={}", "a".repeat(5_000));
         for text in ["", "dela:", "dela:?peer=x", "dela:%0A", "https://dela.example", &*long] {
             let error = Invitation::parse(text).unwrap_err().to_string();

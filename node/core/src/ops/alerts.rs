@@ -139,7 +139,7 @@ mod tests {
     const NOW: Timestamp = Timestamp::from_millis(1_790_000_000_000);
 
     #[test]
-    fn a_trouble_is_known_since_it_began_and_gone_when_it_is_over() {
+    fn an_alert_keeps_its_start_time_and_clears_when_it_ends() {
         let well = Findings {
             reflection: Reflection { clock: Some(Clock::Ahead(Duration::ZERO)), is_double: false },
             room: DiskSpace::Ample,

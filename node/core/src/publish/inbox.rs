@@ -469,7 +469,7 @@ mod tests {
     }
 
     #[test]
-    fn only_who_was_shown_a_form_can_send_it_and_only_once() {
+    fn a_form_is_accepted_once_and_only_from_the_client_that_got_it() {
         let folder = tempfile::tempdir().unwrap();
         let inbox = Inbox::open(folder.path().join("inbox")).unwrap();
         let (one, other) = (IpAddr::from([192, 0, 2, 1]), IpAddr::from([198, 51, 100, 1]));

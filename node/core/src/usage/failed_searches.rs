@@ -121,7 +121,7 @@ mod tests {
     }
 
     #[test]
-    fn words_are_kept_when_several_ask_on_five_days() {
+    fn search_terms_are_kept_when_several_visitors_use_them_on_five_days() {
         let mut searches = FailedSearches::default();
         for number in 1..=31 {
             searches.record("anna provsson", day(number));
@@ -139,7 +139,7 @@ mod tests {
     }
 
     #[test]
-    fn what_may_be_of_a_person_is_never_counted() {
+    fn a_search_that_may_identify_a_person_is_never_counted() {
         for typed in [
             "121212-1212",
             "19121212 1212",

@@ -10,7 +10,7 @@ use crate::rdf;
 use crate::request::lists::agency_request;
 use crate::request::openapi::ProfileParameter;
 use crate::request::{NoParameters, Parameters, Segment, blocking};
-use crate::response::conditional::Preconditions;
+use crate::response::conditional::ConditionalRequest;
 use crate::response::openapi::{NotModified, RdfCatalogue};
 
 /// The maximum number of agencies on a page. All agencies of a country fit.
@@ -79,7 +79,7 @@ pub(crate) async fn agency(
 pub(crate) async fn catalogue(
     app: App,
     Segment(id): Segment,
-    request: Preconditions,
+    request: ConditionalRequest,
     mut parameters: Parameters,
 ) -> ApiResult<Response> {
     let chosen = rdf::chosen(&mut parameters, &request.headers)?;

@@ -23,7 +23,7 @@ use crate::app::App;
 use crate::error::{ApiError, ApiResult};
 use crate::public_url::PublicAddress;
 use crate::request::openapi::SpecificationPath;
-use crate::request::table::Question;
+use crate::request::table::TableRequest;
 use crate::request::{Segment, word};
 use crate::response::openapi::{MatchingRows, ParquetTable};
 use crate::tables::combined_path;
@@ -49,7 +49,7 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
 }
 
 /// Removes the conditions from a query, and rejects the parameters that choose a file.
-fn take_conditions(question: &mut Question) -> ApiResult<Conditions> {
+fn take_conditions(question: &mut TableRequest) -> ApiResult<Conditions> {
     let edition = question.take("_edition").filter(|edition| !edition.is_empty());
     if question.file.is_some() || question.table > 0 || edition.is_some() {
         let detail = "_file, _table and _edition do not apply to a combined table";
@@ -119,7 +119,7 @@ pub(crate) async fn combined_rows(
     here: PublicAddress,
     parts: Parts,
 ) -> ApiResult<Response> {
-    let mut question = Question::read(parts.uri.query().unwrap_or_default())?;
+    let mut question = TableRequest::read(parts.uri.query().unwrap_or_default())?;
     let format = rows::take_format(&mut question)?;
     Box::pin(respond(app, &id, question, format, &here, parts)).await
 }
@@ -143,7 +143,7 @@ pub(crate) async fn combined_parquet(
     here: PublicAddress,
     parts: Parts,
 ) -> ApiResult<Response> {
-    let mut question = Question::read(parts.uri.query().unwrap_or_default())?;
+    let mut question = TableRequest::read(parts.uri.query().unwrap_or_default())?;
     let format = rows::take_parquet(&mut question)?;
     Box::pin(respond(app, &id, question, Some(format), &here, parts)).await
 }
@@ -151,7 +151,7 @@ pub(crate) async fn combined_parquet(
 async fn respond(
     app: App,
     id: &str,
-    mut question: Question,
+    mut question: TableRequest,
     format: Option<Format>,
     here: &PublicAddress,
     parts: Parts,

@@ -105,7 +105,7 @@ pub(crate) async fn motion(
         return Ok((StatusCode::OK, Json(preview.await?)));
     }
     let voted = council.move_motion(new, now()).await?;
-    voted.motion.iter().for_each(|motion| about.is(motion.id));
+    voted.motion.iter().for_each(|motion| about.set_target(motion.id));
     Ok((StatusCode::CREATED, Json(voted)))
 }
 
@@ -142,7 +142,7 @@ pub(crate) async fn vote(
         return Ok((StatusCode::OK, Json(preview.await?)));
     }
     let voted = council.vote(new, now()).await?;
-    voted.motion.iter().for_each(|motion| about.is(motion.id));
+    voted.motion.iter().for_each(|motion| about.set_target(motion.id));
     Ok((StatusCode::CREATED, Json(voted)))
 }
 

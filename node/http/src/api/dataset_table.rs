@@ -21,7 +21,7 @@ use crate::public_url::PublicAddress;
 use crate::rdf::distributions::address;
 use crate::request::lists::{FilterParameters, filters};
 use crate::request::{Parameters, blocking_large};
-use crate::response::conditional::{Preconditions, Version};
+use crate::response::conditional::{ConditionalRequest, Version};
 use crate::response::csv::Table;
 use crate::response::openapi::NotModified;
 use crate::response::{csv, set_header};
@@ -85,7 +85,7 @@ const COLUMNS: [&str; 18] = [
 pub(crate) async fn table(
     app: App,
     here: PublicAddress,
-    request: Preconditions,
+    request: ConditionalRequest,
     mut parameters: Parameters,
 ) -> ApiResult<Response> {
     let search = filters(&mut parameters)?;

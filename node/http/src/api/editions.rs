@@ -20,9 +20,9 @@ use crate::app::App;
 use crate::error::{ApiError, ApiResult};
 use crate::public_url::PublicAddress;
 use crate::request::openapi::{DatasetPath, LanguageParameter};
-use crate::request::table::Question;
+use crate::request::table::TableRequest;
 use crate::request::{Parameters, Segment, blocking};
-use crate::response::conditional::Preconditions;
+use crate::response::conditional::ConditionalRequest;
 use crate::tables::{Compared, citation};
 
 /// How many warnings are listed for one file. The response for a table has all of its own.
@@ -204,9 +204,9 @@ pub(crate) struct TableChanges {
 pub(crate) async fn changes(
     app: App,
     Segment(id): Segment,
-    request: Preconditions,
+    request: ConditionalRequest,
 ) -> ApiResult<Json<TableChanges>> {
-    let question = Question::read(&request.query)?;
+    let question = TableRequest::read(&request.query)?;
     question.allow_only(&["_edition", "_since"])?;
     let Compared { name, old, new, difference } =
         Box::pin(app.compare_editions(id.parse::<DatasetName>()?, &question)).await?;

@@ -27,8 +27,8 @@ use crate::error::{ApiError, ApiResult};
 use crate::middleware::usage::{UsageRecorder, Use};
 use crate::request::openapi::{DatasetPath, DryRunParameter, LanguageParameter};
 use crate::request::upload::{number, write};
-use crate::request::{Parameters, Segment, Segments, blocking, media_type, to_the_end};
-use crate::response::attachment::saved_as;
+use crate::request::{Parameters, Segment, Segments, blocking, media_type, run_to_completion};
+use crate::response::attachment::attachment_disposition;
 use crate::response::conditional::check_file_conditions;
 use crate::response::{Accounted, set_header};
 
@@ -114,7 +114,7 @@ pub(crate) async fn put(
     parameters.finish()?;
     let supplied = Supplied::uploaded(&app, schema, language).await?;
     let received = receive(&app, upload, &headers, stream).await?;
-    let report = to_the_end(Box::pin(async move {
+    let report = run_to_completion(Box::pin(async move {
         options.dataset = Some(app.publisher.own_dataset(dataset).await?);
         let (plan, more) = supplied.prepare(&app, received, options).await?;
         Ok::<_, ApiError>(Extended { base: app.publisher.commit(plan).await?, more })
@@ -194,7 +194,7 @@ pub(crate) async fn file(
     }
     let mut response = Box::pin(app.send_file(&shared, request)).await?;
     let mut set = |header, value: &str| set_header(&mut response, header, value);
-    set(CONTENT_DISPOSITION, &saved_as(&shared.name));
+    set(CONTENT_DISPOSITION, &attachment_disposition(&shared.name));
     set(CONTENT_SECURITY_POLICY, "sandbox; default-src 'none'");
     set(ETAG, &tag);
     // An edition never changes, but it can be taken back: caches must revalidate.

@@ -30,7 +30,7 @@ pub(crate) async fn health(
 ) -> ApiResult<Json<FullHealth>> {
     let language = parameters.language()?;
     parameters.finish()?;
-    let role = app.access.who(&headers)?.role;
+    let role = app.access.authenticate(&headers)?.role;
     blocking(move || app.reporter().health_for(role, language)).await.map(Json)
 }
 

@@ -23,7 +23,7 @@ use crate::app::App;
 use crate::error::{ApiError, ApiResult};
 use crate::middleware::auth::About;
 use crate::request::openapi::{DatasetPath, LanguageParameter};
-use crate::request::{JsonBody, NoParameters, Parameters, Segment, blocking, to_the_end};
+use crate::request::{JsonBody, NoParameters, Parameters, Segment, blocking, run_to_completion};
 
 pub(crate) fn routes() -> OpenApiRouter<App> {
     OpenApiRouter::new()
@@ -197,7 +197,7 @@ async fn accept_held(
     parameters.finish()?;
     let publisher = app.publisher.clone();
     let accept = async move { publisher.accept_edition(&id, anyway, language).await };
-    decided(app, &about, to_the_end(Box::pin(accept)).await?, language).await
+    decided(app, &about, run_to_completion(Box::pin(accept)).await?, language).await
 }
 
 /// Discard an edition that waits for review
@@ -221,7 +221,7 @@ async fn discard_held(
 ) -> ApiResult<Json<WaitingEdition>> {
     let publisher = app.publisher.clone();
     let discard = async move { publisher.discard_edition(&id).await };
-    decided(app, &about, to_the_end(Box::pin(discard)).await?, Language::English).await
+    decided(app, &about, run_to_completion(Box::pin(discard)).await?, Language::English).await
 }
 
 /// Make an earlier edition current
@@ -255,7 +255,7 @@ async fn make_current(
     parameters.finish()?;
     let dataset = app.publisher.own_dataset(id.parse::<DatasetName>()?).await?;
     let work = async move { app.publisher.make_current(dataset, &name, edition, language).await };
-    to_the_end(Box::pin(work)).await.map(Json)
+    run_to_completion(Box::pin(work)).await.map(Json)
 }
 
 /// A change to the guard of a dataset. An omitted field keeps its value.

@@ -15,7 +15,7 @@ use crate::error::{ApiError, ApiResult, HINT_FORMATS, Kind};
 use crate::inventory;
 use crate::limits::IMPORT_TIMEOUT;
 use crate::request::openapi::{DryRunParameter, LanguageParameter, WithdrawFilesParameter};
-use crate::request::{Parameters, body, media_type, shown, to_the_end, with_timeout};
+use crate::request::{Parameters, body, media_type, run_to_completion, shown, with_timeout};
 
 /// Import a catalogue file
 ///
@@ -92,7 +92,7 @@ pub(crate) async fn import(
     if let Some(address) = parameters.one("address")? {
         parameters.finish()?;
         let report = import_from(&app, address, request, uploads).await?;
-        return Ok(Json(app.without_read_links(report)));
+        return Ok(Json(app.clear_unread_links(report)));
     }
     let (format, base) = format_and_base(&mut parameters, &headers)?;
     parameters.finish()?;
@@ -100,9 +100,9 @@ pub(crate) async fn import(
         let bytes = body(&headers, stream, FILE_BYTES_MAX).await?;
         let request = ImportRequest { format, base, ..request };
         let publisher = app.publisher.clone();
-        to_the_end(async move { publisher.import_with(bytes, request, uploads).await }).await
+        run_to_completion(async move { publisher.import_with(bytes, request, uploads).await }).await
     };
-    Ok(Json(app.without_read_links(with_timeout(IMPORT_TIMEOUT, sent).await?)))
+    Ok(Json(app.clear_unread_links(with_timeout(IMPORT_TIMEOUT, sent).await?)))
 }
 
 /// Fetches a catalogue from a URL and imports it.
@@ -114,7 +114,7 @@ async fn import_from(
 ) -> ApiResult<ImportOutcome> {
     let scheduler = app.scheduler()?.clone();
     let publisher = app.publisher.clone();
-    to_the_end(async move {
+    run_to_completion(async move {
         let check = Some(request.check).filter(|_| request.strict);
         let read = scheduler.read_once(&address, check).await??;
         refuse_errors(read.account.findings(), request.check.profile)?;

@@ -91,6 +91,6 @@ pub(crate) async fn set_link_checking(
     app: App,
     JsonBody(change): JsonBody<LinksChange>,
 ) -> ApiResult<Json<Extended<LinkList, LinkAdvice>>> {
-    app.turn_links(change.is_on).await?;
+    app.set_link_checking(change.is_on).await?;
     Ok(Json(listed(app.links()?, false)))
 }

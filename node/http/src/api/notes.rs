@@ -14,7 +14,7 @@ use crate::error::ApiResult;
 use crate::middleware::auth::About;
 use crate::request::lists::NotesQuery;
 use crate::request::openapi::DryRunParameter;
-use crate::request::{NoParameters, Parameters, Segment, blocking, sent, to_the_end};
+use crate::request::{NoParameters, Parameters, Segment, blocking, run_to_completion, sent};
 
 /// Returns the routes.
 pub(crate) fn routes() -> OpenApiRouter<App> {
@@ -111,6 +111,7 @@ pub(crate) async fn write(
     let dry_run = parameters.flag("dry_run")?;
     let new: NewNote = sent(parameters, &headers, stream).await?;
     let publisher = app.publisher.clone();
-    let done = to_the_end(async move { publisher.note_with_warnings(new, dry_run).await }).await;
-    done.inspect(|report| about.is(report.id)).map(Json)
+    let done =
+        run_to_completion(async move { publisher.note_with_warnings(new, dry_run).await }).await;
+    done.inspect(|report| about.set_target(report.id)).map(Json)
 }

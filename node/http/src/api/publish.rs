@@ -20,7 +20,7 @@ use crate::error::{ApiError, ApiResult};
 use crate::limits::JSON_BYTES_MAX;
 use crate::middleware::auth::About;
 use crate::request::openapi::{DatasetPath, DryRunParameter, LanguageParameter};
-use crate::request::{Parameters, Segment, body, json, media_type, to_the_end};
+use crate::request::{Parameters, Segment, body, json, media_type, run_to_completion};
 
 /// The maximum length of the reason for a withdrawal: a few sentences, which every node stores.
 const REASON_CHARS_MAX: usize = 1_000;
@@ -82,7 +82,7 @@ pub(crate) async fn publish(
         let schema = if upload.is_some() { Supplied::named(&mut parameters)? } else { None };
         parameters.finish()?;
         let (dataset, mut details) = new_dataset(&body(&headers, stream, JSON_BYTES_MAX).await?)?;
-        to_the_end(Box::pin(async move {
+        run_to_completion(Box::pin(async move {
             let (names, language) = (core::mem::take(&mut details.conforms_to), options.language);
             let (plan, joining, more) = if let Some((upload, name)) = upload.zip(name) {
                 let supplied = Supplied::uploaded(&app, schema, language).await?;
@@ -117,9 +117,9 @@ pub(crate) async fn publish(
         let bytes = body(&headers, stream, JSON_BYTES_MAX).await?;
         let place = Place::File { form, base, is_whole: true };
         let work = async move { publisher.publish_rdf(bytes, place, options, strict).await };
-        to_the_end(work).await.map(|base| Extended { base, more: TableNotices::default() })
+        run_to_completion(work).await.map(|base| Extended { base, more: TableNotices::default() })
     };
-    done.inspect(|report| about.is(report.id)).map(Json)
+    done.inspect(|report| about.set_target(report.id)).map(Json)
 }
 
 /// Parses a new dataset. The released struct rejects unknown fields, so later ones are split off.
@@ -171,7 +171,9 @@ pub(crate) async fn withdraw(
     parameters.finish()?;
     let name = id.parse::<DatasetName>()?;
     let publisher = app.publisher.clone();
-    to_the_end(async move { publisher.withdraw(name, reason, language).await }).await.map(Json)
+    run_to_completion(async move { publisher.withdraw(name, reason, language).await })
+        .await
+        .map(Json)
 }
 
 /// Withdraw everything
@@ -196,5 +198,7 @@ pub(crate) async fn withdraw_all(
     let dry_run = parameters.flag("dry_run")?;
     parameters.finish()?;
     let publisher = app.publisher.clone();
-    to_the_end(async move { publisher.withdraw_all_with_files(dry_run).await }).await.map(Json)
+    run_to_completion(async move { publisher.withdraw_all_with_files(dry_run).await })
+        .await
+        .map(Json)
 }

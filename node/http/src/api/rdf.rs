@@ -12,7 +12,7 @@ use crate::rdf::distributions::descriptions;
 use crate::rdf::{chosen, media_type, version_in};
 use crate::request::openapi::ProfileParameter;
 use crate::request::{Parameters, blocking_large};
-use crate::response::conditional::Preconditions;
+use crate::response::conditional::ConditionalRequest;
 use crate::response::openapi::{NotModified, RdfCatalogue};
 
 /// Export this agency's catalogue for national portals
@@ -36,7 +36,7 @@ use crate::response::openapi::{NotModified, RdfCatalogue};
 pub(crate) async fn own_catalogue(
     app: App,
     here: PublicAddress,
-    request: Preconditions,
+    request: ConditionalRequest,
     mut parameters: Parameters,
 ) -> ApiResult<Response> {
     let (format, profile) = chosen(&mut parameters, &request.headers)?;

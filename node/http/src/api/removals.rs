@@ -13,7 +13,7 @@ use super::files::named;
 use crate::app::App;
 use crate::error::ApiResult;
 use crate::request::openapi::DatasetPath;
-use crate::request::{NoParameters, Parameters, Segment, to_the_end};
+use crate::request::{NoParameters, Parameters, Segment, run_to_completion};
 
 pub(crate) fn routes() -> OpenApiRouter<App> {
     OpenApiRouter::new().routes(routes!(list_paused_links)).routes(routes!(resume_links))
@@ -60,7 +60,7 @@ pub(crate) async fn remove(
         dataset: id.parse::<DatasetName>()?,
     };
     parameters.finish()?;
-    let report = to_the_end(async move { app.publisher.remove(request).await }).await?;
+    let report = run_to_completion(async move { app.publisher.remove(request).await }).await?;
     let mut preferences = headers.get_all("prefer").iter().filter_map(|it| it.to_str().ok());
     Ok(if preferences.any(|it| it.contains("return=representation")) {
         Json(report).into_response()
@@ -107,5 +107,7 @@ async fn resume_links(
 ) -> ApiResult<Json<PausedLinkList>> {
     let (dataset, name) = (id.parse::<DatasetName>()?, parameters.one("name")?);
     parameters.finish()?;
-    to_the_end(async move { app.publisher.resume_links(dataset, name).await }).await.map(Json)
+    run_to_completion(async move { app.publisher.resume_links(dataset, name).await })
+        .await
+        .map(Json)
 }

@@ -213,7 +213,7 @@ fn rule_to_set(new: &NewReplicaRule, about: &About) -> ApiResult<RuleChange> {
         let detail = format!("\"{}\" is not a rule", shown(&new.rule));
         return Err(ApiError::new(Kind::BadContent, detail, "expected \"pin\" or \"exclude\""));
     };
-    about.is(word);
+    about.set_target(word);
     Ok(RuleChange::Set(rule))
 }
 

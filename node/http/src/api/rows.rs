@@ -24,7 +24,7 @@ use crate::app::App;
 use crate::error::{ApiError, ApiResult};
 use crate::public_url::PublicAddress;
 use crate::request::openapi::DatasetPath;
-use crate::request::table::{EDITION, ESCAPE_FORMULAS, Question};
+use crate::request::table::{EDITION, ESCAPE_FORMULAS, TableRequest};
 use crate::request::{Segment, accepted_language, blocking, blocking_query, word};
 use crate::response::openapi::{MatchingRows, ParquetTable};
 use crate::tables::combined_path;
@@ -50,7 +50,7 @@ const FORMATS: [(&str, Option<Format>); 7] = [
 ];
 
 /// Removes the format parameters from a query, and returns the download that they select.
-pub(crate) fn take_format(question: &mut Question) -> ApiResult<Option<Format>> {
+pub(crate) fn take_format(question: &mut TableRequest) -> ApiResult<Option<Format>> {
     let format = match question.take("_format") {
         Some(name) => word("_format", &name, &FORMATS)?,
         None => None,
@@ -68,7 +68,7 @@ pub(crate) fn take_format(question: &mut Question) -> ApiResult<Option<Format>> 
 }
 
 /// Removes `_format` from a query at a URL that ends in `.parquet`, and returns that format.
-pub(crate) fn take_parquet(question: &mut Question) -> ApiResult<Format> {
+pub(crate) fn take_parquet(question: &mut TableRequest) -> ApiResult<Format> {
     question.take("_format").map_or(Ok(PARQUET), |it| word("_format", &it, &[("parquet", PARQUET)]))
 }
 
@@ -105,7 +105,7 @@ pub(crate) async fn rows(
     here: PublicAddress,
     parts: Parts,
 ) -> ApiResult<Response> {
-    let mut question = Question::read(parts.uri.query().unwrap_or_default())?;
+    let mut question = TableRequest::read(parts.uri.query().unwrap_or_default())?;
     let format = take_format(&mut question)?;
     let (_, table) = Box::pin(app.find_table(id.parse()?, &question)).await?;
     Box::pin(respond(app, table, question, format, &here, parts)).await
@@ -130,7 +130,7 @@ pub(crate) async fn parquet(
     here: PublicAddress,
     parts: Parts,
 ) -> ApiResult<Response> {
-    let mut question = Question::read(parts.uri.query().unwrap_or_default())?;
+    let mut question = TableRequest::read(parts.uri.query().unwrap_or_default())?;
     let format = take_parquet(&mut question)?;
     let (_, table) = Box::pin(app.find_table(id.parse()?, &question)).await?;
     Box::pin(respond(app, table, question, Some(format), &here, parts)).await
@@ -140,7 +140,7 @@ pub(crate) async fn parquet(
 pub(crate) async fn respond(
     app: App,
     table: OpenTable,
-    question: Question,
+    question: TableRequest,
     format: Option<Format>,
     here: &PublicAddress,
     parts: Parts,
@@ -169,13 +169,13 @@ pub(crate) async fn respond(
         };
         return blocking_query(page).await;
     };
-    if !question.asked().any(|(name, _)| matches!(name, "_limit" | "_size")) {
+    if !question.non_empty_pairs().any(|(name, _)| matches!(name, "_limit" | "_size")) {
         request.query.limit = usize::MAX;
     }
-    let is_whole = question.asked().all(|(name, _)| name == EDITION);
+    let is_whole = question.non_empty_pairs().all(|(name, _)| name == EDITION);
     let language = accepted_language(&parts.headers).unwrap_or(Language::English);
     let download = blocking(move || {
-        let parameters = question.asked().filter(|(name, _)| *name != EDITION);
+        let parameters = question.non_empty_pairs().filter(|(name, _)| *name != EDITION);
         let source = app.tables.provenance(&table, &request, parameters)?;
         Ok::<_, ApiError>(Download { app, table, request, format, source, language })
     });

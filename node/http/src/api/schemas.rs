@@ -26,11 +26,11 @@ use crate::api::rows::TableParameters;
 use crate::app::App;
 use crate::error::{ApiError, ApiResult, refused};
 use crate::request::openapi::{DatasetPath, DryRunParameter, LanguageParameter};
-use crate::request::table::Question;
+use crate::request::table::TableRequest;
 use crate::request::{
-    Parameters, Segment, blocking, blocking_large, blocking_query, body, to_the_end,
+    Parameters, Segment, blocking, blocking_large, blocking_query, body, run_to_completion,
 };
-use crate::response::conditional::Preconditions;
+use crate::response::conditional::ConditionalRequest;
 
 /// How many tables of a file have their schema in a report.
 const REPORTED_MAX: usize = 8;
@@ -159,9 +159,9 @@ impl Supplied {
 pub(crate) async fn get(
     app: App,
     Segment(id): Segment,
-    request: Preconditions,
+    request: ConditionalRequest,
 ) -> ApiResult<Json<Value>> {
-    let question = Question::read(&request.query)?;
+    let question = TableRequest::read(&request.query)?;
     question.allow_only(&["_edition"])?;
     let shared = app.edition(id.parse::<DatasetName>()?, &question).await?;
     let table = Box::pin(app.table(&shared, question.table)).await?;
@@ -198,7 +198,7 @@ pub(crate) async fn set(
     mut parameters: Parameters,
     stream: Body,
 ) -> ApiResult<Json<FileReport>> {
-    let question = Question { file: parameters.one("_file")?, ..Question::default() };
+    let question = TableRequest { file: parameters.one("_file")?, ..TableRequest::default() };
     let place: Option<usize> = parameters.parsed("_table", "the index of a table, such as 0")?;
     let (dry_run, language) = (parameters.flag("dry_run")?, parameters.language()?);
     parameters.finish()?;
@@ -219,7 +219,7 @@ pub(crate) async fn set(
         let (plan, more) = describe(plan).await?;
         Ok::<_, ApiError>(Extended { base: publisher.commit(plan).await?, more })
     };
-    to_the_end(Box::pin(work)).await.map(Json)
+    run_to_completion(Box::pin(work)).await.map(Json)
 }
 
 /// Inserts supplied schemas among a file's current ones: at `place`, or else first.

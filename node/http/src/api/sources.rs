@@ -18,7 +18,7 @@ use crate::app::App;
 use crate::error::ApiResult;
 use crate::middleware::auth::About;
 use crate::request::openapi::{DryRunParameter, WithdrawFilesParameter};
-use crate::request::{NoParameters, Parameters, Segment, blocking, sent, to_the_end};
+use crate::request::{NoParameters, Parameters, Segment, blocking, run_to_completion, sent};
 
 /// The completeness of a source's last harvest.
 #[derive(Debug, serde::Serialize, utoipa::ToSchema)]
@@ -91,7 +91,7 @@ pub(crate) async fn add(
         if withdraw_files { sources.set_withdraw_files(&added.id, true) } else { Ok(added) }
     })
     .await?;
-    about.is(&source.id);
+    about.set_target(&source.id);
     Ok((StatusCode::CREATED, Json(full(&app.sources()?, source))))
 }
 
@@ -195,7 +195,9 @@ pub(crate) async fn run(
     let uploads = UploadPolicy::from_flag(parameters.flag("withdraw_files")?);
     parameters.finish()?;
     let scheduler = app.scheduler()?.clone();
-    to_the_end(async move { scheduler.run_with(&id, dry_run, uploads).await }).await.map(Json)
+    run_to_completion(async move { scheduler.run_with(&id, dry_run, uploads).await })
+        .await
+        .map(Json)
 }
 
 /// Cancel a source's run
@@ -242,5 +244,5 @@ pub(crate) async fn accept(
     let uploads = UploadPolicy::from_flag(parameters.flag("withdraw_files")?);
     parameters.finish()?;
     let scheduler = app.scheduler()?.clone();
-    to_the_end(async move { scheduler.accept_with(&id, uploads).await }).await.map(Json)
+    run_to_completion(async move { scheduler.accept_with(&id, uploads).await }).await.map(Json)
 }

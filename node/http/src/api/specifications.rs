@@ -27,11 +27,11 @@ use crate::app::App;
 use crate::error::{ApiError, ApiResult, HINT_API, Kind};
 use crate::middleware::auth::About;
 use crate::request::openapi::{LanguageParameter, SpecificationPath};
-use crate::request::table::Question;
+use crate::request::table::TableRequest;
 use crate::request::{
-    NoParameters, Parameters, Segment, blocking, blocking_large, sent, to_the_end,
+    NoParameters, Parameters, Segment, blocking, blocking_large, run_to_completion, sent,
 };
-use crate::response::attachment::saved_as;
+use crate::response::attachment::attachment_disposition;
 use crate::response::workbook;
 
 pub(crate) mod conformance;
@@ -132,7 +132,8 @@ pub(crate) async fn add(
     };
     let draft = SpecificationDraft { title, description, version, iris, definition };
     let publisher = app.publisher.clone();
-    let added = to_the_end(async move { publisher.add_specification(draft, language).await });
+    let added =
+        run_to_completion(async move { publisher.add_specification(draft, language).await });
     let added = added.await?;
     let mut view = view(app, &added.id.to_string()).await?;
     view.change = added.change;
@@ -155,7 +156,7 @@ fn import(
 }
 
 async fn of_table(app: &App, from: SourceTable, language: Language) -> ApiResult<Definition> {
-    let question = Question { file: from.file, ..Question::default() };
+    let question = TableRequest { file: from.file, ..TableRequest::default() };
     let shared = app.edition(from.dataset.parse::<DatasetName>()?, &question).await?;
     let table = Box::pin(app.table(&shared, from.table.unwrap_or_default())).await?;
     blocking_large(move || Definition::of_table(&table).map_err(|it| refused(&it, language))).await
@@ -254,7 +255,7 @@ async fn add_specification(
     let language = parameters.language()?;
     let new = sent(parameters, &headers, stream).await?;
     let view = add(&app, new, language).await?;
-    about.is(view.id);
+    about.set_target(view.id);
     Ok(Json(view))
 }
 
@@ -306,7 +307,7 @@ async fn withdraw_specification(
     let finder = app.publisher.clone();
     let id = blocking(move || finder.own_specification(&name)).await?;
     let withdrawal = async move { app.publisher.withdraw_specification(id, &reason).await };
-    to_the_end(withdrawal).await.map(Json)
+    run_to_completion(withdrawal).await.map(Json)
 }
 
 /// Get a specification as a Table Schema
@@ -373,7 +374,7 @@ async fn specification_template(
     });
     let headers = [
         (CONTENT_TYPE, workbook::MEDIA_TYPE.to_owned()),
-        (CONTENT_DISPOSITION, saved_as(&format!("{name}.xlsx"))),
+        (CONTENT_DISPOSITION, attachment_disposition(&format!("{name}.xlsx"))),
         (axum::http::header::VARY, "Accept-Language".to_owned()),
     ];
     Ok((headers, file.await?).into_response())

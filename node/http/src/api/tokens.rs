@@ -138,8 +138,8 @@ pub(crate) async fn add(
     headers: HeaderMap,
     JsonBody(new): JsonBody<NewToken>,
 ) -> ApiResult<(StatusCode, Json<MadeToken>)> {
-    about.is(format_args!("{}: {}", new.name, new.role));
-    let (tokens, creator) = (app.access.tokens().clone(), app.access.who(&headers)?);
+    about.set_target(format_args!("{}: {}", new.name, new.role));
+    let (tokens, creator) = (app.access.tokens().clone(), app.access.authenticate(&headers)?);
     let made = blocking(move || tokens.add_by(new, Actor::parse(&creator.name), now())).await?;
     Ok((StatusCode::CREATED, Json(made)))
 }

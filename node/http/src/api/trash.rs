@@ -14,7 +14,7 @@ use utoipa_axum::routes;
 use crate::app::App;
 use crate::error::ApiResult;
 use crate::request::openapi::LanguageParameter;
-use crate::request::{NoParameters, Parameters, Segment, blocking, to_the_end};
+use crate::request::{NoParameters, Parameters, Segment, blocking, run_to_completion};
 
 pub(crate) fn routes() -> OpenApiRouter<App> {
     OpenApiRouter::new()
@@ -51,7 +51,7 @@ async fn list_trash(app: App, _: NoParameters) -> ApiResult<Json<TrashList>> {
     responses((status = 200, body = TrashList, description = "The deleted files"))
 )]
 async fn empty_trash(app: App, _: NoParameters) -> ApiResult<Json<TrashList>> {
-    to_the_end(async move { app.publisher.delete_trashed(None).await }).await.map(Json)
+    run_to_completion(async move { app.publisher.delete_trashed(None).await }).await.map(Json)
 }
 
 /// Download a file from the trash
@@ -101,7 +101,7 @@ async fn delete_trashed_file(
     Segment(id): Segment,
     _: NoParameters,
 ) -> ApiResult<Json<TrashList>> {
-    to_the_end(async move { app.publisher.delete_trashed(Some(&id)).await }).await.map(Json)
+    run_to_completion(async move { app.publisher.delete_trashed(Some(&id)).await }).await.map(Json)
 }
 
 /// Restore a file from the trash
@@ -143,5 +143,7 @@ async fn restore_trashed_file(
         language: parameters.language()?,
     };
     parameters.finish()?;
-    to_the_end(async move { app.publisher.recover_trashed(&id, request).await }).await.map(Json)
+    run_to_completion(async move { app.publisher.recover_trashed(&id, request).await })
+        .await
+        .map(Json)
 }

@@ -18,7 +18,7 @@ use dela_protocol::api::ReplicaRuleReport;
 
 use crate::app::App;
 use crate::error::{ApiError, ApiResult, HINT_API};
-use crate::request::{blocking, to_the_end};
+use crate::request::{blocking, run_to_completion};
 use crate::response::attachment::send_private;
 
 #[doc(hidden)]
@@ -82,7 +82,7 @@ impl App {
             Ok::<_, ApiError>(app.replica_reporter(language)?.plan(&subject, change)?)
         });
         let plan = plan.await?;
-        to_the_end(async move { plan.apply(&replicas).await }).await
+        run_to_completion(async move { plan.apply(&replicas).await }).await
     }
 
     /// Returns the council service.
@@ -102,7 +102,7 @@ impl App {
 
     /// Turns link checking on or off. Turning it on checks all links now, including those that an
     /// ordinary removal has paused.
-    pub async fn turn_links(&self, is_on: bool) -> ApiResult<()> {
+    pub async fn set_link_checking(&self, is_on: bool) -> ApiResult<()> {
         let links = self.links()?.clone();
         if is_on {
             self.publisher.resume_ordinary_links().await?;
@@ -112,7 +112,7 @@ impl App {
 
     /// Clears a report's count of unread links, unless the node has a link checker that could be
     /// turned on.
-    pub fn without_read_links(&self, mut report: ImportOutcome) -> ImportOutcome {
+    pub fn clear_unread_links(&self, mut report: ImportOutcome) -> ImportOutcome {
         let is_possible = self.links.as_ref().is_some_and(|links| !links.is_on());
         if !is_possible {
             report.base.unread_links = 0;

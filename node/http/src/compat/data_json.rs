@@ -9,7 +9,7 @@ use crate::limits::RequestContext;
 use crate::public_url::PublicAddress;
 use crate::rdf::{distributions, version_of};
 use crate::request::{NoParameters, blocking_large};
-use crate::response::conditional::Preconditions;
+use crate::response::conditional::ConditionalRequest;
 use crate::response::openapi::NotModified;
 
 /// Export this agency's datasets as DCAT-US 1.1
@@ -30,7 +30,7 @@ use crate::response::openapi::NotModified;
 pub(crate) async fn data_json(
     app: App,
     here: PublicAddress,
-    request: Preconditions,
+    request: ConditionalRequest,
     _: NoParameters,
 ) -> ApiResult<Response> {
     let context = RequestContext::here();

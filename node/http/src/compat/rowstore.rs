@@ -26,9 +26,9 @@ use super::export::{Export, Layout};
 use crate::app::App;
 use crate::error::{ApiError, ApiResult, Kind};
 use crate::public_url::PublicAddress;
-use crate::request::table::Question;
+use crate::request::table::TableRequest;
 use crate::request::{Segment, Segments, blocking, blocking_query, shown};
-use crate::response::conditional::Preconditions;
+use crate::response::conditional::ConditionalRequest;
 use crate::tables::response::{Answer, rows_max, too_long, warning_header};
 use crate::url;
 
@@ -183,7 +183,7 @@ pub(crate) async fn rows(
     Segment(id): Segment,
     here: PublicAddress,
     version: Version,
-    request: Preconditions,
+    request: ConditionalRequest,
 ) -> ApiResult<Response> {
     let accept = request.headers.get(ACCEPT).and_then(|accept| accept.to_str().ok());
     let is_browser = accept.is_some_and(|accept| accept.contains("text/html"));
@@ -220,7 +220,7 @@ pub(crate) async fn form(
     Segments(segments): Segments,
     here: PublicAddress,
     version: Version,
-    request: Preconditions,
+    request: ConditionalRequest,
 ) -> ApiResult<Response> {
     let [id, form] = <[String; 2]>::try_from(segments).unwrap_or_default();
     answer(app, id, &form, here, request, version).await
@@ -231,7 +231,7 @@ async fn answer(
     id: String,
     form: &str,
     here: PublicAddress,
-    request: Preconditions,
+    request: ConditionalRequest,
     version: Version,
 ) -> ApiResult<Response> {
     let parameters = RowStoreQuery::read(&request.query)?;
@@ -240,7 +240,7 @@ async fn answer(
         resolve(&index, &wanted, named).map_err(|error| unresolved(error, &wanted))
     })
     .await?;
-    let question = Question { file, ..Question::default() };
+    let question = TableRequest { file, ..TableRequest::default() };
     let (shared, table) = app.find_table(DatasetName::Id(dataset), &question).await?;
     let path = format!("/rowstore/dataset/{}", url::segment(&id));
     let (callback, warnings) = (parameters.callback.clone(), warning_header(&table));

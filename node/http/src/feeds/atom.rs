@@ -33,7 +33,7 @@ use crate::error::{ApiError, ApiResult, Kind};
 use crate::public_url::PublicAddress;
 use crate::request::lists::search_request;
 use crate::request::{Parameters, Segment, blocking, shown};
-use crate::response::conditional::{Preconditions, Version};
+use crate::response::conditional::{ConditionalRequest, Version};
 use crate::url::{entry_page, followable, with_query};
 
 mod document;
@@ -164,7 +164,7 @@ async fn group(Segment(name): Segment, request: FeedRequest) -> Answer {
 }
 
 /// Serves the feed of the votes and applications that await the council.
-async fn council(app: App, address: PublicAddress, request: Preconditions) -> Answer {
+async fn council(app: App, address: PublicAddress, request: ConditionalRequest) -> Answer {
     blocking(move || {
         let language = language(&request.query);
         let notices = app.reporter().waiting_for_council(language);
@@ -212,7 +212,7 @@ async fn council(app: App, address: PublicAddress, request: Preconditions) -> An
 const COUNCIL: Words = words("Väntar på federationens råd", "Waiting for the federation's council");
 
 /// The extractors that every feed needs.
-type FeedRequest = (App, PublicAddress, Preconditions);
+type FeedRequest = (App, PublicAddress, ConditionalRequest);
 
 type Answer = ApiResult<Response>;
 
@@ -298,7 +298,7 @@ async fn feed(
 struct FeedPage<'a> {
     app: &'a App,
     address: &'a PublicAddress,
-    request: &'a Preconditions,
+    request: &'a ConditionalRequest,
     page: usize,
 }
 

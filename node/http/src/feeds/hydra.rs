@@ -28,7 +28,7 @@ use crate::rdf::distributions::add_files;
 use crate::request::lists::{FilterParameters, filters};
 use crate::request::openapi::ProfileParameter;
 use crate::request::{Parameters, blocking_large, moment};
-use crate::response::conditional::{Preconditions, Version};
+use crate::response::conditional::{ConditionalRequest, Version};
 use crate::response::openapi::{NotModified, RdfCatalogue};
 use crate::url::query_of;
 
@@ -79,7 +79,7 @@ const PAGING_PREDICATES: [[&str; 2]; 4] = [
 pub(crate) async fn pages(
     app: App,
     here: PublicAddress,
-    request: Preconditions,
+    request: ConditionalRequest,
     mut parameters: Parameters,
 ) -> ApiResult<Response> {
     let format = match request.path.rsplit_once('.') {
@@ -137,7 +137,7 @@ impl Page {
         &self,
         app: &App,
         here: &PublicAddress,
-        request: &Preconditions,
+        request: &ConditionalRequest,
         listing: &'a Listing,
     ) -> ApiResult<Document<'a>> {
         let entries = &listing.entries;
@@ -169,7 +169,7 @@ impl Page {
         &self,
         document: &mut Document<'_>,
         here: &PublicAddress,
-        request: &Preconditions,
+        request: &ConditionalRequest,
         listing: &Listing,
     ) {
         let query = if request.query.is_empty() { "" } else { "?" };

@@ -27,7 +27,7 @@ use crate::error::{ApiError, ApiResult, Kind};
 use crate::public_url::PublicAddress;
 use crate::rdf::{media_type, negotiate_among};
 use crate::request::{NoParameters, Segment, blocking_large, shown};
-use crate::response::conditional::{Preconditions, Version};
+use crate::response::conditional::{ConditionalRequest, Version};
 use crate::response::openapi::NotModified;
 
 /// The number of changes on a page: about 300 KB of typical descriptions.
@@ -62,7 +62,7 @@ const SHAPE: &str = "https://semiceu.github.io/LDES-DCAT-AP-feeds/shape.ttl#Acti
 pub(crate) async fn root(
     app: App,
     here: PublicAddress,
-    request: Preconditions,
+    request: ConditionalRequest,
     _: NoParameters,
 ) -> ApiResult<Response> {
     answer(app, here, request, None).await
@@ -73,7 +73,7 @@ pub(crate) async fn part(
     app: App,
     Segment(name): Segment,
     here: PublicAddress,
-    request: Preconditions,
+    request: ConditionalRequest,
     _: NoParameters,
 ) -> ApiResult<Response> {
     answer(app, here, request, Some(name)).await
@@ -82,7 +82,7 @@ pub(crate) async fn part(
 async fn answer(
     app: App,
     here: PublicAddress,
-    request: Preconditions,
+    request: ConditionalRequest,
     name: Option<String>,
 ) -> ApiResult<Response> {
     let format = negotiate_among(&request.headers, Some(Format::TriG), &FORMATS)?;

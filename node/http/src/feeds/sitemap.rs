@@ -13,7 +13,7 @@ use crate::app::App;
 use crate::error::{ApiError, ApiResult, HINT_PATHS, Kind};
 use crate::public_url::PublicAddress;
 use crate::request::{NoParameters, Segment, blocking};
-use crate::response::conditional::{Preconditions, Version};
+use crate::response::conditional::{ConditionalRequest, Version};
 use crate::url::entry_page;
 
 /// The number of URLs in a part: a fifth of the protocol's limit. Each takes a read from the store,
@@ -26,7 +26,7 @@ const NAMESPACE: &str = "http://www.sitemaps.org/schemas/sitemap/0.9";
 /// Serves `robots.txt`, which excludes the API and the endless number of search pages.
 pub(crate) async fn robots(
     here: PublicAddress,
-    request: Preconditions,
+    request: ConditionalRequest,
     _: NoParameters,
 ) -> ApiResult<Response> {
     let sitemap = here.of("/sitemap.xml");
@@ -44,7 +44,7 @@ pub(crate) async fn robots(
 pub(crate) async fn index(
     app: App,
     here: PublicAddress,
-    request: Preconditions,
+    request: ConditionalRequest,
     _: NoParameters,
 ) -> ApiResult<Response> {
     blocking(move || {
@@ -68,7 +68,7 @@ pub(crate) async fn part(
     app: App,
     Segment(name): Segment,
     here: PublicAddress,
-    request: Preconditions,
+    request: ConditionalRequest,
     _: NoParameters,
 ) -> ApiResult<Response> {
     let number = name.strip_suffix(".xml").and_then(|number| number.parse::<usize>().ok());
@@ -102,7 +102,7 @@ pub(crate) async fn part(
     .await
 }
 
-fn version_of(app: &App, here: &PublicAddress, request: &Preconditions) -> ApiResult<Version> {
+fn version_of(app: &App, here: &PublicAddress, request: &ConditionalRequest) -> ApiResult<Version> {
     app.index.demand_ready()?;
     Version::of("sitemap").with(here.of(&request.path)).with_index_state(&app.index)
 }

@@ -19,7 +19,7 @@ use super::table::{self, COLUMNS_MAX, Location};
 use crate::error::ApiResult;
 use crate::middleware::usage::Use;
 use crate::request::blocking_query;
-use crate::request::table::Question;
+use crate::request::table::TableRequest;
 use crate::url;
 
 pub(super) const NAME: &str = "query_rows";
@@ -309,7 +309,7 @@ impl TableQuery {
     ) -> Result<Request, ToolError> {
         self.check_names(table)?;
         let rest = parameters.into_iter().chain(self.paging()).collect();
-        Ok(Question { rest, ..Question::default() }.request(table)?)
+        Ok(TableRequest { rest, ..TableRequest::default() }.request(table)?)
     }
 
     /// Rejects a group or aggregate that the API would read as a filter on a column of its name.

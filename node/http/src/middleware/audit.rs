@@ -17,7 +17,7 @@ use parking_lot::Mutex;
 use crate::access::audit_sentence::{TargetKind, target};
 use crate::app::App;
 use crate::error::{ApiError, ApiResult};
-use crate::paths::is_behind_sign_in;
+use crate::paths::is_admin_path;
 
 /// The values of `done` with which a form redirects without having changed anything.
 const NOT_DONE: [&str; 10] = [
@@ -51,7 +51,7 @@ struct Draft {
 
 impl About {
     /// Sets the target. Only the first call has an effect.
-    pub fn is(&self, name: impl Display) {
+    pub fn set_target(&self, name: impl Display) {
         self.0.lock().name.get_or_insert_with(|| name.to_string());
     }
 
@@ -73,7 +73,7 @@ impl About {
     /// Takes the details from a query string.
     pub(super) fn read_parameters(&self, query: &str) {
         let path = self.path();
-        if !is_behind_sign_in(&path) {
+        if !is_admin_path(&path) {
             let pairs: Vec<_> = form_urlencoded::parse(query.as_bytes()).collect();
             self.read_fields(|name| {
                 pairs.iter().find(|(key, _)| key == name).map_or("", |(_, value)| value.as_ref())
@@ -156,7 +156,7 @@ impl PendingAuditEntry {
             self.about.changed_nothing();
         }
         let mut draft = self.about.0.lock();
-        if is_behind_sign_in(&path) && response.status().as_u16() < 400 {
+        if is_admin_path(&path) && response.status().as_u16() < 400 {
             draft.details.changed.get_or_insert(true);
         }
         if let Some(deed) = &mut draft.deed {

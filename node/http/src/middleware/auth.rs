@@ -96,7 +96,7 @@ pub(crate) async fn authorise(
     let requirement = roles(request.method(), &path);
     let headers = request.headers();
     let holder = match requirement {
-        Some(_) => match app.access.who(headers) {
+        Some(_) => match app.access.authenticate(headers) {
             Ok(holder) => Some(holder),
             Err(refusal) => return refusal.into_response(),
         },

@@ -36,9 +36,7 @@ impl CorsPolicy {
     fn of(path: &str) -> Self {
         if paths::is_ckan_action(path) {
             Self::Ckan
-        } else if paths::is_behind_sign_in(path)
-            || matches!(path, "/api/v1/token-file" | "/metrics")
-        {
+        } else if paths::is_admin_path(path) || matches!(path, "/api/v1/token-file" | "/metrics") {
             Self::SameOriginOnly
         } else {
             Self::Plain

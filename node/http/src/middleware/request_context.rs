@@ -57,7 +57,7 @@ pub(crate) async fn limit_per_client(
         )
         .into_response();
     }
-    let has_token = app.access.who(headers).is_ok();
+    let has_token = app.access.authenticate(headers).is_ok();
     // An assistant is always anonymous, so that it cannot use up the agency's own share.
     let is_of_agency = request.uri().path() != paths::MCP
         && (has_token || signed_in_user(&app, headers).is_some());
@@ -79,7 +79,7 @@ pub(crate) async fn limit_per_client(
     let client = if is_of_agency {
         Client::Agency
     } else {
-        Client::at(behind_proxies(address.ip(), request.headers(), app.access.proxies()))
+        Client::at(forwarded_client_ip(address.ip(), request.headers(), app.access.proxies()))
     };
     let context = RequestContext { client, limits: Arc::clone(&app.limits) };
     let activity = peer.map(|peer| peer.activity);
@@ -111,14 +111,13 @@ pub(crate) async fn limit_per_client(
 /// a file. The web UI's forms and the MCP endpoint check the origin themselves.
 fn needs_csrf_check(request: &Parts) -> bool {
     let path = request.uri.path();
-    let is_exempt =
-        paths::is_ckan_action(path) || paths::is_behind_sign_in(path) || path == paths::MCP;
+    let is_exempt = paths::is_ckan_action(path) || paths::is_admin_path(path) || path == paths::MCP;
     !request.method.is_safe() && !is_exempt
 }
 
 /// Returns the client's IP address. Behind trusted reverse proxies, that is the last address in
 /// `X-Forwarded-For` that is not one of them.
-pub fn behind_proxies(peer: IpAddr, headers: &HeaderMap, proxies: &Networks) -> IpAddr {
+pub fn forwarded_client_ip(peer: IpAddr, headers: &HeaderMap, proxies: &Networks) -> IpAddr {
     let is_proxy = |address: &IpAddr| proxies.contains(address.to_canonical());
     if !is_proxy(&peer) {
         return peer;
@@ -229,7 +228,7 @@ mod tests {
     fn only_trusted_proxies_can_report_the_client_address() {
         let proxies = Networks::read(&["127.0.0.1".to_owned(), "10.0.0.0/8".to_owned()]).unwrap();
         let client = |peer: &str, named: &[(&'static str, &str)]| {
-            behind_proxies(peer.parse().unwrap(), &headers(named), &proxies).to_string()
+            forwarded_client_ip(peer.parse().unwrap(), &headers(named), &proxies).to_string()
         };
         let name = "x-forwarded-for";
         assert_eq!(client("127.0.0.1", &[]), "127.0.0.1");

@@ -19,7 +19,7 @@ pub struct PrivatePage;
 
 /// Sets the security headers of a response.
 pub async fn set(State(app): State<App>, request: Request, next: Next) -> Response {
-    let is_shared = paths::is_behind_sign_in(request.uri().path());
+    let is_shared = paths::is_admin_path(request.uri().path());
     // These URLs carry one-time codes.
     let has_code = request.uri().path().starts_with("/share/sign-in/");
     let mut response = next.run(request).await;

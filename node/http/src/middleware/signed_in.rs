@@ -39,7 +39,7 @@ pub fn users(app: &App) -> Users<'_> {
 /// Ends a user's sessions and tokens, and names them in the request's audit entry.
 pub fn end_access(app: &App, name: &str, about: &About) -> ApiResult<UserAccess> {
     let user = users(app).find(name)?;
-    about.is(&user.who);
+    about.set_target(&user.who);
     users(app).end(user).inspect(|ended| about.revoked(&ended.tokens))
 }
 

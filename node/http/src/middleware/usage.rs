@@ -56,7 +56,7 @@ pub enum Use {
     /// A view, download or query of a dataset.
     Of(EntityId, UsageKind),
     /// A search without results, with its terms.
-    InVain(String),
+    FailedSearch(String),
 }
 
 /// The slot in which a handler records the use that it served.
@@ -133,10 +133,10 @@ pub async fn count(State(app): State<App>, request: Request, next: Next) -> Resp
                 app.metrics.used(way.name());
             }
         }
-        Use::InVain(words) if kind == Visitor::Person => {
+        Use::FailedSearch(words) if kind == Visitor::Person => {
             counting.searched_in_vain(words, visitor, now());
         }
-        Use::InVain(_) => {}
+        Use::FailedSearch(_) => {}
     }
     response
 }

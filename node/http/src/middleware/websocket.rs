@@ -17,7 +17,7 @@ use soketto::handshake::http::{Server, is_upgrade_request};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, DuplexStream};
 use tokio_util::compat::TokioAsyncReadCompatExt as _;
 
-use super::request_context::behind_proxies;
+use super::request_context::forwarded_client_ip;
 use crate::app::App;
 use crate::connection::Peer;
 use crate::error::ApiError;
@@ -48,7 +48,7 @@ pub(crate) async fn accept_peers(
         return refusal.into_response();
     };
     let proxies = app.access.proxies();
-    let from = behind_proxies(peer.address.ip(), request.headers(), proxies);
+    let from = forwarded_client_ip(peer.address.ip(), request.headers(), proxies);
     let from = Some(from.to_canonical()).filter(|from| !proxies.contains(*from));
     tokio::spawn(async move {
         let _working = peer.activity.work();

@@ -15,7 +15,7 @@ pub const EDITION: &str = "_edition";
 
 /// A query on one of a dataset's tables, parsed from URL parameters.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Question {
+pub struct TableRequest {
     /// The name of the file. The default is the first file that has a table.
     pub file: Option<String>,
     /// The index of the table in the file.
@@ -24,7 +24,7 @@ pub struct Question {
     pub rest: Vec<(String, String)>,
 }
 
-impl Question {
+impl TableRequest {
     /// Parses a query string. Names that begin with `_` are reserved, and all others are column
     /// filters.
     pub fn read(query: &str) -> ApiResult<Self> {
@@ -54,13 +54,13 @@ impl Question {
 
     /// Parses the remaining parameters as a table query.
     pub fn query(&self) -> ApiResult<Query> {
-        let asked = self.asked().filter(|(name, _)| *name != EDITION);
+        let asked = self.non_empty_pairs().filter(|(name, _)| *name != EDITION);
         Query::parse(asked).map_err(|error| refused(&error.0))
     }
 
     /// Parses the remaining parameters as a query on `table`, which may group its rows.
     pub fn request(&self, table: &TableFile) -> ApiResult<Request> {
-        let asked = self.asked().filter(|(name, _)| *name != EDITION);
+        let asked = self.non_empty_pairs().filter(|(name, _)| *name != EDITION);
         table.request(asked).map_err(|error| refused(&error.0))
     }
 
@@ -71,7 +71,7 @@ impl Question {
 
     /// Returns the hash of an edition in a parameter.
     pub fn hash(&self, parameter: &str) -> ApiResult<Option<FileId>> {
-        let named = self.asked().find(|(name, _)| *name == parameter);
+        let named = self.non_empty_pairs().find(|(name, _)| *name == parameter);
         named.map(|(_, hash)| hash.parse()).transpose().map_err(|_| {
             let hint = "use a hash from the file's `editions`, or omit the parameter to get the \
                 newest";
@@ -90,7 +90,7 @@ impl Question {
     }
 
     /// Returns the parameters without the empty fields that HTML forms submit.
-    pub fn asked(&self) -> impl Iterator<Item = (&str, &str)> {
+    pub fn non_empty_pairs(&self) -> impl Iterator<Item = (&str, &str)> {
         let needs_no_value = |name: &str| {
             name.ends_with("null") || name.ends_with("blank") || is_grouping_parameter(name)
         };
@@ -105,13 +105,17 @@ mod tests {
 
     #[test]
     fn names_with_a_leading_underscore_are_reserved_and_all_others_are_filters() {
-        let question = Question::read("_file=a.csv&_table=1&file=x&Halt__greater=5&tom=").unwrap();
+        let question =
+            TableRequest::read("_file=a.csv&_table=1&file=x&Halt__greater=5&tom=").unwrap();
         assert_eq!((question.file.as_deref(), question.table), (Some("a.csv"), 1));
         let query = question.query().unwrap();
         assert_eq!(query.filters.len(), 2, "an empty field is not a filter");
-        assert_eq!(Question::read("Halt__isnull=").unwrap().query().unwrap().filters.len(), 1);
-        assert_eq!(Question::read("a__groupby&b__sum=&c=").unwrap().asked().count(), 2);
-        assert_eq!(Question::read("_table=&_format=&_file=").unwrap(), Question::default());
-        assert!(Question::read("_table=x").is_err());
+        assert_eq!(TableRequest::read("Halt__isnull=").unwrap().query().unwrap().filters.len(), 1);
+        assert_eq!(
+            TableRequest::read("a__groupby&b__sum=&c=").unwrap().non_empty_pairs().count(),
+            2
+        );
+        assert_eq!(TableRequest::read("_table=&_format=&_file=").unwrap(), TableRequest::default());
+        assert!(TableRequest::read("_table=x").is_err());
     }
 }

@@ -12,7 +12,7 @@ use crate::url;
 
 /// Returns the `Content-Disposition` value that makes a browser save a file under this name (RFC
 /// 6266).
-pub fn saved_as(name: &str) -> String {
+pub fn attachment_disposition(name: &str) -> String {
     let name = name.replace(is_bidi_control, "_");
     format!("attachment; filename*=UTF-8''{}", url::segment(&name))
 }
@@ -26,7 +26,7 @@ pub(crate) async fn send_private(
     let mut served = ServeFile::new_with_mime(path, &mime_guess::mime::APPLICATION_OCTET_STREAM);
     let served = served.try_call(request).await;
     let mut response = served.map_err(|error| ApiError::internal(&error))?.into_response();
-    set_header(&mut response, CONTENT_DISPOSITION, &saved_as(name));
+    set_header(&mut response, CONTENT_DISPOSITION, &attachment_disposition(name));
     set_header(&mut response, CACHE_CONTROL, "no-store");
     // It is streamed from the disk, so it does not count against the client's memory.
     response.extensions_mut().insert(Accounted);
@@ -39,7 +39,13 @@ mod tests {
 
     #[test]
     fn a_file_is_saved_under_its_name() {
-        assert_eq!(saved_as("a b\"å.csv"), "attachment; filename*=UTF-8''a%20b%22%C3%A5.csv");
-        assert_eq!(saved_as("r\u{202e}vsc.exe"), "attachment; filename*=UTF-8''r_vsc.exe");
+        assert_eq!(
+            attachment_disposition("a b\"å.csv"),
+            "attachment; filename*=UTF-8''a%20b%22%C3%A5.csv"
+        );
+        assert_eq!(
+            attachment_disposition("r\u{202e}vsc.exe"),
+            "attachment; filename*=UTF-8''r_vsc.exe"
+        );
     }
 }

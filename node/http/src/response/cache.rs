@@ -111,7 +111,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn an_answer_is_made_once_and_its_room_is_given_back() {
+    async fn a_response_is_built_once_and_its_memory_is_released() {
         let (cache, limits) = (ResponseCache::default(), Arc::new(Limits::default()));
         let (first, other) = (context(&limits, "192.0.2.1"), context(&limits, "192.0.2.2"));
         let long = || Ok(vec![1; 50 * 1024 * 1024]);

@@ -34,7 +34,7 @@ const SETTLED: Duration = Duration::from_secs(2);
 
 /// The parts of a request that are needed to respond to it conditionally.
 #[derive(Debug, Clone)]
-pub struct Preconditions {
+pub struct ConditionalRequest {
     /// The path.
     pub path: String,
     /// The query string, without the question mark.
@@ -44,7 +44,7 @@ pub struct Preconditions {
     is_head: bool,
 }
 
-impl<S: Sync> FromRequestParts<S> for Preconditions {
+impl<S: Sync> FromRequestParts<S> for ConditionalRequest {
     type Rejection = core::convert::Infallible;
 
     async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, Self::Rejection> {
@@ -120,7 +120,7 @@ impl Version {
     /// client's copy is current.
     pub fn answer(
         self,
-        request: &Preconditions,
+        request: &ConditionalRequest,
         media_type: &'static str,
         make: impl FnOnce() -> ApiResult<Vec<u8>>,
     ) -> ApiResult<Response> {
@@ -130,7 +130,7 @@ impl Version {
     /// Like [`Self::answer`], but the body is built once and shared through the response cache.
     pub(crate) fn answer_shared(
         self,
-        request: &Preconditions,
+        request: &ConditionalRequest,
         media_type: &'static str,
         (cache, context): (&ResponseCache, Option<&RequestContext>),
         make: impl FnOnce() -> ApiResult<Vec<u8>>,
@@ -143,7 +143,7 @@ impl Version {
 
     fn answer_with(
         self,
-        request: &Preconditions,
+        request: &ConditionalRequest,
         media_type: &'static str,
         make: impl FnOnce(&str) -> ApiResult<Bytes>,
     ) -> ApiResult<Response> {
@@ -223,12 +223,12 @@ pub fn fuzz(headers: &HeaderMap) {
 mod tests {
     use super::*;
 
-    fn request(pairs: &[(axum::http::HeaderName, &str)]) -> Preconditions {
+    fn request(pairs: &[(axum::http::HeaderName, &str)]) -> ConditionalRequest {
         let mut headers = HeaderMap::new();
         for (name, value) in pairs {
             headers.append(name.clone(), value.parse().unwrap());
         }
-        Preconditions { path: String::new(), query: String::new(), headers, is_head: false }
+        ConditionalRequest { path: String::new(), query: String::new(), headers, is_head: false }
     }
 
     fn status(version: Version, pairs: &[(axum::http::HeaderName, &str)]) -> u16 {
@@ -246,7 +246,7 @@ mod tests {
         let held = request(&[(IF_NONE_MATCH, &format!("\"other\", W/{tag}"))]);
         let response = version.clone().answer(&held, "text/plain", unwanted).unwrap();
         assert_eq!(response.status(), StatusCode::NOT_MODIFIED);
-        let head = Preconditions { is_head: true, ..request(&[]) };
+        let head = ConditionalRequest { is_head: true, ..request(&[]) };
         let response = version.clone().answer(&head, "text/plain", unwanted).unwrap();
         assert_eq!(
             (response.status().as_u16(), &response.headers()[ETAG]),

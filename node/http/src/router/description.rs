@@ -128,7 +128,7 @@ mod tests {
     }
 
     #[test]
-    fn whatever_changes_something_takes_a_role_that_is_written_there() {
+    fn every_route_that_changes_state_declares_a_role() {
         let description = serde_json::to_value(api_description()).unwrap();
         let roles: Vec<&str> = Role::ALL.iter().map(|role| role.name()).collect();
         for (path, item) in description["paths"].as_object().unwrap() {

@@ -41,7 +41,7 @@ fn deeper(depth: u64) -> u64 {
 /// Runs a child that crashes in the given way, and returns the classification of its exit.
 fn death(way: &str) -> Option<WorkerExit> {
     let mut command = Command::new(std::env::current_exe().unwrap());
-    command.args(["--exact", "subprocess::tests::each_way_to_die_is_told_from_the_others"]);
+    command.args(["--exact", "subprocess::tests::each_cause_of_a_workers_death_is_distinguished"]);
     command.args(["--nocapture", "--test-threads=1"]).env(WAY, way);
     command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::piped());
     let mut child = command.spawn().unwrap();
@@ -55,7 +55,7 @@ fn death(way: &str) -> Option<WorkerExit> {
 
 #[cfg(target_os = "linux")]
 #[test]
-fn each_way_to_die_is_told_from_the_others() {
+fn each_cause_of_a_workers_death_is_distinguished() {
     if let Ok(way) = std::env::var(WAY) {
         return die(&way);
     }

@@ -35,7 +35,7 @@ async fn a_file_is_compared_first_and_then_imported() {
 }
 
 #[tokio::test]
-async fn a_catalogue_that_shrinks_needs_a_tick_and_one_that_moved_is_shown_again() {
+async fn a_shrinking_catalogue_needs_confirmation_and_a_changed_one_is_previewed_again() {
     let node = empty_node();
     let browser = Browser::sign_in(&node).await;
     let secret = browser.secret().await;

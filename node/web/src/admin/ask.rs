@@ -99,7 +99,7 @@ async fn answer(State(app): State<App>, id: PathId, request: PageRequest) -> Res
         let found = app.inbox.as_ref().and_then(|inbox| inbox.find(&id));
         found.ok_or_else(|| ApiError::new(Kind::NotFound, "submission not found", HINT_PATHS))
     });
-    let response = request.show_asked(app, found, |index, frame, received| {
+    let response = request.show_parsed(app, found, |index, frame, received| {
         let note = match received.outcome {
             // It may have been withdrawn since.
             Some(Outcome::Published(id)) => index.note(&DatasetName::Id(id)).ok(),
@@ -171,7 +171,7 @@ async fn show(
 ) -> Response {
     let proof = app.inbox.as_ref().map(|inbox: &Inbox| inbox.form(client_ip(), now()));
     let proof = proof.ok_or_else(inbox_closed);
-    let response = request.show_asked(app, proof, move |index, frame, proof| {
+    let response = request.show_parsed(app, proof, move |index, frame, proof| {
         let about = submission.about.first().and_then(|name| index.subject_named(name).ok());
         let about = about.map(|iri| index.subject_of(&iri)).transpose()?;
         Ok(page(frame, &submission, about.as_ref(), &proof, error))

@@ -161,7 +161,7 @@ impl FromRequest<App> for Submitted {
         }
         let names = ["id", "dataset", "motion", "agency"].map(|name| fields.one(name));
         if let Some(name) = names.into_iter().find(|name| !name.is_empty()) {
-            signed.about.is(name);
+            signed.about.set_target(name);
         }
         signed.about.read_fields(|name| fields.one(name));
         signed.about.find_title(app).await;

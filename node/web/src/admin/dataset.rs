@@ -14,7 +14,7 @@ use dela_core::publish::{EditionPlan, PublishError, title_of};
 use dela_core::query::Index;
 use dela_http::App;
 use dela_http::error::ApiError;
-use dela_http::request::to_the_end;
+use dela_http::request::run_to_completion;
 use dela_protocol::api::DatasetFiles;
 use dela_protocol::description::Description;
 use dela_protocol::id::EntityId;
@@ -232,7 +232,7 @@ pub(super) async fn publish(State(app): State<App>, submitted: Submitted) -> Pag
     };
     // Publishing continues even if the client disconnects.
     let (publisher, options) = (app.publisher.clone(), findings::options(language));
-    let report = to_the_end(async move {
+    let report = run_to_completion(async move {
         publisher.publish_entry(RecordKind::Dataset, *description, options, file).await
     })
     .await?;
@@ -240,7 +240,7 @@ pub(super) async fn publish(State(app): State<App>, submitted: Submitted) -> Pag
     wait_until_searchable(&app).await;
     let done = if report.change.is_some() { "published" } else { "unchanged" };
     let id = report.id.to_string();
-    signed.about.is(&id);
+    signed.about.set_target(&id);
     redirect(language, "/share/datasets", [("done", done), ("id", id.as_str())], "")
 }
 

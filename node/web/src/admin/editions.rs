@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use axum::extract::State;
 use dela_catalogue::language::{Words, words};
-use dela_http::request::to_the_end;
+use dela_http::request::run_to_completion;
 use dela_http::{App, url};
 use dela_protocol::api::DatasetView;
 use dela_protocol::edition::DataFile;
@@ -57,6 +57,6 @@ pub(super) async fn make_current(State(app): State<App>, submitted: Submitted) -
     let id = own_dataset(&app, dataset, language).await?;
     let name = fields.one("name").to_owned();
     let work = async move { app.publisher.make_current(id, &name, edition, language).await };
-    to_the_end(Box::pin(work)).await?;
+    run_to_completion(Box::pin(work)).await?;
     redirect(language, PATH, [("dataset", dataset), ("done", "current")], "")
 }

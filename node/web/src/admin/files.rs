@@ -11,7 +11,7 @@ use dela_core::files::uploads::UploadError;
 use dela_core::publish::{PublishError, Publisher, earlier_with_findings};
 use dela_core::query::{DatasetName, Index};
 use dela_http::App;
-use dela_http::request::{to_the_end, upload};
+use dela_http::request::{run_to_completion, upload};
 use dela_http::session::Secret;
 use dela_protocol::api::{DatasetFiles, DatasetView};
 use dela_protocol::edition::DataFile;
@@ -420,7 +420,7 @@ pub(super) async fn share(State(app): State<App>, submitted: Submitted) -> PageR
     let deletes_text = plan.file.difference.as_ref().is_some_and(removal::deletes_text);
     // Publishing continues even if the client disconnects.
     let publish = async move { publisher.commit(*plan).await };
-    match to_the_end(publish).await? {
+    match run_to_completion(publish).await? {
         report if report.is_new && deletes_text => finish("corrected"),
         report if report.is_new || report.more.repaired => finish("shared"),
         _ if file.schemas.is_empty() => finish("same"),

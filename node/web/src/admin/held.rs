@@ -8,7 +8,7 @@ use dela_catalogue::language::{Words, words};
 use dela_core::publish::{CommitError, PendingEdition, Publisher, in_language};
 use dela_http::App;
 use dela_http::error::ApiError;
-use dela_http::request::to_the_end;
+use dela_http::request::run_to_completion;
 use dela_protocol::api::DatasetView;
 use maud::{Markup, html};
 
@@ -243,14 +243,14 @@ async fn accept(State(app): State<App>, submitted: Submitted) -> PageResult {
     let (id, language) = (fields.one("id").to_owned(), signed.language());
     let work =
         async move { Ok::<_, ApiError>(app.publisher.accept_edition(&id, false, language).await) };
-    decided(&signed, to_the_end(Box::pin(work)).await?, |_| "kept")
+    decided(&signed, run_to_completion(Box::pin(work)).await?, |_| "kept")
 }
 
 async fn discard(State(app): State<App>, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
     let id = fields.one("id").to_owned();
     let work = async move { Ok::<_, ApiError>(app.publisher.discard_edition(&id).await) };
-    decided(&signed, to_the_end(Box::pin(work)).await?, |pending| match pending {
+    decided(&signed, run_to_completion(Box::pin(work)).await?, |pending| match pending {
         PendingEdition::Held(_) => "discarded",
         PendingEdition::Published(_) => "current",
     })

@@ -20,7 +20,7 @@ use dela_core::publish::{ImportOutcome, ImportRequest, PublishError, UploadPolic
 use dela_http::App;
 use dela_http::error::ApiError;
 use dela_http::inventory::{Download, download};
-use dela_http::request::to_the_end;
+use dela_http::request::run_to_completion;
 use dela_os::clock::now;
 use dela_protocol::api::{ChangeKind, Finding, ImportReport};
 use dela_protocol::time::Timestamp;
@@ -528,7 +528,7 @@ pub(super) async fn execute(State(app): State<App>, submitted: Submitted) -> Pag
     let request = ImportRequest { allow_shrink, adds_only, check, ..ImportRequest::default() };
     let import =
         async move { publisher.import_read_with(reading, &request, UploadPolicy::Keep).await };
-    let report = app.without_read_links(to_the_end(import).await?);
+    let report = app.clear_unread_links(run_to_completion(import).await?);
     let over = StagedImport { at: now(), reading: None, report, ..shown };
     wait_until_searchable(&app).await;
     app.with_workspace(&signed.key, |workspace| workspace.import = Some(over));

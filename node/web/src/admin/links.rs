@@ -38,7 +38,7 @@ pub(super) async fn list(State(app): State<App>, signed: SignedIn) -> Response {
 pub(super) async fn set_link_checking(State(app): State<App>, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
     let is_on = fields.one("is_on") == "yes";
-    app.turn_links(is_on).await?;
+    app.set_link_checking(is_on).await?;
     redirect(signed.language(), PATH, [], "")
 }
 

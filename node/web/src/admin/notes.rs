@@ -11,7 +11,7 @@ use dela_core::query::{Index, NotesRequest};
 use dela_core::reports::health::SEES_SUBMISSIONS;
 use dela_http::App;
 use dela_http::error::{ApiError, Kind};
-use dela_http::request::to_the_end;
+use dela_http::request::run_to_completion;
 use dela_os::clock::now;
 use dela_protocol::agency::profile_iri;
 use dela_protocol::api::{NewNote, NoteList, NoteReport, Problem};
@@ -169,7 +169,7 @@ pub(super) async fn settle(State(app): State<App>, submitted: Submitted) -> Page
     let (id, action) = (fields.one("id").to_owned(), fields.one("deed").to_owned());
     let reason = fields.trimmed("reason", 1_000);
     let services = app.clone();
-    let done = to_the_end(async move {
+    let done = run_to_completion(async move {
         let (detail, hint) =
             ("the submission has already been handled", "go back to the list of messages");
         let gone = || ApiError::new(Kind::NotFound, detail, hint);
@@ -251,7 +251,7 @@ async fn publish(app: App, signed: SignedIn, fields: Fields) -> PageResult {
     let is_meant = fields.one("anyway") == "yes" || new.kind == NoteKind::Answer;
     let was_warned = fields.one("warned") == "yes";
     let publisher = app.publisher.clone();
-    let done = to_the_end(async move {
+    let done = run_to_completion(async move {
         let impact = publisher.note_with_warnings(new.clone(), true).await?;
         if (is_known(&impact) && !is_meant) || (!impact.more.warnings.is_empty() && !was_warned) {
             return Ok::<_, ApiError>((impact, false));

@@ -6,7 +6,7 @@ use dela_catalogue::language::{Words, words};
 use dela_core::publish::{Publisher, RemovalRequest};
 use dela_core::query::DatasetName;
 use dela_http::App;
-use dela_http::request::to_the_end;
+use dela_http::request::run_to_completion;
 use dela_protocol::api::DatasetView;
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::FileId;
@@ -209,7 +209,7 @@ pub(super) async fn remove(State(app): State<App>, submitted: Submitted) -> Page
             .take_if(|(of, file)| of == dataset && file.name() == name && file.upload().is_none());
     });
     let request = RemovalRequest { dataset: id, name: name.to_owned(), edition, is_personal_data };
-    let done = match to_the_end(async move { app.publisher.remove(request).await }).await? {
+    let done = match run_to_completion(async move { app.publisher.remove(request).await }).await? {
         report if report.is_pending => "removal-pending",
         _ if edition.is_some() => "edition-deleted",
         _ => "taken-back",

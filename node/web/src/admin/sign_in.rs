@@ -15,9 +15,9 @@ use dela_http::access::{ClientAddress, hash};
 use dela_http::app::App;
 use dela_http::error::ApiError;
 use dela_http::middleware::auth::{is_local, is_same_origin};
-use dela_http::middleware::request_context::behind_proxies;
+use dela_http::middleware::request_context::forwarded_client_ip;
 use dela_http::middleware::signed_in::{cookie, cookie_name};
-use dela_http::paths::is_behind_sign_in;
+use dela_http::paths::is_admin_path;
 use dela_http::public_url::PublicAddress;
 use dela_http::session::{Attempt, Credential};
 use dela_http::url;
@@ -66,9 +66,9 @@ impl FromRequestParts<App> for ClientInfo {
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Self::Rejection> {
         let peer = parts.extensions.get::<ClientAddress>().copied();
         let client = peer.map(|ClientAddress(address)| {
-            behind_proxies(address.ip(), &parts.headers, app.access.proxies())
+            forwarded_client_ip(address.ip(), &parts.headers, app.access.proxies())
         });
-        let is_secure = PublicAddress::called(parts, app).of("").starts_with("https://");
+        let is_secure = PublicAddress::from_parts(parts, app).of("").starts_with("https://");
         Ok(Self { client, is_local: is_local(peer, &parts.headers), is_secure })
     }
 }
@@ -92,18 +92,18 @@ async fn sign_in(
     let language = request.language;
     let fields = read_form(&app, language, http_request).await?;
     let to = fields.one("to").to_owned();
-    if app.sessions.may_try(Attempt::Token, place.client, now()).is_err() {
+    if app.sessions.check_rate_limit(Attempt::Token, place.client, now()).is_err() {
         return Ok(page_to(app, request, place, Some(Notice::too_many()), to).await);
     }
     let token = hash(fields.one("token"));
     let Some(holder) = app.access.holder(&token) else {
-        app.sessions.was_wrong(Attempt::Token, place.client, now());
+        app.sessions.record_failure(Attempt::Token, place.client, now());
         tracing::warn!("web UI sign-in failed: invalid token");
         let notice = Notice::new(StatusCode::FORBIDDEN, msg::WRONG_TOKEN, msg::WRONG_TOKEN_TEXT);
         return Ok(page_to(app, request, place, Some(notice), to).await);
     };
     let session = begin_session(&app, &request, place, Credential::Token(token))?;
-    app.access.note_sign_in(&holder.name, &Method::POST, PATH, StatusCode::SEE_OTHER);
+    app.access.record_sign_in(&holder.name, &Method::POST, PATH, StatusCode::SEE_OTHER);
     Ok(with_cookie(Redirect::to(&destination(&to, language)).into_response(), &session))
 }
 
@@ -141,7 +141,7 @@ fn destination(to: &str, language: Language) -> String {
 fn own_path(to: &str) -> Option<&str> {
     let path = to.split(['?', '#']).next().unwrap_or_default();
     let plain = to.bytes().all(|byte| byte.is_ascii_graphic() && byte != b'\\');
-    (is_behind_sign_in(path) && plain && !path.contains("//") && !path.contains("..")).then_some(to)
+    (is_admin_path(path) && plain && !path.contains("//") && !path.contains("..")).then_some(to)
 }
 
 /// Returns the session cookie. An empty value deletes it.

@@ -257,7 +257,7 @@ fn redirect_to_list(
     let language = signed.language();
     match done {
         Ok(source) => {
-            signed.about.is(&source.id);
+            signed.about.set_target(&source.id);
             let place =
                 if notice == "removed" { String::new() } else { format!("s-{}", source.id) };
             redirect(language, PATH, [("done", notice)], &place)

@@ -12,7 +12,7 @@ use dela_core::query::Index;
 use dela_core::query::specifications::{Participant, Specification};
 use dela_http::App;
 use dela_http::error::ApiError;
-use dela_http::request::to_the_end;
+use dela_http::request::run_to_completion;
 use dela_protocol::id::EntityId;
 use dela_tables::specification::iri_key;
 use maud::{Markup, html};
@@ -221,6 +221,6 @@ async fn withdraw(State(app): State<App>, submitted: Submitted) -> PageResult {
     let id = find_own(&app, fields.one("id")).await?.id;
     let reason = fields.trimmed("reason", REASON_CHARS_MAX);
     let withdrawal = async move { app.publisher.withdraw_specification(id, &reason).await };
-    to_the_end(withdrawal).await?;
+    run_to_completion(withdrawal).await?;
     redirect(language, PATH, [("done", "withdrawn")], "")
 }

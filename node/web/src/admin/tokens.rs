@@ -94,7 +94,7 @@ pub(super) async fn add(State(app): State<App>, submitted: Submitted) -> PageRes
     let until = Some(fields.one("until").to_owned()).filter(|day| !day.is_empty());
     let role = fields.one("role").parse().unwrap_or(Role::Read);
     let new = NewToken { name: fields.one("name").to_owned(), role, until };
-    signed.about.is(format_args!("{}: {role}", new.name));
+    signed.about.set_target(format_args!("{}: {role}", new.name));
     let is_own = fields.one("own") == "yes" && matches!(Actor::parse(&signed.who), Actor::Link(_));
     let (tokens, who) = (app.access.tokens().clone(), signed.who.clone());
     let create = move || Ok(tokens.add_by(new, Actor::parse(&who), now()));
@@ -136,7 +136,7 @@ pub(super) async fn revoke_links(State(app): State<App>, submitted: Submitted) -
 pub(super) async fn revoke(State(app): State<App>, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
     let name = fields.one("name").to_owned();
-    signed.about.is(&name);
+    signed.about.set_target(&name);
     let tokens = app.access.tokens().clone();
     run_blocking(move || Ok(tokens.revoke(&name, now())?)).await?;
     redirect(signed.language(), PATH, [], "")

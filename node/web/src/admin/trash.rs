@@ -6,7 +6,7 @@ use dela_catalogue::language::{Words, words};
 use dela_core::publish::{PublishError, RecoverRequest, TrashError};
 use dela_http::App;
 use dela_http::error::ApiError;
-use dela_http::request::to_the_end;
+use dela_http::request::run_to_completion;
 use dela_protocol::api::TrashedFile;
 use maud::{Markup, html};
 
@@ -166,7 +166,7 @@ pub(super) async fn restore(State(app): State<App>, submitted: Submitted) -> Pag
     let anyway = fields.one("anyway") == "yes";
     let request = RecoverRequest { dataset: None, name: None, anyway, language };
     let entry = id.clone();
-    let outcome = to_the_end(async move {
+    let outcome = run_to_completion(async move {
         match app.publisher.recover_trashed(&entry, request).await {
             Ok(_) => Ok("restored"),
             Err(TrashError::Publish(PublishError::Sensitive { .. }) | TrashError::PersonalData) => {

@@ -14,7 +14,7 @@ use maud::{Markup, html};
 
 use crate::i18n::language::{Language, Localised as _};
 
-/// The size of a drawing in its own units, which have no shape.
+/// The size of the SVG view box. The drawing is stretched, so its units are not square.
 const WIDTH: f64 = 2_000.0;
 const HEIGHT: f64 = 1_000.0;
 
@@ -30,43 +30,43 @@ pub(super) const CHAR_EMS: f64 = 0.64;
 /// The most points of an irregular line that each get a dot; more would hide the line.
 const DOTS_MAX: usize = 60;
 
-/// How many lines go across a chart, beside its ground.
+/// The maximum number of grid lines, besides the baseline.
 const TICKS_MAX: f64 = 4.0;
 
-/// How far apart the names of lines are: they are written smaller than 15 pixels, and a
-/// drawing is 240 high.
+/// The distance between the labels at the ends of lines, in view box units. A label is less than 15
+/// pixels high, and a drawing 240.
 const NAME_HEIGHT: f64 = 70.0;
 
-/// How long names beside lines are, at most; and from when they need more room.
+/// The maximum length of a line's label, and the length above which labels get a wider margin.
 const NAME_CHARS_MAX: usize = 28;
 const NAME_CHARS: usize = 13;
 
-/// What is drawn of one kind.
+/// One line, or one layer of columns.
 #[derive(Debug)]
 pub(crate) struct Series<'a> {
-    /// What it is.
+    /// Its name in the legend.
     pub(crate) label: &'a str,
-    /// Its values, one for each place; `None` where nobody counted.
+    /// One value for each position; `None` where there is no data.
     pub(crate) values: Vec<Option<f64>>,
 }
 
-/// What stands below a place: its number and its name.
+/// A label on the horizontal axis: its position and its text.
 pub(crate) type Mark = (usize, String);
 
-/// What every chart has.
+/// The data and texts of a line or column chart.
 #[derive(Debug)]
 pub(crate) struct Chart<'a> {
-    /// A name for it that is its own on the page.
+    /// An element id that is unique on the page.
     pub(crate) id: &'a str,
-    /// What it shows, as its caption.
+    /// The caption.
     pub(crate) title: &'a str,
-    /// What one would see in it.
-    pub(crate) said: String,
-    /// Which of the places from left to right have a name.
+    /// The description for screen readers.
+    pub(crate) description: String,
+    /// The labels on the horizontal axis, from left to right.
     pub(crate) marks: Vec<Mark>,
     /// The language of its numbers.
     pub(crate) language: Language,
-    /// What is drawn.
+    /// The data.
     pub(crate) series: Vec<Series<'a>>,
 }
 
@@ -123,7 +123,7 @@ impl Chart<'_> {
         self.ticks_above(if self.is_flat() { self.extent().0 } else { 0.0 })
     }
 
-    /// Returns whether hardly anything would be seen of its lines above zero.
+    /// Returns whether its lines would look flat on an axis that starts at zero.
     pub(crate) fn is_flat(&self) -> bool {
         let (least, greatest) = self.extent();
         least > 0.0 && greatest - least < greatest / 4.0
@@ -200,8 +200,8 @@ impl Chart<'_> {
         kept
     }
 
-    /// Returns how far down the name of each line stands: where the line ends, or beside it
-    /// where several end together.
+    /// Returns the vertical position of each line's label: where the line ends, moved apart if
+    /// labels would overlap.
     fn ends(&self, ticks: &Ticks) -> Vec<(usize, f64)> {
         let last = |series: &Series<'_>| series.values.iter().rev().copied().flatten().next();
         let ends = self.series.iter().enumerate();
@@ -221,8 +221,7 @@ impl Chart<'_> {
         ends
     }
 
-    /// Draws the values as columns on each other; those of a third series hang below the
-    /// ground.
+    /// Draws the first two series as stacked columns. A third series is drawn below the baseline.
     pub(crate) fn columns(&self) -> Markup {
         let places = self.places().max(1);
         let value = |series: usize, place: usize| {
@@ -261,7 +260,8 @@ impl Chart<'_> {
         values.all(|value| value.fract() == 0.0)
     }
 
-    /// Puts what was drawn between its labels. `across` says how far from the left a place is.
+    /// Adds the caption, legend and axes to the paths. `across` returns the horizontal position of
+    /// an index, from 0 to 1.
     fn figure(
         &self,
         class: &str,
@@ -272,7 +272,7 @@ impl Chart<'_> {
         across: impl Fn(usize) -> f64,
     ) -> Markup {
         let name = |part: &str| format!("{}-{part}", self.id);
-        // What hangs below the ground is counted, too.
+        // Columns below the baseline also show positive counts.
         let named = |value: f64| if class == "columns" { value.abs() } else { value };
         let class = format!("drawing {class}");
         let mut rules = String::new();
@@ -284,7 +284,7 @@ impl Chart<'_> {
             figure.chart {
                 figcaption { (self.title) (details) }
                 @if self.series.len() > 1 {
-                    // Where there is room, names stand at the lines.
+                    // On wide screens, the labels are at the ends of the lines instead.
                     ul.legend.narrow[!ends.is_empty()] {
                         @for (index, series) in self.series.iter().enumerate() {
                             li {
@@ -303,7 +303,7 @@ impl Chart<'_> {
                     svg class=(class) role="img" aria-labelledby=(name("title")) aria-describedby=(name("said"))
                         viewBox=(format!("0 0 {WIDTH} {HEIGHT}")) preserveAspectRatio="none" {
                         title id=(name("title")) { (self.title) }
-                        desc id=(name("said")) { (self.said) }
+                        desc id=(name("said")) { (self.description) }
                         path.rule d=(rules) {}
                         @if ticks.lowest <= 0.0 { path.ground d=(format!("M0 {:.0}h{WIDTH}", ticks.height(0.0))) {} }
                         @for (index, paths) in drawn.iter().enumerate() {
@@ -373,7 +373,7 @@ fn part(part: usize, whole: usize) -> f64 {
     part as f64 / whole.max(1) as f64
 }
 
-/// Names places by their labels, as far as these fit.
+/// Returns evenly spaced axis labels, as many as fit.
 pub(crate) fn marks(labels: &[String]) -> Vec<Mark> {
     thinned(labels.iter().cloned().enumerate().collect())
 }
@@ -386,7 +386,7 @@ pub(crate) fn thinned(marks: Vec<Mark>) -> Vec<Mark> {
     kept.map(|(_, mark)| mark).collect()
 }
 
-/// The lines that go across.
+/// The values of the horizontal grid lines.
 #[derive(Debug, PartialEq)]
 pub(super) struct Ticks {
     lowest: f64,
@@ -395,12 +395,12 @@ pub(super) struct Ticks {
 }
 
 impl Ticks {
-    /// Chooses round numbers around all values; between whole ones no step is below one.
+    /// Chooses round numbers that enclose all values. For integers, the step is at least 1.
     fn around(least: f64, greatest: f64, is_whole: bool) -> Self {
         let range = Some(greatest - least).filter(|range| range.is_finite() && *range > 0.0);
         let step = round_step(range.unwrap_or(1.0) / TICKS_MAX);
         let step = if is_whole { step.max(1.0) } else { step };
-        // 7.1 is 70.999… tenths.
+        // Allows for rounding: 7.1 / 0.1 is 70.999….
         let steps =
             |value: f64, near: f64| if value.is_finite() { value / step + near } else { 0.0 };
         let lowest = steps(least, 1e-6).floor() * step;
@@ -412,7 +412,7 @@ impl Ticks {
         #[expect(
             clippy::cast_possible_truncation,
             clippy::cast_sign_loss,
-            reason = "there are some few"
+            reason = "a chart has few grid lines"
         )]
         let count = ((self.highest - self.lowest) / self.step).round().min(TICKS_MAX * 4.0) as u32;
         (0..=count).map(|place| self.lowest + f64::from(place) * self.step)
@@ -439,14 +439,14 @@ impl Ticks {
     }
 }
 
-/// Returns the smallest of 1, 2, 5, 10, 20, … and 0.5, 0.2, 0.1, … that is no less.
+/// Returns the smallest round step (…, 0.5, 1, 2, 5, 10, …) that is at least `least`.
 fn round_step(least: f64) -> f64 {
     let power = 10.0_f64.powf(least.log10().floor());
     let steps = [1.0, 2.0, 5.0].map(|step| step * power);
     steps.into_iter().find(|step| *step >= least * 0.999_999).unwrap_or(10.0 * power)
 }
 
-/// Writes an amount with its thousands apart, and so many decimals.
+/// Formats a number with thousands separators and this many decimals.
 pub(crate) fn amount(language: Language, value: f64, decimals: usize) -> String {
     let text = format!("{:.decimals$}", value.abs());
     let sign =
@@ -461,7 +461,7 @@ pub(crate) fn amount(language: Language, value: f64, decimals: usize) -> String 
     format!("{sign}{whole}{mark}{rest}")
 }
 
-/// The length of a whole bar, in its units.
+/// The width of a full bar, in view box units.
 const BAR_WIDTH: f64 = 200.0;
 
 /// Draws a part of a whole as a bar, for a cell beside the number it shows.
@@ -471,7 +471,7 @@ pub(crate) fn bar(part: u64, whole: u64) -> Markup {
     stretch(0.0, part)
 }
 
-/// Draws a bar from one part of its whole length to another.
+/// Draws a bar between two fractions of the full width.
 pub(crate) fn stretch(from: f64, to: f64) -> Markup {
     let [from, to] = [from.min(to), from.max(to)].map(|end| end.clamp(0.0, 1.0) * BAR_WIDTH);
     let long = if to > from { (to - from).max(1.0) } else { 0.0 };
@@ -483,7 +483,7 @@ pub(crate) fn stretch(from: f64, to: f64) -> Markup {
     }
 }
 
-/// Says what one would see in a line: where it begins and where it ends.
+/// Describes a line for screen readers, by its first and last values.
 pub(crate) fn from_to(
     (first, from): (&str, impl Display),
     (last, to): (&str, impl Display),
@@ -491,7 +491,7 @@ pub(crate) fn from_to(
     format!("{first}: {from}. {last}: {to}.")
 }
 
-/// Returns a count as a chart draws it.
+/// Converts a count to a chart value.
 #[expect(clippy::cast_precision_loss, reason = "counts of datasets are far below 2^52")]
 pub(crate) const fn drawn(count: u64) -> f64 {
     count as f64
@@ -506,7 +506,7 @@ mod tests {
         Chart {
             id: "test",
             title: "Datamängder",
-            said: "Först 1, sist <3>.".to_owned(),
+            description: "Först 1, sist <3>.".to_owned(),
             marks: marks(&labels),
             language: Language::Swedish,
             series,
@@ -518,7 +518,7 @@ mod tests {
     }
 
     #[test]
-    fn a_chart_says_what_it_shows_and_has_no_style_of_its_own() {
+    fn a_chart_has_a_description_and_no_inline_style() {
         let drawn = chart(3, vec![series(&[1.0, 12_000.0, 3.0])]).lines().into_string();
         assert!(drawn.contains("role=\"img\""));
         assert!(drawn.contains("<title id=\"test-title\">Datamängder</title>"));
@@ -528,10 +528,10 @@ mod tests {
     }
 
     #[test]
-    fn columns_stand_on_each_other_and_hang_below_the_ground() {
+    fn columns_are_stacked_and_a_third_series_is_below_the_baseline() {
         let all = vec![series(&[2.0, 0.0]), series(&[3.0, 1.0]), series(&[5.0, 0.0])];
         let drawn = chart(2, all).columns().into_string();
-        // Ten units high, the ground in the middle.
+        // The axis spans ten units, with the baseline in the middle.
         for path in ["M120 500v-200h760v200z", "M120 300v-300h760v300z", "M120 500v500h760v-500z"] {
             assert!(drawn.contains(path), "{path}: {drawn}");
         }
@@ -539,7 +539,7 @@ mod tests {
     }
 
     #[test]
-    fn names_of_lines_stand_where_these_end_and_apart() {
+    fn line_labels_are_at_the_ends_and_do_not_overlap() {
         let all = vec![series(&[9.0, 0.0]), series(&[3.0, 10.0]), series(&[5.0, 9.9])];
         let ends = chart(2, all).ends(&Ticks { lowest: 0.0, highest: 10.0, step: 5.0 });
         assert_eq!(ends, [(1, 0.0), (2, 70.0), (0, 1_000.0)]);
@@ -558,7 +558,7 @@ mod tests {
     }
 
     #[test]
-    fn lines_across_are_at_round_numbers() {
+    fn grid_lines_are_at_round_numbers() {
         for (least, greatest, is_whole, lowest, highest) in [
             (0.0, 0.0, true, 0.0, 1.0),
             (0.0, 3.0, true, 0.0, 3.0),
@@ -590,7 +590,7 @@ mod tests {
     }
 
     #[test]
-    fn where_nobody_counted_there_is_no_line() {
+    fn a_missing_value_breaks_the_line() {
         let values = vec![None, Some(1.0), Some(2.0), None, None, Some(3.0)];
         let drawn = chart(6, vec![Series { label: "alla", values }]).lines().into_string();
         assert!(drawn.contains(r#"class="s1" d="M400 667L800 333""#), "{drawn}");

@@ -18,7 +18,7 @@ mod view;
 
 use dela_catalogue::geometry::Bounds;
 use dela_http::error::{ApiError, Kind};
-use dela_http::request::table::Question;
+use dela_http::request::table::TableRequest;
 use dela_http::url;
 use dela_tables::{Locator, Query, QueryError, Request, Table, TableFile};
 use maud::{Markup, html};
@@ -51,7 +51,7 @@ pub(crate) struct MapState {
 
 impl MapState {
     /// Removes the map's parameter from a query.
-    pub(crate) fn take(question: &mut Question) -> Result<Self, ApiError> {
+    pub(crate) fn take(question: &mut TableRequest) -> Result<Self, ApiError> {
         let text = question.take(PARAMETER).filter(|text| !text.trim().is_empty());
         let invalid = || {
             let hint = "use a zoom level from 0 to 21, a latitude and a longitude, such as \
@@ -60,7 +60,7 @@ impl MapState {
         };
         let view = text.map(|text| View::parse(&text).ok_or_else(invalid)).transpose()?;
         let file = question.file.as_deref().map(|file| ("_file", file));
-        Ok(Self { view, query_bytes: url::query(question.asked().chain(file)).len() })
+        Ok(Self { view, query_bytes: url::query(question.non_empty_pairs().chain(file)).len() })
     }
 }
 
@@ -86,7 +86,7 @@ pub(crate) fn interactive(
     frame: &Frame,
     data: &MapData,
     page: &str,
-    question: &Question,
+    question: &TableRequest,
 ) -> Markup {
     figure::figure(frame, data, Some(&Links::new(frame.language.tag(), page, question)))
 }

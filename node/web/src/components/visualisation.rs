@@ -10,7 +10,7 @@ pub(crate) mod image;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
 use caption::Caption;
-use dela_http::request::table::Question;
+use dela_http::request::table::TableRequest;
 use dela_http::url;
 use dela_tables::{Chart, How, Role, TableFile, Wish};
 use groups::GroupChart;
@@ -18,7 +18,7 @@ use maud::{Markup, html};
 
 use super::chart::{self, Spacing, stretch};
 use super::layout::Frame;
-use crate::i18n::picture as say;
+use crate::i18n::picture as msg;
 
 /// The parameters that choose a chart.
 const PARAMETERS: [&str; 4] = ["_along", "_measure", "_how", "_by"];
@@ -46,12 +46,12 @@ const OFFERED_MAX: usize = 60;
 pub(crate) struct ChartOptions {
     choices: Vec<(&'static str, String)>,
     /// The other parameters, which select the table and its rows.
-    question: Question,
+    question: TableRequest,
 }
 
 impl ChartOptions {
-    /// Removes the chart's parameters from a question about rows.
-    pub(crate) fn take(question: &mut Question) -> Self {
+    /// Removes the chart's parameters from a table request.
+    pub(crate) fn take(question: &mut TableRequest) -> Self {
         let taken = PARAMETERS.iter().filter_map(|name| Some((*name, question.take(name)?)));
         let choices = taken.filter(|(_, value)| !value.is_empty()).collect();
         Self { choices, question: question.clone() }
@@ -84,7 +84,7 @@ impl ChartOptions {
         pairs.extend(self.question.file.as_deref().map(|file| ("_file", file)));
         pairs.extend((self.question.table > 0).then_some(("_table", number.as_str())));
         let is_used = |name: &str| !PAGING.contains(&name) && !unused.contains(&name);
-        pairs.extend(self.question.asked().filter(|(name, _)| is_used(name)));
+        pairs.extend(self.question.non_empty_pairs().filter(|(name, _)| is_used(name)));
         pairs.extend(self.pairs());
         Some(url::with_query(&format!("{dataset}/chart.svg"), pairs))
     }
@@ -109,14 +109,14 @@ pub(crate) struct Picture {
 pub(crate) fn of_groups(
     frame: &Frame,
     chart: &GroupChart,
-    asked: &ChartOptions,
+    options: &ChartOptions,
     action: &str,
 ) -> Markup {
     html! {
         @if let Some(caption) = chart.caption(frame.language) {
             div.pictures #picture {
-                section aria-label=(frame.text(say::CHART)) {
-                    (captioned(frame, &caption, asked.download(frame, action, &[]).as_deref()))
+                section aria-label=(frame.text(msg::CHART)) {
+                    (captioned(frame, &caption, options.download(frame, action, &[]).as_deref()))
                 }
             }
         }
@@ -129,27 +129,27 @@ pub(crate) fn of_rows(
     frame: &Frame,
     table: &TableFile,
     picture: &Picture,
-    asked: &ChartOptions,
+    options: &ChartOptions,
     action: &str,
     kept: &Markup,
 ) -> Markup {
-    let (chart, query) = (picture.chart.as_ref(), asked.question.query().ok());
+    let (chart, query) = (picture.chart.as_ref(), options.question.query().ok());
     let caption = chart.and_then(|it| Caption::new(frame.language, it, query.as_ref()));
     let has_axis = table.outline().is_whole() && offered(table, is_axis).next().is_some();
     let can_draw = picture.is_adjustable && (caption.is_some() || has_axis);
     let controls = html! {
         @if can_draw {
-            @if caption.is_none() && !asked.choices.is_empty() { p { (frame.text(say::NO_CHART)) } }
-            (form(frame, table, chart, asked, action, kept))
+            @if caption.is_none() && !options.choices.is_empty() { p { (frame.text(msg::NO_CHART)) } }
+            (form(frame, table, chart, options, action, kept))
         }
     };
     html! {
         @if picture.map.is_some() || caption.is_some() || can_draw {
             div.pictures #picture {
-                @if let Some(map) = &picture.map { section aria-label=(frame.text(say::MAP)) { (map) } }
+                @if let Some(map) = &picture.map { section aria-label=(frame.text(msg::MAP)) { (map) } }
                 @match caption {
-                    Some(caption) => section aria-label=(frame.text(say::CHART)) {
-                        (captioned(frame, &caption, asked.download(frame, action, &LAYOUT).as_deref()))
+                    Some(caption) => section aria-label=(frame.text(msg::CHART)) {
+                        (captioned(frame, &caption, options.download(frame, action, &LAYOUT).as_deref()))
                         (controls)
                     },
                     None => div { (controls) },
@@ -173,7 +173,7 @@ fn captioned(frame: &Frame, caption: &Caption<'_>, download: Option<&str>) -> Ma
             (bars(caption, &title, &details))
         }
         @if let Some(download) = download {
-            p.rests { a href=(download) download { (frame.text(say::DOWNLOAD)) } }
+            p.rests { a href=(download) download { (frame.text(msg::DOWNLOAD)) } }
         }
     }
 }
@@ -200,7 +200,7 @@ fn line_chart<'a>(
     chart::Chart {
         id,
         title,
-        said: described.collect::<Vec<_>>().join(" "),
+        description: described.collect::<Vec<_>>().join(" "),
         marks: caption.marks(),
         language: caption.language,
         series: series.collect(),
@@ -222,11 +222,11 @@ fn lines(frame: &Frame, caption: &Caption<'_>, id: &str, title: &str, details: &
     let listed = NUMBERS_MAX / names.len().max(1);
     html! {
         (drawing.near_lines(&spacing(chart), details))
-        @if drawing.is_flat() { p.quiet.rests { (frame.text(say::NOT_FROM_ZERO)) } }
+        @if drawing.is_flat() { p.quiet.rests { (frame.text(msg::NOT_FROM_ZERO)) } }
         details {
-            summary { (frame.text(say::AS_TABLE)) }
-            @if listed < chart.labels.len() { p.quiet.rests { (frame.text(say::LATEST_LISTED)) } }
-            div.scroll tabindex="0" role="region" aria-label=(format!("{}: {title}", frame.text(say::NUMBERS))) {
+            summary { (frame.text(msg::AS_TABLE)) }
+            @if listed < chart.labels.len() { p.quiet.rests { (frame.text(msg::LATEST_LISTED)) } }
+            div.scroll tabindex="0" role="region" aria-label=(format!("{}: {title}", frame.text(msg::NUMBERS))) {
                 table.dense {
                     thead {
                         tr {
@@ -304,7 +304,7 @@ fn form(
     frame: &Frame,
     table: &TableFile,
     chart: Option<&Chart>,
-    asked: &ChartOptions,
+    options: &ChartOptions,
     action: &str,
     kept: &Markup,
 ) -> Markup {
@@ -321,33 +321,33 @@ fn form(
             }
         }
     };
-    let wish = asked.wish();
+    let wish = options.wish();
     let (along, measure, by) = chart.map_or((wish.along, wish.measure, wish.by), |chart| {
         (Some(chart.along.as_str()), chart.measure.as_deref(), chart.by.as_deref())
     });
-    let measures = [(NONE, frame.text(say::NUMBER_OF_ROWS))].into_iter();
+    let measures = [(NONE, frame.text(msg::NUMBER_OF_ROWS))].into_iter();
     let measures = measures.chain(offered(table, |role| role == Role::Measure)).collect();
-    let lines = [(NONE, frame.text(say::NO_LINES))].into_iter();
+    let lines = [(NONE, frame.text(msg::NO_LINES))].into_iter();
     let lines = lines.chain(offered(table, |role| role == Role::Category)).collect();
-    let how = asked.pairs().find(|(name, _)| *name == "_how").map(|(_, how)| how);
+    let how = options.pairs().find(|(name, _)| *name == "_how").map(|(_, how)| how);
     let ways = [
-        ("", say::WHAT_FITS),
-        ("each", say::EACH),
-        ("sum", say::SUM),
-        ("mean", say::MEAN),
-        ("median", say::MEDIAN),
+        ("", msg::WHAT_FITS),
+        ("each", msg::EACH),
+        ("sum", msg::SUM),
+        ("mean", msg::MEAN),
+        ("median", msg::MEDIAN),
     ];
     let ways = ways.map(|(value, name)| (value, frame.text(name))).into();
     html! {
-        details.change open[chart.is_none() && !asked.choices.is_empty()] {
-            summary { (frame.text(if chart.is_some() { say::CHANGE } else { say::CREATE })) }
+        details.change open[chart.is_none() && !options.choices.is_empty()] {
+            summary { (frame.text(if chart.is_some() { msg::CHANGE } else { msg::CREATE })) }
             form method="get" action=(action) {
                 (kept)
-                (field("_measure", say::MEASURE, measure, measures))
-                (field("_how", say::HOW, how, ways))
-                (field("_along", say::ALONG, along, offered(table, is_axis).collect()))
-                @if chart.is_none_or(|chart| chart.step.is_some()) { (field("_by", say::LINES, by, lines)) }
-                button.button type="submit" { (frame.text(say::DRAW)) }
+                (field("_measure", msg::MEASURE, measure, measures))
+                (field("_how", msg::HOW, how, ways))
+                (field("_along", msg::ALONG, along, offered(table, is_axis).collect()))
+                @if chart.is_none_or(|chart| chart.step.is_some()) { (field("_by", msg::LINES, by, lines)) }
+                button.button type="submit" { (frame.text(msg::DRAW)) }
             }
         }
     }

@@ -7,7 +7,7 @@ use dela_catalogue::calendar::Day;
 use dela_catalogue::language::{Language, Words};
 use dela_core::publish::{HINT_CLOCK, HINT_DISK, in_language};
 use dela_http::error::{ApiError, Cause, Kind, ParameterFault, Situation};
-use dela_http::paths::is_behind_sign_in;
+use dela_http::paths::is_admin_path;
 use dela_http::request::shown;
 use dela_http::url;
 use dela_protocol::id::AgencyId;
@@ -219,7 +219,7 @@ impl Failure {
         if let Some(entry) = withdrawn {
             links.push((to(&format!("/agency/{}", entry.agency)), msg::TO_AGENCY));
         }
-        if is_behind_sign_in(self.uri.path()) || kind == Kind::Unauthorized {
+        if is_admin_path(self.uri.path()) || kind == Kind::Unauthorized {
             links.push((to("/share"), msg::TO_OVERVIEW));
         } else if is_temporary {
             links.push((format!("{}#contact", to("/about")), msg::CONTACT_US));

@@ -19,9 +19,6 @@ pub(crate) trait Localised: Sized + Copy {
     /// Returns the other supported language.
     fn other(self) -> Self;
 
-    /// Returns the fallback texts in this language.
-    fn words(self) -> Fallbacks;
-
     /// Chooses the best of several translations. Also returns its language tag if it differs from
     /// the page's, for the `lang` attribute.
     fn choose_text(self, texts: &[Text]) -> Option<(&str, Option<&str>)>;
@@ -69,10 +66,6 @@ impl Localised for Language {
             Self::Swedish => Self::English,
             Self::English => Self::Swedish,
         }
-    }
-
-    fn words(self) -> Fallbacks {
-        Fallbacks { untitled: common::UNTITLED.text(self) }
     }
 
     fn choose_text(self, texts: &[Text]) -> Option<(&str, Option<&str>)> {
@@ -158,11 +151,6 @@ impl Localised for Language {
         };
         both.text(self)
     }
-}
-
-/// The shared text that the chart download reads without a page.
-pub(crate) struct Fallbacks {
-    pub untitled: &'static str,
 }
 
 #[cfg(test)]

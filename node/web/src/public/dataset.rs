@@ -156,9 +156,9 @@ pub(crate) struct StatedLicence {
 
 /// Returns the licences of a resource and its distributions, each once.
 pub(crate) fn licences(language: Language, resource: &Resource) -> Vec<StatedLicence> {
-    let said = resource.distribution.iter().flat_map(|distribution| &distribution.license);
+    let declared = resource.distribution.iter().flat_map(|distribution| &distribution.license);
     let mut found: Vec<StatedLicence> = Vec::new();
-    for raw in resource.license.iter().chain(said) {
+    for raw in resource.license.iter().chain(declared) {
         found.extend(stated(language, raw).filter(|one| !found.contains(one)));
     }
     found

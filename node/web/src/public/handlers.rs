@@ -18,9 +18,9 @@ use dela_http::error::{ApiError, Kind};
 use dela_http::middleware::usage::{UsageRecorder, Use};
 use dela_http::rdf;
 use dela_http::request::lists::{INSIGHT_SORTS, NotesQuery, agency_request, search_request};
-use dela_http::request::table::Question;
+use dela_http::request::table::TableRequest;
 use dela_http::request::{Segment, blocking};
-use dela_http::response::conditional::Preconditions;
+use dela_http::response::conditional::ConditionalRequest;
 use dela_http::tables::Compared;
 use dela_os::clock::now;
 use dela_protocol::agency::profile_iri;
@@ -101,14 +101,14 @@ pub(crate) async fn search(State(app): State<App>, request: PageRequest) -> Resp
     let parsed = request.parse(search_request);
     let usage = UsageRecorder::here();
     request
-        .show_asked(app, parsed, move |index, frame, mut parsed| {
+        .show_parsed(app, parsed, move |index, frame, mut parsed| {
             let (found, values) = dela_core::values::search(index, &parsed)?;
             let leads = search::Leads::find(index, &parsed, &found, values)?;
             // The page labels and links the filters by their keys.
             parsed.filters = index.resolve_filters(&parsed.filters)?;
             let unmatched = index.unmatched_filters(&parsed.filters, found.total)?;
             if search::found_nothing(&parsed, &found) {
-                usage.put(Use::InVain(parsed.words.clone()));
+                usage.put(Use::FailedSearch(parsed.words.clone()));
             }
             Ok(search::page(frame, &parsed, &found, &unmatched, &leads))
         })
@@ -119,7 +119,7 @@ pub(crate) async fn search(State(app): State<App>, request: PageRequest) -> Resp
 pub(crate) async fn dataset_or_graph(
     State(app): State<App>,
     id: PathId,
-    preconditions: Preconditions,
+    preconditions: ConditionalRequest,
     request: PageRequest,
 ) -> PageResult {
     let Segment(id) = id?;
@@ -140,7 +140,7 @@ async fn dataset_page(app: App, name: DatasetName, request: PageRequest) -> Resp
     // Its error is ignored, because rendering the page reports the same one.
     let holders = app.check_holders(name.clone(), Coverage::Newest, HOLDERS_WAIT);
     let table = async {
-        app.small_table(app.edition(name.clone(), &Question::default()).await.ok()?).await
+        app.small_table(app.edition(name.clone(), &TableRequest::default()).await.ok()?).await
     };
     let (table, _) = futures::future::join(table, holders).await;
     let make = move |index: &Index, frame: &Frame| {
@@ -174,14 +174,14 @@ async fn dataset_page(app: App, name: DatasetName, request: PageRequest) -> Resp
 pub(crate) async fn changes(State(app): State<App>, id: PathId, request: PageRequest) -> Response {
     let parsed = async {
         let name = id?.0.parse::<DatasetName>()?;
-        let question = Question::read(&request.query)?;
+        let question = TableRequest::read(&request.query)?;
         Ok((app.compare_editions(name.clone(), &question).await?, name))
     };
     let parsed = Box::pin(parsed).await;
     let make = |index: &Index, frame: &Frame, (compared, name): (Compared, DatasetName)| {
         Ok(dataset::changes::page(frame, &index.dataset(&name)?, &compared))
     };
-    request.show_asked(app, parsed, make).await
+    request.show_parsed(app, parsed, make).await
 }
 
 /// Strips the extension from an id, and negotiates the RDF format. `None` means HTML.
@@ -211,7 +211,7 @@ fn negotiate_format<'a>(
 pub(crate) async fn notes(State(app): State<App>, request: PageRequest) -> Response {
     let parsed = request.parse(NotesQuery::read);
     request
-        .show_asked(app, parsed, move |index, frame, parsed| {
+        .show_parsed(app, parsed, move |index, frame, parsed| {
             let about = parsed.about.clone();
             let list_request = parsed.request(index)?;
             if !list_request.is_first() {
@@ -236,7 +236,7 @@ pub(crate) async fn note(State(app): State<App>, id: PathId, request: PageReques
     let make = move |index: &Index, frame: &Frame, name| {
         Ok(notes::page(frame, &index.note(&name)?, may_answer))
     };
-    let response = request.show_asked(app, name, make).await;
+    let response = request.show_parsed(app, name, make).await;
     if may_answer { admin::mark_private(response) } else { response }
 }
 
@@ -244,7 +244,7 @@ pub(crate) async fn note(State(app): State<App>, id: PathId, request: PageReques
 pub(crate) async fn council(State(app): State<App>, request: PageRequest) -> Response {
     let council = app.council();
     request
-        .show_asked(app, council, move |_, frame, council| {
+        .show_parsed(app, council, move |_, frame, council| {
             Ok(council::page(frame, &council.report(), &council.invitation()))
         })
         .await
@@ -254,7 +254,7 @@ pub(crate) async fn council(State(app): State<App>, request: PageRequest) -> Res
 pub(crate) async fn agency_list(State(app): State<App>, request: PageRequest) -> Response {
     let parsed = request.parse(|parameters| agency_request(parameters, AGENCIES_SHOWN));
     request
-        .show_asked(app, parsed, move |index, frame, list_request| {
+        .show_parsed(app, parsed, move |index, frame, list_request| {
             Ok(agency::list(frame, &index.agencies(&list_request)?, list_request.after.is_none()))
         })
         .await
@@ -263,7 +263,7 @@ pub(crate) async fn agency_list(State(app): State<App>, request: PageRequest) ->
 /// Shows one agency.
 pub(crate) async fn agency(State(app): State<App>, id: PathId, request: PageRequest) -> Response {
     request
-        .show_asked(app, id, move |index, frame, Segment(id)| {
+        .show_parsed(app, id, move |index, frame, Segment(id)| {
             let id = index.agency_named(&id)?;
             let agency = index.agency(&id)?;
             let newest = SearchRequest {
@@ -305,7 +305,7 @@ pub(crate) async fn annual_report(
     request: PageRequest,
 ) -> Response {
     request
-        .show_asked(app, id, |index, frame, Segment(id)| {
+        .show_parsed(app, id, |index, frame, Segment(id)| {
             let id = index.agency_named(&id)?;
             Ok(annual_report::page(frame, &AnnualReport::new(index, &id, frame.language)?))
         })
@@ -333,7 +333,7 @@ pub(crate) async fn annual_report_chart(
 pub(crate) async fn federation(State(app): State<App>, request: PageRequest) -> Response {
     let parsed = request.parse(|parameters| agency_request(parameters, MEMBERS_SHOWN));
     request
-        .show_asked(app, parsed, move |index, frame, list_request| {
+        .show_parsed(app, parsed, move |index, frame, list_request| {
             let report = index.federation()?;
             // Forks are rare, so the query is usually skipped.
             let forked = if report.forks == 0 { Vec::new() } else { index.forked(FORKS_SHOWN)? };
@@ -368,7 +368,7 @@ pub(crate) async fn uses(State(app): State<App>, request: PageRequest) -> Respon
         Ok((parameters.one("agency")?, dataset))
     });
     request
-        .show_asked(app, parsed, move |index, frame, (agency, dataset)| {
+        .show_parsed(app, parsed, move |index, frame, (agency, dataset)| {
             let today = Day::of(now());
             let agency = agency.map(|name| index.agency_named(&name)).transpose()?;
             let report = match dataset {

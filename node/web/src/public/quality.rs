@@ -197,7 +197,7 @@ fn trend(frame: &Frame, days: &[HistoryPoint], today: Day) -> Markup {
     let language = frame.language;
     let trend = Trend::from_history(days, today);
     let [first, .., last] = trend.rows.as_slice() else { return html! {} };
-    let said = chart::from_to(
+    let description = chart::from_to(
         (&first.begin.long(language), decimal(language, first.state.points)),
         (&last.begin.long(language), decimal(language, last.state.points)),
     );
@@ -205,7 +205,7 @@ fn trend(frame: &Frame, days: &[HistoryPoint], today: Day) -> Markup {
     let chart = Chart {
         id: "points",
         title: frame.text(CHART_POINTS),
-        said: said.clone(),
+        description: description.clone(),
         marks: chart::marks(&trend.labels(language)),
         language,
         series: vec![Series { label: frame.text(QUALITY), values }],
@@ -213,7 +213,7 @@ fn trend(frame: &Frame, days: &[HistoryPoint], today: Day) -> Markup {
     html! {
         h2 { (words("Över tid", "Over time").text(language)) }
         (chart.lines())
-        p.quiet { (said) }
+        p.quiet { (description) }
     }
 }
 

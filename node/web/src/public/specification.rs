@@ -23,7 +23,7 @@ use maud::{Markup, html};
 use super::dataset::files::rows;
 use super::dataset::{beginning, reading};
 use super::table::combined::is_municipal;
-use super::table::sheet::Sheet;
+use super::table::sheet::TableView;
 use super::table::{self, Contents, cut, number};
 use crate::components::layout::Frame;
 use crate::i18n::specification as msg;
@@ -74,7 +74,7 @@ struct Layout<'a> {
     /// The text between the title and the tabs.
     lead: Markup,
     /// The query whose filters the rows and the comparison share.
-    sheet: Option<&'a Sheet>,
+    sheet: Option<&'a TableView>,
 }
 
 impl Layout<'_> {
@@ -117,7 +117,7 @@ impl Layout<'_> {
 pub(crate) fn page(
     frame: &Frame,
     source: &CombinedTable,
-    sheet: &Sheet,
+    sheet: &TableView,
     contents: &Contents,
 ) -> Markup {
     let specification = &*source.specification;

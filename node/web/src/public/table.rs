@@ -20,7 +20,7 @@ use maud::{Markup, html};
 
 use self::downloads::Downloads;
 use self::listing::Listing;
-use self::sheet::{Sheet, is_sort};
+use self::sheet::{TableView, is_sort};
 use super::dataset::files::rows;
 use super::dataset::{above_table, reading};
 use crate::components::layout::{Frame, sentence};
@@ -47,13 +47,13 @@ pub(crate) struct Contents {
 
 impl Contents {
     /// Runs the page's query, which reads the disk. The picture is left to the caller.
-    pub(crate) fn new(sheet: &Sheet) -> Result<Self, QueryError> {
+    pub(crate) fn new(sheet: &TableView) -> Result<Self, QueryError> {
         let listing = keep_refusal(Listing::new(sheet))?;
         Ok(Self { choices: filters::choices(sheet)?, listing, picture: None })
     }
 
     /// Returns the downloads of the result, if it has any rows.
-    pub(crate) fn downloads<'a>(&self, sheet: &'a Sheet) -> Option<Downloads<'a>> {
+    pub(crate) fn downloads<'a>(&self, sheet: &'a TableView) -> Option<Downloads<'a>> {
         let listing =
             self.listing.as_ref().ok().filter(|it| it.total > 0 && it.matching_rows > 0)?;
         Some(Downloads {
@@ -81,7 +81,7 @@ pub(crate) fn keep_refusal<T>(
 pub(crate) fn page(
     frame: &Frame,
     view: &DatasetView,
-    (sheet, contents): (&Sheet, &Contents),
+    (sheet, contents): (&TableView, &Contents),
     related: &Markup,
 ) -> Markup {
     let (outline, file) = (sheet.table.outline(), sheet.name());
@@ -107,7 +107,7 @@ pub(crate) fn page(
 }
 
 /// Shows the forms and the result of a table.
-pub(crate) fn body(frame: &Frame, sheet: &Sheet, contents: &Contents) -> Markup {
+pub(crate) fn body(frame: &Frame, sheet: &TableView, contents: &Contents) -> Markup {
     html! {
         (filters::search(frame, sheet))
         (filters::form(frame, sheet, &contents.choices))
@@ -125,10 +125,10 @@ pub(crate) fn body(frame: &Frame, sheet: &Sheet, contents: &Contents) -> Markup 
 }
 
 /// Explains why a query has no result.
-pub(crate) fn refused(frame: &Frame, sheet: &Sheet, refusal: &Refusal) -> Markup {
-    let text = |said: &dela_tables::Sentence| match frame.language {
-        Language::Swedish => said.swedish.clone(),
-        Language::English => sentence(&said.english),
+pub(crate) fn refused(frame: &Frame, sheet: &TableView, refusal: &Refusal) -> Markup {
+    let text = |message: &dela_tables::Sentence| match frame.language {
+        Language::Swedish => message.swedish.clone(),
+        Language::English => sentence(&message.english),
     };
     html! {
         div.errors role="alert" {
@@ -145,7 +145,7 @@ pub(crate) fn number(frame: &Frame, count: usize) -> String {
 }
 
 /// Returns the heading of a result: the number of its rows or groups.
-fn count(frame: &Frame, sheet: &Sheet, listing: &Listing) -> String {
+fn count(frame: &Frame, sheet: &TableView, listing: &Listing) -> String {
     let source = rows(frame, u64::try_from(listing.matching_rows).unwrap_or(u64::MAX));
     if listing.matching_rows == 0 {
         let is_search = !sheet.given("_search").is_empty();
@@ -160,7 +160,12 @@ fn count(frame: &Frame, sheet: &Sheet, listing: &Listing) -> String {
     }
 }
 
-fn result(frame: &Frame, sheet: &Sheet, listing: &Listing, picture: Option<&Picture>) -> Markup {
+fn result(
+    frame: &Frame,
+    sheet: &TableView,
+    listing: &Listing,
+    picture: Option<&Picture>,
+) -> Markup {
     let action = format!("{}#picture", sheet.path());
     html! {
         h2.count aria-live="polite" { (count(frame, sheet, listing)) }
@@ -174,7 +179,7 @@ fn result(frame: &Frame, sheet: &Sheet, listing: &Listing, picture: Option<&Pict
                 (visualisation::of_groups(frame, chart, &sheet.chart, &action))
             }
             @if let Some(picture) = picture {
-                @let kept = sheet.hidden_fields(frame, sheet.asked());
+                @let kept = sheet.hidden_fields(frame, sheet.non_empty_pairs());
                 (visualisation::of_rows(frame, &sheet.table, picture, &sheet.chart, &action, &kept))
             }
             (columns::shown(frame, sheet, listing))
@@ -198,7 +203,7 @@ pub(crate) fn left_out(frame: &Frame, count: usize) -> Markup {
 /// Links to the pages around the `shown` rows. A page has `step` rows.
 pub(crate) fn paging(
     frame: &Frame,
-    sheet: &Sheet,
+    sheet: &TableView,
     shown: Range<usize>,
     total: usize,
     step: usize,
@@ -236,7 +241,7 @@ pub(crate) fn pages(
 }
 
 /// Links to the rows in descending order of time, if the table has such a column.
-fn newest_first(frame: &Frame, sheet: &Sheet, listing: &Listing) -> Markup {
+fn newest_first(frame: &Frame, sheet: &TableView, listing: &Listing) -> Markup {
     // Periods that are text, such as names of months, do not sort by time.
     let is_time = |field: &&Field| {
         matches!(field.column().kind(), Kind::Date | Kind::Number) && field.role() == Role::Time

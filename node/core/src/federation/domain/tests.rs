@@ -65,7 +65,7 @@ fn a_document_that_names_the_agency_confirms_it() {
 }
 
 #[test]
-fn a_document_that_says_something_else_does_not() {
+fn a_document_with_other_contents_does_not_verify_the_domain() {
     let other = format!(r#"{{"agencies": ["{}"]}}"#, AgencyId::from_bytes([8; 32]));
     assert_eq!(by_web(Ok((HERE, other))).outcome, DomainOutcome::Other);
     assert_eq!(by_web(Ok((HERE, r#"{"agencies": []}"#.to_owned()))).outcome, DomainOutcome::Other);

@@ -154,7 +154,7 @@ fn a_private_address_is_refused_where_it_is_not_listed() {
 }
 
 #[test]
-fn neither_a_redirect_nor_another_host_leads_inside() {
+fn neither_a_redirect_nor_another_host_reaches_a_private_address() {
     let server = Server::start(|path| match path {
         "/metadata" => redirect(302, "http://169.254.169.254/latest/meta-data/"),
         "/file" => redirect(302, "file:///etc/passwd"),

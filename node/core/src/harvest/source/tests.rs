@@ -30,7 +30,7 @@ fn sources_survive_the_process_and_keep_their_order() {
 }
 
 #[test]
-fn a_source_that_ends_the_process_is_read_less_and_less() {
+fn a_source_that_crashes_the_process_is_retried_with_backoff() {
     let folder = tempfile::tempdir().unwrap();
     let id = open(folder.path()).0.add(&new("https://a.example/dcat"), NOW).unwrap().id;
     let mut now = NOW;

@@ -25,7 +25,7 @@ use crate::app::App;
 use crate::error::{ApiError, ApiResult};
 use crate::limits::wait_for_download;
 use crate::request::blocking_query;
-use crate::response::attachment::saved_as;
+use crate::response::attachment::attachment_disposition;
 use crate::response::conditional::omitted_body;
 use crate::response::download::{Watchdog, spooled, streamed};
 use crate::response::set_header;
@@ -99,7 +99,11 @@ impl Download {
         let extension = extension.or(Some("jsonl").filter(|_| self.table.is_partial()));
         set_header(response, CONTENT_TYPE, media_type);
         if let Some(extension) = extension {
-            set_header(response, CONTENT_DISPOSITION, &saved_as(&format!("{stem}.{extension}")));
+            set_header(
+                response,
+                CONTENT_DISPOSITION,
+                &attachment_disposition(&format!("{stem}.{extension}")),
+            );
         }
     }
 

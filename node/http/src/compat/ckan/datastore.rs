@@ -18,7 +18,7 @@ use crate::ckan_query::failure::Failure;
 use crate::compat::export::Export;
 use crate::error::ApiError;
 use crate::public_url::PublicAddress;
-use crate::request::table::Question;
+use crate::request::table::TableRequest;
 use crate::request::{blocking, shown};
 use crate::tables::response;
 use crate::tables::response::too_long;
@@ -65,7 +65,7 @@ pub(super) async fn table(
         Ok::<_, core::convert::Infallible>(found)
     };
     let (dataset, file) = blocking(find).await??;
-    let question = Question { file: Some(file), ..Question::default() };
+    let question = TableRequest { file: Some(file), ..TableRequest::default() };
     Ok(app.find_table(DatasetName::Id(dataset), &question).await?.1)
 }
 

@@ -14,7 +14,7 @@ use crate::compat::delimited::write_line;
 use crate::compat::export::{Export, Layout};
 use crate::error::{ApiError, ApiResult};
 use crate::request::blocking_query;
-use crate::response::attachment::saved_as;
+use crate::response::attachment::attachment_disposition;
 use crate::response::csv;
 
 const HINT_DOWNLOAD: &str = "download the file from the dataset's page instead";
@@ -47,7 +47,7 @@ pub(super) async fn export(
         if is_csv { (csv::MEDIA_TYPE, "csv") } else { ("application/json", "json") };
     let headers = [
         (CONTENT_TYPE, media_type.to_owned()),
-        (CONTENT_DISPOSITION, saved_as(&format!("{id}.{extension}"))),
+        (CONTENT_DISPOSITION, attachment_disposition(&format!("{id}.{extension}"))),
         (VARY, "accept".to_owned()),
     ];
     Ok((headers, body).into_response())

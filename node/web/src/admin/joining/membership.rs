@@ -10,7 +10,7 @@ use dela_core::query::specifications::Specification;
 use dela_core::query::{DatasetName, Index};
 use dela_http::App;
 use dela_http::error::ApiError;
-use dela_http::request::to_the_end;
+use dela_http::request::run_to_completion;
 use dela_protocol::api::DatasetView;
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::EntityId;
@@ -45,7 +45,7 @@ pub(in crate::admin) async fn join(State(app): State<App>, submitted: Submitted)
     let (id, specification) = subjects(&app, &submitted).await?;
     let (language, iris) = (submitted.signed.language(), vec![specification.iri().to_owned()]);
     let joining = async move { app.publisher.join(id, iris).await };
-    to_the_end(joining).await?;
+    run_to_completion(joining).await?;
     redirect(language, files::PATH, [("dataset", &*id.to_string()), ("done", "joined")], "")
 }
 
@@ -54,7 +54,7 @@ pub(in crate::admin) async fn leave(State(app): State<App>, submitted: Submitted
     let (id, specification) = subjects(&app, &submitted).await?;
     let language = submitted.signed.language();
     let leaving = async move { app.publisher.leave(id, specification).await };
-    to_the_end(leaving).await?;
+    run_to_completion(leaving).await?;
     redirect(language, files::PATH, [("dataset", &*id.to_string()), ("done", "left")], "")
 }
 

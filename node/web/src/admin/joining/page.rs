@@ -11,7 +11,7 @@ use dela_core::query::DatasetName;
 use dela_core::query::specifications::Specification;
 use dela_http::App;
 use dela_http::error::ApiError;
-use dela_http::request::to_the_end;
+use dela_http::request::run_to_completion;
 use dela_protocol::id::EntityId;
 use maud::{Markup, html};
 
@@ -270,7 +270,7 @@ pub(in crate::admin) async fn save(State(app): State<App>, submitted: Submitted)
         Box::pin(sign(&publishing, id, mapped, others, language)).await?;
         publishing.publisher.join(id, iris).await
     };
-    to_the_end(work).await?;
+    run_to_completion(work).await?;
     app.with_workspace(&signed.key, |workspace| workspace.file = None);
     redirect(language, files::PATH, [target.pair(), ("done", "joined")], "")
 }

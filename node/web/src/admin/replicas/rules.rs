@@ -183,7 +183,7 @@ pub(in crate::admin) async fn change(State(app): State<App>, submitted: Submitte
         let names = [subject.as_str(), without_page_url(&subject)].into_iter();
         names.filter_map(|name| name.parse().ok().map(SubjectName::Dataset)).collect()
     };
-    signed.about.is(format_args!("{verb}{rule} {scope} {subject}"));
+    signed.about.set_target(format_args!("{verb}{rule} {scope} {subject}"));
     let rejected = |error| Outcome::Rejected {
         error,
         scope: scope.to_owned(),

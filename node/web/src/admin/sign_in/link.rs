@@ -69,7 +69,7 @@ pub(super) async fn redeem(
     let (request, id) =
         attempt(&app, request, place, move |links| links.redeem(&code, now())).await?;
     let who = Actor::Link(&id).to_string();
-    app.access.note_sign_in(&who, &Method::POST, PATH, StatusCode::SEE_OTHER);
+    app.access.record_sign_in(&who, &Method::POST, PATH, StatusCode::SEE_OTHER);
     let holder = TokenHolder { name: who, role: Role::Govern };
     let credential = Credential::Grant { holder, ends_at: now().after(SESSION_LIFETIME) };
     let session = begin_session(&app, &request, place, credential)?;
@@ -83,7 +83,7 @@ async fn attempt(
     place: ClientInfo,
     find: impl FnOnce(&SignInLinks) -> io::Result<Option<String>> + Send + 'static,
 ) -> PageResult<(PageRequest, String)> {
-    if app.sessions.may_try(Attempt::Link, place.client, now()).is_err() {
+    if app.sessions.check_rate_limit(Attempt::Link, place.client, now()).is_err() {
         return Err(Rejection::with(
             page(app.clone(), request, place, Some(Notice::too_many())).await,
         ));
@@ -98,7 +98,7 @@ async fn attempt(
     if session_of(app, &request.headers).is_some() {
         return Err(Rejection::with(redirect(request.language, "/share", [], "")));
     }
-    app.sessions.was_wrong(Attempt::Link, place.client, now());
+    app.sessions.record_failure(Attempt::Link, place.client, now());
     tracing::warn!("web UI sign-in failed: the link is unknown, used or expired");
     let notice = Notice::new(StatusCode::GONE, msg::LINK_GONE, msg::LINK_GONE_TEXT);
     Err(Rejection::with(page(app.clone(), request, place, Some(notice)).await))

@@ -93,7 +93,7 @@ pub(super) async fn finish(
     let tag = page.rsplit_once("lang=").map(|(_, tag)| tag);
     request.language = tag.and_then(Language::of_tag).unwrap_or(request.language);
     let to = destination(&page, request.language);
-    if app.sessions.may_try(Attempt::SignOn, place.client, now()).is_err() {
+    if app.sessions.check_rate_limit(Attempt::SignOn, place.client, now()).is_err() {
         return Ok(page_to(app, request, place, Some(Notice::too_many()), to).await);
     }
     let browser = cookie(&request.headers, &cookie_name(&app, place)).unwrap_or_default();
@@ -104,7 +104,7 @@ pub(super) async fn finish(
             return Ok(page_to(app, request, place, Some(notice(&error)), to).await);
         }
     };
-    app.access.note_sign_in(&holder.name, &Method::GET, CALLBACK_PATH, StatusCode::OK);
+    app.access.record_sign_in(&holder.name, &Method::GET, CALLBACK_PATH, StatusCode::OK);
     let credential =
         Credential::Grant { holder, ends_at: now().after(provider.session_lifetime()) };
     // The error page must be in the language that the state names.
@@ -145,18 +145,18 @@ fn record_failure(app: &App, place: ClientInfo, error: &SignInError) {
             return;
         }
         SignInError::NoRole { who, .. } | SignInError::GroupOverage { who } => {
-            app.access.note_sign_in(who, &Method::GET, CALLBACK_PATH, StatusCode::FORBIDDEN);
+            app.access.record_sign_in(who, &Method::GET, CALLBACK_PATH, StatusCode::FORBIDDEN);
         }
         SignInError::Unavailable(_) => {}
         // These cause no request to the provider, so they must not lock out a shared address.
         SignInError::Denied(_) => {
-            if app.sessions.may_try(Attempt::Denied, place.client, now()).is_err() {
+            if app.sessions.check_rate_limit(Attempt::Denied, place.client, now()).is_err() {
                 return;
             }
-            app.sessions.was_wrong(Attempt::Denied, place.client, now());
+            app.sessions.record_failure(Attempt::Denied, place.client, now());
         }
         // Invented codes must not become a flood of requests to the provider.
-        _ => app.sessions.was_wrong(Attempt::SignOn, place.client, now()),
+        _ => app.sessions.record_failure(Attempt::SignOn, place.client, now()),
     }
     tracing::warn!(%error, "single sign-on failed");
 }

@@ -15,7 +15,7 @@ use dela_core::query::specifications::Specification;
 use dela_http::App;
 use dela_http::error::ApiError;
 use dela_http::request::blocking_large;
-use dela_http::request::table::Question;
+use dela_http::request::table::TableRequest;
 use dela_protocol::limits::{
     SPECIFICATION_DESCRIPTION_CHARS_MAX, SPECIFICATION_IRI_BYTES_MAX, SPECIFICATION_IRIS_MAX,
     SPECIFICATION_TITLE_CHARS_MAX, SPECIFICATION_VERSION_CHARS_MAX,
@@ -194,7 +194,8 @@ impl Upload {
         let table = match (self.table.split_once(':'), &schema) {
             (Some(_), Some(_)) => return Err(text(msg::TWO_SOURCES)),
             (Some((dataset, file)), None) => {
-                let question = Question { file: Some(file.to_owned()), ..Question::default() };
+                let question =
+                    TableRequest { file: Some(file.to_owned()), ..TableRequest::default() };
                 let open = async {
                     let shared = app.edition(dataset.parse::<DatasetName>()?, &question).await?;
                     Box::pin(app.table(&shared, 0)).await

@@ -8,7 +8,7 @@ use dela_catalogue::language::Words;
 use dela_core::query::Index;
 use dela_core::query::specifications::Specification;
 use dela_http::App;
-use dela_http::request::{blocking, to_the_end};
+use dela_http::request::{blocking, run_to_completion};
 use dela_protocol::api::ChangeKind;
 use dela_tables::specification::{Definition, Term, iri_key};
 use maud::{Markup, html};
@@ -172,10 +172,11 @@ pub(super) async fn publish(State(app): State<App>, submitted: Submitted) -> Pag
     };
     let publisher = app.publisher.clone();
     let added =
-        to_the_end(async move { publisher.add_specification(draft, language).await }).await?;
+        run_to_completion(async move { publisher.add_specification(draft, language).await })
+            .await?;
     app.with_workspace(&signed.key, |workspace| workspace.specification = None);
     let id = added.id.to_string();
-    signed.about.is(&id);
+    signed.about.set_target(&id);
     let done = if added.change.is_some() { "published" } else { "unchanged" };
     redirect(language, super::PATH, [("done", done), ("id", id.as_str())], "")
 }

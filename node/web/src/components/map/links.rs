@@ -2,7 +2,7 @@
 //!
 //! Invariant: a link keeps the visitor's language, table and filters.
 
-use dela_http::request::table::Question;
+use dela_http::request::table::TableRequest;
 use dela_http::url;
 
 use super::content::Target;
@@ -20,14 +20,15 @@ pub(super) struct Links {
 }
 
 impl Links {
-    pub(super) fn new(language: &str, page: &str, question: &Question) -> Self {
+    pub(super) fn new(language: &str, page: &str, question: &TableRequest) -> Self {
         let number = question.table.to_string();
         let mut pairs = vec![("lang", language)];
         pairs.extend(question.file.as_deref().map(|file| ("_file", file)));
         pairs.extend((question.table > 0).then_some(("_table", number.as_str())));
-        pairs.extend(question.asked().filter(|(name, _)| *name == "_edition"));
-        let kept =
-            question.asked().filter(|(name, _)| !["lang", "_edition", PARAMETER].contains(name));
+        pairs.extend(question.non_empty_pairs().filter(|(name, _)| *name == "_edition"));
+        let kept = question
+            .non_empty_pairs()
+            .filter(|(name, _)| !["lang", "_edition", PARAMETER].contains(name));
         let kept = kept.map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
         Self { table: url::with_query(page, pairs), kept }
     }

@@ -15,7 +15,7 @@ fn table(text: &str) -> TableFile {
 }
 
 fn map(table: &TableFile, query: &str) -> (MapData, Links) {
-    let mut question = Question::read(query).unwrap();
+    let mut question = TableRequest::read(query).unwrap();
     question.take("lang");
     let state = MapState::take(&mut question).unwrap();
     let data = MapData::read(table, &question.request(table).unwrap(), &state).unwrap().unwrap();
@@ -105,7 +105,7 @@ fn a_view_survives_its_parameter_and_a_bad_one_is_refused() {
         assert!((x - SIZE.0 / 2.0).hypot(y - SIZE.1 / 2.0) < 1.0, "{}", view.parameter());
     }
     for bad in ["x", "1,2", "22,60,15", "5,91,15", "5,60,181", "NaN,60,15", "5,inf,1", "1,2,3,4"] {
-        assert!(MapState::take(&mut Question::read(&format!("_map={bad}")).unwrap()).is_err());
+        assert!(MapState::take(&mut TableRequest::read(&format!("_map={bad}")).unwrap()).is_err());
     }
 }
 

@@ -10,12 +10,12 @@ use dela_tables::{BETWEEN, Chart, ChartSeries, Comparison, Filter, Query, Step};
 
 use crate::components::chart::{Mark, amount, shortened, thinned};
 use crate::i18n::language::{Language, Localised as _};
-use crate::i18n::{groups, picture as say};
+use crate::i18n::{groups, picture as msg};
 
 /// The most characters of a name or value in a caption.
 const NAME_CHARS_MAX: usize = 160;
 
-/// The most decimals of a number. A sum of floats has noise beyond them.
+/// The maximum number of decimals. A float has noise beyond them.
 const DECIMALS_MAX: usize = 9;
 
 /// The lengths of the year, the month and the day at the start of a label, and the rest of a label
@@ -64,32 +64,32 @@ impl<'a> Caption<'a> {
         let chart = self.chart;
         let has_label = |part: &str| chart.labels.iter().any(|label| label.contains(part));
         let period = match chart.step {
-            Some(Step::Hour) if chart.joined_dates.is_some() => Some(say::BY_HOUR),
-            Some(Step::Day) if chart.joined_dates.is_some() => Some(say::BY_DAY),
-            Some(Step::Month | Step::Year) if has_label("-K") => Some(say::BY_QUARTER),
-            Some(Step::Month) => Some(say::BY_MONTH),
-            Some(Step::Year) => Some(say::BY_YEAR),
+            Some(Step::Hour) if chart.joined_dates.is_some() => Some(msg::BY_HOUR),
+            Some(Step::Day) if chart.joined_dates.is_some() => Some(msg::BY_DAY),
+            Some(Step::Month | Step::Year) if has_label("-K") => Some(msg::BY_QUARTER),
+            Some(Step::Month) => Some(msg::BY_MONTH),
+            Some(Step::Year) => Some(msg::BY_YEAR),
             _ => None,
         };
         let along = period.map_or_else(
-            || format!("{} {}", self.text(say::BY), name(&chart.along)),
+            || format!("{} {}", self.text(msg::BY), name(&chart.along)),
             |period| self.text(period).to_owned(),
         );
-        let by = chart.by.as_ref().map(|by| format!(" {} {}", self.text(say::AND), name(by)));
+        let by = chart.by.as_ref().map(|by| format!(" {} {}", self.text(msg::AND), name(by)));
         format!("{} {along}{}", self.measured(), by.unwrap_or_default())
     }
 
     /// Names the operation, the measure and its unit.
     pub(super) fn measured(&self) -> String {
         let Some(measure) = &self.chart.measure else {
-            return self.text(say::NUMBER_OF_ROWS).to_owned();
+            return self.text(msg::NUMBER_OF_ROWS).to_owned();
         };
         let unit = self.chart.unit.as_ref().map(|unit| format!("({})", name(unit)));
         let unit = unit.filter(|unit| !measure.contains(unit));
         let operation = match self.chart.operation {
-            Operation::Sum => Some(self.text(say::SUM_OF)),
-            Operation::Mean => Some(self.text(say::MEAN_OF)),
-            Operation::Median => Some(self.text(say::MEDIAN_OF)),
+            Operation::Sum => Some(self.text(msg::SUM_OF)),
+            Operation::Mean => Some(self.text(msg::MEAN_OF)),
+            Operation::Median => Some(self.text(msg::MEDIAN_OF)),
             _ => None,
         };
         let measure = name(measure);
@@ -102,29 +102,29 @@ impl<'a> Caption<'a> {
         let chart = self.chart;
         let mut sentences = Vec::new();
         if chart.operation == Operation::Each && self.grouped_rows.is_none() {
-            sentences.push(self.text(say::AS_IN_FILE).to_owned());
+            sentences.push(self.text(msg::AS_IN_FILE).to_owned());
         }
         let conditions = self.conditions();
         if !conditions.is_empty() {
-            sentences.push(format!("{} {}.", self.text(say::SELECTION), conditions.join("; ")));
+            sentences.push(format!("{} {}.", self.text(msg::SELECTION), conditions.join("; ")));
         }
         if !chart.units.is_empty() {
             let units =
                 chart.units.iter().map(|(of, unit)| format!("{} ({})", name(of), name(unit)));
             let units = units.collect::<Vec<_>>().join("; ");
-            sentences.push(format!("{} {units}.", self.text(say::UNITS_DIFFER)));
+            sentences.push(format!("{} {units}.", self.text(msg::UNITS_DIFFER)));
         }
         if let Some((first, last)) = &chart.joined_dates {
-            let (label, column) = (self.text(say::DATES_IN), name(&chart.along));
+            let (label, column) = (self.text(msg::DATES_IN), name(&chart.along));
             sentences.push(format!("{label} {column}: {} – {}.", name(first), name(last)));
         }
         if let Some((column, first, last)) = &chart.mixed_periods {
-            let (label, column) = (self.text(say::DATES_IN), name(column));
+            let (label, column) = (self.text(msg::DATES_IN), name(column));
             sentences.push(format!("{label} {column}: {} – {}.", name(first), name(last)));
         }
         let count = self.grouped_rows.unwrap_or(chart.rows);
-        let rows = self.text(if count == 1 { say::ROW } else { say::ROWS });
-        sentences.push(format!("{} {} {rows}.", self.text(say::RESTS_ON), self.count(count)));
+        let rows = self.text(if count == 1 { msg::ROW } else { msg::ROWS });
+        sentences.push(format!("{} {} {rows}.", self.text(msg::RESTS_ON), self.count(count)));
         sentences.extend(self.omissions());
         sentences.join(" ")
     }
@@ -141,7 +141,7 @@ impl<'a> Caption<'a> {
             }
         }
         if !query.search.trim().is_empty() {
-            conditions.push(format!("{} {}", self.text(say::ROW_CONTAINS), name(&query.search)));
+            conditions.push(format!("{} {}", self.text(msg::ROW_CONTAINS), name(&query.search)));
         }
         conditions
     }
@@ -153,30 +153,30 @@ impl<'a> Caption<'a> {
         let (label, shown) = match chart.step {
             // A line without a name has all the other values.
             Some(_) if chart.series.iter().any(|line| line.name.is_none()) => {
-                (say::LINES_SHOWN, chart.found)
+                (msg::LINES_SHOWN, chart.found)
             }
-            Some(_) => (say::LINES_SHOWN, chart.series.len()),
-            None => (say::LARGEST, chart.labels.len()),
+            Some(_) => (msg::LINES_SHOWN, chart.series.len()),
+            None => (msg::LARGEST, chart.labels.len()),
         };
         if shown < chart.found {
             let (shown, found) = (self.count(shown), self.count(chart.found));
-            sentences.push(format!("{} {shown} {} {found}.", self.text(label), self.text(say::OF)));
+            sentences.push(format!("{} {shown} {} {found}.", self.text(label), self.text(msg::OF)));
         }
         if chart.totals_left_out > 0 {
             let mut names: Vec<String> =
                 chart.total_names.iter().map(|total| name(total)).collect();
             let more = chart.totals_left_out.saturating_sub(names.len());
             names.extend((more > 0).then(|| format!("+{}", self.count(more))));
-            sentences.push(format!("{} {}.", self.text(say::TOTALS_LEFT_OUT), names.join("; ")));
+            sentences.push(format!("{} {}.", self.text(msg::TOTALS_LEFT_OUT), names.join("; ")));
         }
         let (without_number, without_label) = match self.grouped_rows {
             Some(_) => (groups::WITHOUT_NUMBER, groups::WITHOUT_LABEL),
-            None => (say::WITHOUT_NUMBER, say::WITHOUT_LABEL),
+            None => (msg::WITHOUT_NUMBER, msg::WITHOUT_LABEL),
         };
         let counts = [
-            (say::EARLIER_STEPS, chart.earlier_steps),
+            (msg::EARLIER_STEPS, chart.earlier_steps),
             (without_number, chart.rows_without_number),
-            (say::INCOMPLETE_SUMS, chart.incomplete_sums),
+            (msg::INCOMPLETE_SUMS, chart.incomplete_sums),
             (without_label, chart.rows_without_label),
         ];
         for (label, count) in counts.into_iter().filter(|(_, count)| *count > 0) {
@@ -193,7 +193,7 @@ impl<'a> Caption<'a> {
     pub(super) fn series_name(&self, series: &ChartSeries) -> String {
         match &series.name {
             Some(own) => name(own),
-            None if self.chart.by.is_some() => self.text(say::OTHERS).to_owned(),
+            None if self.chart.by.is_some() => self.text(msg::OTHERS).to_owned(),
             None => self.measured(),
         }
     }
@@ -204,7 +204,7 @@ impl<'a> Caption<'a> {
         let formatted = match (self.chart.step, label.split_once("-K")) {
             (None | Some(Step::Number), _) | (Some(Step::Year), None) => None,
             (Some(Step::Month | Step::Year), Some((year, quarter))) => {
-                Some(format!("{}{quarter} {year}", self.text(say::QUARTER)))
+                Some(format!("{}{quarter} {year}", self.text(msg::QUARTER)))
             }
             (Some(Step::Month), None) => {
                 Day::parse(&format!("{label}-01")).map(|day| day.month(language))
@@ -257,15 +257,15 @@ pub(crate) fn condition(language: Language, filter: &Filter) -> String {
         Comparison::Less => "≤",
         Comparison::StrictlyGreater => ">",
         Comparison::StrictlyLess => "<",
-        Comparison::Contains => say::CONTAINS.text(language),
-        Comparison::NotContains => say::LACKS.text(language),
-        Comparison::StartsWith => say::STARTS_WITH.text(language),
-        Comparison::EndsWith => say::ENDS_WITH.text(language),
-        Comparison::In => say::IS_ONE_OF.text(language),
-        Comparison::NotIn => say::IS_NONE_OF.text(language),
-        Comparison::Matches => say::MATCHES.text(language),
-        Comparison::IsNull => return format!("{column} {}", say::IS_EMPTY.text(language)),
-        Comparison::IsNotNull => return format!("{column} {}", say::HAS_VALUE.text(language)),
+        Comparison::Contains => msg::CONTAINS.text(language),
+        Comparison::NotContains => msg::LACKS.text(language),
+        Comparison::StartsWith => msg::STARTS_WITH.text(language),
+        Comparison::EndsWith => msg::ENDS_WITH.text(language),
+        Comparison::In => msg::IS_ONE_OF.text(language),
+        Comparison::NotIn => msg::IS_NONE_OF.text(language),
+        Comparison::Matches => msg::MATCHES.text(language),
+        Comparison::IsNull => return format!("{column} {}", msg::IS_EMPTY.text(language)),
+        Comparison::IsNotNull => return format!("{column} {}", msg::HAS_VALUE.text(language)),
     };
     format!("{column} {relation} {}", name(&filter.value.replace(BETWEEN, ", ")))
 }

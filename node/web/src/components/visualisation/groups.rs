@@ -14,7 +14,7 @@ use crate::i18n::language::Language;
 use crate::i18n::picture::AND;
 use crate::i18n::reading::EMPTY;
 use crate::public::table::cut;
-use crate::public::table::sheet::Sheet;
+use crate::public::table::sheet::TableView;
 
 /// A chart of groups, with the facts that its caption states.
 pub(crate) struct GroupChart {
@@ -31,7 +31,7 @@ impl GroupChart {
     /// Charts the aggregate that a result is sorted by, or else its first. `groups` has all rows of
     /// the result and `fields` its columns. `rows` is the number of rows that were grouped.
     pub(crate) fn new(
-        sheet: &Sheet,
+        sheet: &TableView,
         request: &Request,
         (groups, fields): (&Table, &[Field]),
         rows: usize,
@@ -98,7 +98,7 @@ fn lines(table: &TableFile, groups: &Table, keys: &[&Field], measure: &Field) ->
 }
 
 /// Draws one bar for each group in the order of the result, or for the largest if there are many.
-fn bars(sheet: &Sheet, groups: &Table, keys: &[&Field], measure: &Field) -> Option<Chart> {
+fn bars(sheet: &TableView, groups: &Table, keys: &[&Field], measure: &Field) -> Option<Chart> {
     let language = sheet.language;
     let numbers = groups.column(measure.key())?;
     let number = |row| plain_number(measure, numbers.value(row))?.parse::<f64>().ok();

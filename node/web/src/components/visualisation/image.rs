@@ -8,7 +8,7 @@ use maud::{Markup, html};
 use super::caption::Caption;
 use super::{bar_ends, line_chart, spacing};
 use crate::components::chart::{CHAR_EMS, anchor, shortened};
-use crate::i18n::picture as say;
+use crate::i18n::picture as msg;
 
 /// The width of the image and of its margins, in pixels.
 const WIDTH: f64 = 960.0;
@@ -137,7 +137,7 @@ impl Canvas {
         });
         self.bottom += LINES_HEIGHT + 24.0;
         if chart.is_flat() {
-            self.paragraph(say::NOT_FROM_ZERO.text(caption.language), 14.0, INK);
+            self.paragraph(msg::NOT_FROM_ZERO.text(caption.language), 14.0, INK);
         }
     }
 

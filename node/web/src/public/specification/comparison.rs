@@ -25,7 +25,7 @@ use crate::public::dataset::reading;
 use crate::public::table::cells::aggregate_text;
 use crate::public::table::combined::{MAY_COUNT_TWICE, page_warnings};
 use crate::public::table::downloads::Downloads;
-use crate::public::table::sheet::{Sheet, is_sort};
+use crate::public::table::sheet::{TableView, is_sort};
 use crate::public::table::{self, cut, filters, grouping, keep_refusal, number};
 
 /// The parameter with the key of the aggregate, such as `amount__sum`.
@@ -69,7 +69,7 @@ pub(crate) struct Comparison {
 }
 
 /// Returns the columns of amounts, the likeliest first.
-fn amounts(sheet: &Sheet) -> impl Iterator<Item = &Field> {
+fn amounts(sheet: &TableView) -> impl Iterator<Item = &Field> {
     let position = sheet.combined().and_then(|it| it.specification.definition.coordinates());
     grouping::operands(sheet).into_iter().filter(move |field| {
         let (column, key) = (field.column(), field.key());
@@ -94,7 +94,7 @@ fn row_count() -> Aggregate {
 
 /// Returns the measure in the URL. The default is the sum of the payments or the like in a table
 /// of dated events, and otherwise the number of rows.
-fn chosen_measure(sheet: &Sheet, source: &CombinedTable) -> Option<Aggregate> {
+fn chosen_measure(sheet: &TableView, source: &CombinedTable) -> Option<Aggregate> {
     if let Some(key) = sheet.chart.wish().measure {
         return measures(amounts(sheet)).into_iter().find(|measure| measure.key() == key);
     }
@@ -104,14 +104,14 @@ fn chosen_measure(sheet: &Sheet, source: &CombinedTable) -> Option<Aggregate> {
     Some(summed.map_or_else(row_count, |field| Aggregate::new(field.key(), Function::Sum)))
 }
 
-fn is_by_name(sheet: &Sheet) -> bool {
+fn is_by_name(sheet: &TableView) -> bool {
     sheet.given("_sort") == PUBLISHER
 }
 
 impl Comparison {
     /// Runs the comparison, which reads the disk. It removes the sheet's parameters that do not
     /// apply to it.
-    pub(crate) fn new(sheet: &mut Sheet, source: &CombinedTable) -> Result<Self, QueryError> {
+    pub(crate) fn new(sheet: &mut TableView, source: &CombinedTable) -> Result<Self, QueryError> {
         let mut parameters = core::mem::take(&mut sheet.question.rest);
         parameters.retain(|(name, value)| {
             sheet.selects_rows(name) || name == "_after" || (name == "_sort" && value == PUBLISHER)
@@ -124,7 +124,11 @@ impl Comparison {
 }
 
 impl Figures {
-    fn new(sheet: &Sheet, source: &CombinedTable, measure: &Aggregate) -> Result<Self, QueryError> {
+    fn new(
+        sheet: &TableView,
+        source: &CombinedTable,
+        measure: &Aggregate,
+    ) -> Result<Self, QueryError> {
         let mut request = sheet.request()?;
         request.groups = vec![GroupBy::new(PUBLISHER, None)];
         request.aggregates = vec![measure.clone(), row_count()];
@@ -170,7 +174,7 @@ fn time_column(source: &CombinedTable) -> Result<Option<String>, QueryError> {
 }
 
 impl Bar {
-    fn read(sheet: &Sheet, field: &Field, batch: &Batch, row: usize) -> Self {
+    fn read(sheet: &TableView, field: &Field, batch: &Batch, row: usize) -> Self {
         let cell = |name: &str| batch.table().column(name).map_or("", |column| column.value(row));
         let value = cell(field.key());
         Self {
@@ -186,7 +190,7 @@ impl Bar {
 pub(crate) fn page(
     frame: &Frame,
     source: &CombinedTable,
-    sheet: &Sheet,
+    sheet: &TableView,
     comparison: &Comparison,
 ) -> Markup {
     let specification = &*source.specification;
@@ -212,14 +216,14 @@ pub(crate) fn page(
 }
 
 /// Shows the form that chooses the measure, if there is a choice.
-fn form(frame: &Frame, sheet: &Sheet, chosen: Option<&Aggregate>) -> Markup {
+fn form(frame: &Frame, sheet: &TableView, chosen: Option<&Aggregate>) -> Markup {
     let option = |it: &Aggregate| (it.key(), aggregate::name(frame.language, &sheet.table, it));
     let options: Vec<_> = measures(amounts(sheet).take(MEASURES_MAX)).iter().map(option).collect();
     html! {
         @if options.len() > 1 || chosen.is_none() {
             div.change.measures {
                 form method="get" action=(format!("{}#result", sheet.path())) {
-                    (sheet.hidden_fields(frame, sheet.asked()))
+                    (sheet.hidden_fields(frame, sheet.non_empty_pairs()))
                     (grouping::select(frame, (MEASURE, msg::MEASURE), &options, chosen.map(option).as_ref()))
                     button.button.second type="submit" { (frame.text(msg::SHOW)) }
                 }
@@ -232,7 +236,7 @@ fn form(frame: &Frame, sheet: &Sheet, chosen: Option<&Aggregate>) -> Markup {
 struct View<'a> {
     frame: &'a Frame,
     source: &'a CombinedTable,
-    sheet: &'a Sheet,
+    sheet: &'a TableView,
     measure: &'a Aggregate,
     figures: &'a Figures,
 }

@@ -82,14 +82,14 @@ fn over<'a>(
     let values = series.first().map_or(&[][..], |series| &series.values);
     let known = trend.rows.iter().zip(values).filter_map(|(row, value)| Some((row, (*value)?)));
     let known: Vec<(&Row, f64)> = known.collect();
-    let said = match (known.first(), known.last()) {
+    let description = match (known.first(), known.last()) {
         (Some((first, from)), Some((last, to))) => chart::from_to(
             (&first.begin.long(language), decimal(language, *from)),
             (&last.begin.long(language), decimal(language, *to)),
         ),
         _ => frame.text(msg::NOT_COUNTED).to_owned(),
     };
-    Chart { id, title: frame.text(title), said, marks: marks.to_vec(), language, series }
+    Chart { id, title: frame.text(title), description, marks: marks.to_vec(), language, series }
 }
 
 /// Reads one count from a row, or `None` if it was not counted.
@@ -102,7 +102,7 @@ fn churn(frame: &Frame, trend: &Trend, marks: &[Mark]) -> Markup {
         (msg::WITHDRAWN, |row| row.withdrawn),
     ];
     let sum = |count: Count| trend.rows.iter().filter_map(count).sum::<u64>();
-    let said = kinds.map(|(name, count)| {
+    let description = kinds.map(|(name, count)| {
         format!("{}: {}.", frame.text(name), frame.language.number(sum(count)))
     });
     let series = kinds.map(|(name, count)| Series {
@@ -112,7 +112,7 @@ fn churn(frame: &Frame, trend: &Trend, marks: &[Mark]) -> Markup {
     let chart = Chart {
         id: "churn",
         title: frame.text(msg::CHART_CHURN),
-        said: said.join(" "),
+        description: description.join(" "),
         marks: marks.to_vec(),
         language: frame.language,
         series: series.into(),

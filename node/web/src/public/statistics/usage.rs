@@ -90,12 +90,13 @@ fn by_month<'a>(frame: &Frame, months: &[MonthUses]) -> Chart<'a> {
     let language = frame.language;
     let labels: Vec<String> = months.iter().map(|one| month(language, &one.month)).collect();
     let known = months.iter().zip(&labels).filter(|(one, _)| one.counted_by > 0);
-    let said = known.map(|(one, label)| format!("{label}: {}.", language.number(one.uses.total())));
+    let description =
+        known.map(|(one, label)| format!("{label}: {}.", language.number(one.uses.total())));
     let values = months.iter().map(|one| (one.counted_by > 0).then(|| drawn(one.uses.total())));
     Chart {
         id: "uses",
         title: msg::CHART.text(language),
-        said: said.collect::<Vec<_>>().join(" "),
+        description: description.collect::<Vec<_>>().join(" "),
         marks: chart::marks(&labels),
         language,
         series: vec![Series { label: msg::TITLE.text(language), values: values.collect() }],

@@ -25,7 +25,7 @@ pub(super) fn years(frame: &Frame, report: &InsightReport, files: &Files<'_>) ->
     let labels: Vec<String> = labels.chain([frame.text(msg::YEAR_UNKNOWN).to_owned()]).collect();
     let values = shown.iter().map(|year| Some(drawn(year.datasets)));
     let values = values.chain([Some(drawn(unknown))]).collect();
-    let said = shown
+    let description = shown
         .iter()
         .rev()
         .take(3)
@@ -34,7 +34,7 @@ pub(super) fn years(frame: &Frame, report: &InsightReport, files: &Files<'_>) ->
     let chart = Chart {
         id: "years",
         title: frame.text(msg::CHART_YEARS),
-        said: said.collect::<Vec<_>>().join(" "),
+        description: description.collect::<Vec<_>>().join(" "),
         marks: chart::marks(&labels),
         language,
         series: vec![Series { label: frame.text(msg::DATASETS), values }],

@@ -8,7 +8,7 @@ use dela_tables::{Field, Function, Role};
 use maud::{Markup, html};
 
 use super::listing::{self, Listing};
-use super::sheet::{ORDER, Sheet, is_sort};
+use super::sheet::{ORDER, TableView, is_sort};
 use super::{combined, cut, grouping, kind_name};
 use crate::components::aggregate::{self, plain_number};
 use crate::components::chart::amount;
@@ -24,7 +24,7 @@ use crate::public::dataset::reading;
 const DECIMALS_MAX: usize = 12;
 
 /// Shows a page of rows or groups, with odd cells marked.
-pub(super) fn table(frame: &Frame, sheet: &Sheet, listing: &Listing) -> Markup {
+pub(super) fn table(frame: &Frame, sheet: &TableView, listing: &Listing) -> Markup {
     let links: Vec<_> =
         listing.rows.iter().map(|row| grouping::link_to_rows(frame, sheet, listing, row)).collect();
     let rows = links.iter().enumerate();
@@ -49,7 +49,7 @@ pub(super) fn table(frame: &Frame, sheet: &Sheet, listing: &Listing) -> Markup {
 /// Returns the cells of a row on the page. `link` leads to the rows of a group.
 fn row(
     frame: &Frame,
-    sheet: &Sheet,
+    sheet: &TableView,
     listing: &Listing,
     number: usize,
     link: Option<&str>,
@@ -89,7 +89,7 @@ fn row(
 
 /// Shows the controls above cards: a form that sorts them, and a button for the script that shows
 /// them as a table that scrolls.
-fn card_tools(frame: &Frame, sheet: &Sheet, listing: &Listing, columns: &[Column]) -> Markup {
+fn card_tools(frame: &Frame, sheet: &TableView, listing: &Listing, columns: &[Column]) -> Markup {
     let option = |value: &str, text: Words| (value.to_owned(), frame.text(text).to_owned());
     let keys = listing.fields.iter().zip(columns);
     let keys = keys.map(|(field, column)| (field.key().to_owned(), column.label()));
@@ -98,7 +98,8 @@ fn card_tools(frame: &Frame, sheet: &Sheet, listing: &Listing, columns: &[Column
     let chosen = sort.and_then(|(key, _)| keys.iter().find(|(one, _)| one == key));
     let orders = [option("", words::ASCENDING), option("desc", words::DESCENDING)];
     let order = orders.get(usize::from(sort.is_some_and(|(_, descends)| *descends)));
-    let kept = sheet.asked().chain(sheet.chart.pairs()).filter(|(name, _)| !is_sort(name));
+    let kept =
+        sheet.non_empty_pairs().chain(sheet.chart.pairs()).filter(|(name, _)| !is_sort(name));
     html! {
         details.change.sorting {
             summary {
@@ -120,7 +121,7 @@ fn card_tools(frame: &Frame, sheet: &Sheet, listing: &Listing, columns: &[Column
 }
 
 /// Formats the number in an aggregate's cell. Returns `None` for any other cell.
-pub(crate) fn aggregate_text(sheet: &Sheet, field: &Field, cell: &str) -> Option<String> {
+pub(crate) fn aggregate_text(sheet: &TableView, field: &Field, cell: &str) -> Option<String> {
     let language = sheet.language;
     let (aggregate, number) = (field.aggregate()?, plain_number(field, cell)?);
     let is_measure =
@@ -148,7 +149,7 @@ fn rounded(language: Language, number: &str) -> String {
 
 /// Returns the heading of a column. It sorts by the column, and in reverse the second time.
 /// Aggregates begin with the largest.
-fn heading(frame: &Frame, sheet: &Sheet, listing: &Listing, field: &Field) -> Column {
+fn heading(frame: &Frame, sheet: &TableView, listing: &Listing, field: &Field) -> Column {
     let descends = listing.descends(field);
     let will_descend = descends.map_or(field.aggregate().is_some(), |descends| !descends);
     let sort = (if will_descend { "_sort_desc" } else { "_sort" }, field.key());

@@ -6,7 +6,7 @@ use dela_tables::{BETWEEN, Field};
 use maud::{Markup, html};
 
 use super::listing::Listing;
-use super::sheet::{Sheet, is_column_choice};
+use super::sheet::{TableView, is_column_choice};
 use super::{COLUMNS_SHOWN, number};
 use crate::components::layout::Frame;
 use crate::i18n::{files, table as msg};
@@ -17,17 +17,17 @@ const FEW: usize = 4;
 /// The most columns that the form offers. The URL can name all of them.
 const OFFERED_MAX: usize = 2 * COLUMNS_SHOWN;
 
-fn has_choice(sheet: &Sheet) -> bool {
-    sheet.asked().any(|(name, _)| is_column_choice(name))
+fn has_choice(sheet: &TableView) -> bool {
+    sheet.non_empty_pairs().any(|(name, _)| is_column_choice(name))
 }
 
 /// Shows the form, unless the rows are grouped. No ticked box means all columns.
-pub(super) fn form(frame: &Frame, sheet: &Sheet, listing: &Listing) -> Markup {
+pub(super) fn form(frame: &Frame, sheet: &TableView, listing: &Listing) -> Markup {
     if listing.request.is_grouped() || sheet.fields().nth(FEW).is_none() {
         return html! {};
     }
     let chosen: &[Field] = if has_choice(sheet) { &listing.fields } else { &[] };
-    let kept = sheet.asked().chain(sheet.chart.pairs());
+    let kept = sheet.non_empty_pairs().chain(sheet.chart.pairs());
     let kept = kept.filter(|(name, _)| !is_column_choice(name));
     html! {
         details.column-choice {
@@ -57,7 +57,7 @@ fn value(field: &Field) -> String {
 }
 
 /// States how many of the columns are shown, if some are not, and links to all of them.
-pub(super) fn shown(frame: &Frame, sheet: &Sheet, listing: &Listing) -> Markup {
+pub(super) fn shown(frame: &Frame, sheet: &TableView, listing: &Listing) -> Markup {
     let (shown, all) = (listing.fields.len(), sheet.fields().count());
     html! {
         @if !listing.request.is_grouped() && shown < all {

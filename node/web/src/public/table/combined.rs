@@ -13,7 +13,7 @@ use dela_tables::specification::{Deviation, columns};
 use dela_tables::{Batch, Comparison, Field, Filter, QueryError, Sentence, TableFile, Warning};
 use maud::{Markup, html};
 
-use super::sheet::Sheet;
+use super::sheet::TableView;
 use super::{COLUMNS_SHOWN, cut};
 use crate::components::layout::Frame;
 use crate::i18n::language::Localised as _;
@@ -206,7 +206,7 @@ fn is_about(deviation: &Deviation, field: &Field) -> bool {
 }
 
 /// Explains the marks on a page of rows, and names the columns that are left out.
-pub(super) fn legend(frame: &Frame, sheet: &Sheet, origins: &[Origin]) -> Markup {
+pub(super) fn legend(frame: &Frame, sheet: &TableView, origins: &[Origin]) -> Markup {
     let explain = |it: &Deviation| (sheet.label(&it.column), reading::message(frame, &it.message));
     let kinds: BTreeSet<(String, String)> =
         origins.iter().flat_map(|origin| &origin.deviations).map(explain).collect();

@@ -4,7 +4,7 @@ use dela_http::request::table::ESCAPE_FORMULAS;
 use dela_tables::Field;
 use maud::{Markup, html};
 
-use super::sheet::Sheet;
+use super::sheet::TableView;
 use crate::components::layout::Frame;
 use crate::i18n::specification::{DOWNLOAD_RESULT, FOR_PROGRAMS};
 use crate::i18n::{files as msg, groups};
@@ -16,7 +16,7 @@ const SHEET_ROWS_MAX: usize = 1_048_575;
 
 /// A result that can be downloaded.
 pub(crate) struct Downloads<'a> {
-    pub(crate) sheet: &'a Sheet,
+    pub(crate) sheet: &'a TableView,
     /// The parameters that the result has beside the sheet's.
     pub(crate) options: &'a [(&'a str, &'a str)],
     /// The number of rows or groups.

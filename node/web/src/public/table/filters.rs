@@ -7,7 +7,7 @@ use dela_catalogue::language::Words;
 use dela_tables::{Field, Kind, Query, QueryError, Warning};
 use maud::{Markup, html};
 
-use super::sheet::Sheet;
+use super::sheet::TableView;
 use super::{CELL_CHARS_MAX, combined, cut, kind_name};
 use crate::components::layout::Frame;
 use crate::components::visualisation::caption::condition;
@@ -28,7 +28,7 @@ fn is_range(field: &Field) -> bool {
 }
 
 /// Reads the values of each column in the form, if they are few and short.
-pub(crate) fn choices(sheet: &Sheet) -> Result<Vec<Option<Vec<String>>>, QueryError> {
+pub(crate) fn choices(sheet: &TableView) -> Result<Vec<Option<Vec<String>>>, QueryError> {
     let read = |field: &Field| -> Result<Option<Vec<String>>, QueryError> {
         let is_shape = field.column().kind() == Kind::Geometry;
         if is_range(field) || is_shape || field.distinct() > CHOICES_MAX {
@@ -42,9 +42,9 @@ pub(crate) fn choices(sheet: &Sheet) -> Result<Vec<Option<Vec<String>>>, QueryEr
 }
 
 /// Shows the field that searches all columns. A search keeps the rest of the query.
-pub(crate) fn search(frame: &Frame, sheet: &Sheet) -> Markup {
-    let kept = sheet.asked().filter(|(name, _)| *name != "_search");
-    let is_grouped = sheet.asked().any(|(name, _)| sheet.is_grouping(name));
+pub(crate) fn search(frame: &Frame, sheet: &TableView) -> Markup {
+    let kept = sheet.non_empty_pairs().filter(|(name, _)| *name != "_search");
+    let is_grouped = sheet.non_empty_pairs().any(|(name, _)| sheet.is_grouping(name));
     let shows_rows = !is_grouped && sheet.combined().is_none();
     let action = format!("{}#{}", sheet.path(), if shows_rows { "rows" } else { "result" });
     html! {
@@ -59,9 +59,9 @@ pub(crate) fn search(frame: &Frame, sheet: &Sheet) -> Markup {
 }
 
 /// Lists the filters and the search, each with a link that removes it.
-pub(crate) fn active(frame: &Frame, sheet: &Sheet) -> Markup {
+pub(crate) fn active(frame: &Frame, sheet: &TableView) -> Markup {
     let request = sheet.request().unwrap_or_default();
-    let conditions = sheet.asked().filter_map(|(name, value)| {
+    let conditions = sheet.non_empty_pairs().filter_map(|(name, value)| {
         if name == "_search" {
             let text = format!("{}: {}", frame.text(common::SEARCH_BUTTON), cut(value));
             return Some((name, value, text));
@@ -93,7 +93,7 @@ pub(crate) fn active(frame: &Frame, sheet: &Sheet) -> Markup {
 }
 
 /// Shows a form that excludes a value from each column whose totals the `warnings` are about.
-pub(crate) fn exclude_totals(frame: &Frame, sheet: &Sheet, warnings: &[Warning]) -> Markup {
+pub(crate) fn exclude_totals(frame: &Frame, sheet: &TableView, warnings: &[Warning]) -> Markup {
     let warned = warnings.iter().filter(|warning| warning.code == INCLUDES_TOTALS);
     let fields = warned.filter_map(|warning| sheet.table.field(warning.column.as_deref()?));
     let fields: Vec<&Field> = fields.collect();
@@ -101,7 +101,7 @@ pub(crate) fn exclude_totals(frame: &Frame, sheet: &Sheet, warnings: &[Warning])
         @if !fields.is_empty() {
             div.change.exclude {
                 form method="get" action=(format!("{}#result", sheet.path())) {
-                    (sheet.hidden_fields(frame, sheet.asked()))
+                    (sheet.hidden_fields(frame, sheet.non_empty_pairs()))
                     @for (number, field) in fields.iter().enumerate() {
                         @let id = format!("exclude{number}");
                         div {
@@ -117,14 +117,14 @@ pub(crate) fn exclude_totals(frame: &Frame, sheet: &Sheet, warnings: &[Warning])
 }
 
 /// Shows the form that filters the columns. `choices` has the values that each one offers.
-pub(crate) fn form(frame: &Frame, sheet: &Sheet, choices: &[Option<Vec<String>>]) -> Markup {
+pub(crate) fn form(frame: &Frame, sheet: &TableView, choices: &[Option<Vec<String>>]) -> Markup {
     // The parameters whose values the form's own fields show.
     let mut shown = Vec::new();
     let mut fieldsets = Vec::new();
     for (number, (field, choices)) in sheet.fields().zip(choices).enumerate() {
         fieldsets.push(fieldset(frame, sheet, (number, field), choices.as_deref(), &mut shown));
     }
-    let kept = sheet.asked().filter(|(name, value)| {
+    let kept = sheet.non_empty_pairs().filter(|(name, value)| {
         !(shown.iter().any(|one| one == name) && sheet.given(name) == *value)
     });
     html! {
@@ -143,7 +143,7 @@ pub(crate) fn form(frame: &Frame, sheet: &Sheet, choices: &[Option<Vec<String>>]
 /// compared, and else a word. It adds the names of the parameters that they show to `shown`.
 fn fieldset(
     frame: &Frame,
-    sheet: &Sheet,
+    sheet: &TableView,
     (number, field): (usize, &Field),
     choices: Option<&[String]>,
     shown: &mut Vec<String>,

@@ -4,7 +4,7 @@
 //! own, and the page redirects them to those of the API, so that a result has one URL.
 
 use dela_catalogue::language::Words;
-use dela_http::request::table::Question;
+use dela_http::request::table::TableRequest;
 use dela_tables::schema::Summing;
 use dela_tables::{Aggregate, Field, Function, Kind, Period, Role, ValueType};
 use maud::{Markup, html};
@@ -12,7 +12,7 @@ use maud::{Markup, html};
 use super::COLUMNS_SHOWN;
 use super::filters::equal_to;
 use super::listing::{Cell, Listing};
-use super::sheet::Sheet;
+use super::sheet::TableView;
 use crate::components::aggregate::{function_name, group_of, period_name};
 use crate::components::layout::Frame;
 use crate::i18n::groups as msg;
@@ -37,7 +37,7 @@ pub(crate) struct Choice {
 
 impl Choice {
     /// Removes the form's parameters from a query. Returns `None` if it was not submitted.
-    pub(crate) fn take(question: &mut Question) -> Option<Self> {
+    pub(crate) fn take(question: &mut TableRequest) -> Option<Self> {
         let word = question.take(FUNCTION)?;
         Some(Self {
             groups: GROUPS.iter().filter_map(|name| question.take(name)).collect(),
@@ -48,7 +48,7 @@ impl Choice {
 
     /// Returns the URL of the result. It always counts the rows. Groups by time are in order of
     /// time, and others have the largest first.
-    pub(crate) fn location(&self, frame: &Frame, sheet: &Sheet) -> String {
+    pub(crate) fn location(&self, frame: &Frame, sheet: &TableView) -> String {
         let mut groups: Vec<_> = self.groups.iter().filter_map(|it| it.split_once(':')).collect();
         // A result has one column for each name, so the second choice of a column replaces the first.
         groups.reverse();
@@ -78,7 +78,7 @@ fn group_value(field: &Field, period: Option<Period>) -> String {
 }
 
 /// Returns the value and the text of each way to group by a column.
-fn ways_to_group(sheet: &Sheet, field: &Field) -> Vec<(String, String)> {
+fn ways_to_group(sheet: &TableView, field: &Field) -> Vec<(String, String)> {
     let is_amount = field.role() == Role::Measure && field.distinct() > MEASURE_GROUPS_MAX;
     let periods = match (field.column().kind(), field.value_type()) {
         (Kind::Geometry, _) => Vec::new(),
@@ -91,7 +91,7 @@ fn ways_to_group(sheet: &Sheet, field: &Field) -> Vec<(String, String)> {
     periods.into_iter().map(|period| group_option(sheet, field, period)).collect()
 }
 
-fn group_option(sheet: &Sheet, field: &Field, period: Option<Period>) -> (String, String) {
+fn group_option(sheet: &TableView, field: &Field, period: Option<Period>) -> (String, String) {
     let text = match period {
         Some(period) => {
             format!("{} ({})", sheet.title(field), period_name(period).text(sheet.language))
@@ -102,7 +102,7 @@ fn group_option(sheet: &Sheet, field: &Field, period: Option<Period>) -> (String
 }
 
 /// Returns the columns that can be calculated with, the likeliest first.
-pub(crate) fn operands(sheet: &Sheet) -> Vec<&Field> {
+pub(crate) fn operands(sheet: &TableView) -> Vec<&Field> {
     let is_operand = |field: &&Field| matches!(field.column().kind(), Kind::Number | Kind::Date);
     let mut fields: Vec<&Field> = sheet.fields().filter(is_operand).collect();
     fields.sort_by_key(|field| {
@@ -137,7 +137,7 @@ pub(crate) fn select(
 }
 
 /// Shows the form, filled in with the grouping of the page.
-pub(super) fn form(frame: &Frame, sheet: &Sheet) -> Markup {
+pub(super) fn form(frame: &Frame, sheet: &TableView) -> Markup {
     let (table, request) = (&sheet.table, sheet.request().unwrap_or_default());
     let option = |value: &str, text: Words| (value.to_owned(), frame.text(text).to_owned());
     let group = |index: usize, field: (&str, Words), nothing: Words| {
@@ -157,7 +157,7 @@ pub(super) fn form(frame: &Frame, sheet: &Sheet) -> Markup {
     let chosen = aggregates
         .find_map(|one| Some((function(one.function), column(table.field(&one.column)?))));
     let (chosen_function, chosen_column) = chosen.unzip();
-    let is_grouped = sheet.asked().any(|(name, _)| sheet.is_grouping(name));
+    let is_grouped = sheet.non_empty_pairs().any(|(name, _)| sheet.is_grouping(name));
     // A combined table has its comparison instead.
     let needs_groups = !table.fits_in_memory() && sheet.combined().is_none();
     let [first, second] = GROUPS;
@@ -165,7 +165,7 @@ pub(super) fn form(frame: &Frame, sheet: &Sheet) -> Markup {
         details.change.grouping open[is_grouped || needs_groups] {
             summary { (frame.text(msg::GROUP)) }
             form method="get" action=(sheet.path()) {
-                (sheet.hidden_fields(frame, sheet.asked().filter(|(name, _)| sheet.selects_rows(name))))
+                (sheet.hidden_fields(frame, sheet.non_empty_pairs().filter(|(name, _)| sheet.selects_rows(name))))
                 (group(0, (first, msg::GROUP_BY), msg::ALL_ROWS))
                 (group(1, (second, msg::THEN_BY), msg::NOTHING_MORE))
                 @if columns.is_empty() && chosen_column.is_none() {
@@ -181,9 +181,9 @@ pub(super) fn form(frame: &Frame, sheet: &Sheet) -> Markup {
 }
 
 /// Links to the same rows without grouping, if they are grouped.
-pub(super) fn back_to_rows(frame: &Frame, sheet: &Sheet) -> Markup {
+pub(super) fn back_to_rows(frame: &Frame, sheet: &TableView) -> Markup {
     html! {
-        @if sheet.asked().any(|(name, _)| sheet.is_grouping(name)) {
+        @if sheet.non_empty_pairs().any(|(name, _)| sheet.is_grouping(name)) {
             @let link = sheet.link(frame, |name, _| sheet.selects_rows(name), None);
             p.back { a href=(format!("{link}#result")) { (frame.text(msg::BACK)) } }
         }
@@ -194,7 +194,7 @@ pub(super) fn back_to_rows(frame: &Frame, sheet: &Sheet) -> Markup {
 /// the page lacks one of the group's values.
 pub(super) fn link_to_rows(
     frame: &Frame,
-    sheet: &Sheet,
+    sheet: &TableView,
     listing: &Listing,
     row: &[Cell],
 ) -> Option<String> {

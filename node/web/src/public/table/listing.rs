@@ -6,7 +6,7 @@ use dela_tables::{Field, QueryError, Request, Table, Warning};
 
 use super::COLUMNS_SHOWN;
 use super::combined::{self, Origin};
-use super::sheet::Sheet;
+use super::sheet::TableView;
 use crate::components::visualisation::groups::GroupChart;
 
 /// Returns the number of rows on a page. Wide rows are fewer, so that the page stays below 100 kB,
@@ -60,7 +60,7 @@ pub(crate) struct Listing {
 
 impl Listing {
     /// Runs a sheet's query.
-    pub(crate) fn new(sheet: &Sheet) -> Result<Self, QueryError> {
+    pub(crate) fn new(sheet: &TableView) -> Result<Self, QueryError> {
         let table = &sheet.table;
         let mut request = sheet.request()?;
         if request.query.columns.is_empty() && !request.is_grouped() {

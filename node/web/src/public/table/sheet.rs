@@ -8,7 +8,7 @@ use std::sync::Arc;
 use dela_core::combined::CombinedTable;
 use dela_core::publish::edition_files::SharedEdition;
 use dela_core::tables::{OpenTable, Origin};
-use dela_http::request::table::Question;
+use dela_http::request::table::TableRequest;
 use dela_http::url;
 use dela_tables::specification::columns;
 use dela_tables::{Field, Filter, Kind, QueryError, Request, Unanswerable, is_grouping_parameter};
@@ -29,7 +29,7 @@ const PAGING: [&str; 3] = ["_after", "_limit", "_size"];
 pub(super) const ORDER: &str = "_order";
 
 /// A table, and the query that a visitor has made on it.
-pub(crate) struct Sheet {
+pub(crate) struct TableView {
     /// The path of the page.
     path: String,
     /// The keys of the columns that the page neither shows nor offers, unless the URL names them.
@@ -37,7 +37,7 @@ pub(crate) struct Sheet {
     pub(crate) language: Language,
     pub(crate) table: OpenTable,
     /// The parameters, without those of the chart.
-    pub(crate) question: Question,
+    pub(crate) question: TableRequest,
     pub(crate) chart: ChartOptions,
     pub(super) decimals: Decimals,
     /// The values for queries, by the names and values of parameters with numbers that were typed
@@ -55,11 +55,11 @@ pub(crate) fn is_sort(name: &str) -> bool {
     matches!(name, "_sort" | "_sort_desc") || name.ends_with("__sort")
 }
 
-impl Sheet {
+impl TableView {
     fn new(
         path: String,
         table: OpenTable,
-        mut question: Question,
+        mut question: TableRequest,
         language: Language,
     ) -> Result<Self, QueryError> {
         if question.take(ORDER).is_some_and(|order| order == "desc") {
@@ -74,9 +74,11 @@ impl Sheet {
         };
         let decimals = Decimals::of_table(language, &table)?;
         // Only the last search counts, and each one costs queries.
-        let search = question.asked().filter(|(name, _)| *name == "_search").last();
+        let search = question.non_empty_pairs().filter(|(name, _)| *name == "_search").last();
         let mut translated = BTreeMap::new();
-        for (name, value) in question.asked().filter(|(name, _)| *name != "_search").chain(search) {
+        for (name, value) in
+            question.non_empty_pairs().filter(|(name, _)| *name != "_search").chain(search)
+        {
             let key = || (name.to_owned(), value.to_owned());
             translated.extend(decimals.translate(&table, (name, value))?.map(|it| (key(), it)));
         }
@@ -87,7 +89,7 @@ impl Sheet {
     pub(crate) fn of_file(
         shared: &SharedEdition,
         table: OpenTable,
-        question: Question,
+        question: TableRequest,
         language: Language,
     ) -> Result<Self, QueryError> {
         Self::new(format!("/dataset/{}/table", shared.dataset()), table, question, language)
@@ -97,7 +99,7 @@ impl Sheet {
     pub(crate) fn of_combined(
         source: Arc<CombinedTable>,
         path: String,
-        mut question: Question,
+        mut question: TableRequest,
         language: Language,
     ) -> Result<Self, QueryError> {
         // It has no files or editions of its own.
@@ -168,13 +170,13 @@ impl Sheet {
     }
 
     /// Returns the parameters, without the empty fields that forms submit.
-    pub(crate) fn asked(&self) -> impl Iterator<Item = (&str, &str)> {
-        self.question.asked()
+    pub(crate) fn non_empty_pairs(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.question.non_empty_pairs()
     }
 
     /// Returns the parameters, with their numbers in the notation of the file.
     fn queried(&self) -> impl Iterator<Item = (&str, &str)> {
-        self.asked().map(|(name, value)| {
+        self.non_empty_pairs().map(|(name, value)| {
             let translated = self.translated.get(&(name.to_owned(), value.to_owned()));
             (name, translated.map_or(value, String::as_str))
         })
@@ -202,7 +204,7 @@ impl Sheet {
 
     /// Returns the value of a parameter, or an empty text.
     pub(crate) fn given(&self, name: &str) -> &str {
-        self.asked().find(|(one, _)| *one == name).map_or("", |(_, value)| value)
+        self.non_empty_pairs().find(|(one, _)| *one == name).map_or("", |(_, value)| value)
     }
 
     /// Returns whether a parameter names a group or an aggregate.
@@ -252,7 +254,7 @@ impl Sheet {
         is_kept: impl Fn(&str, &str) -> bool,
         added: impl IntoIterator<Item = (&'a str, &'a str)>,
     ) -> String {
-        let kept = self.asked().chain(self.chart.pairs());
+        let kept = self.non_empty_pairs().chain(self.chart.pairs());
         let kept = kept.filter(|(name, value)| *name != "_after" && is_kept(name, value));
         let identity = self.identity();
         let mut pairs = vec![("lang", frame.language.tag())];

@@ -24,7 +24,7 @@ use crate::compat::export::{Export, Layout};
 use crate::error::ApiError;
 use crate::public_url::PublicAddress;
 use crate::request::{Segment, blocking_large, blocking_query, shown};
-use crate::response::attachment::saved_as;
+use crate::response::attachment::attachment_disposition;
 use crate::tables::response::{TOTAL, warning_header};
 
 const PARAMETERS: &str =
@@ -90,7 +90,7 @@ async fn find_and_write(
     let (export, total) = opened??;
     let headers = [
         (CONTENT_TYPE, media_type.to_owned()),
-        (CONTENT_DISPOSITION, saved_as(&format!("{id}.{extension}"))),
+        (CONTENT_DISPOSITION, attachment_disposition(&format!("{id}.{extension}"))),
         (TOTAL, total.to_string()),
     ];
     let warnings = warning_header(&table);
