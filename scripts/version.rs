@@ -8,7 +8,7 @@
 use std::path::PathBuf;
 use std::process::Command;
 
-/// What the programs are made of.
+/// The paths that the programs are built from.
 const SOURCES: [&str; 5] = ["Cargo.toml", "Cargo.lock", "protocol", "node", "cli"];
 
 fn main() {
@@ -21,10 +21,9 @@ fn main() {
     println!("cargo::rustc-env=VERSION_AND_COMMIT={} ({built})", env!("CARGO_PKG_VERSION"));
 }
 
-/// Returns the commit, and whether anything was changed since; `None` in a copy without
-/// a history.
+/// Returns the commit, with a mark if the sources have changed since; `None` without a git history.
 fn commit() -> Option<String> {
-    // The repository that an unpacked archive lies in is another.
+    // An unpacked archive may be inside an unrelated repository.
     if !git(&["rev-parse", "--show-prefix"])?.is_empty() {
         return None;
     }
@@ -38,7 +37,7 @@ fn commit() -> Option<String> {
     Some(if changed.is_empty() { commit } else { format!("{commit}, changed") })
 }
 
-/// Asks git in the root of the repository.
+/// Runs git in the root of the repository.
 fn git(arguments: &[&str]) -> Option<String> {
     let answer = Command::new("git").arg("-C").arg(root()).args(arguments).output().ok()?;
     let text = answer.status.success().then_some(answer.stdout)?;

@@ -10,17 +10,17 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-/// A file that tests live beside may be long; what is not tests may not.
+/// The maximum length of a file, without its tests.
 const LINES_MAX: usize = 800;
 
-/// The most packages Cargo.lock may name. There are 712: libp2p takes some 260, tantivy 70, the
-/// HTTP side 60, single sign-on 42, table formats and their test oracles 36, encrypted key files 21,
-/// MCP 14, web sockets 6.
-/// Raising this is a decision: say in the commit what the new packages replace and what they cost.
+/// The maximum number of packages in Cargo.lock. Of the 712, libp2p takes some 260, tantivy 70, the
+/// HTTP server 60, single sign-on 42, table formats and their test oracles 36, encrypted key files
+/// 21, MCP 14 and WebSockets 6. A commit that raises it states the benefit and the cost of the new
+/// packages.
 const PACKAGES_MAX: usize = 712;
 
-/// All that the protocol may depend on, directly and not, without features.
-/// Each crate here was read for what it does with clocks, chance and files.
+/// The direct and indirect dependencies that the protocol may have, without features. Each was
+/// checked for its use of clocks, randomness and files.
 const PROTOCOL_DEPENDENCIES: &[&str] = &[
     "arrayvec",
     "blake3",
@@ -65,23 +65,23 @@ const PROTOCOL_DEPENDENCIES: &[&str] = &[
     "zeroize",
 ];
 
-/// What the libraries of catalogues and of tables must never link: whatever reads a disk,
-/// a socket or an event loop.
+/// Crates that use a disk, a socket or an event loop, which the catalogue and table libraries must
+/// never link.
 const NOT_IN_LIBRARIES: &[&str] =
     &["axum", "dela-os", "libp2p", "mimalloc", "sled", "tantivy", "tokio", "tracing", "ureq"];
 
-/// What the client must never link.
+/// Crates that the client must never link.
 const NOT_IN_CLI: &[&str] =
     &["libp2p", "sled", "tantivy", "axum", "tokio", "dela-core", "dela-node"];
 
-/// File names that say nothing about what is inside.
+/// File names that do not describe their contents.
 const EMPTY_NAMES: &[&str] = &["utils", "util", "helpers", "common", "types", "misc", "prelude"];
 
 /// A tracked file.
 pub(crate) struct File {
     /// Relative to the root of the repository, with forward slashes.
     pub(crate) path: String,
-    /// What it holds; empty for what is not text.
+    /// The contents; empty for a binary file.
     pub(crate) text: String,
 }
 
@@ -110,7 +110,7 @@ impl File {
     }
 }
 
-/// What was found wrong.
+/// Violations of a rule.
 #[derive(Default)]
 pub(crate) struct Findings(String);
 
@@ -339,7 +339,7 @@ fn the_libraries_of_catalogues_and_tables_know_no_node() {
     findings.none();
 }
 
-/// The paths in the tables of ARCHITECTURE.md, so that whoever looks there is led right.
+/// Checks the paths that ARCHITECTURE.md names.
 #[test]
 fn every_file_named_in_the_architecture_exists() {
     let page = read("ARCHITECTURE.md");
@@ -389,7 +389,7 @@ fn links(line: &str) -> impl Iterator<Item = &str> {
     line.split("](").skip(1).filter_map(|rest| rest.split([')', ' ']).next())
 }
 
-/// Returns the name a heading can be linked by.
+/// Returns the anchor of a heading.
 fn anchor(heading: &str) -> String {
     heading
         .trim()
@@ -458,7 +458,7 @@ fn every_page_named_in_code_exists() {
     findings.none();
 }
 
-/// A claim about what somebody cannot do is worth as much as the test beside it.
+/// Every claim in the threat model must cite a test.
 #[test]
 fn every_row_of_the_threat_model_names_tests_that_exist() {
     let page = read("docs/explanation/threat-model.md");
