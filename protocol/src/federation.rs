@@ -542,11 +542,6 @@ impl Federation {
         passed.into_values().filter(|motions| motions.len() > 1).flatten().collect()
     }
 
-    /// Returns whether the council of `next` has approved the motion that proposes it.
-    fn is_approved_by_next(&self, motion: &Motion, next: &Charter) -> bool {
-        self.has(Flaw::OldCouncilAlone) || self.is_approved_by(motion, next)
-    }
-
     /// Drops the motions of replaced councils that were not carried over. No vote can give them any
     /// effect.
     fn drop_lapsed_motions(&mut self) {
@@ -625,41 +620,6 @@ impl Federation {
         let carried: BTreeSet<&MotionId> = next.statement().carried.iter().collect();
         let ends = effective.iter().filter(|id| !carried.contains(id));
         ends.filter_map(|id| self.motions.get(id)).collect()
-    }
-
-    /// Returns whether a motion has all the votes it needs.
-    fn has_passed(&self, motion: &Motion) -> bool {
-        self.council_of(motion).is_some_and(|council| self.is_approved_by(motion, council))
-            && proposed(motion).is_none_or(|next| self.is_approved_by_next(motion, next))
-    }
-
-    fn council_of(&self, motion: &Motion) -> Option<&Charter> {
-        self.chain.iter().find(|charter| charter.id() == motion.statement().charter)
-    }
-
-    /// Returns whether enough seats of `council` are in favour of a motion.
-    fn is_approved_by(&self, motion: &Motion, council: &Charter) -> bool {
-        let needed = motion.statement().decision.threshold(council);
-        let needed = needed - usize::from(self.has(Flaw::OneFewer) && needed > 1);
-        self.seats_for(motion, council) >= needed
-    }
-
-    fn seats_for(&self, motion: &Motion, council: &Charter) -> usize {
-        if self.has(Flaw::CountAnyone) {
-            return self.votes.get(&motion.id()).map_or(0, BTreeMap::len) + 1;
-        }
-        let votes_for = |key: &PublicKey| self.is_for(motion, key);
-        council.statement().seats.iter().filter(|seat| votes_for(&seat.key)).count()
-    }
-
-    fn is_for(&self, motion: &Motion, key: &PublicKey) -> bool {
-        let has_voted = |is_for| {
-            let ballot = self.votes.get(&motion.id());
-            ballot.is_some_and(|ballot| ballot.contains_key(&(*key.as_bytes(), is_for)))
-        };
-        motion.mover() == key
-            || has_voted(true)
-            || (self.has(Flaw::CountAgainst) && has_voted(false))
     }
 }
 

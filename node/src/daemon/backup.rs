@@ -30,12 +30,12 @@ use serde::{Deserialize, Serialize};
 use tar::{Builder, Header};
 use zeroize::Zeroizing;
 
-mod earlier;
 mod legacy;
+mod overwrite;
 mod records;
 mod restore;
 
-use earlier::RescuedEdition;
+use overwrite::RescuedEdition;
 pub(super) use records::{address_of, connectable};
 pub(super) use restore::{RestoreArgs, restore};
 
@@ -242,7 +242,7 @@ fn make(
     let (agency, software) = (&keys.agency, dela_os::VERSION.to_owned());
     let label = BackupMetadata { version: VERSION, agency: agency.id(), made_at: now(), software };
     let target = Some(args.file.as_path()).filter(|file| *file != Path::new("-"));
-    let replaces = target.map_or(Ok(false), |file| earlier::check(file, agency))?;
+    let replaces = target.map_or(Ok(false), |file| overwrite::check(file, agency))?;
     let earlier = target.filter(|_| replaces);
     if let (Some(why), Some(path)) = (&keys.fault, earlier) {
         return Err(BackupError::WouldLoseKeys { path: path.to_owned(), why: why.clone() });
@@ -256,7 +256,7 @@ fn make(
     let records = exported.records.as_ref().ok();
     let read = records.map(|file| BackupRecords::read(file, agency)).transpose();
     let mut lost = unusable_editions(data, &read.map_err(at(data))?.unwrap_or_default());
-    let rescued = earlier.map(|earlier| earlier::rescue(earlier, &mut lost)).transpose();
+    let rescued = earlier.map(|earlier| overwrite::rescue(earlier, &mut lost)).transpose();
     let rescued = rescued.map_err(at(&args.file))?.unwrap_or_default();
     let receipt = BackupReceipt::new(data, agency, label.made_at);
     let parts = BackupContents {
@@ -453,7 +453,7 @@ impl BackupContents<'_> {
             let written = options.open(&draft).and_then(|out| self.write(out)?.sync_all());
             written.map_err(at(file))?;
             // Writing may have taken hours.
-            earlier::check(file, &self.keys.agency)?;
+            overwrite::check(file, &self.keys.agency)?;
             fs::rename(&draft, file).map_err(at(file))?;
             atomic_file::sync_folder(atomic_file::folder_of(file)).map_err(at(file))
         };

@@ -12,8 +12,8 @@
 //! which a formula behind another delimiter needs (`a,=1` between semicolons), and it scans every
 //! cell, whereas an export formats each distinct value of a batch once.
 
+mod csv_field;
 mod export;
-mod field;
 mod geojson;
 mod parquet;
 #[cfg(test)]
@@ -27,8 +27,8 @@ use std::io::{self, Write};
 use crate::model::column::Column;
 use crate::query::Page;
 
+pub use csv_field::{csv_field, spreadsheet_field};
 pub use export::{Export, ExportFormat, check_export_size, check_text_size};
-pub use field::{csv_field, spreadsheet_field};
 pub use typed::{decimal_to_float, export_type};
 
 /// A variant of CSV.

@@ -1,9 +1,13 @@
-//! Vote tallies: the votes for and against each motion, and the number needed to pass.
+//! Vote tallies: the votes for and against each motion, and whether it has passed.
+
+use std::collections::BTreeMap;
 
 use super::charter::{Charter, Seat};
 use super::decision::{Motion, Vote};
+use super::flaw::Flaw;
 use super::{Federation, Standing, founding, proposed};
 use crate::id::MotionId;
+use crate::key::PublicKey;
 use crate::time::Timestamp;
 
 /// The status of a motion.
@@ -42,6 +46,46 @@ pub struct MotionState<'a> {
 }
 
 impl Federation {
+    /// Returns whether a motion has all the votes it needs.
+    pub(super) fn has_passed(&self, motion: &Motion) -> bool {
+        self.council_of(motion).is_some_and(|council| self.is_approved_by(motion, council))
+            && proposed(motion).is_none_or(|next| self.is_approved_by_next(motion, next))
+    }
+
+    pub(super) fn council_of(&self, motion: &Motion) -> Option<&Charter> {
+        self.chain.iter().find(|charter| charter.id() == motion.statement().charter)
+    }
+
+    /// Returns whether enough seats of `council` are in favour of a motion.
+    pub(super) fn is_approved_by(&self, motion: &Motion, council: &Charter) -> bool {
+        let needed = motion.statement().decision.threshold(council);
+        let needed = needed - usize::from(self.has(Flaw::OneFewer) && needed > 1);
+        self.seats_for(motion, council) >= needed
+    }
+
+    /// Returns whether the council of `next` has approved the motion that proposes it.
+    pub(super) fn is_approved_by_next(&self, motion: &Motion, next: &Charter) -> bool {
+        self.has(Flaw::OldCouncilAlone) || self.is_approved_by(motion, next)
+    }
+
+    fn seats_for(&self, motion: &Motion, council: &Charter) -> usize {
+        if self.has(Flaw::CountAnyone) {
+            return self.votes.get(&motion.id()).map_or(0, BTreeMap::len) + 1;
+        }
+        let votes_for = |key: &PublicKey| self.is_for(motion, key);
+        council.statement().seats.iter().filter(|seat| votes_for(&seat.key)).count()
+    }
+
+    fn is_for(&self, motion: &Motion, key: &PublicKey) -> bool {
+        let has_voted = |is_for| {
+            let ballot = self.votes.get(&motion.id());
+            ballot.is_some_and(|ballot| ballot.contains_key(&(*key.as_bytes(), is_for)))
+        };
+        motion.mover() == key
+            || has_voted(true)
+            || (self.has(Flaw::CountAgainst) && has_voted(false))
+    }
+
     /// Returns all known motions that can still have an effect, ordered by their stated time.
     pub fn motions(&self) -> Vec<MotionState<'_>> {
         let mut motions: Vec<&Motion> = self.motions.values().collect();

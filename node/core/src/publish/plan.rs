@@ -16,23 +16,10 @@ use dela_protocol::id::EntityId;
 use dela_protocol::record::{RecordKind, Statement};
 
 use super::shares::SourceEntities;
+use super::shrink::is_suspicious;
 use super::transaction::ends_files;
 use super::{LISTED_MAX, PublishError, Publisher, description_of, kind_of};
 use crate::query::{Index, IndexError, dataset_kind, description};
-
-/// An import that keeps less than this percentage of the published datasets is probably truncated
-/// or the wrong file. Real catalogues lose a few percent at a time.
-const REMAINING_PERCENT_MIN: u64 = 80;
-
-/// Fewer lost datasets are never suspicious: a small catalogue loses a large
-/// share with each.
-const LOST_MIN: u64 = 5;
-
-/// Returns whether losing `lost` of `before` datasets suggests a truncated or wrong file.
-pub fn is_suspicious(before: u64, lost: u64) -> bool {
-    let kept = before.saturating_sub(lost);
-    lost >= LOST_MIN && kept.saturating_mul(100) < before.saturating_mul(REMAINING_PERCENT_MIN)
-}
 
 /// The reason given in withdrawals made by an import.
 const REASON: &str = "no longer in the agency's catalogue";
