@@ -174,7 +174,8 @@ impl Files {
         &self.folder
     }
 
-    /// Fails unless the disk has room for a file and its tables: four times its size.
+    /// Fails unless the disk has room for a file and its tables: four times its size, since
+    /// [`Disk::takes`] triples its argument.
     pub fn demand_room(&self, bytes: u64) -> io::Result<()> {
         let has_room = Disk::of(&self.folder).takes(bytes.saturating_add(bytes / 3));
         if has_room { Ok(()) } else { Err(io::ErrorKind::StorageFull.into()) }

@@ -196,9 +196,9 @@ pub struct Waiting {
 pub enum Suspicion {
     /// The catalogue is empty.
     Emptied,
-    /// At least a fifth of the datasets disappeared at once.
+    /// More than a fifth of the datasets disappeared at once.
     Shrunk,
-    /// At least a fifth of the datasets disappeared and as many new ones appeared. Either it is a
+    /// More than a fifth of the datasets disappeared and as many new ones appeared. Either it is a
     /// different catalogue, or all identifiers have changed.
     Replaced,
 }

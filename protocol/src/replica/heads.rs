@@ -180,8 +180,8 @@ impl<S: Store> Replica<S> {
         Ok(self.compare_head(from, head))
     }
 
-    /// Returns whether the head's agency is known or could be registered, and its statements are
-    /// not overruled.
+    /// Registers the head's agency if it is new. Returns whether the agency is then known, and its
+    /// statements are not overruled.
     fn knows_signer(
         &mut self,
         from: NodeId,

@@ -26,8 +26,8 @@ impl Simulation {
         Err(self.broken(Violation::Intruded, what))
     }
 
-    /// Checks that a node holds no more of another agency than the council's acts known to it
-    /// allow.
+    /// Checks that a node stores only the data of an agency that the council's acts permit, as far
+    /// as the node has received them.
     pub(super) fn check_holding(&self, index: usize, agency: &AgencyId) -> Run {
         let Some(replica) = self.honest_replica(index) else { return Ok(()) };
         let Some(held) = replica.catalogues().find(|one| one.id() == *agency) else {

@@ -79,8 +79,7 @@ pub fn language(raw: &str) -> Option<&'static Concept> {
     known.find(|one| is_tag(one.code) || one.other_code.is_some_and(is_tag))
 }
 
-/// Returns the tag (BCP 47) of the language with this IRI or code, where it has two
-/// letters.
+/// Returns the two-letter BCP 47 tag of the language with this IRI or code, if it has one.
 pub fn language_tag(raw: &str) -> Option<&'static str> {
     language(raw)?.other_code
 }

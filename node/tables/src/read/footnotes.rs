@@ -1,6 +1,6 @@
-//! Adds the notes of a statistical table to it: mandatory notes as warnings, others as remarks.
+//! Attaches a statistical table's footnotes: mandatory notes as warnings, others as remarks.
 //!
-//! Invariant: no note is dropped or shortened without a sign of it.
+//! Invariant: no note is dropped or shortened silently.
 
 use std::collections::BTreeMap;
 

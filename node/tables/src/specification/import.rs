@@ -101,7 +101,8 @@ impl Definition {
         Ok((definition, warnings))
     }
 
-    /// Sets the coordinates to the stated columns, or else to those that are recognised.
+    /// Sets the coordinates to the stated columns, or else to those that are recognised, and gives
+    /// them that role. Separate columns that are not numeric become numbers and lose their constraints.
     fn set_position(&mut self, stated: Option<Vec<String>>) {
         self.position = match stated {
             Some(names) => names.first().cloned().zip(names.last().cloned()),

@@ -24,7 +24,8 @@ pub(crate) fn name_in(id: &str) -> Option<&str> {
     id.strip_prefix(KIND)?.strip_prefix('-')
 }
 
-/// Returns a problem for each check that fails.
+/// Returns a problem for each failure or warning that needs a person, except in the checks that
+/// summarise others, and lists the checks whose state is unknown.
 pub(crate) fn survey(
     checks: impl Iterator<Item = HealthCheck>,
     status: &Status,
