@@ -306,8 +306,8 @@ fn print_config(config: &FullConfig) -> ExitCode {
 }
 
 /// Prints a subcommand's output or error, and returns the exit code.
-fn print(made: Result<String, impl core::fmt::Display>) -> ExitCode {
-    match made {
+fn print(result: Result<String, impl core::fmt::Display>) -> ExitCode {
+    match result {
         Ok(text) => write_out(&text),
         Err(error) => fail(EXIT_USAGE, &error, &[]),
     }

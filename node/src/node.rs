@@ -214,8 +214,9 @@ impl Node {
             tracing::info!(address = %format_args!("http://{}", self.http), "serving");
             return;
         }
-        let made = if self.is_new { made(&self.agency, &self.data) } else { String::new() };
-        let text = format!("{made}serving http://{}\n", self.http);
+        let notice =
+            if self.is_new { new_agency_message(&self.agency, &self.data) } else { String::new() };
+        let text = format!("{notice}serving http://{}\n", self.http);
         // A closed stderr is not an error.
         drop(io::stderr().write_all(text.as_bytes()));
     }
@@ -274,7 +275,7 @@ impl Node {
 }
 
 /// Returns the message that announces a new agency.
-pub(crate) fn made(agency: &AgencyId, data: &Path) -> String {
+pub(crate) fn new_agency_message(agency: &AgencyId, data: &Path) -> String {
     format!(
         "created a new agency {agency}\n\
          keys and data are in {}: back them up with `delad backup FILE`\n",

@@ -48,7 +48,6 @@ pub use tally::{MotionState, Progress};
 use crate::codec::CodecError;
 use crate::head::Head;
 use crate::id::{AgencyId, CharterId, Digest, FederationId, MotionId};
-use crate::key::PublicKey;
 use crate::limits::{CHARTERS_MAX, MOTIONS_PER_SEAT_MAX};
 use crate::time::Timestamp;
 

@@ -76,7 +76,7 @@ pub(super) fn init(config: &Config) -> Result<String, CommandError> {
     let identity = identity(config)?;
     let agency = identity.agency.id();
     Ok(if identity.is_new {
-        node::made(&agency, &config.data)
+        node::new_agency_message(&agency, &config.data)
     } else {
         format!("{} already contains agency {agency}\n", config.data.display())
     })
