@@ -1,6 +1,5 @@
 //! Static assets: the script, the style sheet, the icon and the agency's logo.
 
-use axum::extract::State;
 use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE};
 use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse, Response};
@@ -39,19 +38,19 @@ pub(crate) async fn script() -> Response {
 }
 
 /// Serves the style sheet, with the agency's accent colour.
-pub(crate) async fn style(State(app): State<App>) -> Response {
+pub(crate) async fn style(app: App) -> Response {
     let own = app.site.accent.map(Accent::style).unwrap_or_default();
     cacheable("text/css; charset=utf-8", format!("{STYLE}{own}"))
 }
 
 /// Serves the favicon, in the agency's accent colour.
-pub(crate) async fn icon(State(app): State<App>) -> Response {
+pub(crate) async fn icon(app: App) -> Response {
     let colour = app.site.accent.map(|accent| accent.colour().to_string());
     cacheable("image/svg+xml", ICON.replace(ICON_COLOUR, colour.as_deref().unwrap_or(ICON_COLOUR)))
 }
 
 /// Serves the agency's logo, if it has one.
-pub(crate) async fn logo(State(app): State<App>, request: PageRequest) -> Response {
+pub(crate) async fn logo(app: App, request: PageRequest) -> Response {
     let site = app.current_site();
     let Some(logo) = &site.logo else {
         return not_found(&request);

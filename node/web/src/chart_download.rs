@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use axum::extract::State;
 use axum::http::header::{CONTENT_DISPOSITION, CONTENT_SECURITY_POLICY, CONTENT_TYPE, VARY};
 use axum::response::{IntoResponse as _, Response};
 use dela_catalogue::calendar::Day;
@@ -33,7 +32,7 @@ const HINT_GROUPS: &str = "a chart needs at least two groups, and an aggregate t
 
 /// Returns the chart of a table as an SVG file. It takes the parameters of the table page.
 pub(crate) async fn chart_image(
-    State(app): State<App>,
+    app: App,
     Segment(id): Segment,
     request: PageRequest,
 ) -> Result<Response, ApiError> {

@@ -4,7 +4,6 @@
 
 use std::sync::Arc;
 
-use axum::extract::State;
 use axum::http::HeaderValue;
 use axum::http::header::CACHE_CONTROL;
 use axum::response::{IntoResponse as _, Redirect, Response};
@@ -33,7 +32,7 @@ use super::table_page::{draw_map, frame_of, pictured_rows};
 use super::{PageRequest, respond};
 
 /// Serves the list of specifications.
-pub(crate) async fn all(State(app): State<App>, request: PageRequest) -> Response {
+pub(crate) async fn all(app: App, request: PageRequest) -> Response {
     let after = after(&request);
     request
         .show_parsed(app, after, |index, frame, after| Ok(list::page(frame, index, after)?))
@@ -42,7 +41,7 @@ pub(crate) async fn all(State(app): State<App>, request: PageRequest) -> Respons
 
 /// Serves the rows and the map of a combined table.
 pub(crate) async fn rows(
-    State(app): State<App>,
+    app: App,
     segment: Result<Segment, ApiError>,
     mut request: PageRequest,
 ) -> Response {
@@ -79,7 +78,7 @@ async fn show_rows(
 
 /// Serves the comparison of a combined table's publishers.
 pub(crate) async fn compare(
-    State(app): State<App>,
+    app: App,
     segment: Result<Segment, ApiError>,
     mut request: PageRequest,
 ) -> Response {
@@ -109,7 +108,7 @@ async fn show_comparison(
 
 /// Serves the coverage of a combined table.
 pub(crate) async fn coverage(
-    State(app): State<App>,
+    app: App,
     segment: Result<Segment, ApiError>,
     request: PageRequest,
 ) -> Response {
@@ -123,7 +122,7 @@ pub(crate) async fn coverage(
 
 /// Serves the page about one dataset's part in a combined table.
 pub(crate) async fn participant(
-    State(app): State<App>,
+    app: App,
     segments: Result<Segments, ApiError>,
     request: PageRequest,
 ) -> Response {
@@ -143,7 +142,7 @@ pub(crate) async fn participant(
 
 /// Serves the columns of a specification.
 pub(crate) async fn columns(
-    State(app): State<App>,
+    app: App,
     segment: Result<Segment, ApiError>,
     request: PageRequest,
 ) -> Response {

@@ -4,7 +4,6 @@
 
 use std::sync::Arc;
 
-use axum::extract::State;
 use axum::response::{IntoResponse as _, Redirect, Response};
 use dela_core::publish::edition_files::SharedEdition;
 use dela_core::query::DatasetName;
@@ -29,7 +28,7 @@ const SMALL_BYTES_MAX: u64 = 2 * 1024 * 1024;
 
 /// Serves the page of a table in a dataset's file.
 pub(crate) async fn table(
-    State(app): State<App>,
+    app: App,
     segment: Result<Segment, ApiError>,
     mut request: PageRequest,
 ) -> Response {

@@ -9,7 +9,6 @@ use std::borrow::Cow;
 
 use axum::Router;
 use axum::body::Body;
-use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::Response;
 use axum::routing::get;
@@ -48,7 +47,7 @@ pub(crate) fn routes() -> Router<App> {
 }
 
 /// Shows the form, pre-filled from the query parameters.
-async fn form(State(app): State<App>, request: PageRequest) -> Response {
+async fn form(app: App, request: PageRequest) -> Response {
     let about = param(&request, "about");
     let submission = Submission {
         kind: kind_named(&param(&request, "kind")),
@@ -63,12 +62,7 @@ async fn form(State(app): State<App>, request: PageRequest) -> Response {
 }
 
 /// Validates a submission and stores it in the inbox.
-async fn send(
-    State(app): State<App>,
-    request: PageRequest,
-    headers: HeaderMap,
-    stream: Body,
-) -> PageResult {
+async fn send(app: App, request: PageRequest, headers: HeaderMap, stream: Body) -> PageResult {
     let fields = Fields::read(&headers, stream).await?;
     let submission = read_submission(&fields, request.language);
     if let Some(fault) = validate(&submission) {
@@ -94,7 +88,7 @@ async fn send(
 }
 
 /// Shows the status of a submission. Anyone who knows its URL can see it.
-async fn answer(State(app): State<App>, id: PathId, request: PageRequest) -> Response {
+async fn answer(app: App, id: PathId, request: PageRequest) -> Response {
     let found = id.and_then(|Segment(id)| {
         let found = app.inbox.as_ref().and_then(|inbox| inbox.find(&id));
         found.ok_or_else(|| ApiError::new(Kind::NotFound, "submission not found", HINT_PATHS))

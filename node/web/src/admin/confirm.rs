@@ -5,7 +5,6 @@
 //!   how many datasets are involved. Only the form on that page executes the action.
 //! - If the action causes an irreversible loss, the user must type the affected party's name.
 
-use axum::extract::State;
 use dela_catalogue::language::Words;
 use dela_core::federation::council::{Council, CouncilError};
 use dela_core::membership::Invitation;
@@ -164,7 +163,7 @@ impl Impact {
 }
 
 /// Shows an action's impact, and asks for confirmation.
-pub(super) async fn ask(State(app): State<App>, id: PathId, signed: SignedIn) -> PageResult {
+pub(super) async fn ask(app: App, id: PathId, signed: SignedIn) -> PageResult {
     let fields = Fields::from_query(&signed.request.query);
     let (Segment(name), council) = (id?, app.council()?);
     let action = Action::read(&name, &fields, signed.language())?;
@@ -190,11 +189,10 @@ pub(super) async fn ask(State(app): State<App>, id: PathId, signed: SignedIn) ->
 
 /// Executes a confirmed action.
 pub(super) async fn execute(
-    State(app): State<App>,
+    app: App,
     id: PathId,
-    submitted: Submitted,
+    Submitted { signed, fields }: Submitted,
 ) -> PageResult {
-    let Submitted { signed, fields } = submitted;
     let language = signed.language();
     let (Segment(name), council) = (id?, app.council()?);
     let action = Action::read(&name, &fields, language)?;

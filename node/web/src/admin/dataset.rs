@@ -2,7 +2,6 @@
 
 use core::time::Duration;
 
-use axum::extract::State;
 use axum::http::StatusCode;
 use dela_catalogue::compose::draft::{
     DISTRIBUTIONS_MAX, Draft, DraftDistribution, PublisherFields,
@@ -51,7 +50,7 @@ impl SavedDraft {
 
 /// Shows the form: empty, of a published dataset (`of`), or as it was left (`draft`). `check` shows
 /// its faults, and `open` unfolds the section that has a field.
-pub(super) async fn form(State(app): State<App>, signed: SignedIn) -> PageResult {
+pub(super) async fn form(app: App, signed: SignedIn) -> PageResult {
     let (draft, of) = (signed.param("draft"), signed.param("of"));
     let is_checked = !signed.param("check").is_empty();
     let kept = find_draft(&app, &signed, &draft);
@@ -106,8 +105,7 @@ pub(super) async fn form(State(app): State<App>, signed: SignedIn) -> PageResult
 }
 
 /// Saves the form as a draft, and redirects according to the button that was pressed.
-pub(super) async fn submit(State(app): State<App>, submitted: Submitted) -> PageResult {
-    let Submitted { signed, fields } = submitted;
+pub(super) async fn submit(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let language = signed.language();
     let mut saved = SavedDraft::from_fields(&fields);
     let wanted = fields.one("do");
@@ -169,8 +167,7 @@ fn gone(language: Language) -> Rejection {
 }
 
 /// Validates the form while the user types, and responds with an HTML fragment.
-pub(super) async fn check(State(app): State<App>, submitted: Submitted) -> PageResult {
-    let Submitted { signed, fields } = submitted;
+pub(super) async fn check(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let language = signed.language();
     let mut saved = SavedDraft::from_fields(&fields);
     saved.file = find_draft(&app, &signed, &saved.id).and_then(|kept| kept.file);
@@ -194,7 +191,7 @@ pub(super) async fn check(State(app): State<App>, submitted: Submitted) -> PageR
 }
 
 /// Shows a draft as the public will see it.
-pub(super) async fn preview(State(app): State<App>, signed: SignedIn) -> PageResult {
+pub(super) async fn preview(app: App, signed: SignedIn) -> PageResult {
     let language = signed.language();
     let (draft, fault) = (signed.param("draft"), signed.param("fault"));
     let saved = find_draft(&app, &signed, &draft).ok_or_else(|| gone(language))?;
@@ -216,8 +213,7 @@ pub(super) async fn preview(State(app): State<App>, signed: SignedIn) -> PageRes
 }
 
 /// Publishes the previewed draft.
-pub(super) async fn publish(State(app): State<App>, submitted: Submitted) -> PageResult {
-    let Submitted { signed, fields } = submitted;
+pub(super) async fn publish(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let language = signed.language();
     let draft = fields.one("draft").to_owned();
     let saved = find_draft(&app, &signed, &draft).ok_or_else(|| gone(language))?;

@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use axum::extract::State;
 use axum::response::Response;
 use dela_core::publish::Withdrawals;
 use dela_core::publish::postponed::{Postponed, PostponedState};
@@ -34,7 +33,7 @@ const LISTED_MAX: usize = 50;
 pub(super) const REASON_CHARS_MAX: usize = 1_000;
 
 /// Lists the agency's datasets and its pending withdrawals.
-pub(super) async fn list(State(app): State<App>, signed: SignedIn) -> Response {
+pub(super) async fn list(app: App, signed: SignedIn) -> Response {
     let (words, after) = (signed.param("q"), signed.param("after"));
     let (done, id) = (signed.param("done"), signed.param("id"));
     let waiting = app.withdrawals.as_ref().map(Withdrawals::list).unwrap_or_default();
@@ -201,7 +200,7 @@ fn remaining(at: Timestamp) -> Markup {
 }
 
 /// Asks for confirmation of a withdrawal.
-pub(super) async fn confirm(State(app): State<App>, signed: SignedIn) -> Response {
+pub(super) async fn confirm(app: App, signed: SignedIn) -> Response {
     let name = signed.param("id");
     let (shares, own_files) = (app.publisher.shares().clone(), app.publisher.own_files().clone());
     signed
@@ -248,8 +247,7 @@ fn own_entry(index: &dela_core::query::Index, name: &str) -> Result<(EntityId, S
 }
 
 /// Schedules a withdrawal, after a delay in which it can be undone.
-pub(super) async fn withdraw(State(app): State<App>, submitted: Submitted) -> PageResult {
-    let Submitted { signed, fields } = submitted;
+pub(super) async fn withdraw(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let name = fields.one("id").to_owned();
     let reason = fields.trimmed("reason", REASON_CHARS_MAX);
     let postpone = move || {
@@ -262,8 +260,7 @@ pub(super) async fn withdraw(State(app): State<App>, submitted: Submitted) -> Pa
 }
 
 /// Cancels a pending withdrawal.
-pub(super) async fn undo(State(app): State<App>, submitted: Submitted) -> PageResult {
-    let Submitted { signed, fields } = submitted;
+pub(super) async fn undo(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let id = id_of(fields.one("id"))?;
     let is_undone = run_blocking(move || Ok(withdrawals(&app)?.undo(&id)?)).await?;
     let done = if is_undone { "undone" } else { "too-late" };
@@ -271,8 +268,7 @@ pub(super) async fn undo(State(app): State<App>, submitted: Submitted) -> PageRe
 }
 
 /// Retries a withdrawal that was interrupted or failed.
-pub(super) async fn resume(State(app): State<App>, submitted: Submitted) -> PageResult {
-    let Submitted { signed, fields } = submitted;
+pub(super) async fn resume(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let id = id_of(fields.one("id"))?;
     run_blocking(move || Ok(withdrawals(&app)?.resume(&id, now())?)).await?;
     redirect(signed.language(), "/share/datasets", [], "pending")

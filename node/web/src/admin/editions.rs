@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use axum::extract::State;
 use dela_catalogue::language::{Words, words};
 use dela_http::request::run_to_completion;
 use dela_http::{App, url};
@@ -50,8 +49,7 @@ pub(super) fn earlier(ui: &AdminUi<'_>, view: &DatasetView, file: &DataFile) -> 
 }
 
 /// Makes an earlier edition current.
-pub(super) async fn make_current(State(app): State<App>, submitted: Submitted) -> PageResult {
-    let Submitted { signed, fields } = submitted;
+pub(super) async fn make_current(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let (language, dataset) = (signed.language(), fields.one("dataset"));
     let edition = fields.one("edition").parse::<FileId>().map_err(|_| csrf_failure(language))?;
     let id = own_dataset(&app, dataset, language).await?;

@@ -3,7 +3,7 @@
 //! Invariant: nothing about a file is signed until the uploader has previewed what will be public.
 //! Until then the file is only staged on this node, and discarding it leaves no trace.
 
-use axum::extract::{Request, State};
+use axum::extract::Request;
 use axum::http::StatusCode;
 use axum::http::header::CONTENT_LENGTH;
 use dela_catalogue::language::Words;
@@ -102,7 +102,7 @@ pub(crate) fn offer(frame: &Frame, secret: &Secret, view: &DatasetView) -> Marku
 }
 
 /// Shows the page of a dataset's files.
-pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> PageResult {
+pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
     let (dataset, done) = (signed.param("dataset"), signed.param("done"));
     let waiting = review::find(&app, &signed, Chosen::Dataset(&dataset));
     let following =
@@ -288,7 +288,7 @@ fn decide(
 }
 
 /// Receives and parses an upload, and redirects to its review.
-pub(super) async fn send(State(app): State<App>, request: Request) -> PageResult {
+pub(super) async fn send(app: App, request: Request) -> PageResult {
     let length = upload::number(request.headers(), CONTENT_LENGTH).unwrap_or_default();
     let (signed, mut form) = begin_upload(&app, request).await?;
     let language = signed.language();
@@ -379,8 +379,7 @@ pub(super) fn gone(language: Language) -> Rejection {
 }
 
 /// Accepts the file under review, or discards it.
-pub(super) async fn share(State(app): State<App>, submitted: Submitted) -> PageResult {
-    let Submitted { signed, fields } = submitted;
+pub(super) async fn share(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let (language, dataset) = (signed.language(), fields.one("dataset"));
     let target = Chosen::Dataset(dataset);
     let Some(file) = review::find(&app, &signed, target) else { return Err(gone(language)) };

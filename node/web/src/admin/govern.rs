@@ -1,7 +1,6 @@
 //! The admin page for federation governance: motions awaiting this agency's vote, and a form for
 //! each action. Each form leads to a confirmation page in [`confirm`](super::confirm).
 
-use axum::extract::State;
 use dela_catalogue::language::Words;
 use dela_core::federation::council::Council;
 use dela_core::query::{DatasetName, Index};
@@ -29,7 +28,7 @@ pub(super) mod join;
 pub(super) const PATH: &str = "/share/federation";
 
 /// Shows the governance page.
-pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> PageResult {
+pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
     let council = app.council()?;
     let (done, fault) = (signed.param("done"), signed.param("fault"));
     if done == "moved" && app.stop.is_cancelled() {
@@ -431,16 +430,14 @@ fn plain_action(ui: &AdminUi<'_>, path: &str, explanation: Words, label: Words) 
 }
 
 /// Unhides an entry on this node.
-pub(super) async fn unhide(State(app): State<App>, submitted: Submitted) -> PageResult {
-    let Submitted { signed, fields } = submitted;
+pub(super) async fn unhide(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let name = fields.one("dataset").parse::<DatasetName>()?;
     app.council()?.show_again(&name).await?;
     redirect(signed.language(), PATH, [("done", "shown")], "")
 }
 
 /// Verifies an agency's domain.
-pub(super) async fn domain(State(app): State<App>, submitted: Submitted) -> PageResult {
-    let Submitted { signed, fields } = submitted;
+pub(super) async fn domain(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let agency = fields.one("agency").to_owned();
     let check = run_blocking(move || Ok(app.council()?.check_domain(&agency, now())?)).await?;
     redirect(

@@ -1,6 +1,5 @@
 //! The node health page, which shows signed-in users the problems and each health check.
 
-use axum::extract::State;
 use axum::response::Response;
 use dela_catalogue::language::{Words, words};
 use dela_core::reports::health::FullHealth;
@@ -35,7 +34,7 @@ const UPLOAD_AGAIN: Words = words(
 const CHECKS: Words = words("Kontroller", "Checks");
 const SEE: Words = words("Läs mer och åtgärda under", "For details and actions, see");
 
-pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> Response {
+pub(super) async fn page(app: App, signed: SignedIn) -> Response {
     let examined = app.clone();
     let report =
         move |ui: &AdminUi<'_>| examined.reporter().health_for(ui.holder.role, ui.language());

@@ -1,7 +1,7 @@
 //! The page of editions that wait for review, and the guard on a dataset's page of files.
 
 use axum::Router;
-use axum::extract::{Request, State};
+use axum::extract::Request;
 use axum::response::Response;
 use axum::routing::{get, post};
 use dela_catalogue::language::{Words, words};
@@ -87,7 +87,7 @@ pub(super) fn routes() -> Router<App> {
         .route("/share/files/guard", post(set_guard))
 }
 
-async fn list(State(app): State<App>, signed: SignedIn) -> Response {
+async fn list(app: App, signed: SignedIn) -> Response {
     let (done, publisher) = (signed.param("done"), app.publisher.clone());
     let page = move |ui: &AdminUi<'_>| -> Result<Markup, ApiError> {
         let pending = publisher.pending_editions()?;
@@ -200,8 +200,7 @@ pub(super) fn of_dataset(
     Ok(Sections { pending, guard })
 }
 
-async fn set_guard(State(app): State<App>, submitted: Submitted) -> PageResult {
-    let Submitted { signed, fields } = submitted;
+async fn set_guard(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let (language, dataset) = (signed.language(), fields.one("dataset"));
     let id = own_dataset(&app, dataset, language).await?;
     let [hold, shrink] = ["hold", "shrink"].map(|name| Some(fields.one(name) == "yes"));
@@ -209,13 +208,12 @@ async fn set_guard(State(app): State<App>, submitted: Submitted) -> PageResult {
     redirect(language, files::PATH, [("dataset", dataset), ("done", "guard")], "")
 }
 
-async fn download(State(app): State<App>, signed: SignedIn, request: Request) -> PageResult {
+async fn download(app: App, signed: SignedIn, request: Request) -> PageResult {
     Ok(app.send_held(&signed.param("id"), request).await?)
 }
 
 /// Opens a held edition in the review that uploads get.
-async fn review(State(app): State<App>, submitted: Submitted) -> PageResult {
-    let Submitted { signed, fields } = submitted;
+async fn review(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let (language, publisher) = (signed.language(), &app.publisher);
     let open = async {
         let (received, held) = publisher.reopen_held(fields.one("id"), language).await?;
@@ -238,16 +236,14 @@ async fn review(State(app): State<App>, submitted: Submitted) -> PageResult {
     }
 }
 
-async fn accept(State(app): State<App>, submitted: Submitted) -> PageResult {
-    let Submitted { signed, fields } = submitted;
+async fn accept(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let (id, language) = (fields.one("id").to_owned(), signed.language());
     let work =
         async move { Ok::<_, ApiError>(app.publisher.accept_edition(&id, false, language).await) };
     decided(&signed, run_to_completion(Box::pin(work)).await?, |_| "kept")
 }
 
-async fn discard(State(app): State<App>, submitted: Submitted) -> PageResult {
-    let Submitted { signed, fields } = submitted;
+async fn discard(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let id = fields.one("id").to_owned();
     let work = async move { Ok::<_, ApiError>(app.publisher.discard_edition(&id).await) };
     decided(&signed, run_to_completion(Box::pin(work)).await?, |pending| match pending {

@@ -7,7 +7,7 @@
 use core::time::Duration;
 use std::sync::Arc;
 
-use axum::extract::{Request, State};
+use axum::extract::Request;
 use axum::http::StatusCode;
 use axum::response::Response;
 use dela_catalogue::access::RULE_UNCLEAR;
@@ -95,7 +95,7 @@ fn fingerprint(report: &ImportReport) -> Fingerprint {
 }
 
 /// Shows the forms for importing from a file or a URL.
-pub(super) async fn form(State(app): State<App>, signed: SignedIn) -> Response {
+pub(super) async fn form(app: App, signed: SignedIn) -> Response {
     let fault = signed.param("fault");
     let failed = app.with_workspace(&signed.key, |workspace| {
         workspace
@@ -193,14 +193,14 @@ fn inventory_links(ui: &AdminUi<'_>) -> Markup {
 }
 
 /// Downloads the template, or the agency's datasets as a spreadsheet.
-pub(super) async fn download_inventory(State(app): State<App>, signed: SignedIn) -> PageResult {
+pub(super) async fn download_inventory(app: App, signed: SignedIn) -> PageResult {
     let (file, language) = (signed.param("file"), signed.language());
     let wanted = Download { is_csv: file == "csv", is_template: file == "template", language };
     Ok(download(&app, wanted).await?)
 }
 
 /// Parses an uploaded catalogue, and stages it.
-pub(super) async fn read_file(State(app): State<App>, request: Request) -> PageResult {
+pub(super) async fn read_file(app: App, request: Request) -> PageResult {
     let (signed, mut form) = begin_upload(&app, request).await?;
     let language = signed.language();
     let (name, bytes) = match form.next_field().await {
@@ -232,8 +232,7 @@ pub(super) async fn read_file(State(app): State<App>, request: Request) -> PageR
 }
 
 /// Fetches a catalogue from a URL, and stages it.
-pub(super) async fn read_address(State(app): State<App>, submitted: Submitted) -> PageResult {
-    let Submitted { signed, fields } = submitted;
+pub(super) async fn read_address(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let language = signed.language();
     let address = address_meant(fields.one("address"));
     if dela_core::fetch::check_address(&address).is_err() {
@@ -342,7 +341,7 @@ fn gone(language: Language) -> Rejection {
 }
 
 /// Shows the changes that the staged import would make.
-pub(super) async fn difference(State(app): State<App>, signed: SignedIn) -> PageResult {
+pub(super) async fn difference(app: App, signed: SignedIn) -> PageResult {
     let fault = signed.param("fault");
     let staged = staged(&app, &signed).filter(|staged| staged.reading.is_some());
     let staged = staged.ok_or_else(|| gone(signed.language()))?;
@@ -506,8 +505,7 @@ fn more(ui: &AdminUi<'_>, staged: &StagedImport) -> Markup {
 }
 
 /// Applies the staged import, if its changes are still those that were shown.
-pub(super) async fn execute(State(app): State<App>, submitted: Submitted) -> PageResult {
-    let Submitted { signed, fields } = submitted;
+pub(super) async fn execute(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let language = signed.language();
     let allow_shrink = fields.one("allow_shrink") == "yes";
     let adds_only = fields.one("keep") == "yes";
@@ -536,7 +534,7 @@ pub(super) async fn execute(State(app): State<App>, submitted: Submitted) -> Pag
 }
 
 /// Shows the report of a completed import.
-pub(super) async fn report(State(app): State<App>, signed: SignedIn) -> PageResult {
+pub(super) async fn report(app: App, signed: SignedIn) -> PageResult {
     let staged = staged(&app, &signed).filter(|staged| staged.reading.is_none());
     let staged = staged.ok_or_else(|| gone(signed.language()))?;
     let make = move |_: &_, ui: &AdminUi<'_>| {

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use axum::extract::State;
 use axum::response::Response;
 use dela_core::links::closed::ClosedLink;
 use dela_core::links::{Links, needs_somebody};
@@ -28,14 +27,14 @@ pub(super) const PATH: &str = "/share/links";
 const LISTED: usize = 100;
 
 /// Shows the link checking page.
-pub(super) async fn list(State(app): State<App>, signed: SignedIn) -> Response {
+pub(super) async fn list(app: App, signed: SignedIn) -> Response {
     let listed = app.links().map(Links::list).unwrap_or_default();
     let closed = app.links().map(Links::closed).unwrap_or_default();
     signed.show(app, move |_, ui| Ok(page(ui, &listed, &closed))).await
 }
 
 /// Turns link checking on or off.
-pub(super) async fn set_link_checking(State(app): State<App>, submitted: Submitted) -> PageResult {
+pub(super) async fn set_link_checking(app: App, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
     let is_on = fields.one("is_on") == "yes";
     app.set_link_checking(is_on).await?;

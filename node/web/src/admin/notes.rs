@@ -1,7 +1,6 @@
 //! The admin pages for moderating submissions from the public, answering requests and writing the
 //! agency's own notes.
 
-use axum::extract::State;
 use axum::response::Response;
 use dela_catalogue::compose::address_meant;
 use dela_catalogue::language::{Language, Words};
@@ -46,7 +45,7 @@ const KINDS: [NoteKind; 5] =
     [NoteKind::Lesson, NoteKind::Use, NoteKind::Tool, NoteKind::Question, NoteKind::Request];
 
 /// Lists the pending submissions, the requests to the agency, and its own notes.
-pub(super) async fn list(State(app): State<App>, signed: SignedIn) -> Response {
+pub(super) async fn list(app: App, signed: SignedIn) -> Response {
     let submissions = app.reporter().submissions_for(signed.holder.role);
     let done = !signed.param("done").is_empty();
     signed
@@ -163,8 +162,7 @@ fn row(
 }
 
 /// Publishes, declines or deletes a submission. A published one can be answered at the same time.
-pub(super) async fn settle(State(app): State<App>, submitted: Submitted) -> PageResult {
-    let Submitted { signed, fields } = submitted;
+pub(super) async fn settle(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let language = signed.language();
     let (id, action) = (fields.one("id").to_owned(), fields.one("deed").to_owned());
     let reason = fields.trimmed("reason", 1_000);
@@ -228,14 +226,13 @@ fn note_of(submission: Submission, own: Option<String>) -> NewNote {
 }
 
 /// Shows the form for a note, or for an answer to one.
-pub(super) async fn form(State(app): State<App>, signed: SignedIn) -> Response {
+pub(super) async fn form(app: App, signed: SignedIn) -> Response {
     let fields = Fields::from_query(&signed.request.query);
     signed.show(app, move |index, ui| note_form(index, ui, &fields, None, None)).await
 }
 
 /// Handles the form for a note. If the form is shown again, the audit log records no change.
-pub(super) async fn submit(State(app): State<App>, submitted: Submitted) -> PageResult {
-    let Submitted { signed, fields } = submitted;
+pub(super) async fn submit(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let about = signed.about.clone();
     let response = Box::pin(publish(app, signed, fields)).await;
     if !response.as_ref().is_ok_and(|response| response.status().is_redirection()) {

@@ -1,7 +1,6 @@
 //! The overview at `/share`: problems, pending decisions, the first steps of a new node, and all
 //! tasks.
 
-use axum::extract::State;
 use axum::response::Response;
 use dela_catalogue::language::Words;
 use dela_core::federation::council::Council;
@@ -25,7 +24,7 @@ mod first_steps;
 
 /// Shows the overview, or the sign-in page.
 pub(super) async fn page(
-    State(app): State<App>,
+    app: App,
     signed: PageResult<SignedIn>,
     place: sign_in::ClientInfo,
     request: PageRequest,

@@ -1,6 +1,5 @@
 //! Removing a file or one edition in the web UI, and resuming the link that delivered it.
 
-use axum::extract::State;
 use axum::response::Response;
 use dela_catalogue::language::{Words, words};
 use dela_core::publish::{Publisher, RemovalRequest};
@@ -178,7 +177,7 @@ pub(super) fn notices(
 }
 
 /// The page after a removal of personal data, with the steps that are left to people.
-pub(super) async fn next_steps(State(app): State<App>, signed: SignedIn) -> Response {
+pub(super) async fn next_steps(app: App, signed: SignedIn) -> Response {
     let is_pending = signed.param("done") == "removal-pending";
     signed
         .show(app, move |_, ui| {
@@ -194,8 +193,7 @@ pub(super) async fn next_steps(State(app): State<App>, signed: SignedIn) -> Resp
 }
 
 /// Removes a file, or one of its editions.
-pub(super) async fn remove(State(app): State<App>, submitted: Submitted) -> PageResult {
-    let Submitted { signed, fields } = submitted;
+pub(super) async fn remove(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let (language, dataset) = (signed.language(), fields.one("dataset"));
     let id = dataset.parse::<DatasetName>()?;
     let edition = Some(fields.one("edition")).filter(|hash| !hash.is_empty());
@@ -219,8 +217,7 @@ pub(super) async fn remove(State(app): State<App>, submitted: Submitted) -> Page
 }
 
 /// Resumes the link that delivered a removed file.
-pub(super) async fn resume(State(app): State<App>, submitted: Submitted) -> PageResult {
-    let Submitted { signed, fields } = submitted;
+pub(super) async fn resume(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let (language, dataset) = (signed.language(), fields.one("dataset"));
     let id = dataset.parse::<DatasetName>()?;
     app.publisher.resume_links(id, Some(fields.one("name").to_owned())).await?;

@@ -1,7 +1,6 @@
 //! The admin pages for replicas: the agency's files at other agencies, its removals, and the copies
 //! that this node holds for others.
 
-use axum::extract::State;
 use axum::response::Response;
 use dela_catalogue::language::{Language, Words, words};
 use dela_core::ops::health::replicas::remedy;
@@ -37,7 +36,7 @@ const AGENCIES_SHOWN: usize = 20;
 const COPIES_SHOWN: usize = 50;
 
 /// Shows the overview.
-pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> Response {
+pub(super) async fn page(app: App, signed: SignedIn) -> Response {
     let (services, outcome) = (app.clone(), rules::Outcome::of(&app, &signed));
     let make = move |ui: &AdminUi<'_>| {
         let mut reporter = services.replica_reporter(ui.language())?;
@@ -254,7 +253,7 @@ fn held(ui: &AdminUi<'_>, overview: &ReplicaOverview) -> Markup {
 }
 
 /// Lists the copies that this node holds, for one agency or for all.
-pub(super) async fn copies(State(app): State<App>, signed: SignedIn) -> Response {
+pub(super) async fn copies(app: App, signed: SignedIn) -> Response {
     let (services, agency, after) = (app.clone(), signed.param("agency"), signed.param("after"));
     let shown = signed.show(app, move |index, ui| {
         let id = (!agency.is_empty()).then(|| index.agency_named(&agency)).transpose()?;

@@ -4,7 +4,6 @@
 //! Invariant: nothing here signs anything. Corrections stay in the session until the file is
 //! accepted.
 
-use axum::extract::State;
 use dela_catalogue::shared_files;
 use dela_core::publish::in_language;
 use dela_http::App;
@@ -234,7 +233,7 @@ pub(super) fn store(app: &App, signed: &SignedIn, target: Chosen<'_>, file: Wait
 }
 
 /// The page with the corrections, or with the rows.
-pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> PageResult {
+pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
     let (dataset, draft) = (signed.param("dataset"), signed.param("draft"));
     let file = find(&app, &signed, Chosen::from_fields(&dataset, &draft));
     let file = file.ok_or_else(|| gone(signed.language()))?;
@@ -253,7 +252,7 @@ pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> PageResult
 }
 
 /// Starts the review of a shared file, or reads the file under review in another way.
-pub(super) async fn change(State(app): State<App>, submitted: Submitted) -> PageResult {
+pub(super) async fn change(app: App, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = &submitted;
     let target = Chosen::from_fields(fields.one("dataset"), fields.one("draft"));
     match (fields.one("do"), find(&app, signed, target)) {

@@ -3,7 +3,7 @@
 //! Invariant: a refused form is shown again with everything that was typed.
 
 use axum::extract::multipart::{Field as Part, MultipartError};
-use axum::extract::{Multipart, Request, State};
+use axum::extract::{Multipart, Request};
 use axum::http::StatusCode;
 use axum::response::Response;
 use dela_core::federation::council::Council;
@@ -49,7 +49,7 @@ fn own_details(app: &App) -> Result<OwnDetails, ApiError> {
 }
 
 /// Shows the form with the details in effect.
-pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> Response {
+pub(super) async fn page(app: App, signed: SignedIn) -> Response {
     let (is_saved, shown) = (signed.param("done") == DONE, app.clone());
     let make = move |_: &_, ui: &AdminUi<'_>| {
         let details = &own_details(&shown)?;
@@ -78,7 +78,7 @@ fn around(form: &DetailsForm<'_>, notices: &Markup) -> Markup {
 }
 
 /// Saves the details, or shows the form again with its errors.
-pub(super) async fn save(State(app): State<App>, request: Request) -> PageResult {
+pub(super) async fn save(app: App, request: Request) -> PageResult {
     let (signed, parts) = begin_upload(&app, request).await?;
     let language = signed.language();
     let details = own_details(&app)?;
@@ -179,7 +179,7 @@ async fn read_part(
 }
 
 /// Hides the first steps.
-pub(super) async fn dismiss(State(app): State<App>, submitted: Submitted) -> PageResult {
+pub(super) async fn dismiss(app: App, submitted: Submitted) -> PageResult {
     let language = submitted.signed.language();
     let dismissed = run_blocking(move || {
         let dismissed = own_details(&app)?.dismiss_first_steps();

@@ -4,7 +4,7 @@
 use core::net::IpAddr;
 
 use axum::Router;
-use axum::extract::{FromRequestParts, Request, State};
+use axum::extract::{FromRequestParts, Request};
 use axum::http::header::SET_COOKIE;
 use axum::http::request::Parts;
 use axum::http::{HeaderValue, Method, StatusCode};
@@ -84,7 +84,7 @@ async fn read_form(app: &App, language: Language, http_request: Request) -> Page
 
 /// Signs in with a token.
 async fn sign_in(
-    State(app): State<App>,
+    app: App,
     place: ClientInfo,
     request: PageRequest,
     http_request: Request,
@@ -161,7 +161,7 @@ fn with_cookie(mut response: Response, cookie: &str) -> Response {
 }
 
 /// Signs out.
-async fn sign_out(State(app): State<App>, place: ClientInfo, submitted: Submitted) -> PageResult {
+async fn sign_out(app: App, place: ClientInfo, submitted: Submitted) -> PageResult {
     app.sessions.end(&submitted.signed.key);
     let response = redirect(submitted.signed.language(), "/share", [("done", "signed-out")], "")?;
     Ok(with_cookie(response, &session_cookie(&app, "", place)))

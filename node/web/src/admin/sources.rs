@@ -1,6 +1,5 @@
 //! The admin page for harvest sources: their URLs, their status and the forms to manage them.
 
-use axum::extract::State;
 use axum::response::Response;
 use dela_catalogue::compose::address_meant;
 use dela_catalogue::import::{is_unfiltered_geodata, with_owner};
@@ -25,7 +24,7 @@ use crate::public::sources as shown;
 const PATH: &str = "/share/sources";
 
 /// Lists the sources.
-pub(super) async fn list(State(app): State<App>, signed: SignedIn) -> Response {
+pub(super) async fn list(app: App, signed: SignedIn) -> Response {
     let listed = app
         .scheduler
         .as_ref()
@@ -224,8 +223,7 @@ fn number(fields: &Fields, name: &str) -> Option<u32> {
 }
 
 /// Adds a source.
-pub(super) async fn add(State(app): State<App>, submitted: Submitted) -> PageResult {
-    let Submitted { signed, fields } = submitted;
+pub(super) async fn add(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let new = NewSource {
         address: with_owner(&address_meant(fields.one("address")), fields.one("owner")),
         every_minutes: number(&fields, "every"),
@@ -271,8 +269,7 @@ fn redirect_to_list(
 }
 
 /// Changes a source's interval and grace period, and pauses or resumes it.
-pub(super) async fn change(State(app): State<App>, submitted: Submitted) -> PageResult {
-    let Submitted { signed, fields } = submitted;
+pub(super) async fn change(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let (every, grace) = (number(&fields, "every"), number(&fields, "grace"));
     if every.is_none() || grace.is_none() {
         return redirect(signed.language(), PATH, [("fault", "number")], "");
@@ -289,8 +286,7 @@ pub(super) async fn change(State(app): State<App>, submitted: Submitted) -> Page
 }
 
 /// Removes a source.
-pub(super) async fn remove(State(app): State<App>, submitted: Submitted) -> PageResult {
-    let Submitted { signed, fields } = submitted;
+pub(super) async fn remove(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     if fields.one("sure") != "yes" {
         return redirect(signed.language(), PATH, [], "");
     }
@@ -300,12 +296,12 @@ pub(super) async fn remove(State(app): State<App>, submitted: Submitted) -> Page
 }
 
 /// Starts a harvest in the background, because it may take half an hour. The list shows its state.
-pub(super) async fn run(State(app): State<App>, submitted: Submitted) -> PageResult {
+pub(super) async fn run(app: App, submitted: Submitted) -> PageResult {
     begin(&app, &submitted, false)
 }
 
 /// Confirms that the records which vanished from a source should be withdrawn.
-pub(super) async fn accept(State(app): State<App>, submitted: Submitted) -> PageResult {
+pub(super) async fn accept(app: App, submitted: Submitted) -> PageResult {
     begin(&app, &submitted, true)
 }
 

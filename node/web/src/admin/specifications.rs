@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use axum::Router;
-use axum::extract::State;
 use axum::response::Response;
 use axum::routing::{get, post};
 use dela_core::publish::PublishError;
@@ -86,7 +85,7 @@ fn listed(index: &Index) -> Result<Vec<Listed>, ApiError> {
     Ok(listed)
 }
 
-async fn list(State(app): State<App>, signed: SignedIn) -> Response {
+async fn list(app: App, signed: SignedIn) -> Response {
     let (done, id) = (signed.param("done"), signed.param("id").parse::<EntityId>().ok());
     let make = move |index: &Index, ui: &AdminUi<'_>| {
         let listed = listed(index)?;
@@ -194,7 +193,7 @@ fn affected(ui: &AdminUi<'_>, participants: &[Participant]) -> Markup {
 }
 
 /// Explains the effect of a withdrawal, and asks for confirmation.
-async fn confirm(State(app): State<App>, signed: SignedIn) -> PageResult {
+async fn confirm(app: App, signed: SignedIn) -> PageResult {
     let specification = find_own(&app, &signed.param("id")).await?;
     let make = move |index: &Index, ui: &AdminUi<'_>| {
         let main = html! {
@@ -215,8 +214,7 @@ async fn confirm(State(app): State<App>, signed: SignedIn) -> PageResult {
     Ok(signed.show(app, make).await)
 }
 
-async fn withdraw(State(app): State<App>, submitted: Submitted) -> PageResult {
-    let Submitted { signed, fields } = submitted;
+async fn withdraw(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let language = signed.language();
     let id = find_own(&app, fields.one("id")).await?.id;
     let reason = fields.trimmed("reason", REASON_CHARS_MAX);

@@ -1,6 +1,5 @@
 //! The admin page for sessions, access tokens and the audit log. It requires the govern role.
 
-use axum::extract::State;
 use axum::response::Response;
 use dela_catalogue::language::{Words, words};
 use dela_core::identity::actor::Actor;
@@ -64,7 +63,7 @@ struct AccessView<'a> {
 }
 
 /// Shows the tokens and the audit log.
-pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> Response {
+pub(super) async fn page(app: App, signed: SignedIn) -> Response {
     let (fault, after) = (signed.param("fault"), signed.param("after").parse().ok());
     let has_ended = signed.param("done") == "ended";
     let made = app.with_workspace(&signed.key, |workspace| workspace.made.take()).flatten();
@@ -89,8 +88,7 @@ pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> Response {
 }
 
 /// Creates a token, which the page then shows once.
-pub(super) async fn add(State(app): State<App>, submitted: Submitted) -> PageResult {
-    let Submitted { signed, fields } = submitted;
+pub(super) async fn add(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let until = Some(fields.one("until").to_owned()).filter(|day| !day.is_empty());
     let role = fields.one("role").parse().unwrap_or(Role::Read);
     let new = NewToken { name: fields.one("name").to_owned(), role, until };
@@ -123,7 +121,7 @@ pub(super) async fn add(State(app): State<App>, submitted: Submitted) -> PageRes
 }
 
 /// Revokes all unused one-time links.
-pub(super) async fn revoke_links(State(app): State<App>, submitted: Submitted) -> PageResult {
+pub(super) async fn revoke_links(app: App, submitted: Submitted) -> PageResult {
     let (language, links) = (submitted.signed.language(), app.access.tokens().sign_in_links());
     let revoke = move || {
         links.map_or(Ok(()), |links| links.revoke_all()).map_err(|error| ApiError::internal(&error))
@@ -133,8 +131,7 @@ pub(super) async fn revoke_links(State(app): State<App>, submitted: Submitted) -
 }
 
 /// Revokes a token.
-pub(super) async fn revoke(State(app): State<App>, submitted: Submitted) -> PageResult {
-    let Submitted { signed, fields } = submitted;
+pub(super) async fn revoke(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let name = fields.one("name").to_owned();
     signed.about.set_target(&name);
     let tokens = app.access.tokens().clone();

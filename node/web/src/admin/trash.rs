@@ -1,6 +1,6 @@
 //! The trash page, where users download, restore or delete files that are no longer shared.
 
-use axum::extract::{Request, State};
+use axum::extract::Request;
 use axum::response::Response;
 use dela_catalogue::language::{Words, words};
 use dela_core::publish::{PublishError, RecoverRequest, TrashError};
@@ -53,7 +53,7 @@ const NAME_TAKEN: Words = words(
 );
 
 /// Lists the trash.
-pub(super) async fn list(State(app): State<App>, signed: SignedIn) -> Response {
+pub(super) async fn list(app: App, signed: SignedIn) -> Response {
     let (done, id) = (signed.param("done"), signed.param("id"));
     let publisher = app.publisher.clone();
     signed.show(app, move |_, ui| Ok(page(ui, &publisher.trash()?.files, &done, &id))).await
@@ -151,17 +151,12 @@ fn entry(ui: &AdminUi<'_>, file: &TrashedFile, failure: &str) -> Markup {
 }
 
 /// Downloads a file from the trash.
-pub(super) async fn download(
-    State(app): State<App>,
-    signed: SignedIn,
-    request: Request,
-) -> PageResult {
+pub(super) async fn download(app: App, signed: SignedIn, request: Request) -> PageResult {
     Ok(app.send_trashed(&signed.param("id"), request).await?)
 }
 
 /// Shares a file again.
-pub(super) async fn restore(State(app): State<App>, submitted: Submitted) -> PageResult {
-    let Submitted { signed, fields } = submitted;
+pub(super) async fn restore(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let (language, id) = (signed.language(), fields.one("id").to_owned());
     let anyway = fields.one("anyway") == "yes";
     let request = RecoverRequest { dataset: None, name: None, anyway, language };
@@ -184,8 +179,7 @@ pub(super) async fn restore(State(app): State<App>, submitted: Submitted) -> Pag
 }
 
 /// Deletes a file for good.
-pub(super) async fn delete(State(app): State<App>, submitted: Submitted) -> PageResult {
-    let Submitted { signed, fields } = submitted;
+pub(super) async fn delete(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     app.publisher.delete_trashed(Some(fields.one("id"))).await?;
     redirect(signed.language(), PATH, [("done", "deleted")], "")
 }

@@ -2,7 +2,6 @@
 
 use core::time::Duration;
 
-use axum::extract::State;
 use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE};
 use axum::http::{HeaderMap, HeaderValue};
 use axum::response::{IntoResponse as _, Response};
@@ -68,23 +67,19 @@ const NEWEST_SHOWN: usize = 5;
 const HOLDERS_WAIT: Duration = Duration::from_millis(250);
 
 /// Shows the start page, or search results for old URLs that have search parameters at `/`.
-pub(crate) async fn start(State(app): State<App>, request: PageRequest) -> Response {
+pub(crate) async fn start(app: App, request: PageRequest) -> Response {
     let is_of_search = |name: &str| {
         SEARCH_PARAMETERS.contains(&name) || Term::FACETS.iter().any(|term| term.name() == name)
     };
     if form_urlencoded::parse(request.query.as_bytes()).any(|(name, _)| is_of_search(&name)) {
-        return search(State(app), request).await;
+        return search(app, request).await;
     }
     let today = Day::of(now());
     request.show(app, move |index, frame| Ok(start::page(frame, index, today)?)).await
 }
 
 /// Shows the About page, the accessibility statement or the privacy notice.
-pub(crate) async fn about_site(
-    State(app): State<App>,
-    request: PageRequest,
-    page: OwnPage,
-) -> Response {
+pub(crate) async fn about_site(app: App, request: PageRequest, page: OwnPage) -> Response {
     let features =
         about::Features { counts_usage: app.usage_counter.is_some(), has_sso: app.oidc.is_some() };
     request
@@ -97,7 +92,7 @@ pub(crate) async fn about_site(
 }
 
 /// Shows search results. Unknown parameters are ignored, because other sites add them to links.
-pub(crate) async fn search(State(app): State<App>, request: PageRequest) -> Response {
+pub(crate) async fn search(app: App, request: PageRequest) -> Response {
     let parsed = request.parse(search_request);
     let usage = UsageRecorder::here();
     request
@@ -117,7 +112,7 @@ pub(crate) async fn search(State(app): State<App>, request: PageRequest) -> Resp
 
 /// Serves a dataset as a page or as RDF, by the URL's extension or else by the `Accept` header.
 pub(crate) async fn dataset_or_graph(
-    State(app): State<App>,
+    app: App,
     id: PathId,
     preconditions: ConditionalRequest,
     request: PageRequest,
@@ -171,7 +166,7 @@ async fn dataset_page(app: App, name: DatasetName, request: PageRequest) -> Resp
 }
 
 /// Shows the difference between an edition of a dataset's file and an earlier one.
-pub(crate) async fn changes(State(app): State<App>, id: PathId, request: PageRequest) -> Response {
+pub(crate) async fn changes(app: App, id: PathId, request: PageRequest) -> Response {
     let parsed = async {
         let name = id?.0.parse::<DatasetName>()?;
         let question = TableRequest::read(&request.query)?;
@@ -208,7 +203,7 @@ fn negotiate_format<'a>(
 }
 
 /// Lists the notes, or shows their front page if there is no filter.
-pub(crate) async fn notes(State(app): State<App>, request: PageRequest) -> Response {
+pub(crate) async fn notes(app: App, request: PageRequest) -> Response {
     let parsed = request.parse(NotesQuery::read);
     request
         .show_parsed(app, parsed, move |index, frame, parsed| {
@@ -230,7 +225,7 @@ pub(crate) async fn notes(State(app): State<App>, request: PageRequest) -> Respo
 }
 
 /// Shows one note.
-pub(crate) async fn note(State(app): State<App>, id: PathId, request: PageRequest) -> Response {
+pub(crate) async fn note(app: App, id: PathId, request: PageRequest) -> Response {
     let name = id.and_then(|Segment(id)| Ok(id.parse::<DatasetName>()?));
     let may_answer = admin::csrf_token_of(&app, &request.headers).is_some();
     let make = move |index: &Index, frame: &Frame, name| {
@@ -241,7 +236,7 @@ pub(crate) async fn note(State(app): State<App>, id: PathId, request: PageReques
 }
 
 /// Shows the charter and the council.
-pub(crate) async fn council(State(app): State<App>, request: PageRequest) -> Response {
+pub(crate) async fn council(app: App, request: PageRequest) -> Response {
     let council = app.council();
     request
         .show_parsed(app, council, move |_, frame, council| {
@@ -251,7 +246,7 @@ pub(crate) async fn council(State(app): State<App>, request: PageRequest) -> Res
 }
 
 /// Lists the agencies.
-pub(crate) async fn agency_list(State(app): State<App>, request: PageRequest) -> Response {
+pub(crate) async fn agency_list(app: App, request: PageRequest) -> Response {
     let parsed = request.parse(|parameters| agency_request(parameters, AGENCIES_SHOWN));
     request
         .show_parsed(app, parsed, move |index, frame, list_request| {
@@ -261,7 +256,7 @@ pub(crate) async fn agency_list(State(app): State<App>, request: PageRequest) ->
 }
 
 /// Shows one agency.
-pub(crate) async fn agency(State(app): State<App>, id: PathId, request: PageRequest) -> Response {
+pub(crate) async fn agency(app: App, id: PathId, request: PageRequest) -> Response {
     request
         .show_parsed(app, id, move |index, frame, Segment(id)| {
             let id = index.agency_named(&id)?;
@@ -299,11 +294,7 @@ pub(crate) async fn agency(State(app): State<App>, id: PathId, request: PageRequ
 }
 
 /// Shows an agency's annual report.
-pub(crate) async fn annual_report(
-    State(app): State<App>,
-    id: PathId,
-    request: PageRequest,
-) -> Response {
+pub(crate) async fn annual_report(app: App, id: PathId, request: PageRequest) -> Response {
     request
         .show_parsed(app, id, |index, frame, Segment(id)| {
             let id = index.agency_named(&id)?;
@@ -314,7 +305,7 @@ pub(crate) async fn annual_report(
 
 /// Serves the chart of the annual report as SVG.
 pub(crate) async fn annual_report_chart(
-    State(app): State<App>,
+    app: App,
     Segment(id): Segment,
     request: PageRequest,
 ) -> Result<Response, ApiError> {
@@ -330,7 +321,7 @@ pub(crate) async fn annual_report_chart(
 }
 
 /// Shows the status of the federation.
-pub(crate) async fn federation(State(app): State<App>, request: PageRequest) -> Response {
+pub(crate) async fn federation(app: App, request: PageRequest) -> Response {
     let parsed = request.parse(|parameters| agency_request(parameters, MEMBERS_SHOWN));
     request
         .show_parsed(app, parsed, move |index, frame, list_request| {
@@ -351,7 +342,7 @@ pub(crate) async fn federation(State(app): State<App>, request: PageRequest) -> 
 }
 
 /// Shows the statistics of one agency, or of all.
-pub(crate) async fn statistics(State(app): State<App>, request: PageRequest) -> Response {
+pub(crate) async fn statistics(app: App, request: PageRequest) -> Response {
     request
         .show_of(app, |index, frame, agency| {
             let report = index.insight(agency, frame.language)?;
@@ -361,7 +352,7 @@ pub(crate) async fn statistics(State(app): State<App>, request: PageRequest) -> 
 }
 
 /// Shows the usage counts of all agencies, one agency or one dataset.
-pub(crate) async fn uses(State(app): State<App>, request: PageRequest) -> Response {
+pub(crate) async fn uses(app: App, request: PageRequest) -> Response {
     let parsed = request.parse(|parameters| {
         let dataset =
             parameters.one("dataset")?.map(|name| name.parse::<DatasetName>()).transpose()?;
@@ -383,7 +374,7 @@ pub(crate) async fn uses(State(app): State<App>, request: PageRequest) -> Respon
 }
 
 /// Lists the searches that found nothing.
-pub(crate) async fn failed_searches(State(app): State<App>, request: PageRequest) -> Response {
+pub(crate) async fn failed_searches(app: App, request: PageRequest) -> Response {
     let today = Day::of(now());
     request
         .show(app, move |index, frame| {
@@ -393,7 +384,7 @@ pub(crate) async fn failed_searches(State(app): State<App>, request: PageRequest
 }
 
 /// Compares the statistics of all agencies.
-pub(crate) async fn agency_comparison(State(app): State<App>, request: PageRequest) -> PageResult {
+pub(crate) async fn agency_comparison(app: App, request: PageRequest) -> PageResult {
     let parsed = request.parse(|parameters| {
         let sort = parameters.word("sort", &INSIGHT_SORTS)?.unwrap_or_default();
         let after: Option<AgencyId> =
@@ -409,7 +400,7 @@ pub(crate) async fn agency_comparison(State(app): State<App>, request: PageReque
 }
 
 /// Shows the metadata quality of one agency, or of all.
-pub(crate) async fn quality(State(app): State<App>, request: PageRequest) -> Response {
+pub(crate) async fn quality(app: App, request: PageRequest) -> Response {
     request
         .show_of(app, |index, frame, agency| {
             let report = index.quality(agency, frame.language)?;
@@ -419,7 +410,7 @@ pub(crate) async fn quality(State(app): State<App>, request: PageRequest) -> Res
 }
 
 /// Shows the status of the harvest sources.
-pub(crate) async fn sources(State(app): State<App>, request: PageRequest) -> Response {
+pub(crate) async fn sources(app: App, request: PageRequest) -> Response {
     let listed = app.scheduler.as_ref().map(|keeper| keeper.sources().list()).unwrap_or_default();
     request.show(app, move |_, frame| Ok(sources::page(frame, &listed))).await
 }

@@ -1,6 +1,5 @@
 //! The page with this node's invitation: as text to copy, as an email and as a QR code.
 
-use axum::extract::State;
 use axum::response::Response;
 use dela_core::membership::Reach;
 use dela_http::app::App;
@@ -15,7 +14,7 @@ use crate::public::council as shown;
 
 pub(in crate::admin) const PATH: &str = "/share/federation/invite";
 
-pub(in crate::admin) async fn page(State(app): State<App>, signed: SignedIn) -> Response {
+pub(in crate::admin) async fn page(app: App, signed: SignedIn) -> Response {
     let of = app.clone();
     let make = move |_: &_, ui: &AdminUi<'_>| {
         let invitation = of.council()?.invitation();

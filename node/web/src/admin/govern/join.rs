@@ -5,7 +5,6 @@
 
 use core::time::Duration;
 
-use axum::extract::State;
 use axum::http::header::CONNECTION;
 use axum::http::{HeaderValue, StatusCode};
 use axum::response::Response;
@@ -30,12 +29,12 @@ pub(in crate::admin) const PATH: &str = "/share/federation/invitation";
 const STOPS_WITHIN: Duration = Duration::from_secs(2);
 
 /// Shows the empty field.
-pub(in crate::admin) async fn page(State(app): State<App>, signed: SignedIn) -> Response {
+pub(in crate::admin) async fn page(app: App, signed: SignedIn) -> Response {
     signed.show(app, |_, ui| Ok(whole(ui, "", None))).await
 }
 
 /// Finds the invitation in a pasted text, and leads to the confirmation.
-pub(in crate::admin) async fn check(State(app): State<App>, submitted: Submitted) -> PageResult {
+pub(in crate::admin) async fn check(app: App, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
     let (signed, invitation) = accept(&app, signed, fields.one("invitation")).await?;
     let (path, text) = (format!("{}/join", super::PATH), invitation.to_string());

@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use axum::extract::State;
 use dela_catalogue::language::Words;
 use dela_core::files::cache::DatasetRef;
 use dela_core::files::tables::edition_schema;
@@ -41,7 +40,7 @@ async fn subjects(
 }
 
 /// Joins a dataset that has no table to map.
-pub(in crate::admin) async fn join(State(app): State<App>, submitted: Submitted) -> PageResult {
+pub(in crate::admin) async fn join(app: App, submitted: Submitted) -> PageResult {
     let (id, specification) = subjects(&app, &submitted).await?;
     let (language, iris) = (submitted.signed.language(), vec![specification.iri().to_owned()]);
     let joining = async move { app.publisher.join(id, iris).await };
@@ -50,7 +49,7 @@ pub(in crate::admin) async fn join(State(app): State<App>, submitted: Submitted)
 }
 
 /// Removes a dataset from a specification's combined table.
-pub(in crate::admin) async fn leave(State(app): State<App>, submitted: Submitted) -> PageResult {
+pub(in crate::admin) async fn leave(app: App, submitted: Submitted) -> PageResult {
     let (id, specification) = subjects(&app, &submitted).await?;
     let language = submitted.signed.language();
     let leaving = async move { app.publisher.leave(id, specification).await };

@@ -5,7 +5,6 @@
 
 use std::sync::Arc;
 
-use axum::extract::State;
 use dela_core::publish::PublishError;
 use dela_core::query::DatasetName;
 use dela_core::query::specifications::Specification;
@@ -45,7 +44,7 @@ struct MappingView {
 }
 
 /// Shows the mapping of the file under review.
-pub(in crate::admin) async fn show(State(app): State<App>, signed: SignedIn) -> PageResult {
+pub(in crate::admin) async fn show(app: App, signed: SignedIn) -> PageResult {
     let (dataset, draft, language) =
         (signed.param("dataset"), signed.param("draft"), signed.language());
     let target = Chosen::from_fields(&dataset, &draft);
@@ -195,7 +194,7 @@ impl Mapped {
 }
 
 /// Opens a shared file for mapping, applies a mapping, or records the decision to follow.
-pub(in crate::admin) async fn change(State(app): State<App>, submitted: Submitted) -> PageResult {
+pub(in crate::admin) async fn change(app: App, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = &submitted;
     let (language, dataset) = (signed.language(), fields.one("dataset"));
     let target = Chosen::from_fields(dataset, fields.one("draft"));
@@ -252,7 +251,7 @@ async fn decline(app: &App, signed: &SignedIn, target: Chosen<'_>) -> PageResult
 }
 
 /// Signs the mapping of a shared file, and makes its dataset follow the specification.
-pub(in crate::admin) async fn save(State(app): State<App>, submitted: Submitted) -> PageResult {
+pub(in crate::admin) async fn save(app: App, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = &submitted;
     let (language, dataset) = (signed.language(), fields.one("dataset"));
     let target = Chosen::Dataset(dataset);

@@ -1,6 +1,5 @@
 //! The forms that pin or exclude an agency or a dataset, and the list of rules.
 
-use axum::extract::State;
 use axum::http::{Method, StatusCode};
 use dela_catalogue::language::Words;
 use dela_core::query::DatasetName;
@@ -164,7 +163,7 @@ fn without_page_url(text: &str) -> &str {
 }
 
 /// Sets or removes a rule.
-pub(in crate::admin) async fn change(State(app): State<App>, submitted: Submitted) -> PageResult {
+pub(in crate::admin) async fn change(app: App, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
     let (language, scope, rule) = (signed.language(), fields.one("scope"), fields.one("rule"));
     let subject = fields.trimmed("subject", TYPED_CHARS_MAX);

@@ -5,7 +5,7 @@
 use core::time::Duration;
 use std::io;
 
-use axum::extract::{Request, State};
+use axum::extract::Request;
 use axum::http::{Method, StatusCode};
 use dela_core::identity::actor::Actor;
 use dela_core::identity::sign_in_links::SignInLinks;
@@ -31,11 +31,7 @@ pub(super) const PATH: &str = "/share/sign-in/link";
 const SESSION_LIFETIME: Duration = Duration::from_secs(12 * 60 * 60);
 
 /// Shows the button that redeems a link, or explains why the link no longer works.
-pub(super) async fn show(
-    State(app): State<App>,
-    place: ClientInfo,
-    request: PageRequest,
-) -> PageResult {
+pub(super) async fn show(app: App, place: ClientInfo, request: PageRequest) -> PageResult {
     // Mail programs may include the punctuation that follows a link.
     let code = param(&request, "code").trim_matches(|c: char| !c.is_alphanumeric()).to_owned();
     let check = move |links: &SignInLinks| Ok(links.is_valid(&code, now())?.then_some(code));
@@ -59,7 +55,7 @@ pub(super) async fn show(
 
 /// Uses up a link, and signs in with the govern role.
 pub(super) async fn redeem(
-    State(app): State<App>,
+    app: App,
     place: ClientInfo,
     request: PageRequest,
     http_request: Request,

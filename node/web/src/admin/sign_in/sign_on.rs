@@ -4,7 +4,7 @@
 //! even after a redirect. The sign-in is therefore bound to the browser by a short-lived `Lax`
 //! cookie, and ends with a page that continues by itself.
 
-use axum::extract::{Request, State};
+use axum::extract::Request;
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse as _, Redirect};
 use dela_core::oidc::{
@@ -41,11 +41,7 @@ fn cookie_name(app: &App, place: ClientInfo) -> String {
 }
 
 /// Sends the browser to the identity provider.
-pub(super) async fn begin(
-    State(app): State<App>,
-    place: ClientInfo,
-    request: PageRequest,
-) -> PageResult {
+pub(super) async fn begin(app: App, place: ClientInfo, request: PageRequest) -> PageResult {
     let language = request.language;
     let Some(provider) = app.oidc.clone() else { return redirect(language, "/share", [], "") };
     let mut to = destination(&param(&request, "to"), language);
@@ -80,11 +76,7 @@ pub(super) async fn resend(http_request: Request) -> PageResult<Redirect> {
 }
 
 /// Receives the provider's response, and begins a session.
-pub(super) async fn finish(
-    State(app): State<App>,
-    place: ClientInfo,
-    mut request: PageRequest,
-) -> PageResult {
+pub(super) async fn finish(app: App, place: ClientInfo, mut request: PageRequest) -> PageResult {
     let Some(provider) = app.oidc.clone() else {
         return redirect(request.language, "/share", [], "");
     };

@@ -4,7 +4,7 @@
 
 use std::sync::Arc;
 
-use axum::extract::{Multipart, Request, State};
+use axum::extract::{Multipart, Request};
 use axum::http::StatusCode;
 use dela_catalogue::compose::address_meant;
 use dela_catalogue::language::{Language, Words};
@@ -232,7 +232,7 @@ impl Upload {
 }
 
 /// Reads the form, and redirects to the preview or back to the faults.
-pub(super) async fn submit(State(app): State<App>, request: Request) -> PageResult {
+pub(super) async fn submit(app: App, request: Request) -> PageResult {
     let (signed, mut form) = begin_upload(&app, request).await?;
     let language = signed.language();
     let mut upload = Upload::read(&mut form).await.ok_or_else(|| csrf_failure(language))?;

@@ -1,6 +1,5 @@
 //! The form for a new specification, or for a new version of one.
 
-use axum::extract::State;
 use dela_catalogue::language::Words;
 use dela_core::query::{Index, IndexError, SearchRequest};
 use dela_http::App;
@@ -27,7 +26,7 @@ const DATASETS_OFFERED: usize = 100;
 const FILES_OFFERED: usize = 5;
 
 /// Shows the form: empty, for a new version (`of`), or as it was left (`again`).
-pub(super) async fn show(State(app): State<App>, signed: SignedIn) -> PageResult {
+pub(super) async fn show(app: App, signed: SignedIn) -> PageResult {
     let (of, is_again) = (signed.param("of"), !signed.param("again").is_empty());
     let staged = app.with_workspace(&signed.key, |workspace| workspace.specification.clone());
     let staged = match staged.flatten().filter(|_| is_again) {

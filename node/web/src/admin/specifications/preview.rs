@@ -2,7 +2,6 @@
 //!
 //! Invariant: only the draft that the preview showed is signed.
 
-use axum::extract::State;
 use dela_catalogue::compose::address_meant;
 use dela_catalogue::language::Words;
 use dela_core::query::Index;
@@ -35,7 +34,7 @@ fn staged(app: &App, signed: &SignedIn) -> Option<StagedSpecification> {
     app.with_workspace(&signed.key, |workspace| workspace.specification.clone()).flatten()
 }
 
-pub(super) async fn show(State(app): State<App>, signed: SignedIn) -> PageResult {
+pub(super) async fn show(app: App, signed: SignedIn) -> PageResult {
     let (language, is_changed) = (signed.language(), signed.param("done") == "look-again");
     let back = || redirect(language, draft::PATH, [("again", "1")], "errors");
     let Some((draft, mut staged)) = staged(&app, &signed).and_then(|it| Some((it.draft()?, it)))
@@ -161,8 +160,7 @@ fn differences(ui: &AdminUi<'_>, old: &Specification, staged: &StagedSpecificati
 }
 
 /// Signs the draft that was previewed.
-pub(super) async fn publish(State(app): State<App>, submitted: Submitted) -> PageResult {
-    let Submitted { signed, fields } = submitted;
+pub(super) async fn publish(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let language = signed.language();
     let Some(staged) = staged(&app, &signed) else {
         return redirect(language, super::PATH, [], "");

@@ -1,6 +1,5 @@
 //! The users on the access page, and the form that ends one user's sessions and tokens.
 
-use axum::extract::State;
 use axum::http::StatusCode;
 use dela_core::identity::actor::Actor;
 use dela_http::access::audit_sentence;
@@ -20,8 +19,7 @@ use crate::page::PageResult;
 pub(in crate::admin) const END_PATH: &str = "/share/access/end";
 
 /// Ends a user's sessions and revokes their tokens.
-pub(in crate::admin) async fn end(State(app): State<App>, submitted: Submitted) -> PageResult {
-    let Submitted { signed, fields } = submitted;
+pub(in crate::admin) async fn end(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let (language, user) = (signed.language(), fields.one("user").to_owned());
     match run_blocking(move || Ok(end_access(&app, &user, &signed.about))).await? {
         Ok(_) => redirect(language, PATH, [("done", "ended")], "users"),
