@@ -9,7 +9,6 @@ use dela_core::publish::edition_files::SharedEdition;
 use dela_core::query::DatasetName;
 use dela_http::app::App;
 use dela_http::error::{ApiError, Kind, Situation};
-use dela_http::request::table::TableRequest;
 use dela_http::request::{Segment, blocking, blocking_query};
 use dela_http::response::attachment::attachment_disposition;
 use dela_protocol::api::DatasetSummary;
@@ -37,8 +36,7 @@ pub(crate) async fn chart_image(
     request: PageRequest,
 ) -> Result<Response, ApiError> {
     let name = id.parse::<DatasetName>()?;
-    let mut question = TableRequest::read(&request.query)?;
-    question.take("lang");
+    let question = request.table_request()?;
     let (shared, table) = app.find_table(name.clone(), &question).await?;
     let stem = shared.name.rsplit_once('.').map_or(&*shared.name, |(stem, _)| stem);
     let disposition = attachment_disposition(&format!("{stem}.svg"));

@@ -12,6 +12,7 @@ use dela_core::site::Site;
 use dela_http::app::App;
 use dela_http::error::{ApiError, HINT_PATHS, Kind};
 use dela_http::public_url::PublicAddress;
+use dela_http::request::table::TableRequest;
 use dela_http::request::{Parameters, Segment, blocking};
 use dela_protocol::id::AgencyId;
 use maud::Markup;
@@ -58,6 +59,13 @@ impl PageRequest {
         read: impl FnOnce(&mut Parameters) -> Result<T, ApiError>,
     ) -> Result<T, ApiError> {
         read(&mut Parameters::read(&self.query)?)
+    }
+
+    /// Parses the query string as a request for a table.
+    pub(crate) fn table_request(&self) -> Result<TableRequest, ApiError> {
+        let mut question = TableRequest::read(&self.query)?;
+        question.take("lang");
+        Ok(question)
     }
 
     /// Renders a page on the blocking thread pool, with access to the index.

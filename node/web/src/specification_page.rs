@@ -4,9 +4,8 @@
 
 use std::sync::Arc;
 
-use axum::http::HeaderValue;
 use axum::http::header::CACHE_CONTROL;
-use axum::response::{IntoResponse as _, Redirect, Response};
+use axum::response::{IntoResponse, Redirect, Response};
 use dela_catalogue::calendar::Day;
 use dela_core::combined::CombinedTable;
 use dela_core::query::Index;
@@ -17,12 +16,11 @@ use dela_http::request::{Parameters, Segment, Segments, blocking, blocking_query
 use dela_os::clock::now;
 use dela_protocol::id::EntityId;
 use dela_tables::QueryError;
-use maud::Markup;
 
 use super::components::layout::Frame;
 use super::components::map::MapState;
 use super::components::visualisation::Picture;
-use super::i18n::language::Language;
+use super::page::{PageResult, PathId};
 use super::public::specification::comparison::{self, Comparison};
 use super::public::specification::{self, Tab, about, coverage, list, participant};
 use super::public::table::Contents;
@@ -40,28 +38,16 @@ pub(crate) async fn all(app: App, request: PageRequest) -> Response {
 }
 
 /// Serves the rows and the map of a combined table.
-pub(crate) async fn rows(
-    app: App,
-    segment: Result<Segment, ApiError>,
-    mut request: PageRequest,
-) -> Response {
-    let shown = Box::pin(show_rows(&app, segment, &mut request)).await;
-    uncached(shown.unwrap_or_else(|error| respond(Err(error), &request)))
+pub(crate) async fn rows(app: App, id: PathId, request: PageRequest) -> Response {
+    uncached(Box::pin(show_rows(app, id, request)).await)
 }
 
-async fn show_rows(
-    app: &App,
-    segment: Result<Segment, ApiError>,
-    request: &mut PageRequest,
-) -> Result<Response, ApiError> {
-    let mut question = read_question(request)?;
+async fn show_rows(app: App, id: PathId, mut request: PageRequest) -> PageResult {
+    let mut question = request.table_request()?;
     let (choice, state) = (Choice::take(&mut question), MapState::take(&mut question)?);
-    let source = app.combined(&segment?.0).await?;
-    let (language, queried) = (request.language, Arc::clone(&source));
-    let open = move || open_sheet(queried, Tab::Rows, question, language).map(Arc::new);
-    let sheet = blocking_query(open).await?;
-    request.here = sheet.for_other_language(&request.here);
-    let frame = frame_of(app, request).await?;
+    let source = app.combined(&id?.0).await?;
+    let (sheet, frame) = open(&app, &mut request, &source, Tab::Rows, question).await?;
+    let sheet = Arc::new(sheet);
     if let Some(choice) = choice {
         return Ok(Redirect::to(&choice.location(&frame, &sheet)).into_response());
     }
@@ -73,46 +59,29 @@ async fn show_rows(
             map.map(|map| Picture { chart: None, map: Some(map), is_adjustable: false });
     }
     let render = move || Ok::<_, ApiError>(specification::page(&frame, &source, &sheet, &contents));
-    Ok(respond(blocking(render).await, &*request))
+    Ok(respond(blocking(render).await, &request))
 }
 
 /// Serves the comparison of a combined table's publishers.
-pub(crate) async fn compare(
-    app: App,
-    segment: Result<Segment, ApiError>,
-    mut request: PageRequest,
-) -> Response {
-    let shown = Box::pin(show_comparison(&app, segment, &mut request)).await;
-    uncached(respond(shown, &request))
+pub(crate) async fn compare(app: App, id: PathId, request: PageRequest) -> Response {
+    uncached(Box::pin(show_comparison(app, id, request)).await)
 }
 
-async fn show_comparison(
-    app: &App,
-    segment: Result<Segment, ApiError>,
-    request: &mut PageRequest,
-) -> Result<Markup, ApiError> {
-    let mut question = read_question(request)?;
+async fn show_comparison(app: App, id: PathId, mut request: PageRequest) -> PageResult {
+    let mut question = request.table_request()?;
     MapState::take(&mut question)?;
-    let source = app.combined(&segment?.0).await?;
-    let (language, queried) = (request.language, Arc::clone(&source));
-    let open = move || open_sheet(queried, Tab::Comparison, question, language);
-    let mut sheet = blocking_query(open).await?;
-    request.here = sheet.for_other_language(&request.here);
-    let frame = frame_of(app, request).await?;
+    let source = app.combined(&id?.0).await?;
+    let (mut sheet, frame) = open(&app, &mut request, &source, Tab::Comparison, question).await?;
     let render = move || {
         let compared = Comparison::new(&mut sheet, &source)?;
         Ok::<_, QueryError>(comparison::page(&frame, &source, &sheet, &compared))
     };
-    blocking_query(render).await
+    Ok(respond(blocking_query(render).await, &request))
 }
 
 /// Serves the coverage of a combined table.
-pub(crate) async fn coverage(
-    app: App,
-    segment: Result<Segment, ApiError>,
-    request: PageRequest,
-) -> Response {
-    let parsed = Box::pin(async { Ok((after(&request)?, app.combined(&segment?.0).await?)) }).await;
+pub(crate) async fn coverage(app: App, id: PathId, request: PageRequest) -> Response {
+    let parsed = Box::pin(async { Ok((after(&request)?, app.combined(&id?.0).await?)) }).await;
     let today = Day::of(now());
     let make = move |_: &Index, frame: &Frame, (after, source): (usize, Arc<CombinedTable>)| {
         Ok(coverage::page(frame, &source, after, today))
@@ -141,16 +110,12 @@ pub(crate) async fn participant(
 }
 
 /// Serves the columns of a specification.
-pub(crate) async fn columns(
-    app: App,
-    segment: Result<Segment, ApiError>,
-    request: PageRequest,
-) -> Response {
+pub(crate) async fn columns(app: App, id: PathId, request: PageRequest) -> Response {
     let make = |index: &Index, frame: &Frame, Segment(id): Segment| {
         let specification = index.specification(&id)?;
         Ok(about::page(frame, &specification))
     };
-    request.show_parsed(app, segment, make).await
+    request.show_parsed(app, id, make).await
 }
 
 fn not_joined() -> ApiError {
@@ -164,25 +129,23 @@ fn after(request: &PageRequest) -> Result<usize, ApiError> {
     Ok(after.unwrap_or(0))
 }
 
-fn read_question(request: &PageRequest) -> Result<TableRequest, ApiError> {
-    let mut question = TableRequest::read(&request.query)?;
-    question.take("lang");
-    Ok(question)
-}
-
-/// Creates the view for one of a combined table's pages. It reads the disk.
-fn open_sheet(
-    source: Arc<CombinedTable>,
+/// Opens the view for one of a combined table's pages, and looks up the page's frame.
+async fn open(
+    app: &App,
+    request: &mut PageRequest,
+    source: &Arc<CombinedTable>,
     tab: Tab,
     question: TableRequest,
-    language: Language,
-) -> Result<TableView, QueryError> {
-    let path = tab.path(&source.specification);
-    TableView::of_combined(source, path, question, language)
+) -> Result<(TableView, Frame), ApiError> {
+    let (path, language) = (tab.path(&source.specification), request.language);
+    let source = Arc::clone(source);
+    let sheet = blocking_query(move || TableView::of_combined(source, path, question, language));
+    let sheet = sheet.await?;
+    request.here = sheet.for_other_language(&request.here);
+    Ok((sheet, frame_of(app, request).await?))
 }
 
 /// Marks a page that changes whenever a participant publishes or becomes reachable.
-fn uncached(mut response: Response) -> Response {
-    response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-cache"));
-    response
+fn uncached(response: impl IntoResponse) -> Response {
+    ([(CACHE_CONTROL, "no-cache")], response).into_response()
 }

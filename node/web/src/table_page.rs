@@ -4,19 +4,19 @@
 
 use std::sync::Arc;
 
-use axum::response::{IntoResponse as _, Redirect, Response};
+use axum::response::{IntoResponse as _, Redirect};
 use dela_core::publish::edition_files::SharedEdition;
 use dela_core::query::DatasetName;
 use dela_http::app::App;
 use dela_http::error::ApiError;
-use dela_http::request::table::TableRequest;
-use dela_http::request::{Segment, blocking, blocking_large, blocking_query};
+use dela_http::request::{blocking, blocking_large, blocking_query};
 use dela_tables::{Query, QueryError, Request};
 use maud::Markup;
 
 use super::components::layout::{Frame, Masthead};
 use super::components::map::{self, MapData, MapState};
 use super::components::visualisation::Picture;
+use super::page::{PageResult, PathId};
 use super::public::specification::related;
 use super::public::table::grouping::Choice;
 use super::public::table::sheet::TableView;
@@ -27,23 +27,9 @@ use super::{PageRequest, respond};
 const SMALL_BYTES_MAX: u64 = 2 * 1024 * 1024;
 
 /// Serves the page of a table in a dataset's file.
-pub(crate) async fn table(
-    app: App,
-    segment: Result<Segment, ApiError>,
-    mut request: PageRequest,
-) -> Response {
-    let shown = Box::pin(show(&app, segment, &mut request)).await;
-    shown.unwrap_or_else(|error| respond(Err(error), &request))
-}
-
-async fn show(
-    app: &App,
-    segment: Result<Segment, ApiError>,
-    request: &mut PageRequest,
-) -> Result<Response, ApiError> {
-    let name = segment?.0.parse::<DatasetName>()?;
-    let mut question = TableRequest::read(&request.query)?;
-    question.take("lang");
+pub(crate) async fn table(app: App, id: PathId, mut request: PageRequest) -> PageResult {
+    let name = id?.0.parse::<DatasetName>()?;
+    let mut question = request.table_request()?;
     let choice = Choice::take(&mut question);
     let state = MapState::take(&mut question)?;
     let (shared, file) = app.find_table(name.clone(), &question).await?;
@@ -51,7 +37,7 @@ async fn show(
     let open = move || TableView::of_file(&source, file, question, language).map(Arc::new);
     let sheet = blocking_query(open).await?;
     request.here = sheet.for_other_language(&request.here);
-    let (frame, index) = (frame_of(app, request).await?, app.index.clone());
+    let (frame, index) = (frame_of(&app, &request).await?, app.index.clone());
     if let Some(choice) = choice {
         return Ok(Redirect::to(&choice.location(&frame, &sheet)).into_response());
     }
@@ -59,14 +45,14 @@ async fn show(
     let mut contents = blocking_query(move || Contents::new(&queried)).await?;
     if let Some(query) = pictured_rows(&contents) {
         let map = draw_map(&frame, &sheet, query.clone(), state).await?;
-        contents.picture = Some(Picture { map, ..picture(app, &shared, &sheet, query).await? });
+        contents.picture = Some(Picture { map, ..picture(&app, &shared, &sheet, query).await? });
     }
     let render = move || {
         let view = index.dataset(&name)?;
         let related = related::same_data(&frame, &index, &view, Some(sheet.table.schema()));
         Ok::<_, ApiError>(table::page(&frame, &view, (&sheet, &contents), &related))
     };
-    Ok(respond(blocking(render).await, &*request))
+    Ok(respond(blocking(render).await, &request))
 }
 
 /// Looks up the frame of a page.
