@@ -6,6 +6,7 @@ use axum::http::header::{CONTENT_DISPOSITION, CONTENT_SECURITY_POLICY, CONTENT_T
 use axum::response::{IntoResponse as _, Response};
 use dela_catalogue::calendar::Day;
 use dela_core::publish::edition_files::SharedEdition;
+use dela_core::publish::in_language;
 use dela_core::query::DatasetName;
 use dela_http::app::App;
 use dela_http::error::{ApiError, Kind, Situation};
@@ -78,10 +79,7 @@ fn draw(
     let outline = sheet.table.outline();
     let notes = outline.warnings().iter();
     let notes = notes.filter(|warning| [MANDATORY_NOTE, PARTIAL_TABLE].contains(&&*warning.code));
-    let notes = notes.chain(warnings).map(|warning| match sheet.language {
-        Language::Swedish => warning.message.swedish.as_str(),
-        Language::English => warning.message.english.as_str(),
-    });
+    let notes = notes.chain(warnings).map(|warning| in_language(&warning.message, sheet.language));
     let drawn = image::draw(caption, outline.title(), &notes.collect::<Vec<_>>(), source);
     // XML allows neither control characters nor these two.
     visible(drawn.into_string()).replace(['\u{fffe}', '\u{ffff}'], "\u{fffd}")

@@ -12,6 +12,7 @@ use core::fmt::{Display, Write as _};
 
 use maud::{Markup, html};
 
+use crate::components::text::shorten_trimmed;
 use crate::i18n::language::{Language, Localised as _};
 
 /// The size of the SVG view box. The drawing is stretched, so its units are not square.
@@ -356,15 +357,7 @@ pub(super) fn anchor(at: f64) -> &'static str {
 
 /// Returns a name, or as much of it as fits beside a line.
 fn brief(name: &str) -> String {
-    shortened(name, NAME_CHARS_MAX)
-}
-
-/// Returns a text, or its first characters and an ellipsis.
-pub(super) fn shortened(text: &str, chars_max: usize) -> String {
-    match text.char_indices().nth(chars_max) {
-        Some((end, _)) => format!("{}…", text.get(..end).unwrap_or_default().trim_end()),
-        None => text.to_owned(),
-    }
+    shorten_trimmed(name, NAME_CHARS_MAX)
 }
 
 /// Returns a part of a whole; both are counts of places.
@@ -453,11 +446,7 @@ pub(crate) fn amount(language: Language, value: f64, decimals: usize) -> String 
         if value < 0.0 && text.contains(|digit| ('1'..='9').contains(&digit)) { "−" } else { "" };
     let (whole, rest) = text.split_once('.').unwrap_or((&text, ""));
     let whole = whole.parse().map_or_else(|_| whole.to_owned(), |whole| language.number(whole));
-    let mark = match language {
-        _ if rest.is_empty() => "",
-        Language::Swedish => ",",
-        Language::English => ".",
-    };
+    let mark = String::from_iter((!rest.is_empty()).then(|| language.decimal_mark()));
     format!("{sign}{whole}{mark}{rest}")
 }
 

@@ -23,6 +23,12 @@ pub(crate) trait Localised: Sized + Copy {
     /// the page's, for the `lang` attribute.
     fn choose_text(self, texts: &[Text]) -> Option<(&str, Option<&str>)>;
 
+    /// Returns the mark before a number's decimals.
+    fn decimal_mark(self) -> char;
+
+    /// Returns the mark between groups of thousands.
+    fn thousands_separator(self) -> char;
+
     /// Formats an integer with thousands separators.
     fn number(self, number: u64) -> String;
 
@@ -75,16 +81,20 @@ impl Localised for Language {
         Some((text, language.filter(differs)))
     }
 
+    fn decimal_mark(self) -> char {
+        if self == Self::Swedish { ',' } else { '.' }
+    }
+
+    fn thousands_separator(self) -> char {
+        if self == Self::Swedish { '\u{a0}' } else { ',' }
+    }
+
     fn number(self, number: u64) -> String {
-        let separator = match self {
-            Self::Swedish => '\u{a0}',
-            Self::English => ',',
-        };
         let digits = number.to_string();
         let mut text = String::with_capacity(digits.len() * 2);
         for (index, digit) in digits.chars().enumerate() {
             if index > 0 && (digits.len() - index).is_multiple_of(3) {
-                text.push(separator);
+                text.push(self.thousands_separator());
             }
             text.push(digit);
         }
@@ -92,11 +102,7 @@ impl Localised for Language {
     }
 
     fn decimal(self, number: f64, decimals: usize) -> String {
-        let text = format!("{number:.decimals$}");
-        match self {
-            Self::Swedish => text.replace('.', ","),
-            Self::English => text,
-        }
+        format!("{number:.decimals$}").replace('.', &self.decimal_mark().to_string())
     }
 
     fn kind(self, kind: DatasetKind) -> &'static str {

@@ -318,9 +318,5 @@ pub(crate) fn decimal(language: Language, number: f64) -> String {
     )]
     let tenths = (number.max(0.0) * 10.0).round() as u64;
     let (whole, tenth) = (language.number(tenths / 10), tenths % 10);
-    match (tenth, language) {
-        (0, _) => whole,
-        (_, Language::Swedish) => format!("{whole},{tenth}"),
-        (_, Language::English) => format!("{whole}.{tenth}"),
-    }
+    if tenth == 0 { whole } else { format!("{whole}{}{tenth}", language.decimal_mark()) }
 }

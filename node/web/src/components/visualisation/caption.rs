@@ -8,7 +8,8 @@ use dela_catalogue::language::Words;
 use dela_tables::schema::Operation;
 use dela_tables::{BETWEEN, Chart, ChartSeries, Comparison, Filter, Query, Step};
 
-use crate::components::chart::{Mark, amount, shortened, thinned};
+use crate::components::chart::{Mark, amount, thinned};
+use crate::components::text::shorten_trimmed;
 use crate::i18n::language::{Language, Localised as _};
 use crate::i18n::{groups, picture as msg};
 
@@ -114,11 +115,9 @@ impl<'a> Caption<'a> {
             let units = units.collect::<Vec<_>>().join("; ");
             sentences.push(format!("{} {units}.", self.text(msg::UNITS_DIFFER)));
         }
-        if let Some((first, last)) = &chart.joined_dates {
-            let (label, column) = (self.text(msg::DATES_IN), name(&chart.along));
-            sentences.push(format!("{label} {column}: {} – {}.", name(first), name(last)));
-        }
-        if let Some((column, first, last)) = &chart.mixed_periods {
+        let joined = chart.joined_dates.iter().map(|(first, last)| (&chart.along, first, last));
+        let mixed = chart.mixed_periods.iter().map(|(column, first, last)| (column, first, last));
+        for (column, first, last) in joined.chain(mixed) {
             let (label, column) = (self.text(msg::DATES_IN), name(column));
             sentences.push(format!("{label} {column}: {} – {}.", name(first), name(last)));
         }
@@ -271,7 +270,7 @@ pub(crate) fn condition(language: Language, filter: &Filter) -> String {
 }
 
 fn name(text: &str) -> String {
-    shortened(text, NAME_CHARS_MAX)
+    shorten_trimmed(text, NAME_CHARS_MAX)
 }
 
 /// Returns the number of decimals to show: all of a cell or a sum, and about three significant

@@ -7,7 +7,8 @@ use maud::{Markup, html};
 
 use super::caption::Caption;
 use super::{bar_ends, line_chart, spacing};
-use crate::components::chart::{CHAR_EMS, anchor, shortened};
+use crate::components::chart::{CHAR_EMS, anchor};
+use crate::components::text::shorten_trimmed;
 use crate::i18n::picture as msg;
 
 /// The width of the image and of its margins, in pixels.
@@ -45,7 +46,7 @@ struct Canvas {
 pub(crate) fn draw(
     caption: &Caption<'_>,
     table_title: Option<&str>,
-    notes: &[&str],
+    notes: &[String],
     source: &[String],
 ) -> Markup {
     let (title, details) = (caption.title(), caption.details());
@@ -95,7 +96,7 @@ impl Canvas {
             self.parts.push(html! {
                 path d=(format!("M{MARGIN} {}h36", pixels(self.bottom))) stroke=(colour)
                     stroke-width="2.5" stroke-linecap="round" stroke-dasharray=(dashes) {}
-                text x=(MARGIN + 46.0) y=(pixels(self.bottom + 4.0)) { (shortened(name, 100)) }
+                text x=(MARGIN + 46.0) y=(pixels(self.bottom + 4.0)) { (shorten_trimmed(name, 100)) }
             });
             self.bottom += 19.0;
         }

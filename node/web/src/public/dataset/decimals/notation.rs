@@ -2,7 +2,7 @@
 //!
 //! Invariant: the digits, and any unit around them, stay as they are.
 
-use crate::i18n::language::Language;
+use crate::i18n::language::{Language, Localised as _};
 
 /// The characters that separate thousands, beside a point or a comma.
 const GROUP_MARKS: [char; 8] =
@@ -21,13 +21,6 @@ pub(super) struct Number<'a> {
     decimals: Option<&'a str>,
     /// The exponent and the unit.
     suffix: &'a str,
-}
-
-const fn decimal_mark(language: Language) -> char {
-    match language {
-        Language::Swedish => ',',
-        Language::English => '.',
-    }
 }
 
 pub(super) fn is_digits(text: &str) -> bool {
@@ -82,7 +75,7 @@ impl<'a> Number<'a> {
     pub(super) fn typed(text: &'a str, language: Language) -> Option<Self> {
         // Swedish pages never separate thousands with points, so a point is the file's own.
         let has_foreign_mark = language == Language::Swedish && text.contains('.');
-        Self::parse(text, decimal_mark(language)).filter(|number| {
+        Self::parse(text, language.decimal_mark()).filter(|number| {
             !has_foreign_mark
                 && number.prefix.trim_start_matches(MINUS_SIGNS).is_empty()
                 && matches!(number.suffix.trim(), "" | "%")
@@ -91,12 +84,9 @@ impl<'a> Number<'a> {
 
     /// Formats it for display. Thousands stay separated if they were.
     pub(super) fn show(&self, language: Language, groups_thousands: bool) -> String {
-        let separator = match language {
-            Language::Swedish => '\u{a0}',
-            Language::English => ',',
-        };
+        let separator = language.thousands_separator();
         let is_grouped = (groups_thousands || self.is_grouped) && !self.whole.starts_with('0');
-        self.with_marks("−", is_grouped.then_some(separator), decimal_mark(language))
+        self.with_marks("−", is_grouped.then_some(separator), language.decimal_mark())
     }
 
     /// Writes it for a query on a column with this decimal mark.
