@@ -310,8 +310,7 @@ fn explain(ui: &AdminUi<'_>, app: &App, impact: &Impact, before: Option<&Charter
                 (join::reach_warning(ui, invitation))
                 p { (text(msg::ELSEWHERE_TEXT)) }
                 dl {
-                    dt { (text(msg::FEDERATION_NAME)) }
-                    dd { (invitation.name) }
+                    (ui.frame.fact(msg::FEDERATION_NAME, &invitation.name))
                     (count(ui, msg::DATASETS_ALONG, *datasets))
                 }
                 details.checkers {
@@ -331,8 +330,7 @@ fn of_resignation(ui: &AdminUi<'_>, resigned: &Resignation) -> Markup {
             dt { (ui.text(msg::AGENCY)) }
             dd { strong { (resigned.name) } " " code { (resigned.agency.short()) } }
             (count(ui, msg::DATASETS_GO, resigned.datasets))
-            dt { (ui.text(msg::WHO_DECIDES)) }
-            dd { (ui.text(msg::AT_ONCE)) }
+            (ui.frame.fact(msg::WHO_DECIDES, ui.text(msg::AT_ONCE)))
         }
         @if let Some(amendment) = &resigned.amendment {
             p.warning role="note" {
@@ -383,8 +381,7 @@ fn of_vote(
                 (count(ui, label, foresight.and_then(|known| known.datasets)))
             }
             @if let Some((after, before)) = changed { (changes(ui, before, after)) }
-            dt { (ui.text(msg::WHO_DECIDES)) }
-            dd { (deciding(ui, motion)) }
+            (ui.frame.fact(msg::WHO_DECIDES, deciding(ui, motion)))
         }
         @if !motion.ends.is_empty() { (shown::ends(ui.frame, &motion.ends)) }
     }
@@ -432,8 +429,7 @@ fn changes(ui: &AdminUi<'_>, before: &CharterView, after: &CharterView) -> Marku
     ];
     html! {
         @for (label, value) in rows.into_iter().filter(|(_, value)| !value.is_empty()) {
-            dt { (ui.text(label)) }
-            dd { (value) }
+            (ui.frame.fact(label, &value))
         }
     }
 }

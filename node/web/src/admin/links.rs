@@ -15,7 +15,7 @@ use super::layout::redirect;
 use super::{AdminUi, held};
 use crate::components::external_link;
 use crate::components::headings::Heading::Plain;
-use crate::components::headings::headings;
+use crate::components::headings::scrolling_table;
 use crate::i18n::language::Localised as _;
 use crate::i18n::links as msg;
 use crate::page::PageResult;
@@ -105,37 +105,32 @@ fn table(ui: &AdminUi<'_>, links: &[(&Link, Option<&ClosedLink>)]) -> Markup {
     let text = |words| ui.text(words);
     html! {
         h2 { (text(msg::LOOK)) }
-        div.scroll {
-            table {
-                (headings(ui.frame, [
-                    Plain(msg::ADDRESS),
-                    Plain(msg::DATASET),
-                    Plain(msg::FOUND),
-                ]))
-                tbody {
-                    @for (link, closed) in links.iter().take(LISTED) {
-                        tr {
-                            th scope="row" { (link.address) }
-                            td { a href=(ui.path(&format!("/dataset/{}", link.dataset))) { (link.title) } }
-                            td {
-                                (text(msg::state(link.state)))
-                                @if let Some(since) = link.failing_since {
-                                    " " (text(msg::SINCE)) " " (date(&since.to_string()))
-                                }
-                                @if let Some(reason) = &link.reason {
-                                    @if let Some(words) = technical::explanation(reason) { div.quiet { (text(words)) } }
-                                    (technical::english(ui.language(), [reason.as_str()]))
-                                }
-                                @if link.state == LinkState::Sensitive && ui.may_open(held::PATH) {
-                                    p { a href=(ui.path(held::PATH)) { (text(held::NAME)) } }
-                                }
-                                @if let Some(closed) = closed { (successor(ui, closed)) }
-                            }
+        (scrolling_table(ui.frame, [
+            Plain(msg::ADDRESS),
+            Plain(msg::DATASET),
+            Plain(msg::FOUND),
+        ], &html! {
+            @for (link, closed) in links.iter().take(LISTED) {
+                tr {
+                    th scope="row" { (link.address) }
+                    td { a href=(ui.path(&format!("/dataset/{}", link.dataset))) { (link.title) } }
+                    td {
+                        (text(msg::state(link.state)))
+                        @if let Some(since) = link.failing_since {
+                            " " (text(msg::SINCE)) " " (date(&since.to_string()))
                         }
+                        @if let Some(reason) = &link.reason {
+                            @if let Some(words) = technical::explanation(reason) { div.quiet { (text(words)) } }
+                            (technical::english(ui.language(), [reason.as_str()]))
+                        }
+                        @if link.state == LinkState::Sensitive && ui.may_open(held::PATH) {
+                            p { a href=(ui.path(held::PATH)) { (text(held::NAME)) } }
+                        }
+                        @if let Some(closed) = closed { (successor(ui, closed)) }
                     }
                 }
             }
-        }
+        }))
         @if links.len() > LISTED {
             p { (links.len() - LISTED) " " (text(msg::MORE)) }
             (technical::folded(ui.language(), &html! { p { code { "dela links" } } }))

@@ -19,7 +19,7 @@ use super::auth::{SignedIn, Submitted, run_blocking};
 use super::layout::redirect;
 use crate::admin::Workspaces as _;
 use crate::components::headings::Heading::Plain;
-use crate::components::headings::headings;
+use crate::components::headings::scrolling_table;
 use crate::i18n::sign_in as msg;
 use crate::page::PageResult;
 use crate::public::dataset::date;
@@ -300,39 +300,34 @@ fn table_of_tokens(ui: &AdminUi<'_>, tokens: &[NamedToken], stored: &Tokens) -> 
     let text = |words| ui.text(words);
     let revoke = words("Ta bort", "Revoke");
     html! {
-        div.scroll {
-            table {
-                (headings(ui.frame, [
-                    Plain(words("För", "For")),
-                    Plain(words("Roll", "Role")),
-                    Plain(words("Gjord", "Created")),
-                    Plain(msg::VALID_UNTIL),
-                    Plain(revoke),
-                ]))
-                tbody {
-                    @for one in tokens {
-                        tr {
-                            th scope="row" { (one.name) }
-                            td { (one.role) }
-                            td {
-                                (date(&one.made_at.to_string()))
-                                @if let Some(who) = stored.made_by(&one.name) {
-                                    div.quiet { (text(msg::MADE_BY)) " " (audit_sentence::actor(&who, ui.language())) }
-                                }
-                            }
-                            td {
-                                (one.until.as_deref().unwrap_or(text(msg::NO_EXPIRY)))
-                                @if one.has_ended { " " (text(words("(har gått ut)", "(expired)"))) }
-                            }
-                            td {
-                                (ui.form("/share/access/revoke", &[("name", &one.name)], &html! {
-                                    button.plain type="submit" { (text(revoke)) span.hidden { " " (one.name) } }
-                                }))
-                            }
+        (scrolling_table(ui.frame, [
+            Plain(words("För", "For")),
+            Plain(words("Roll", "Role")),
+            Plain(words("Gjord", "Created")),
+            Plain(msg::VALID_UNTIL),
+            Plain(revoke),
+        ], &html! {
+            @for one in tokens {
+                tr {
+                    th scope="row" { (one.name) }
+                    td { (one.role) }
+                    td {
+                        (date(&one.made_at.to_string()))
+                        @if let Some(who) = stored.made_by(&one.name) {
+                            div.quiet { (text(msg::MADE_BY)) " " (audit_sentence::actor(&who, ui.language())) }
                         }
+                    }
+                    td {
+                        (one.until.as_deref().unwrap_or(text(msg::NO_EXPIRY)))
+                        @if one.has_ended { " " (text(words("(har gått ut)", "(expired)"))) }
+                    }
+                    td {
+                        (ui.form("/share/access/revoke", &[("name", &one.name)], &html! {
+                            button.plain type="submit" { (text(revoke)) span.hidden { " " (one.name) } }
+                        }))
                     }
                 }
             }
-        }
+        }))
     }
 }

@@ -1,4 +1,4 @@
-//! The heading row of a simple table.
+//! Simple tables and their heading rows.
 
 use dela_catalogue::language::Words;
 use maud::{Markup, html};
@@ -28,4 +28,13 @@ pub(crate) fn headings(frame: &Frame, columns: impl IntoIterator<Item = Heading>
     html! {
         thead { tr { @for (name, class) in cells { th class=[class] scope="col" { (frame.text(name)) } } } }
     }
+}
+
+/// Returns a table that scrolls sideways on narrow screens.
+pub(crate) fn scrolling_table(
+    frame: &Frame,
+    columns: impl IntoIterator<Item = Heading>,
+    rows: &Markup,
+) -> Markup {
+    html! { div.scroll { table { (headings(frame, columns)) tbody { (rows) } } } }
 }

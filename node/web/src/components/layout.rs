@@ -14,7 +14,7 @@ use dela_http::url;
 use dela_protocol::api::SourcesStatus;
 use dela_protocol::dcat::Text;
 use dela_protocol::id::EntityId;
-use maud::{DOCTYPE, Markup, html};
+use maud::{DOCTYPE, Markup, Render, html};
 
 use crate::components::text::{capitalised, shorten_trimmed};
 use crate::i18n::language::{Language, Localised as _};
@@ -119,6 +119,11 @@ impl Frame {
         pairs: impl IntoIterator<Item = (&'a str, &'a str)>,
     ) -> String {
         url::with_query(path, [("lang", self.language.tag())].into_iter().chain(pairs))
+    }
+
+    /// Returns a term and its value, for a description list.
+    pub(crate) fn fact(&self, term: Words, value: impl Render) -> Markup {
+        html! { dt { (self.text(term)) } dd { (value) } }
     }
 
     /// Returns the best translation of a title or else "Untitled", and its `lang` attribute.

@@ -21,7 +21,7 @@ use super::quality::decimal;
 use super::statistics::{found, usage_link, values};
 use crate::components::external_link;
 use crate::components::headings::Heading::{Number, Optional, Plain};
-use crate::components::headings::headings;
+use crate::components::headings::scrolling_table;
 use crate::components::layout::Frame;
 use crate::i18n::language::{Language, Localised as _};
 use crate::i18n::notes::{BY_AGENCY, TO_AGENCY};
@@ -39,31 +39,26 @@ pub(crate) fn list(frame: &Frame, list: &AgencyList, is_first_page: bool) -> Mar
     let main = html! {
         div.wide {
             h1 { (frame.text(common::AGENCIES)) }
-            div.scroll {
-                table {
-                    (headings(frame, [
-                        Plain(common::NAME),
-                        Number(common::DATASETS),
-                        Plain(common::STATE),
-                        Optional(common::CONFIRMED),
-                    ]))
-                    tbody {
-                        @for agency in &list.agencies {
-                            tr {
-                                th scope="row" {
-                                    a href=(frame.path(&format!("/agency/{}", agency.id))) { (agency.name) }
-                                    @if agency.own { " " span.tag { (frame.text(common::OWN)) } }
-                                }
-                                td.number { (frame.language.number(agency.datasets)) }
-                                td { (state(frame, agency.state)) }
-                                td.later {
-                                    @if let Some(at) = agency.confirmed_at { (date(&at.to_string())) }
-                                }
-                            }
+            (scrolling_table(frame, [
+                Plain(common::NAME),
+                Number(common::DATASETS),
+                Plain(common::STATE),
+                Optional(common::CONFIRMED),
+            ], &html! {
+                @for agency in &list.agencies {
+                    tr {
+                        th scope="row" {
+                            a href=(frame.path(&format!("/agency/{}", agency.id))) { (agency.name) }
+                            @if agency.own { " " span.tag { (frame.text(common::OWN)) } }
+                        }
+                        td.number { (frame.language.number(agency.datasets)) }
+                        td { (state(frame, agency.state)) }
+                        td.later {
+                            @if let Some(at) = agency.confirmed_at { (date(&at.to_string())) }
                         }
                     }
                 }
-            }
+            }))
             (paging(frame, is_first_page, list.next.as_deref(), page))
         }
     };
@@ -330,12 +325,10 @@ fn contact(frame: &Frame, agency: &AgencySummary, profile: &AgencyProfile) -> Ma
             }
             dl {
                 @if let Some(homepage) = &agency.homepage {
-                    dt { (frame.text(msg::HOMEPAGE)) }
-                    dd { (external_link::address(homepage)) }
+                    (frame.fact(msg::HOMEPAGE, external_link::address(homepage)))
                 }
                 @if let Some(page) = &profile.landing_page {
-                    dt { (frame.text(msg::LANDING_PAGE)) }
-                    dd { (external_link::address(page)) }
+                    (frame.fact(msg::LANDING_PAGE, external_link::address(page)))
                 }
                 @if let Some((begin, end)) =
                     profile.organisation_number.as_deref().and_then(|all| all.split_at_checked(6))
@@ -404,10 +397,8 @@ fn for_checkers(frame: &Frame, id: &str, agency: &AgencySummary) -> Markup {
                 }
                 dt { (frame.text(msg::POSITION)) }
                 dd { (agency.position.epoch) ", " (frame.language.number(agency.position.seq)) }
-                dt { (frame.text(common::RECORDS)) }
-                dd { (frame.language.number(agency.records)) }
-                dt { (frame.text(msg::BYTES)) }
-                dd { (frame.language.number(agency.bytes)) }
+                (frame.fact(common::RECORDS, frame.language.number(agency.records)))
+                (frame.fact(msg::BYTES, frame.language.number(agency.bytes)))
                 dt { (frame.text(msg::AS_DATA)) }
                 dd {
                     @for (label, format) in

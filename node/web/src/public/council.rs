@@ -14,7 +14,7 @@ use qrcode::QrCode;
 use qrcode::render::svg;
 
 use crate::components::headings::Heading::Plain;
-use crate::components::headings::headings;
+use crate::components::headings::scrolling_table;
 use crate::components::layout::Frame;
 use crate::i18n::language::Localised as _;
 use crate::i18n::{common, council as msg, federation};
@@ -119,26 +119,21 @@ fn members(frame: &Frame, report: &CouncilReport, charter: &CharterView) -> Mark
     let columns = [msg::AGENCY, msg::IS, msg::ORGANISATION_NUMBER, msg::DOMAIN];
     html! {
         h2 { (frame.text(msg::MEMBERS)) }
-        div.scroll {
-            table {
-                (headings(frame, columns.map(Plain)))
-                tbody {
-                    @for member in &report.members {
-                        tr {
-                            th scope="row" { (agency(frame, &member.agency.to_string(), &member.name)) }
-                            td {
-                                (standing(frame, member))
-                                @if charter.seats.iter().any(|seat| seat.agency == member.agency) {
-                                    ", " (frame.text(msg::SEAT))
-                                }
-                            }
-                            td { (number(frame, &member.organisation_number, member.organisation_number_is_sound)) }
-                            td { (domain(frame, &member.domain, member.domain_check.as_ref())) }
+        (scrolling_table(frame, columns.map(Plain), &html! {
+            @for member in &report.members {
+                tr {
+                    th scope="row" { (agency(frame, &member.agency.to_string(), &member.name)) }
+                    td {
+                        (standing(frame, member))
+                        @if charter.seats.iter().any(|seat| seat.agency == member.agency) {
+                            ", " (frame.text(msg::SEAT))
                         }
                     }
+                    td { (number(frame, &member.organisation_number, member.organisation_number_is_sound)) }
+                    td { (domain(frame, &member.domain, member.domain_check.as_ref())) }
                 }
             }
-        }
+        }))
     }
 }
 

@@ -220,10 +220,8 @@ fn facts(frame: &Frame, view: &DatasetView, used: UsageTotals) -> Markup {
         section {
             h2 { (frame.text(common::ABOUT)) }
             dl {
-                dt { (frame.text(common::PUBLISHER)) }
-                dd { (sender(frame, view)) }
-                dt { (frame.text(common::LICENCE)) }
-                dd { (terms(frame, &licences)) }
+                (frame.fact(common::PUBLISHER, sender(frame, view)))
+                (frame.fact(common::LICENCE, terms(frame, &licences)))
                 dt { (frame.text(common::CONTACT)) }
                 dd {
                     @if resource.contact_point.is_empty() { (frame.text(common::NO_CONTACT)) }
@@ -269,8 +267,7 @@ fn facts(frame: &Frame, view: &DatasetView, used: UsageTotals) -> Markup {
                 (addresses(frame, msg::CONFORMS_TO, &resource.conforms_to))
                 (addresses(frame, msg::DOCUMENTATION, &resource.page))
                 @if used.uses.total() > 0 {
-                    dt { (frame.text(uses::TITLE)) }
-                    dd { (usage_link(frame, used, ("dataset", &view.summary.id.to_string()))) }
+                    (frame.fact(uses::TITLE, usage_link(frame, used, ("dataset", &view.summary.id.to_string()))))
                 }
             }
         }
@@ -365,14 +362,11 @@ fn trust(frame: &Frame, view: &DatasetView) -> Markup {
             summary { strong { (frame.text(common::VERIFIED)) } ": " (view.summary.agency_name) }
             p { (frame.text(common::VERIFIED_LONG)) }
             dl {
-                dt { (frame.text(common::SIGNED_AT)) }
-                dd { (date(&provenance.issued_at.to_string())) }
+                (frame.fact(common::SIGNED_AT, date(&provenance.issued_at.to_string())))
                 @if let Some(at) = provenance.confirmed_at {
-                    dt { (frame.text(common::CONFIRMED)) }
-                    dd { (date(&at.to_string())) }
+                    (frame.fact(common::CONFIRMED, date(&at.to_string())))
                 }
-                dt { (frame.text(common::IDENTIFIER)) }
-                dd { (external_link::address(&view.resource.iri)) }
+                (frame.fact(common::IDENTIFIER, external_link::address(&view.resource.iri)))
                 dt { (frame.text(common::KEY)) }
                 dd { code.id { (provenance.key) } }
                 dt { (frame.text(common::POSITION)) }

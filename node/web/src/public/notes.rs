@@ -471,15 +471,13 @@ fn facts(frame: &Frame, summary: &NoteSummary) -> Markup {
         section {
             h2 { (frame.text(common::ABOUT)) }
             dl {
-                dt { (frame.text(msg::FROM)) }
-                dd { (sender(frame, summary)) }
+                (frame.fact(msg::FROM, sender(frame, summary)))
                 @if !summary.subjects.is_empty() {
                     dt { (frame.text(msg::ABOUT)) }
                     dd { @for one in &summary.subjects { div { (subject(frame, one)) } } }
                 }
                 @if let Some(benefit) = &note.benefit {
-                    dt { (frame.text(msg::BENEFIT)) }
-                    dd { (benefit_text(benefit)) }
+                    (frame.fact(msg::BENEFIT, benefit_text(benefit)))
                 }
                 @if let Some(cost) = &note.cost { dt { (frame.text(msg::COST)) } dd { (cost) } }
                 @if !note.page.is_empty() {
@@ -488,8 +486,7 @@ fn facts(frame: &Frame, summary: &NoteSummary) -> Markup {
                 }
                 @if let Some(code) = code { dt { (frame.text(msg::CODE)) } dd { (external_link::address(code)) } }
                 @if let Some(licence) = &note.license {
-                    dt { (frame.text(common::LICENCE)) }
-                    dd { (external_link::address(licence)) }
+                    (frame.fact(common::LICENCE, external_link::address(licence)))
                 }
             }
         }
@@ -511,10 +508,8 @@ fn trust(frame: &Frame, summary: &NoteSummary) -> Markup {
         section.trust {
             h2 { (frame.text(common::TRUST)) }
             dl {
-                dt { (frame.text(common::SIGNED_BY)) }
-                dd { (summary.agency_name) }
-                dt { (frame.text(common::SIGNED_AT)) }
-                dd { (date(&summary.signed_at.to_string())) }
+                (frame.fact(common::SIGNED_BY, &summary.agency_name))
+                (frame.fact(common::SIGNED_AT, date(&summary.signed_at.to_string())))
             }
             details.technical {
                 summary { (frame.text(common::TECHNICAL)) }

@@ -14,7 +14,7 @@ use super::statistics::{View, heading, tabs};
 use crate::components::chart;
 use crate::components::chart::{Chart, Series};
 use crate::components::headings::Heading::{Number, Plain};
-use crate::components::headings::headings;
+use crate::components::headings::scrolling_table;
 use crate::components::layout::Frame;
 use crate::components::text::with_code;
 use crate::i18n::insight::{
@@ -223,36 +223,31 @@ fn indicators(frame: &Frame, indicators: &[IndicatorShare]) -> Markup {
     html! {
         details {
             summary { (pick("Alla indikatorer", "All indicators")) }
-            div.scroll {
-                table {
-                    (headings(frame, [
-                        Plain(words("Indikator", "Indicator")),
-                        Number(words("Uppfyller", "Met by")),
-                        Number(words("Poäng", "Points")),
-                    ]))
-                    tbody {
-                        @for one in indicators {
-                            tr {
-                                th scope="row" { (one.label) }
-                                td.number {
-                                    @if one.checked {
-                                        (language.number(one.met)) " / " (language.number(one.total))
-                                        @if one.untested > 0 {
-                                            " (" (language.number(one.untested)) " " (frame.text(NOT_TESTED)) ")"
-                                        }
-                                    } @else {
-                                        (frame.text(NOT_TESTED))
-                                    }
+            (scrolling_table(frame, [
+                Plain(words("Indikator", "Indicator")),
+                Number(words("Uppfyller", "Met by")),
+                Number(words("Poäng", "Points")),
+            ], &html! {
+                @for one in indicators {
+                    tr {
+                        th scope="row" { (one.label) }
+                        td.number {
+                            @if one.checked {
+                                (language.number(one.met)) " / " (language.number(one.total))
+                                @if one.untested > 0 {
+                                    " (" (language.number(one.untested)) " " (frame.text(NOT_TESTED)) ")"
                                 }
-                                td.number {
-                                    @if one.checked { (decimal(language, one.points)) } @else { "–" }
-                                    " / " (one.points_max)
-                                }
+                            } @else {
+                                (frame.text(NOT_TESTED))
                             }
+                        }
+                        td.number {
+                            @if one.checked { (decimal(language, one.points)) } @else { "–" }
+                            " / " (one.points_max)
                         }
                     }
                 }
-            }
+            }))
         }
     }
 }

@@ -10,7 +10,7 @@ use dela_protocol::time::Timestamp;
 use maud::{Markup, html};
 
 use crate::components::headings::Heading::{Number, Optional, Plain};
-use crate::components::headings::headings;
+use crate::components::headings::scrolling_table;
 use crate::components::layout::Frame;
 use crate::i18n::admin;
 use crate::i18n::language::{Language, Localised as _};
@@ -56,19 +56,14 @@ pub(crate) fn page(frame: &Frame, sources: &[Source]) -> Markup {
             @if sources.is_empty() {
                 p { (pick("Webbplatsen har inga källor.", "This site has no sources.")) }
             } @else {
-                div.scroll {
-                    table {
-                        (headings(frame, [
-                            Plain(words("Källa", "Source")),
-                            Plain(words("Status", "Status")),
-                            Number(words("Poster", "Records")),
-                            Plain(words("Senast läst", "Last read")),
-                            Optional(words("Nästa gång", "Next read")),
-                            Plain(words("Senaste ändring", "Last change")),
-                        ]))
-                        tbody { @for source in sources { (row(language, source)) } }
-                    }
-                }
+                (scrolling_table(frame, [
+                    Plain(words("Källa", "Source")),
+                    Plain(words("Status", "Status")),
+                    Number(words("Poster", "Records")),
+                    Plain(words("Senast läst", "Last read")),
+                    Optional(words("Nästa gång", "Next read")),
+                    Plain(words("Senaste ändring", "Last change")),
+                ], &html! { @for source in sources { (row(language, source)) } }))
                 @for source in sources.iter() { (advice(language, source)) }
             }
             p.quiet {

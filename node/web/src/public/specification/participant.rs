@@ -135,8 +135,7 @@ fn report(frame: &Frame, source: &CombinedTable, file: &IncludedFile) -> Markup 
             dl {
                 (mapping(frame, &specification.definition, file))
                 @if let Some(summary) = &report.coordinates {
-                    dt { (frame.text(msg::MAP)) }
-                    dd { (located(frame, summary)) }
+                    (frame.fact(msg::MAP, located(frame, summary)))
                 }
             }
             details.rests {
@@ -186,8 +185,7 @@ fn mapping(frame: &Frame, definition: &Definition, file: &IncludedFile) -> Marku
     ];
     html! {
         @for (name, list) in lists.iter().filter(|(_, list)| !list.is_empty()) {
-            dt { (frame.text(*name)) }
-            dd { (listed(frame, list.iter().map(String::as_str), LISTED_MAX)) }
+            (frame.fact(*name, listed(frame, list.iter().map(String::as_str), LISTED_MAX)))
         }
     }
 }
