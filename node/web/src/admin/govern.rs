@@ -140,13 +140,10 @@ fn done(ui: &AdminUi<'_>, report: &CouncilReport, done: &str) -> Markup {
                 (one.name) " " (text(now))
                 @if let Some(records) = one.records_max { " " (ui.language().number(records)) "." }
             },
-            MotionProgress::Open => {
+            MotionProgress::Open | MotionProgress::Refused => {
                 (text(msg::HAS_VOTED)) " " (text(motion_name(one.kind))) " " (one.name) ". "
-                (shown::awaited(ui.frame, one))
-            },
-            MotionProgress::Refused => {
-                (text(msg::HAS_VOTED)) " " (text(motion_name(one.kind))) " " (one.name) ". "
-                (text(msg::IS_REFUSED))
+                @if one.progress == MotionProgress::Open { (shown::awaited(ui.frame, one)) }
+                @else { (text(msg::IS_REFUSED)) }
             },
         }
     }
@@ -440,10 +437,6 @@ pub(super) async fn unhide(app: App, Submitted { signed, fields }: Submitted) ->
 pub(super) async fn domain(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let agency = fields.one("agency").to_owned();
     let check = run_blocking(move || Ok(app.council()?.check_domain(&agency, now())?)).await?;
-    redirect(
-        signed.language(),
-        PATH,
-        [("done", if check.holds() { "domain" } else { "no-domain" })],
-        "",
-    )
+    let done = if check.holds() { "domain" } else { "no-domain" };
+    redirect(signed.language(), PATH, [("done", done)], "")
 }

@@ -98,10 +98,8 @@ fn fingerprint(report: &ImportReport) -> Fingerprint {
 pub(super) async fn form(app: App, signed: SignedIn) -> Response {
     let fault = signed.param("fault");
     let failed = app.with_workspace(&signed.key, |workspace| {
-        workspace
-            .import
-            .as_ref()
-            .and_then(|staged| staged.fault.clone().map(|fault| (staged.name.clone(), fault)))
+        let staged = workspace.import.as_ref()?;
+        Some((staged.name.clone(), staged.fault.clone()?))
     });
     let failed = failed.flatten().filter(|_| fault == "unreadable");
     let typed = app.with_workspace(&signed.key, |workspace| workspace.typed.address.clone());
@@ -302,13 +300,8 @@ fn evict_imports(app: &App, now: Timestamp) {
         if is_expired(workspace, now) {
             workspace.import = None;
         }
-        times.extend(
-            workspace
-                .import
-                .as_ref()
-                .filter(|staged| staged.reading.is_some())
-                .map(|staged| staged.at),
-        );
+        let staged = workspace.import.as_ref().filter(|staged| staged.reading.is_some());
+        times.extend(staged.map(|staged| staged.at));
     });
     times.sort_unstable();
     while times.len() >= STAGED_MAX {
@@ -456,20 +449,14 @@ fn changes(ui: &AdminUi<'_>, report: &ImportReport) -> Markup {
 /// Shows the warnings, the statements that are not imported, and the validation findings.
 fn more(ui: &AdminUi<'_>, staged: &StagedImport) -> Markup {
     let StagedImport { report, findings, .. } = staged;
-    let kept = report.warnings.iter().filter(|found| found.rule == "kept-by-source");
-    let private = report
-        .warnings
-        .iter()
-        .filter(|found| found.rule == dela_core::publish::identity_numbers::RULE);
+    let of_rule = |rule: &'static str| report.warnings.iter().filter(move |it| it.rule == rule);
     let warning = ui.text(crate::i18n::admin::IDENTITY_NUMBER);
-    let left_out = report.warnings.iter().filter(|found| found.rule == "ckan-not-public");
-    let unclear = report.warnings.iter().filter(|found| found.rule == RULE_UNCLEAR);
     let mut of_inventory: Vec<_> =
         report.warnings.iter().filter(|found| found.rule.starts_with("inventory-")).collect();
     // Rows that are held matter more than columns that are not imported.
     of_inventory.sort_by_key(|found| found.rule == "inventory-unknown-column");
     html! {
-        @for found in unclear { p.warning { (found.subject) ": " (found.message) ". " (found.remedy) } }
+        @for found in of_rule(RULE_UNCLEAR) { p.warning { (found.subject) ": " (found.message) ". " (found.remedy) } }
         @for found in of_inventory.into_iter().take(INVENTORY_WARNINGS_SHOWN) {
             p.warning {
                 (found.message)
@@ -477,12 +464,12 @@ fn more(ui: &AdminUi<'_>, staged: &StagedImport) -> Markup {
                 ". " (found.remedy)
             }
         }
-        @for found in private {
+        @for found in of_rule(dela_core::publish::identity_numbers::RULE) {
             @let change = report.changes.iter().find(|it| it.iri == found.subject && !it.title.is_empty());
             p.warning { (change.map_or(&found.subject, |change| &change.title)) ": " (warning) }
         }
-        @for found in left_out { p.warning { (found.message) } }
-        @for found in kept { div.warning { (findings::remark(ui.language(), found, None)) } }
+        @for found in of_rule("ckan-not-public") { p.warning { (found.message) } }
+        @for found in of_rule("kept-by-source") { div.warning { (findings::remark(ui.language(), found, None)) } }
         @if report.not_carried.triples > 0 {
             details {
                 summary {

@@ -91,13 +91,8 @@ fn page(ui: &AdminUi<'_>, list: &LinkList, closed: &[ClosedLink]) -> Markup {
 }
 
 fn button(ui: &AdminUi<'_>, is_on: bool, class: &str, text: &str) -> Markup {
-    html! {
-        form method="post" action=(ui.path(PATH)) {
-            (ui.csrf_field())
-            input type="hidden" name="is_on" value=(if is_on { "yes" } else { "no" });
-            p { button class=(class) type="submit" { (text) } }
-        }
-    }
+    let button = html! { p { button class=(class) type="submit" { (text) } } };
+    ui.form(PATH, &[("is_on", &if is_on { "yes" } else { "no" })], &button)
 }
 
 /// Lists the links that need the publisher's attention.

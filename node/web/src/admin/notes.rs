@@ -58,21 +58,16 @@ pub(super) async fn list(app: App, signed: SignedIn) -> Response {
                 let about = submission.letter.about.first().map(|iri| index.subject_of(iri));
                 shown.push(row(ui, submission, about.transpose()?.as_ref()));
             }
-            let submissions =
-                Submissions { shown, more: submissions.len().saturating_sub(SUBMISSIONS_SHOWN) };
-            Ok(page(ui, &submissions, &requests, &own, done))
+            let more = submissions.len().saturating_sub(SUBMISSIONS_SHOWN);
+            Ok(page(ui, &shown, more, &requests, &own, done))
         })
         .await
 }
 
-struct Submissions {
-    shown: Vec<Markup>,
-    more: usize,
-}
-
 fn page(
     ui: &AdminUi<'_>,
-    submissions: &Submissions,
+    submissions: &[Markup],
+    more: usize,
     requests: &NoteList,
     own: &NoteList,
     done: bool,
@@ -85,11 +80,11 @@ fn page(
         @if ui.holder.role >= SEES_SUBMISSIONS {
             section {
                 h2 { (text(msg::LETTERS)) }
-                @if submissions.shown.is_empty() { p { (text(msg::NO_SUBMISSIONS)) } } @else {
+                @if submissions.is_empty() { p { (text(msg::NO_SUBMISSIONS)) } } @else {
                     p { (text(msg::SUBMISSIONS_TEXT)) }
                 }
-                @for submission in &submissions.shown { (submission) }
-                @if submissions.more > 0 { p { "+ " (submissions.more) " " (text(msg::WAITING)) } }
+                @for submission in submissions { (submission) }
+                @if more > 0 { p { "+ " (more) " " (text(msg::WAITING)) } }
             }
         }
         section {

@@ -3,7 +3,7 @@
 use axum::response::Response;
 use dela_catalogue::compose::address_meant;
 use dela_catalogue::import::{is_unfiltered_geodata, with_owner};
-use dela_core::harvest::source::SourceFault;
+use dela_core::harvest::source::{Scheduler, SourceFault};
 use dela_http::App;
 use dela_os::clock::now;
 use dela_protocol::api::{Extended, NewSource, Source, SourceChange, SourceError, SourceFiles};
@@ -25,44 +25,36 @@ const PATH: &str = "/share/sources";
 
 /// Lists the sources.
 pub(super) async fn list(app: App, signed: SignedIn) -> Response {
-    let listed = app
-        .scheduler
-        .as_ref()
-        .map(|scheduler| {
-            let all = scheduler.sources();
-            let listed = |source: Source| {
-                let is_incomplete = all.is_incomplete(&source.id);
-                (all.with_files(source), is_incomplete)
-            };
-            all.list().into_iter().map(listed).collect()
-        })
-        .unwrap_or_default();
+    let mut listed = Vec::new();
+    if let Some(all) = app.scheduler.as_ref().map(Scheduler::sources) {
+        for source in all.list() {
+            let is_incomplete = all.is_incomplete(&source.id);
+            listed.push((all.with_files(source), is_incomplete));
+        }
+    }
     let (done, fault) = (signed.param("done"), signed.param("fault"));
     let typed = app.with_workspace(&signed.key, |workspace| workspace.typed.clone());
     let typed = typed.filter(|_| !fault.is_empty()).unwrap_or_default();
-    let shown = SourcesView { listed, done, fault, typed };
-    signed.show(app, move |_, ui| Ok(page(ui, &shown))).await
+    signed.show(app, move |_, ui| Ok(page(ui, &listed, &done, &fault, &typed))).await
 }
 
-struct SourcesView {
-    /// Each source, and whether its last harvest was incomplete.
-    listed: Vec<(Extended<Source, SourceFiles>, bool)>,
-    done: String,
-    fault: String,
-    typed: RejectedInput,
-}
-
-fn page(ui: &AdminUi<'_>, shown: &SourcesView) -> Markup {
-    let SourcesView { listed: sources, fault, typed, .. } = shown;
+/// Shows the sources, each with whether its last harvest was incomplete.
+fn page(
+    ui: &AdminUi<'_>,
+    sources: &[(Extended<Source, SourceFiles>, bool)],
+    done: &str,
+    fault: &str,
+    typed: &RejectedInput,
+) -> Markup {
     let text = |words| ui.text(words);
-    let notice = match shown.done.as_str() {
+    let notice = match done {
         "added" => Some(msg::SOURCE_ADDED),
         "runs" => Some(msg::SOURCE_RUNS),
         "saved" => Some(msg::SOURCE_SAVED),
         "removed" => Some(msg::SOURCE_REMOVED),
         _ => None,
     };
-    let wrong = match fault.as_str() {
+    let wrong = match fault {
         "address" => Some(msg::NO_ADDRESS),
         "number" => Some(msg::NUMBER_NEEDED),
         _ => None,

@@ -262,14 +262,12 @@ fn form(ui: &AdminUi<'_>, latest_expiry: Option<&str>) -> Markup {
         section #add {
             h2 { (text(words("Gör en nyckel", "Create a token"))) }
             (ui.form(PATH, &[], &html! {
-                div.field {
-                    label for="name" { (text(words("För vem eller vad", "Who or what is it for?"))) }
-                    p.hint #name-hint {
-                        (text(words("Ett namn för varje person och varje program.", "Use a separate name for each person or program.")))
-                    }
+                @let label = words("För vem eller vad", "Who or what is it for?");
+                @let hint = words("Ett namn för varje person och varje program.", "Use a separate name for each person or program.");
+                (ui.field("name", label, Some(hint), &html! {
                     input #name name="name" required maxlength=(NAME_CHARS_MAX) autocomplete="off"
                         aria-describedby="name-hint";
-                }
+                }))
                 fieldset.field {
                     legend { (text(words("Får", "Role"))) }
                     @for role in Role::ALL {

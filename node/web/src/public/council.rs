@@ -205,11 +205,10 @@ pub(crate) fn applicant(frame: &Frame, one: &ApplicationView) -> Markup {
 }
 
 fn open_motions(frame: &Frame, report: &CouncilReport) -> Markup {
-    let mut open = report.motions.iter().filter(|one| one.progress == MotionProgress::Open);
-    let first = open.next();
+    let open = || report.motions.iter().filter(|one| one.progress == MotionProgress::Open);
     html! {
-        @if first.is_none() { p { (frame.text(msg::NO_MOTIONS)) } }
-        @for one in first.into_iter().chain(open) { (motion(frame, one)) }
+        @if open().next().is_none() { p { (frame.text(msg::NO_MOTIONS)) } }
+        @for one in open() { (motion(frame, one)) }
     }
 }
 

@@ -168,7 +168,8 @@ impl Glance<'_> {
         let decimals = Decimals::of_outline(frame.language, outline, self.schema, self.table);
         let heading = |(_, column): &(usize, &ColumnOutline)| {
             let unit = cut(&column.unit);
-            Column::new(self.title(column), Flow::of_kind(&column.kind)).with_note(Some(&unit))
+            Column::new(column_title(self.schema, column), Flow::of_kind(&column.kind))
+                .with_note(Some(&unit))
         };
         let cells = |row: &Vec<String>| -> Vec<Cell> {
             let cell = |(place, column): &(usize, &ColumnOutline)| {
@@ -191,13 +192,13 @@ impl Glance<'_> {
             @if has_odd { (reading::odd_legend(frame)) }
         }
     }
+}
 
-    /// Returns a column's title, or else its name.
-    fn title(&self, column: &ColumnOutline) -> String {
-        let mut stated = self.schema.into_iter().flat_map(|schema| &schema.columns);
-        let title = stated.find(|one| one.name == column.name).and_then(|one| one.title.as_deref());
-        cut(title.unwrap_or(&column.name))
-    }
+/// Returns the title that a schema gives a column, or else the column's name.
+pub(crate) fn column_title(schema: Option<&TableSchema>, column: &ColumnOutline) -> String {
+    let mut stated = schema.into_iter().flat_map(|schema| &schema.columns);
+    let title = stated.find(|one| one.name == column.name).and_then(|one| one.title.as_deref());
+    cut(title.unwrap_or(&column.name))
 }
 
 /// Shows the files of a dataset, and the chart and map of its main table.

@@ -26,7 +26,7 @@ use crate::components::visualisation;
 use crate::i18n::{common, start as msg};
 use crate::public::agency::in_words;
 use crate::public::dataset::decimals::Decimals;
-use crate::public::dataset::files::rows;
+use crate::public::dataset::files::{column_title, rows};
 use crate::public::table::cut;
 
 /// The number of previews: two rows of two on a desktop.
@@ -180,11 +180,6 @@ fn first_rows(
 ) -> Option<Markup> {
     let columns = Some(columns(outline)).filter(|columns| !columns.is_empty())?;
     let decimals = Decimals::of_outline(frame.language, outline, schema, None);
-    let title = |column: &ColumnOutline| {
-        let mut stated = schema.into_iter().flat_map(|schema| &schema.columns);
-        let title = stated.find(|one| one.name == column.name).and_then(|one| one.title.as_deref());
-        cut(title.unwrap_or(&column.name))
-    };
     Some(html! {
         table {
             caption {
@@ -196,7 +191,7 @@ fn first_rows(
             }
             thead { tr { @for (_, column) in &columns {
                 th.number[column.kind == "number"] scope="col" {
-                    (title(column))
+                    (column_title(schema, column))
                     @if !column.unit.is_empty() { " (" (cut(&column.unit)) ")" }
                 }
             } } }
